@@ -12,6 +12,14 @@ export function rows_gather(count: i32, rowBytes: i32, rows: usize, base: usize,
   }
 }
 
+/** The inverse of rows_gather: copies row i of `from` to base row rows[i]. */
+export function rows_scatter(count: i32, rowBytes: i32, rows: usize, base: usize, from: usize): void {
+  for (let i = 0; i < count; i++, from += <usize>rowBytes) {
+    const to = base + <usize>load<i32>(rows + (<usize>i << 2)) * <usize>rowBytes;
+    for (let k: usize = 0; k < <usize>rowBytes; k += 16) v128.store(to + k, v128.load(from + k));
+  }
+}
+
 /** Returns the smallest clocks[r] among the listed rows r outside [first, last), or 2^31 − 1 if all rows are inside. */
 export function rows_oldest(count: i32, rows: usize, clocks: usize, first: i32, last: i32): i32 {
   let oldest = i32.MAX_VALUE;

@@ -2,17 +2,21 @@
 import { hsum } from '../simd';
 
 /**
- * Returns Σ weight · ‖z_i − z_j‖² over pairs (i, j), two u32 each. If margin > 0, the pairs are dissimilar, and each
- * term is weight · max(0, margin − ‖z_i − z_j‖²). Adds the gradient with respect to z to U. Z and U: rows of `width`
- * f32, a multiple of 4.
+ * The term of a pair (i, j), two u32, is weight · ‖z_i − z_j‖². If margin > 0, the pairs are dissimilar, and it is
+ * weight · max(0, margin − ‖z_i − z_j‖²). Only rows in [first, last) get results: row i adds the term to its f64 in `losses`,
+ * and both rows add its gradient to U. Returns the sum of the added terms. Z and U: rows of `width` f32, a multiple of 4.
  */
 export function pairs_pull(
-  count: i32, width: i32, pairs: usize, weight: f64, margin: f32, Z: usize, U: usize,
+  count: i32, width: i32, pairs: usize, weight: f64, margin: f32, first: u32, last: u32, Z: usize, U: usize,
+  losses: usize,
 ): f64 {
   const bytes = <usize>width << 2, isDissimilar = margin > 0;
   let total: f64 = 0;
   for (const end = pairs + (<usize>count << 3); pairs < end; pairs += 8) {
-    const i = <usize>load<u32>(pairs) * bytes, j = <usize>load<u32>(pairs, 4) * bytes;
+    const rowI = load<u32>(pairs), rowJ = load<u32>(pairs, 4);
+    const hasI = rowI - first < last - first, hasJ = rowJ - first < last - first;
+    if (!hasI && !hasJ) continue;
+    const i = <usize>rowI * bytes, j = <usize>rowJ * bytes;
     let sum = f32x4.splat(0);
     for (let at: usize = 0; at < bytes; at += 16) {
       const difference = f32x4.sub(v128.load(Z + i + at), v128.load(Z + j + at));
@@ -20,12 +24,16 @@ export function pairs_pull(
     }
     const distance = hsum(sum);
     if (isDissimilar && distance >= margin) continue;
-    total += weight * <f64>(isDissimilar ? margin - distance : distance);
+    if (hasI) {
+      const term = weight * <f64>(isDissimilar ? margin - distance : distance), loss = losses + (<usize>rowI << 3);
+      store<f64>(loss, load<f64>(loss) + term);
+      total += term;
+    }
     const factor = f32x4.splat(<f32>(isDissimilar ? -2 * weight : 2 * weight));
     for (let at: usize = 0; at < bytes; at += 16) {
       const step = f32x4.mul(factor, f32x4.sub(v128.load(Z + i + at), v128.load(Z + j + at)));
-      v128.store(U + i + at, f32x4.add(v128.load(U + i + at), step));
-      v128.store(U + j + at, f32x4.sub(v128.load(U + j + at), step));
+      if (hasI) v128.store(U + i + at, f32x4.add(v128.load(U + i + at), step));
+      if (hasJ) v128.store(U + j + at, f32x4.sub(v128.load(U + j + at), step));
     }
   }
   return total;

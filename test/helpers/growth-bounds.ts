@@ -64,24 +64,15 @@ const exceptions: readonly Exception[] = [
     trainMemory: times(4),
   },
   {
-    jobs: 'isolation-forest',
-    reason:
-      'rank 0 gathers the drawn rows and grows the trees; there are at most 256 for each tree',
-    imbalance: () => 11,
-    trainMemory: times(3),
-  },
-  {
     jobs: 'dml',
-    reason: 'every host has all rows, and rank 0 receives their projections',
+    reason: 'every host has all rows, and room for their projections',
     loadMemory: times(4.2),
-    imbalance: () => 2.5,
     trainMemory: times(2),
   },
   {
-    jobs: 'lda medlda',
-    reason: "a pass has a clock for each worker, in which rank 0 gets every worker's topic totals",
-    imbalance: () => 3.6,
-    trainBytes: times(6),
+    jobs: 'lda',
+    reason: 'a pass has a clock for each worker, and each clock has its orders and reports',
+    trainBytes: times(2.5),
   },
   {
     jobs: 'lda medlda',
@@ -99,6 +90,12 @@ const exceptions: readonly Exception[] = [
     reason: 'a model up to `limits.partBytes` is one file with one hash, so rank 0 gathers it',
     saveMessages: times(4.2),
     saveBytes: times(4.2),
+  },
+  {
+    jobs: 'medlda',
+    reason: "rank 0 gathers that file too; only the other hosts' documents travel",
+    saveMessages: times(3),
+    saveBytes: times(4.5),
   },
 ];
 

@@ -252,8 +252,15 @@ onEveryBuild('pairs_pull computes the pairwise loss and its gradient', (lab) => 
       return sum;
     };
     const [U, places] = [lab.output(new Float32Array(count * width)), lab.input(z)];
-    const own = [lab.input(Int32Array.from(pairs)), 0.5, margin, places, U] as const;
-    close(lab.kernels.pairs_pull(3, width, ...own), cost(z), 1e-5, 'cost');
+    const losses = lab.output(new Float64Array(count));
+    const list = lab.input(Int32Array.from(pairs));
+    const pull = (first: number, last: number) =>
+      lab.kernels.pairs_pull(3, width, list, 0.5, margin, first, last, places, U, losses);
+    // The first range splits two pairs.
+    const head = pull(0, 3);
+    assert.ok(lab.f32(U + 12 * width, (count - 3) * width).every((x) => x === 0));
+    close(head + pull(3, count), cost(z), 1e-5, 'cost');
+    close(lab.f64(losses, count)[0]! + lab.f64(losses, count)[2]!, cost(z), 1e-5, 'losses');
     const slope = Array.from(z, (_, at) => {
       const moved = (by: number) => Array.from(z, (x, i) => (i === at ? x + by : x));
       return (cost(moved(1e-5)) - cost(moved(-1e-5))) / 2e-5;

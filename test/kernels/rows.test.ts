@@ -23,6 +23,24 @@ onEveryBuild('rows_oldest returns the minimum clock of the listed remote rows', 
   assert.is(oldest([], 0, 0), 0x7fff_ffff);
 });
 
+onEveryBuild('rows_scatter: row rows[i] of the table becomes row i', (lab) => {
+  const [table, from] = [floats(5 * 8, createTestPrng(1)), floats(2 * 8, createTestPrng(2))];
+  const base = lab.output(table);
+  lab.kernels.rows_scatter(2, 32, lab.input(Int32Array.of(4, 1)), base, lab.input(from));
+  const want = [
+    table.subarray(0, 8),
+    from.subarray(8),
+    table.subarray(16, 32),
+    from.subarray(0, 8),
+  ];
+  same(
+    lab.f32(base, 40),
+    want.flatMap((part) => [...part]),
+    'table',
+  );
+  lab.check('scatter');
+});
+
 onEveryBuild('rows_gather: row i of the result is row rows[i] of the table', (lab) => {
   for (const columns of rowFloats) {
     for (const count of [0, 1, 2, 7, 40]) {

@@ -61,4 +61,23 @@ for (const line of lines) {
   });
 }
 
+// These hosts exchange rows in two levels. Some have no tree, and with 7 partitions some have no rows.
+for (const line of [
+  `isolation-forest ${classes} --n-estimators 7 --max-samples 20 --bootstrap`,
+  `isolation-forest ${wide} --n-estimators 30 --max-samples all`,
+  `dml ${classes} --rank 2 --pairs 30 --passes 4`,
+  `medlda ${texts} --topics 3 --passes 2`,
+]) {
+  test(`determinism: ${line.replace(/ \S+/, '')} is bit-identical on 10 hosts`, async () => {
+    for (const partitions of [7, 23]) {
+      const job = parseTrainJob(`${line} --consistency bsp --partitions ${partitions}`);
+      const train = async (threads: readonly number[]) => {
+        const { modelHash, objective } = (await trainSimulated(job, threads, noFaults)).done;
+        return { modelHash, objective };
+      };
+      assert.equal(await train([2, 1, 1, 3, 1, 1, 1, 1, 2, 1]), await train([1]));
+    }
+  });
+}
+
 test.run();

@@ -122,6 +122,7 @@ export const modelArguments = {
   near_search: ['count', 'd', 'rows', 'first', 'last', 'total', 'points', 'own', 'k', 'lists', 'candidates', 'work', 'ranked', 'voters'],
   near_votes: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'scores'],
   near_shares: ['count', 'k', 'most', 'lists', 'targets', 'weights', 'K', 'prior', 'scores'],
+  pairs_pull: ['count', 'width', 'pairs', 'weight', 'margin', 'first', 'last', 'Z', 'U', 'losses'],
   rows_squares: ['count', 'd', 'rows', 'out'],
   rows_likeness: ['count', 'd', 'm', 'gamma', 'rows', 'landmarks', 'norms', 'rowBytes', 'z'],
   triangle_inverse: ['n', 'L', 'rowBytes', 'out', 'work'],

@@ -27,7 +27,7 @@ import { takeSamples } from '../../core/holdout/subset.ts';
 import { project } from '../project.ts';
 import { resolveDirectionCount } from '../pca/directions.ts';
 import { lanczosProgram } from '../pca/lanczos/program.ts';
-import { drawPairs, readPairs } from './pairs.ts';
+import { asPairs, drawPairs, readPairs } from './pairs.ts';
 import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
@@ -96,6 +96,27 @@ async function computePrincipalAxes(
   };
   const { buffers } = await run(session, lanczosProgram, { data, partitions, options: pcaOptions });
   return buffers.vectors.byteOffset;
+}
+
+/** Reads the pairs from their files, or else draws them. */
+async function preparePairs(
+  session: Session,
+  data: Samples,
+  {
+    similar,
+    dissimilar,
+    ...draws
+  }: Readonly<
+    Record<'similar' | 'dissimilar', string | undefined> & Record<'count' | 'seed', number>
+  >,
+) {
+  if (similar === undefined && dissimilar === undefined) return drawPairs(session, data, draws);
+  if (similar === undefined || dissimilar === undefined)
+    return throwConfigError(msg`--similar and --dissimilar must be used together`);
+  return {
+    near: await readPairs(session, similar, data.rows),
+    far: await readPairs(session, dissimilar, data.rows),
+  };
 }
 
 /** Addresses of the column scales, the principal components, the initial L, and the preconditioner if there is one. */
@@ -273,16 +294,7 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
     });
     if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
     const { similar, dissimilar, lambda, margin, pairs: count } = modelOptions;
-    if ((similar === undefined) !== (dissimilar === undefined)) {
-      throwConfigError(msg`--similar and --dissimilar must be used together`);
-    }
-    const pairs =
-      similar === undefined
-        ? drawPairs(session, data, { count, seed })
-        : {
-            near: await readPairs(session, similar, data.rows),
-            far: await readPairs(session, dissimilar!, data.rows),
-          };
+    const pairs = await preparePairs(session, data, { similar, dissimilar, count, seed });
     const start = await prepareStart(session, request, { rank, partitions });
     const { scales, axes } = start;
     const programOptions = {
@@ -314,9 +326,15 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
       data.classes.length > 0 && similar === undefined
         ? await findBestBlend(session, data, { axes, trained: fitted })
         : undefined;
-    // A single pass evaluates the objective of the blend.
-    if (blend !== undefined)
-      runResult = await fit({ ...programOptions, initialMap: blend, isScaled: true }, 1);
+    if (blend !== undefined) {
+      // A single pass evaluates the objective of the blend, on the same pairs.
+      const { near, far } = runResult.buffers;
+      const selected = { near: asPairs(near), far: asPairs(far) };
+      runResult = await fit(
+        { ...programOptions, ...selected, initialMap: blend, isScaled: true },
+        1,
+      );
+    }
     const [objective = NaN] = runResult.buffers.results;
     const tensors = { matrix: runResult.buffers.matrix.byteOffset, scales };
     const trained = toTrainedModel(tensors.matrix);

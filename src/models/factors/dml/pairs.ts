@@ -14,6 +14,13 @@ function allocatePairs({ host }: Session, rows: ArrayLike<number>, choices = 1):
   return { at, count: rows.length / (1 + choices), choices };
 }
 
+/** Pairs of rows that are in the arena. */
+export const asPairs = ({ byteOffset, length }: Int32Array): Pairs => ({
+  at: byteOffset,
+  count: length / 2,
+  choices: 1,
+});
+
 /** Number of candidates for the second row of a pair; the candidate nearest to the first row is taken. */
 const candidateCount = 20;
 

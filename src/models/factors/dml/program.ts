@@ -3,8 +3,10 @@
 //
 //   z = L s x        u_i = Σ_pairs ∂ of the pair's term by z_i        ∂ by L = Σ_i u_i (s x_i)ᵀ
 //
+// A worker computes u of its own rows, from the pairs that contain one of them. So a host needs z only of its halo (halo.ts).
 // L-BFGS gives the steps. L is stored by columns, d × width f64.
-import { splitRange } from '../../../base/ranges.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import type { Setup } from '../../../engine/program/program.ts';
@@ -14,9 +16,10 @@ import {
   viewPairs,
   type LbfgsHistory,
 } from '../../core/optimizers/lbfgs.ts';
-import { hostParts } from '../../core/parallel/phases.ts';
-import { f32, f64, i32, viewRecord } from '../../core/solver/buffers.ts';
-import { Solver, type Steps, type TaskCall } from '../../core/solver/solver.ts';
+import { hostOfWorker, listHostBounds, rangeItems } from '../../core/parallel/phases.ts';
+import { exchangeFromLeader, onLeader, runInStages } from '../../core/parallel/stages.ts';
+import { callKernel, f32, f64, i32, viewRecord } from '../../core/solver/buffers.ts';
+import { defineState, Solver, type Steps, type TaskCall } from '../../core/solver/solver.ts';
 import { axpy, clear, copy } from '../../core/solver/vectors.ts';
 import {
   forEachRowBlock,
@@ -26,6 +29,7 @@ import {
   productBytes,
   paddedWidth,
 } from '../products.ts';
+import { createHalo } from './halo.ts';
 
 /** `count` lists of i32 row indices: a row, then `choices` candidates. The row is paired with its nearest candidate. */
 export type Pairs = { readonly at: number; readonly count: number; readonly choices: number };
@@ -63,8 +67,8 @@ const solver = new Solver({
   name: 'dml',
   shape: computeShape,
   gathersRows: true,
-  perRow: ({ width }) => ({ z: f32(width), u: f32(width) }),
-  buffers: ({ d, rank, width, near, far, data }) => ({
+  perRow: ({ width }) => ({ z: f32(width), u: f32(width), losses: f64(1) }),
+  buffers: ({ d, rank, width, data }) => ({
     ...factorBuffers(data, width),
     sums: f64(d * width),
     origin: f32(d + 4),
@@ -74,13 +78,13 @@ const solver = new Solver({
     vectors: f64((5 + 2 * historySize) * d * width),
     matrix: f32(rank * d),
     results: f64(3),
-    near: i32(2 * near.count),
-    far: i32(2 * far.count),
   }),
+  local: ({ near, far }) => ({ near: i32(2 * near.count), far: i32(2 * far.count) }),
   constants: ['origin'],
   workBytes: ({ data, width }) => productBytes(data, width),
 });
 type Driver = typeof solver.Driver;
+type Worker = typeof solver.Worker;
 
 /** The optimizer's vectors, in the order in which checkpoints store them. */
 function viewVectors({ buffers: { vectors }, shape: { d, width } }: Driver) {
@@ -96,25 +100,113 @@ function viewVectors({ buffers: { vectors }, shape: { d, width } }: Driver) {
   };
 }
 
-const embedRows = solver.task(
+/** The items of some partitions, if `count` items are split into all. */
+const findShare = ({ partitions }: Worker, count: number, { first, last }: Range): Range => ({
+  first: splitRange(count, partitions, first).first,
+  last: splitRange(count, partitions, last).first,
+});
+
+/** Gives every host all of an array, which has `count` items and is split like the partitions. */
+function gatherShares(ctx: Worker, { byteOffset, byteLength }: ArrayBufferView, count: number) {
+  const shards = listHostBounds(ctx, count).map((item) => item * (byteLength / count));
+  ctx.allGather({ at: byteOffset, shards });
+}
+
+/** Pairs the first row of each list with its nearest candidate. It needs z of all rows. */
+function selectPairs(ctx: Worker, partitions: Range): void {
+  for (const name of ['near', 'far'] as const) {
+    const [{ count, choices, at }, pairs] = [ctx.shape[name], ctx.buffers[name]];
+    const { first, last } = findShare(ctx, count, partitions);
+    const lists = at + 4 * (1 + choices) * first;
+    const addresses = [lists, ctx.buffers.z.byteOffset, pairs.byteOffset + 8 * first] as const;
+    ctx.kernels.pairs_nearest(last - first, choices, ctx.shape.width, ...addresses);
+    gatherShares(ctx, pairs, count);
+  }
+}
+
+/** Lists with one candidate are pairs already. */
+function viewRowPairs(
+  { arena, shape, buffers }: Driver | Worker,
+  name: 'near' | 'far',
+): Int32Array {
+  const { at, count, choices } = shape[name];
+  return choices === 1 ? arena.i32.subarray(at / 4, at / 4 + 2 * count) : buffers[name];
+}
+
+/** Adds the terms of some pairs to `losses`, and their gradients to u, for a range of rows. Returns the sum of the terms. */
+function pullPairs(
+  ctx: Driver | Worker,
+  name: 'near' | 'far',
+  terms: Range & Readonly<Record<'lambda' | 'margin', number>>,
+): number {
+  const { z: Z, u: U, losses } = ctx.buffers;
+  const pairs = viewRowPairs(ctx, name);
+  const {
+    width,
+    [name]: { count },
+  } = ctx.shape;
+  const weight = terms.lambda / count;
+  return callKernel(ctx, 'pairs_pull', { count, width, pairs, weight, Z, U, losses }, terms);
+}
+
+/** Computes u of a worker's rows. Returns the objective of each partition, whose sum does not depend on the workers. */
+function computeRowGradients(ctx: Worker, partitions: Range): readonly number[] {
+  const { u, losses } = ctx.buffers;
+  const { width } = ctx.shape;
+  const { lambda, margin } = ctx.options;
+  const rows = findShare(ctx, ctx.data.rows, partitions);
+  clear(ctx, u.subarray(rows.first * width, rows.last * width));
+  clear(ctx, losses.subarray(rows.first, rows.last));
+  pullPairs(ctx, 'near', { ...rows, lambda: 1, margin: 0 });
+  pullPairs(ctx, 'far', { ...rows, lambda, margin });
+  return rangeItems(partitions).map((index) => {
+    const { first, last } = ctx.partition(index);
+    return ctx.kernels.f64_sum(last - first, losses.byteOffset + 8 * first);
+  });
+}
+
+const getHalo = defineState((ctx: Worker) => {
+  const pairs = [viewRowPairs(ctx, 'near'), viewRowPairs(ctx, 'far')];
+  const [rank, bounds] = [hostOfWorker(ctx, ctx.worker), listHostBounds(ctx, ctx.data.rows)];
+  const rowBytes = 4 * ctx.shape.width;
+  return createHalo(ctx, { rank, bounds, pairs, table: ctx.buffers.z.byteOffset, rowBytes });
+});
+
+/** What follows once a host has z of its own rows. `all`: every host gets z of all rows; `pairs`: and selects the pairs. */
+type Purpose = 'all' | 'pairs' | 'gradient';
+
+const embedRows = solver.workerTask(
   'embed',
   { reads: ['V', 'panels', 'origin'], extents: ({ data, width }) => factorExtents(data, width) },
-  (ctx, rows) => {
+  (ctx, partitions, purpose: Purpose) => {
     const { buffers } = ctx;
     const { width } = ctx.shape;
-    const workspace = {
-      width,
-      work: ctx.work.byteOffset,
-      origin: buffers.origin.byteOffset,
-      sums: 0,
+    const origin = buffers.origin.byteOffset;
+    const workspace = { width, work: ctx.work.byteOffset, origin, sums: 0 };
+    const embed = () => {
+      for (const index of rangeItems(partitions)) {
+        ctx.partition(index).scan((chunk) =>
+          forEachRowBlock(ctx, chunk, workspace, ({ first, count, z, multiply }) => {
+            multiply(buffers);
+            ctx.arena.copy(chunk.z + first * width * 4, z, count * width * 4);
+          }),
+        );
+      }
+      if (purpose !== 'gradient') gatherShares(ctx, buffers.z, ctx.data.rows);
     };
-    rows.scan((chunk) =>
-      forEachRowBlock(ctx, chunk, workspace, ({ first, count, z, multiply }) => {
-        multiply(buffers);
-        ctx.arena.copy(chunk.z + first * width * 4, z, count * width * 4);
-      }),
-    );
-    ctx.shareArray(buffers.z.subarray(rows.first * width, rows.last * width));
+    const exchangeHalo = [
+      () => exchangeFromLeader(ctx, () => getHalo(ctx).pack()),
+      onLeader(ctx, () => getHalo(ctx).unpack()),
+    ];
+    const stages = {
+      all: [],
+      pairs: [() => selectPairs(ctx, partitions)],
+      gradient: [
+        ...(ctx.hosts.length > 1 ? exchangeHalo : []),
+        () => computeRowGradients(ctx, partitions),
+      ],
+    };
+    return runInStages(ctx, [embed, ...stages[purpose]]) as readonly number[];
   },
 );
 
@@ -144,10 +236,11 @@ export const dmlProgram = solver.program(['matrix', 'results'], function* (ctx) 
     options.tolerance * options.lambda * options.margin,
     Number.MIN_VALUE,
   );
-  map.setMatrix(options.axes);
-  yield* map.projectRows();
-  map.selectPairs(options.near, 'near');
-  map.selectPairs(options.far, 'far');
+  const selectsPairs = options.near.choices > 1 || options.far.choices > 1;
+  if (selectsPairs) {
+    map.setMatrix(options.axes);
+    yield* map.projectRows('pairs');
+  }
 
   /** Backtracking line search from `start` along `direction`. Returns the objective at the last point tried. */
   function* lineSearch(state: State, slope: number) {
@@ -164,8 +257,9 @@ export const dmlProgram = solver.program(['matrix', 'results'], function* (ctx) 
 
   const { value, pass, fall } = yield* walkPasses<DmlOptions, TaskCall, unknown, State>(ctx, {
     *begin() {
-      if (options.initialMap !== options.axes) map.setMatrix(options.initialMap);
-      if (!options.isScaled && options.initialMap !== options.axes) yield* map.projectRows();
+      const isProjected = selectsPairs && options.initialMap === options.axes;
+      if (!isProjected) map.setMatrix(options.initialMap);
+      if (!options.isScaled && !isProjected) yield* map.projectRows('all');
       if (!options.isScaled) map.scaleToMargin();
       return { value: yield* map.evaluate(), pass: 1, fall: 1, next: 0, steps: [] };
     },
@@ -205,24 +299,12 @@ function recordStep(ctx: Driver, vectors: Vectors, history: LbfgsHistory): void 
   axpy(ctx, -1, vectors.startGradient, y);
 }
 
-/** Sends each host u of its own rows. */
-function scatterRowGradients(ctx: Driver): void {
-  const offset = (partition: number) =>
-    splitRange(ctx.data.rows, ctx.partitions, partition).first * ctx.shape.width;
-  for (const [host, { first: worker }] of ctx.hosts.entries()) {
-    const { first, last } = hostParts(ctx, ctx.partitions, host);
-    ctx.shareArray(ctx.buffers.u.subarray(offset(first), offset(last)), worker);
-  }
-}
-
 /** The map L at `point`, and operations on L and the pairs. */
 function createLinearMap(ctx: Driver, { point, gradient }: Vectors) {
   const { arena, kernels, options, buffers } = ctx;
   const { d, rank, width } = ctx.shape;
-  const { lambda, margin, scales, preconditioner } = options;
-  const [near, far] = [buffers.near.byteOffset, buffers.far.byteOffset];
-  const [nearCount, farCount] = [options.near.count, options.far.count];
-  const [V, Z, U] = [buffers.V.byteOffset, buffers.z.byteOffset, buffers.u.byteOffset];
+  const { margin, scales, preconditioner } = options;
+  const V = buffers.V.byteOffset;
   const columnFactors = buffers.columnFactors.byteOffset;
   clear(ctx, buffers.origin);
   for (let j = 0; j < d; j++) {
@@ -233,21 +315,16 @@ function createLinearMap(ctx: Driver, { point, gradient }: Vectors) {
   }
 
   /** Computes z of all rows. */
-  function* projectRows(): Steps<void> {
+  function* projectRows(purpose: Purpose) {
     kernels.basis_floats(d, width, columnFactors, width * 8, point.byteOffset, V);
     packFactor(ctx, width);
-    yield* embedRows(ctx);
-    clear(ctx, buffers.u);
+    return yield* embedRows(ctx, purpose);
   }
   return {
     projectRows,
     /** Computes the objective of L and its gradient. */
     *evaluate(): Steps<number> {
-      yield* projectRows();
-      const value =
-        kernels.pairs_pull(nearCount, width, near, 1 / nearCount, 0, Z, U) +
-        kernels.pairs_pull(farCount, width, far, lambda / farCount, margin, Z, U);
-      scatterRowGradients(ctx);
+      const value = sumBy((yield* projectRows('gradient')).flat());
       yield* sumGradient(ctx);
       const sums = buffers.sums.byteOffset;
       kernels.basis_scale(d, width, columnFactors, width * 8, sums, width * 8, gradient.byteOffset);
@@ -262,13 +339,10 @@ function createLinearMap(ctx: Driver, { point, gradient }: Vectors) {
       kernels.basis_floats(d, width, buffers.factors.byteOffset, width * 8, point.byteOffset, V);
       kernels.factor_rows(rank, d, width, V, buffers.matrix.byteOffset);
     },
-    /** Pairs the first row of each list with its nearest candidate. */
-    selectPairs({ count, choices, at }: Pairs, to: 'near' | 'far'): void {
-      kernels.pairs_nearest(count, choices, width, at, Z, buffers[to].byteOffset);
-    },
-    /** Scales L so that the mean squared distance of dissimilar pairs equals the margin. */
+    /** Scales L so that the mean squared distance of dissimilar pairs equals the margin. It needs z of all rows. */
     scaleToMargin(): void {
-      const meanDistance = kernels.pairs_pull(farCount, width, far, 1 / farCount, 0, Z, U);
+      const terms = { first: 0, last: ctx.data.rows, lambda: 1, margin: 0 };
+      const meanDistance = pullPairs(ctx, 'far', terms);
       if (meanDistance > 0) axpy(ctx, Math.sqrt(margin / meanDistance) - 1, point, point);
     },
   };
