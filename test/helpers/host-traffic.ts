@@ -188,9 +188,7 @@ function watchHost(host: JobHost, counts: HostCounts, allGather: World['allGathe
     onCanEndEarly: () => enter('evaluate'),
     async onTrained({ outcome: { trained } }: Trained) {
       enter('save');
-      const tensors = trained.tensors.filter(
-        (tensor) => !isShardedTensor(tensor) && !tensor.isRootOnly,
-      );
+      const tensors = trained.tensors.filter((tensor) => !isShardedTensor(tensor));
       counts.copyHashes[rank] = await hashModel(arena, { ...trained, tensors });
     },
   };

@@ -116,8 +116,7 @@ function createWriter(
   };
   const tryInShares: ModelSaver['tryInShares'] = async (scored) => {
     const { trained } = scored;
-    const isCopied = world.size > 1 && !trained.tensors.some(({ isRootOnly }) => isRootOnly);
-    if (!isCopied || !isSavedInParts(trained)) return undefined;
+    if (world.size === 1 || !isSavedInParts(trained)) return undefined;
     return writeScored(job.out, scored, world).catch((thrown: unknown) => {
       warn(msg`${splitLines(getMessage(thrown))[0]}; rank 0 saves the model alone`);
       return undefined;

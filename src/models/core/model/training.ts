@@ -35,8 +35,6 @@ export type Tensor = {
   readonly type?: TensorType;
   /** The rows on this host, if the tensor is distributed over the hosts. */
   readonly own?: Range;
-  /** True if only rank 0 has the tensor. Other hosts then cannot write parts of the model. */
-  readonly isRootOnly?: boolean;
   /**
    * Set if the rows are not stored in order. Gathers this host's rows in [first, last). Saving calls it for one range
    * at a time, so it may reuse one buffer.
