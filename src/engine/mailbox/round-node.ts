@@ -12,7 +12,9 @@
 import { upTo } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Steps } from '../../base/steps.ts';
+import { mayRead } from '../parameter-server/freshness.ts';
 import { RowSet } from '../parameter-server/row-set.ts';
+import { readPolicy } from '../parameter-server/table.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 import type { ActorContext } from '../runtime/context.ts';
 import { findFirstCreatedClock } from '../runtime/created-tables.ts';
@@ -51,6 +53,8 @@ export class RoundNode {
   /** The host that joined last, as far as this one knows: in the current round, and in the one before. */
   #straggler = 0;
   #lastStraggler: number | undefined;
+  /** Rounds in a row at whose end this host had finished a later clock already, and its clock at the end of the last one. */
+  #lead = { rounds: 0, clock: 0 };
 
   constructor(
     actor: ActorContext,
@@ -115,7 +119,7 @@ export class RoundNode {
       if (round === undefined) {
         // See round-handover.ts. A worker registers a table before it ends that clock, so the clock is read first.
         const clock = Math.min(this.#readHostClock(), findFirstCreatedClock(this.#actor));
-        if (clock <= this.#clock) return;
+        if (clock <= this.#clock || this.#defers(clock)) return;
         yield* this.#join(clock);
       } else if (this.#awaited === undefined) yield* this.#finishStep(round);
       else return;
@@ -133,6 +137,19 @@ export class RoundNode {
   #readHostClock(): number {
     const { plan, control } = this.#actor;
     return plan.lockStep ? control.minPushed() : control.minClock();
+  }
+
+  /**
+   * A host that stays ahead would join early and wait, so its next clock would miss the round: reads would be staler than they
+   * need be. It finishes that clock first, if nothing can hold its workers back and no partner has begun.
+   */
+  #defers(clock: number): boolean {
+    const { plan, control } = this.#actor;
+    if (this.#lead.rounds < 2 || clock !== this.#lead.clock || !this.#inbox.isEmpty) return false;
+    if (clock >= this.#totalClocks || clock === control.barrierClock()) return false;
+    if (plan.policy.consistency === 'auto' || findFirstCreatedClock(this.#actor) < Infinity)
+      return false;
+    return mayRead(readPolicy(plan.tables, plan.policy), clock, this.#clock);
   }
 
   *#join(clock: number): Steps {
@@ -225,6 +242,8 @@ export class RoundNode {
     });
     this.#round = undefined;
     this.#clock = clock;
+    const hostClock = this.#readHostClock();
+    this.#lead = { rounds: hostClock > clock ? this.#lead.rounds + 1 : 0, clock: hostClock };
     this.#lastStraggler = this.#straggler === rank ? undefined : this.#straggler;
     for (const table of this.#changed.keys()) control.setTableClock(table, clock);
     control.setShardClock(clock);

@@ -51,6 +51,10 @@ export class RoundInbox {
     }
   }
 
+  get isEmpty(): boolean {
+    return [...this.#deliveries.values()].every(({ length }) => length === 0);
+  }
+
   /** The first of `senders` whose next delivery is not complete. */
   findMissing(senders: readonly number[]): number | undefined {
     return senders.find((sender) => this.#deliveries.get(sender)?.[0]?.message.last !== true);

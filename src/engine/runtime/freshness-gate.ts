@@ -36,7 +36,7 @@ export type Gate = {
   fetchedClock(table: TablePlan, reads: Reads): number | undefined;
   /** True if the pushes of `clock` see all clocks before it. */
   isBarrier(clock: number): boolean;
-  /** If `clock` is a barrier, makes the round before it exchange all replicated rows. Call it before that round's clock ends. */
+  /** If `clock` is a barrier, makes the round before it start at once, and exchange all replicated rows. Call it before that round's clock ends. */
   announceBarrier(clock: number): void;
   /** Lets fetched rows leave the cache, once the push has its copy of them. */
   release(): void;
@@ -255,8 +255,7 @@ export function createGate(actor: ProgramActorContext): Gate {
     },
     isBarrier,
     announceBarrier(clock) {
-      if (cluster?.replication && clock < cluster.clocks && isBarrier(clock))
-        control.setBarrierClock(clock);
+      if (cluster && clock < cluster.clocks && isBarrier(clock)) control.setBarrierClock(clock);
     },
     recordClockTimes: bound.finished,
   };

@@ -6,6 +6,7 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { planRoundSteps, type RoundStep } from '../../../src/engine/mailbox/round-plan.ts';
 import { compileKernels } from '../../../src/engine/memory/kernels.ts';
 import type { TableSpec } from '../../../src/engine/parameter-server/types.ts';
+import type { TableView } from '../../../src/engine/parameter-server/views.ts';
 import { defineProgram, type PartitionWork } from '../../../src/engine/program/program.ts';
 import { defaultSendOptions } from '../../../src/engine/runtime/plan.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
@@ -123,18 +124,17 @@ test('rounds: bulk-synchronous runs are bit-identical to those of two hosts', ()
     );
 });
 
-test('rounds: a host gets a row back whose deltas cancel on the way', () => {
-  const [threads, rows] = [upTo(16).fill(1), 16];
+/** Runs `push` with staleness 1 on 16 hosts, of which rank 0 is slow. The table "sums" has a row for each. */
+function runSums(clocks: number, push: (sums: TableView, work: PartitionWork) => void) {
+  const threads = upTo(16).fill(1);
   const program = defineProgram<unknown, PartitionWork, null>({
-    name: 'cancel',
-    tables: () => [{ name: 'sums', rows, columns: 1, type: 'i32' }],
-    clocks: () => 1,
+    name: 'sums',
+    tables: () => [{ name: 'sums', rows: 16, columns: 1, type: 'i32' }],
+    clocks: () => clocks,
     start: () => null,
-    push(ctx, { partition }) {
-      for (const row of upTo(rows)) ctx.table('sums').inc(row, [partition % 2 ? 1 : -1]);
-    },
+    push: (ctx, work) => push(ctx.table('sums'), work),
   });
-  const source = { program: { builtIn: 'cancel' }, userKernels: undefined, canary: undefined };
+  const source = { program: { builtIn: 'sums' }, userKernels: undefined, canary: undefined };
   const policy = { consistency: 'essp', staleness: 1 } as const;
   const request = {
     ...source,
@@ -162,7 +162,7 @@ test('rounds: a host gets a row back whose deltas cancel on the way', () => {
               memory: getHostMemory(rank),
               request,
               place: { rank, size: 16, run: 1, threads, sending: defaultSendOptions },
-              pushMs: () => 1,
+              pushMs: () => (rank === 0 ? 30 : 10),
               changed: () => changed(rank),
             }),
         );
@@ -171,14 +171,28 @@ test('rounds: a host gets a row back whose deltas cancel on the way', () => {
       sampled: () => undefined,
     },
   );
-  for (const { host } of alive) {
-    const { at, rowBytes } = host.plan.tables[0]!;
-    assert.ok(host.finished, host.describe());
-    assert.equal(
-      upTo(rows).map((row) => host.arena.i32[(at + row * rowBytes) / 4]),
-      upTo(rows).fill(0),
-    );
+  for (const { host } of alive) assert.ok(host.finished, host.describe());
+  return alive.map(({ host }) => host);
+}
+
+test('rounds: a host gets a row back whose deltas cancel on the way', () => {
+  const rows = upTo(16);
+  const hosts = runSums(1, (sums, { partition }) => {
+    for (const row of rows) sums.inc(row, [partition % 2 ? 1 : -1]);
+  });
+  for (const { arena, plan } of hosts) {
+    const { at, rowBytes } = plan.tables[0]!;
+    assert.ok(rows.every((row) => arena.i32[(at + row * rowBytes) / 4] === 0));
   }
+});
+
+test('rounds: a slow host reads all earlier clocks of hosts that stay ahead', () => {
+  const seen: number[] = [];
+  runSums(9, (sums, { partition }) => {
+    if (partition === 0) seen.push(sums.get(6)[0]!);
+    sums.inc(partition, [1]);
+  });
+  assert.equal(seen.slice(6), [6, 7, 8]);
 });
 
 test.run();
