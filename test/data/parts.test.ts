@@ -61,6 +61,76 @@ test('a folder of part files loads as one table, in numeric order', async () => 
   assert.is((await inspectFile(folder, {}, getTestHost())).rows, 4);
 });
 
+/** Rows in the formats that a single file is recognized by. */
+const spellings: Record<
+  string,
+  (rows: readonly (readonly [number, number, string])[]) => string | Uint8Array
+> = {
+  libsvm: (rows) => rows.map(([a, b, y]) => `${y} 1:${a} 3:${b}\n`).join(''),
+  'libsvm with queries': (rows) =>
+    `# rows\n${rows.map(([a, b, y]) => `${y} qid:1 1:${a} 3:${b}\n`).join('')}`,
+  'a table with a header': (rows) => `a|b|y\n${rows.map((row) => `x${row.join('|x')}\n`).join('')}`,
+  'a table without a header': (rows) => rows.map((row) => `${row.join()}\n`).join(''),
+  'numbers between blanks': (rows) => rows.map((row) => `${row.join(' ')}\n`).join(''),
+  JSON: (rows) => rows.map(([a, b, y]) => `${JSON.stringify({ a, b, y })}\n`).join(''),
+  ARFF: (rows) =>
+    `@relation r\n@attribute a numeric\n@attribute b numeric\n@attribute y {0,1}\n@data\n${rows.join('\n')}\n`,
+  Parquet: (rows) => {
+    const columnData = ['a', 'b', 'y'].map((name, j) => ({
+      name,
+      data: rows.map((row) => row[j]),
+    }));
+    return new Uint8Array(parquetWriteBuffer({ columnData }));
+  },
+};
+
+for (const [format, spell] of Object.entries(spellings)) {
+  test(`a folder of parts loads as its files do, whatever their extension: ${format}`, async () => {
+    for (const extension of ['', '.svm', '.txt', '.dat.gz']) {
+      const files = upTo(3).map((part) => {
+        const content = spell(
+          upTo(12).map((i) => [1 + ((7 * i) % 5), 1 + ((part + i) % 3), `${i % 2}`]),
+        );
+        return [`day${part}${extension}`, extension.endsWith('gz') ? gzipSync(content) : content];
+      });
+      const { folder, paths } = writeFolder(Object.fromEntries(files));
+      const { rows } = await load([folder]);
+      assert.equal([rows.length, rows], [36, (await load(paths)).rows], extension);
+    }
+  });
+}
+
+test('ratings and word counts have parts with any extension, but numbered documents and images are no table', async () => {
+  const writeParts = (name: string, spell: (part: number) => string | Uint8Array) =>
+    writeFolder(Object.fromEntries(upTo(3).map((part) => [`${part}.${name}`, spell(part)]))).folder;
+  const ratings = writeParts('dat', (part) =>
+    upTo(9)
+      .map((i) => `${part + 1}::${i + 1}::${1 + (i % 5)}\n`)
+      .join(''),
+  );
+  assert.is((await loadPlainRatings(getTestHost(), [ratings])).count, 27);
+  assert.is(
+    (
+      await listPartFiles(
+        writeParts('ldac', (part) => `2 0:1 ${part + 1}:2\n`),
+        true,
+      )
+    )?.parts.length,
+    3,
+  );
+  const prose = (part: number) =>
+    `Dear Sir,Madam\nticket ${part} is still open.\nPlease, call me at 10:30\n`;
+  const others = [
+    writeParts('txt', prose),
+    writeParts('txt', (part) => `ticket ${part} is open`),
+    writeParts('txt.gz', (part) => gzipSync(prose(part))),
+    writeParts('png', () => 'a,y\n1,2\n'),
+  ];
+  for (const folder of others)
+    for (const mayBeDocuments of [false, true])
+      assert.is(await listPartFiles(folder, mayBeDocuments), undefined);
+});
+
 test('folders that are not plain part folders are rejected', async () => {
   const table = 'a,y\n7,u\n3,v\n';
   const splits = writeFolder({ 'train.csv': table, 'test.csv': table });

@@ -1,11 +1,9 @@
 // Expands the paths of a load to files: a folder, a prefix or a wildcard that holds one table stands for its parts.
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { FileList, FileLists, PartFile, RemoteFiles } from '../../base/files/address.ts';
-import { readFirstBytes } from '../../base/files/bytes.ts';
-import { isCompressed } from '../../base/packed-formats.ts';
+import { imageNamePattern } from '../images/header.ts';
 import type { LoadNote } from '../tasks.ts';
 import type { Store } from './commit-logs.ts';
 import { selectCommitted } from './commits.ts';
@@ -13,35 +11,13 @@ import { describeLocalLakeTable } from './lake-tables.ts';
 import { isLeftover } from './leftovers.ts';
 import {
   arePartsOfTable,
-  hasPartName,
   isDataFile,
   isMarkerFile,
   isPartFolder,
   isTableFolder,
-  lacksExtension,
   sortParts,
 } from './part-names.ts';
-import { expandPaths, isFolder, listFolder, type NamedFile } from './paths.ts';
-import { matchSignature } from './signatures.ts';
-
-/** Bytes that are read of a file without an extension. */
-const HEAD_BYTES = 4096;
-
-/** True if files without an extension are tables, not texts or images. The first two decide. */
-function lookLikeTables(files: readonly NamedFile[], mayBeDocuments: boolean): boolean {
-  const heads = files
-    .slice(0, 2)
-    .map(({ path }) => attempt(() => readFirstBytes(path, HEAD_BYTES)) ?? Buffer.alloc(0));
-  const lines = heads.map((head) => head.toString('latin1').split(/\r?\n/, 1)[0]!);
-  if (lines.every((line) => /^(PAR1|ARROW1)/.test(line))) return true;
-  if (mayBeDocuments) return false;
-  const arePacked = heads
-    .map(matchSignature)
-    .every((format) => typeof format === 'string' && (format === 'gzip' || isCompressed(format)));
-  const [shorter = '', longer = ''] = lines.toSorted((a, b) => a.length - b.length);
-  const shareHeader = /^[^\0]*[,;\t|]\S[^\0]*$/.test(shorter) && longer.startsWith(shorter);
-  return arePacked || shareHeader || lines.every((line) => line.startsWith('{"'));
-}
+import { expandPaths, isFolder, listFolder } from './paths.ts';
 
 async function rejectLakeTable(path: string, folders: readonly string[]): Promise<void> {
   const problem = await describeLocalLakeTable(folders);
@@ -71,15 +47,18 @@ export async function listPartFiles(
   const entries = await listFolder(folder);
   // A folder can have a million images: rule it out by its top level, before examining each file.
   const mayBelong = (entry: (typeof entries)[number]) =>
-    entry.isFolder
-      ? isPartFolder(join(root, entry.name))
-      : hasPartName(entry, true) || isLeftover(entry.name);
+    entry.isFolder ? isPartFolder(join(root, entry.name)) : !imageNamePattern.test(entry.name);
   if (!entries.filter(isDataFile).every(mayBelong)) return undefined;
   const all = await expandPaths([folder]);
   const candidates = sortParts(all.filter((file) => isDataFile(file) && file.bytes > 0));
   const { files, warning } = await selectCommitted(candidates, disk, join(folder, '.'));
-  const areBareTables = lookLikeTables(files.filter(lacksExtension), mayBeDocuments);
-  if (!isTableFolder(root, { all, files }, { mayBeDocuments, areBareTables })) return undefined;
+  const isTable = (areBareTables: boolean) =>
+    isTableFolder(root, { all, files }, { mayBeDocuments, areBareTables });
+  if (!isTable(false)) {
+    if (!isTable(true)) return undefined;
+    const { holdRecords } = await import('#node-lazy/data/convert/part-contents');
+    if (!holdRecords(files, mayBeDocuments)) return undefined;
+  }
   await rejectLakeTable(
     folder,
     files.map(({ path }) => dirname(path)),

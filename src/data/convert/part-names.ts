@@ -6,6 +6,7 @@
 // (part-files.ts) and for prefixes in a bucket (remote/parts.ts).
 import { basename } from 'node:path';
 import type { PartFile } from '../../base/files/address.ts';
+import { imageNamePattern } from '../images/header.ts';
 import { findPartitionColumns, isPartitionFolder } from './hive-partitions.ts';
 import { compareText, type NamedFile } from './paths.ts';
 
@@ -50,8 +51,9 @@ export const isPartFolder = (path: string): boolean =>
 
 const stripCompression = ({ name }: Named) => basename(name).replace(COMPRESSION, '');
 
-export const lacksExtension = (file: Named): boolean =>
-  !/\.[a-z]\w*$/i.test(stripCompression(file));
+const findExtension = (file: Named) => /\.[a-z]\w*$/i.exec(stripCompression(file))?.[0];
+
+export const lacksExtension = (file: Named): boolean => findExtension(file) === undefined;
 
 export function hasPartName(file: Named, isMarked: boolean): boolean {
   const name = stripCompression(file);
@@ -90,7 +92,7 @@ export const arePartsOfTable = (files: readonly PartFile[]): boolean =>
 type Evidence = {
   /** Each file could be a document, so numbered names alone do not make a table. */
   readonly mayBeDocuments: boolean;
-  /** The files without an extension are known to be tables. */
+  /** The files are known to be tables, so they may have no extension, or all the same unknown one. */
   readonly areBareTables: boolean;
 };
 
@@ -107,7 +109,9 @@ export function isTableFolder(
   const folders = files.flatMap(({ name }) =>
     [...name.matchAll(/\//g)].map(({ index }) => `${root}/${name.slice(0, index)}`),
   );
-  const isBare = (file: Named) => areBareTables && lacksExtension(file);
+  const isOneType = new Set(files.map(findExtension)).size === 1;
+  const isBare = (file: Named) =>
+    areBareTables && (lacksExtension(file) || (isOneType && !imageNamePattern.test(file.name)));
   const arePartNames = files.every((file) => isBare(file) || hasPartName(file, isMarked));
   if (files.length === 0 || !arePartNames || !folders.every(isPartFolder)) return false;
   if (isMarked) return true;
