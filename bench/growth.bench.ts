@@ -1,9 +1,10 @@
-// How a host's messages, bytes and memory grow with the cluster, at a fixed share of the data. Hosts are simulated, so
-// the counts do not depend on the machine. test/jobs/simulation/growth.test.ts states their bounds.
+// How a host's messages, bytes, memory and loading time grow with the cluster, at a fixed share of the data. Hosts are
+// simulated, so the counts do not depend on the machine. test/jobs/simulation/growth.test.ts states their bounds.
 //
 //   --jobs A,B      of test/helpers/growth-jobs.ts; default: all
 //   --hosts 4,16    --workers 1    --rows 256    the hosts, and the workers and training rows of each
-//   --heap load     also measures the heap in these phases
+//   --heap load     measures the heap in these phases, instead of the loader's processor time
+//   --only-load     ends each job before it trains, which allows large shares
 //   --sources       lists the traffic by program and collective
 //   --options="…"   further options of `train`
 import { parseArgs } from 'node:util';
@@ -19,6 +20,7 @@ const { values } = parseArgs({
     rows: { type: 'string' },
     heap: { type: 'string', default: '' },
     options: { type: 'string', default: '' },
+    'only-load': { type: 'boolean' },
     sources: { type: 'boolean' },
     smoke: { type: 'boolean' },
   },
@@ -28,6 +30,7 @@ const setup = {
   workers: +values.workers,
   rows: Number(values.rows) || undefined,
   options: values.options,
+  onlyLoads: values['only-load'],
 };
 
 const trafficHeader = ['messages', 'kB', 'its rank', 'over the median'];
@@ -39,7 +42,7 @@ const formatTraffic = (messages: readonly number[], bytes: readonly number[]) =>
 ];
 
 function printPhases(name: string, all: readonly HostCounts[]): void {
-  const rows = phases.flatMap((phase) =>
+  const rows = phases.slice(0, setup.onlyLoads ? 1 : undefined).flatMap((phase) =>
     all.map((counts) => {
       const program = phase === 'train' ? counts.mainProgram : undefined;
       const clocks = program && `${counts.clocks.get(program)} clocks of ${program}`;
@@ -49,11 +52,20 @@ function printPhases(name: string, all: readonly HostCounts[]): void {
         ...formatTraffic(counts.sum('messages', phase), counts.sum('bytes', phase)),
         digits(Math.max(...counts.arenaBytes[phase]) / 1000),
         heapPhases.includes(phase) ? digits(counts.heapBytes[phase] / 1000) : '-',
+        phase === 'load' && !heapPhases.includes(phase) ? digits(counts.loadMs) : '-',
         clocks ? `${digits(counts.messagesPerClock)} in ${clocks}` : '-',
       ];
     }),
   );
-  const header = ['phase', 'hosts', ...trafficHeader, 'arena kB', 'heap kB', 'messages per clock'];
+  const header = [
+    'phase',
+    'hosts',
+    ...trafficHeader,
+    'arena kB',
+    'heap kB',
+    'CPU ms',
+    'messages per clock',
+  ];
   table(`${name}: the busiest host, sent plus received`, header, rows);
 }
 
@@ -68,10 +80,11 @@ function printSources(name: string, { size, sources }: HostCounts): void {
 for (const name of values.jobs.split(',')) {
   await reportFailure(name, async () => {
     if (!(name in growthJobs)) throw new Error(`the jobs are ${Object.keys(growthJobs).join()}`);
-    // Otherwise the heap would include the code that the first job loads.
-    if (heapPhases.length > 0) await measureGrowthJob(name, { ...setup, hosts: 2 });
+    const sizes = values.hosts.split(',').map(Number);
+    // Otherwise the first heap and time would include loading and compiling the code.
+    await measureGrowthJob(name, { ...setup, hosts: sizes[0]! });
     const all: HostCounts[] = [];
-    for (const hosts of values.hosts.split(',').map(Number))
+    for (const hosts of sizes)
       all.push((await measureGrowthJob(name, { ...setup, hosts, heapPhases })).counts);
     printPhases(name, all);
     if (values.sources) for (const counts of all) printSources(name, counts);

@@ -3,7 +3,9 @@
 //
 //   host 0    work ── value ──▶ │ work ── value ──▶ │ … done ──▶ │
 //   host 1    work ── value ──▶ │ work ── fault ──▶ │            both throw host 1's fault
+import { concatArrays } from './concat.ts';
 import { fromFault, toFault, type Fault } from './errors.ts';
+import { limits } from './limits.ts';
 import { createValueDecoder, createValueEncoder } from './message-pack.ts';
 import { splitRange } from './ranges.ts';
 import type { GatherOptions, World } from './world.ts';
@@ -64,6 +66,27 @@ export async function broadcast<T>(world: World, compute: () => Promise<T>): Pro
   const sent = send(appendTag(tags.value, encode(value)));
   await sent.catch(() => undefined);
   return value;
+}
+
+/**
+ * Rank 0's plain data, on all hosts; the others pass `undefined`. It scatters a long message, whose shards the hosts then
+ * all-gather, so its traffic does not grow with the hosts.
+ */
+export async function broadcastValue<T>(
+  comm: Communicator,
+  root: { readonly value: T } | undefined,
+): Promise<T> {
+  if (comm === singleHostComm) return root!.value;
+  const empty = new Uint8Array(0);
+  const bytes = root ? encode(root.value) : empty;
+  const hosts = await comm.gather(bytes.length <= limits.relayedBytesMax ? bytes : empty);
+  if (hosts[0]!.length > 0) return decode(hosts[0]!) as T;
+  const shards = hosts.map((_, host) => {
+    const { first, last } = splitRange(bytes.length, hosts.length, host);
+    return bytes.subarray(first, last);
+  });
+  const [own] = await comm.allToAll(shards);
+  return decode(concatArrays(await comm.gather(own!), Uint8Array)) as T;
 }
 
 /**

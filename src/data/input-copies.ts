@@ -7,7 +7,7 @@
 // So nothing is read of files on a shared disk or in a bucket.
 import { createHash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
-import type { Communicator } from '../base/collective.ts';
+import { broadcastValue, type Communicator } from '../base/collective.ts';
 import { SystemError } from '../base/errors.ts';
 import { isAddress, toLocalPath, type PartFile } from '../base/files/address.ts';
 import { READ_CHUNK_BYTES } from '../base/files/bytes.ts';
@@ -134,8 +134,8 @@ async function hashFile({ path, bytes }: InputFile, share: number, { remote }: P
   }
 }
 
-const broadcastValue = async <T>({ rank, comm }: Context, value: T) =>
-  (await comm.allGather(rank === 0 ? value : null))[0]!;
+const fetchFromRoot = <T>({ rank, comm }: Context, value: T) =>
+  broadcastValue(comm, rank === 0 ? { value } : undefined);
 
 type Pair = { readonly file: InputFile; readonly copy: InputFile | undefined };
 
@@ -157,7 +157,7 @@ async function compareContents(all: readonly Pair[], context: Context): Promise<
   const hashes = await mapConcurrently(pairs, limits.concurrentFiles, async ({ copy }) =>
     copy ? hashFile(copy, share, context) : null,
   );
-  const expected = await broadcastValue(context, hashes);
+  const expected = await fetchFromRoot(context, hashes);
   const other = pairs.find((_, i) => hashes[i] && expected[i] && hashes[i] !== expected[i]);
   if (other === undefined) return;
   const actual = `it has the same size but different content on ranks 0 and ${context.rank}`;
@@ -177,7 +177,7 @@ export async function verifyCopies(
     for (const { parts } of await listNamedPaths(named, context))
       own.push(await describeFiles(parts, context));
   }
-  const pairs = (await broadcastValue(context, own)).flatMap((files, at) =>
+  const pairs = (await fetchFromRoot(context, own)).flatMap((files, at) =>
     matchFiles(files, own[at] ?? [], context).map((copy, i) => ({ file: files[i]!, copy })),
   );
   await compareContents(pairs, context);

@@ -1,4 +1,5 @@
 // A host's bookkeeping follows its own share. Of the other hosts it gets totals, whose size does not depend on the data.
+import { gzipSync } from 'node:zlib';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -7,6 +8,8 @@ import type { Probe } from '../../src/data/probe/shapes.ts';
 import { createRowPermutation } from '../../src/data/shuffle/permutation.ts';
 import type { LoaderTask } from '../../src/data/tasks.ts';
 import { upTo } from '../../src/base/lists.ts';
+import { decodeDeltas, encodeDeltas } from '../../src/data/load/deltas.ts';
+import { probeFiles } from '../../src/data/load/files.ts';
 import type { FilePlan } from '../../src/data/load/parse-tasks.ts';
 import { withSession, type LoadHost } from '../../src/data/load/session.ts';
 import { parseShare } from '../../src/data/load/shares.ts';
@@ -60,6 +63,62 @@ test('load: ten times the hosts and data add no tasks, blocks or bytes per peer'
   const [few, many] = [await parseMocked(4), await parseMocked(40)];
   assert.equal([many.tasks, many.blocks], [few.tasks, few.blocks]);
   assert.ok(many.bytesPerPeer <= few.bytesPerPeer, JSON.stringify([few, many]));
+});
+
+/** Probes gzipped parts on four hosts. Returns the bytes that rank 1 receives, its probes, and the files that it has mirrored. */
+async function probeParts(parts: number, columns: number) {
+  const lines = [upTo(columns).map((j) => `x${j}`), upTo(columns), upTo(columns)];
+  const text = gzipSync(`${lines.join('\n')}\n`);
+  const paths = upTo(parts).map((part) => put(getTestHost(), text, `p${part}.csv.gz`));
+  let bytes = 0;
+  const worlds = fakeWorlds(4, { onMessage: (_, to, length) => (bytes += to === 1 ? length : 0) });
+  const hosts = await Promise.all(
+    worlds.map((world) =>
+      withSession({ ...getTestHost(), world }, {}, async (session) => {
+        const probes = await probeFiles(session, paths, { purpose: 'samples' });
+        return { probes, local: paths.filter((path) => session.files.resolvePath(path) !== path) };
+      }),
+    ),
+  );
+  return { bytes, ...hosts[1]! };
+}
+
+test("load: another host's file costs its name and a few numbers, whatever its columns", async () => {
+  const [few, many] = [await probeParts(8, 200), await probeParts(24, 200)];
+  // The name of the file, and that of its unpacked text.
+  const bytesPerFile = (many.bytes - few.bytes) / 16 - 2 * many.probes[0].path.length;
+  assert.ok(bytesPerFile < 60, `${bytesPerFile}`);
+  assert.is(many.probes.at(-1)!.shape, many.probes[0].shape);
+  assert.is(many.local.length, 6 + 1, 'its own files, and the first');
+});
+
+test('load: deltas restore values that gain, lose and change fields', () => {
+  const values = [
+    { a: { b: [1], c: 2 } },
+    { a: { b: [1] }, d: null },
+    { a: 3 },
+    { a: { b: [2] } },
+    {},
+  ];
+  for (const base of [null, ...values])
+    assert.equal(decodeDeltas(base, encodeDeltas<object>(base, values)), values);
+});
+
+test('load: rank 0 sends a long list about twice, to any number of hosts', async () => {
+  const list = upTo(5000).map((part) => `part-${part}`);
+  let bytes = 0;
+  const worlds = fakeWorlds(20, {
+    onMessage: (from, _, length) => (bytes += from === 0 ? length : 0),
+  });
+  const lists = await Promise.all(
+    worlds.map((world) =>
+      withSession({ ...getTestHost(), world }, {}, (session) =>
+        session.broadcast(() => Promise.resolve(list)),
+      ),
+    ),
+  );
+  assert.equal(lists.at(-1), list);
+  assert.ok(bytes < 2.1 * list.join().length, `${bytes}`);
 });
 
 test('load: counts are exact up to 2³¹ − 1 rows, and more are refused after the first pass', async () => {

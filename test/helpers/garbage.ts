@@ -1,6 +1,7 @@
 // Measures the garbage that only a full collection frees. A thread grows by it for a long time.
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { sumBy } from '../../src/base/lists.ts';
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
@@ -24,11 +25,13 @@ export async function measurePromotedBytes(count: number, call: (index: number) 
   return (oldBytes() - before) / count;
 }
 
-/** The bytes of this thread's reachable objects and buffers. */
+/** The bytes of this thread's reachable objects and buffers, without compiled code. */
 export function readLiveBytes(): number {
+  // Otherwise V8 frees the code of earlier work between two readings.
+  setFlagsFromString('--no-flush-bytecode');
   // The second collection waits until the first has freed its buffers.
   collect();
   collect();
-  const { heapUsed, arrayBuffers } = process.memoryUsage();
-  return heapUsed + arrayBuffers;
+  const spaces = getHeapSpaceStatistics().filter((space) => !/code|trusted/.test(space.space_name));
+  return sumBy(spaces, (space) => space.space_used_size) + process.memoryUsage().arrayBuffers;
 }

@@ -21,7 +21,7 @@ type Bound = { read(counts: HostCounts): number; limit: Limit; minHosts?: number
 const bounds = {
   // A round between runs takes 3, 8, 14 and 30 packets, and brings a few totals of every host.
   loadMessages: { read: busiest('messages', 'load'), limit: times(3) },
-  loadBytes: { read: busiest('bytes', 'load'), limit: times(1.2, 12 * kB) },
+  loadBytes: { read: busiest('bytes', 'load'), limit: times(1.2, 9 * kB) },
   loadMemory: { read: memory('load'), limit: times(1.2, 2 * kB) },
   imbalance: { read: (counts) => computeImbalance(counts.sum('bytes', 'train')), limit: () => 1.5 },
   messagesPerClock: { read: (counts) => counts.messagesPerClock, limit: times(2.2) },
@@ -41,9 +41,14 @@ type Exception = { jobs: string; reason: string } & Partial<Record<keyof typeof 
 /** The costs that are known to grow. Their limits are a little above today's counts. */
 const exceptions: readonly Exception[] = [
   {
-    jobs: 'loader loader-strings',
-    reason: 'every host gets the list of files, and all categories until a column has its maximum',
-    loadBytes: times(1.2, 36 * kB),
+    jobs: 'loader-categories loader-strings',
+    reason: 'strings take more passes, and hosts get all categories until a column has its maximum',
+    loadBytes: times(1.2, 13 * kB),
+  },
+  {
+    jobs: 'loader-categories',
+    reason: 'the smallest table is not checked for leaked rows',
+    evaluateMessages: times(4),
   },
   {
     jobs: 'loader-strings',

@@ -50,6 +50,15 @@ const formats = {
       return [price, spell(site), spell(device), Number(price + prng.below(50) > 70)].join();
     },
   },
+  /** Like `log`, but a few hosts already see all categories. */
+  shop: {
+    suffix: 'csv',
+    header: 'price,site,device,label',
+    formatRow({ below }) {
+      const price = below(100);
+      return [price, spell(below(100)), spell(below(20)), Number(price + below(50) > 70)].join();
+    },
+  },
   /** Every host adds new users. A row is four ratings. */
   ratings: {
     suffix: 'csv',
@@ -72,6 +81,7 @@ const formats = {
 /** By name: the model, the format of its data, and its options. */
 export const growthJobs: Readonly<Record<string, string>> = {
   loader: 'naive-bayes classes',
+  'loader-categories': 'boosting shop --n-estimators 1 --max-depth 2',
   'loader-strings': 'boosting log --n-estimators 1 --max-depth 2',
   logistic: 'logistic classes --lambda 0.001 --max-iter 4',
   'logistic-sparse': 'logistic clicks --lambda 0.001 --max-iter 3',
@@ -150,7 +160,7 @@ export const measureGrowthJob = (name: string, setup: GrowthSetup) =>
     );
     const { chunkBytes } = limits;
     // Small chunks give each host several parse tasks, as large files do.
-    Object.assign(limits, { chunkBytes: isLoader ? 2048 : 16_384 });
+    Object.assign(limits, { chunkBytes: isLoader ? Math.min(chunkBytes, 8 * rows) : 16_384 });
     try {
       return { ...(await measureHostTraffic(job, setup)), card: (await readCardAt(job.out!)).card };
     } finally {

@@ -41,6 +41,11 @@ type Source = { readonly phase: Phase; readonly program?: string; readonly kind:
 type Traffic = Readonly<Record<'messages' | 'bytes', number[]>>;
 type OnMessage = (kind: string, from: number, to: number, bytes: number) => void;
 
+function readProcessorMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
 export class HostCounts {
   /** Clocks of the training, by program. */
   readonly clocks = new Map<string, number>();
@@ -50,6 +55,9 @@ export class HostCounts {
   readonly heapBytes: Record<Phase, number> = { load: 0, train: 0, evaluate: 0, save: 0 };
   /** By rank: the hash of the model's tensors that every host must have. */
   readonly copyHashes: string[] = [];
+  /** A host's processor time for loading: also a mean. It includes the collections that `heapBytes` needs. */
+  loadMs = 0;
+  #startMs = 0;
   readonly size: number;
   readonly #sources = new Map<string, Source & Traffic>();
 
@@ -57,6 +65,15 @@ export class HostCounts {
     this.size = size;
     const zeros = () => upTo(size).fill(0);
     this.arenaBytes = { load: zeros(), train: zeros(), evaluate: zeros(), save: zeros() };
+  }
+
+  startLoading(): void {
+    this.#startMs = readProcessorMs();
+  }
+
+  /** Hosts load in lockstep, so the first to finish stops the clock. */
+  finishLoading(): void {
+    this.loadMs ||= (readProcessorMs() - this.#startMs) / this.size;
   }
 
   get sources(): readonly (Source & Traffic)[] {
@@ -155,13 +172,20 @@ export function connectDispatchers(size: number, onMessage: OnMessage) {
 }
 
 /** Follows one host through the phases of its job. */
-function watchHost(host: JobHost, counts: HostCounts, allGather: World['allGather']) {
+function watchHost(
+  host: JobHost,
+  counts: HostCounts,
+  { allGather, onlyLoads }: Pick<World, 'allGather'> & Pick<MeasuredCluster, 'onlyLoads'>,
+) {
   const { arena, world } = host;
   const { rank } = world;
   let phase: Phase = 'load';
   const enter = (next: Phase) => {
     const peaks = counts.arenaBytes[phase];
     peaks[rank] = Math.max(peaks[rank]!, arena.mark() - arena.layout.arenaAt);
+    if (next === phase) return;
+    counts.finishLoading();
+    if (onlyLoads) throw new SystemError('ERR_ABORTED', 'the data is loaded');
     phase = next;
   };
   const { release } = arena;
@@ -204,11 +228,13 @@ export type MeasuredCluster = {
   readonly workers?: number;
   /** The phases whose `heapBytes` to measure, at the cost of a garbage collection in each round. */
   readonly heapPhases?: readonly Phase[];
+  /** Ends the job before it trains. It then has no results. */
+  readonly onlyLoads?: boolean | undefined;
 };
 
 /** Trains on simulated hosts. The results are by rank. */
 export async function measureHostTraffic(job: TrainJob, measured: MeasuredCluster) {
-  const { hosts: size, workers = 1, heapPhases = [] } = measured;
+  const { hosts: size, workers = 1, heapPhases = [], onlyLoads } = measured;
   const [counts, threads] = [new HostCounts(size), upTo(size).fill(workers)];
   const [module, { signal }] = [compileKernels('release'), new AbortController()];
   setMaxListeners(0, signal);
@@ -243,12 +269,16 @@ export async function measureHostTraffic(job: TrainJob, measured: MeasuredCluste
     counts.heapBytes[phase] = Math.max(counts.heapBytes[phase], bytes);
   };
   const watchers: readonly ReturnType<typeof watchHost>[] = hosts.map((host, rank) =>
-    watchHost(host, counts, (...gather) => {
-      sampleHeap(watchers[rank]!.getPhase());
-      return dispatchers[rank]!.gather(...gather);
+    watchHost(host, counts, {
+      onlyLoads,
+      allGather(...gather) {
+        sampleHeap(watchers[rank]!.getPhase());
+        return dispatchers[rank]!.gather(...gather);
+      },
     }),
   );
   const train = { ...job, threads: workers, byWork: undefined, watched: true };
+  counts.startLoading();
   const jobs = watchers.map((watcher, rank) =>
     trainJob(train, { ...hooks, ...watcher.hooks }).catch((error: unknown) => {
       const fault = toFault(new SystemError('ERR_PEER_LOST', `rank ${rank} has failed`));
@@ -256,5 +286,9 @@ export async function measureHostTraffic(job: TrainJob, measured: MeasuredCluste
       throw error;
     }),
   );
-  return { results: await awaitAllHosts(jobs), counts };
+  const results = await awaitAllHosts(jobs).catch((error: unknown) => {
+    if (onlyLoads && toFault(error).code === 'ERR_ABORTED') return [];
+    throw error;
+  });
+  return { results, counts };
 }

@@ -4,7 +4,7 @@ import { formatTruncatedList } from '../../base/lists.ts';
 import type { Session } from '../load/session.ts';
 import { findRoleCandidates } from '../probe/roles.ts';
 import { deduplicateNames, scanFirstRows } from '../probe/csv.ts';
-import { listHeadings, type CsvShape } from '../probe/shapes.ts';
+import { haveSameHeadings, listHeadings, type CsvShape } from '../probe/shapes.ts';
 import { foldName } from '../table/rewritten-names.ts';
 import {
   convertFile,
@@ -158,9 +158,11 @@ export function planAlignment(
   files: readonly InspectedPart[],
   request: ProbeRequest,
 ): ReadonlyMap<string, (session: Session) => Promise<FileInspection>> {
-  const { path, emptyColumns = [] } = files[0]!.inspection.probe;
-  if (files.length === 1 && parsePartitions(path).size + emptyColumns.length === 0)
-    return new Map();
+  const first = files[0]!.inspection.probe;
+  const isAligned = ({ inspection: { probe } }: InspectedPart) =>
+    haveSameHeadings(probe, first) &&
+    parsePartitions(probe.path).size + (probe.emptyColumns?.length ?? 0) === 0;
+  if (files.every(isAligned)) return new Map();
   const parts = describeParts(reporter, files, request);
   const isSamples = request.purpose === 'samples';
   // Files of ratings are read by their own names, in any order.

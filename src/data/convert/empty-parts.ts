@@ -9,9 +9,10 @@ export function dropEmptyParts(
   { notify }: Pick<Session, 'notify'>,
   parts: readonly InspectedPart[],
 ): readonly InspectedPart[] {
-  if (parts.length === 1) return parts;
   const probes = parts.map(({ inspection }) => inspection.probe);
-  const headings = new Set(probes.filter((probe) => !hasNoRows(probe)).flatMap(listHeadings));
+  if (parts.length === 1 || !probes.some(hasNoRows)) return parts;
+  const lists = new Set(probes.filter((probe) => !hasNoRows(probe)).map(listHeadings));
+  const headings = new Set([...lists].flat());
   const isExpected = arePartsOfTable(parts);
   return parts.filter(({ path, inspection: { probe } }) => {
     if (!hasNoRows(probe)) return true;

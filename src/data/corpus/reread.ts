@@ -26,6 +26,7 @@ export async function rereadStart(
   bytes: number,
 ): Promise<Uint8Array> {
   if (typed !== undefined) {
+    await session.files.link(path);
     const source = { path, place: session.files.resolvePath(path), text: session.given.get(path) };
     const table = { ...typed, chunks: await listTypedChunks(session, path, typed) };
     return session.ask({ kind: 'excerpt', ...source, table, bytes });

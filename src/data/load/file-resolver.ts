@@ -46,6 +46,26 @@ function listTaskPaths(task: LoaderTask): readonly string[] {
   return 'place' in task && task.place !== undefined ? [task.place] : [];
 }
 
+/** Makes another host's file readable. Undefined for any other file. */
+type Linker = (path: string) => Promise<void> | undefined;
+
+/** Calls a linker once for each file, at its first use. */
+function createLinks() {
+  let linker: Linker | undefined;
+  const started = new Map<string, ReturnType<Linker>>();
+  return {
+    setLinker(next: Linker | undefined) {
+      linker = next;
+      started.clear();
+    },
+    /** Must precede `resolvePath` for any file of a table but the first. */
+    async link(path: string) {
+      if (linker && !started.has(path)) started.set(path, linker(path));
+      await started.get(path);
+    },
+  };
+}
+
 type FileResolverOptions = {
   readonly remote?: RemoteFiles | undefined;
   readonly fileLists?: FileLists | undefined;
@@ -69,8 +89,10 @@ export function createFileResolver(
   };
   const resolvePath = (path: string) => aliases.get(path) ?? originalPath(path);
   let shareBytes = Infinity;
+  const links = createLinks();
 
   return {
+    ...links,
     remote,
     fileLists,
     /** Local path of the file that messages call `path`. */
@@ -112,10 +134,10 @@ export function createFileResolver(
     },
     /** Fetches a file, or its bytes [first, bytesMax), and returns its local path. */
     async fetchFile(path: string, bytesMax = Infinity, first = 0) {
-      const localPath = resolvePath(path);
-      const from = sparse.get(localPath);
+      await links.link(path);
+      const from = sparse.get(resolvePath(path));
       await from?.fetchRange(first, Math.min(from.bytes, bytesMax));
-      return localPath;
+      return from?.place ?? resolvePath(path);
     },
     /** Removes the mirrored files, and all other temporary files of this host. */
     close: scratch.close,

@@ -71,6 +71,7 @@ export const weighTask = ({ source: { endsAt, chunkBytes, typed }, chunk }: Pars
 export async function openTaskList(session: Session, plan: FilePlan) {
   const { probe, rules, together: parts = 1, measured } = plan;
   const chunkBytes = session.pool.chunkBytes * parts;
+  await session.files.link(probe.path);
   const source = { ...createSource(session, probe), chunkBytes, parts };
   const common = {
     kind: 'parse' as const,

@@ -1,12 +1,13 @@
 // Probes the files of a load. Each file has one owner: the host that will parse most of it. Only the owner downloads,
-// unpacks and probes it. A host that needs a few of its rows fetches their unpacked text from the owner.
+// unpacks and probes it. A host that needs a few of its rows fetches their unpacked text from the owner. Of the other
+// files a host keeps only how their probes differ (deltas.ts).
 //
 //   rank 0   lists the parts ─▶ │ sizes ─▶ │ probes parts 0…3 ─▶ │ aligns their columns ─▶ │
 //   rank 1                      │ sizes ─▶ │ probes parts 4…7 ─▶ │ aligns their columns ─▶ │
 import type { PartFile } from '../../base/files/address.ts';
 import { findIndices, mapConcurrently, sumBy } from '../../base/lists.ts';
 import { once } from '../../base/once.ts';
-import { planAlignment } from '../convert/align-parts.ts';
+import { planAlignment, type InspectedPart } from '../convert/align-parts.ts';
 import {
   convertFile,
   detectFormat,
@@ -20,7 +21,9 @@ import { findDeviatingParts } from '../convert/nested-parts.ts';
 import { arePartsOfTable } from '../convert/part-names.ts';
 import { resetTextFlags } from '../convert/text-flags.ts';
 import { requireSameSize } from '../input-copies.ts';
+import { hasNoRows } from '../probe/shapes.ts';
 import type { LoadNote } from '../tasks.ts';
+import { decodeDeltas, encodeDeltas } from './deltas.ts';
 import { detectShare, findEarlierLead, reviseEncodings } from './detect-parts.ts';
 import { statFileSize } from './file-resolver.ts';
 import type { Session } from './session.ts';
@@ -28,7 +31,7 @@ import { assignHosts } from './shared-tasks.ts';
 import { limits } from '../../base/limits.ts';
 
 /** `path` is rank 0's name of the file. `copy`: this host's, if it has the file. `isFile`: not a pipe. */
-type OwnedPart = PartFile & {
+type OwnedPart = Pick<PartFile, 'path'> & {
   readonly owner: number;
   readonly copy: string | undefined;
   readonly isFile: boolean;
@@ -64,10 +67,10 @@ async function assignOwners(
     (rank, i) => rank === world.rank && !(mayOwn && sizes[i] === weights[i]),
   );
   const declined = new Set((await comm.allGather(lacking)).flat());
-  const owned = parts.map((part, i) => {
+  const owned = parts.map(({ path }, i) => {
     const owner = i === 0 || declined.has(i) ? 0 : ranks[i]!;
     return {
-      ...part,
+      path,
       owner,
       isFile: typeof sizes[i] === 'number',
       copy: sizes[i] === 'none' ? undefined : copies[i],
@@ -85,38 +88,68 @@ function toOutline(inspection: FileInspection): FileInspection {
   return { ...inspection, probe: { ...probe, typed: { ...typed, chunks, isOutline: true } } };
 }
 
-/** Runs `inspect` on each host, and returns the results of all by path. Rank 0 reports the notes of all. */
+const withPath = (inspection: FileInspection, path: string): FileInspection => ({
+  ...inspection,
+  probe: { ...inspection.probe, path },
+});
+
+/** The inspections of all hosts. All have the paths, so they send their numbers. Rank 0 reports the `notes` of all. */
+async function exchangeInspections(
+  session: Session,
+  parts: OwnedParts,
+  { own, notes }: { readonly own: readonly FileInspection[]; readonly notes: readonly LoadNote[] },
+): Promise<readonly FileInspection[]> {
+  const { world, comm } = session;
+  const paths = [...parts.keys()];
+  const numbers = new Map(paths.map((path, i) => [path, i]));
+  const files = own.map(({ probe }) => numbers.get(probe.path)!);
+  numbers.clear();
+  const outlines = own.map((one) => withPath(toOutline(one), ''));
+  const base = await session.broadcast(() =>
+    Promise.resolve(outlines.find(({ probe }) => !hasNoRows(probe)) ?? null),
+  );
+  const hosts = await comm.allGather({ files, deltas: encodeDeltas(base, outlines), notes });
+  if (world.rank === 0) hosts.flatMap((host) => host.notes).forEach(session.notify);
+  return hosts.flatMap((host, rank) =>
+    rank === world.rank
+      ? own
+      : decodeDeltas(base, host.deltas).map((one, i) => withPath(one, paths[host.files[i]!]!)),
+  );
+}
+
+/** Runs `inspect` on each host, and returns the results of all by path. */
 async function gatherInspections(
   session: Session,
+  parts: OwnedParts,
   inspect: (session: Session) => Promise<readonly FileInspection[]>,
 ): Promise<ReadonlyMap<string, FileInspection>> {
   const notes: LoadNote[] = [];
   const isRoot = session.world.rank === 0;
-  const found = await inspect(
-    isRoot ? session : { ...session, notify: (note) => notes.push(note) },
-  );
-  const hosts = await session.comm.allGather({ found: found.map(toOutline), notes });
-  if (isRoot) hosts.flatMap((host) => host.notes).forEach(session.notify);
-  const all = hosts.flatMap((host, rank) => (rank === session.world.rank ? found : host.found));
+  const own = await inspect(isRoot ? session : { ...session, notify: (note) => notes.push(note) });
+  const all =
+    session.world.size === 1 ? own : await exchangeInspections(session, parts, { own, notes });
   return new Map(all.map((one) => [one.probe.path, one]));
 }
 
 /** Probes the files on their owners. */
-async function detectParts(session: Session, parts: OwnedParts, request: ProbeRequest) {
+async function detectParts(
+  session: Session,
+  { parts, areParts }: { readonly parts: OwnedParts; readonly areParts: boolean },
+  request: ProbeRequest,
+) {
   const { world, texts, tableStart } = session;
-  const all = [...parts.values()];
-  const own = all.filter(({ owner }) => owner === world.rank);
+  const own = [...parts.values()].filter(({ owner }) => owner === world.rank);
   const paths = own.map(({ path }) => path);
   const share = {
     paths,
-    areParts: tableStart !== undefined || arePartsOfTable(all),
+    areParts: tableStart !== undefined || areParts,
     findEarlierLead: once(() => findEarlierLead(session, paths, request)),
   };
   if (tableStart?.needsLead) await share.findEarlierLead();
   for (const { path, isFile } of own)
     texts.of(path).defersGuess = isFile && (parts.size > 1 || tableStart !== undefined);
   const detect = () =>
-    gatherInspections(session, (host) =>
+    gatherInspections(session, parts, (host) =>
       detectShare(host, share, { ...request, mayBeEmpty: parts.size > 1 }),
     );
   const detected = await detect();
@@ -127,23 +160,40 @@ async function detectParts(session: Session, parts: OwnedParts, request: ProbeRe
 async function reconcileLists(
   session: Session,
   detected: ReadonlyMap<string, FileInspection>,
-  { request, isOwn }: { readonly request: ProbeRequest; readonly isOwn: (path: string) => boolean },
+  { request, parts }: { readonly request: ProbeRequest; readonly parts: OwnedParts },
 ): Promise<ReadonlyMap<string, FileInspection>> {
   const { paths, knownColumns } = findDeviatingParts(
     Array.from(detected.values(), ({ probe }) => probe),
   );
   if (paths.length === 0) return detected;
-  const [{ files, texts }, own] = [session, paths.filter(isOwn)];
+  const { files, texts, world } = session;
+  const own = paths.filter((path) => parts.get(path)!.owner === world.rank);
   for (const path of own) {
     files.alias(path, files.originalPath(path));
     texts.forget(path);
   }
   const detect = (host: Session) =>
     detectShare(host, { paths: own, areParts: true, knownColumns }, request);
-  return new Map([...detected, ...(await gatherInspections(session, detect))]);
+  return new Map([...detected, ...(await gatherInspections(session, parts, detect))]);
 }
 
-/** Makes the files of other owners readable on this host. */
+/** Probes the files of `plan` again, on their owners. */
+async function alignParts(
+  session: Session,
+  { parts, table }: { readonly parts: OwnedParts; readonly table: readonly InspectedPart[] },
+  plan: ReturnType<typeof planAlignment>,
+): Promise<readonly FileInspection[]> {
+  if (plan.size === 0) return table.map(({ inspection }) => inspection);
+  const steps = [...plan].filter(([path]) => parts.get(path)!.owner === session.world.rank);
+  const aligned = await gatherInspections(session, parts, (host) =>
+    mapConcurrently(steps, host.pool.threads + limits.remoteConnections, ([, align]) =>
+      align(host),
+    ),
+  );
+  return table.map(({ path, inspection }) => aligned.get(path) ?? inspection);
+}
+
+/** Makes the files of other owners readable on this host. It reads few of them, so most wait for their first use. */
 async function linkParts(
   session: Session,
   parts: OwnedParts,
@@ -152,9 +202,8 @@ async function linkParts(
   const { world, files, texts, whole } = session;
   // Unpacking again costs less than receiving all of the text, or than one host sending it to all.
   const mayUnpack = whole || [...parts.values()].every(({ owner }) => owner === 0);
-  for (const { probe, place, packing, known, table } of inspections) {
+  const link = async ({ probe, place, packing, known, table }: FileInspection) => {
     const { path, owner, copy } = parts.get(probe.path)!;
-    if (owner === world.rank) continue;
     const text = texts.of(path);
     if (copy === undefined || (place !== undefined && !(packing && mayUnpack))) {
       await files.mirror(path, probe.bytes, { rank: owner, path: place ?? path });
@@ -164,7 +213,14 @@ async function linkParts(
     }
     if (table !== undefined) text.table = table;
     resetTextFlags(text, known);
-  }
+  };
+  const others = inspections.filter(({ probe }) => parts.get(probe.path)!.owner !== world.rank);
+  const byPath = new Map(others.map((one) => [one.probe.path, one]));
+  files.setLinker((path) => (byPath.has(path) ? link(byPath.get(path)!) : undefined));
+  // The first file describes the table. Images and idx files are read without parse tasks.
+  for (const [i, { probe }] of inspections.entries())
+    if (i === 0 || probe.format === 'images' || probe.format === 'idx')
+      await files.link(probe.path);
 }
 
 /** Probes the files, and gives them the same columns. All hosts call this, and get the same result. */
@@ -181,14 +237,17 @@ export async function probeParts(
   const copies = listed.map(({ path }, i) => (isExpanded ? path : (named[i] ?? path)));
   const mayJoin = mayHaveLabelFile(listed, request);
   const parts = await assignOwners(session, listed, { copies, isDivided: !mayJoin });
-  const isOwn = (path: string) => parts.get(path)!.owner === world.rank;
-  const separate = await detectParts(session, parts, request);
+  const separate = await detectParts(
+    session,
+    { parts, areParts: arePartsOfTable(listed) },
+    request,
+  );
   const found = mayJoin
-    ? await gatherInspections(session, (host) =>
+    ? await gatherInspections(session, parts, (host) =>
         joinLabelFile(host, world.rank === 0 ? [...separate.values()] : [], request),
       )
     : separate;
-  const detected = await reconcileLists(session, found, { request, isOwn });
+  const detected = await reconcileLists(session, found, { request, parts });
   const all = listed.flatMap((part) => {
     const inspection = detected.get(part.path);
     return inspection === undefined ? [] : [{ ...part, inspection }];
@@ -199,13 +258,11 @@ export async function probeParts(
   if (kept.length === 0)
     await session.broadcast(() => detectFormat(session, all[0]!.path, request));
   const table = kept.length === 0 ? all.slice(0, 1) : kept;
-  const steps = [...planAlignment(reporter, table, request)].filter(([path]) => isOwn(path));
-  const aligned = await gatherInspections(session, (host) =>
-    mapConcurrently(steps, host.pool.threads + limits.remoteConnections, ([, align]) =>
-      align(host),
-    ),
+  const inspections = await alignParts(
+    session,
+    { parts, table },
+    planAlignment(reporter, table, request),
   );
-  const inspections = table.map(({ path, inspection }) => aligned.get(path) ?? inspection);
   await linkParts(session, parts, inspections);
   return inspections;
 }

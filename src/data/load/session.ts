@@ -3,7 +3,12 @@
 import { assert } from '../../base/assert.ts';
 import { fromFault, toFault } from '../../base/errors.ts';
 import { formatMessage } from '../../base/message.ts';
-import { collective, type Communicator } from '../../base/collective.ts';
+import {
+  allReduceList,
+  broadcastValue,
+  collective,
+  type Communicator,
+} from '../../base/collective.ts';
 import {
   defaultPartitionCount,
   singleHostWorld,
@@ -180,6 +185,16 @@ export async function gatherShards<T>(session: Session, local: T): Promise<reado
   return isSharded(session) ? session.comm.allGather(local) : [local];
 }
 
+/** Merges each item with those of the other hosts, which `merge` gets by rank. Unlike a gather, its traffic does not grow with the hosts. */
+export async function reduceShards<T>(
+  session: Session,
+  items: readonly T[],
+  merge: (byHost: readonly T[]) => T,
+): Promise<readonly T[]> {
+  if (!isSharded(session)) return items.map((item) => merge([item]));
+  return allReduceList(session.world, session.comm, { items, merge });
+}
+
 function countElements(step: KernelStep): number {
   return 'n' in step ? step.n : 'columns' in step ? step.rows * step.columns : STEP_ELEMENTS;
 }
@@ -324,13 +339,8 @@ export async function withSession<R>(
   load: (session: Session) => Promise<R>,
 ): Promise<R> {
   const { arena, pool, world = singleHostWorld(1) } = host;
-  const {
-    signal,
-    encoding,
-    sheet,
-    partitions = defaultPartitionCount(world),
-    whole = false,
-  } = options;
+  const { signal, encoding, sheet } = options;
+  const { partitions = defaultPartitionCount(world), whole = false } = options;
   const { given = new Map<string, SharedArrayBuffer>(), tables = new Map<string, ColumnTable>() } =
     options;
   const notify = createNotifier(options);
@@ -346,7 +356,8 @@ export async function withSession<R>(
     if (current !== undefined) await closeSpill(current);
   };
   const attempt = async (comm: Communicator) => {
-    await closeFile(); // left over from the previous attempt
+    await closeFile(); // left over from the previous attempt, like the linker
+    files.setLinker(undefined);
     const { report, close, ...controls } = createControl(options);
     const createSession = (spill?: SpillFile): Session => ({
       ...common,
@@ -366,7 +377,7 @@ export async function withSession<R>(
       allocateNumbers: (bytes) =>
         spill ? reserveFileLocation(spill, bytes) : arena.allocate(bytes),
       broadcast: async (compute) =>
-        (await comm.allGather(world.rank === 0 ? await compute() : null))[0]!,
+        broadcastValue(comm, world.rank === 0 ? { value: await compute() } : undefined),
       discardSpill: closeFile,
       async spillTo(directory, spillOptions) {
         await closeFile();

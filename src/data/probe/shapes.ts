@@ -183,6 +183,14 @@ export function listHeadings({ shape }: Probe): readonly string[] {
   return shape?.kind === 'ratings' ? shape.names : [];
 }
 
+/** Quick for the probes of other hosts' files, which share equal lists. */
+export function haveSameHeadings(a: Probe, b: Probe): boolean {
+  const [own, other] = [listHeadings(a), listHeadings(b)];
+  return (
+    own === other || (own.length === other.length && own.every((name, at) => name === other[at]))
+  );
+}
+
 /** The start of a table whose parts are loaded a few at a time. The loads of a job share it. */
 export type TableStart = {
   /** All parts, in order. */

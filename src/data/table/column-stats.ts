@@ -247,12 +247,8 @@ function estimateDistinctValues(bitmaps: Int32Array): number {
 
 function decodeColumnStats(
   known: Pick<ColumnStats, keyof NamedColumn | 'rows' | 'odd'>,
-  records: StatsRecords,
+  { bytes, i32, f64 }: StatsRecords,
 ): ColumnStats {
-  const { at } = known;
-  const bytes = records.bytes.subarray(at * STATS_BYTES, (at + 1) * STATS_BYTES);
-  const i32 = records.i32.subarray(at * WORDS);
-  const f64 = records.f64.subarray((at * WORDS) / 2);
   const bits = i32[statsWord.timeBits]!;
   const unread = new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(4 * UNREAD_BITS, true);
   return {
@@ -279,7 +275,14 @@ function decodeColumnStats(
 }
 
 /** The hosts that have divided a table. */
-type Hosts = { readonly rank: number; readonly gather: <T>(own: T) => Promise<readonly T[]> };
+type Hosts = {
+  readonly rank: number;
+  readonly gather: <T>(own: T) => Promise<readonly T[]>;
+  readonly reduce: <T>(
+    items: readonly T[],
+    merge: (byHost: readonly T[]) => T,
+  ) => Promise<readonly T[]>;
+};
 
 /** The first unit of each column that has one, by the word offset of its record. */
 function findFirstUnits(all: readonly StatsRecords[]): Map<number, Int32Array> {
@@ -308,6 +311,19 @@ function mergeInOrder(
   return total;
 }
 
+/** What a host knows of a column. It has no `bytes` without rows. */
+type ColumnRecord = Pick<ColumnStats, 'odd'> & {
+  readonly bytes: Uint8Array | undefined;
+  readonly unit?: Int32Array | undefined;
+};
+
+function mergeColumnRecords(hosts: readonly ColumnRecord[]): ColumnRecord {
+  const records = hosts.flatMap(({ bytes }) => (bytes ? viewStatsRecords(bytes) : []));
+  const { unit } = hosts[0]!;
+  const total = mergeInOrder(records, new Map(unit && [[0, unit]]));
+  return { bytes: total?.bytes, odd: hosts.find(({ odd }) => odd)?.odd };
+}
+
 /** Gives every host the table's first samples. */
 async function agreeOnSamples(
   columns: readonly ColumnStats[],
@@ -325,12 +341,13 @@ async function agreeOnSamples(
   );
 }
 
-/** The statistics of all hosts, each of which sends one record per column. `texts` are only this host's. */
+/** The statistics of all hosts, which reduce one record per column. `texts` are only this host's. */
 export async function mergeColumnStats(
   shape: CsvShape,
   { pieces, rows }: ParsedFiles,
-  { gather, rank }: Hosts,
+  hosts: Hosts,
 ): Promise<ColumnStats[]> {
+  const { gather, reduce } = hosts;
   const odds = new Map<number, ColumnStats['odd']>();
   for (const { profile, path, firstLine } of pieces.toReversed()) {
     profile?.firstNonNumeric.forEach(({ line, text }, at) =>
@@ -339,15 +356,17 @@ export async function mergeColumnStats(
   }
   const profiles = pieces.flatMap(({ profile }) => profile ?? []);
   const own = profiles.map(({ facts }) => viewStatsRecords(facts));
-  const firsts = (await gather({ odds, units: findFirstUnits(own) })).toReversed();
-  const units = new Map(firsts.flatMap((host) => [...host.units]));
-  const firstOdds = new Map(firsts.flatMap((host) => [...host.odds]));
-  const hosts = await gather(mergeInOrder(own, units)?.bytes ?? null);
-  const total = mergeInOrder(hosts.filter((bytes) => bytes !== null).map(viewStatsRecords), units);
-  assert(total !== undefined, 'a table with rows has a profile');
-  const columns = listNamedColumns(shape).map((column) =>
-    decodeColumnStats({ ...column, rows, odd: firstOdds.get(column.at) }, total),
-  );
+  const units = new Map((await gather([...findFirstUnits(own)])).toReversed().flat());
+  const local = mergeInOrder(own, units)?.bytes;
+  const named = listNamedColumns(shape);
+  const records = named.map(({ at }): ColumnRecord => {
+    const bytes = local?.subarray(at * STATS_BYTES, (at + 1) * STATS_BYTES);
+    return { bytes, unit: units.get(at * WORDS), odd: odds.get(at) };
+  });
+  const columns = (await reduce(records, mergeColumnRecords)).map(({ bytes, odd }, at) => {
+    assert(bytes !== undefined, 'a table with rows has a profile');
+    return decodeColumnStats({ ...named[at]!, rows, odd }, viewStatsRecords(bytes));
+  });
   for (const { texts, columnCounts } of profiles) {
     if (columnCounts.length === 0) continue;
     for (const [i, text] of texts.split('\n').entries()) {
@@ -358,7 +377,7 @@ export async function mergeColumnStats(
   }
   await agreeOnSamples(
     columns.filter(({ many }) => many),
-    { gather, rank },
+    hosts,
   );
   return columns;
 }

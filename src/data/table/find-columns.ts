@@ -4,7 +4,7 @@ import { optionTypes, requireType } from '../../base/option-types.ts';
 import { joinMessages, msg } from '../../base/message.ts';
 import { didYouMean } from '../../base/suggest.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
-import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
+import { haveSameHeadings, type CsvShape, type Probe, type Probes } from '../probe/shapes.ts';
 import { foldName } from './rewritten-names.ts';
 import { formatTruncatedList, groupBy, upTo } from '../../base/lists.ts';
 import type { ColumnRef } from '../../engine/dataset/schema.ts';
@@ -87,6 +87,7 @@ export function listNamedColumns({ names, headings, fields }: CsvShape): readonl
 function requireSameHeader(first: Probe, other: Probe): void {
   const a = first.shape as CsvShape;
   const b = other.shape as CsvShape;
+  if (a.fields === b.fields && haveSameHeadings(first, other)) return;
   const [expected, others] = [a, b].map(({ names }) => names.map(foldName));
   const differs = others!.findIndex((name, at) => name !== expected![at]);
   const areNamed = a.hasHeader && b.hasHeader;

@@ -2,7 +2,7 @@
 import { allReduceCounts } from '#node/data/load/distinct-values';
 import { parseFiles, requireRows } from '../load/files.ts';
 import type { FilePlan } from '../load/parse-tasks.ts';
-import { isSharded, gatherShards, type Session } from '../load/session.ts';
+import { isSharded, gatherShards, reduceShards, type Session } from '../load/session.ts';
 import { fieldNeed } from '../parse/needs.ts';
 import { countChunksPerTask } from '../parse/profile.ts';
 import type { ParseRules, ProfileRules, LineFormat } from '../parse/rules.ts';
@@ -14,14 +14,21 @@ import { upTo } from '../../base/lists.ts';
 
 export const asCsvShape = (probe: Probe) => probe.shape as CsvShape;
 
-export const createTablePlans = (
+/** A file shares the rules of the one before if their lines have the same format. */
+export function createTablePlans(
   probes: Probes,
-  rules: (form: LineFormat) => ParseRules,
-): FilePlan[] =>
-  probes.map((probe) => {
+  createRules: (form: LineFormat) => ParseRules,
+): FilePlan[] {
+  let last: { readonly values: readonly unknown[]; readonly rules: ParseRules } | undefined;
+  return probes.map((probe) => {
     const { delimiter, fields, weightField, stored } = asCsvShape(probe);
-    return { probe, rules: rules({ delimiter, fields, weightField, stored }) };
+    const form = { delimiter, fields, weightField, stored };
+    const values = Object.values(form);
+    if (!last?.values.every((value, i) => value === values[i]))
+      last = { values, rules: createRules(form) };
+    return { probe, rules: last.rules };
   });
+}
 
 type ProfileOptions = Pick<ProfileRules, 'counting'> & {
   readonly asTexts: readonly number[];
@@ -65,6 +72,7 @@ async function computeProfile(session: Session, probes: Probes, options: Profile
   const columns = await mergeColumnStats(asCsvShape(probes[0]), parsed, {
     rank: isSharded(session) ? session.world.rank : 0,
     gather: (own) => gatherShards(session, own),
+    reduce: (items, merge) => reduceShards(session, items, merge),
   });
   if (isSharded(session))
     await allReduceCounts(
@@ -85,7 +93,9 @@ export async function reuseProfile<T>(
   compute: () => Promise<T>,
 ): Promise<T> {
   if (profiles === undefined) return compute();
-  const key = JSON.stringify([options, probes.map(({ typed: _, ...probe }) => probe)]);
+  const [{ typed: _, ...first }] = probes;
+  const ranges = probes.map(({ path, dataAt, bytes, endsAt = bytes }) => [path, dataAt, endsAt]);
+  const key = JSON.stringify([options, first, ranges]);
   if (!profiles.has(key)) profiles.set(key, await compute());
   return profiles.get(key) as T;
 }

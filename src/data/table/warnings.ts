@@ -2,7 +2,7 @@
 import { formatDay } from '../../base/format-day.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { ParsedFiles } from '../load/files.ts';
-import { gatherShards, type Session } from '../load/session.ts';
+import { reduceShards, type Session } from '../load/session.ts';
 import { addExactly, mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 import { maxBy, minBy, sumBy } from '../../base/lists.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
@@ -23,6 +23,19 @@ export type FeatureTally = Record<'sum' | 'count' | 'least' | 'largest', number>
 /** The sum is exact, so it does not depend on how the blocks are divided among the hosts. */
 type HostTally = Omit<FeatureTally, 'feature' | 'sum'> & { readonly sum: ExactSum };
 
+const createTally = (): HostTally => ({ sum: [], count: 0, least: Infinity, largest: -Infinity });
+
+function mergeTallies(all: readonly HostTally[]): HostTally {
+  const unread = all.flatMap((tally) => tally.unread ?? []);
+  return {
+    sum: mergeSums(all.map(({ sum }) => sum)),
+    count: sumBy(all, ({ count }) => count),
+    least: minBy(all, ({ least }) => least),
+    largest: maxBy(all, ({ largest }) => largest),
+    ...(unread[0] && { unread: { ...unread[0], cells: sumBy(unread, ({ cells }) => cells) } }),
+  };
+}
+
 /** By record of the plan. Empty if the blocks have no tallies. */
 function sumOwnTallies({ pieces }: ParsedFiles): HostTally[] {
   const all: HostTally[] = [];
@@ -30,7 +43,7 @@ function sumOwnTallies({ pieces }: ParsedFiles): HostTally[] {
     if (tallies === undefined) continue;
     const { numbers, unread } = tallies;
     for (let at = 0; at < numbers.length; at += 4) {
-      const tally = (all[at / 4] ??= { sum: [], count: 0, least: Infinity, largest: -Infinity });
+      const tally = (all[at / 4] ??= createTally());
       addExactly(tally.sum, numbers[at]!);
       tally.count += numbers[at + 1]!;
       tally.least = Math.min(tally.least, numbers[at + 2]!);
@@ -45,28 +58,30 @@ function sumOwnTallies({ pieces }: ParsedFiles): HostTally[] {
   return all;
 }
 
-/** Sums the tallies of all hosts for each feature. `fields`: number of columns in the file. */
+/** Sums the tallies of all hosts for each feature. `fields`: number of columns in the file. Plain numbers have none. */
 export async function sumTallies(
   session: Session,
   parsed: ParsedFiles,
-  { fields, mapping }: { readonly fields: number; readonly mapping: FieldMapping },
+  {
+    fields,
+    mapping,
+    isPlain = false,
+  }: { readonly fields: number; readonly mapping: FieldMapping; readonly isPlain?: boolean },
 ): Promise<readonly FeatureTally[]> {
   const { features: records } = assignRecords(fields, mapping);
-  const hosts = (await gatherShards(session, sumOwnTallies(parsed))).filter(
-    ({ length }) => length > 0,
-  );
+  const own = sumOwnTallies(parsed);
+  const local = records.map((record) => own[record] ?? createTally());
+  const all = isPlain ? local : await reduceShards(session, local, mergeTallies);
   return mapping.features.map(({ feature }, i) => {
-    const all = hosts.map((host) => host[records[i]!]!);
-    const unread = all.flatMap((tally) => tally.unread ?? []);
+    const { sum, least, largest, ...counts } = all[i]!;
     // The range is in the units of the file. The sum is that of the stored values.
     const offset = 'offset' in feature ? feature.offset : 0;
     return {
       feature,
-      sum: roundSum(mergeSums(all.map(({ sum }) => sum))),
-      count: sumBy(all, ({ count }) => count),
-      least: minBy(all, ({ least }) => least) + offset,
-      largest: maxBy(all, ({ largest }) => largest) + offset,
-      ...(unread[0] && { unread: { ...unread[0], cells: sumBy(unread, ({ cells }) => cells) } }),
+      ...counts,
+      sum: roundSum(sum),
+      least: least + offset,
+      largest: largest + offset,
     };
   });
 }

@@ -1,7 +1,7 @@
 // Column means, optionally weighted by row. They fill in missing cells.
 import { lastItem } from '../../base/assert.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { gatherShards, type Session } from '../load/session.ts';
+import { reduceShards, type Session } from '../load/session.ts';
 import { findColumn, listNamedColumns } from './find-columns.ts';
 import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
@@ -54,8 +54,8 @@ async function fitPlainMeans(
   });
   await session.steps(steps);
   const local = upTo(columns).map((i) => sumBy(steps, ({ sums }) => arena.f64[sums / 8 + i]!));
-  const hosts = await gatherShards(session, local);
-  return replaceMeans(schema, ({ to }) => sumBy(hosts, (host) => host[to] ?? 0) / all);
+  const sums = await reduceShards(session, local, sumBy);
+  return replaceMeans(schema, ({ to }) => (sums[to] ?? 0) / all);
 }
 
 /** Sums over all hosts. Per column: Σ weight · value, and Σ weight of missing cells. Last: Σ weight of all rows. */
@@ -63,7 +63,7 @@ async function computeWeightedSums(
   session: Session,
   rows: LoadedRows,
   weight: number,
-): Promise<Float64Array> {
+): Promise<readonly number[]> {
   const { arena } = session;
   const { blocks, storage, columns, stride } = rows;
   const size = 2 * columns + 1;
@@ -78,7 +78,7 @@ async function computeWeightedSums(
   const add = (all: Float64Array, part: ArrayLike<number>) => all.map((sum, i) => sum + part[i]!);
   const parts = steps.map(({ sums }) => arena.f64.subarray(sums / 8, sums / 8 + size));
   const local = parts.reduce(add, new Float64Array(size));
-  return (await gatherShards(session, [...local])).reduce(add, new Float64Array(size));
+  return reduceShards(session, [...local], sumBy);
 }
 
 /** Index of the column that holds the row weights, or −1. */

@@ -9,7 +9,7 @@ import { withFolder } from '../../helpers/command.ts';
 import { withLimits } from '../../helpers/filled-model.ts';
 import { findExcessGrowth } from '../../helpers/growth-bounds.ts';
 import { growthJobs, measureGrowthJob, partsPerHost } from '../../helpers/growth-jobs.ts';
-import { measureHostTraffic, type HostCounts } from '../../helpers/host-traffic.ts';
+import { measureHostTraffic, type HostCounts, type Phase } from '../../helpers/host-traffic.ts';
 import { writeRatings } from '../../helpers/large-rows.ts';
 import { all, longTest } from '../../helpers/long.ts';
 import { models } from '../../helpers/registry.ts';
@@ -51,16 +51,21 @@ for (const hosts of all ? [4, 16, 64] : [4]) {
   });
 }
 
-for (const job of ['loader', 'loader-strings']) {
+/** A plain entry of a name, a size and a row count takes about 130 bytes. A host also keeps a file's owner and probe. */
+const listEntryBytes = 400;
+
+// The heap of `loader-strings` also holds the model's categories, which grow with its data.
+for (const job of ['loader', 'loader-categories']) {
   longTest(
-    `growth: ten times the hosts add at most 5 kB for each file to the loader's heap (${job})`,
+    `growth: ten times the hosts take 1.2 times the loader's heap, plus the list of files (${job})`,
     async () => {
-      const measure = async (hosts: number) =>
-        (await measureGrowthJob(job, { hosts, heapPhases: ['load'] })).counts.heapBytes.load;
-      // V8 frees the code of earlier tests meanwhile, which can hide the whole heap of four hosts.
-      const [few, many] = [Math.max(200_000, await measure(4)), await measure(40)];
+      const measure = async (hosts: number, heapPhases: readonly Phase[] = ['load']) =>
+        (await measureGrowthJob(job, { hosts, heapPhases, onlyLoads: true })).counts.heapBytes.load;
+      // Loads the code.
+      await measure(4, []);
+      const [few, many] = [await measure(4), await measure(40)];
       // Each host adds a test file too.
-      const listBytes = 5000 * 40 * (partsPerHost + 1);
+      const listBytes = listEntryBytes * 40 * (partsPerHost + 1);
       assert.ok(many <= 1.2 * few + listBytes, `${few} and ${many} bytes`);
     },
   );
