@@ -192,7 +192,9 @@ async function readCorpus(
       ? await extendCorpus(session, paths, baseOptions)
       : baseOptions.like;
   const { classes: _, ...withoutClasses } = known ?? ({} as Preprocessing<'corpus'>);
-  const options = { ...baseOptions, like: known?.sets ? withoutClasses : known };
+  // The batch of a warm start has had its preview.
+  const preview = known === undefined ? baseOptions.preview : undefined;
+  const options = { ...baseOptions, preview, like: known?.sets ? withoutClasses : known };
   const input = await probeCorpus(session, paths, options);
   if (input.areCounts && options.phrases === true) {
     const rule = msg`--phrases needs raw text: word counts have no word order`;

@@ -6,10 +6,12 @@ import { fitRatingOffset } from './preprocessing.ts';
 import { countRatings, extendRatings } from './load/extend-ids.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';
 import { applySpillPolicy, maySpill } from './load/spill-policy.ts';
+import type { PreviewedSize, SizePreview } from './load/size-preview.ts';
 import { countIdEntries } from './load/ids.ts';
 import {
   readIntegerIds,
   readTextIds,
+  sampleRatings,
   computeIdRange,
   unknownIdWarnings,
 } from './load/rating-ids.ts';
@@ -159,6 +161,16 @@ async function readMerged(
   return { ...data, ...ratings, seen, rowCounts, notes: describeMerge(merged, mergeMode) };
 }
 
+/** The fields of a size estimate that no sample gives. */
+const unmeasured = {
+  kind: 'ratings',
+  userBase: 0,
+  itemBase: 0,
+  mean: 0,
+  minimum: 0,
+  maximum: 0,
+} as const;
+
 /**
  * Returns the session to read the ratings in: one that spills to a file, if `spillPolicy` asks for it. The numbers of
  * ratings, users and items are estimated from a few chunks.
@@ -185,13 +197,28 @@ async function planRatingSpill(
         const { size } = computeIdRange(extent, side);
         return size > 0 && size <= maxIdSpan(count) ? size : 1;
       };
-      const unmeasured = { userBase: 0, itemBase: 0, mean: 0, minimum: 0, maximum: 0 };
       const sides = { users: estimateIdCount('user'), items: estimateIdCount('item') };
-      return { kind: 'ratings', count, ...sides, ...unmeasured, areEvents };
+      return { ...unmeasured, count, ...sides, areEvents };
     },
   );
   session.arena.release(mark);
   return loadSession;
+}
+
+/** A warm start keeps the users and items of its model. */
+function previewWithSavedIds(
+  preview: SizePreview,
+  saved: Pick<Ratings, 'users' | 'items'>,
+): SizePreview {
+  const addSaved = (size: PreviewedSize): PreviewedSize =>
+    size.kind === 'ratings'
+      ? {
+          ...size,
+          users: Math.max(size.users, saved.users),
+          items: Math.max(size.items, saved.items),
+        }
+      : size;
+  return (estimates) => preview(estimates.map(addSaved));
 }
 
 /**
@@ -217,7 +244,13 @@ export async function loadRatings(
   const legacyTypes = like.legacyTypes ?? options.legacyTypes;
   const shifted = { ...options, legacyTypes, labelOffset: like.labelOffset ?? 0 };
   if (extend !== true) return readFiles(paths, shifted, host, like.columns);
-  const batch = await readFiles(paths, { ...shifted, like: undefined }, host, like.columns);
+  const preview = options.preview && previewWithSavedIds(options.preview, like);
+  const batch = await readFiles(
+    paths,
+    { ...shifted, like: undefined, preview },
+    host,
+    like.columns,
+  );
   return extendRatings(host.arena, batch, like, await countRatings(host, batch));
 }
 
@@ -230,6 +263,8 @@ async function readProbed(
   const { repeated } = options;
   // Lines without a rating are events: the rating of a pair is its number of lines.
   const areEvents = options.values === 'optional' && probes.every(isPairsFile);
+  const sizes = options.preview && (await sampleRatings(session, probes, options));
+  if (sizes) await options.preview?.([{ ...unmeasured, ...sizes, areEvents }]);
   const loadSession = await planRatingSpill(session, probes, options, areEvents);
   if (areEvents) return { ...(await readMerged(loadSession, probes, options, 'sum')), areEvents };
   if (repeated === undefined) return readAll(loadSession, probes, options);

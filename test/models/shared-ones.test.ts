@@ -1,12 +1,17 @@
 // Sparse values that are all 1 are not stored, and sharded vectors need no copy of the indices. Neither changes a model.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parquetWriteBuffer } from 'hyparquet-writer';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { InputOptions } from '../../src/apps/api/inputs/input-types.ts';
+import { stageMatrix } from '../../src/apps/api/inputs/matrix-copy.ts';
+import { loadMatrix, prepareMatrix } from '../../src/apps/api/inputs/matrix-input.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
+import { mapStoredBlocks } from '../../src/engine/dataset/rows/file-blocks.ts';
 import { countSharedOnes } from '../../src/engine/dataset/shared-ones.ts';
 import { closeSpill } from '../../src/engine/dataset/spill/file.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
@@ -47,6 +52,30 @@ const small = writeClicks('small.libsvm', [240, 6, 6]);
 const mixed = writeClicks('mixed.libsvm', [240, 6, 6], 2);
 const wide = writeClicks('wide.libsvm', [2000, 20, 900]);
 
+const columnData = upTo(8).map((j) => ({
+  name: `f${j}`,
+  data: upTo(3000).map(() => `v${below(j < 7 ? 20 : 2)}`),
+}));
+const put = (name: string, content: string | Uint8Array) => (
+  writeFileSync(join(folder, name), content),
+  join(folder, name)
+);
+const lines = upTo(3000).map((row) => columnData.map(({ data }) => data[row]).join());
+const entries = upTo(21_000).map(
+  (i) => `${1 + Math.floor(i / 7)} ${1 + 20 * (i % 7) + below(20)}\n`,
+);
+const oneHot = {
+  CSV: put('clicks.csv', `${columnData.map(({ name }) => name).join()}\n${lines.join('\n')}\n`),
+  Parquet: put(
+    'clicks.parquet',
+    new Uint8Array(parquetWriteBuffer({ columnData, rowGroupSize: 300 })),
+  ),
+  'Matrix Market': put(
+    'clicks.mtx',
+    `%%MatrixMarket matrix coordinate pattern general\n3000 140 21000\n${entries.join('')}`,
+  ),
+};
+
 const load = (path: string, options: SamplesOptions) =>
   withLoaders(host, (pool) =>
     loadSamples([path], options, {
@@ -81,6 +110,85 @@ test('ones take no memory, but a block with another value keeps all of its own',
   const data = await load(mixed, { sharesOnes: true });
   assert.is(countSharedOnes(data), data.nonzeros - data.blocks.at(-1)!.nonzeros);
   assert.is(readEntries(data), readEntries(await load(mixed, {})));
+});
+
+/** The entries of the blocks, which may be slices, or spilled. */
+const readRows = async (data: Samples) =>
+  (
+    await mapStoredBlocks(arena, data, 'read', ({ rowStart, index, value, nonzeros }) =>
+      upTo(nonzeros).map((i) => {
+        const at = arena.i32[rowStart / 4]! + i;
+        return `${arena.i32[index / 4 + at]}:${arena.f32[value / 4 + at]}`;
+      }),
+    )
+  )
+    .flat()
+    .join();
+
+const spillAll = { minBytes: 0, choose: () => Promise.resolve({ directory: disk, kept: 0 }) };
+const indices = Int32Array.from(upTo(280_000), (i) => 20 * (i % 7) + below(20));
+const matrix = {
+  columns: 140,
+  rowStart: Int32Array.from(upTo(40_001), (row) => 7 * row),
+  index: indices,
+  value: new Float32Array(indices.length).fill(1),
+};
+const y = upTo(40_000).map((row) => indices[7 * row]! % 2);
+
+async function loadFromMatrix(options: Partial<InputOptions>, isStaged = false) {
+  const all = { labels: 'class', ...options } as const;
+  const input = {
+    ...prepareMatrix({ X: matrix, y }, all),
+    ...(isStaged && stageMatrix(arena, matrix)),
+  };
+  return (await loadMatrix(createTestSession(host), input, all)).data;
+}
+
+const sources: Record<string, (sharesOnes: boolean) => Promise<Samples>> = {
+  'a one-hot table': (sharesOnes) => load(oneHot.CSV, { sharesOnes }),
+  'a spilled table': (sharesOnes) => load(oneHot.CSV, { sharesOnes, spillPolicy: spillAll }),
+  Parquet: (sharesOnes) => load(oneHot.Parquet, { sharesOnes }),
+  'Matrix Market': (sharesOnes) => load(oneHot['Matrix Market'], { sharesOnes, labels: 'none' }),
+  'a matrix': (sharesOnes) => loadFromMatrix({ sharesOnes }),
+  'a staged matrix': (sharesOnes) => loadFromMatrix({ sharesOnes }, true),
+  'a spilled matrix': (sharesOnes) =>
+    loadFromMatrix({ sharesOnes, createSpillPolicy: () => Promise.resolve(spillAll) }),
+};
+
+for (const [name, loadSource] of Object.entries(sources)) {
+  test(`ones are not stored, and give the same rows and model: ${name}`, async () => {
+    const measure = async (sharesOnes: boolean) => {
+      const mark = arena.mark();
+      const data = await loadSource(sharesOnes);
+      const bytes = data.spill?.bytes ?? arena.mark() - mark;
+      const model = data.labels === 'none' ? 'truncated-svd' : 'logistic';
+      const hash = hashTensors(
+        host,
+        await train(model, data, model === 'logistic' ? { standardize: true } : {}),
+      );
+      const rows = await readRows(data);
+      assert.is(countSharedOnes(data), sharesOnes ? data.nonzeros : 0);
+      if (data.spill) await closeSpill(data.spill);
+      arena.release(mark);
+      return { bytes: bytes / data.nonzeros, hash, rows };
+    };
+    const [stored, shared] = [await measure(false), await measure(true)];
+    assert.ok(stored.bytes - shared.bytes > 3, `${stored.bytes} and ${shared.bytes} bytes`);
+    assert.ok(shared.rows === stored.rows);
+    assert.is(shared.hash, stored.hash);
+  });
+}
+
+test('tf-idf does not change shared ones', async () => {
+  const path = put(
+    'words.csv',
+    `text,y\n${upTo(300)
+      .map((row) => `plum ${['fig', 'kiwi', 'lime'][row % 3]},${row % 2}\n`)
+      .join('')}`,
+  );
+  const table = { text: ['text'] };
+  const data = await load(path, { sharesOnes: true, table });
+  assert.is(await readRows(data), await readRows(await load(path, { table })));
 });
 
 for (const model of models.filter(({ input }) => input === 'samples')) {

@@ -11,6 +11,7 @@ import type { FilePlan } from '../load/parse-tasks.ts';
 import type { Session } from '../load/session.ts';
 import { labelBlocks, type RawBlock, type RawCorpus } from './blocks.ts';
 import { findDocumentColumns } from './columns.ts';
+import { previewCorpus } from './size-preview.ts';
 import { resolveStopWords } from './lexicon.ts';
 import { requireSameColumns } from '../table/find-columns.ts';
 import { createTablePlans, asCsvShape } from '../table/profile.ts';
@@ -95,7 +96,9 @@ async function loadLines(context: LoadContext): Promise<RawCorpus> {
   const requestedBase = resolveWordBase(context);
   const createPlans = (base: number) =>
     probes.map((probe) => createBagPlan(probe, vocabulary, base));
-  const parsed = await parseShare(session, createPlans(requestedBase));
+  const plans = createPlans(requestedBase);
+  await previewCorpus(session, plans, options);
+  const parsed = await parseShare(session, plans);
   const { lowest } = parsed.extent;
   const base = requestedBase >= 0 ? requestedBase : lowest === 0 ? 0 : 1;
   const highest = Math.max(parsed.extent.highest, base - 1);
@@ -203,6 +206,7 @@ async function loadTriples(context: LoadContext): Promise<RawCorpus> {
     const rule = `the vocabulary must have the ${columns} words declared in the size line`;
     throw new SystemError('ERR_DATA', `${path}: ${rule}; found ${vocabulary.length}`);
   }
+  await previewCorpus(session, [createMtxPlan(probe, true)], context.options, documents);
   return {
     documents,
     rowCounts: declareRows(documents),
@@ -232,6 +236,7 @@ async function loadCounts({
   const plans = createTablePlans(probes, ({ delimiter }) => {
     return { kind: 'text', table: 0, cut: false, fields: { delimiter, ...fieldRules } };
   });
+  await previewCorpus(session, plans, options);
   const parsed = await parseShare(session, plans);
   const wordNames = names.filter((_, field) => field !== name && field !== label);
   const words = fields - (name < 0 ? 0 : 1) - (label < 0 ? 0 : 1);

@@ -1,5 +1,6 @@
 // How corpora are read from files.
 import type { LoadOptions } from '../load/session.ts';
+import type { SizePreview } from '../load/size-preview.ts';
 import type { FileFormatOptions } from '../probe/shapes.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 
@@ -29,6 +30,7 @@ export type CorpusOptions = LoadOptions &
      * given.
      */
     readonly documents?: 'files' | 'lines' | undefined;
+    readonly preview?: SizePreview | undefined;
     /** The folders of the files are the classes of the documents. */
     readonly folderClasses?: boolean | undefined;
     /**

@@ -16,6 +16,7 @@ import { findDocumentColumns } from './columns.ts';
 import { labelBlocks, selectLocalDocuments, type RawCorpus } from './blocks.ts';
 import { MAX_DF, MIN_DF, assignWordIds, createLexicon, resolveStopWords } from './lexicon.ts';
 import { findPhrases } from './phrases.ts';
+import { previewCorpus } from './size-preview.ts';
 import { readVocabulary } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { completeShare } from '../load/shares.ts';
@@ -108,6 +109,7 @@ async function readLines(
   const createPlans = (dateForms: ReturnType<typeof chooseDateForms>) =>
     probes.map((probe) => createFilePlan(probe, rules, options, dateForms));
   let plans = createPlans({ forms: ALL_DATE_FORMS });
+  await previewCorpus(session, plans, options);
   let result = await parseFiles(session, plans, 'shared');
   const secondPass = chooseDateForms(result.notes);
   if (secondPass.forms !== ALL_DATE_FORMS) {

@@ -2,7 +2,7 @@
 import { limits } from '../../base/limits.ts';
 import { countOccurrences, incrementCount, sumBy, upTo } from '../../base/lists.ts';
 import { hasSharedOnes } from '../../engine/dataset/shared-ones.ts';
-import { splitLabelTexts, type ParseTask } from '../tasks.ts';
+import { splitLabelTexts, type ParsedBlock, type ParseTask } from '../tasks.ts';
 import { listFileShares, weighFile, weighTask, type FilePlan } from './parse-tasks.ts';
 import { mergeExtents, type Extent } from './parse-totals.ts';
 import { gatherShards, isSharded, type Session } from './session.ts';
@@ -55,17 +55,18 @@ function pickEvenly(tasks: readonly ParseTask[], countMax: number): ParseTask[] 
   return upTo(count).map((i) => tasks[Math.floor((i * tasks.length) / count)]!);
 }
 
-async function listTasks(session: Session, plans: readonly FilePlan[], isDivided: boolean) {
-  const measured = plans.map((plan) => ({ ...plan, measured: true as const }));
-  return (await listFileShares(session, measured, isDivided)).flatMap(({ tasks }) => tasks);
-}
+const listTasks = async (session: Session, plans: readonly FilePlan[], isDivided: boolean) =>
+  (await listFileShares(session, plans, isDivided)).flatMap(({ tasks }) => tasks);
+
+/** Only measures the blocks of a task. */
+const discardBlocks = (task: ParseTask): ParseTask => ({ ...task, keep: { first: 0, last: 0 } });
 
 /** `labels`: the number of blocks that have each. */
 async function measureTasks(session: Session, tasks: readonly ParseTask[]) {
   const shortened = tasks.map(shortenTask);
   const results = await session.askEach(shortened);
   const pieces = results.flatMap((result) => result.pieces);
-  return {
+  const totals = {
     bytes: sumBy(shortened, weighTask),
     extent: mergeExtents(pieces),
     rows: sumBy(pieces, ({ rows }) => rows),
@@ -75,12 +76,13 @@ async function measureTasks(session: Session, tasks: readonly ParseTask[]) {
     labels: countOccurrences(pieces.flatMap(({ labels }) => splitLabelTexts(labels))),
     isValid: results.every(({ violation }) => violation === undefined),
   };
+  return { pieces, totals };
 }
 
 function extrapolate(
   session: Session,
   plans: readonly FilePlan[],
-  parts: readonly Awaited<ReturnType<typeof measureTasks>>[],
+  parts: readonly Awaited<ReturnType<typeof measureTasks>>['totals'][],
 ) {
   const factor =
     sumBy(plans, (plan) => weighFile(session, plan)) / sumBy(parts, ({ bytes }) => bytes);
@@ -94,8 +96,11 @@ function extrapolate(
     bytesOnly: parts.every(({ bytesOnly }) => bytesOnly),
     hasOnlyOnes: parts.every(({ hasOnlyOnes }) => hasOnlyOnes),
     classes: [...labels.keys()],
-    // A class that only one block has suggests others that none has, as in a file that is sorted by class.
-    mayLackClasses: factor > 1 && [...labels.values()].includes(1),
+    factor,
+    // A class that only one block has suggests others that none has, as in a file that is sorted by class (Good and Toulmin 1956).
+    unseenClasses: Math.ceil(
+      Math.max(0, factor - 1) * sumBy([...labels.values()], (n) => Number(n === 1)),
+    ),
   };
 }
 
@@ -107,24 +112,37 @@ export async function sampleOwnChunks(
   const own = await listTasks(session, plans, isSharded(session));
   const tasks = own.length > 0 ? own : await listTasks(session, plans, false);
   if (tasks.length === 0) return undefined;
-  return extrapolate(session, plans, [
-    await measureTasks(session, pickEvenly(tasks, sampledChunks)),
-  ]);
+  const { totals } = await measureTasks(
+    session,
+    pickEvenly(tasks, sampledChunks).map(discardBlocks),
+  );
+  return extrapolate(session, plans, [totals]);
 }
 
-/** An estimate that is the same on all hosts, which together read about one chunk. Undefined if it cannot be trusted. */
+/** `factor`: the size of all data over that of the sample. `unseenClasses`: about the most that the other chunks add. */
+export type JointSample = ChunkSample &
+  Readonly<Record<'factor' | 'unseenClasses', number>> & {
+    /** The blocks that this host has sampled. */
+    readonly blocks: readonly ParsedBlock[];
+  };
+
+/**
+ * An estimate that is the same on all hosts, which together read about one chunk. Undefined if the sample has an invalid
+ * line. With `keepsBlocks`, the values stay in the arena, and the caller frees them.
+ */
 export async function sampleJointly(
   session: Session,
   plans: readonly FilePlan[],
-): Promise<ChunkSample | undefined> {
+  { keepsBlocks = false } = {},
+): Promise<JointSample | undefined> {
   const count = Math.ceil(sampledChunks / session.world.size);
-  const tasks = pickEvenly(await listTasks(session, plans, isSharded(session)), count);
-  const parts = await gatherShards(
+  const chunks = await listTasks({ ...session, spill: undefined }, plans, isSharded(session));
+  const tasks = pickEvenly(pickEvenly(chunks, count).flatMap(splitTask), count);
+  const { pieces, totals } = await measureTasks(
     session,
-    await measureTasks(session, pickEvenly(tasks.flatMap(splitTask), count)),
+    keepsBlocks ? tasks : tasks.map(discardBlocks),
   );
-  const sample = extrapolate(session, plans, parts);
-  return sample.rows > 0 && !sample.mayLackClasses && parts.every(({ isValid }) => isValid)
-    ? sample
-    : undefined;
+  const parts = await gatherShards(session, totals);
+  const sample = { ...extrapolate(session, plans, parts), blocks: pieces };
+  return sample.rows > 0 && parts.every(({ isValid }) => isValid) ? sample : undefined;
 }

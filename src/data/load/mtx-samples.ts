@@ -20,6 +20,13 @@ import { allocateCleared } from '../../engine/memory/arena.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
 import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
+import { maxBy, sumBy } from '../../base/lists.ts';
+import {
+  borrowOnes,
+  createOnesPool,
+  ONE_BITS,
+  pointToOnes,
+} from '../../engine/dataset/shared-ones.ts';
 import { declareRows } from '../../base/row-counts.ts';
 
 /** Marks a row that has no label yet. It is not a valid class index, and reads as NaN in f32. */
@@ -59,6 +66,22 @@ function viewRowColumns(
 ) {
   const [first = 0, last = 0] = i32.subarray(rowStart / 4 + row, rowStart / 4 + row + 2);
   return i32.subarray(index / 4 + first, index / 4 + last);
+}
+
+/** Frees the values of the blocks if they are all 1. They must be the newest array of the arena. */
+async function shareOnes(session: Session, matrix: Matrix): Promise<Matrix> {
+  const [{ arena }, { blocks, nonzeros }] = [session, matrix];
+  const ones = await session.steps(
+    blocks.map(({ nonzeros: n, value: x }) => ({ op: 'i32_count', n, a: ONE_BITS, x })),
+  );
+  if (nonzeros === 0 || sumBy(ones) < nonzeros) return matrix;
+  arena.release(blocks[0]!.value);
+  const run = borrowOnes(
+    arena,
+    createOnesPool(arena),
+    maxBy(blocks, (block) => block.nonzeros),
+  );
+  return { ...matrix, blocks: blocks.map((block) => ({ ...block, ...pointToOnes(run) })) };
 }
 
 /** Reads the coordinate layout into CSR blocks, by counting sort. */
@@ -189,9 +212,10 @@ export async function loadMtx(
   }
   session.setTotalBytes(2 * matrix.bytes + (vector?.bytes ?? 0));
   const wide = like?.storage === 'f32';
-  const data = sparse
+  const read = sparse
     ? await readCoordinates(session, matrix, columns)
     : await readArray(session, matrix, columns, wide);
+  const data = sparse && options.sharesOnes ? await shareOnes(session, read) : read;
   const { rows } = shape;
   const labels = vector
     ? await readLabels(session, vector, rows, options)

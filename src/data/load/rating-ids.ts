@@ -5,8 +5,10 @@ import type { Message } from '../../base/message.ts';
 import { maxBy, sumBy } from '../../base/lists.ts';
 import { maxIdSpan } from '../probe/id-span.ts';
 import type { Probes } from '../probe/shapes.ts';
+import type { ParsedBlock } from '../tasks.ts';
+import { sampleJointly } from './chunk-sample.ts';
 import type { Extent } from './parse-totals.ts';
-import { parseFiles, requireRows, type LocatedBlock, type ParsedFiles } from './files.ts';
+import { parseFiles, requireRows, type ParsedFiles } from './files.ts';
 import type { FilePlan } from './parse-tasks.ts';
 import { assignIdIndices, remapToIntegers, type IdMapping, type IdColumn } from './ids.ts';
 import type { RatingsOptions } from './rating-options.ts';
@@ -24,7 +26,7 @@ const parseRatings = (session: Session, plans: readonly FilePlan[]) =>
   parseFiles(session, plans, isSharded(session) ? 'shared' : 'whole');
 
 /** The user or item column of every block of this host. */
-const listIdColumns = (pieces: readonly LocatedBlock[], side: Side): IdColumn[] =>
+const listIdColumns = (pieces: readonly ParsedBlock[], side: Side): IdColumn[] =>
   pieces
     .filter(({ isStored }) => isStored)
     .map(({ rows: n, target, index }) => ({ n, at: side === 'user' ? target : index }));
@@ -94,6 +96,25 @@ export async function readTextIds(
     return known;
   };
   return { parsed, skipped, user: await indexSide('user'), item: await indexSide('item') };
+}
+
+/**
+ * Estimates the ratings from a sample of all hosts, and counts its users and items: the span of integer ids, or else those
+ * that occur. Undefined if the sample is invalid.
+ */
+export async function sampleRatings(session: Session, probes: Probes, options: RatingsOptions) {
+  const mark = session.arena.mark();
+  const { plans, tables } = await createTextIdPlans(session, probes, options, false);
+  const sample = await sampleJointly(session, plans, { keepsBlocks: true });
+  const countIds = async (side: Side, { blocks, rows }: NonNullable<typeof sample>) =>
+    (await assignIdIndices(session, tables[side], listIdColumns(blocks, side), rows)).size;
+  const sizes = sample && {
+    count: sample.rows,
+    users: await countIds('user', sample),
+    items: await countIds('item', sample),
+  };
+  session.arena.release(mark);
+  return sizes;
 }
 
 /** A warning about ids that the training data does not have. */

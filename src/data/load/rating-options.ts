@@ -1,6 +1,7 @@
 // How ratings are read from files.
 import type { RatingNames } from '../../engine/dataset/dataset.ts';
 import type { FileFormatOptions } from '../probe/shapes.ts';
+import type { SizePreview } from './size-preview.ts';
 import type { SpillPolicy } from './spill-policy.ts';
 import type { LoadOptions } from './session.ts';
 import type { Preprocessing } from '../preprocessing.ts';
@@ -30,6 +31,7 @@ export type RatingsOptions = LoadOptions &
     readonly labelOffset?: number | undefined;
     /** If set, no offset is fitted: see `SamplesOptions`. */
     readonly needsOrigin?: string | undefined;
+    readonly preview?: SizePreview | undefined;
     /** Decides where the ratings are stored; in memory when absent. */
     readonly spillPolicy?: SpillPolicy | undefined;
   };

@@ -1,7 +1,8 @@
 // How samples are read from files, and what the reading returns.
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import type { FileFormatOptions, Format } from '../probe/shapes.ts';
-import type { SizePreview, SpillPolicy } from './spill-policy.ts';
+import type { SizePreview } from './size-preview.ts';
+import type { SpillPolicy } from './spill-policy.ts';
 import type { LoadOptions } from './session.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import type { RowCounts } from '../../base/row-counts.ts';
@@ -44,7 +45,7 @@ export type SamplesOptions = LoadOptions &
     readonly manyCategories?: boolean | 'recurring' | undefined;
     /** CSV, for checkpoints of earlier versions: columns with millions of values are left out. */
     readonly legacyCounts?: boolean | undefined;
-    /** For libsvm, and tables with one target. */
+    /** For libsvm and tables. */
     readonly preview?: SizePreview | undefined;
     /** CSV: integers in the columns that ratings have as user and item are ids, not amounts. */
     readonly hasRatingIds?: boolean | undefined;
@@ -74,7 +75,7 @@ export type SamplesOptions = LoadOptions &
     readonly like?: Preprocessing<'samples'> | undefined;
     /** With `like`: the rows are the batch of a warm start. Their new categories, words and classes are appended. */
     readonly extend?: boolean | undefined;
-    /** libsvm: values that are all 1 are not stored. The caller follows the rules of engine/dataset/shared-ones.ts. */
+    /** Sparse values that are all 1 are not stored. The caller follows the rules of engine/dataset/shared-ones.ts. */
     readonly sharesOnes?: boolean | undefined;
     /** Decides where rows of libsvm and tables are stored; in memory when absent. */
     readonly spillPolicy?: SpillPolicy | undefined;

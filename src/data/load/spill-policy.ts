@@ -1,6 +1,6 @@
 // Decides before parsing whether rows stay in memory or spill to a file. Their number is estimated from a few chunks.
 import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
-import { sampleJointly, sampleOwnChunks, type ChunkSample } from './chunk-sample.ts';
+import { sampleOwnChunks, type ChunkSample } from './chunk-sample.ts';
 import { countTextBytes, type Probe } from '../probe/shapes.ts';
 import type { FilePlan } from './parse-tasks.ts';
 import type { SpillFile } from '../../engine/dataset/spill/locations.ts';
@@ -56,27 +56,4 @@ export async function applySpillPolicy(
   if (!chosen) return session;
   const { directory, ...spillOptions } = chosen;
   return { ...(await session.spillTo(directory, spillOptions)), whole: session.whole };
-}
-
-/** Gets the estimated size of a training set on all hosts, before its rows are parsed. It may throw to end the load. */
-export type SizePreview = (estimate: SampleSizeEstimate) => Promise<void>;
-
-/** Like `applySpillPolicy`, after a call of `preview`. */
-export async function planSampleStorage(
-  session: Session,
-  plans: readonly FilePlan[],
-  {
-    spillPolicy,
-    preview,
-    like,
-  }: {
-    readonly spillPolicy?: SpillPolicy | undefined;
-    readonly preview?: SizePreview | undefined;
-    readonly like?: unknown;
-  },
-  estimateSize: (sample: ChunkSample) => SampleSizeEstimate,
-): Promise<Session> {
-  const sample = preview && like === undefined && (await sampleJointly(session, plans));
-  if (sample) await preview(estimateSize(sample));
-  return applySpillPolicy(session, plans, spillPolicy, estimateSize);
 }

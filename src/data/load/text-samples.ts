@@ -1,13 +1,12 @@
 // Samples from libsvm and CSV text.
 import { SystemError } from '../../base/errors.ts';
-import { maxBy } from '../../base/lists.ts';
 import { limits } from '../../base/limits.ts';
 import { sampleDefaults, type Labelling, type SampleBlock } from '../../engine/dataset/dataset.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { KernelStep, ParsedBlock } from '../tasks.ts';
 import { assignGroupIds, assignClasses, pickUnknownClasses } from './classes.ts';
 import type { ChunkSample } from './chunk-sample.ts';
-import { planSampleStorage } from './spill-policy.ts';
+import { planSampleStorage } from './size-preview.ts';
 import type { Session } from './session.ts';
 import { selectLocalRows, parseShare } from './shares.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
@@ -18,7 +17,7 @@ import {
   UNSORTED,
 } from '../../engine/memory/bindings/parse/libsvm.ts';
 import { chooseIndexOffsets, allocateIndexOffsets } from './libsvm-offsets.ts';
-import { allocateOnes } from '../../engine/dataset/shared-ones.ts';
+import { createOnesPool } from '../../engine/dataset/shared-ones.ts';
 
 /** Keeps only the sizes and addresses of a parsed block. */
 export const toSampleBlock = ({
@@ -83,18 +82,6 @@ export const baseSizeEstimate = (
   classes: labels === 'class' ? classes : [],
 });
 
-/** Enough ones for the entries of a chunk, which take at least 4 bytes of text each. */
-const allocateChunkOnes = ({ arena, pool }: Session, probes: readonly Probe[]) =>
-  allocateOnes(
-    arena,
-    Math.ceil(
-      Math.min(
-        pool.chunkBytes,
-        maxBy(probes, ({ bytes }) => bytes, 0),
-      ) / 4,
-    ),
-  );
-
 /** Loads libsvm files. Indices are 0-based if any index is 0, else 1-based. */
 export async function loadLibsvm(
   initialSession: Session,
@@ -114,11 +101,11 @@ export async function loadLibsvm(
     labels,
     bare: !isTraining || labels === 'none',
     queries: group !== undefined,
-    ones: options.sharesOnes ? allocateChunkOnes(initialSession, probes) : undefined,
+    ones: options.sharesOnes ? createOnesPool(initialSession.arena) : undefined,
   };
   const plans = probes.map((probe) => ({ probe, rules }));
   const session = await planSampleStorage(initialSession, plans, options, (sample) => {
-    const highest = Math.max(sample.extent.highest, 0);
+    const highest = Math.max(sample.extent.highest, options.extend ? (like?.columns ?? 0) : 0);
     const { hasOnlyOnes } = sample;
     const sparse = { storage: 'csr', stride: 0, base: 1, columns: highest, hasOnlyOnes } as const;
     return { ...baseSizeEstimate(sample, labels), ...sparse };

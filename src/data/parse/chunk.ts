@@ -18,7 +18,7 @@ import { storeNumbers, writeToSpill } from './steps.ts';
 import { callParseKernel, copyToArena, type LoaderThread } from './thread.ts';
 import { runParser } from './lines.ts';
 import { upTo } from '../../base/lists.ts';
-import { pointToOnes } from '../../engine/dataset/shared-ones.ts';
+import { areOnes, borrowOnes, pointToOnes } from '../../engine/dataset/shared-ones.ts';
 
 /** Stores dense rows: as u8 while all values so far are integers in 0..255, else as f32. */
 function storeDense({ thread, task }: LineBatch, rows: number, value: number, dense: DenseLayout) {
@@ -65,16 +65,12 @@ function findDenseLayout(rules: ParseRules): DenseLayout | undefined {
   return rules.kind === 'table' && rules.stride > 0 ? rules : undefined;
 }
 
-/** The f32 1, as an i32. */
-const ONE_BITS = 0x3f800000;
-
 /** The fields of a block whose `entries` values need not be stored. */
 function findSharedOnes({ thread, task: { rules } }: LineBatch, value: number, entries: number) {
-  const ones = rules.kind === 'libsvm' ? rules.ones : undefined;
-  if (ones === undefined || entries > ones.count) return undefined;
-  // The first value rules out most other data.
-  const areOnes = (count: number) => thread.kernels.i32_count(count, ONE_BITS, value) === count;
-  return areOnes(Math.min(1, entries)) && areOnes(entries) ? pointToOnes(ones.at) : undefined;
+  const pool = 'ones' in rules ? rules.ones : undefined;
+  return pool !== undefined && areOnes(thread.kernels, value, entries)
+    ? pointToOnes(borrowOnes(thread.arena, pool, entries))
+    : undefined;
 }
 
 /** Copies the kernel's output to the arena at its exact size, if the task keeps it. */

@@ -1,6 +1,6 @@
 // Rules by which a parser reads a text: plain data, sent with each chunk (tasks.ts).
 import type { Labelling } from '../../engine/dataset/dataset.ts';
-import type { Ones } from '../../engine/dataset/shared-ones.ts';
+import type { OnesPool } from '../../engine/dataset/shared-ones.ts';
 import type { BagShape, Shift, CsvShape, RatingsShape } from '../probe/shapes.ts';
 
 export type LibsvmRules = {
@@ -15,8 +15,8 @@ export type LibsvmRules = {
   /** Number of columns with an offset, and the address of their list: see assembly/parse/libsvm.ts. */
   readonly shifted: number;
   readonly offsets: number;
-  /** If given, it replaces the values of blocks that have only ones. */
-  readonly ones?: Ones | undefined;
+  /** If given, blocks whose values are all 1 do not store them. */
+  readonly ones?: OnesPool | undefined;
 };
 export type CsvRules = {
   readonly kind: 'csv';
@@ -150,27 +150,28 @@ export type WordsRules = ColumnRules & {
   readonly table: number;
 };
 /** Rules for converting the rows of a table by a plan. Addresses are in this host's memory. */
-export type TableRules = ColumnRules & {
-  readonly kind: 'table';
-  /** Number of records in the plan: one per field, plus any extra ones. */
-  readonly records: number;
-  readonly plan: number;
-  readonly known: number;
-  /** Number of output columns, and their stride. A stride of 0 means sparse rows. */
-  readonly columns: number;
-  readonly stride: number;
-  /** Rows without a label are left out. */
-  readonly labelled: boolean;
-  /** Rows with missing cells are filled in later, left out, or refused. `plain` also refuses all but plain numbers. */
-  readonly gaps: 'fill' | 'drop' | 'refuse' | 'plain';
-  /** Text fields to segment, because their script may lack spaces: see segment-words.ts. */
-  readonly cut: readonly number[];
-  /** Whether a column is kept as row ids, and whether one is kept as ranking groups. */
-  readonly ids: boolean;
-  readonly groups: boolean;
-  /** Number of labels that are also kept in f64: 1 for a numeric label, or the number of targets, the last columns. */
-  readonly exactCount: number;
-};
+export type TableRules = ColumnRules &
+  Pick<LibsvmRules, 'ones'> & {
+    readonly kind: 'table';
+    /** Number of records in the plan: one per field, plus any extra ones. */
+    readonly records: number;
+    readonly plan: number;
+    readonly known: number;
+    /** Number of output columns, and their stride. A stride of 0 means sparse rows. */
+    readonly columns: number;
+    readonly stride: number;
+    /** Rows without a label are left out. */
+    readonly labelled: boolean;
+    /** Rows with missing cells are filled in later, left out, or refused. `plain` also refuses all but plain numbers. */
+    readonly gaps: 'fill' | 'drop' | 'refuse' | 'plain';
+    /** Text fields to segment, because their script may lack spaces: see segment-words.ts. */
+    readonly cut: readonly number[];
+    /** Whether a column is kept as row ids, and whether one is kept as ranking groups. */
+    readonly ids: boolean;
+    readonly groups: boolean;
+    /** Number of labels that are also kept in f64: 1 for a numeric label, or the number of targets, the last columns. */
+    readonly exactCount: number;
+  };
 export type ParseRules =
   | LibsvmRules
   | CsvRules

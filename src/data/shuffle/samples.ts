@@ -18,7 +18,12 @@ import { moveRows, type RowArray, type Transfer } from './exchange.ts';
 import type { Span } from './spans.ts';
 import { createRowPermutation } from './permutation.ts';
 import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
-import { allocateOnes, hasSharedOnes, pointToOnes } from '../../engine/dataset/shared-ones.ts';
+import {
+  borrowOnes,
+  createOnesPool,
+  hasSharedOnes,
+  pointToOnes,
+} from '../../engine/dataset/shared-ones.ts';
 
 type Shuffle = {
   readonly arena: Arena;
@@ -156,14 +161,15 @@ function allocateEntries(
   });
   const ones =
     areOnes &&
-    allocateOnes(
+    borrowOnes(
       arena,
+      createOnesPool(arena),
       maxBy(sized, ({ nonzeros }) => nonzeros, 0),
     );
   const blocks = sized.map((block) => ({
     ...block,
     index: reserve(block.nonzeros * 4),
-    ...(ones ? pointToOnes(ones.at) : { value: reserve(block.nonzeros * 4) }),
+    ...(ones ? pointToOnes(ones) : { value: reserve(block.nonzeros * 4) }),
   }));
   return { ...data, blocks, ...(spill && { spill: { ...spill, bytes: fileBytes } }) };
 }

@@ -17,7 +17,7 @@ import {
   pickUnknownClasses,
 } from '../load/classes.ts';
 import { selectLocalRows, completeShare, type ParsedShare } from '../load/shares.ts';
-import { planSampleStorage } from '../load/spill-policy.ts';
+import { planSampleStorage } from '../load/size-preview.ts';
 import {
   unifyDenseBlocks,
   denseLayout,
@@ -34,12 +34,13 @@ import { listCodeSpellings } from './codes.ts';
 import { columnNames, type Schema } from '../../engine/dataset/schema.ts';
 import { createTablePlans, asCsvShape } from './profile.ts';
 import { inferSchema, applySchema, type TableSchemaPlan } from './infer-schema.ts';
-import { takeTargets, countFeatureColumns } from './targets.ts';
+import { takeTargets, countFeatureColumns, previewWithTargets } from './targets.ts';
 import { findWeightField, fitMeans, type LoadedRows } from './weighted-means.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
 import type { TableRules } from '../parse/rules.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import { sampleDefaults } from '../../engine/dataset/dataset.ts';
+import { createOnesPool } from '../../engine/dataset/shared-ones.ts';
 import type { FieldMapping } from './field-mapping.ts';
 import { listTidyNotes } from '../tidy/findings.ts';
 
@@ -97,7 +98,7 @@ export async function planRows(
   probes: Probes,
   placing: FieldMapping,
   rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'> &
-    Partial<Pick<TableRules, 'exactCount'>>,
+    Partial<Pick<TableRules, 'exactCount' | 'ones'>>,
 ) {
   const { fields } = asCsvShape(probes[0]);
   const { id = -1, group = -1 } = placing;
@@ -160,7 +161,11 @@ async function createRowPlans(
   const gaps = missing === 'drop' ? 'drop' : missing === 'error' ? 'refuse' : 'fill';
   const needsLabels = like === undefined || (compared && mapping.label !== undefined);
   const labelled = schema.targets === undefined && labels !== 'none' && needsLabels;
-  const rows = { columns, stride, labelled, gaps, exactCount } as const;
+  // Tf-idf changes values in place.
+  const isWeighed = schema.features.some((feature) => feature.kind === 'words' && feature.rarity);
+  const sharesOnes = options.sharesOnes === true && options.sparse && !isWeighed;
+  const ones = sharesOnes ? createOnesPool(session.arena) : undefined;
+  const rows = { columns, stride, labelled, gaps, exactCount, ones } as const;
   const plans = await planRows(session, probes, mapping, rows);
   return { plans, labelled };
 }
@@ -174,7 +179,8 @@ async function parseRows(
   if (like?.storage === 'f32') initialSession.setWide();
   const session = await planSampleStorage(initialSession, plans, options, (sample) => {
     const dense = !sparse && { ...denseLayout(columns, !sample.bytesOnly), nonzeros: 0 };
-    return { ...baseSizeEstimate(sample, labels), storage: 'csr', columns, ...dense };
+    const { hasOnlyOnes } = sample;
+    return { ...baseSizeEstimate(sample, labels), storage: 'csr', columns, hasOnlyOnes, ...dense };
   });
   const counted = await parseFiles(session, plans, 'shared');
   // If any host found a value that does not fit a byte, all later chunks are stored as f32.
@@ -257,10 +263,12 @@ export async function loadTable(
   const options = { ...baseOptions, labels, path: first.path, ...chooseLayout(training, like) };
   const { columns, sparse } = options;
   const { plans, labelled } = await createRowPlans(initialSession, probes, training, options);
-  if (targets) options.preview = undefined;
-  const { session, parsed } = await parseRows(initialSession, plans, options);
+  const preview =
+    options.preview && targets ? previewWithTargets(options.preview, targets) : options.preview;
+  const { session, parsed } = await parseRows(initialSession, plans, { ...options, preview });
   const [{ rows, nonzeros }, { blocks: pieces, first: firstRow }] = [parsed, parsed.local];
-  const cells = await sumTallies(session, parsed, { fields: asCsvShape(first).fields, mapping });
+  const tallied = { fields: asCsvShape(first).fields, mapping, isPlain: plain !== undefined };
+  const cells = await sumTallies(session, parsed, tallied);
   const { warnings, ...labelling } = await labelRows(session, parsed, training, options);
   const { blocks, ...form } = sparse
     ? { storage: 'csr' as const, stride: 0, blocks: pieces.map(toSampleBlock) }

@@ -10,6 +10,7 @@ import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples, Target } from '../../engine/dataset/dataset.ts';
 import { classNames } from '../load/classes.ts';
+import type { PreviewedSize, SizePreview } from '../load/size-preview.ts';
 import { isNumber } from '../probe/cells.ts';
 import type { ColumnStats } from './column-stats.ts';
 import { findColumn, type NamedColumn } from './find-columns.ts';
@@ -186,6 +187,26 @@ function readExactTarget(arena: Arena, data: Samples, parsed: ParsedTargets['par
   });
 }
 
+const describeTarget = ({ name, at, categories }: TargetColumn): Omit<Target, 'place'> => ({
+  name: name === '' ? String(at) : name,
+  at,
+  labels: categories === undefined ? 'number' : 'class',
+  classes: categories ?? [],
+});
+
+/** Shows `preview` the sizes as they will be after `takeTargets`. */
+export function previewWithTargets(
+  preview: SizePreview,
+  columns: readonly TargetColumn[],
+): SizePreview {
+  const targets = columns.map((column) => ({ ...describeTarget(column), place: 0 }));
+  const moveTargets = (size: PreviewedSize): PreviewedSize =>
+    size.kind === 'samples'
+      ? { ...size, labels: 'none', columns: size.columns - targets.length, targets }
+      : size;
+  return (estimates) => preview(estimates.map(moveTargets));
+}
+
 /** Moves the targets from the last columns into arrays of their own. */
 export async function takeTargets(
   arena: Arena,
@@ -213,13 +234,18 @@ export async function takeTargets(
   });
   const known = targets.flatMap((target, t): Target[] => {
     if (!present.has(target.at)) return [];
-    const { name, at, categories: classes, why } = target;
-    const labels = classes === undefined ? ('number' as const) : ('class' as const);
-    const base = { name: name === '' ? String(at) : name, at, labels, classes: classes ?? [] };
+    const { categories: classes, why } = target;
     const exact = classes === undefined && {
       exact: allocateExactLabels(arena, readExactTarget(arena, data, parsed, t)),
     };
-    return [{ ...base, place: taken[t]!.place, ...exact, ...(why !== undefined && { why }) }];
+    return [
+      {
+        ...describeTarget(target),
+        place: taken[t]!.place,
+        ...exact,
+        ...(why !== undefined && { why }),
+      },
+    ];
   });
   const { unlabelled: _, ...rest } = data;
   return {

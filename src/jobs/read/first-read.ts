@@ -7,14 +7,14 @@ import { attempt } from '../../base/attempt.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
 import { formatMessage } from '../../base/message.ts';
 import type { DataSize } from '../../base/world.ts';
-import type { SampleSizeEstimate } from '../../data/load/spill-policy.ts';
+import type { PreviewedSize, SizePreview } from '../../data/load/size-preview.ts';
+import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { TrainedModel } from '../../models/core/model.ts';
 import { countDataPartitions } from '../../models/core/parallel/partition-count.ts';
 import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
 import type { JobHooks } from '../job.ts';
-import { estimateRowBytes } from '../memory/budget.ts';
 import { canReloadJob } from './load-partitions.ts';
-import { chooseForHosts, type Training } from './partition-count.ts';
+import { chooseForHosts, estimateDataBytes, type Training } from './partition-count.ts';
 import { readTrainingData, type TrainingData } from './training-data.ts';
 
 type FirstRead = Training & {
@@ -25,22 +25,18 @@ type FirstRead = Training & {
 };
 
 /** The memory of the test set, by the sizes of the files. Infinity if they cannot be listed, which reading will report. */
-async function estimateTestBytes(
-  { job, hooks }: Training,
-  train: SampleSizeEstimate,
-): Promise<number> {
+async function estimateTestBytes({ job, hooks }: Training, train: PreviewedSize): Promise<number> {
   if (job.test.length === 0) return 0;
   const { sumPartBytes } = await import('#node-lazy/data/data-files');
-  const { numbers, others } = estimateRowBytes(train);
   return Promise.all([sumPartBytes(job.test, hooks), sumPartBytes(job.data, hooks)]).then(
-    ([test, data]) => ((numbers + others) * test) / data,
+    ([test, data]) => (estimateDataBytes(train) * test) / data,
     () => Infinity,
   );
 }
 
-async function chooseByEstimate(read: FirstRead, estimate: SampleSizeEstimate) {
+async function chooseByEstimate(read: FirstRead, estimate: PreviewedSize) {
   const { job, model, world, resumed } = read;
-  const data = { ...estimate, blocks: [] };
+  const data = { ...estimate, blocks: [] } as Dataset;
   // An estimate has no column names, for example. Only the real data can show that the options do not fit it.
   if (attempt(() => model.choosePartitions?.(data as never, job.options, world.size)) === undefined)
     return undefined;
@@ -56,8 +52,11 @@ export async function readUnlessAlone(read: FirstRead): Promise<TrainingData | u
   if (world.size === 1 || job.partitions !== undefined || !(await canReloadJob(read)))
     return readTrainingData(host, model, request);
   let preferred: number | undefined;
-  const preview = async (estimate: SampleSizeEstimate) => {
-    preferred = await chooseByEstimate(read, estimate);
+  const preview: SizePreview = async (estimates) => {
+    const choices = new Set<number | undefined>();
+    for (const estimate of estimates) choices.add(await chooseByEstimate(read, estimate));
+    // If the extremes disagree, only the real data can decide.
+    [preferred] = choices.size === 1 ? choices : [];
     if (preferred === 1) throw new SystemError('ERR_ABORTED', 'rank 0 reads the rows alone');
   };
   const choose = (size: DataSize) => {

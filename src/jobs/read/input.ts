@@ -246,9 +246,9 @@ export async function readCorpus(
   paths: readonly string[],
   like?: Preprocessing<'corpus'>,
 ): Promise<Corpus> {
-  const { extend } = context;
+  const { extend, preview } = context;
   const spill = like === undefined || extend === true ? context.spill : undefined;
-  const options = { ...createCorpusOptions(context), like, extend, spill };
+  const options = { ...createCorpusOptions(context), like, extend, spill, preview };
   const { loadCorpus } = await import('../../data/load-corpus.ts');
   const corpus = await loadCorpus(paths, options, toLoaderContext(context));
   const documents = `${formatCount(corpus.documents)} documents`;
@@ -301,7 +301,11 @@ export function withRowReader(
 }
 
 /** The context for a test or validation set, from that of its training set. Such rows are not split, so they need no groups. */
-export function toTestContext({ spillPolicy: _, ...context }: ReadContext): ReadContext {
+export function toTestContext({
+  spillPolicy: _,
+  preview: __,
+  ...context
+}: ReadContext): ReadContext {
   return { ...context, compared: true, ...(context.groupRole === 'split' && { group: undefined }) };
 }
 

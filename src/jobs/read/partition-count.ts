@@ -3,7 +3,7 @@
 import { splitRange } from '../../base/ranges.ts';
 import { hostPartitionRange, type World } from '../../base/world.ts';
 import { collective } from '../../base/collective.ts';
-import type { Corpus, Samples } from '../../engine/dataset/dataset.ts';
+import type { PreviewedSize } from '../../data/load/size-preview.ts';
 import type { TrainJob } from '../job.ts';
 import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
 import { estimateMemory, type Training as SizedTraining } from '../memory/estimate.ts';
@@ -20,16 +20,19 @@ const singleHostShare = 0.5;
 /** Generous bytes of a topic model's training for each token and each word. */
 const corpusItemBytes = 32;
 
+/** Bytes of a data set in a training. */
+export function estimateDataBytes(size: PreviewedSize): number {
+  if (size.kind === 'corpus') return corpusItemBytes * size.tokens;
+  const { numbers, others } = estimateRowBytes(size);
+  return numbers + others;
+}
+
 /** Bytes that the training takes on one host, with its test data. */
 function estimateSingleHostBytes({ job, model, host }: Training, loaded: TrainingData): number {
-  if (loaded.data.kind === 'corpus') {
-    const { tokens, words } = loaded.data;
-    return corpusItemBytes * (tokens + words + ((loaded.test as Corpus | undefined)?.tokens ?? 0));
-  }
-  const { data, test } = loaded as { readonly data: Samples; readonly test?: Samples };
-  const { numbers = 0, others = 0 } = test === undefined ? {} : estimateRowBytes(test);
-  const { inMemory } = estimateMemory(model, job.options, data, { threads: host.threads });
-  return inMemory + numbers + others;
+  const { data, test } = loaded;
+  const testBytes = test === undefined ? 0 : estimateDataBytes(test);
+  if (data.kind === 'corpus') return corpusItemBytes * (data.tokens + data.words) + testBytes;
+  return estimateMemory(model, job.options, data, { threads: host.threads }).inMemory + testBytes;
 }
 
 /** True if the whole training fits into rank 0's memory. False for simulated and recorded runs: they use all hosts. */

@@ -205,6 +205,7 @@ export async function fitRows(
     table: fit.table ?? undefined,
     namesWrappers: hasWrapperColumn([...Object.values(options), columns.group, time].map(String)),
     coded: model.coded,
+    sharesOnes: true,
     hasRatingIds: model.hasRatingIds,
     manyCategories: model.takesManyCategories?.(options),
     ...columns,

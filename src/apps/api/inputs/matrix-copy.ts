@@ -24,6 +24,8 @@ type CopyPlan = {
   readonly offsets: readonly ColumnOffset[];
   /** True if the model takes NaN as a missing value. */
   readonly allowsNaN: boolean;
+  /** See `SamplesOptions`. */
+  readonly sharesOnes?: boolean | undefined;
   /** The address for the rows, if X comes from `stageMatrix`. */
   readonly reserved?: number | undefined;
   /** Set if X is a block of a larger matrix. */

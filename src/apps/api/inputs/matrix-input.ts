@@ -9,6 +9,7 @@ import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
 import type { Labels } from './labels.ts';
 import { copyLabels, copyMatrixToArena, type MatrixPlan } from './matrix-copy.ts';
 import { findLabelledRows, labelCost, scanLabels, selectTargets } from './matrix-labels.ts';
+import { shareMatrixOnes } from './matrix-ones.ts';
 import { chooseOffsets } from './matrix-offsets.ts';
 import {
   checkColumns,
@@ -91,6 +92,7 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
     offsets,
     reserved,
     allowsNaN: options.coded === true,
+    sharesOnes: options.sharesOnes,
     targets,
     classes: names,
   };
@@ -107,7 +109,8 @@ function* copyLabelledMatrix(
 ): Steps<LoadedInput> {
   const { plan, read, kind, all, single, classes, unknownClasses, spilled } = planned;
   const { kept } = plan;
-  const data = spilled ?? (yield* copyMatrixToArena(host, X, plan));
+  const data =
+    spilled ?? (yield* shareMatrixOnes(host, yield* copyMatrixToArena(host, X, plan), plan));
   if (!isMultiTarget) {
     const labelling =
       single === undefined ? { unlabelled: true as const } : unknownClasses && { unknownClasses };

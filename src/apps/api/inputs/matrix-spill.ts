@@ -7,6 +7,7 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { SpillPolicy } from '../../../data/load/spill-policy.ts';
 import type { SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
+import { borrowOnes, createOnesPool, pointToOnes } from '../../../engine/dataset/shared-ones.ts';
 import { closeSpill, openSpill, withSpill } from '../../../engine/dataset/spill/file.ts';
 import {
   reserveFileBytes,
@@ -23,6 +24,7 @@ import {
   describeMatrix,
   type MatrixPlan,
 } from './matrix-copy.ts';
+import { canShareOnes } from './matrix-ones.ts';
 import {
   copyMatrix,
   countMatrixRows,
@@ -60,6 +62,7 @@ function spillBlock(
   arena: Arena,
   file: SpillFile,
   { storage, stride, blocks }: Samples,
+  hasValues: boolean,
 ): SampleBlock {
   const block = blocks[0]!;
   const write = (address: number, bytes: number) => {
@@ -72,7 +75,10 @@ function spillBlock(
   const { x, index, value, rows, nonzeros } = block;
   const moved =
     storage === 'csr'
-      ? { index: write(index, 4 * nonzeros), value: write(value, 4 * nonzeros) }
+      ? {
+          index: write(index, 4 * nonzeros),
+          ...(hasValues && { value: write(value, 4 * nonzeros) }),
+        }
       : { x: write(x, 4 * rows * stride) };
   arena.release(storage === 'csr' ? index : x);
   return { ...block, ...moved };
@@ -87,6 +93,8 @@ function* copyBlocks(
   const [rows, shape] = [countMatrixRows(X), describeMatrix(X, plan)];
   const blockRows = Math.ceil((rows * limits.chunkBytes) / (4 * (countStoredNumbers(X) + rows)));
   const countKeptBefore = (row: number) => (kept ? lowerBound(kept, row) : row);
+  const { arena } = host;
+  const pool = createOnesPool(arena);
   const blocks: SampleBlock[] = [];
   for (let first = 0; first < rows; first += blockRows) {
     const last = Math.min(rows, first + blockRows);
@@ -100,7 +108,14 @@ function* copyBlocks(
         targets: targets.subarray(from, to),
       });
       const isResident = staysResident(blocks.length, file.kept!);
-      if (to > from) blocks.push(isResident ? part.blocks[0]! : spillBlock(host.arena, file, part));
+      if (to === from) continue;
+      const sharesOnes = yield* canShareOnes(host, part, plan);
+      if (sharesOnes) arena.release(part.blocks[0]!.value);
+      const block = isResident ? part.blocks[0]! : spillBlock(arena, file, part, !sharesOnes);
+      blocks.push({
+        ...block,
+        ...(sharesOnes && pointToOnes(borrowOnes(arena, pool, block.nonzeros))),
+      });
     } catch (error) {
       // Reports an invalid entry by its position in the whole matrix.
       if (isSparse(X))

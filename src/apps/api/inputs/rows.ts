@@ -99,6 +99,7 @@ export type RowsOptions = Pick<
   | 'rowColumns'
   | 'weightRules'
   | 'needsOrigin'
+  | 'sharesOnes'
   | 'compared'
   | 'like'
   | 'extend'
