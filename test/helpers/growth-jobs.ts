@@ -116,18 +116,20 @@ export const growthJobs: Readonly<Record<string, string>> = {
 /** Simulating these takes time in proportion to rows × hosts, so they get an eighth of the rows. */
 const slowJobs = ['dml', 'extra-trees', 'mlr-sgd', 'dnn', 'cnn'];
 
+const countJobRows = (name: string): number => (slowJobs.includes(name) ? 32 : 256);
+
 export const partsPerHost = 2;
 
 /** A part depends only on its number and the seed. */
 function writeParts(
   folder: string,
   { suffix, header, formatRow }: Format,
-  { parts, rows, seed }: Readonly<Record<'parts' | 'rows' | 'seed', number>>,
+  { parts, rows, seed, copies }: Readonly<Record<'parts' | 'rows' | 'seed' | 'copies', number>>,
 ): string {
   mkdirSync(folder);
   for (const part of upTo(parts)) {
     const prng = createPrng(seed, part);
-    const lines = upTo(rows).map((row) => `${formatRow(prng, part * rows + row)}\n`);
+    const lines = upTo(rows).map((row) => `${formatRow(prng, part * rows + row)}\n`.repeat(copies));
     const name = `part-${String(part).padStart(5, '0')}.${suffix}`;
     writeFileSync(join(folder, name), (header ? `${header}\n` : '') + lines.join(''));
   }
@@ -137,6 +139,8 @@ function writeParts(
 export type GrowthSetup = MeasuredCluster & {
   /** Training rows of each host. */
   readonly rows?: number | undefined;
+  /** How often each row is repeated. Default: 1. */
+  readonly copies?: number;
   /** Further options of `train`. They override those of the job. */
   readonly options?: string;
 };
@@ -144,12 +148,12 @@ export type GrowthSetup = MeasuredCluster & {
 /** Trains, tests and saves a model, with a partition for each worker. */
 export const measureGrowthJob = (name: string, setup: GrowthSetup) =>
   withFolder(async (folder) => {
-    const { hosts, workers = 1, rows = slowJobs.includes(name) ? 32 : 256, options = '' } = setup;
+    const { hosts, workers = 1, rows = countJobRows(name), copies = 1, options = '' } = setup;
     const [model, kind, ...words] = growthJobs[name]!.split(' ');
     const format = formats[kind as keyof typeof formats];
     const isLoader = name.startsWith('loader');
     const write = (set: string, parts: number, share: number, seed: number) =>
-      writeParts(join(folder, set), format, { parts, rows: (share * hosts) / parts, seed });
+      writeParts(join(folder, set), format, { parts, rows: (share * hosts) / parts, seed, copies });
     // Probing many parts would take most of the time of the other jobs.
     const data = write('rows', isLoader ? partsPerHost * hosts : 1, rows, 1);
     const test = write('held', isLoader ? hosts : 1, rows / 4, 2);
@@ -167,3 +171,15 @@ export const measureGrowthJob = (name: string, setup: GrowthSetup) =>
       Object.assign(limits, { chunkBytes });
     }
   });
+
+/**
+ * The bytes that a host's training allocates for each row of the other hosts. Every row is doubled, on two hosts and on
+ * four. That changes neither the model nor the columns in use, and the host's own rows cancel out.
+ */
+export async function measureBytesPerRemoteRow(name: string): Promise<number> {
+  const measure = async (setup: GrowthSetup) =>
+    Math.max(...(await measureGrowthJob(name, setup)).counts.allocatedBytes);
+  const measureDoubling = async (hosts: number) =>
+    (await measure({ hosts, copies: 2 })) - (await measure({ hosts }));
+  return ((await measureDoubling(4)) - (await measureDoubling(2))) / (2 * countJobRows(name));
+}

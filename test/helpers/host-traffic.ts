@@ -51,6 +51,8 @@ export class HostCounts {
   readonly clocks = new Map<string, number>();
   /** By rank: the peak of the allocated shared memory, which includes the host's rows. */
   readonly arenaBytes: Record<Phase, number[]>;
+  /** By rank: the sum of the training's allocations. Unlike a peak, it hides no stage behind a larger one. */
+  readonly allocatedBytes: number[];
   /** The peak of a host's live objects and buffers between runs. It is a mean, because the hosts share one heap. */
   readonly heapBytes: Record<Phase, number> = { load: 0, train: 0, evaluate: 0, save: 0 };
   /** By rank: the hash of the model's tensors that every host must have. */
@@ -65,6 +67,7 @@ export class HostCounts {
     this.size = size;
     const zeros = () => upTo(size).fill(0);
     this.arenaBytes = { load: zeros(), train: zeros(), evaluate: zeros(), save: zeros() };
+    this.allocatedBytes = zeros();
   }
 
   startLoading(): void {
@@ -180,7 +183,10 @@ function watchHost(
   const { arena, world } = host;
   const { rank } = world;
   let phase: Phase = 'load';
+  let counted = 0;
   const enter = (next: Phase) => {
+    if (phase === 'train') counts.allocatedBytes[rank]! += arena.mark() - counted;
+    counted = arena.mark();
     const peaks = counts.arenaBytes[phase];
     peaks[rank] = Math.max(peaks[rank]!, arena.mark() - arena.layout.arenaAt);
     if (next === phase) return;
@@ -192,6 +198,7 @@ function watchHost(
   arena.release = (mark) => {
     enter(phase);
     release(mark);
+    counted = mark;
   };
   const watched: JobHost = {
     ...host,

@@ -13,13 +13,15 @@ import { parseTrainJob, trainOnSite, type TrainingSite } from '../helpers/resume
 import { smallData } from '../helpers/small-data.ts';
 import { formatMessage } from '../../src/base/message.ts';
 
-const { broad, broadClasses, classes, ratings, texts } = smallData('large-states');
+const { broad, broadClasses, classes, numbers, ratings, texts, wide } = smallData('large-states');
 
 /** Trainings, and whether another number of hosts finds the same model. */
 const lines: readonly (readonly [line: string, isSame: boolean])[] = [
   [`mf ${ratings} --rank 5 --passes 6`, true],
   [`lda ${texts} --topics 8 --passes 5 --optimize-interval 2 --partitions 8`, true],
   [`logistic ${broad} --lambda 1e-4`, true],
+  [`nmf ${wide} --rank 2 --passes 6 --tolerance 0 --partitions 4`, true],
+  [`lasso ${numbers} --path 9 --partitions 4`, true],
   [`mf ${ratings} --solver als --implicit --rank 5 --passes 5 --tolerance 0`, true],
   [`mlr ${broadClasses} --lambda 2e-3 --partitions 3`, true],
   [`dnn ${classes} --layers 8 --passes 6 --batch-size 16`, false],
@@ -43,7 +45,7 @@ for (const [asked, isSame] of some(lines, 3)) {
         const hear = (event: JobEvent) =>
           void ('text' in event && said.push(formatMessage(event.text)));
         const done = await trainWithCheckpoints(from, line, threads, hear);
-        assert.match(said.join('\n'), /resuming after pass \d+/);
+        assert.match(said.join('\n'), /resuming (?:after pass \d+|from where it stopped)/);
         if (isSame) assert.is(done.modelHash, whole.modelHash, `on ${threads.join('+')} threads`);
         else assert.ok(Math.abs(done.objective / whole.objective - 1) < 0.3, `${done.objective}`);
       }

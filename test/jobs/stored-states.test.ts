@@ -180,6 +180,9 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Res
     return { done, events, said: said.join('\n') };
   });
 
+/** These saved one array over all rows, which now is divided among the hosts. */
+const withRowState = /^(?:lasso|nmf|sparse-coding) /;
+
 for (const [name, training] of Object.entries(trainings)) {
   const { line, threads = [1], partitions, near, legacyWeights, defaults } = training;
   test(`a released checkpoint resumes: ${name}`, async () => {
@@ -194,7 +197,9 @@ for (const [name, training] of Object.entries(trainings)) {
       () => (training.rawLabels ? { checkpointer } : {}),
     );
     const legacy = await findLegacyState(name);
-    for (const place of threads.length > 1 ? [threads, [2]] : [[2]]) {
+    const places = threads.length > 1 ? [threads, [2]] : [[2]];
+    if (withRowState.test(line)) places.push([1, 1, 1]);
+    for (const place of places) {
       const { done, events, said } = await goOn(name, { threads: place });
       assert.match(said, /resuming (?:after pass \d+|from where it stopped)/);
       if (legacy) checkMigration(legacy, { done, events }, whole);

@@ -119,6 +119,8 @@ function chooseResumePartitions(
 ): number {
   // These take their own number from the state. Their job's other runs must keep the default.
   if (threads.length === 1 && ['dual-ascent', 'newton-cg'].includes(program)) return partitions;
+  // On one host it often has fewer partitions than a cluster has workers, and its state fits no other number.
+  if (threads.length > 1 && program === 'lasso-solve') return snapshot.partitions;
   const workers = threads.reduce((sum, count) => sum + count, 0);
   return snapshot.hosts === 1 && snapshot.partitions >= workers ? snapshot.partitions : partitions;
 }

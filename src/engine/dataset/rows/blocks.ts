@@ -5,6 +5,7 @@
 //   rows.open(range);                                                     before the first visit
 //   visitRows(rows, range, ({ first, last, directory }) => …);            `rowsPerCall` rows at a time
 import { assert } from '../../../base/assert.ts';
+import { sumBy } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../dataset.ts';
 import { writeRowIndex, type KernelContext } from './row-index.ts';
@@ -90,7 +91,8 @@ function createMemoryVisitor(
   grain: number,
 ): RowVisitor {
   const blockRows = grain * Math.ceil(indexedRows / grain);
-  const at = tools.arena.allocate(Math.min(blockRows, data.rows) * 16);
+  const localRows = sumBy(data.blocks, ({ rows }) => rows);
+  const at = tools.arena.allocate(Math.min(blockRows, localRows) * 16);
   return ({ first: begin, last: end }, use) => {
     for (let first = begin; first < end; first += grain) {
       tools.poll();

@@ -2,6 +2,7 @@
 // squares. Every host reads its own rows. In the first clock each partition sums its rows. In the second, each
 // partition adds up the sums of all partitions for a share of the columns. Then the hosts' sums are added up.
 import { collective } from '../../../base/collective.ts';
+import { sumBy } from '../../../base/lists.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import { msg, type Message } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -12,6 +13,7 @@ import { runLocal } from '../train/run.ts';
 import { withFittingThreads } from '../train/fit-threads.ts';
 import { sumOverHosts } from './host-sums.ts';
 import { measureData, roundPartitions } from './partition-count.ts';
+import { localSamples } from './rows.ts';
 import { countSmallPartitions } from './small-data.ts';
 import { callKernel, f64, viewRecord } from '../solver/buffers.ts';
 import { Solver, type SolverSetup } from '../solver/solver.ts';
@@ -82,7 +84,8 @@ export type ColumnMoments = {
 /** The moments of `data`, the same on every host. */
 export async function computeMoments(session: Session, data: Samples): Promise<ColumnMoments> {
   const { world } = session;
-  const partitions = choosePartitions(data);
+  const nonzeros = sumBy(data.blocks, (block) => block.nonzeros);
+  const partitions = choosePartitions({ ...localSamples(data), nonzeros });
   // In a collective, so that a failure on one host is a failure on all.
   const run = await collective(world, 'moments', () =>
     withFittingThreads((fitting) =>

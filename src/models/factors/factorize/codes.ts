@@ -6,6 +6,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Model, Session, TrainedModel, ColumnFacts, AnyFacts } from '../../core/model.ts';
 import { run, type RunOptions } from '../../core/train/run.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
 import { computeLocalFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { paddedWidth } from '../products.ts';
 import type { FactorizeOptions } from './layout.ts';
@@ -108,11 +109,11 @@ export function defineCoding<
     async predict(session, trained, data) {
       const codes = describeCodes(trained.facts);
       const { done: runResult } = await solve(session, trained, data);
-      const { w } = runResult.buffers;
+      const [{ w }, rows] = [runResult.buffers, countLocalRows(data)];
       const [at, rowBytes] = [w.byteOffset, codes.columns * 4];
       const paddedBytes = paddedWidth(codes.columns) * 4;
-      session.host.kernels.rows_repack(data.rows, rowBytes, paddedBytes, rowBytes, at, at);
-      const values = w.subarray(0, data.rows * codes.columns);
+      session.host.kernels.rows_repack(rows, rowBytes, paddedBytes, rowBytes, at, at);
+      const values = w.subarray(0, rows * codes.columns);
       return { kind: 'codes', ...codes, values };
     },
     codes: {

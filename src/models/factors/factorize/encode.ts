@@ -196,7 +196,7 @@ function encodePartition(
     sums: products,
   };
   const encodeChunk: Parameters<typeof rows.scan>[0] = (chunk) => {
-    const { row, count } = chunk;
+    const [row, { count }] = [chunk.row - ctx.data.first, chunk];
     if (begin !== undefined) ctx.arena.wipe(chunk.w, count * width * 4);
     for (let i = row; i < row + count && begin !== undefined && begin > 0; i++)
       codes.fill(begin, i * width, i * width + k);

@@ -11,13 +11,14 @@
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import { copyDrawnRows, pickDraws, selectDraws, type Draws } from '../../core/solver/draw-rows.ts';
+import { describeRowPieces, registerPieces } from '../../core/solver/row-pieces.ts';
 import type { Steps, TaskCall } from '../../core/solver/solver.ts';
 import { clear } from '../../core/solver/vectors.ts';
 import { initializeFactors, makeAtoms, createColumnUpdater } from './columns.ts';
 import { encodeRows, type PassArgs } from './encode.ts';
 import { encodingLimits, type FactorizeOptions } from './layout.ts';
 import { computeMomentum, extrapolate, type Momentum } from './momentum.ts';
-import { solver, type Driver } from './solver.ts';
+import { solver, viewCodes, type Driver } from './solver.ts';
 import { computeSparseLoss } from './sparse-loss.ts';
 
 /** `value`: the objective after the last pass; `fall`: the share by which the pass lowered it. */
@@ -52,11 +53,14 @@ function recordPass(
   state.pass += 1;
 }
 
-/** Sums x², x, the negative values, the missing values, and the row weights of the missing values. */
+/** Registers the codes. Sums x², x, the negative values, the missing values, and the row weights of the missing values. */
 const measureData = solver.task(
   'extent',
   { sums: 'sums', length: () => 5, sparse: true },
-  (ctx, { scan, term }) => scan((chunk) => callKernel(ctx, 'rows_extent', { sums: term }, chunk)),
+  (ctx, rows) => {
+    registerPieces(ctx, rows.index, viewCodes(ctx, rows));
+    rows.scan((chunk) => callKernel(ctx, 'rows_extent', { sums: rows.term }, chunk));
+  },
 );
 
 /** Computes the squared lengths by which rows are drawn. */
@@ -66,7 +70,8 @@ const measureRows = solver.task(
   (ctx, { scan, term }) => {
     const { unitScales: s, origin: point, norms, sizes } = ctx.buffers;
     scan((chunk) => {
-      const { row, count, weights } = chunk;
+      const { count, weights } = chunk;
+      const row = chunk.row - ctx.data.first;
       callKernel(ctx, 'rows_distances', { s, point, out: chunk.norms }, chunk);
       for (let i = 0; i < count; i++) {
         sizes[row + i] = norms[row + i]!;
@@ -80,15 +85,19 @@ const measureRows = solver.task(
 const drawAtoms = solver.task('draw', { narrow: selectDraws }, (ctx, rows, draws: Draws) =>
   copyDrawnRows(ctx, rows, {
     draws,
-    values: ctx.buffers.sizes.subarray(rows.first),
+    values: ctx.buffers.sizes.subarray(rows.first - ctx.data.first),
     into: ctx.buffers.drawn,
   }),
 );
 
-const gatherCodes = solver.task('gather', {}, (ctx, { first, last }) => {
-  for (const codes of [ctx.buffers.w, ctx.buffers.previousW])
-    ctx.shareArray(codes.subarray(first * ctx.shape.width, last * ctx.shape.width));
-});
+/** Only a state with a streak has previous codes. */
+function describeCodes(ctx: Driver, { streak }: State) {
+  const countBytes = (rows: number) => rows * ctx.shape.width * 4;
+  return describeRowPieces(ctx, {
+    w: countBytes,
+    ...(streak !== undefined && { previousW: countBytes }),
+  });
+}
 
 /** Computes the rows' codes for the final H, whose penalty is `cost`; reports and returns the objective. */
 function* computeFinalCodes(
@@ -215,7 +224,7 @@ function writeResults(ctx: Driver, objective: number, state: Omit<State, 'value'
 export const factorizeRows = solver.program(['parts', 'results'], function* (ctx) {
   const { options, data } = ctx;
   const { d, n, isDivergence, hasMomentum } = ctx.shape;
-  const { V, w, previousV, previousW, kept, sums, origin } = ctx.buffers;
+  const { V, previousV, kept, sums, origin } = ctx.buffers;
   const { passes, signed, tolerance, leastGain } = options;
   clear(ctx, origin);
   yield* measureData(ctx);
@@ -263,12 +272,10 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
     },
     checkpoint: () => ({
       V: V.byteLength,
-      w: w.byteLength,
       previousV: previousV.byteLength,
-      previousW: previousW.byteLength,
       kept: parts > 1 ? kept.byteLength : 0,
     }),
-    gather: () => gatherCodes(ctx),
+    sharded: (state) => describeCodes(ctx, state),
   });
 
   const cost = H.prepare(true);

@@ -1,4 +1,5 @@
 // The buffers of a factorization (program.ts).
+import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { unpackBytes } from '../../core/parallel/rows.ts';
@@ -32,8 +33,7 @@ export const solver = new Solver({
   hasPlainTasks: () => true,
   constants: ['origin', 'unitScales'],
   local: ({ d, k, isDrawn }) => ({ drawn: f32(isDrawn ? k * d : 0) }),
-  // A checkpoint has the codes of all rows.
-  gathersRows: true,
+  pieces: ['w', 'previousW'],
   perRow: ({ width, isDrawn, hasMomentum }) => ({
     w: f32(width),
     previousW: f32(hasMomentum ? width : 0),
@@ -55,3 +55,10 @@ export type Encoder = typeof solver.Worker & {
     'V' | 'panels' | 'transposed' | 'gram' | 'totals' | 'origin'
   >;
 };
+
+/** The codes of some rows of this host. */
+export function viewCodes({ buffers, data, shape }: typeof solver.Worker, { first, last }: Range) {
+  const view = (codes: Float32Array) =>
+    codes.subarray((first - data.first) * shape.width, (last - data.first) * shape.width);
+  return { w: view(buffers.w), previousW: view(buffers.previousW) };
+}

@@ -4,11 +4,10 @@
 //   certificate.ts ─▶ newton.ts, or proximal.ts with L1 ─▶ line-search.ts ─▶ multipliers.ts, for hinge-like losses
 //
 // The values of λ on a path, and the classes of one-vs-rest, are solved one after the other.
-import { findPartitionWorker } from '../../../../base/assignment.ts';
 import { upTo } from '../../../../base/lists.ts';
-import { splitRange } from '../../../../base/ranges.ts';
 import type { ShardedState } from '../../../../engine/program/pass-state.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
+import { describeRowPieces } from '../../../core/solver/row-pieces.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { listLambdas } from '../../shared/lambdas.ts';
 import {
@@ -194,24 +193,13 @@ function* runPass(run: Run): Steps<boolean> {
 }
 
 /** `owned`: the number of features in each shard. */
-function describePieces(
-  { shape, partitions, hosts }: Driver,
-  owned: readonly number[],
-): ShardedState | undefined {
-  const { rows, width, isSharded, hasMultipliers } = shape;
+function describePieces(ctx: Driver, owned: readonly number[]): ShardedState | undefined {
+  const { width, isSharded, hasMultipliers } = ctx.shape;
   if (!isSharded && !hasMultipliers) return undefined;
-  const ranges = upTo(partitions).map((index) => splitRange(rows, partitions, index));
-  return {
-    sizes: {
-      ...(isSharded && {
-        shards: owned.map((columns) => savedVectors * (columns + 1) * width * 8),
-      }),
-      ...(hasMultipliers && {
-        multipliers: ranges.map(({ first, last }) => (last - first) * width * 8 + 16),
-      }),
-    },
-    home: (partition) => findPartitionWorker(hosts, partitions, partition),
-  };
+  return describeRowPieces(ctx, {
+    ...(isSharded && { shards: (_, p) => savedVectors * (owned[p]! + 1) * width * 8 }),
+    ...(hasMultipliers && { multipliers: (rows) => rows * width * 8 + 16 }),
+  });
 }
 
 export const primalProgram = solver.program([], function* (ctx) {

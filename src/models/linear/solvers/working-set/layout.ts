@@ -176,7 +176,7 @@ const listDriverBuffers = ({ columns, slots, folds, lambdas }: Shape) => ({
   out: f32(columns + 4),
 });
 
-function listHostBuffers({ rows, localRows, columns, partitions, hosts, slots, loaders }: Shape) {
+function listHostBuffers({ localRows, columns, partitions, hosts, slots, loaders }: Shape) {
   const perRow = f64(localRows + 4 * partitions);
   const newSlots = Math.min(slots, maxNewGramSlots);
   return {
@@ -185,12 +185,12 @@ function listHostBuffers({ rows, localRows, columns, partitions, hosts, slots, l
     masks: i32(partitions),
     sums: f64(partitions * sumCells),
 
-    // By row of this host, with four rows of padding after each partition: label, weight (0 if held out), and mask · v.
+    // By row of this host, with four rows of padding after each partition: label, weight (0 if held out), residual,
+    // and mask · v.
     labels: perRow,
     mask: perRow,
+    v: perRow,
     z: perRow,
-    // The residuals, likewise, but with room for the rows of all hosts: a checkpoint gathers them.
-    v: f64(rows + 4 * partitions),
 
     // By column: the sums of the last task, and the mean.
     totals: f64(columns),
@@ -214,6 +214,7 @@ export const lassoSolver = new Solver({
   shape: getShape,
   buffers: listDriverBuffers,
   local: listHostBuffers,
+  pieces: ['v'],
   // Dense rows are transposed in groups of 16.
   chunkRows: () => 16,
   workBytes: ({ columns }) => 4 * columns,

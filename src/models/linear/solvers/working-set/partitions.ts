@@ -3,6 +3,7 @@ import { splitRange } from '../../../../base/ranges.ts';
 import { readAddress, readInteger } from '../../../../engine/memory/address.ts';
 import { hostOfWorker, hostParts } from '../../../core/parallel/phases.ts';
 import { viewRecord } from '../../../core/solver/buffers.ts';
+import { describeRowPieces, registerPieces } from '../../../core/solver/row-pieces.ts';
 import { defineState } from '../../../core/solver/solver.ts';
 import { fileUnitBytes, type Columns } from '../../shared/column-file.ts';
 import { writeToSpill } from '#node/models/linear/shared/column-file';
@@ -52,8 +53,8 @@ export function readPartitionColumns(ctx: Worker, partition: number): Columns {
 const getViews = defineState(({ buffers, data, partitions }: Worker) =>
   Array.from({ length: partitions }, (_, p) => {
     const { first, last } = splitRange(data.rows, partitions, p);
-    const view = (vector: Float64Array, firstRow = data.first) =>
-      vector.subarray(first - firstRow + 4 * p, last - firstRow + 4 * (p + 1));
+    const view = (vector: Float64Array) =>
+      vector.subarray(first - data.first + 4 * p, last - data.first + 4 * (p + 1));
     const sums = viewRecord(buffers.sums, p, sumCells);
     return {
       first,
@@ -61,7 +62,7 @@ const getViews = defineState(({ buffers, data, partitions }: Worker) =>
       sums,
       y: view(buffers.labels),
       mask: view(buffers.mask),
-      v: view(buffers.v, 0),
+      v: view(buffers.v),
       z: view(buffers.z),
     };
   }),
@@ -69,6 +70,10 @@ const getViews = defineState(({ buffers, data, partitions }: Worker) =>
 
 /** A partition's sums, and its padded vectors over the rows. */
 export const viewRows = (ctx: Worker, partition: number) => getViews(ctx)[partition]!;
+
+/** The residuals in a checkpoint, with their padding. */
+export const describeResiduals = (ctx: Driver) =>
+  describeRowPieces(ctx, { v: (rows) => 8 * (rows + 4) });
 
 /** Address of a partition's row weights; 0 if all are 1. */
 export const maskAddress = ({ arena, buffers }: Worker, partition: number): number =>
@@ -80,7 +85,8 @@ function buildPartition(ctx: Worker, p: number): void {
     data: { spill },
   } = ctx;
   const disk = spill && getDiskColumnState(ctx);
-  const { y, rows } = viewRows(ctx, p);
+  const { y, v, rows } = viewRows(ctx, p);
+  registerPieces(ctx, p, { v });
   y.fill(0, rows);
   // Labels are copied on the way, which saves a pass over a file.
   function* readWithLabels() {

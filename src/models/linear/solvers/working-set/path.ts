@@ -18,8 +18,7 @@ import {
   type Driver,
   type LassoOptions,
 } from './layout.ts';
-import { buildPartitions } from './partitions.ts';
-import { gatherResiduals } from './residuals.ts';
+import { buildPartitions, describeResiduals } from './partitions.ts';
 import { computeMaxSlope, snapshotSolver, solveLambda, startSolver } from './solver.ts';
 import type { SolverSnapshot, SolverState } from './solver-state.ts';
 
@@ -60,7 +59,7 @@ export function* solveAll(ctx: Driver): Steps<void> {
       return isLast;
     },
     checkpoint: () => listCheckpointParts(ctx, solver),
-    gather: () => gatherResiduals(ctx),
+    sharded: describeResiduals(ctx),
   });
   results[result.chosen] = chosen;
   results[result.passes] = blocks;
@@ -166,7 +165,6 @@ function* solveNext(solver: SolverState, state: State): Steps<boolean> {
 const checkpointBuffers = [
   'u',
   'c',
-  'v',
   'sums',
   'slotOf',
   'slotList',
@@ -175,7 +173,7 @@ const checkpointBuffers = [
   'results',
 ] as const;
 
-/** State that the next λ needs. */
+/** State that the next λ needs, besides the residuals. */
 const listCheckpointParts = ({ shape, buffers }: Driver, { used }: SolverSnapshot): Parts => ({
   ...Object.fromEntries(checkpointBuffers.map((name) => [name, buffers[name].byteLength])),
   gram: used * shape.slots * 4,

@@ -141,7 +141,3 @@ export const sumActiveGradient = lassoSolver.task(
     finishResiduals(ctx, p, 0);
   },
 );
-
-export const gatherResiduals = lassoSolver.task('gather', {}, (ctx, { index }) =>
-  ctx.shareArray(viewRows(ctx, index).v),
-);
