@@ -137,4 +137,4 @@ export { integers_pack, integers_unpack } from './wire/integers';
 export { marks_list, marks_set, marks_of_rows, marks_prefix } from './wire/marks';
 export { owners_mark, owners_claim, owners_count, owners_sort, owners_permute, owners_place, owners_renumber, owners_mask } from './wire/owners';
 export { rows_nonzeros, rows_pack, rows_add, rows_set, entries_pack, entries_add, sparse_counts, sparse_pack, rows_importance, rows_plan } from './wire/rows';
-export { scatter_count, scatter_plan, scatter_add, scatter_collect, scatter_spread } from './wire/scatter';
+export { scatter_count, scatter_plan, scatter_add, scatter_drain, scatter_collect, scatter_spread } from './wire/scatter';

@@ -135,6 +135,7 @@ export type { ProgramData } from './apps/api/inputs/program-data.ts';
 export { evenShards, type Collectives } from './engine/collectives/operations.ts';
 export {
   sparseScratchBytes,
+  type SparseNode,
   type SparsePart,
   type SparsePattern,
 } from './engine/collectives/sparse-operations.ts';

@@ -2,7 +2,9 @@
 
 /** out ← x rounded to f32 precision. Both arrays are f64. */
 export function weights_round(n: i32, x: usize, out: usize): void {
-  for (let i: usize = 0; i < <usize>n << 3; i += 8) store<f64>(out + i, <f64><f32>load<f64>(x + i));
+  let i: usize = 0;
+  for (; i + 16 <= <usize>n << 3; i += 16) v128.store(out + i, f64x2.promote_low_f32x4(f32x4.demote_f64x2_zero(v128.load(x + i))));
+  if (n & 1) store<f64>(out + i, <f64><f32>load<f64>(x + i));
 }
 
 /** Converts the first `count` values of each row from f64 to f32. Strides are in bytes. */

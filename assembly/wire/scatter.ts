@@ -139,6 +139,13 @@ function roundPair(values: v128, isF32: i32): v128 {
 
 /** y[a] ← y[a] + factor · x[b] for n steps (a, b), in order. With `isF32` the sums are rounded to f32. x may be y. */
 export function scatter_add(n: i32, width: i32, isF32: i32, factor: f64, steps: usize, x: usize, y: usize): void {
+  if (width == 1) {
+    for (const end = steps + (<usize>n << 3); steps < end; steps += 8) {
+      const to = y + (load<usize>(steps) << 3), term = v128.load64_zero(x + (load<usize>(steps, 4) << 3));
+      v128.store64_lane(to, roundPair(f64x2.add(v128.load64_zero(to), f64x2.mul(f64x2.splat(factor), term)), isF32), 0);
+    }
+    return;
+  }
   const bytes = <usize>width << 3, factors = f64x2.splat(factor);
   for (const end = steps + (<usize>n << 3); steps < end; steps += 8) {
     const to = y + load<usize>(steps) * bytes, from = x + load<usize>(steps, 4) * bytes;
@@ -150,9 +157,25 @@ export function scatter_add(n: i32, width: i32, isF32: i32, factor: f64, steps: 
   }
 }
 
+/** y ← y + x and x ← 0, for n f64. With `isF32` both terms and their sum are rounded to f32. */
+export function scatter_drain(n: i32, isF32: i32, x: usize, y: usize): void {
+  const end = x + (<usize>n << 3), zero = f64x2.splat(0);
+  for (; x + 16 <= end; x += 16, y += 16) {
+    v128.store(y, roundPair(f64x2.add(roundPair(v128.load(y), isF32), roundPair(v128.load(x), isF32)), isF32));
+    v128.store(x, zero);
+  }
+  if (x == end) return;
+  store<f64>(y, round(round(load<f64>(y), isF32) + round(load<f64>(x), isF32), isF32));
+  store<f64>(x, 0);
+}
+
 // @ts-ignore: decorator
 @inline
 function copySlot(bytes: usize, isF32: i32, from: usize, to: usize): void {
+  if (bytes == 8) {
+    v128.store64_lane(to, roundPair(v128.load64_zero(from), isF32), 0);
+    return;
+  }
   let k: usize = 0;
   for (; k + 16 <= bytes; k += 16) v128.store(to + k, roundPair(v128.load(from + k), isF32));
   if (k < bytes) store<f64>(to + k, round(load<f64>(from + k), isF32));

@@ -62,4 +62,22 @@ onEveryBuild(
   },
 );
 
+onEveryBuild('scatter_drain adds a vector to another, and clears it', (lab) => {
+  for (const length of [0, 1, 2, 5]) {
+    for (const round of [(value: number) => value, Math.fround]) {
+      lab.reset();
+      const create = (first: number) => Float64Array.from({ length }, (_, i) => 1 / (first + i));
+      const [x, y] = [create(3), create(11)];
+      const [from, to] = [lab.output(x), lab.output(y)];
+      lab.kernels.scatter_drain(length, Number(round === Math.fround), from, to);
+      assert.equal(
+        [...lab.f64(to, length)],
+        [...y.map((own, i) => round(round(own) + round(x[i]!)))],
+      );
+      assert.ok(lab.f64(from, length).every((value) => value === 0));
+      lab.check(`length ${length}`);
+    }
+  }
+});
+
 test.run();

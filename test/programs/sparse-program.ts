@@ -1,7 +1,9 @@
 // Creates a sparse pattern, runs a reduce-scatter and an all-gather once a clock, and compares the results with values
 // that it computes itself. A wrong element ends the run with an error.
-import { splitRange } from '../../src/base/ranges.ts';
-import { isInGroup } from '../../src/engine/collectives/sparse-operations.ts';
+import { upTo } from '../../src/base/lists.ts';
+import { splitRange, type Range } from '../../src/base/ranges.ts';
+import { listRoots } from '../../src/engine/collectives/reduction-tree.ts';
+import { isInGroup, sparseScratchBytes } from '../../src/engine/collectives/sparse-operations.ts';
 import type { SparsePart, SparsePattern } from '../../src/engine/collectives/sparse-operations.ts';
 import { defineProgram, type PushContext } from '../../src/engine/program/program.ts';
 import { stepwise } from '../../src/engine/program/steps.ts';
@@ -18,10 +20,13 @@ export type SparseOptions = {
   /** After the first transfer, the groups of this stride take turns. */
   readonly stride?: number;
   readonly precision?: 'f32' | 'f64';
-  readonly mistake?: 'index' | 'lists' | 'early' | 'group' | 'vector' | 'addresses';
+  /** The partitions of a worker's largest nodes share their vectors. */
+  readonly hasNodes?: boolean;
+  readonly mistake?: 'node' | 'index' | 'lists' | 'early' | 'group' | 'vector' | 'addresses';
 };
 /** A partition's elements, the address of their positions, and those of two vectors over the owned elements. */
 type Local = {
+  readonly node: Range;
   readonly elements: readonly number[];
   positions: number;
   sums: number;
@@ -52,16 +57,24 @@ function describeClock({ options: { stride, precision = 'f64' } }: Context, cloc
   return { group, precision, round, vector: clock % 2, factor: group && 0.5 };
 }
 
-function sumInTreeOrder(ctx: Context, cell: number, parts = 1, part = 0): number {
-  const { group, round } = describeClock(ctx, ctx.clock - 1);
+/** The sum over the partitions `within`, at a clock. */
+function sumInTreeOrder(
+  ctx: Context,
+  term: { readonly cell: number; readonly clock: number; readonly within: Range },
+  parts = 1,
+  part = 0,
+): number {
+  const { cell, clock, within } = term;
+  const { group, round } = describeClock(ctx, clock);
   const { first, last } = splitRange(ctx.partitions, parts, part);
+  if (Math.max(first, within.first) >= Math.min(last, within.last)) return 0;
   if (last - first > 1) {
-    const [left, right] = [0, 1].map((i) => sumInTreeOrder(ctx, cell, 2 * parts, 2 * part + i));
+    const [left, right] = [0, 1].map((i) => sumInTreeOrder(ctx, term, 2 * parts, 2 * part + i));
     return round(left! + right!);
   }
   const element = Math.floor(cell / (ctx.options.width ?? 1));
-  const adds = last > first && isInGroup(group, first) && isUsed(ctx, first, element);
-  return adds ? round(computeTerm(first, ctx.clock - 1, cell)) : 0;
+  const adds = isInGroup(group, first) && isUsed(ctx, first, element);
+  return adds ? round(computeTerm(first, clock, cell)) : 0;
 }
 
 /** Calls `visit` with each cell of the listed elements: its index in the whole vector, and in the local one. */
@@ -89,7 +102,8 @@ function checkResults(ctx: Context, part: SparsePart, local: Local): void {
   const { f64 } = ctx.arena;
   const { group, round } = describeClock(ctx, ctx.clock - 1);
   forEachOwned(ctx, part, (cell, at) => {
-    const sum = sumInTreeOrder(ctx, cell);
+    const within = { first: 0, last: ctx.partitions };
+    const sum = sumInTreeOrder(ctx, { cell, clock: ctx.clock - 1, within });
     expect(`sum ${cell}`, f64[local.sums / 8 + at], group ? 1 + 0.5 * sum : sum);
   });
   expect('spare', f64[part.values / 8 + part.used * (ctx.options.width ?? 1)], -1);
@@ -99,26 +113,47 @@ function checkResults(ctx: Context, part: SparsePart, local: Local): void {
   );
 }
 
+function markNode(ctx: Context, { first, last }: Range) {
+  const { length, unused = 0 } = ctx.options;
+  const bytes = sparseScratchBytes(length + unused, 1);
+  const marks = ctx.array('u8', bytes * (last - first));
+  for (let p = first; p < last; p++) {
+    for (const i of upTo(length))
+      marks[(p - first) * bytes + (i >> 3)]! |= Number(isUsed(ctx, p, i)) << (i & 7);
+  }
+  return { first, last, marks: marks.byteOffset };
+}
+
 function requestPattern(ctx: Context): void {
   const { arena, options, state } = ctx;
-  const { length, width = 1, stride = 0, mistake } = options;
-  const { first, last } = splitRange(ctx.partitions, ctx.workers, ctx.worker);
-  for (let p = first; p < last; p++) {
-    const used = Array.from({ length }, (_, i) => length - 1 - i).filter((i) => isUsed(ctx, p, i));
+  const { length, width = 1, stride = 0, hasNodes, mistake } = options;
+  const own = splitRange(ctx.partitions, ctx.workers, ctx.worker);
+  const listPartitions = ({ first, last }: Range) => upTo(last - first).map((i) => first + i);
+  const nodes = hasNodes
+    ? listRoots(ctx.partitions, own)
+    : listPartitions(own).map((first) => ({ first, last: first + 1 }));
+  const indices = nodes.map((node) => {
+    const used = upTo(length)
+      .reverse()
+      .filter((i) => listPartitions(node).some((p) => isUsed(ctx, p, i)));
     const elements = [...used, ...used.slice(0, 3), ...(mistake === 'index' ? [length] : [])];
-    const [positions = 0, sums = 0, from = 0] = [4, 8 * width, 8 * width].map((bytes) =>
-      arena.allocate(elements.length * bytes),
-    );
+    const allocate = (bytes: number) => arena.allocate(elements.length * bytes);
+    const positions = allocate(4);
     arena.i32.set(elements, positions / 4);
-    state.locals.push({ elements, positions, sums, from });
-  }
-  const indices = state.locals.map(({ positions, elements }) => ({
-    at: positions,
-    count: elements.length,
-  }));
+    for (let p = node.first; p < node.last; p++) {
+      const [sums, from] = [allocate(8 * width), allocate(8 * width)];
+      state.locals.push({ node, elements, positions, sums, from });
+    }
+    return { at: positions, count: elements.length };
+  });
   state.pattern = ctx.createSparsePattern({
     length: length + (options.unused ?? 0),
     indices: indices.slice(mistake === 'lists' ? 1 : 0),
+    ...(hasNodes && {
+      nodes: (mistake === 'node' ? [{ first: 1, last: 3 }] : nodes).map((node) =>
+        markNode(ctx, node),
+      ),
+    }),
     width,
     vectors: 2,
     spare: 1,
@@ -135,11 +170,12 @@ function requestTransfers(ctx: Context, pattern: SparsePattern): void {
     const terms = (part.terms + vector * part.termStride) / 8;
     const local = locals[i]!;
     arena.f64[part.values / 8 + part.used * (options.width ?? 1)] = -1;
-    forEachUsed(
-      ctx,
-      local,
-      (cell, at) => (arena.f64[terms + at] = computeTerm(part.partition, clock, cell)),
-    );
+    const isAlone = local.node.last - local.node.first === 1;
+    forEachUsed(ctx, local, (cell, at) => {
+      arena.f64[terms + at] = isAlone
+        ? computeTerm(part.partition, clock, cell)
+        : sumInTreeOrder(ctx, { cell, clock, within: local.node });
+    });
     forEachOwned(ctx, part, (cell, at) => {
       arena.f64[local.sums / 8 + at] = 1;
       arena.f64[local.from / 8 + at] = computeValue(clock, cell);

@@ -1,5 +1,7 @@
 // Checks the arguments of sparse collectives.
+import type { Range } from '../../base/ranges.ts';
 import { checkRange, isCount, refuse, type CheckScope } from './check.ts';
+import { listRoots } from './reduction-tree.ts';
 import { sparseScratchBytes } from './sparse-operations.ts';
 import type { SparsePatternSpec, SparseReduction, SparseTransfer } from './sparse-operations.ts';
 import { findPlan, type PatternState } from './sparse.ts';
@@ -7,9 +9,10 @@ import { findPlan, type PatternState } from './sparse.ts';
 /** @throws ERR_PROGRAM */
 export function checkPatternSpec(
   scope: CheckScope,
-  { length, indices, width = 1, vectors = 1, spare = 0, groups = [], scratch }: SparsePatternSpec,
+  spec: SparsePatternSpec,
   partitions: number,
 ): void {
+  const { length, indices, width = 1, vectors = 1, spare = 0, groups = [], scratch } = spec;
   for (const [name, value] of Object.entries({ length, vectors, spare })) {
     if (!isCount(value) || value >= 2 ** 31) refuse(scope, `"${name}" is 0 to 2^31 − 1`, value);
   }
@@ -25,8 +28,30 @@ export function checkPatternSpec(
   if (scratch !== undefined) checkRange(scope, 'scratch', { at: scratch, bytes });
 }
 
+/** `own`: the partitions of the worker. @throws ERR_PROGRAM unless the lists of indices, and any nodes, cover them */
+export function checkPatternNodes(
+  scope: CheckScope,
+  { nodes, indices, groups = [], length }: SparsePatternSpec,
+  { own, partitions }: { readonly own: Range; readonly partitions: number },
+): void {
+  const found = indices.length;
+  if (nodes === undefined)
+    return checkPartCount(scope, 'indices', { found, parts: own.last - own.first });
+  if (groups.length > 0) refuse(scope, 'a pattern with "nodes" has no "groups"', groups);
+  if (found !== nodes.length) refuse(scope, `${nodes.length} nodes need as many indices`, found);
+  const rule = `"nodes" are nodes of the reduction tree that cover partitions ${own.first} to ${own.last - 1} in order`;
+  let end = own.first;
+  for (const { first, last, marks } of nodes) {
+    if (first !== end || last > own.last || listRoots(partitions, { first, last }).length !== 1)
+      refuse(scope, rule, { first, last });
+    checkRange(scope, 'marks', { at: marks, bytes: sparseScratchBytes(length, last - first) });
+    end = last;
+  }
+  if (end !== own.last) refuse(scope, rule, `none with partition ${end}`);
+}
+
 /** @throws ERR_PROGRAM unless a list has an entry for each of the worker's `parts` partitions */
-export function checkPartCount(
+function checkPartCount(
   scope: CheckScope,
   what: string,
   { found, parts }: Readonly<Record<'found' | 'parts', number>>,

@@ -10,6 +10,9 @@
 //   sparseReduceScatter   `terms` of all partitions ──▶ sums of the owned elements
 //
 // Sums are taken in the reduction tree, so they are bit-identical on any number of threads and hosts.
+//
+// The partitions of a node of that tree can share local vectors, which then begin with the elements that any of them owns.
+import type { Range } from '../../base/ranges.ts';
 
 /** Every `stride`-th partition, from `first` on; `first` is less than `stride`. */
 export type PartitionGroup = { readonly first: number; readonly stride: number };
@@ -20,6 +23,9 @@ export const isInGroup = (group: PartitionGroup | undefined, partition: number):
 /** `count` i32 at the address `at`. */
 export type IndexList = { readonly at: number; readonly count: number };
 
+/** A node of the reduction tree. `marks`: address of a bitmap for each of its partitions, of the elements that it uses. */
+export type SparseNode = Range & { readonly marks: number };
+
 export type SparsePatternSpec = {
   /** Number of elements of the whole vector. */
   readonly length: number;
@@ -28,6 +34,11 @@ export type SparsePatternSpec = {
    * the element's position in the partition's local vectors.
    */
   readonly indices: readonly IndexList[];
+  /**
+   * Nodes that cover the partitions of this worker, in order. Each has one list of `indices` and one set of local vectors,
+   * in which the program adds up the terms of its partitions. Default: each partition has its own.
+   */
+  readonly nodes?: readonly SparseNode[];
   /** Number of f64 in an element; default 1. */
   readonly width?: number;
   /** Number of vectors of terms; default 1. */
@@ -44,7 +55,7 @@ export type SparsePatternSpec = {
 export type SparsePart = {
   /** Index of the data partition. */
   readonly partition: number;
-  /** Number of elements that the partition uses. */
+  /** Number of elements that the partition uses, or its node. */
   readonly used: number;
   /** Number of elements that the partition owns. */
   readonly owned: number;

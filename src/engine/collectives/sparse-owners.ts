@@ -6,6 +6,7 @@
 //
 // So a host has its own partitions' bitmaps, and those of all partitions only for the elements that it owns.
 import { SystemError } from '../../base/errors.ts';
+import { upTo } from '../../base/lists.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import { allocateCleared } from '../memory/arena.ts';
 import { owners_claim, owners_place } from '../memory/bindings/wire/owners.ts';
@@ -14,7 +15,7 @@ import { allReduce, type ResolvedReduction } from './reduce.ts';
 import { exchangePairwise } from '#node/engine/collectives/relay';
 import { chunkSizes, forEachChunk, type SparseGroup } from './sparse-group.ts';
 import { sparseScratchBytes } from './sparse-operations.ts';
-import type { IndexList, SparsePatternSpec } from './sparse-operations.ts';
+import type { IndexList, SparseNode, SparsePatternSpec } from './sparse-operations.ts';
 
 /** A bitmap of `words` 32-bit words for each partition from `firstPartition` on. They begin with word `firstWord`. */
 type Bitmaps = Readonly<Record<'at' | 'words' | 'firstPartition' | 'firstWord', number>>;
@@ -35,12 +36,11 @@ export type Ownership = {
   readonly users: Bitmaps;
   /** In that order, the first word of each owner; then the end. */
   readonly firstWords: Int32Array;
-  /** Address of this worker's scratch: an i32 for each word of a sorted bitmap, and one more. */
-  readonly sortedBefore: number;
-  /**
-   * For a partition of this host: by owner, the position at which that owner's elements begin in its local vectors.
-   * The numbers of its used and of its owned elements follow.
-   */
+  /** This worker's scratch: a bitmap of each order, and an i32 for each word of either, and one more. */
+  readonly scratch: Readonly<Record<'marks' | 'sorted' | 'before' | 'sortedBefore', number>>;
+  /** The node that has the local vectors of a partition of this host. */
+  findNode(partition: number): Range;
+  /** By owner, the position at which its elements begin in these vectors; then their length. */
   starts(partition: number): Int32Array;
 };
 
@@ -50,7 +50,6 @@ function markElements(
   { at, count }: IndexList,
   { length, bitmap }: Readonly<Record<'length' | 'bitmap', number>>,
 ): void {
-  group.arena.wipe(bitmap, sparseScratchBytes(length, 1));
   forEachChunk(group, { count, of: 'indices' }, (first, last) => {
     const outside = group.kernels.owners_mark(last - first, length, at + first * 4, bitmap);
     if (outside < 0) return;
@@ -147,43 +146,51 @@ function sortElements(
 
 type LocalOwnership = Omit<Ownership, 'users'>;
 
-/** Fills `sortedBefore` for a partition. Returns a function that counts its elements with an earlier owner. */
+/** Writes the elements of a node's partitions to the bitmap `out`. */
+function uniteBitmaps(group: SparseGroup<unknown>, bitmaps: Bitmaps, node: Range, out: number) {
+  group.arena.wipe(out, bitmaps.words * 4);
+  for (let partition = node.first; partition < node.last; partition++) {
+    group.poll();
+    group.kernels.words_or(bitmaps.words, locateBitmap(bitmaps, partition), out);
+  }
+}
+
+/** Fills the sorted scratch for a node. Returns a function that counts its elements with an earlier owner. */
 function countByOwner(
-  { arena, kernels }: SparseGroup<unknown>,
-  { sorted, firstWords, sortedBefore }: LocalOwnership,
-  partition: number,
+  group: SparseGroup<unknown>,
+  { sorted, firstWords, scratch }: LocalOwnership,
+  node: Range,
 ) {
-  const before = arena.i32.subarray(sortedBefore / 4);
-  before[sorted.words] = kernels.occurring_count(
+  const before = group.arena.i32.subarray(scratch.sortedBefore / 4);
+  uniteBitmaps(group, sorted, node, scratch.sorted);
+  before[sorted.words] = group.kernels.occurring_count(
     sorted.words,
-    locateBitmap(sorted, partition),
-    sortedBefore,
+    scratch.sorted,
+    scratch.sortedBefore,
   );
   return (owner: number) => before[firstWords[owner]!]!;
 }
 
-/** Writes a partition's sorted bitmap, and its `starts`. */
-function sortPartition(
-  group: SparseGroup<unknown>,
-  ownership: LocalOwnership,
-  partition: number,
-): void {
+/** Writes the sorted bitmaps of a node's partitions, and its `starts`. */
+function sortNode(group: SparseGroup<unknown>, ownership: LocalOwnership, node: Range): void {
   const { kernels, partitions } = group;
   const { marks, sorted } = ownership;
   const { used, before, table } = ownership.elements;
-  const [from, to] = [locateBitmap(marks, partition), locateBitmap(sorted, partition)];
-  forEachChunk(group, { count: marks.words, of: 'words' }, (first, last) =>
-    kernels.owners_permute(first, last, from, used, before, table, to),
-  );
+  for (let partition = node.first; partition < node.last; partition++) {
+    const [from, to] = [locateBitmap(marks, partition), locateBitmap(sorted, partition)];
+    forEachChunk(group, { count: marks.words, of: 'words' }, (first, last) =>
+      kernels.owners_permute(first, last, from, used, before, table, to),
+    );
+  }
   const [starts, countBefore] = [
-    ownership.starts(partition),
-    countByOwner(group, ownership, partition),
+    ownership.starts(node.first),
+    countByOwner(group, ownership, node),
   ];
-  const owned = countBefore(partition + 1) - countBefore(partition);
-  for (let owner = 0; owner <= partitions; owner++)
-    starts[owner] = countBefore(owner) + (owner < partition ? owned : 0);
-  starts[partition] = 0;
-  starts[partitions + 1] = owned;
+  const [firstOwned, lastOwned] = [countBefore(node.first), countBefore(node.last)];
+  for (let owner = 0; owner <= partitions; owner++) {
+    const shift = owner < node.first ? lastOwned - firstOwned : owner < node.last ? -firstOwned : 0;
+    starts[owner] = countBefore(owner) + shift;
+  }
 }
 
 /** Step 3. */
@@ -228,21 +235,46 @@ function* exchangeUsers<Wait>(
   return { ...shape, at };
 }
 
+/** The nodes of this worker. Without any in the spec, each partition is one. */
+export function listNodes(
+  { ownPartitions: { first } }: SparseGroup<unknown>,
+  { nodes, indices }: SparsePatternSpec,
+): readonly (Range & Partial<SparseNode>)[] {
+  return nodes ?? indices.map((_, i) => ({ first: first + i, last: first + i + 1 }));
+}
+
+/** The indices of a node with its own bitmaps are only checked, by marking them in `spare`. */
+function markNodes(
+  group: SparseGroup<unknown>,
+  spec: SparsePatternSpec,
+  { marks, spare }: { readonly marks: Bitmaps; readonly spare: number },
+): void {
+  const { length, indices } = spec;
+  listNodes(group, spec).forEach(({ first, last, marks: given }, i) => {
+    const [bitmap, bytes] = [locateBitmap(marks, first), sparseScratchBytes(length, last - first)];
+    if (given === undefined) group.arena.wipe(bitmap, bytes);
+    else group.arena.copy(bitmap, given, bytes);
+    markElements(group, indices[i]!, { length, bitmap: given === undefined ? bitmap : spare });
+  });
+}
+
 export function* assignOwners<Wait>(
   group: SparseGroup<Wait>,
-  { length, indices, scratch }: SparsePatternSpec,
+  spec: SparsePatternSpec,
 ): Generator<Wait, Ownership> {
-  const { arena, partitions, ownPartitions } = group;
+  const [{ arena, partitions }, { length }] = [group, spec];
   const { first: firstPartition, last } = group.hostPartitions[group.rank]!;
-  const [count, cells] = [last - firstPartition, partitions + 2];
+  // For each partition: the range of its node, and if it is the first there, the node's `starts`.
+  const [count, cells] = [last - firstPartition, partitions + 3];
   const [at = 0, table = 0] = yield* computeOnLeader(group, () => [
-    scratch ?? arena.allocate(sparseScratchBytes(length, count)),
+    spec.scratch ?? arena.allocate(sparseScratchBytes(length, count)),
     arena.allocate(count * cells * 4),
   ]);
+  const viewRecord = (partition: number) =>
+    arena.i32.subarray(table / 4 + (partition - firstPartition) * cells).subarray(0, cells);
   const marks = { at, words: sparseScratchBytes(length, 1) / 4, firstPartition, firstWord: 0 };
-  indices.forEach((list, i) =>
-    markElements(group, list, { length, bitmap: locateBitmap(marks, ownPartitions.first + i) }),
-  );
+  const spare = arena.allocate(marks.words * 4);
+  markNodes(group, spec, { marks, spare });
   const elements = yield* claimElements(group, marks);
   const [order = 0] = yield* computeOnLeader(group, () => [
     sortElements(group, elements, marks.words),
@@ -252,47 +284,49 @@ export function* assignOwners<Wait>(
   const [sorted = 0] = yield* computeOnLeader(group, () => [
     allocateCleared(arena, count * words * 4),
   ]);
-  const ownership = {
+  const ownership: LocalOwnership = {
     elements,
     marks,
     sorted: { ...marks, at: sorted, words },
     firstWords,
-    sortedBefore: arena.allocate((words + 1) * 4),
-    starts: (p: number) =>
-      arena.i32.subarray(table / 4 + (p - firstPartition) * cells).subarray(0, cells),
+    scratch: {
+      marks: spare,
+      before: arena.allocate(marks.words * 4),
+      sorted: arena.allocate(words * 4),
+      sortedBefore: arena.allocate((words + 1) * 4),
+    },
+    findNode: (p) => ({ first: viewRecord(p)[0]!, last: viewRecord(p)[1]! }),
+    starts: (p) => viewRecord(viewRecord(p)[0]!).subarray(2),
   };
-  for (let p = ownPartitions.first; p < ownPartitions.last; p++) sortPartition(group, ownership, p);
+  for (const node of listNodes(group, spec)) {
+    for (let p = node.first; p < node.last; p++) viewRecord(p).set([node.first, node.last]);
+    sortNode(group, ownership, node);
+  }
   return { ...ownership, users: yield* exchangeUsers(group, ownership) };
 }
 
 type Renumbering = {
-  readonly partition: number;
+  readonly node: Range;
   readonly indices: IndexList;
-  /** Address that gets the indices of the owned elements. */
-  readonly ownedIndices: number;
-  /** Scratch: an i32 for each used element, and one for each word of a bitmap. */
+  /** Scratch: an i32 for each used element. */
   readonly positions: number;
-  readonly before: number;
 };
 
-/** Replaces a partition's indices by local positions. */
+/** Replaces a node's indices by local positions. Returns the indices that each of its partitions owns. */
 export function renumberIndices(
   group: SparseGroup<unknown>,
   ownership: Ownership,
-  { partition, indices, ownedIndices, positions, before }: Renumbering,
-): void {
-  const { arena, kernels, partitions } = group;
-  const { elements, marks, sorted, sortedBefore } = ownership;
-  const bitmap = locateBitmap(marks, partition);
-  const fixed = {
-    ...elements,
-    bitmap,
-    sorted: locateBitmap(sorted, partition),
-    sortedBefore,
-    firstOwned: countByOwner(group, ownership, partition)(partition),
-    owned: ownership.starts(partition)[partitions + 1]!,
-    ids: ownedIndices,
-  };
+  { node, indices, positions }: Renumbering,
+): readonly IndexList[] {
+  const { arena, kernels } = group;
+  const { elements, marks } = ownership;
+  const { marks: bitmap, before, sorted, sortedBefore } = ownership.scratch;
+  const countBefore = countByOwner(group, ownership, node);
+  const firstOwned = countBefore(node.first);
+  const owned = countBefore(node.last) - firstOwned;
+  const ids = arena.allocate(owned * 4);
+  const fixed = { ...elements, bitmap, sorted, sortedBefore, firstOwned, owned, ids };
+  uniteBitmaps(group, marks, node, bitmap);
   kernels.occurring_count(marks.words, bitmap, before);
   forEachChunk(group, { count: marks.words, of: 'words' }, (first, last) => {
     const out = positions + arena.i32[before / 4 + first]! * 4;
@@ -301,4 +335,8 @@ export function renumberIndices(
   forEachChunk(group, { count: indices.count, of: 'indices' }, (first, last) =>
     kernels.owners_renumber(last - first, indices.at + first * 4, bitmap, before, positions),
   );
+  return upTo(node.last - node.first).map((i) => {
+    const [from, to] = [countBefore(node.first + i), countBefore(node.first + i + 1)];
+    return { at: ids + (from - firstOwned) * 4, count: to - from };
+  });
 }

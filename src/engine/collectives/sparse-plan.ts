@@ -1,6 +1,6 @@
 // Plans the sparse collectives of one group of partitions. A host keeps its elements in numbered slots:
 //
-//   [ local vector of each of its partitions │ inbox, by sending host │ outbox, by receiving host ]
+//   [ local vector of each of its partitions, or nodes │ inbox, by sending host │ outbox, by receiving host ]
 //
 // A reduction adds up the slots of each element in place, in the order of the reduction tree, so it takes one addition
 // for each use beyond the first. The sum of each largest node of the host goes to the outbox if the owner is on another
@@ -21,7 +21,7 @@ import { isInGroup, type PartitionGroup } from './sparse-operations.ts';
 import { forEachChunk, type SparseGroup } from './sparse-group.ts';
 import type { Ownership } from './sparse-owners.ts';
 
-/** A leaf of a summation: a local partition, or a node of another host. See assembly/wire/scatter.ts. */
+/** A leaf of a summation: a local vector, or a node of another host. See assembly/wire/scatter.ts. */
 type Source = Range & { readonly host: number; readonly merges: number };
 
 /** `count` pairs of slot numbers at the address `at`. */
@@ -32,7 +32,7 @@ export type Summation = {
   readonly merges: Steps;
   /**
    * Where the sums are. They are paired with outbox slots, or with positions among the owner's elements. Undefined if the
-   * owner is one of the sources: the sums then are at the start of its local vector.
+   * owner is one of the sources: the sums then are in its own slots.
    */
   readonly results: Steps | undefined;
   /** Replaces `results` if a single source goes to the outbox: `count` adjacent slots on both sides. */
@@ -54,7 +54,7 @@ const findHost = ({ hostPartitions }: SparseGroup<unknown>, partition: number): 
 
 /** Lists the sources of each summation that this host runs for `owner`, in postfix order. */
 function listSources(
-  workers: SparseGroup<unknown>,
+  { workers, ownership }: Planner<unknown>,
   { first: residue, stride }: PartitionGroup,
   owner: number,
 ): readonly (readonly Source[])[] {
@@ -67,8 +67,8 @@ function listSources(
     {
       find(node) {
         const host = findHost(workers, node.first);
-        const end = host === rank ? node.first + 1 : hostPartitions[host]!.last;
-        if (node.last > end) return undefined;
+        const { last } = host === rank ? ownership.findNode(node.first) : hostPartitions[host]!;
+        if (node.last > last) return undefined;
         const first = node.first + ((residue - (node.first % stride) + stride) % stride);
         return (
           trees.push(first < node.last ? [{ first, last: node.last, host, merges: 0 }] : []) - 1
@@ -76,7 +76,9 @@ function listSources(
       },
       add(left, right) {
         // Addition commutes. With the owner first, the sums end in its own slots.
-        const [a, b] = trees[right]![0]?.first === owner ? [right, left] : [left, right];
+        const [head] = trees[right]!;
+        const hasOwner = head !== undefined && head.first <= owner && owner < head.last;
+        const [a, b] = hasOwner ? [right, left] : [left, right];
         const both = [...trees[a]!, ...trees[b]!];
         const last = both.at(-1)!;
         const isMerge = trees[a]!.length > 0 && trees[b]!.length > 0;
@@ -98,7 +100,7 @@ type Draft = {
 export type Planner<Wait> = {
   readonly workers: SparseGroup<Wait>;
   readonly ownership: Ownership;
-  /** First slot of each partition of this host, and the first slot after them. */
+  /** First slot of each local vector of this host, by its first partition, and the first slot after them. */
   readonly firstSlots: ReadonlyMap<number, number>;
   readonly boxSlot: number;
 };
@@ -162,7 +164,7 @@ function listOwners({
 
 function draftSummations(builder: Builder, group: PartitionGroup, owner: number): readonly Draft[] {
   const { workers } = builder;
-  return listSources(workers, group, owner).map((sources) => {
+  return listSources(builder, group, owner).map((sources) => {
     let sums = 0;
     scanSources(builder, { owner, sources }, (chunk) => {
       sums += scatter_count(workers.kernels, { ...chunk, stride: group.stride });

@@ -11,8 +11,11 @@ import type {
   SparsePatternSpec,
   SparseReduction,
 } from './sparse-operations.ts';
-import { assignOwners, renumberIndices } from './sparse-owners.ts';
+import { assignOwners, listNodes, renumberIndices } from './sparse-owners.ts';
 import { buildPlans, type SparsePlan, type Steps } from './sparse-plan.ts';
+
+/** `isFirst`: of the partitions of its node. `firstOwned`: the position of its owned elements in the local vectors. */
+type Part = SparsePart & { readonly isFirst: boolean; readonly firstOwned: number };
 
 /** A worker's side of a pattern. `values` and `terms` are the addresses of the host's slot 0. */
 export type PatternState = {
@@ -21,7 +24,7 @@ export type PatternState = {
   readonly values: number;
   readonly terms: number;
   readonly termStride: number;
-  readonly parts: readonly SparsePart[];
+  readonly parts: readonly Part[];
   readonly plans: readonly SparsePlan[];
 };
 
@@ -34,17 +37,16 @@ export function* createPattern<Wait>(
   workers: SparseGroup<Wait>,
   spec: SparsePatternSpec,
 ): Generator<Wait, PatternState> {
-  const { arena, partitions, ownPartitions } = workers;
+  const { arena, partitions } = workers;
   const { width = 1, vectors = 1, spare = 0, groups = [] } = spec;
   const ownership = yield* assignOwners(workers, spec);
   const firstSlots = new Map<number, number>();
   const { first, last } = workers.hostPartitions[workers.rank]!;
   let boxSlot = 0;
-  for (let p = first; p < last; p++) {
+  for (let p = first; p < last; p = ownership.findNode(p).last) {
     firstSlots.set(p, boxSlot);
     boxSlot += ownership.starts(p)[partitions]! + spare;
   }
-  const before = arena.allocate(ownership.marks.words * 4);
   const subsets = groups.filter((group) => !isSameGroup(group, allPartitions));
   const planner = { workers, ownership, firstSlots, boxSlot };
   const plans = yield* buildPlans(planner, [allPartitions, ...subsets]);
@@ -53,15 +55,18 @@ export function* createPattern<Wait>(
   const allocated = workers.member === 0 ? [arena.allocate((1 + vectors) * termStride)] : [];
   const [[values = 0] = []] = yield* workers.publish(allocated);
   const terms = values + termStride;
-  const parts = spec.indices.map((indices, i): SparsePart => {
-    const partition = ownPartitions.first + i;
-    const [used = 0, owned = 0] = ownership.starts(partition).subarray(partitions);
-    const offset = firstSlots.get(partition)! * width * 8;
-    const ownedIndices = arena.allocate(owned * 4);
-    const scratch = { positions: values + offset, before };
-    renumberIndices(workers, ownership, { partition, indices, ownedIndices, ...scratch });
-    const addresses = { values: values + offset, terms: terms + offset, termStride };
-    return { partition, used, owned, ownedIndices, ...addresses };
+  const parts = listNodes(workers, spec).flatMap((node, i) => {
+    const [starts, offset] = [
+      ownership.starts(node.first),
+      firstSlots.get(node.first)! * width * 8,
+    ];
+    const local = { values: values + offset, terms: terms + offset, used: starts[partitions]! };
+    const renumbering = { node, indices: spec.indices[i]!, positions: local.values };
+    return renumberIndices(workers, ownership, renumbering).map(({ at, count }, k) => {
+      const partition = node.first + k;
+      const owned = { owned: count, ownedIndices: at, firstOwned: starts[partition]! };
+      return { partition, ...local, ...owned, termStride, isFirst: k === 0 };
+    });
   });
   yield* workers.barrier();
   return { width, vectors, values, terms, termStride, parts, plans };
@@ -119,8 +124,10 @@ export function* sparseReduceScatter<Wait>(
     kernels.scatter_add(steps.count, width, isF32, 1, steps.at, at, at);
   };
   if (isF32) {
-    for (const { used, terms } of parts.filter(({ partition }) => isInGroup(group, partition)))
-      kernels.weights_round(used * width, terms + offset, terms + offset);
+    for (const { partition, used, terms, isFirst } of parts) {
+      if (isFirst && isInGroup(group, partition))
+        kernels.weights_round(used * width, terms + offset, terms + offset);
+    }
     yield* workers.barrier();
   }
   for (const { merges, results, copy } of plan.outgoing) {
@@ -130,7 +137,8 @@ export function* sparseReduceScatter<Wait>(
   }
   yield* exchangeSlots(workers, { at, width, isF32 }, { from: plan.outbox, to: plan.inbox });
   plan.local.forEach(({ merges, results }, i) => {
-    const [cells, sums, to] = [parts[i]!.owned * width, parts[i]!.terms + offset, into[i]!];
+    const { owned, firstOwned, terms } = parts[i]!;
+    const [cells, sums, to] = [owned * width, terms + offset + firstOwned * bytes, into[i]!];
     merge(merges);
     if (results !== undefined) {
       if (factor === undefined) arena.wipe(to, cells * 8);
@@ -155,7 +163,7 @@ export function* sparseAllGather<Wait>(
     kernels.scatter_spread(steps.count, width, isF32, steps.at, source, at);
   };
   plan.local.forEach(({ merges, results }, i) => {
-    const { owned, values } = parts[i]!;
+    const [{ owned }, values] = [parts[i]!, parts[i]!.values + parts[i]!.firstOwned * bytes];
     if (results !== undefined) spread(results, from[i]);
     else if (isF32) kernels.weights_round(owned * width, from[i]!, values);
     else arena.copy(values, from[i]!, owned * width * 8);

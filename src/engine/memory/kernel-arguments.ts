@@ -291,6 +291,7 @@ export const kernelArguments = {
   scatter_count: ['first', 'last', 'words', 'stride', 'n', 'marks', 'sources'],
   scatter_plan: ['first', 'last', 'words', 'stride', 'n', 'isCompact', 'marks', 'sources', 'state'],
   scatter_add: ['n', 'width', 'isF32', 'factor', 'steps', 'x', 'y'],
+  scatter_drain: ['n', 'isF32', 'x', 'y'],
   scatter_collect: ['n', 'width', 'steps', 'x'],
   scatter_spread: ['n', 'width', 'isF32', 'steps', 'x', 'y'],
 } as const;

@@ -28,7 +28,7 @@ test('sparse reduce-scatter and all-gather are exact despite connection resets',
       uses: 'some',
       width: 1 + draw(4),
       precision: draw(3) === 0 ? 'f32' : 'f64',
-      ...(draw(2) === 0 && { stride: 1 + draw(4) }),
+      ...(draw(2) === 0 ? { stride: 1 + draw(4) } : { hasNodes: draw(3) > 0 }),
     };
     succeed(options, { threads, partitions: 1 + draw(24), faults, seed });
   });
@@ -94,6 +94,7 @@ test('a host holds the bitmaps of its own partitions, not those of the cluster',
 
 const misuses = [
   ['index', /indices are 0 to 49, got 50/],
+  ['node', /"nodes" are nodes of the reduction tree that cover partitions \d to \d in order/],
   ['lists', /2 partitions need as many indices, got 1/],
   ['early', /sparseAllGather needs a pattern .* earlier push/],
   ['group', /"group" is one of the pattern's "groups"/],
@@ -103,7 +104,13 @@ const misuses = [
 
 for (const [mistake, message] of misuses) {
   test(`misuse fails with ERR_PROGRAM: ${mistake}`, () => {
-    const options = { length: 50, clocks: 1, uses: 'some', mistake } as const;
+    const options = {
+      length: 50,
+      clocks: 1,
+      uses: 'some',
+      mistake,
+      hasNodes: mistake === 'node',
+    } as const;
     const { fault } = simulate(options, { threads: [1, 1], partitions: 4 });
     assert.is(fault?.code, 'ERR_PROGRAM');
     assert.match(fault!.message, message);

@@ -5,7 +5,7 @@ import type { Group } from '../../collectives/group.ts';
 import {
   checkPatternSpec,
   checkSparseTransfer,
-  checkPartCount,
+  checkPatternNodes,
 } from '../../collectives/sparse-check.ts';
 import type {
   SparseCollectives,
@@ -76,8 +76,7 @@ export function createSparseCalls(
       const { length, width, vectors, spare, groups } = spec;
       enqueue(JSON.stringify([length, width, vectors, spare, groups]), function* (group) {
         const workers = locate(group);
-        const { first, last } = workers.ownPartitions;
-        checkPartCount(scope, 'indices', { found: spec.indices.length, parts: last - first });
+        checkPatternNodes(scope, spec, { own: workers.ownPartitions, partitions: plan.partitions });
         const state = yield* createPattern(workers, spec);
         patterns.set(pattern, { state, number: patterns.size, members: group.members });
       });
