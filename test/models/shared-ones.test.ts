@@ -51,6 +51,7 @@ function writeClicks(name: string, [rows, fields, width]: [number, number, numbe
 const small = writeClicks('small.libsvm', [240, 6, 6]);
 const mixed = writeClicks('mixed.libsvm', [240, 6, 6], 2);
 const wide = writeClicks('wide.libsvm', [2000, 20, 900]);
+const overlapping = writeClicks('overlapping.libsvm', [7000, 20, 900], 2);
 
 const columnData = upTo(8).map((j) => ({
   name: `f${j}`,
@@ -265,6 +266,16 @@ test('spilled rows keep sharded vectors: the model and the checkpoints are those
     (await resumeTraining(spilled, { threads: [1] }, states[1]!)).modelHash,
     done.modelHash,
   );
+});
+
+test('partitions that share their local vectors give the model of those that have their own', async () => {
+  const line = `logistic ${overlapping} --lambda 1e-4 --partitions 7 --max-iter 4`;
+  const fit = async (more: string, threads: number[]) =>
+    (await trainOnSite(parseTrainJob(line + more), { threads }, () => ({}))).modelHash;
+  const apart = await fit('', [7]);
+  assert.is(await fit('', [1]), apart);
+  assert.is(await fit('', [2, 1]), apart);
+  assert.is(await fit(` --spill ${disk}`, [1]), apart);
 });
 
 test('rows that are partly spilled keep sharded vectors too', async () => {

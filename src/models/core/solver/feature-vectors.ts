@@ -13,6 +13,7 @@ import { viewArray } from '../../../engine/memory/arrays.ts';
 import { sumPartitions } from '../../../engine/program/partition-sums.ts';
 import { rangeItems } from '../parallel/phases.ts';
 import type { Layout } from './buffers.ts';
+import { sumNode } from './column-nodes.ts';
 import {
   createShard,
   openShards,
@@ -33,20 +34,23 @@ type Operation<Name extends string, Argument, Result> = (
 ) => Result;
 type Queue = (readonly [operation: string, argument: unknown])[];
 
-/** A partition's vectors over its `d` columns: the input, and its terms of the sums, which start at 0. */
+/** A partition's vectors over `d` columns: the input, and its terms of the sums, which start at 0. */
 export type RowVectors = {
   readonly d: number;
   readonly input: Float64Array;
-  readonly terms: readonly Float64Array[];
+  /** Undefined for a sum that another visit of the partition takes. */
+  readonly terms: readonly (Float64Array | undefined)[];
 };
 
-/** `sums`: at most two vectors, adjacent in `names`; with two there is no input. */
+/** `sums`: at most two vectors, adjacent in `names`; with two there is neither input nor result. */
 type RowAccess<Name, Argument> = {
   readonly reads?: Name;
   readonly sums?: readonly Name[];
   /** The precision in which shards travel. Default: f64. */
   readonly precision?: (argument: Argument) => 'f32' | 'f64';
 };
+
+const nameIntercepts = (sum: number) => `(intercepts ${sum})`;
 
 type Base = Solver<unknown, VectorShape, VectorBuffers, Layout, Record<never, never>>;
 type Contexts = Readonly<Record<'Driver' | 'Worker', { readonly shape: VectorShape }>> & {
@@ -73,7 +77,7 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
       this.#apply(ctx, queue),
     );
     const request = base.workerTask('(pattern)', {}, (ctx, partitions) => {
-      this.#workers.set(ctx, { ...requestPattern(ctx, partitions), parts: [] });
+      this.#workers.set(ctx, { ...requestPattern(ctx, partitions), locals: [], shards: [] });
     });
     const allocate = base.workerTask('(shards)', {}, (ctx) => {
       this.#workers.set(ctx, openShards(ctx, this.#workers.get(ctx)!, names));
@@ -115,7 +119,7 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
 
   /** A worker's shards, which are up to date after `flush`. */
   listShards(ctx: S['Worker']): readonly Shard<Name>[] {
-    return this.#workers.get(ctx)?.parts.map(({ shard }) => shard) ?? [];
+    return this.#workers.get(ctx)?.shards ?? [];
   }
 
   /** Returns the last operation's result for each shard. */
@@ -189,17 +193,27 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
     { reads, sums = [] }: RowAccess<Name, never>,
     visit: (rows: S['Partition'], vectors: RowVectors) => Sums,
   ): readonly Sums[] {
-    const { pattern, parts } = this.#workers.get(ctx)!;
+    const { pattern, shards, locals } = this.#workers.get(ctx)!;
     const { width } = ctx.shape;
-    const locate = (name: Name) => parts.map(({ shard }) => shard[name].byteOffset);
+    const locate = (name: Name) => shards.map((shard) => shard[name].byteOffset);
     const sumRows = () => {
-      const results = parts.map(({ rows, d, input, term }) => {
+      const results: Sums[] = [];
+      for (const { node, rows, d, input, term, stack: levels } of locals) {
         if (reads !== undefined) input.set(this.#viewWhole(ctx).shard[reads], d * width);
-        const terms = [term, input].slice(0, sums.length);
-        for (const { byteOffset, byteLength } of terms) ctx.arena.wipe(byteOffset, byteLength);
-        const result = visit(rows, { d, input, terms });
-        return { ...result, '(intercepts)': terms.flatMap((x) => [...x.subarray(d * width)]) };
-      });
+        const together = levels[0]?.length ?? 2;
+        for (let first = 0; first < Math.max(1, sums.length); first += together) {
+          const roots = [term, input].slice(first, Math.min(sums.length, first + together));
+          const stack = [roots, ...levels.map((level) => level.slice(0, roots.length))];
+          sumNode(ctx, { node, stack, precision }, (partition, some) => {
+            const terms = sums.map((_, i) => some[i - first]);
+            const result = visit(rows[partition - node.first]!, { d, input, terms });
+            const intercepts = some.map(
+              (x, i) => [nameIntercepts(first + i), [...x.subarray(d * width)]] as const,
+            );
+            results.push({ ...result, ...Object.fromEntries(intercepts) });
+          });
+        }
+      }
       sums.forEach((name, i) => {
         ctx.sparseReduceScatter({
           pattern,
@@ -243,10 +257,10 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
       const [ctx, { shard, queue }] = [driver as Base['Driver'], viewWhole(driver)];
       if (reads !== undefined) ctx.shareArray(shard[reads]);
       const totals = addSums((yield* call(ctx, [queue.splice(0), argument])).flat());
-      const [intercepts, { width }] = [totals['(intercepts)'], shard];
-      if (typeof intercepts === 'object') {
-        sums.forEach((sum, i) => shard[sum].set(intercepts.slice(i * width, (i + 1) * width)));
-      }
+      sums.forEach((sum, i) => {
+        const intercepts = totals[nameIntercepts(i)];
+        if (typeof intercepts === 'object') shard[sum].set(intercepts);
+      });
       return totals as Result;
     };
   }

@@ -1,17 +1,19 @@
-// With sharded vectors, the entries of a partition refer to positions in its local vectors instead of columns. Their
-// indices are not copied: rows in memory are renumbered in place until the run ends, and spilled rows as they are read.
+// With sharded vectors, the entries of a partition refer to positions in the local vectors of its node
+// (column-nodes.ts) instead of columns. Their indices are not copied: rows in memory are renumbered in place until the
+// run ends, and spilled rows as they are read.
 //
-//   column ── its rank in the partition's bitmap ──▶ `positions`, from the sparse pattern ──▶ position
+//   column ── its rank in the node's bitmap ──▶ `positions`, from the sparse pattern ──▶ position
 //
 // The undo log has two u32 for each partition: the address of the column of each position, and the number of leading
 // entries that are renumbered.
 import { sumBy } from '../../../base/lists.ts';
-import { splitRange } from '../../../base/ranges.ts';
-import type { IndexList, SparsePart } from '../../../engine/collectives/sparse-operations.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
+import type { IndexList, SparseNode } from '../../../engine/collectives/sparse-operations.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
 import { allocateCleared, createReusableBuffer } from '../../../engine/memory/arena.ts';
 import type { Context } from '../../../engine/program/program.ts';
+import { rangeItems } from '../parallel/phases.ts';
 import type { Chunk, Partition } from './partition.ts';
 import { defineState } from './solver.ts';
 
@@ -30,7 +32,8 @@ const chunkEntries = 1 << 18;
 
 const getScratch = defineState(({ arena, data }: ColumnContext) => {
   const words = Math.ceil(data.columns / 32);
-  return { words, before: arena.allocate(4 * words), allocate: createReusableBuffer(arena) };
+  const [before, united] = [arena.allocate(4 * words), arena.allocate(4 * words)];
+  return { words, before, united, allocate: createReusableBuffer(arena) };
 });
 
 /** The indices of a partition in memory. */
@@ -52,25 +55,45 @@ function copyIndices(ctx: ColumnContext, { count: rows, directory }: Chunk): Ind
   return { at, count };
 }
 
-export function findUsedColumns(
+/** Writes the bitmap of the columns that a partition uses. Returns their number. */
+export function markColumns(
   ctx: ColumnContext,
   { index, scan }: Partition<unknown>,
-): UsedColumns {
+  marks: number,
+): number {
   const [{ arena, kernels }, { words, before }] = [ctx, getScratch(ctx)];
-  const marks = allocateCleared(arena, 4 * words);
+  arena.clear(marks, 4 * words);
   const mark = ({ at, count }: IndexList) => {
     ctx.poll();
     kernels.occurring_mark(count, at, marks);
   };
   if (ctx.data.spill) scan((chunk) => mark(copyIndices(ctx, chunk)));
   else listIndices(ctx, index).forEach(mark);
-  const count = kernels.occurring_count(words, marks, before);
+  return kernels.occurring_count(words, marks, before);
+}
+
+/** The bitmap of a node's columns, which is valid until the next call, and their number. */
+export function uniteMarks(ctx: ColumnContext, { first, last, marks }: SparseNode) {
+  const [{ arena, kernels }, { words, before, united }] = [ctx, getScratch(ctx)];
+  arena.wipe(united, 4 * words);
+  for (let i = 0; i < last - first; i++) {
+    ctx.poll();
+    kernels.words_or(words, marks + 4 * words * i, united);
+  }
+  return { at: united, count: kernels.occurring_count(words, united, before) };
+}
+
+export function findUsedColumns(ctx: ColumnContext, node: SparseNode): UsedColumns {
+  const [{ arena, kernels }, { words }] = [ctx, getScratch(ctx)];
+  const { at: united, count } = uniteMarks(ctx, node);
+  const marks = node.last - node.first === 1 ? node.marks : arena.allocate(4 * words);
+  arena.copy(marks, united, 4 * words);
   const at = arena.allocate(4 * count);
   kernels.occurring_list(words, 0, marks, at);
   return { marks, positions: { at, count } };
 }
 
-/** The returned function is valid until the worker turns to another partition. */
+/** The returned function is valid until the worker turns to another node. */
 function createRenumberer(ctx: ColumnContext, { marks, positions }: UsedColumns) {
   const [{ kernels }, { words, before }] = [ctx, getScratch(ctx)];
   kernels.occurring_count(words, marks, before);
@@ -80,36 +103,40 @@ function createRenumberer(ctx: ColumnContext, { marks, positions }: UsedColumns)
   };
 }
 
-/** The positions move to the part's `terms`, which are not in use yet, and their inverse takes their place. */
-function renumberInPlace(
-  ctx: ColumnContext,
-  used: UsedColumns,
-  { partition, terms }: SparsePart,
-): void {
+/** `terms`: the address of the node's terms, which are not in use yet. */
+type NodeColumns = Range & { readonly used: UsedColumns; readonly terms: number };
+
+/** The positions move to `terms`, and their inverse takes their place. */
+function renumberInPlace(ctx: ColumnContext, { first, last, used, terms }: NodeColumns): void {
   const [{ arena, kernels }, { at: inverse, count }] = [ctx, used.positions];
-  const [columns, cell] = [terms + 4 * count, ctx.shape.undoLog / 4 + 2 * partition];
+  const columns = terms + 4 * count;
   arena.copy(terms, inverse, 4 * count);
   kernels.occurring_list(getScratch(ctx).words, 0, used.marks, columns);
   kernels.rows_set(count, 1, 4, terms, columns, inverse);
-  arena.u32[cell] = inverse;
   const renumber = createRenumberer(ctx, { ...used, positions: { at: terms, count } });
-  for (const indices of listIndices(ctx, partition)) {
-    ctx.poll();
-    renumber(indices);
-    arena.u32[cell + 1]! += indices.count;
+  for (let partition = first; partition < last; partition++) {
+    const cell = ctx.shape.undoLog / 4 + 2 * partition;
+    arena.u32[cell] = inverse;
+    for (const indices of listIndices(ctx, partition)) {
+      ctx.poll();
+      renumber(indices);
+      arena.u32[cell + 1]! += indices.count;
+    }
   }
 }
 
-/** The rows of a partition, with positions for columns. */
+/** The rows of a node's partitions, with positions for columns. */
 export function localizeColumns(
-  ctx: ColumnContext,
-  rows: Partition<unknown>,
-  { used, part }: { readonly used: UsedColumns; readonly part: SparsePart },
-): Partition<unknown> {
-  if (ctx.data.spill === undefined) {
-    renumberInPlace(ctx, used, part);
-    return rows;
-  }
+  ctx: ColumnContext & { partition(index: number): Partition<unknown> },
+  node: NodeColumns,
+): readonly Partition<unknown>[] {
+  const partitions = rangeItems(node).map((index) => ctx.partition(index));
+  if (ctx.data.spill) return partitions.map((rows) => renumberOnScan(ctx, rows, node.used));
+  renumberInPlace(ctx, node);
+  return partitions;
+}
+
+function renumberOnScan(ctx: ColumnContext, rows: Partition<unknown>, used: UsedColumns) {
   const scan: typeof rows.scan = (visit, range) => {
     const renumber = createRenumberer(ctx, used);
     rows.scan((chunk) => {

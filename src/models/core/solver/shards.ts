@@ -1,13 +1,19 @@
 // The memory of feature vectors (feature-vectors.ts): whole on the driver, or a shard for each partition.
-import { lowerBound } from '../../../base/lists.ts';
+import { lowerBound, upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { allocateCleared } from '../../../engine/memory/arena.ts';
 import { viewArray } from '../../../engine/memory/arrays.ts';
 import type { PushContext } from '../../../engine/program/program.ts';
-import { rangeItems } from '../parallel/phases.ts';
 import { f64 } from './buffers.ts';
 import type { Partition } from './partition.ts';
-import { findUsedColumns, localizeColumns, type ColumnContext } from './local-columns.ts';
+import {
+  chooseNodes,
+  countStackLevels,
+  localColumnBytes,
+  maxColumnSpread,
+} from './column-nodes.ts';
+import { localizeColumns, type ColumnContext } from './local-columns.ts';
 
 export type VectorShape = {
   readonly columns: number;
@@ -67,50 +73,58 @@ export function locateColumns({ ids, columns }: Shard<never>, { first, last }: R
   return { first: locate(first), last: locate(last) };
 }
 
+/** Sums that a node takes in one visit of its rows. Each needs a stack, so rows in memory are rather visited twice. */
+const countStacks = ({ spill }: Samples): number => (spill ? 2 : 1);
+
 export function requestPattern(ctx: Worker, partitions: Range) {
   const { columns: length, width } = ctx.shape;
-  const used = rangeItems(partitions).map((index) => findUsedColumns(ctx, ctx.partition(index)));
-  const indices = used.map(({ positions }) => positions);
-  return { used, pattern: ctx.createSparsePattern({ length, indices, width, spare: 1 }) };
+  const nodes = chooseNodes(ctx, partitions, countStacks(ctx.data));
+  const indices = nodes.map(({ used }) => used.positions);
+  return { nodes, pattern: ctx.createSparsePattern({ length, indices, nodes, width, spare: 1 }) };
 }
 
-/** `input` and `term` cover the `d` columns of a partition's rows, and the intercepts. */
+/** `input`, `term` and the vectors of `stack` cover the `d` columns of a node's rows, and the intercepts. */
 export function openShards<Name extends string>(
   ctx: Worker,
-  { pattern, used }: ReturnType<typeof requestPattern>,
+  { pattern, nodes }: ReturnType<typeof requestPattern>,
   names: readonly Name[],
 ) {
-  const { arena, shape } = ctx;
-  const parts = pattern.parts.map((part, i) => {
-    const { partition, used: d, owned: columns, ...addresses } = part;
-    const rows = localizeColumns(ctx, ctx.partition(partition), { used: used[i]!, part });
-    const bytes = names.length * (columns + 1) * shape.width * 8;
-    const ids = viewArray(arena, 'i32', { at: addresses.ownedIndices, length: columns });
-    const shard = createShard(ctx, names, {
-      at: ctx.pieces('shards').make(partition, bytes),
-      columns,
-      ids,
-    });
-    const view = (at: number) => viewArray(arena, 'f64', { at, length: (d + 1) * shape.width });
-    return { rows, shard, d, input: view(addresses.values), term: view(addresses.terms) };
+  const [{ arena, shape }, stacks] = [ctx, countStacks(ctx.data)];
+  const countCells = (columns: number) => (columns + 1) * shape.width;
+  const countStackCells = (node: (typeof nodes)[number]) =>
+    stacks * countStackLevels(node) * countCells(node.used.positions.count);
+  const stackAt = allocateCleared(arena, 8 * Math.max(0, ...nodes.map(countStackCells)));
+  const locals = nodes.map((node) => {
+    const { used: d, values, terms } = pattern.parts[node.first - nodes[0]!.first]!;
+    const view = (at: number) => viewArray(arena, 'f64', { at, length: countCells(d) });
+    const stack = upTo(countStackLevels(node)).map((level) =>
+      upTo(stacks).map((i) => view(stackAt + 8 * (level * stacks + i) * countCells(d))),
+    );
+    const rows = localizeColumns(ctx, { ...node, terms });
+    return { node, rows, d, input: view(values), term: view(terms), stack };
   });
-  return { pattern, used, parts };
+  const shards = pattern.parts.map(({ partition, owned: columns, ownedIndices }) => {
+    const at = ctx.pieces('shards').make(partition, names.length * countCells(columns) * 8);
+    const ids = viewArray(arena, 'i32', { at: ownedIndices, length: columns });
+    return createShard(ctx, names, { at, columns, ids });
+  });
+  return { pattern, nodes, locals, shards };
 }
 export type WorkerShards<Name extends string> = ReturnType<typeof openShards<Name>>;
 
 /** Approximate bytes of the shards on one of `hosts`. */
 export function estimateShardBytes(
   { columns, nonzeros }: Samples,
-  {
-    vectors,
-    width,
-    partitions,
-    hosts,
-  }: Readonly<Record<'vectors' | 'width' | 'partitions' | 'hosts', number>>,
+  sizes: Readonly<Record<'vectors' | 'width' | 'partitions' | 'hosts' | 'threads', number>>,
 ): number {
-  const cells = Math.ceil(partitions / hosts) * columns;
-  const used = Math.min(nonzeros, cells);
+  const { vectors, width, hosts, threads } = sizes;
+  const partitions = Math.ceil(sizes.partitions / hosts);
+  // Partitions that use most columns share vectors, and a small node with its stack takes up to three times their bytes.
+  const locals = Math.min(partitions, Math.max(partitions / maxColumnSpread, 3 * threads));
+  const used = Math.min(nonzeros, locals * columns);
   return (
-    Math.ceil(columns / hosts) * (vectors * width * 8 + 4) + cells / 8 + used * (4 + width * 24)
+    Math.ceil(columns / hosts) * (vectors * width * 8 + 4) +
+    (partitions * columns) / 2 +
+    used * (localColumnBytes + (width - 1) * 24)
   );
 }

@@ -77,6 +77,8 @@ type Definition<Options, Shape, Shared, Local, PerRow> = {
   perRow?(shape: Shape): PerRow;
   /** The per-row buffers have room for the rows of all hosts, so that the driver can gather them. */
   readonly gathersRows?: boolean;
+  /** Rows are indexed in every scan, which saves 16 bytes for each. Tasks then scan whole partitions, and have no `reader`. */
+  readonly indexesOnScan?: boolean;
   /** Names of the sharded states, which have a piece for each partition. */
   readonly pieces?: readonly string[];
   /** Rows per kernel call: about a millisecond of work. Default: `countChunkRows`. */
@@ -225,7 +227,8 @@ export class Solver<
     const worker = Object.assign(scope, { reader, work: allocateArray(ctx, u8(length)) });
     let visitor: RowVisitor | undefined;
     const visit: RowVisitor = (range, use) => {
-      if (reader === undefined) return (visitor ??= createRowVisitor(ctx, data, grain))(range, use);
+      if (reader === undefined)
+        return (visitor ??= createRowVisitor(worker, data, grain))(range, use);
       visitRows(reader, range, (rows) => {
         worker.poll();
         use(rows);
@@ -444,8 +447,10 @@ export class Solver<
     outputs: readonly (keyof Shared & string)[],
     drive: (ctx: this['Driver']) => Steps<void>,
   ) {
-    const { name, pieces = [] } = this.#definition;
-    const openRows = this.task('(open)', {}, ({ reader }, rows) => reader.open(rows));
+    const { name, pieces = [], indexesOnScan = false } = this.#definition;
+    const openRows = this.task('(open)', {}, ({ reader }, rows) => {
+      if (!indexesOnScan) reader.open(rows);
+    });
     const shorten = this.#shorten.bind(this);
     function* steps(ctx: Parameters<typeof drive>[0]): Steps<void> {
       yield* openRows(ctx);
@@ -459,14 +464,14 @@ export class Solver<
       deltaBytes: () => 0,
       buffers: (setup: Setup<Options>) => ({
         ...this.#layOut(setup),
-        directory: u8(rowIndexBytes(localSamples(setup.data as Samples))),
+        directory: u8(indexesOnScan ? 0 : rowIndexBytes(localSamples(setup.data as Samples))),
       }),
       pieces: ({ partitions }) => Object.fromEntries(pieces.map((piece) => [piece, partitions])),
       start: (): WorkerState => ({}),
       push: (ctx, call: TaskCall) => {
-        const { directory } = ctx.buffers as Arrays<Layout>;
         if (ctx.state.scope === undefined) {
-          ctx.state.scope = this.#extendWorker(ctx, directory!.byteOffset);
+          const { byteOffset } = (ctx.buffers as Arrays<Layout>)['directory']!;
+          ctx.state.scope = this.#extendWorker(ctx, indexesOnScan ? undefined : byteOffset);
           this.#localWorkers.set(ctx.arena.memory, ctx.state.scope as never);
         }
         return this.#tasks.get(call.task)!(ctx.state.scope as never, call);

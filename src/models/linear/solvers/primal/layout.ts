@@ -194,6 +194,7 @@ export const solver = new Solver({
   shape: computeShape,
   buffers: listBuffers,
   local: listLocalBuffers,
+  indexesOnScan: true,
   pieces: [...shardPieces, 'multipliers'],
   chunkRows: ({ chunkRows }) => chunkRows,
   workBytes: ({ data, isSharded }) => (isSharded ? 16 : unpackBytes(data, 0)),

@@ -6,6 +6,7 @@ import { callKernel } from '../../../core/solver/buffers.ts';
 import type { RowVectors } from '../../../core/solver/feature-vectors.ts';
 import type { Chunk } from '../../../core/solver/partition.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
+import { copy } from '../../../core/solver/vectors.ts';
 import type { LossKind } from '../problem.ts';
 import { solver, vectors, type Driver, type Rows, type Worker } from './layout.ts';
 import { countNarrowBytes, getMemory, locateRow } from './row-state.ts';
@@ -203,21 +204,31 @@ export function estimateProductCost({ ctx, point, state }: Run): number {
   );
 }
 
-/** `means` ← Σ h x, and `diagonal` ← Σ h x². */
-export const sumMoments = vectors.rowTask(
-  'moments',
-  { sums: ['means', 'diagonal'] },
-  (ctx, rows, { d, terms }) => {
-    const [{ kernels }, { width }, { U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
-    scanActive(ctx, rows, (chunk, count) => {
-      kernels.curvature_diagonal(count, width, U);
-      terms.forEach((G, squared) => {
-        const operands = { count, directory: kept, d, width, squared, U, G };
-        callKernel(ctx, 'rows_multiply_transposed', operands, chunk);
-      });
+function sumRowMoments(ctx: Worker, rows: Rows, { d, terms }: RowVectors): void {
+  const [{ kernels }, { width }, { U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
+  scanActive(ctx, rows, (chunk, count) => {
+    kernels.curvature_diagonal(count, width, U);
+    terms.forEach((G, squared) => {
+      if (G === undefined) return;
+      const operands = { count, directory: kept, d, width, squared, U, G };
+      callKernel(ctx, 'rows_multiply_transposed', operands, chunk);
     });
-  },
-);
+  });
+}
+
+const sumBoth = vectors.rowTask('moments', { sums: ['means', 'diagonal'] }, sumRowMoments);
+const sumMeans = vectors.rowTask('means', { sums: ['means'] }, sumRowMoments);
+const copyMeans = vectors.update('squares', (ctx, { means, diagonal }) => {
+  copy(ctx, means, diagonal);
+});
+
+/** `means` ← Σ h x, and `diagonal` ← Σ h x². If all entries are 1, one sum serves as both, and only one travels. */
+export function* sumMoments({ ctx, fields }: Run): Steps<void> {
+  const ones = fields.filter(({ value }) => value === 1).length * ctx.shape.rows;
+  if (ones === 0 || ones !== ctx.data.nonzeros) return yield* sumBoth(ctx);
+  yield* sumMeans(ctx);
+  copyMeans(ctx);
+}
 
 type Probe = [loss: LossArguments, step: number];
 

@@ -59,7 +59,7 @@ function* chooseFloor(run: Run): Steps<number> {
 
 export function* updateDiagonal(run: Run): Steps<void> {
   const { progress } = run.state;
-  yield* sumMoments(run.ctx);
+  yield* sumMoments(run);
   centreMoments(run.ctx, invertIntercepts(run));
   progress.floor = yield* chooseFloor(run);
   progress.preconditioner = 'diagonal';

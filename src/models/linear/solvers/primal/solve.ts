@@ -80,7 +80,7 @@ function estimateLayoutBytes(
   const shape = computeShape({ data, options, partitions, hosts: { length: hosts } });
   const { width, columns } = shape;
   const sums = isSharded
-    ? estimateShardBytes(data, { vectors: vectorNames.length, width, partitions, hosts })
+    ? estimateShardBytes(data, { vectors: vectorNames.length, width, partitions, hosts, threads })
     : countTreeVectors(estimate, partitions) * 2 * columns * width * 8;
   const workers =
     data.rows * countRowBytes(shape) +
