@@ -186,6 +186,7 @@ function createSums(
         packDeltas(cluster, context, rows, {
           encoding: isExact ? 'full' : sending.encoding,
           // If the deltas of two hosts cancel, each still has its own in its copy, and needs the owner's row.
+          // The owned rows that this host has changed are empty here too.
           keepsEmptyRows: true,
         }),
       ),
