@@ -178,7 +178,7 @@ function runSums(clocks: number, push: (sums: TableView, work: PartitionWork) =>
 test('rounds: a host gets a row back whose deltas cancel on the way', () => {
   const rows = upTo(16);
   const hosts = runSums(1, (sums, { partition }) => {
-    for (const row of rows) sums.inc(row, [partition < 8 ? 1 : -1]);
+    if (partition === 0 || partition === 4) for (const row of rows) sums.inc(row, [partition - 2]);
   });
   for (const { arena, plan } of hosts) {
     const { at, rowBytes } = plan.tables[0]!;
