@@ -34,6 +34,7 @@ import { checkLoadedRows } from './load/shares.ts';
 import { checkRowLimit } from '../base/row-counts.ts';
 
 export type { LoadHost, LoadOptions } from './load/session.ts';
+export type { PreviewedSize, SizePreview } from './load/size-preview.ts';
 export type { Column, ColumnBatch } from './columns/batch.ts';
 export { createBatchStore, type ColumnTable } from './columns/store.ts';
 export { listTableFiles } from './convert/table-files.ts';

@@ -68,7 +68,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/data/load/rounded-formats.ts',
       'src/data/load/rating-options.ts',
       'src/data/load/spill-policy.ts',
-      'src/data/load/size-preview.ts',
       'src/data/load/ids.ts',
       'src/data/corpus/options.ts',
       'src/data/probe/shapes.ts',

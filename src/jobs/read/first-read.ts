@@ -7,7 +7,7 @@ import { attempt } from '../../base/attempt.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
 import { formatMessage } from '../../base/message.ts';
 import type { DataSize } from '../../base/world.ts';
-import type { PreviewedSize, SizePreview } from '../../data/load/size-preview.ts';
+import type { PreviewedSize, SizePreview } from '../../data/load-samples.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { TrainedModel } from '../../models/core/model.ts';
 import { countDataPartitions } from '../../models/core/parallel/partition-count.ts';

@@ -3,7 +3,7 @@
 import { splitRange } from '../../base/ranges.ts';
 import { hostPartitionRange, type World } from '../../base/world.ts';
 import { collective } from '../../base/collective.ts';
-import type { PreviewedSize } from '../../data/load/size-preview.ts';
+import type { PreviewedSize } from '../../data/load-samples.ts';
 import type { TrainJob } from '../job.ts';
 import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
 import { estimateMemory, type Training as SizedTraining } from '../memory/estimate.ts';
