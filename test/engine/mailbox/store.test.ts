@@ -1,6 +1,7 @@
 // The mailbox serializes tables in bounded steps, so that it stays responsive.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { sumBy } from '../../../src/base/lists.ts';
 import { runToCompletion } from '../../../src/base/steps.ts';
 import { createNodeStore } from '../../../src/engine/mailbox/store.ts';
 import { defineProgram } from '../../../src/engine/program/program.ts';
@@ -26,29 +27,32 @@ function createChangedStore() {
   const { arena, plan } = stage;
   const { deltas, touched } = plan.cluster!.remoteRows[0]!;
   arena.u8.fill(1, touched, touched + rows);
-  for (const { at } of [deltas!, plan.tables[0]!]) {
-    arena.f32.fill(1, at / 4, at / 4 + rows * columns);
-  }
-  return { stage, store: createNodeStore(stage, plan.cluster!) };
+  const fill = (value: number) => {
+    for (const { at } of [deltas!, plan.tables[0]!])
+      arena.f32.fill(value, at / 4, at / 4 + rows * columns);
+  };
+  return { stage, fill, store: createNodeStore(stage, plan.cluster!) };
 }
 
 test('mailbox: serializes deltas and values in steps of a few MiB under one lock', () => {
-  const { stage, store } = createChangedStore();
+  const { stage, fill, store } = createChangedStore();
   const all = new Int32Array(rows).map((_, row) => row);
   const works = [
     store.flush({ early: false, last: true }),
     store.values([{ table: 0, rows: all }], true),
   ] as const;
   for (const [i, steps] of works.entries()) {
-    const bytes = (i === 0 ? rows / 2 : rows) * columns * 4;
-    const before = store.bytesSent[0]!;
-    let [sent, count] = [before, 0];
-    while (steps.next().done !== true) {
-      assert.ok(store.bytesSent[0]! - sent < 5 * MiB, 'a step');
-      [sent, count] = [store.bytesSent[0]!, count + 1];
+    // Each value is the number of the step that packs it.
+    const stepBytes = [0];
+    let next;
+    do fill(stepBytes.push(0) - 1);
+    while ((next = steps.next()).done !== true);
+    for (const payload of 'parts' in next.value ? next.value.parts.flat() : next.value) {
+      for (const value of new Float32Array(payload.slice().buffer))
+        if (value >= 1) stepBytes[value]! += 4;
     }
-    assert.ok(count >= bytes / (4 * MiB), `${count} steps`);
-    assert.ok(store.bytesSent[0]! - before >= bytes, 'all rows');
+    assert.ok(Math.max(...stepBytes) < 5 * MiB, `steps of ${stepBytes.join()} bytes`);
+    assert.is(sumBy(stepBytes), (i === 0 ? rows / 2 : rows) * columns * 4, 'all rows');
   }
   stage.lock.write(() => undefined);
 });
@@ -65,6 +69,7 @@ test('mailbox: a bulk-synchronous run counts the bytes of each table', () => {
   }
   const store = createNodeStore(stage, plan.cluster!);
   const { parts } = runToCompletion(store.flushOrdered());
+  store.countSent(parts.flat());
   const [a, b, c] = store.bytesSent;
   assert.equal([a, b, c], [0, 16 + 32, 16 + 80], 'a header, row numbers, and rows of 16 bytes');
   const sent = parts.flat().reduce((sum, { length }) => sum + length, 0);

@@ -51,11 +51,13 @@ for (const hosts of all ? [4, 16, 64] : [4]) {
   });
 }
 
-/** A plain entry of a name, a size and a row count takes about 130 bytes. A host also keeps a file's owner and probe. */
-const listEntryBytes = 400;
+/**
+ * Bytes for each file. A plain entry of a name, a size and a row count takes about 130; a host also keeps a file's owner and
+ * probe. In `loader-strings` each file also adds categories to the model.
+ */
+const bytesPerFile = { loader: 400, 'loader-categories': 400, 'loader-strings': 3000 };
 
-// The heap of `loader-strings` also holds the model's categories, which grow with its data.
-for (const job of ['loader', 'loader-categories']) {
+for (const [job, listEntryBytes] of Object.entries(bytesPerFile)) {
   longTest(
     `growth: ten times the hosts take 1.2 times the loader's heap, plus the list of files (${job})`,
     async () => {
