@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../src/base/limits.ts';
+import { singleHostWorld } from '../../src/base/world.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { createPushPrng } from '../../src/base/push-prng.ts';
 import type { DataSize } from '../../src/base/world.ts';
@@ -154,9 +155,9 @@ test('partitions: each has its own random stream, up to the maximum count', asyn
 
 test("extra loader threads reduce the solver's memory only if the data is large", () => {
   const arena = { layout: planLayout(18, limits.memoryBytes), mark: () => 0 } as never;
+  const host = { arena, threads: 16, world: singleHostWorld(16) };
   const budget = (loaders: number, count: number) =>
-    computeTrainingBudget({ arena, loaders, threads: 16 }, {}, { kind: 'ratings', count } as never)
-      .addresses;
+    computeTrainingBudget({ ...host, loaders }, {}, { kind: 'ratings', count } as never).addresses;
   assert.is(budget(12, 1e8), budget(1, 1e8));
   assert.ok(budget(12, 3.1e8) < budget(1, 3.1e8));
 });

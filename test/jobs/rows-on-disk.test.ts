@@ -91,7 +91,7 @@ for (const [model, data, options] of [
 }
 
 for (const [model, data, label, options] of [
-  ['mlr', mixed('more.csv', 12, 6 * rows), 'class,city', {}],
+  ['mlr', mixed('more.csv', 12, 10 * rows), 'class,city', {}],
   ['random-forest', few, 'class,city', { 'n-estimators': 6 }],
   ['boosting', towns, 'class,age', {}],
 ] as const) {
