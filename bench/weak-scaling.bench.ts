@@ -4,10 +4,11 @@
 //   --jobs A,B       of boosting, logistic and fm; default: all
 //   --hosts 1,4,16   the first is the baseline
 //   --rows N         of each host; or one number for each job, with commas
+import { existsSync, linkSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { sumBy } from '../src/base/lists.ts';
+import { sumBy, upTo } from '../src/base/lists.ts';
 import { digits, reportFailure, smoke, table } from './bench.ts';
 import { makeData, type DataName } from './scale-out/data.ts';
 import { trainPinned } from './scale-out/hosts.ts';
@@ -30,8 +31,21 @@ const { values } = parseArgs({
 const [hostCounts, shares] = [values.hosts.split(','), values.rows.split(',')];
 const preload = fileURLToPath(new URL('../../bench/scale-out/slow-timers.cjs', import.meta.url));
 
+/** More rows are copies of one file, which the page cache can hold. */
+const distinctRowsMax = 32_000_000;
+
+function listFiles(name: DataName, rows: number): readonly string[] {
+  const copies = Math.ceil(rows / distinctRowsMax);
+  const path = makeData(name, Math.ceil(rows / copies));
+  return upTo(copies).map((copy) => {
+    const link = copy === 0 ? path : path.replace(/\.\w+$/, `-${copy}$&`);
+    if (!existsSync(link)) linkSync(path, link);
+    return link;
+  });
+}
+
 async function train(model: string, options: string, hosts: number, share: number) {
-  const args = [model, makeData(dataByModel[model]!, hosts * share), ...options.split(' ')];
+  const args = [model, ...listFiles(dataByModel[model]!, hosts * share), ...options.split(' ')];
   // Rank 0 would train small data alone. And one host might solve `logistic` by another method than several do.
   if (smoke) args.push('--partitions', '8');
   else if (model === 'logistic' && hosts === 1) args.push('--partitions', '2');
