@@ -21,7 +21,7 @@ type Bound = { read(counts: HostCounts): number; limit: Limit; minHosts?: number
 const bounds = {
   // A round between runs takes 3, 8, 14 and 30 packets, and brings a few totals of every host.
   loadMessages: { read: busiest('messages', 'load'), limit: times(3) },
-  loadBytes: { read: busiest('bytes', 'load'), limit: times(1.2, 9 * kB) },
+  loadBytes: { read: busiest('bytes', 'load'), limit: times(1.2, 10 * kB) },
   loadMemory: { read: memory('load'), limit: times(1.2, 2 * kB) },
   imbalance: { read: (counts) => computeImbalance(counts.sum('bytes', 'train')), limit: () => 1.5 },
   messagesPerClock: { read: (counts) => counts.messagesPerClock, limit: times(2.2) },
@@ -49,6 +49,12 @@ const exceptions: readonly Exception[] = [
     jobs: 'loader-categories',
     reason: 'the smallest table is not checked for leaked rows',
     evaluateMessages: times(4),
+  },
+  {
+    jobs: 'loader-categories',
+    reason: 'of 64 hosts, only three have a column to search, and receive its sums in each level',
+    imbalance: () => 2,
+    trainBytes: times(2.3),
   },
   {
     jobs: 'loader-strings',

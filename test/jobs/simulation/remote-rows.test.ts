@@ -16,11 +16,10 @@ const exceptions: readonly (readonly [jobs: string, bytes: number, reason: strin
     160,
     'bins are cut from a sample of all rows, and trees draw from all',
   ],
-  ['isolation-forest', 1000, 'rank 0 gathers the drawn rows'],
   ['logistic-sparse', 1250, 'a local run has up to 64 partitions, by the entries of all hosts'],
   ['truncated-svd', 475, 'with far fewer rows than columns, the basis is over the rows'],
   ['fm mf-als', 120, 'layout and messages follow the uses of each feature'],
-  ['medlda', 300, 'the word table is sized by all of the text'],
+  ['medlda', 170, 'the word table is sized by all of the text'],
 ];
 
 for (const job of Object.keys(growthJobs)) {
