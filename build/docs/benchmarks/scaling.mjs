@@ -126,7 +126,7 @@ export function describeWeakScaling(results) {
   return [
     '### Weak scaling',
     "Here every host has the same number of rows. Efficiency is the CPU time of a job's first row over that of the busiest host, for the whole command: **higher is better**.\n" +
-      'It is an upper bound, from single runs. The hosts share the cores, so their timers are slowed in proportion. On one host, `logistic` gets `--partitions 2`, so that it uses the solver of several hosts.',
+      'It is an upper bound, from single runs. The hosts share the cores, so their timers are slowed in proportion. They also share the memory, so the 16 hosts of `fm` keep their rows on disk. On one host, `logistic` gets `--partitions 2`, so that it uses the solver of several hosts. More than 32 million rows are copies of one file.',
     formatTable(header, rows),
     cite('weak-scaling', report),
   ];
