@@ -166,7 +166,8 @@ export const measureGrowthJob = (name: string, setup: GrowthSetup) =>
     // Small chunks give each host several parse tasks, as large files do.
     Object.assign(limits, { chunkBytes: isLoader ? Math.min(chunkBytes, 8 * rows) : 16_384 });
     try {
-      return { ...(await measureHostTraffic(job, setup)), card: (await readCardAt(job.out!)).card };
+      const measured = await measureHostTraffic(job, setup);
+      return { ...measured, card: setup.onlyLoads ? undefined : (await readCardAt(job.out!)).card };
     } finally {
       Object.assign(limits, { chunkBytes });
     }

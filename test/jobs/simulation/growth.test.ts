@@ -55,7 +55,7 @@ for (const hosts of all ? [4, 16, 64] : [4]) {
  * Bytes for each file. A plain entry of a name, a size and a row count takes about 130; a host also keeps a file's owner and
  * probe. In `loader-strings` each file also adds categories to the model.
  */
-const bytesPerFile = { loader: 400, 'loader-categories': 400, 'loader-strings': 3000 };
+const bytesPerFile = { loader: 400, 'loader-categories': 400, 'loader-strings': 1500 };
 
 for (const [job, listEntryBytes] of Object.entries(bytesPerFile)) {
   longTest(
@@ -65,7 +65,8 @@ for (const [job, listEntryBytes] of Object.entries(bytesPerFile)) {
         (await measureGrowthJob(job, { hosts, heapPhases, onlyLoads: true })).counts.heapBytes.load;
       // Loads the code.
       await measure(4, []);
-      const [few, many] = [await measure(4), await measure(40)];
+      // V8 frees the code of earlier tests meanwhile, which can hide half the heap of four hosts.
+      const [few, many] = [Math.max(200_000, await measure(4)), await measure(40)];
       // Each host adds a test file too.
       const listBytes = listEntryBytes * 40 * (partsPerHost + 1);
       assert.ok(many <= 1.2 * few + listBytes, `${few} and ${many} bytes`);
@@ -92,10 +93,10 @@ test('growth: each host expands, hashes and writes only its share of a replicate
     );
   };
   const [small, { counts, card }] = [await measure(1), await measure(255)];
-  assert.is(card.modelHash, counts.copyHashes[0]);
-  assert.is(card.parts?.length, hosts);
+  assert.is(card!.modelHash, counts.copyHashes[0]);
+  assert.is(card!.parts?.length, hosts);
   // Shares end with whole blocks of 256 KiB.
-  for (const { bytes } of card.parts!) assert.ok(bytes < modelBytes / hosts + 2 ** 19, `${bytes}`);
+  for (const { bytes } of card!.parts!) assert.ok(bytes < modelBytes / hosts + 2 ** 19, `${bytes}`);
   assert.ok(Math.max(...counts.sum('bytes', 'save')) < 2 ** 16, 'no rows are sent');
   const addedBytes = counts.arenaBytes.save[1]! - small.counts.arenaBytes.save[1]!;
   assert.ok(addedBytes < modelBytes / 2, `${addedBytes}`);
