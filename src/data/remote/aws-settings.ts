@@ -102,7 +102,7 @@ const settingKeys = Object.keys(awsSettings) as readonly SettingKey[];
 const describe = (key: SettingKey): Setting => awsSettings[key];
 
 /** `label`: the setting as messages name it. */
-export type Found = { readonly label: string; readonly value: string };
+export type SettingValue = { readonly label: string; readonly value: string };
 
 function lookUp(name: string, { env, profile, services }: SettingSources) {
   // An empty variable counts as unset.
@@ -112,10 +112,10 @@ function lookUp(name: string, { env, profile, services }: SettingSources) {
   return { label: `${key} in [services ${profile?.['services']}]`, value: services?.[key] };
 }
 
-export const findSetting = (key: SettingKey, sources: SettingSources): Found | undefined =>
+export const findSetting = (key: SettingKey, sources: SettingSources): SettingValue | undefined =>
   describe(key)
     .names.map((name) => lookUp(name, sources))
-    .find((found): found is Found => found.value !== undefined);
+    .find((found): found is SettingValue => found.value !== undefined);
 
 export const readSetting = (key: SettingKey, sources: SettingSources): string | undefined =>
   findSetting(key, sources)?.value || undefined;

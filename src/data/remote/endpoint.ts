@@ -12,7 +12,7 @@ import {
   findSetting,
   hasValue,
   readSetting,
-  type Found,
+  type SettingValue,
   type SettingSources,
 } from './aws-settings.ts';
 
@@ -27,7 +27,7 @@ function endpointError(problem: string): SystemError {
 }
 
 /** @throws ERR_CONFIG unless `value` is the URL of a server */
-function checkUrl({ label, value }: Found): string {
+function checkUrl({ label, value }: SettingValue): string {
   if (/^https?:\/\/[^\s/?#@][^\s?#@]*$/i.test(value) && URL.canParse(value)) return value;
   const rule = `${label} must be an http:// or https:// URL without a user or query`;
   throw endpointError(`${rule}, got "${redactAddress(value)}"`);

@@ -6,11 +6,11 @@ import { resolveAwsAccount } from '../../../src/data/remote/credentials.ts';
 import { objectUrl, resolveTarget } from '../../../src/data/remote/target.ts';
 
 /** Values by the names of the table. */
-type Given = Readonly<Record<string, string>>;
+type Settings = Readonly<Record<string, string>>;
 
 const keyLines = 'aws_access_key_id = OTHER\naws_secret_access_key = s';
 
-function resolve(given: Given) {
+function resolve(given: Settings) {
   const env: Record<string, string> = { HOME: '/ada' };
   const [profile, services] = [['[default]'], ['[services own]']];
   for (const [name, value] of Object.entries(given)) {
@@ -30,7 +30,7 @@ function resolve(given: Given) {
     '[profile sso]',
     'sso_session = a',
   ];
-  const files: Given = {
+  const files: Settings = {
     '/other': `[default]\n${keyLines}`,
     '/pem': '-----BEGIN CERTIFICATE-----',
   };
@@ -40,7 +40,7 @@ function resolve(given: Given) {
 }
 
 /** The URL of an object and the account; or the error. */
-function describe(given: Given, bucket = 'lake'): string {
+function describe(given: Settings, bucket = 'lake'): string {
   try {
     const account = resolve(given);
     const { href } = objectUrl(bucket, 'k', { ...account, region: account.region ?? 'us-east-1' });
@@ -56,7 +56,12 @@ const chain = { role_arn: 'r', source_profile: 'other' };
 const keys = { aws_access_key_id: 'a', aws_secret_access_key: 'b' };
 const envKeys = { AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
 
-type Effect = readonly [value: string, shown: string, others?: Given, othersOfVariable?: Given];
+type Effect = readonly [
+  value: string,
+  shown: string,
+  others?: Settings,
+  othersOfVariable?: Settings,
+];
 type Supported = {
   [Key in SettingKey]: (typeof awsSettings)[Key] extends { unsupported: string } ? never : Key;
 }[SettingKey];
@@ -99,7 +104,7 @@ const effects: Readonly<Record<Supported, Effect>> = {
 };
 
 /** What the user sees as a warning, and again if the store refuses. */
-function expectNamed(given: Given, name: string) {
+function expectNamed(given: Settings, name: string) {
   const account = resolve(given);
   assert.match(account.warning ?? '', name, `${JSON.stringify(given)}: ${account.warning}`);
   assert.match(resolveTarget('s3://lake/k', () => account).remedy, name);
@@ -138,7 +143,7 @@ test('an identity or an endpoint that is passed over is named', () => {
 test('the bucket goes into the host name only where it can', () => {
   const [virtual, path] = ['virtual', 'path'].map((style) => ({ 's3.addressing_style': style }));
   const fast = { 's3.use_accelerate_endpoint': 'true' };
-  const cases: readonly (readonly [Given, bucket: string, shown: string])[] = [
+  const cases: readonly (readonly [Settings, bucket: string, shown: string])[] = [
     [path!, 'lake', 'https://s3.us-east-1.amazonaws.com/lake/k'],
     [{}, 'Old_Name', 'https://s3.us-east-1.amazonaws.com/Old_Name/k'],
     [{ ...virtual, endpoint_url: `${store}:9/s3/` }, 'lake', 'https://lake.store.test:9/s3/k'],
