@@ -171,7 +171,7 @@ export function loadResumeInfo(
     const model = join(resolve(directory), modelCopyName);
     const [from = null] = await comm.allGather(existsSync(model) ? model : null);
     if (from !== null && localStates.length === 0) {
-      const text = msg`resuming from the model in ${job.out}, as with --warm-start`;
+      const text = msg`resuming from the model in ${from}, as with --warm-start`;
       hooks.onEvent({ kind: 'facts', text });
     }
     const states = await broadcastStates(comm, localStates);

@@ -6,6 +6,7 @@
 // Files are written atomically. A file is skipped if it does not match the checksum in its first line, or if it has a
 // later format.
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { cp, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
@@ -14,6 +15,7 @@ import { writeFileAtomic } from '../../base/files/atomic-file.ts';
 import { parseCard } from '../../models/store/card.ts';
 import { findModel } from '../../models/registry.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
+import { unfinishedModelName } from '../guard/own-files.ts';
 import type { TrainJob } from '../job.ts';
 import { decodeSnapshot, encodeSnapshotChunks } from './snapshot-codec.ts';
 import type { Identity } from './identity.ts';
@@ -105,8 +107,7 @@ const marginMs = 60_000;
 
 /**
  * Fallback for states of another version; `state` is the newest of them. If the training was stopped early and left a
- * model in --out, copies it into the checkpoint folder, to continue as with --warm-start. False if there is no such
- * model.
+ * model beside its states or in --out, copies it, to continue as with --warm-start. False if there is no such model.
  * @throws ERR_CHECKPOINT if the model is damaged
  */
 export async function copyStoppedModel(
@@ -119,7 +120,9 @@ export async function copyStoppedModel(
   { directory, state }: { readonly directory: string; readonly state: string },
 ): Promise<boolean> {
   if (out === undefined || warmStart !== undefined) return false;
-  const path = join(out, 'model.json');
+  const unfinished = join(directory, unfinishedModelName);
+  const source = existsSync(join(unfinished, 'model.json')) ? unfinished : out;
+  const path = join(source, 'model.json');
   const text = await readFile(path, 'utf8').catch(() => undefined);
   if (text === undefined) return false;
   const { model: saved, training } = parseCard(path, text).card;
@@ -127,7 +130,7 @@ export async function copyStoppedModel(
   const [modelStat, stateStat] = await Promise.all([stat(path), stat(state)]);
   if (modelStat.mtimeMs < stateStat.mtimeMs - marginMs) return false;
   if ((await findModel(model))?.refuseWarmStart?.(options) !== undefined) return false;
-  await cp(out, join(directory, modelCopyName), { recursive: true });
+  await cp(source, join(directory, modelCopyName), { recursive: true });
   return true;
 }
 

@@ -8,12 +8,16 @@ import { isProgramPath } from '../../base/program-path.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { Job, TrainJob } from '../job.ts';
 
+/** The subfolder for a model that was stopped early: see ../save/unfinished-model.ts. */
+export const unfinishedModelName = 'unfinished-model';
+
 /** The entries that each kind of folder gets, including the temporary files of unfinished writes. */
 export const namesByFolder = {
   model: /^(model\.json|weights(-[\da-f]{16})?\.safetensors)$/,
   parts:
     /^\.?(?:_started|part-\d+-\d+)-perpetuum-[\da-f]{12}(?:\.(?:txt|csv|jsonl|parquet|arrow))?(?:\.gz)?(?:\.new-[\da-f]{16})?$/,
-  checkpoint: /^run-\d+-\d+\.(state|parts)|^\.training\.lock|^(run-0\.model|states\.json)$/,
+  checkpoint:
+    /^run-\d+-\d+\.(state|parts)|^\.training\.lock|^(run-0\.model|unfinished-model|states\.json)$/,
   record: /^host-\d+$/,
   spill: /^perpetuum-[0-9a-f]{12}$/,
   log: /^events(-\d+)?(\.attempt-\d+)?\.jsonl$|^run\.(json|lock)|^events\.out\.tfevents/,

@@ -1,16 +1,19 @@
 // Saves the model of a training. If a run is asked to end, its model is saved before it is scored, because scoring may
 // take longer than a batch scheduler waits. If the write fails, the model stays in memory and the write is retried.
+// A model that was stopped early does not replace a finished one: see unfinished-model.ts.
 //
 //   onTrained    the model is trained but not scored yet; it is saved at once if the run is asked to end
 //   tryInShares  on all hosts: if each has a copy of a large model, each hashes and writes a share
 //   finish       otherwise saves the model with its scores: on all hosts if it is sharded, else on rank 0
+import { broadcast } from '../../base/collective.ts';
 import { getMessage, SystemError } from '../../base/errors.ts';
 import { formatMessage, msg, splitLines, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { EarlyEnd } from '../../base/signals.ts';
-import type { World } from '../../base/world.ts';
+import { singleHostWorld, type World } from '../../base/world.ts';
 import type { TrainedModel, TrainOutcome } from '../../models/core/model.ts';
 import { saveModel } from '#node/models/store/saved';
+import { reserveFolder, type ModelFolder } from '../../models/store/model-folder.ts';
 import { hashModel, isSavedInParts, type CardFields } from '../../models/store/weights.ts';
 import { isShardedModel } from '../../models/store/windows.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
@@ -75,20 +78,48 @@ const isPeerLost = (thrown: unknown) =>
   thrown instanceof SystemError && thrown.code === 'ERR_PEER_LOST';
 
 type SaveContext = { readonly host: JobHost; readonly world: World };
+type Warn = (text: Message) => void;
+
+type WriteRequest = {
+  readonly training: CardFields['training'] & Pick<TrainDone, 'stoppedEarly'>;
+  /** The hosts that save the model together; undefined if rank 0 does so alone. */
+  readonly writers?: World | undefined;
+};
+
+/** Returns a function that saves a model in `out`, or in a folder of its own if it must not replace the model there. */
+function createGuardedWriter(job: TrainJob, { host, world }: SaveContext, warn: Warn) {
+  let announced: string | undefined;
+  return async (out: string, trained: TrainedModel, { training, writers }: WriteRequest) => {
+    const unfinished = await import('#node-lazy/jobs/save/unfinished-model');
+    let reserved: Pick<ModelFolder, 'release'> | undefined;
+    // Only rank 0 knows whether the training was stopped early.
+    const folder = await broadcast(writers ?? singleHostWorld(host.threads), async () => {
+      const { stoppedEarly } = training;
+      if (stoppedEarly === undefined) return out;
+      const chosen = await unfinished.chooseUnfinishedFolder(job, out, stoppedEarly);
+      if (chosen !== out) reserved = await reserveFolder(chosen);
+      return chosen;
+    });
+    const card = { version: PERPETUUM_VERSION, options: job.options, training, world: writers };
+    const modelHash = await saveModel(folder, host.arena, trained, card).finally(() =>
+      reserved?.release(),
+    );
+    if (folder === out) {
+      if (world.rank === 0) await unfinished.removeUnfinishedModels(job);
+    } else if (announced !== folder && host.endedBy !== undefined) {
+      // A training that was complete when the request came may still replace the model, once it is scored.
+      announced = folder;
+      warn(unfinished.formatUnfinishedNote(job, out, folder));
+    }
+    return { modelHash, out: folder };
+  };
+}
 
 /** Functions that save the job's model with its training metadata, and return its hash. */
-function createWriter(
-  job: TrainJob,
-  { host: { arena }, world }: SaveContext,
-  warn: (text: Message) => void,
-) {
-  const { options, fallbackOut } = job;
+function createWriter(job: TrainJob, { host, world }: SaveContext, warn: Warn) {
+  const { fallbackOut } = job;
   const findHolders = (trained: TrainedModel) => (isShardedModel(trained) ? world : undefined);
-  const write = (
-    directory: string,
-    trained: TrainedModel,
-    rest: { readonly training: CardFields['training']; readonly world?: World | undefined },
-  ) => saveModel(directory, arena, trained, { version: PERPETUUM_VERSION, options, ...rest });
+  const write = createGuardedWriter(job, { host, world }, warn);
   /** Only hashes the model if there is no `path`. */
   const writeScored = async (
     path: string | undefined,
@@ -97,9 +128,8 @@ function createWriter(
   ): Promise<SaveResult> => {
     const { trained } = scored;
     if (path === undefined)
-      return { modelHash: await hashModel(arena, trained, writers), out: null };
-    const training = createTrainingMetadata(job, scored);
-    return { modelHash: await write(path, trained, { training, world: writers }), out: path };
+      return { modelHash: await hashModel(host.arena, trained, writers), out: null };
+    return write(path, trained, { training: createTrainingMetadata(job, scored), writers });
   };
   /** Writes to `path`, or to the fallback `fallbackOut` if that fails. */
   const writeWithFallback = async (path: string, scored: ScoredOutcome): Promise<SaveResult> => {
@@ -110,7 +140,7 @@ function createWriter(
       const saved = await writeScored(fallbackOut, scored).catch(() => {
         throw thrown;
       });
-      warn(msg`${splitLines(getMessage(thrown))[0]}; the model is in ${fallbackOut}`);
+      warn(msg`${splitLines(getMessage(thrown))[0]}; the model is in ${saved.out!}`);
       return saved;
     }
   };
@@ -142,9 +172,10 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
     if (unscored === undefined || out === undefined || !isMain) return;
     const { data, seed, threads } = job;
     try {
-      await write(out, unscored, { training: { data, seed, threads, stoppedEarly: by } });
-      onEvent({ kind: 'saved', out });
-      onEvent({ kind: 'facts', text: `model saved to ${out}; evaluating it now` });
+      const training = { data, seed, threads, stoppedEarly: by! };
+      const saved = await write(out, unscored, { training });
+      onEvent({ kind: 'saved', out: saved.out });
+      onEvent({ kind: 'facts', text: `model saved to ${saved.out}; evaluating it now` });
     } catch (thrown) {
       warn(msg`${getMessage(thrown)}\nthe model stays in memory until it has been evaluated`);
     }

@@ -120,7 +120,10 @@ type Watched = Awaited<ReturnType<typeof watchTraining>> & {
 function describeFit(loaded: LoadedTraining, requestedJob: TrainJob) {
   const { job, allHooks, host, world, model, data, test, validation, from } = loaded;
   const { session, getPasses } = createFitSession(loaded);
-  const saver = createModelSaver(job, { host, world }, allHooks);
+  // The last training of a search has no checkpoint of its own.
+  const { checkpoint } = requestedJob;
+  const saving = { ...job, ...(checkpoint && { checkpoint }) };
+  const saver = createModelSaver(saving, { host, world }, allHooks);
   const request = createTrainingRequest({ job, world, model }, { data, test, validation, from });
   const trial = { model, request, heldBack: job.heldBack };
   const thresholdSpec = resolveThresholdSpec(job, data);
