@@ -86,6 +86,34 @@ test('identity: files given in options are compared by content, not path', () =>
     assert.equal(found, ['the file of --stop-words has changed']);
   }));
 
+test("identity: a program's local imports and kernels count, unless the checkpoint is older", () =>
+  withFolder(async (folder) => {
+    const files = {
+      'main.mjs': `import { rate } from './lib/rate.mjs';
+        export const kernels = './kernels.wasm';
+        export const program = { name: 'p', tables: () => [], clocks: () => rate, start() {}, push() {} };`,
+      'lib/rate.mjs': `export { rate } from '../deep.mjs';`,
+      'deep.mjs': 'export const rate = 1;',
+      'kernels.wasm': 'first',
+    };
+    const data = join(folder, 'data.csv');
+    writeFileSync(data, 'x,y\n1,2\n');
+    const identifyCopy = (name: string, changes = {}) => {
+      mkdirSync(join(folder, name, 'lib'), { recursive: true });
+      for (const [path, text] of Object.entries({ ...files, ...changes }))
+        writeFileSync(join(folder, name, path), text);
+      return identify(`${join(folder, name, 'main.mjs')} ${data}`);
+    };
+    const first = await identifyCopy('first');
+    assert.equal(listDifferences(first, await identifyCopy('moved')), []);
+    const edited = await identifyCopy('edited', { 'deep.mjs': 'export const rate = 2;' });
+    assert.equal(listDifferences(first, edited), ['the program has changed (deep.mjs)']);
+    const rebuilt = await identifyCopy('rebuilt', { 'kernels.wasm': 'second' });
+    assert.match(listDifferences(first, rebuilt).join(), 'has changed (kernels');
+    const { imports: _, ...released } = first;
+    assert.equal(listDifferences(released, edited), []);
+  }));
+
 test('identity: validation data is compared by content, not path', () =>
   withFolder(async (folder) => {
     const inFolder = (name: string) => join(folder, name);

@@ -26,8 +26,8 @@ import { hashData, type DataHash } from './data-hash.ts';
 
 /** Identifies files by content, not by path. */
 type Content = readonly Pick<DataFile, 'bytes' | 'sha256'>[];
-/** Hashes of the files named by options, keyed by option. The --validation file is hashed in `data` instead. */
-type Hashes = Readonly<Record<string, string>>;
+/** Hashes of files, by a name that does not depend on their location. */
+type Hashes = Readonly<Record<string, DataFile['sha256']>>;
 
 export type Identity = {
   /** The job without options that do not affect the result: threads, output paths, watchers. */
@@ -38,9 +38,11 @@ export type Identity = {
   readonly kernels: string;
   /** States of earlier versions have the SHA-256 of whole files. */
   readonly data: readonly DataHash[] | Content;
-  /** Files of a user's own program; none for a built-in model. */
+  /** The main file of a user's own program; none for a built-in model. */
   readonly program: Content;
-  /** Hashes of the files named by options. States of earlier versions have only the file names. */
+  /** Hashes of its local imports and kernels, by their names within the program. States of earlier versions lack this. */
+  readonly imports?: Hashes;
+  /** Hashes of the files that options name, except --validation, which is in `data`. States of earlier versions have only the file names. */
   readonly named?: Hashes;
   /** Sample weights were taken out of the data when it was loaded. States of earlier versions lack this. */
   readonly weightsAtLoad?: true;
@@ -133,11 +135,29 @@ export function describeSettings(
   };
 }
 
+/** Hashes the files of a user's program: those that hosts compare when they join. */
+async function describeProgram(
+  path: string,
+  access: Access,
+): Promise<Pick<Identity, 'program' | 'imports'>> {
+  if (!isProgramPath(path)) return { program: [] };
+  const { openProgram } = await import('../custom/user-program.ts');
+  const { listProgramFiles } = await import('../custom/program-files.ts');
+  const { code } = await listProgramFiles((await openProgram(path)).origin, {});
+  const hashes = await hashFiles(
+    code.map((file) => file.path),
+    access,
+  );
+  const imports = code.map(({ inner }, i) => [inner!, hashes[i]!.sha256] as const);
+  // The main file comes first.
+  return { program: hashes.slice(0, 1), imports: Object.fromEntries(imports.slice(1)) };
+}
+
 async function describeJob(
   job: TrainJob,
   kernels: string,
   access: Access,
-): Promise<Omit<Identity, 'data'>> {
+): Promise<Omit<Identity, 'data' | 'program'>> {
   const validation = listValidationFiles(job.options);
   const named = [...listOptionPaths(job)].filter(([, path]) => !validation.includes(path));
   const hashes = await hashFiles(
@@ -146,7 +166,6 @@ async function describeJob(
   );
   return {
     ...describeSettings(toPortableJob(job), kernels),
-    program: await hashFiles(isProgramPath(job.model) ? [job.model] : [], access),
     named: {
       ...Object.fromEntries(
         named.flatMap(([option], i) => (hashes[i] ? [[option, hashes[i].sha256]] : [])),
@@ -166,17 +185,20 @@ export async function prepareIdentity(
   access: Access,
 ): Promise<(saved?: Identity) => Promise<Identity>> {
   const validation = listValidationFiles(job.options);
-  const [hashTraining, hashValidation] = await collective(
+  const [hashTraining, hashValidation, program] = await collective(
     world,
     'data hash',
     async (comm) =>
       [
         await hashData(job.data, { world, comm }, access),
         await hashData(validation, { world, comm }, access),
+        // Hashed at once, since the program may be edited before its first state is saved.
+        world.rank === 0 ? await describeProgram(job.model, access) : { program: [] },
       ] as const,
   );
   const complete = async (data: Identity['data']) => ({
     ...(await describeJob(job, kernels, access)),
+    ...program,
     data,
   });
   const compute = async () => complete([...(await hashTraining()), ...(await hashValidation())]);
@@ -248,15 +270,23 @@ export function extractDefaults({ job, given }: Identity): Readonly<Record<strin
   return upgradeOptions(String(job['model']), Object.fromEntries(defaults));
 }
 
+/** The files that have a hash on both sides, but not the same. */
+const listChangedFiles = (before: Hashes = {}, now: Hashes = {}) =>
+  Object.keys(before).filter((name) => name in now && before[name] !== now[name]);
+
 /** Describes the differences; empty if `now` can resume from a state of `before`. */
 export function diffIdentities(before: Identity, now: Identity): readonly Message[] {
   const [old = {}, fresh = {}] = [before.named, now.named];
   const isHashed = (option: string) => option in old && option in fresh;
-  const changed = Object.keys(old).filter((name) => isHashed(name) && old[name] !== fresh[name]);
   return [
     ...listChanges(normalizeJob(before, isHashed), normalizeJob(now, isHashed)),
-    ...changed.map((name) => msg`the file of --${kebabCase(name)} has changed`),
+    ...listChangedFiles(old, fresh).map(
+      (name) => msg`the file of --${kebabCase(name)} has changed`,
+    ),
     ...(isDeepStrictEqual(before.data, now.data) ? [] : ['the data has changed']),
     ...(isDeepStrictEqual(before.program, now.program) ? [] : ['the program has changed']),
+    ...listChangedFiles(before.imports, now.imports).map(
+      (name) => `the program has changed (${name})`,
+    ),
   ];
 }
