@@ -8,6 +8,7 @@ import { configError, SystemError } from '../../../base/errors.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { recommendsByRows, servesByRows } from '../../../jobs/apply/saved-model.ts';
 import { listTargetNames, splitTargets } from '../../../models/core/save/targets.ts';
+import { loadLatest } from '../../../models/store/reload.ts';
 import type { ClassificationModel } from './classification-model.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
 import * as deprecated from '../deprecated.ts';
@@ -131,14 +132,26 @@ async function loadPart(source: ModelSource): Promise<object> {
   );
 }
 
-/** Undefined if the source holds no pipeline. */
-async function loadPipeline(source: ModelSource): Promise<PipelineModel | undefined> {
+async function readPipeline(source: ModelSource): Promise<PipelineModel | undefined> {
   const card = source.readPipelineCard();
   if (card === undefined) return undefined;
   const step = (await loadPart(source.selectPart('step'))) as PipelineModel['step'];
   const model = (await loadPart(source.selectPart('model'))) as PipelineModel['model'];
   const estimator = createPipeline({ step: getEstimator(step), model: getEstimator(model) });
   return registerEstimator(new PipelineModel(step, model, card.target), estimator);
+}
+
+/** Undefined if the source holds no pipeline. Starts over if a save replaces it meanwhile, so that its parts belong together. */
+function loadPipeline(source: ModelSource): Promise<PipelineModel | undefined> {
+  const readVersion = () => Promise.resolve(source.readPipelineVersion?.() ?? '');
+  const load = async () => {
+    const version = await readVersion();
+    const pipeline = await readPipeline(source);
+    if (version === (await readVersion())) return pipeline;
+    const rule = `${source.name} was replaced each time that it was read`;
+    throw new SystemError('ERR_CHECKPOINT', `${rule}\nsave it less often`);
+  };
+  return loadLatest({ load, readVersion, isFinal: () => false, blindRetries: 0 });
 }
 
 /** The path of a folder, or the result of `toBytes`. */

@@ -1,8 +1,12 @@
 // Where `load` reads from. model-bytes.ts has the other source.
-import { join } from 'node:path';
 import { attachCode, type servesByRows } from '../../../jobs/apply/saved-model.ts';
 import { loadModel } from '../../../models/store/saved.ts';
-import { readPipelineCard, type PipelineCard } from '../pipelines/pipeline-model.ts';
+import {
+  locatePipelineEntry,
+  readPipelineCard,
+  readPipelineVersion,
+  type PipelineCard,
+} from '../pipelines/pipeline-model.ts';
 import { loadFitted, type Fitted } from './fitted.ts';
 import { isPlainModel } from './plain-models.ts';
 
@@ -11,6 +15,8 @@ export type ModelSource = {
   /** For messages. */
   readonly name: string;
   readPipelineCard(): PipelineCard | undefined;
+  /** A text that changes when a save replaces the pipeline; undefined if nothing can. */
+  readPipelineVersion?(): string;
   selectPart(part: string): ModelSource;
   /** `onDisk`: selects large tensors to leave there, since a request reads only a few of their rows. */
   readFitted(onDisk?: typeof servesByRows): Promise<Fitted>;
@@ -19,7 +25,8 @@ export type ModelSource = {
 export const openFolder = (directory: string): ModelSource => ({
   name: directory,
   readPipelineCard: () => readPipelineCard(directory),
-  selectPart: (part) => openFolder(join(directory, part)),
+  readPipelineVersion: () => readPipelineVersion(directory),
+  selectPart: (part) => openFolder(locatePipelineEntry(directory, part)),
   readFitted: (onDisk) =>
     loadFitted(directory, async (_, arena) => {
       const loaded = await loadModel(directory, arena, onDisk, onDisk !== undefined);

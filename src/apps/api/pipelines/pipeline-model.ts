@@ -3,6 +3,9 @@
 //   pipeline.json   { "format": 1, "target": the label column, if it was given by name }
 //   step/           the transformer
 //   model/          the final model, or another pipeline
+//
+// A save writes these entries to a staging folder, and swaps them in one by one. From the moment that the old
+// pipeline.json leaves, the new pipeline is valid: readers look in both folders, and the next save finishes the swap.
 import {
   existsSync,
   mkdirSync,
@@ -10,6 +13,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -50,6 +54,7 @@ export const pipelineCardName = 'pipeline.json';
 const format = 1;
 /** The parts are written here first, so that a failed save leaves the previous pipeline as it was. */
 const stagingName = '.pipeline.partial';
+const entryNames = ['step', 'model', pipelineCardName];
 
 export const readLabelColumn = (X: unknown, name: string) =>
   readValues(X as Data, name, 'y') as LabelList;
@@ -196,7 +201,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     try {
       for (const [name, part] of parts) await (part as PipelineModel).save(join(staging, name));
       writeFileSync(join(staging, pipelineCardName), card);
-      swapEntries(directory, staging, [...parts.map(([name]) => name), pipelineCardName]);
+      swapEntries(directory, staging, entryNames);
     } finally {
       rmSync(staging, { recursive: true, force: true });
     }
@@ -240,6 +245,24 @@ function swapEntries(directory: string, staging: string, names: readonly string[
   }
 }
 
+/** True while a save swaps the entries, or if it was killed then. */
+const isSwapping = (directory: string) =>
+  !existsSync(join(directory, pipelineCardName)) &&
+  existsSync(join(directory, stagingName, pipelineCardName));
+
+/** The path of an entry of the pipeline in `directory`. */
+export function locatePipelineEntry(directory: string, name: string): string {
+  const staged = join(directory, stagingName, name);
+  return isSwapping(directory) && existsSync(staged) ? staged : join(directory, name);
+}
+
+/** A text that changes whenever a save moves an entry of the pipeline. */
+export const readPipelineVersion = (directory: string): string =>
+  entryNames
+    .map((name) => attempt(() => statSync(join(directory, name))))
+    .map((stats) => `${stats?.ino} ${stats?.ctimeMs}`)
+    .join();
+
 /** Creates the directory, and returns the path to write the parts to. @throws ERR_CONFIG if it holds something else */
 function prepareDirectory(directory: string): string {
   requireLocalPath(directory, `the pipeline ${directory}`, 'save it in a folder, and upload that');
@@ -265,13 +288,17 @@ function prepareDirectory(directory: string): string {
     throw configError(`${directory} must be empty, or hold a pipeline to replace`, names[0]);
   }
   const staging = join(directory, stagingName);
+  if (isSwapping(directory)) {
+    const rest = entryNames.filter((name) => existsSync(join(staging, name)));
+    swapEntries(directory, staging, rest);
+  }
   rmSync(staging, { recursive: true, force: true });
   return staging;
 }
 
 /** The card of a saved pipeline; undefined if the directory holds none. @throws ERR_CHECKPOINT */
 export function readPipelineCard(directory: string): PipelineCard | undefined {
-  const path = join(directory, pipelineCardName);
+  const path = locatePipelineEntry(directory, pipelineCardName);
   return existsSync(path) ? parsePipelineCard(path, () => readFileSync(path, 'utf8')) : undefined;
 }
 

@@ -1,0 +1,72 @@
+// A reader finds a whole pipeline, old or new, while a save replaces it and after a save was killed.
+import fs, { cpSync, readdirSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import { load, makePipeline, PipelineModel, Ridge, StandardScaler } from '../../../src/index.ts';
+import { withFolder } from '../../helpers/command.ts';
+
+/** Both parts differ between versions, so a mix of them predicts like neither. */
+const fitVersion = (version: number) =>
+  makePipeline(new StandardScaler(), new Ridge()).fit(
+    upTo(20).map((i) => [i + 50 * version]),
+    upTo(20).map((i) => i * (version + 1)),
+  );
+
+const predictAt = async (path: string) => (await load(path, PipelineModel)).predict([[3]]);
+
+async function fitVersions() {
+  const pipelines = [await fitVersion(0), await fitVersion(1)] as const;
+  const predictions = await Promise.all(pipelines.map((one) => one.predict([[3]])));
+  const readVersion = async (path: string) => {
+    const [found] = (await predictAt(path)) as number[];
+    return predictions.findIndex(([expected]) => Math.abs(Number(expected) - found!) < 1e-3);
+  };
+  return { pipelines, readVersion };
+}
+
+test('a save that is killed at any step leaves a whole pipeline, which the next save replaces', () =>
+  withFolder(async (folder) => {
+    const { pipelines, readVersion } = await fitVersions();
+    const out = join(folder, 'out');
+    await pipelines[0].save(out);
+    const copies: string[] = [];
+    const { renameSync } = fs;
+    fs.renameSync = (from, to) => {
+      copies.push(join(folder, `${copies.length}`));
+      cpSync(out, copies.at(-1), { recursive: true });
+      renameSync(from, to);
+    };
+    syncBuiltinESMExports();
+    await pipelines[1].save(out).finally(() => {
+      fs.renameSync = renameSync;
+      syncBuiltinESMExports();
+    });
+    assert.equal(await Promise.all(copies.map(readVersion)), [0, 1, 1, 1, 1, 1]);
+    for (const copy of copies) {
+      const before = await readVersion(copy);
+      const broken = await fitVersion(2);
+      Object.assign(broken.model, { save: () => Promise.reject(new Error('the disk is full')) });
+      await broken.save(copy).catch(() => undefined);
+      assert.is(await readVersion(copy), before, 'a save that fails loses nothing');
+      await pipelines[0].save(copy);
+      assert.equal(readdirSync(copy), ['model', 'pipeline.json', 'step']);
+      assert.is(await readVersion(copy), 0);
+    }
+  }));
+
+test('a load that a save overtakes never mixes the parts of two pipelines', () =>
+  withFolder(async (out) => {
+    const { pipelines, readVersion } = await fitVersions();
+    await pipelines[0].save(out);
+    for (const round of upTo(10)) {
+      let isSaved = false;
+      const saving = pipelines[(round + 1) % 2]!.save(out).finally(() => (isSaved = true));
+      for (let isLast = false; !isLast; isLast = isSaved) assert.is.not(await readVersion(out), -1);
+      await saving;
+    }
+  }));
+
+test.run();
