@@ -75,6 +75,17 @@ function answerListing(
   response.end(`<ListBucketResult>${page.join('')}${next}</ListBucketResult>`);
 }
 
+/** CopyObject. */
+function answerCopy(
+  { files }: FileServer,
+  [source, path]: readonly [string, string],
+  response: ServerResponse,
+): void {
+  const bytes = files.get(decodeURIComponent(source));
+  if (bytes !== undefined) files.set(path, bytes);
+  response.writeHead(bytes === undefined ? 404 : 200).end(bytes && '<CopyObjectResult/>');
+}
+
 /** Undefined if the client is gone before its end. */
 const readBody = (message: IncomingMessage) => buffer(message).catch(() => undefined);
 
@@ -118,6 +129,8 @@ export async function serveFiles(
     if (method === 'GET') return answer(server, request, response);
     void readBody(message).then((body) => {
       if (body === undefined) return;
+      const source = headers['x-amz-copy-source'];
+      if (source !== undefined) return answerCopy(server, [String(source), path], response);
       if (
         method === 'PUT' &&
         headers['content-md5'] !== createHash('md5').update(body).digest('base64')

@@ -4,6 +4,7 @@
 //   _committed_ID, _spark_metadata   commit logs: see commit-logs.ts
 //   _temporary/ and the like         the staging folder of a Hadoop, Spark, Hive or Beam job that has not ended
 //   _started-perpetuum-ID            predict and recommend, until they write _SUCCESS
+//   _committed_perpetuum             their commit log, while they replace an earlier result
 import { basename, dirname } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -12,11 +13,16 @@ import { readJobCommits, readStreamCommits, type Folder, type Store } from './co
 import { describeLeftovers, findFinalName, isLeftover } from './leftovers.ts';
 import { isOwnPart, isPartFolder, isStaged, toStem } from './part-names.ts';
 
+const OWN_LOG = '_committed_perpetuum';
+
+/** True if a folder of predictions has a complete result. */
+const hasOwnResult = (names: ReadonlySet<string>) => names.has('_SUCCESS') || names.has(OWN_LOG);
+
 /** Why a folder is unfinished, if its names show that. `stems`: those of the table's parts. */
 function explainUnfinished({ names }: Folder, stems: ReadonlySet<string>): string | undefined {
   for (const name of names) {
     if (isStaged(name)) return `a job is still writing to ${name}, or has failed`;
-    if (isOwnPart(name) && !names.has('_SUCCESS')) return 'it has predictions, but no _SUCCESS';
+    if (isOwnPart(name) && !hasOwnResult(names)) return 'it has predictions, but no _SUCCESS';
     const final = findFinalName(name);
     const isPart = final !== undefined && (stems.size === 0 || stems.has(toStem({ name: final })));
     if (isPart && !names.has(final)) return `${name} is an incomplete part`;
@@ -80,8 +86,11 @@ function findProblem(folders: readonly Examined[], stems: ReadonlySet<string>, r
   return undefined;
 }
 
-const isOwnRun = ({ names }: Folder) =>
-  !names.has('_SUCCESS') && [...names].some((name) => name.startsWith('_started-perpetuum-'));
+/** True if a run of ours has no result yet, or has committed one after the files in `listed` were found. */
+const isOwnRun = ({ names, jobs }: Examined, listed: ReadonlySet<string>) =>
+  hasOwnResult(names)
+    ? names.has(OWN_LOG) && !jobs.live.every((name) => listed.has(name))
+    : [...names].some((name) => name.startsWith('_started-perpetuum-'));
 
 /**
  * Drops the leftovers and the uncommitted parts among `candidates`. `root`: the folder that was named, if one was.
@@ -112,7 +121,9 @@ export async function selectCommitted<F extends { readonly path: string }>(
   const files = whole.filter((file) => !uncommitted.has(file));
   const problem = findProblem([...folders.values()], stems, root);
   const isAbandoned = files.length === 0 && (problem !== undefined || candidates.length > 0);
-  if (root !== undefined && (isAbandoned || [...folders.values()].some(isOwnRun))) {
+  const listed = new Set(files.map(({ path }) => basename(path)));
+  const isRunning = [...folders.values()].some((folder) => isOwnRun(folder, listed));
+  if (root !== undefined && (isAbandoned || isRunning)) {
     const rule = problem ?? `${root} is unfinished: it has no committed part`;
     throw new SystemError(
       'ERR_DATA',

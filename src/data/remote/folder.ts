@@ -4,6 +4,7 @@ import { createReadStream } from 'node:fs';
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text as readStream } from 'node:stream/consumers';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { makeTempFolder } from '../../base/temp-folders.ts';
@@ -149,3 +150,25 @@ export async function sendFile(address: string, name: string, localPath: string)
 
 export const removeFile = (address: string, name: string): Promise<void> =>
   sendRequest(address, name, { method: 'DELETE' });
+
+/** Asks the server for a copy. False if it does not confirm one: not every S3-compatible server can copy. */
+function copyOnServer(address: string, from: string, to: string): Promise<boolean> {
+  const path = `${address.replace(/^[^:]+:\/|\/+$/g, '')}/${from}`;
+  const headers = { 'x-amz-copy-source': path.split('/').map(encodeURIComponent).join('/') };
+  return withConnection(address, to, ({ send }) =>
+    send(
+      () => ({ method: 'PUT', headers }),
+      // S3 reports some failures with the status 200.
+      async ({ body }) => (await readStream(body)).includes('<CopyObjectResult'),
+    ),
+  ).catch(() => false);
+}
+
+/** Renames a file in a bucket: it is copied, and then removed. @throws ERR_CONFIG, ERR_DATA */
+export async function moveFile(address: string, from: string, to: string): Promise<void> {
+  if (!(await copyOnServer(address, from, to)))
+    await withTempFolder(async (folder) =>
+      sendFile(address, to, await fetchFile(address, from, folder)),
+    );
+  await removeFile(address, from);
+}

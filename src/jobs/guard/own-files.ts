@@ -15,7 +15,7 @@ export const unfinishedModelName = 'unfinished-model';
 export const namesByFolder = {
   model: /^(model\.json|weights(-[\da-f]{16})?\.safetensors)$/,
   parts:
-    /^\.?(?:_started|part-\d+-\d+)-perpetuum-[\da-f]{12}(?:\.(?:txt|csv|jsonl|parquet|arrow))?(?:\.gz)?(?:\.new-[\da-f]{16})?$/,
+    /^(?:_committed_perpetuum|\.?(?:_started|(?:part|staged)-\d+-\d+)-perpetuum-[\da-f]{12}(?:\.(?:txt|csv|jsonl|parquet|arrow))?(?:\.gz)?)(?:\.new-[\da-f]{16})?$/,
   checkpoint:
     /^run-\d+-\d+\.(state|parts)|^\.training\.lock|^(run-0\.model|unfinished-model|states\.json)$/,
   record: /^host-\d+$/,

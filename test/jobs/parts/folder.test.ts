@@ -53,14 +53,16 @@ test('bucket: after a kill, a rerun on fewer hosts reads each part once and give
       let uploads = 0;
       server.fault = ({ method, path }) =>
         method === 'PUT' &&
-        path.includes('part-') &&
+        path.includes('staged-') &&
         ++uploads === 3 &&
         killed.child.kill('SIGKILL');
       assert.is((await killed.ended).code, null);
-      assert.not(listOutput().has('_SUCCESS'));
+      const visible = [...listOutput()].filter(([name]) => !/^(\.|_started|_notes)/.test(name));
+      assert.equal(joinParts(new Map(visible)), expected, 'the old result stays');
       server.requests.length = 0;
       await runOnHosts(folder, line, 2);
-      assert.is(server.requests.at(-1)?.path, '/lake/out/_SUCCESS');
+      const written = server.requests.filter(({ method }) => method === 'PUT');
+      assert.is(written.at(-1)?.path, '/lake/out/_SUCCESS');
       const reads = server.requests
         .filter(({ range }) => range !== 'bytes=0-0')
         .map(({ path }) => path.slice(1))
