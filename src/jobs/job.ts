@@ -301,7 +301,8 @@ export type JobEvent<Text = Message> =
     }
   /** A note, such as the shape of the data. A `transient` one is progress, and the next replaces it. */
   | { readonly kind: 'facts'; readonly text: Text; readonly transient?: true }
-  | { readonly kind: 'warning'; readonly text: Text }
+  /** `code` is set if the library also emits it as a process warning. */
+  | { readonly kind: 'warning'; readonly text: Text; readonly code?: 'STOPPED_EARLY' }
   /** A host was lost, and all hosts restart from the last checkpoint. */
   | {
       readonly kind: 'restart';

@@ -76,7 +76,7 @@ test('ratings on disk: predict and evaluate match their in-memory results', () =
     for (const path of [numbers, names]) {
       const out = join(folder, `${basename(path)}-model`);
       await trainOn('mf', { data: path, passes: 2, out });
-      const { trained, model } = await openModel(out, host.arena);
+      const { trained, model } = await openModel(out, { arena: host.arena, onEvent() {} });
       const session = createTestSession(host);
       const evaluateWith = async (housing: Pick<ReadContext, 'spillPolicy'>) => {
         const read = () =>

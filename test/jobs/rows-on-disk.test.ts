@@ -174,7 +174,7 @@ longTest('rows on disk: predictions and metrics match their in-memory results', 
     for (const [name, path, options] of scored) {
       const out = join(folder, `scored-${name}`);
       await trainOn(name, { data: path, passes: 2, options, out });
-      const { trained, model } = await openModel(out, host.arena);
+      const { trained, model } = await openModel(out, { arena: host.arena, onEvent() {} });
       const predict = async (housing: Pick<ReadContext, 'spillPolicy'>) => {
         const data = await withLoaders(host, (pool) => {
           const terms = selectTableOptions(model, trained.facts);

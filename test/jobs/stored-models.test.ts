@@ -106,7 +106,8 @@ test('metadata that does not match the weights is rejected', async () => {
       cpSync(join(folder, 'model'), directory, { recursive: true });
       const path = join(directory, 'model.json');
       const card = JSON.parse(readFileSync(path, 'utf8')) as { facts: Record<string, unknown> };
-      const open = () => openModel(directory, openArena(memory, layout, true));
+      const open = () =>
+        openModel(directory, { arena: openArena(memory, layout, true), onEvent() {} });
       await open();
       for (const fact of Object.keys(card.facts).filter((one) => !idle.includes(one))) {
         const larger = sizes.includes(fact) ? [Number(card.facts[fact]) + 1] : [];

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { lastEvent, perpetuum, start, withFolder } from '../helpers/command.ts';
 import { trainUntil } from '../helpers/early-end.ts';
-import { serveFiles } from '../helpers/file-server.ts';
+import { createBucketVariables, serveFiles, withVariables } from '../helpers/file-server.ts';
 import { exampleData } from '../helpers/models.ts';
 
 const customers = [exampleData('customers.csv'), '--label', 'churned'];
@@ -80,10 +80,7 @@ test('a stopped model replaces another stopped one, but not one that cannot be r
 
 test('a finished model in a bucket stays until another run has finished', async () => {
   const server = await serveFiles({});
-  const { env } = process;
-  const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key', AWS_REGION: 'eu-west-1' };
-  process.env = { ...env, ...keys, AWS_ENDPOINT_URL_S3: server.url };
-  try {
+  await withVariables(createBucketVariables(server.url), async () => {
     const files = ['/bucket/model/model.json', '/bucket/model/weights.safetensors'];
     const line = [...mlr, '--out', 's3://bucket/model/'];
     await trainUntil(line);
@@ -97,10 +94,7 @@ test('a finished model in a bucket stays until another run has finished', async 
       await trainUntil(own);
       assert.equal([...server.files.keys()].sort(), files);
     }
-  } finally {
-    process.env = env;
-    await server.close();
-  }
+  }).finally(() => server.close());
 });
 
 test('hosts that save a sharded model together agree on its folder', () =>

@@ -52,7 +52,8 @@ export function withModel<T>(
     const world = cluster
       ? await joinWorld(host, job as DistributedJob, hooks)
       : singleHostWorld(threads);
-    const opened = await openModel(modelDirectory, host.arena, readsRows);
+    const { onEvent } = filterHooks(world, hooks);
+    const opened = await openModel(modelDirectory, { arena: host.arena, readsRows, onEvent });
     if (world.size > 1) await checkSameModel(world, modelDirectory, opened.card);
     if (world.size > 1 && 'program' in opened.trained.facts) {
       const { verifyProgramCopies } = await import('#node-lazy/jobs/custom/program-copies');

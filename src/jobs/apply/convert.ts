@@ -19,7 +19,7 @@ export function convertJob(job: ConvertJob, { makeHost, onEvent }: JobHooks): Pr
     }
     const conversion = { ...job, warn: (text: string) => onEvent({ kind: 'warning', text }) };
     const model = await (isRemote || stats?.isDirectory() === true
-      ? exportModel(arena, (await openModel(job.from, arena)).trained, conversion)
+      ? exportModel(arena, (await openModel(job.from, { arena, onEvent })).trained, conversion)
       : importModel(arena, conversion));
     return { command: 'convert', model, to: job.to };
   });

@@ -4,10 +4,11 @@ import { listRequiredColumns } from '../../models/anywhere/page/predictions.ts';
 import { text as style } from '../../models/anywhere/page/style.css?page';
 import { renderHtmlPage } from '../../base/page/document.ts';
 import { escapeHtml } from '../../base/page/escape-html.ts';
+import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
 import type { ModelCard } from '../../models/store/card.ts';
 import { traits } from '../../models/traits/by-model.ts';
 
-type Card = Pick<ModelCard, 'model' | 'facts'>;
+type Card = Pick<ModelCard, 'model' | 'facts'> & Partial<Pick<ModelCard, 'training'>>;
 
 const readSchema = ({ facts }: Card) => facts.schema;
 
@@ -43,26 +44,25 @@ function describeContents(card: Card): string {
   return `${summary}. It also contains the column names${words}.`;
 }
 
-function renderBody(title: string, columns: readonly string[], contents: string): string {
+function renderBody(title: string, columns: readonly string[], card: Card): string {
+  const warning = describeEarlyStop('This model', card);
+  const note = warning === undefined ? '' : `<p><b>${escapeHtml(warning)}.</b></p>\n`;
   return `<header><h1>${escapeHtml(title)}</h1>
-<p class="about">Choose a table with the columns ${columns.map((name) => `<b>${escapeHtml(name)}</b>`).join(', ')} to get a prediction for each row.
+${note}<p class="about">Choose a table with the columns ${columns.map((name) => `<b>${escapeHtml(name)}</b>`).join(', ')} to get a prediction for each row.
 The page works offline, and your data never leaves this computer.</p></header>
 <main>
 <div class="drop"><input type="file" id="file" accept=".csv,.tsv,.txt,.xlsx,.json,.jsonl,.ndjson,.gz" aria-label="A table: CSV, TSV, Excel or JSON">
 <p>CSV, TSV, Excel or JSON. You can also drop the file here, or paste cells from a spreadsheet.</p></div>
 <p id="said" role="status"></p>
 <div id="result"></div>
-<details class="holds"><summary>What is in this file?</summary><p>${escapeHtml(contents)}</p>
+<details class="holds"><summary>What is in this file?</summary><p>${escapeHtml(describeContents(card))}</p>
 <p>“Top features” shows each value's effect: the prediction minus the prediction with that value missing.</p></details>
 </main>`;
 }
 
 /** @returns text of an HTML file */
-export function renderModelPage(
-  { model, facts }: Card,
-  weights: Uint8Array,
-  title?: string,
-): string {
+export function renderModelPage(saved: Card, weights: Uint8Array, title?: string): string {
+  const { model, facts } = saved;
   // The rest of the card is left out, because it contains local paths.
   const card = { model, facts };
   const schema = readSchema(card)!;
@@ -73,7 +73,7 @@ export function renderModelPage(
     title: heading,
     style,
     script,
-    body: renderBody(heading, columns, describeContents(card)),
+    body: renderBody(heading, columns, saved),
     data: { card, weights: Buffer.from(weights).toString('base64'), label, columns },
   });
 }

@@ -12,8 +12,10 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import { loadModel, type LoadedModel, type OnDiskSelector } from '#node/models/store/saved';
 import { validateSavedModel } from '../../models/store/stored.ts';
 import type { Tensor, TrainedModel } from '../../models/core/model.ts';
+import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
 import { splitTargets, listTargetNames } from '../../models/core/save/targets.ts';
 import { findModel, type AnyModel } from '../../models/registry.ts';
+import type { JobHooks } from '../job.ts';
 
 /** Path of a saved model's program: as it was given, or in or beside the model's folder. */
 async function locateProgram(directory: string, path: string): Promise<string> {
@@ -67,14 +69,23 @@ export const predictsByRows = createLazyReadTest('predictsByRows');
 export const servesByRows = createLazyReadTest('servesByRows');
 export const recommendsByRows = createLazyReadTest('recommendsByRows');
 
-/** @throws ERR_CHECKPOINT if this version does not know the model, or if it was changed after it was saved */
+type OpenOptions = Pick<JobHooks, 'onEvent'> & {
+  readonly arena: Arena;
+  readonly readsRows?: OnDiskSelector | undefined;
+};
+
+/**
+ * Opens a model for a job, with a warning if its training was stopped early.
+ * @throws ERR_CHECKPOINT if this version does not know the model, or if it was changed after it was saved
+ */
 export async function openModel(
   directory: string,
-  arena: Arena,
-  readsRows?: OnDiskSelector,
-  isLongLived = false,
+  { arena, readsRows, onEvent }: OpenOptions,
 ): Promise<LoadedModel & { readonly model: AnyModel }> {
-  return attachCode(directory, arena, await loadModel(directory, arena, readsRows, isLongLived));
+  const loaded = await loadModel(directory, arena, readsRows);
+  const text = describeEarlyStop(directory, loaded.card);
+  if (text !== undefined) onEvent({ kind: 'warning', text, code: 'STOPPED_EARLY' });
+  return attachCode(directory, arena, loaded);
 }
 
 /** Finds the code of a model that was read from `directory`, and validates the model. @throws as `openModel` */
@@ -121,12 +132,12 @@ export type WarmStartModel = TrainedModel & Pick<LoadedModel['card'], 'options'>
  */
 export function openWarmStartModel(
   directory: string,
-  { world, arena }: { readonly world: World; readonly arena: Arena },
+  { world, ...options }: OpenOptions & { readonly world: World },
   check: (trained: TrainedModel) => void,
 ): Promise<WarmStartModel> {
   const { rank, size } = world;
   const open = async (): Promise<WarmStartModel> => {
-    const { trained, card } = await openModel(directory, arena);
+    const { trained, card } = await openModel(directory, options);
     return { ...trained, options: readCardOptions(card) };
   };
   return collective(world, 'first model', async (comm) => {
@@ -139,7 +150,7 @@ export function openWarmStartModel(
     const trained = first as WarmStartModel;
     const tensors: Tensor[] = [];
     for (const tensor of trained.tensors) {
-      tensors.push(await broadcastTensor(comm, { rank, arena }, tensor));
+      tensors.push(await broadcastTensor(comm, { rank, arena: options.arena }, tensor));
     }
     return { ...trained, tensors };
   }).catch((cause: unknown) => {

@@ -18,7 +18,7 @@ export async function findFinishedModel({ out, fallbackOut, launch }: TrainJob) 
 /** Removes the locks, states and unfinished models that a lost rank 0 has left. A failure is ignored, since the model is saved. */
 export async function cleanUpFinishedJob(job: TrainJob, out: string): Promise<void> {
   const { checkpoint } = job;
-  await removeUnfinishedModels(job);
+  await removeUnfinishedModels(job, out);
   await Promise.allSettled([
     reserveFolder(out).then((folder) => folder.release()),
     checkpoint && discardStates(checkpoint.directory),

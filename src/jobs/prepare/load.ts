@@ -148,7 +148,7 @@ export type LoadRequest = {
 async function openWarmStart(
   { warmStart, options }: TrainJob,
   model: LooseModel,
-  context: { readonly world: World; readonly arena: JobHost['arena'] },
+  context: Pick<JobHooks, 'onEvent'> & { readonly world: World; readonly arena: JobHost['arena'] },
 ): Promise<WarmStartModel | undefined> {
   if (warmStart === undefined) return undefined;
   const { openWarmStartModel } = await import('../apply/saved-model.ts');
@@ -201,7 +201,8 @@ async function prepareJob(
   if (located.cluster !== undefined && world.size > 1)
     await verifyHosts(world, located, { model, hooks });
   const job = await resolveNeighbourWeights(host, model, { job: located, hooks, world });
-  const from = await openWarmStart(job, model, { world, arena: host.arena });
+  const { onEvent } = filterHooks(world, hooks);
+  const from = await openWarmStart(job, model, { world, arena: host.arena, onEvent });
   // After a search, rank 0 trains alone and has all rows.
   checkHoldoutAllowed(job.heldBack, job.search ? singleHostWorld(host.threads) : world, from);
   return { job, resumed, world, model, from };

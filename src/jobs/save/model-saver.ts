@@ -105,7 +105,7 @@ function createGuardedWriter(job: TrainJob, { host, world }: SaveContext, warn: 
       reserved?.release(),
     );
     if (folder === out) {
-      if (world.rank === 0) await unfinished.removeUnfinishedModels(job);
+      if (world.rank === 0) await unfinished.removeUnfinishedModels(job, out);
     } else if (announced !== folder && host.endedBy !== undefined) {
       // A training that was complete when the request came may still replace the model, once it is scored.
       announced = folder;

@@ -4,7 +4,7 @@
 //   CHECKPOINT/unfinished-model   with --checkpoint
 //   OUT/unfinished-model          without
 import { readFile, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { isAddress } from '../../base/files/address.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -71,12 +71,14 @@ async function removeUnlessFinished(folder: string): Promise<void> {
   for (const name of new Set([cardName, ...names])) await removeFile(folder, name);
 }
 
-/** Removes the unfinished models that a newer model supersedes. One that cannot be removed is harmless. */
-export async function removeUnfinishedModels(job: OutputFolders): Promise<void> {
+/** Removes the unfinished models that the model in `out` supersedes. One that cannot be removed is harmless. */
+export async function removeUnfinishedModels(job: OutputFolders, out: string): Promise<void> {
   const parents = [job.checkpoint?.directory, job.out, job.fallbackOut];
   await Promise.allSettled(
     parents
       .filter((parent) => parent !== undefined)
-      .map((parent) => removeUnlessFinished(locateUnfinishedModel(parent))),
+      .map(locateUnfinishedModel)
+      .filter((folder) => resolve(folder) !== resolve(out))
+      .map(removeUnlessFinished),
   );
 }

@@ -2,6 +2,7 @@
 // arithmetic is in `one-row.ts` of its family in src/models.
 import { SystemError } from '../../base/errors.ts';
 import type { NamedTensor } from '../store/tensors.ts';
+import { describeEarlyStop } from '../core/save/early-stop.ts';
 import { splitTargetsWith } from '../core/save/targets.ts';
 import { readTensors } from './tensors.ts';
 
@@ -127,5 +128,8 @@ export const createOpener =
       const rule = 'the card must be the parsed model.json of a saved model';
       throw new SystemError('ERR_CHECKPOINT', rule);
     }
+    const warning = describeEarlyStop('the model', card);
+    // oxlint-disable-next-line no-console -- browsers and edge runtimes have no other channel
+    if (warning !== undefined) console.warn(warning);
     return openModel({ model, facts, tensors: readTensors(weights) }, openers);
   };

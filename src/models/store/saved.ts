@@ -196,6 +196,15 @@ async function readCardVersion(directory: string): Promise<string> {
   return `${stats?.ino} ${stats?.ctimeMs}`;
 }
 
+/** Repeats `load` if it fails because a save has replaced the model in `directory`. */
+export const loadLatestFolder = <T>(directory: string, load: () => Promise<T>): Promise<T> =>
+  loadLatest({
+    load,
+    readVersion: () => readCardVersion(directory),
+    isFinal: () => false,
+    blindRetries: 0,
+  });
+
 /**
  * Loads the tensors of the saved model in a folder, or at an address, into the arena. `isLongLived`: a service keeps the
  * model, while new files may be copied over the old ones.
@@ -231,10 +240,5 @@ export async function loadModel(
   if (isAddress(directory)) {
     return (await import('./remote-model.ts')).withRemoteModel(directory, load);
   }
-  return loadLatest({
-    load: () => load(directory),
-    readVersion: () => readCardVersion(directory),
-    isFinal: () => false,
-    blindRetries: 0,
-  });
+  return loadLatestFolder(directory, () => load(directory));
 }

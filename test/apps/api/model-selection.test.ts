@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { FactorModel } from '../../../src/apps/api/estimators/factors.ts';
-import { loadFitted } from '../../../src/apps/api/fitted/fitted.ts';
+import { openFolder } from '../../../src/apps/api/fitted/model-source.ts';
 import * as library from '../../../src/index.ts';
 import { packageFolder, withFolder } from '../../helpers/command.ts';
 
@@ -73,9 +73,13 @@ test('scalers match scikit-learn, also when their files are read as a projection
     await withFolder(async (folder) => {
       await model.save(folder);
       assert.equal(await (await library.load(folder, library[name])).transform(X), rows);
-      assertClose(await new FactorModel(await loadFitted(folder), one).transform(X), rows, {
-        tolerance: 1e-5,
-      });
+      assertClose(
+        await new FactorModel(await openFolder(folder).readFitted(), one).transform(X),
+        rows,
+        {
+          tolerance: 1e-5,
+        },
+      );
     });
   }
   assert.equal(await new StandardScaler().fitTransform([{ a: 1 }, { a: null }, { a: 3 }]), [

@@ -234,7 +234,7 @@ test('recommend: many unknown users take no more memory than one', async () => {
   await withFolder(async (folder) => {
     await model.save(folder);
     await withHost(1, async (host) => {
-      const { trained } = await openModel(folder, host.arena);
+      const { trained } = await openModel(folder, { arena: host.arena, onEvent() {} });
       const bytesFor = async (count: number) => {
         const before = host.arena.mark();
         const asked = Array.from({ length: count }, () => ({ user: -1, known: [] }));
@@ -257,7 +257,7 @@ test('recommend, predict, evaluate: rows are read from the files of a large mode
     await withHost(2, async (host) => {
       const session = createTestSession(host);
       const answers = async (readsRows?: typeof predictsByRows) => {
-        const { trained } = await openModel(folder, host.arena, readsRows);
+        const { trained } = await openModel(folder, { arena: host.arena, readsRows, onEvent() {} });
         const filed = trained.tensors.flatMap(({ name, files }) => (files ? [name] : []));
         const { data } = await loadRatings(
           session,

@@ -5,7 +5,7 @@ import { SystemError } from '../../../base/errors.ts';
 import { toOptionText } from '../../../base/option-text.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { tensorSize, type TensorValues } from '../../../models/store/tensors.ts';
-import { openModel } from '../../../jobs/apply/saved-model.ts';
+import { describeEarlyStop } from '../../../models/core/save/early-stop.ts';
 import type { AnyModel } from '../../../models/registry.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import { getTensorReader } from '#node/models/store/on-disk-rows';
@@ -35,6 +35,7 @@ import { withCallbacks } from '../hosts/callbacks.ts';
 import { runOnSharedHost, type FitOptions, listWarnings } from '../estimators/estimator.ts';
 import type { TrainingHistory } from '../estimators/history.ts';
 import { formatForLibrary } from '../options/option-names.ts';
+import { warnOnce } from '../options/resolve-options.ts';
 import type { LoadedSamples } from '../../../data/load/sample-options.ts';
 import { toPublicResult, type FitSummary } from '../results.ts';
 import { resultShapes, translateResult } from '../../../base/compat/results.ts';
@@ -327,13 +328,15 @@ export const serializeFitted = (fitted: Fitted): Promise<ModelFiles> =>
     serializeModelFiles(host.arena, trained, createModelCard(fitted)),
   );
 
-/** Adds what the card of a saved model says about its training. */
+/** Adds what the card of the saved model `name` says about its training, and warns if that was stopped early. */
 export function restoreFitted(
   contents: ModelContents<AnyFacts>,
-  card: LoadedModel['card'],
+  { name, card }: { readonly name: string; readonly card: LoadedModel['card'] },
   code: AnyModel | undefined,
 ): Fitted {
   const { training } = card;
+  const warning = describeEarlyStop(name, card);
+  if (warning !== undefined) warnOnce(warning, 'STOPPED_EARLY');
   // Models that the command line has saved have no notes.
   const summary = training as unknown as StoredSummary & Partial<FitSummary>;
   return {
@@ -349,13 +352,10 @@ export function restoreFitted(
 /** Reads a saved model; `open` checks its kind. @throws ERR_CHECKPOINT */
 export function loadFitted(
   directory: string,
-  open: (
-    directory: string,
-    arena: Arena,
-  ) => Promise<LoadedModel & { readonly model?: AnyModel }> = openModel,
+  open: (directory: string, arena: Arena) => Promise<LoadedModel & { readonly model?: AnyModel }>,
 ): Promise<Fitted> {
   return runOnSharedHost('predict', {}, undefined, async (host) => {
     const { trained, card, model: code } = await open(directory, host.arena);
-    return restoreFitted(copyModelFromHost(host, trained), card, code);
+    return restoreFitted(copyModelFromHost(host, trained), { name: directory, card }, code);
   });
 }

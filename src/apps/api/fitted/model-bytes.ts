@@ -83,7 +83,7 @@ async function readFitted(
     };
   });
   const contents = { model: card.model, facts: readCardMetadata(card), tensors };
-  return restoreFitted(contents, card, await findModel(card.model));
+  return restoreFitted(contents, { name, card }, await findModel(card.model));
 }
 
 /** @throws ERR_CHECKPOINT unless `toBytes` has made the bytes */

@@ -17,16 +17,22 @@ import { isProgramPath } from '../../../base/program-path.ts';
 import { callOption, withCallbacks } from '../hosts/callbacks.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
-import { libraryWording } from '../options/option-names.ts';
+import { formatForLibrary, libraryWording } from '../options/option-names.ts';
 import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
 import { createTrainJob } from './train-job.ts';
 import type { TrainCallOptions } from './train-options.ts';
-import { checkExtraArguments } from '../options/resolve-options.ts';
+import { checkExtraArguments, warnOnce } from '../options/resolve-options.ts';
 import { resolveTrainOptions } from './train-option-keys.ts';
 import { toPublicResult, type TrainResult } from '../results.ts';
 import { getTrainedModel } from '../../../base/compat/results.ts';
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
+
+/** Warnings with a code also reach callers that listen to no events. */
+function emitProcessWarning(event: JobEvent): void {
+  if (event.kind === 'warning' && event.code !== undefined)
+    warnOnce(formatForLibrary(event.text), event.code);
+}
 
 /** Opens the log of a run, like `--log`. */
 async function openLog(
@@ -98,7 +104,8 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
   const request = resolveTrainOptions(options);
   return withCallerStack(() =>
     withCallbacks(request.signal, async (signal, call) => {
-      const onEvent = (event: JobEvent) =>
+      const onEvent = (event: JobEvent) => {
+        emitProcessWarning(event);
         call(() =>
           callOption(
             options,
@@ -106,6 +113,7 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
             toPublicResult('event', formatEvent(event, libraryWording), request.model),
           ),
         );
+      };
       const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
       await guardMonitoredJob(run.job, {
         inputs: [{ path: request.secret }],
@@ -136,7 +144,7 @@ export async function convert(from: string, to: string, ...extra: unknown[]): Pr
   await guardJob(job);
   const { convertJob } = await import('../../../jobs/apply/convert.ts');
   await runOnSharedHost('predict', { threads: 1 }, undefined, (host, { signal }) => {
-    const hooks = { signal, onEvent: () => undefined, makeHost: () => host };
+    const hooks = { signal, onEvent: emitProcessWarning, makeHost: () => host };
     return convertJob(job, hooks);
   });
 }

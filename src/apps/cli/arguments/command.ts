@@ -124,13 +124,14 @@ export const createWriteRequest = <Args extends object>(
     warning,
   }: Pick<ParsedArguments, 'given'> & { readonly warning?: string | undefined },
   args: Args,
-  load: () => Promise<(args: Args) => string | Promise<string>>,
+  load: () => Promise<(args: Args, warn: (text: string) => void) => string | Promise<string>>,
 ): Request =>
   createStandaloneRequest(args, async () => {
     const write = await load();
     return async (_, { streams }) => {
-      const text = await write(args);
-      if (warning !== undefined) streams.err.write(`perpetuum: warning: ${warning}\n`);
+      const warn = (line: string) => void streams.err.write(`perpetuum: warning: ${line}\n`);
+      const text = await write(args, warn);
+      if (warning !== undefined) warn(warning);
       if (flags['quiet'] !== true) streams.out.write(text);
       return 0;
     };

@@ -3,8 +3,10 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openAny } from '../../../models/anywhere/all-models.ts';
+import { attempt } from '../../../base/attempt.ts';
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
+import { describeEarlyStop } from '../../../models/core/save/early-stop.ts';
 import { requireSingleTarget } from '../../../models/core/save/targets.ts';
 import {
   canHavePage,
@@ -12,7 +14,8 @@ import {
   renderModelPage,
 } from '../../../jobs/apply/model-page.ts';
 import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
-import { cardName, weightsName } from '../../../models/store/model-folder.ts';
+import { cardName, pendingWeightsName, weightsName } from '../../../models/store/model-folder.ts';
+import { loadLatestFolder } from '../../../models/store/saved.ts';
 import { parseCard, type ModelCard } from '../../../models/store/card.ts';
 import { formatPageHint } from '../results/written.ts';
 
@@ -37,7 +40,9 @@ function read(path: string): Buffer {
 function readModel(directory: string): { readonly card: ModelCard; readonly weights: Buffer } {
   const [path, file] = [join(directory, cardName), join(directory, weightsName)];
   const { card } = parseCard(path, read(path).toString());
-  const weights = read(file);
+  // New weights keep their temporary name until they have replaced the old ones.
+  const pending = join(directory, pendingWeightsName(card.modelHash));
+  const weights = attempt(() => readFileSync(pending)) ?? read(file);
   if (createHash('sha256').update(weights).digest('hex') === card.modelHash)
     return { card, weights };
   const rule = `${file} does not match ${cardName}`;
@@ -52,13 +57,20 @@ function checkColumns(card: ModelCard, directory: string): void {
 }
 
 /** Writes the page; returns a line for the terminal. @throws ERR_CONFIG, ERR_CHECKPOINT, ERR_LIMIT */
-export async function writeModelPage(request: ModelPageRequest): Promise<string> {
+export async function writeModelPage(
+  request: ModelPageRequest,
+  warn: (text: string) => void,
+): Promise<string> {
   const { modelDirectory, file, isConfirmed } = request;
   await guardOutputs({
     inputs: [{ path: modelDirectory, folder: 'model' }],
     outputs: [{ option: '--page', path: file }],
   });
-  const { card, weights } = readModel(modelDirectory);
+  const { card, weights } = await loadLatestFolder(modelDirectory, () =>
+    Promise.resolve(readModel(modelDirectory)),
+  );
+  const warning = describeEarlyStop(modelDirectory, card);
+  if (warning !== undefined) warn(warning);
   requireSingleTarget(card.facts, '--page');
   checkColumns(card, modelDirectory);
   if (containsTrainingRows(card) && !isConfirmed) {

@@ -1,0 +1,13 @@
+// The warning about a model whose training a signal or the deadline has stopped. Whatever opens a saved model gives it.
+
+/** The warning for the model with this card, which the user knows as `name`; undefined if the model is finished. */
+export function describeEarlyStop(
+  name: string,
+  { training }: { readonly training?: Readonly<Record<string, unknown>> | undefined },
+): string | undefined {
+  const { stoppedEarly, passes } = training ?? {};
+  if (typeof stoppedEarly !== 'string') return undefined;
+  const cause = stoppedEarly === 'deadline' ? 'its deadline' : stoppedEarly;
+  const when = typeof passes === 'number' ? `, after iteration ${passes}` : '';
+  return `${name} is unfinished: its training was stopped early by ${cause}${when}`;
+}
