@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { collective } from '../../src/base/collective.ts';
-import { sumBy } from '../../src/base/lists.ts';
+import { sumBy, upTo } from '../../src/base/lists.ts';
 import { moveRows, type RowArray } from '../../src/data/shuffle/exchange.ts';
 import { limits } from '../../src/base/limits.ts';
 import type { Range } from '../../src/base/ranges.ts';
@@ -11,7 +11,9 @@ import { readExactLabels } from '../../src/data/exact-labels.ts';
 import { sampleRows } from '../../src/engine/dataset/rows/samples.ts';
 import { createRowPermutation } from '../../src/data/shuffle/permutation.ts';
 import { withShuffledRows } from '../../src/data/shuffle/samples.ts';
-import { openArena, type Arena } from '../../src/engine/memory/arena.ts';
+import { sliceSamples } from '../../src/engine/dataset/rows/slice.ts';
+import { borrowOnes, createOnesPool, pointToOnes } from '../../src/engine/dataset/shared-ones.ts';
+import { allocateCleared, openArena, type Arena } from '../../src/engine/memory/arena.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
 import { getHostMemory } from '../helpers/fuzz-hosts.ts';
 import { fakeWorlds } from '../helpers/worlds.ts';
@@ -116,13 +118,133 @@ for (const storage of ['f32', 'csr'] as const) {
   }
 }
 
-test('shuffle: a single host restores the row order after training fails', async () => {
-  const [arena, range] = [createArena(0), { first: 0, last: 50 }];
-  const data = placeSamples(arena, { rows: 50, storage: 'f32' }, range);
-  const shuffle = { arena, world: fakeWorlds(1)[0]!, data, seed };
-  const failed = withShuffledRows(shuffle, () => Promise.reject(new Error('diverged')));
-  assert.match(await failed.catch(String), 'diverged');
-  assertRows(arena, data, range, (row) => row);
+for (const storage of ['f32', 'csr'] as const) {
+  test(`shuffle: a single host restores the row order after training fails (${storage})`, async () => {
+    const [arena, range] = [createArena(0), { first: 0, last: 50 }];
+    const data = placeSamples(arena, { rows: 50, storage }, range);
+    const shuffle = { arena, world: fakeWorlds(1)[0]!, data, seed };
+    const failed = withShuffledRows(shuffle, () => Promise.reject(new Error('diverged')));
+    assert.match(await failed.catch(String), 'diverged');
+    assertRows(arena, data, range, (row) => row);
+  });
+}
+
+type SparseRows = {
+  readonly rows: number;
+  countEntries(row: number): number;
+  /** Whether the block that begins with this row has shared ones. */
+  hasOnes(first: number): boolean;
+};
+
+const sparseBlockRows = 4999;
+
+/** Entry j of a row has the column 64 · row + j, and the value 1 or j + 2. Hosts slice the blocks that they share. */
+function placeSparseRows(arena: Arena, { rows, countEntries, hasOnes }: SparseRows, range: Range) {
+  const ones = pointToOnes(borrowOnes(arena, createOnesPool(arena), 64 * sparseBlockRows));
+  const blocks = upTo(Math.ceil(rows / sparseBlockRows)).map((b) => {
+    const first = b * sparseBlockRows;
+    const lengths = upTo(Math.min(sparseBlockRows, rows - first)).map((i) =>
+      countEntries(first + i),
+    );
+    const nonzeros = sumBy(lengths);
+    const [rowStart, target] = [1, 0].map((more) =>
+      allocateCleared(arena, 4 * (lengths.length + more)),
+    );
+    const [index, value] = [arena.allocate(4 * nonzeros), arena.allocate(4 * nonzeros)];
+    let entry = 0;
+    lengths.forEach((length, i) => {
+      for (let j = 0; j < length; j++, entry++) {
+        arena.i32[index / 4 + entry] = 64 * (first + i) + j;
+        arena.f32[value / 4 + entry] = j + 2;
+      }
+      arena.i32[rowStart! / 4 + i + 1] = entry;
+    });
+    const block = { rows: lengths.length, nonzeros, target: target!, rowStart: rowStart!, x: 0 };
+    return { ...block, index, value, ...(hasOnes(first) && ones) };
+  });
+  const nonzeros = sumBy(blocks, (block) => block.nonzeros);
+  const all = {
+    ...sampleDefaults,
+    storage: 'csr',
+    rows,
+    columns: 64 * rows,
+    nonzeros,
+    blocks,
+  } as const;
+  return { ...all, first: range.first, blocks: sliceSamples(arena, all, range) };
+}
+
+function assertSparseRows(
+  { i32, f32 }: Arena,
+  data: Samples,
+  { countEntries, hasOnes }: SparseRows,
+  findSource: (row: number) => number,
+) {
+  let next = data.first;
+  for (const { rows, nonzeros, rowStart, index, value } of data.blocks) {
+    const starts = i32.subarray(rowStart / 4, rowStart / 4 + rows + 1);
+    assert.is(starts[rows]! - starts[0]!, nonzeros);
+    for (let i = 0; i < rows; i++) {
+      const [row, start] = [findSource(next++), starts[i]!];
+      const isOne = hasOnes(row - (row % sparseBlockRows));
+      let isRight = starts[i + 1]! - start === countEntries(row);
+      for (let j = 0; j < countEntries(row); j++) {
+        isRight &&= i32[index / 4 + start + j] === 64 * row + j;
+        isRight &&= f32[value / 4 + start + j] === (isOne ? 1 : j + 2);
+      }
+      if (!isRight) assert.unreachable(`row ${row} at ${next - 1}`);
+    }
+  }
+  return next;
+}
+
+/** Checks the rows during and after a shuffle. Returns what it allocates for entries, as a fraction of a copy. */
+async function shuffleSparseRows(shape: SparseRows, ends: readonly number[], keepsBlocks = false) {
+  const { findSource } = createRowPermutation(shape.rows, seed);
+  const hosts = fakeWorlds(ends.length).map(async (world) => {
+    const arena = createArena(world.rank);
+    const range = { first: ends[world.rank - 1] ?? 0, last: ends[world.rank]! };
+    const data = placeSparseRows(arena, shape, range);
+    const mark = arena.mark();
+    await withShuffledRows({ arena, world, data, seed, keepsBlocks }, (shuffled) => {
+      assert.is(assertSparseRows(arena, shuffled, shape, findSource), range.last);
+      const listRows = ({ blocks }: Samples) => blocks.map(({ rows }) => rows);
+      if (keepsBlocks) assert.equal(listRows(shuffled), listRows(data));
+      return Promise.resolve();
+    });
+    assertSparseRows(arena, data, shape, (row) => row);
+    // Labels and starts take 8 bytes.
+    return (arena.mark() - mark - 8 * (range.last - range.first)) / (8 * data.nonzeros);
+  });
+  return sumBy(await Promise.all(hosts));
+}
+
+// A run has three rows, and the last two rows have none.
+const sparseRows = 131_075;
+
+for (const [name, countEntries, maxCopied] of [
+  ['equal lengths', () => 4, 0.001],
+  ['varying lengths', (row) => 6 + ((Math.imul(row, row) >>> 7) % 3), 0.05],
+  ['sorted by length', (row) => (row < sparseRows / 2 ? 3 : 6), 0.4],
+  ['one long block', (row) => (row < 4000 ? 60 : 0), 1],
+] as const satisfies readonly (readonly [string, SparseRows['countEntries'], number])[]) {
+  test(`shuffle: sparse rows reuse their memory, and are restored (${name})`, async () => {
+    const shape = { rows: sparseRows, countEntries, hasOnes: () => false };
+    const copied = await shuffleSparseRows(shape, [43_000, 43_001, sparseRows]);
+    assert.ok(copied <= maxCopied, `${copied}`);
+  });
+}
+
+test('shuffle: shared ones stay 1, with other values on some hosts or on none', async () => {
+  for (const hasOnes of [() => true, (first: number) => first < 7000]) {
+    const shape = { rows: 20_000, countEntries: (row: number) => row % 5, hasOnes };
+    await shuffleSparseRows(shape, [6000, 20_000]);
+  }
+});
+
+test('shuffle: blocks keep their rows for a model that depends on them', async () => {
+  const shape = { rows: 12_000, countEntries: (row: number) => row >> 11, hasOnes: () => false };
+  await shuffleSparseRows(shape, [6000, 12_000], true);
 });
 
 test('shuffle: messages stay within the limit of a round', async () => {
@@ -155,10 +277,9 @@ test('shuffle: a round has one message for each pair of hosts, and a budget for 
     const { rank } = world;
     const rows = Float64Array.from({ length: hostRows }, (_, row) => rank * hostRows + row);
     const expected = rows.map(permutation.findSource);
-    const arena = { u8: new Uint8Array(rows.buffer) } as Arena;
-    const view: RowArray = ({ first, last }) => [
-      { place: (first % hostRows) * rowBytes, bytes: (last - first) * rowBytes },
-    ];
+    const arena = { i32: new Int32Array(rows.buffer) } as Arena;
+    const view: RowArray = ({ first, last }, spans) =>
+      void spans.push({ place: (first % hostRows) * rowBytes, bytes: (last - first) * rowBytes });
     await collective(world, 'shuffle', (plain) => {
       const allToAll: typeof plain.allToAll = (sent) => {
         assert.ok(sumBy(sent, ({ length }) => length) <= budget + rowBytes);

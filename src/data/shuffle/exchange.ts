@@ -4,11 +4,28 @@
 import { limits } from '../../base/limits.ts';
 import { lowerBound } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Move, RowPermutation } from './permutation.ts';
 import { exchangeRound, type Span, type SpanHost } from './spans.ts';
 
-/** An array with values for each row of this host: returns where the values of some rows are, in order. */
-export type RowArray = (rows: Range) => readonly Span[];
+/** An array with values for each row of this host: appends the spans of some rows to a list, in order. */
+export type RowArray = (rows: Range, spans: Span[]) => void;
+
+/** An array that has spans in each block. `addSpans` gets the index of a block, and rows that count from its first. */
+export function viewByBlock(
+  { first: hostFirst, blocks }: Pick<Samples, 'first' | 'blocks'>,
+  addSpans: (block: number, rows: Range, spans: Span[]) => void,
+): RowArray {
+  const starts = [hostFirst];
+  for (const { rows } of blocks) starts.push(starts.at(-1)! + rows);
+  return ({ first, last }, spans) => {
+    for (let block = lowerBound(starts, first + 1) - 1; starts[block]! < last; block++) {
+      const start = starts[block]!;
+      const end = Math.min(last, starts[block + 1]!);
+      addSpans(block, { first: Math.max(0, first - start), last: end - start }, spans);
+    }
+  };
+}
 
 export type Transfer = { readonly source: RowArray; readonly destination: RowArray };
 
@@ -57,14 +74,18 @@ function planRound({ rank, rowEnds }: Exchange, round: readonly Move[], all: rea
   for (const move of round) {
     // A run may lie on several hosts.
     for (let done = 0; done < move.count;) {
-      const [from, to] = [move.from + done, move.to + done];
-      const [sender, receiver] = [findHost(rowEnds, from), findHost(rowEnds, to)];
+      const from = move.from + done;
+      const to = move.to + done;
+      const sender = findHost(rowEnds, from);
+      const receiver = findHost(rowEnds, to);
       const count = Math.min(move.count - done, rowEnds[sender]! - from, rowEnds[receiver]! - to);
-      for (const { source, destination } of all) {
-        if (sender === rank) sent[receiver]!.push(...source({ first: from, last: from + count }));
-        if (receiver === rank) {
-          received[sender]!.push(...destination({ first: to, last: to + count }));
-        }
+      if (sender === rank) {
+        const rows = { first: from, last: from + count };
+        for (const { source } of all) source(rows, sent[receiver]!);
+      }
+      if (receiver === rank) {
+        const rows = { first: to, last: to + count };
+        for (const { destination } of all) destination(rows, received[sender]!);
       }
       done += count;
     }

@@ -1,6 +1,6 @@
 // The permutation by which rows are shuffled across partitions and hosts. Rows are cut into runs, the runs are paired
 // at random, and the two of a pair trade places. It depends on the seed and the number of rows alone. It is its own
-// inverse, so dense rows are swapped in place, and swapping again restores them.
+// inverse, so rows are swapped in place, and swapping again restores them.
 //
 //   before   │ a │ b │ c │ d │ e │ f │ g │ …        pairs: a–e, b–g, c–d; f and the last rows have no partner
 //   after    │ e │ g │ d │ c │ a │ f │ b │ …
@@ -42,8 +42,11 @@ function pairRuns(runs: number, seed: number) {
   return { order, partners };
 }
 
+/** The rows of a run. Runs begin at the multiples of this. */
+export const countRunRows = (rows: number): number => Math.max(1, Math.ceil(rows / runsMax));
+
 export function createRowPermutation(rows: number, seed: number): RowPermutation {
-  const count = Math.max(1, Math.ceil(rows / runsMax));
+  const count = countRunRows(rows);
   const { order, partners } = pairRuns(Math.floor(rows / count), seed);
   const end = partners.length * count;
   return {

@@ -3,27 +3,21 @@
 //
 //   labels, weights, offsets   copied
 //   dense rows                 swapped in place, in memory or in the spill file, and swapped back afterwards
-//   sparse rows                copied, because their lengths differ: in memory, or to the end of the spill file
-import { limits } from '../../base/limits.ts';
+//   sparse rows in memory      likewise, although their lengths differ (entries.ts)
+//   spilled sparse rows        copied to the end of the spill file
 import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
-import { align } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples, Target } from '../../engine/dataset/dataset.ts';
 import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
-import { maxBy, sumBy } from '../../base/lists.ts';
-import { createBlockFinder, rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
+import { sumBy } from '../../base/lists.ts';
+import { rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
 import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
-import { moveRows, type RowArray, type Transfer } from './exchange.ts';
-import type { Span } from './spans.ts';
+import { planEntries } from './entries.ts';
+import { moveRows, viewByBlock, type RowArray, type Transfer } from './exchange.ts';
 import { createRowPermutation } from './permutation.ts';
 import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
-import {
-  borrowOnes,
-  createOnesPool,
-  hasSharedOnes,
-  pointToOnes,
-} from '../../engine/dataset/shared-ones.ts';
+import { hasSharedOnes } from '../../engine/dataset/shared-ones.ts';
 
 type Shuffle = {
   readonly arena: Arena;
@@ -31,6 +25,8 @@ type Shuffle = {
   readonly world: World;
   readonly data: Samples;
   readonly seed: number;
+  /** Each block must keep its number of rows, so sparse rows are copied. */
+  readonly keepsBlocks?: boolean;
 };
 
 const countLocalRows = ({ blocks }: Samples): number => sumBy(blocks, ({ rows }) => rows);
@@ -47,34 +43,21 @@ function transferRows({ arena, world, data, seed }: Shuffle, transfers: readonly
 /** An array at `place` with `width` bytes for each row of this host. */
 const viewFlat =
   ({ first: hostFirst }: Samples, place: number, width: number): RowArray =>
-  ({ first, last }) => [
-    { place: place + (first - hostFirst) * width, bytes: (last - first) * width },
-  ];
+  ({ first, last }, spans) =>
+    void spans.push({ place: place + (first - hostFirst) * width, bytes: (last - first) * width });
 
-/**
- * An array that has a span in each block. `locate` returns the place of a row's values; it also gets the index after a
- * block's last row. The view is called for every run of rows, so it does not slice the blocks.
- */
-function viewBlocks(data: Samples, locate: (block: SampleBlock, row: number) => number): RowArray {
-  const findBlocks = createBlockFinder(data);
-  return (rows) => {
-    const found = findBlocks(rows);
-    const spans: Span[] = [];
-    let start = found.first;
-    for (const block of found.blocks) {
-      const place = locate(block, Math.max(rows.first - start, 0));
-      const bytes = locate(block, Math.min(rows.last - start, block.rows)) - place;
-      if (bytes > 0) spans.push({ place, bytes });
-      start += block.rows;
-    }
-    return spans;
-  };
-}
+/** An array that has a span in each block. `locate` returns the place of a row's values, also after a block's last row. */
+const viewBlocks = (data: Samples, locate: (block: SampleBlock, row: number) => number): RowArray =>
+  viewByBlock(data, (b, { first, last }, spans) => {
+    const place = locate(data.blocks[b]!, first);
+    const bytes = locate(data.blocks[b]!, last) - place;
+    if (bytes > 0) spans.push({ place, bytes });
+  });
 
-/** Copies the labels, weights and offsets in shuffled order. */
-async function shuffleRowValues(shuffle: Shuffle): Promise<Samples> {
+/** Copies the labels, weights and offsets in shuffled order. `others` travel with them. */
+async function shuffleRowValues(shuffle: Shuffle, others: readonly Transfer[]): Promise<Samples> {
   const { arena, data } = shuffle;
-  const transfers: Transfer[] = [];
+  const transfers = [...others];
   const addCopy = (source: RowArray, width: number) => {
     const address = arena.allocate(countLocalRows(data) * width + 16);
     transfers.push({ source, destination: viewFlat(data, address, width) });
@@ -115,84 +98,68 @@ async function shuffleRowValues(shuffle: Shuffle): Promise<Samples> {
   return shuffled;
 }
 
-function swapDenseRows(shuffle: Shuffle): Promise<void> {
+/** Shuffled rows. `restore` puts the original ones back. */
+type ShuffledRows = { readonly rows: Samples; restore(): Promise<void> };
+
+async function shuffleDenseRows(shuffle: Shuffle): Promise<ShuffledRows> {
   const { data } = shuffle;
+  const rows = await shuffleRowValues(shuffle, []);
   const width = data.stride * (data.storage === 'u8' ? 1 : 4);
   const values = viewBlocks(data, ({ x }, row) => x + row * width);
-  return transferRows(shuffle, [{ source: values, destination: values }]);
+  const swap = () => transferRows(shuffle, [{ source: values, destination: values }]);
+  await swap();
+  return { rows, restore: swap };
 }
 
-/** The number of entries of each of this host's rows after the shuffle. */
-async function shuffleRowLengths(shuffle: Shuffle): Promise<Int32Array> {
+/** Like `shuffleRowValues`, and each block gets the `rowStart` of its shuffled rows. */
+async function shuffleRowStarts(shuffle: Shuffle): Promise<Samples> {
   const { arena, data } = shuffle;
   const { i32 } = arena;
-  const address = arena.allocate(countLocalRows(data) * 4);
-  let end = address / 4;
-  for (const { rows, rowStart } of data.blocks) {
-    for (let at = rowStart / 4; at < rowStart / 4 + rows; at++)
-      i32[end++] = i32[at + 1]! - i32[at]!;
-  }
-  const lengths = viewFlat(data, address, 4);
-  await transferRows(shuffle, [{ source: lengths, destination: lengths }]);
-  return i32.subarray(address / 4, end);
-}
-
-/** Gives the blocks of `data` new, empty entries for rows of the given lengths. */
-function allocateEntries(
-  arena: Arena,
-  data: Samples,
-  { lengths, areOnes }: { readonly lengths: Int32Array; readonly areOnes: boolean },
-): Samples {
-  const { i32, allocate } = arena;
-  const { spill } = data;
-  let fileBytes = align(spill?.bytes ?? 0, 16);
-  const reserve = (bytes: number) => {
-    if (spill === undefined) return allocate(bytes + 16);
-    fileBytes += bytes;
-    return limits.memoryBytes + fileBytes - bytes;
-  };
-  let row = 0;
-  const sized = data.blocks.map((block) => {
-    const rowStart = allocate((block.rows + 1) * 4);
-    let nonzeros = 0;
-    i32[rowStart / 4] = 0;
-    for (let i = 1; i <= block.rows; i++) i32[rowStart / 4 + i] = nonzeros += lengths[row++]!;
-    return { ...block, nonzeros, rowStart };
+  const blocks = data.blocks.map((block) => {
+    const [from, to] = [block.rowStart / 4, arena.allocate(4 * block.rows + 4) / 4];
+    i32[to] = 0;
+    for (let i = 1; i <= block.rows; i++) i32[to + i] = i32[from + i]! - i32[from + i - 1]!;
+    return { ...block, rowStart: 4 * to };
   });
-  const ones =
-    areOnes &&
-    borrowOnes(
-      arena,
-      createOnesPool(arena),
-      maxBy(sized, ({ nonzeros }) => nonzeros, 0),
-    );
-  const blocks = sized.map((block) => ({
-    ...block,
-    index: reserve(block.nonzeros * 4),
-    ...(ones ? pointToOnes(ones) : { value: reserve(block.nonzeros * 4) }),
-  }));
-  return { ...data, blocks, ...(spill && { spill: { ...spill, bytes: fileBytes } }) };
-}
-
-async function copySparseRows(shuffle: Shuffle, labelled: Samples): Promise<Samples> {
-  const { arena, data, world } = shuffle;
-  const hosts = await collective(world, 'ones', (comm) =>
-    comm.allGather(data.blocks.every(hasSharedOnes)),
-  );
-  const [areOnes, lengths] = [hosts.every(Boolean), await shuffleRowLengths(shuffle)];
-  const shuffled = allocateEntries(arena, labelled, { lengths, areOnes });
-  const transfers = (areOnes ? (['index'] as const) : (['index', 'value'] as const)).map(
-    (array) => {
-      const locate = (block: SampleBlock, row: number) =>
-        block[array] + arena.i32[block.rowStart / 4 + row]! * 4;
-      return { source: viewBlocks(data, locate), destination: viewBlocks(shuffled, locate) };
-    },
-  );
-  await transferRows(shuffle, transfers);
+  const lengths = viewBlocks({ ...data, blocks }, ({ rowStart }, row) => rowStart + 4 * row + 4);
+  const shuffled = await shuffleRowValues({ ...shuffle, data: { ...data, blocks } }, [
+    { source: lengths, destination: lengths },
+  ]);
+  for (const { rows, rowStart } of blocks) {
+    for (let at = rowStart / 4; at < rowStart / 4 + rows; at++) i32[at + 1]! += i32[at]!;
+  }
   return shuffled;
 }
 
-/** Bytes of the copy that a shuffle makes of the rows' values. */
+async function shuffleSparseRows(shuffle: Shuffle): Promise<ShuffledRows> {
+  const { arena, data, world } = shuffle;
+  const local = [data.blocks.every(hasSharedOnes), !copiesEntries(shuffle)] as const;
+  const hosts = await collective(world, 'entries', (comm) => comm.allGather(local));
+  const [areOnes, inPlace] = [hosts.every(([has]) => has), hosts.every(([, can]) => can)];
+  const shuffled = await shuffleRowStarts(shuffle);
+  const { rows, arrivals, pack, unpack } = planEntries(arena, { data, shuffled, areOnes, inPlace });
+  const transfers = arrivals.map(({ name, view }) => ({
+    source: viewBlocks(
+      data,
+      (block, row) => block[name] + 4 * arena.i32[block.rowStart / 4 + row]!,
+    ),
+    destination: view,
+  }));
+  await transferRows(shuffle, transfers);
+  if (!inPlace) return { rows, restore: () => Promise.resolve() };
+  await pack();
+  const back = transfers.map((each) => ({ source: each.destination, destination: each.source }));
+  return { rows, restore: () => unpack().then(() => transferRows(shuffle, back)) };
+}
+
+/** True if a shuffle copies the rows' values: in memory, or in the spill file if they have one. */
+export const copiesEntries = ({
+  data,
+  keepsBlocks,
+}: Pick<Shuffle, 'data' | 'keepsBlocks'>): boolean =>
+  data.storage === 'csr' && (keepsBlocks === true || data.spill !== undefined);
+
+/** Bytes of that copy. A shuffle in place takes a small part of them, unless the rows are sorted by length. */
 export const countCopiedBytes = ({ storage, nonzeros, blocks }: Samples): number =>
   storage === 'csr' ? (blocks.every(hasSharedOnes) ? 4 : 8) * nonzeros : 0;
 
@@ -201,14 +168,13 @@ export async function withShuffledRows<Result>(
   shuffle: Shuffle,
   use: (shuffled: Samples) => Promise<Result>,
 ): Promise<Result> {
-  const labelled = await shuffleRowValues(shuffle);
-  if (labelled.storage === 'csr') return use(await copySparseRows(shuffle, labelled));
-  await swapDenseRows(shuffle);
-  const result = await use(labelled).catch(async (error: unknown) => {
+  const isSparse = shuffle.data.storage === 'csr';
+  const { rows, restore } = await (isSparse ? shuffleSparseRows : shuffleDenseRows)(shuffle);
+  const result = await use(rows).catch(async (error: unknown) => {
     // A failure ends a job of several hosts, which may be gone. A single host may train on these rows again.
-    if (shuffle.world.size === 1) await swapDenseRows(shuffle);
+    if (shuffle.world.size === 1) await restore();
     throw error;
   });
-  await swapDenseRows(shuffle);
+  await restore();
   return result;
 }

@@ -241,7 +241,7 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     throw new SystemError('ERR_PROGRAM', `${rule}\nremove probabilities`);
   }
   const fit = withFittingThreads(train);
-  const model: Model<Dataset> = addShuffling({
+  const model: Model<Dataset> = {
     name: resolveName(custom),
     summary: `a custom algorithm, for ${input === 'corpus' ? 'documents' : input}`,
     input,
@@ -267,6 +267,7 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     evaluate: (session, trained, data) => evaluateProgram(session, custom, { trained, data }),
     predict: (session, trained, data, { probabilities }) =>
       predictWithProgram(session, custom, { trained, data, probabilities }),
-  });
-  return withFittingScorers(model);
+  };
+  // A program may call its own kernels, and round their sums, block by block.
+  return withFittingScorers(addShuffling(model, { keepsBlocks: true }));
 }

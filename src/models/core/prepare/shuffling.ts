@@ -3,7 +3,11 @@
 // steps or statistics from one range alone.
 import { singleHostWorld } from '../../../base/world.ts';
 import type { Dataset, Samples } from '../../../engine/dataset/dataset.ts';
-import { countCopiedBytes, withShuffledRows } from '../../../data/shuffle/samples.ts';
+import {
+  copiesEntries,
+  countCopiedBytes,
+  withShuffledRows,
+} from '../../../data/shuffle/samples.ts';
 import type { Model } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { countLocalRows } from '../parallel/rows.ts';
@@ -11,25 +15,32 @@ import { countLocalRows } from '../parallel/rows.ts';
 /** Bytes of a row's label, weight, length and start in the shuffled copy. */
 const copiedRowBytes = 28;
 
-/** Bytes that a shuffle allocates on this host. Spilled rows are copied within their file. */
+/** The most bytes that a shuffle allocates on this host. Spilled rows are copied within their file. */
 export const estimateShuffleBytes = (data: Samples): number =>
   countLocalRows(data) * (copiedRowBytes + (data.spill ? 0 : countCopiedBytes(data) / data.rows));
 
-/** Adds the shuffle to a model's training, and its copy of the rows to the model's estimates of memory and disk. */
-export function addShuffling<Data extends Dataset>(model: Model<Data>): Model<Data> {
+/**
+ * Adds the shuffle to a model's training, and its copies to the model's estimates of memory and disk. `keepsBlocks`: the
+ * model's results depend on where blocks end.
+ */
+export function addShuffling<Data extends Dataset>(
+  model: Model<Data>,
+  { keepsBlocks = false } = {},
+): Model<Data> {
   const { shuffles, needs, writes } = model;
   if (shuffles === undefined) return model;
-  const estimateCopy = (data: Dataset, options: ModelOptions, hosts: number) =>
-    data.kind === 'samples' && shuffles(options, { hosts }) ? countCopiedBytes(data) : 0;
+  const estimateCopies = (data: Dataset, options: ModelOptions, hosts = 1) => {
+    if (data.kind !== 'samples' || !shuffles(options, { hosts })) return { memory: 0, disk: 0 };
+    const entries = copiesEntries({ data, keepsBlocks }) ? countCopiedBytes(data) : 0;
+    const rowBytes = (data.labels === 'number' ? 12 : 4) + (data.storage === 'csr' ? 4 : 0);
+    return { memory: rowBytes * countLocalRows(data) + (data.spill ? 0 : entries), disk: entries };
+  };
   return {
     ...model,
-    needs(sizes, options) {
-      const { data, hosts = 1 } = sizes;
-      const copy = data.spill === undefined ? estimateCopy(data, options, hosts) : 0;
-      return copy + (needs?.(sizes, options) ?? 0);
-    },
-    writes: (data, options, hosts = 1) =>
-      estimateCopy(data, options, hosts) + (writes?.(data, options) ?? 0),
+    needs: (sizes, options) =>
+      estimateCopies(sizes.data, options, sizes.hosts).memory + (needs?.(sizes, options) ?? 0),
+    writes: (data, options, hosts) =>
+      estimateCopies(data, options, hosts).disk + (writes?.(data, options) ?? 0),
     async train(session, request) {
       const { host, world } = session;
       const { options, partitions, policy, seed } = request;
@@ -43,7 +54,8 @@ export function addShuffling<Data extends Dataset>(model: Model<Data>): Model<Da
         return model.train(session, request);
       }
       const holders = model.whole === true ? singleHostWorld(host.threads) : world;
-      return withShuffledRows({ arena: host.arena, world: holders, data, seed }, (rows: Samples) =>
+      const shuffle = { arena: host.arena, world: holders, data, seed, keepsBlocks };
+      return withShuffledRows(shuffle, (rows: Samples) =>
         model.train(session, { ...request, data: rows as Data }),
       );
     },

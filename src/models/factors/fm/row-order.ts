@@ -1,4 +1,4 @@
-// Decides whether large data can skip the shuffle, which copies every row and sends most of them to another host.
+// Decides whether large data can skip the shuffle, which sends most rows to another host and back.
 import { sumBy } from '../../../base/lists.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
