@@ -3,8 +3,14 @@
 //   terminal   a line at the bottom, or the block of a training, rewritten in place (status-lines.ts)
 //   pipe       at most one plain line a second, and the last one
 import { formatFault, type Fault } from '../../base/errors.ts';
-import { formatMessage } from '../../base/message.ts';
-import { formatEvent, type Job, type JobDone, type JobEvent } from '../../jobs/job.ts';
+import { formatMessage, msg } from '../../base/message.ts';
+import {
+  formatEvent,
+  type Job,
+  type JobDone,
+  type JobEvent,
+  type TrainJob,
+} from '../../jobs/job.ts';
 import type { OutputFlags } from './arguments/request.ts';
 import { formatBytes, formatSeconds } from '../../base/format.ts';
 import type { BlockView } from '../../tools/dashboard/terminal-block.ts';
@@ -96,6 +102,14 @@ function createRestartFields({
   return { restart, restartsMax, hosts, reason: text.split('\n')[0] };
 }
 
+/** Tells the user of an interrupted training how to go on. */
+function addResumeHint(fault: Fault, checkpoint: string | undefined): Fault {
+  const isInterruption = ['ERR_ABORTED', 'ERR_DEADLINE', 'ERR_PEER_LOST'].includes(fault.code);
+  if (checkpoint === undefined || !isInterruption) return fault;
+  const hint = `repeat the command to resume from the last checkpoint in ${checkpoint}, if it has one`;
+  return { ...fault, message: msg`${fault.message}\n${hint}` };
+}
+
 export class Renderer {
   readonly #screen: Screen;
   readonly #view: OutputFlags;
@@ -111,6 +125,8 @@ export class Renderer {
   #transient: string | undefined;
   /** The model being trained, which decides what a step is called. */
   #model: string | undefined;
+  /** The folder from which the training can resume. */
+  #checkpoint: string | undefined;
   readonly #statusLines = new StatusLines();
 
   constructor(screen: Screen, view: OutputFlags) {
@@ -178,9 +194,10 @@ export class Renderer {
     return this.#screen.terminal && !this.#view.quiet;
   }
 
-  /** Counts progress in the unit of this model: rounds, trees, epochs or iterations. */
-  setModel(model: string): void {
+  /** Counts progress in the unit of this job's model: rounds, trees, epochs or iterations. */
+  setTraining({ model, checkpoint }: Pick<TrainJob, 'model' | 'checkpoint'>): void {
     this.#model = model;
+    this.#checkpoint = checkpoint?.directory;
   }
 
   /** Shows `block` at the bottom of the terminal from now on, until there is a result. */
@@ -244,7 +261,7 @@ export class Renderer {
   }
 
   failure(fault: Fault, exitCode: number, from = ''): void {
-    this.remark(fault, from);
+    this.remark(addResumeHint(fault, this.#checkpoint), from);
     const { json } = this.#view;
     if (json) this.#screen.out(formatFailureJson(fault, exitCode));
   }

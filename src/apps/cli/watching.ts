@@ -102,7 +102,7 @@ export async function attachWatchers(
   run: WatchedRun,
 ): Promise<{ readonly job: TrainJob; readonly watcher?: Watcher }> {
   const { job } = run;
-  run.renderer.setModel(job.model);
+  run.renderer.setTraining(job);
   const { profile, ...lines } = request ?? {};
   const isShown = run.showsProgressBlock || Object.keys(lines).length > 0;
   const watched = isShown || run.isListed;

@@ -191,6 +191,17 @@ test('json: stdout has only clock events and one done event', () => {
   );
 });
 
+test('an interrupted training names the checkpoint to resume from', () => {
+  for (const code of ['ERR_ABORTED', 'ERR_DEADLINE', 'ERR_PEER_LOST', 'ERR_DATA'] as const) {
+    const { renderer, now } = screen({ json: true });
+    const checkpoint = { directory: 'state', everyMs: 1, fresh: false };
+    renderer.setTraining({ model: 'mlr', checkpoint });
+    renderer.failure({ code, message: 'ended' }, 1);
+    assert.is(now.err.includes('resume from the last checkpoint in state'), code !== 'ERR_DATA');
+    assert.is(JSON.parse(now.out).message, 'ended');
+  }
+});
+
 test('json: an error is an event, too', () => {
   const { renderer, now } = screen({ json: true });
   renderer.failure({ code: 'ERR_DATA', message: 'a:1:1: bad' }, 3);
