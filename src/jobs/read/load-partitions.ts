@@ -23,10 +23,13 @@ export function canReloadJob({ job, world, hooks }: Load): Promise<boolean> {
   );
 }
 
+/** True if any number of partitions suits the training, and one for each worker is fastest. */
+export const hasPartitionPerWorker = ({ job, model }: Pick<Load, 'job' | 'model'>): boolean =>
+  model.prefersPartitionPerWorker === true && job.consistency !== 'bsp' && !job.partitions;
+
 /** The partitions of data whose size is unknown. */
 export function countInitialPartitions({ job, model, world }: Load): number {
-  const isPerWorker = model.prefersPartitionPerWorker && job.consistency !== 'bsp';
-  const min = isPerWorker
+  const min = hasPartitionPerWorker({ job, model })
     ? sumBy(world.shares ?? [1])
     : model.countPartitions?.({ entries: 0, columns: 0 }, job.options);
   return job.partitions ?? defaultPartitionCount(world, min);

@@ -4,7 +4,7 @@
 //   load ─▶ prepare ─▶ passes ─▶ model
 //    ▲ │ cancel          │ pause
 //    └─┴── new shares ◀──┘
-import { canReloadJob } from '../read/load-partitions.ts';
+import { canReloadJob, hasPartitionPerWorker } from '../read/load-partitions.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
 import { formatMessage, msg } from '../../base/message.ts';
@@ -40,7 +40,7 @@ type Context = Job & {
   readonly comparesLoads: boolean;
 };
 
-/** While the data is loading, its partitions are not known yet. The policy assumes this many for each worker. */
+/** The policy assumes this many partitions for each worker while the data is loading, or if a move may split them. */
 const assumedPartitions = 8;
 
 export class Balancer {
@@ -230,8 +230,12 @@ export class Balancer {
       }
       const key = `${program.name} ${counts.get(program.name)}`;
       const resume = isNew ? await this.#findState(key) : undefined;
+      const workers = sumBy(world.threads);
+      const splits =
+        hasPartitionPerWorker(loaded) && !world.shares && request.partitions <= workers;
+      const partitions = splits ? assumedPartitions * workers : request.partitions;
       const { result, pause } = await watchRun(
-        { ...context, costMs },
+        { ...context, costMs, partitions },
         program,
         resume ? { ...request, resume, goesOn: true } : request,
         hooks,

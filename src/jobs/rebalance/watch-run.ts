@@ -24,6 +24,8 @@ type RunContext = {
   /** When the job began to load, and how long it took from the last load to this run. */
   readonly startMs: number;
   readonly costMs: number;
+  /** The partitions that a move distributes. The run continues with these, even if it has fewer now. */
+  readonly partitions: number;
   measureHeadroom(): number;
 };
 
@@ -37,7 +39,7 @@ type WatchedRun = {
 const stateCopies = 4;
 
 export async function watchRun(
-  { host, world, job, monitor, startMs, costMs, measureHeadroom }: RunContext,
+  { host, world, job, monitor, startMs, costMs, partitions, measureHeadroom }: RunContext,
   ...[program, request, hooks = {}]: Parameters<Host['run']>
 ): Promise<WatchedRun> {
   const pausing = openPausing(host.arena, host.threads);
@@ -61,7 +63,7 @@ export async function watchRun(
   const ended = host.run(program, { ...request, pauseBytesMax }, watchingHooks);
   const watched = monitor.watch({
     world,
-    partitions: request.partitions,
+    partitions,
     ended,
     sample: () => ({
       busyMs: pausing.takeBusyMs(),
@@ -86,5 +88,5 @@ export async function watchRun(
   const state = taken
     ? decodeSnapshot(encodeSnapshot(taken))
     : (first.header ?? copyLocalState(host.arena, { plan: result.plan, program }, first.clocks));
-  return { result, pause: { move, state } };
+  return { result, pause: { move, state: { ...state, partitions } } };
 }

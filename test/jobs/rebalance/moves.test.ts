@@ -136,6 +136,22 @@ test('models that are not bit-identical end with nearly the same objective', asy
   }
 });
 
+test('fm, which has a partition for each worker, splits them to move rows', async () => {
+  const line = `fm ${classes} --passes 16 --batch-size 45`;
+  const still = await train(`${line} --no-rebalance`);
+  const moved = await train(`${line} --rebalance`);
+  assert.equal(moved.moves[0]?.before, [8 / 24, 16 / 24]);
+  assert.equal(moved.moves[0]?.shares, [1 / 24, 23 / 24]);
+  assert.ok(moved.moves[0]!.pass > 0, 'during the training');
+  const listPasses = ({ events }: typeof still) =>
+    events.flatMap((event) => (event.kind === 'progress' ? event.values['pass']! : []));
+  assert.equal(listPasses(moved), listPasses(still));
+  assert.ok(
+    Math.abs(moved.objective / still.objective - 1) < 0.05,
+    `${moved.objective} ${still.objective}`,
+  );
+});
+
 test('rebalancing is skipped if an input file has changed', async () => {
   const path = `${classes}.copy.csv`;
   copyFileSync(classes, path);
