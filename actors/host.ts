@@ -6,7 +6,7 @@ import { stopSignals, warningSignals } from '../src/base/signals.ts';
 import type { StopSignal, WarningSignal } from '../src/base/signals.ts';
 import { startThread } from '../src/engine/supervisor/thread.ts';
 
-// Signals are ignored: only the process monitor decides when to stop, and with which exit code. Ctrl-C, a closed terminal and
+// Signals end nothing here: only the process monitor decides when to stop, and with which exit code. Ctrl-C, a closed terminal and
 // a service manager all signal the whole process group.
 const names = [...Object.keys(stopSignals), ...warningSignals] as (StopSignal | WarningSignal)[];
 for (const name of names) process.on(name, () => undefined);

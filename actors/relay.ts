@@ -4,5 +4,11 @@ import type { AgentBoot } from '../src/jobs/launcher/remote/protocol.ts';
 
 export function serve(boot: AgentBoot): void {
   const { stdin: input, stdout: output } = process;
-  serveAgent({ ...boot, input, output, exit: (code) => process.exit(code) });
+  const catchTermination = (handler: () => void) => {
+    const earlier = process.listeners('SIGTERM');
+    // In this order, there is no moment in which the signal has its default effect.
+    process.on('SIGTERM', handler);
+    for (const listener of earlier) process.off('SIGTERM', listener);
+  };
+  serveAgent({ ...boot, input, output, catchTermination, exit: (code) => process.exit(code) });
 }

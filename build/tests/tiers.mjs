@@ -111,6 +111,7 @@ const longest = [
   'apps-api-installed',
   'docs-start',
   'jobs-launcher-control-plane',
+  'jobs-launcher-spot-market',
 ];
 
 /** The longest files start first, so that all processes end at about the same time. */

@@ -346,6 +346,14 @@ export const limits = {
   podRestartsDefault: 20,
   /** Time that a host waits for all others to join. */
   joinTimeoutMs: 60_000,
+  /** Time that an elastic run, once started, waits for its minimum of hosts. Enough for a cloud to replace a machine. */
+  rejoinTimeoutMs: 1_800_000,
+  /** Once enough hosts are up, those that are still starting get this long. A later host costs another load of the data. */
+  lastCallMs: 3_000,
+  /** Interval at which an elastic run tries to reach an absent host. */
+  hostRetryMs: 3_000,
+  /** A host that is still up this long after its notice is used again. Clouds give notice up to two minutes ahead. */
+  noticeMs: 150_000,
   /** Longest single futex wait for a condition that may change without a wake-up. */
   gateWaitMs: 20,
   /** The same for a worker that waits for work or for its mailbox. Both wake it, as a stop request does. */

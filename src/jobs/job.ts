@@ -110,9 +110,11 @@ export type TrainJob = {
   };
   /**
    * Set if the job is restarted automatically. `id` is the same for all attempts: `fresh` keeps the states that an
-   * earlier attempt wrote.
+   * earlier attempt wrote. `hasCheckpoint`: an earlier attempt is known to have written one.
    */
-  readonly launch?: { readonly id: string; readonly isKubernetesJob: boolean } | undefined;
+  readonly launch?:
+    | { readonly id: string; readonly isKubernetesJob: boolean; readonly hasCheckpoint?: true }
+    | undefined;
   /** Directory for documents and rows that are spilled to disk. */
   readonly spill?: string | undefined;
   /** Memory limit for data and training, in bytes. Rows that do not fit are read from disk. */
@@ -313,6 +315,17 @@ export type JobEvent<Text = Message> =
       readonly hosts: number;
       readonly text: Text;
     }
+  /** The run starts or continues on other hosts, because some have joined or are about to shut down. This is no restart. */
+  | {
+      readonly kind: 'resize';
+      /** Number of hosts from now on. */
+      readonly hosts: number;
+      /** Names of the hosts that have joined. */
+      readonly joined: readonly string[];
+      /** Names of the hosts that have left. */
+      readonly left: readonly string[];
+      readonly text: string;
+    }
   /** Rows move between the hosts, because their speeds differ. Lists are indexed by rank. */
   | {
       readonly kind: 'rebalance';
@@ -509,6 +522,9 @@ export type JobHooks = {
   onCanEndEarly?(request: (by: EarlyEnd) => string | undefined): void;
   /** If the job has a checkpoint folder, called with a function that requests a checkpoint after the current pass. */
   onCanCheckpoint?(request: () => void): void;
+  /** Like `onCanCheckpoint`, but the job then waits to be stopped. It calls `onPaused` once that checkpoint is saved. */
+  onCanPause?(request: () => void): void;
+  onPaused?(): void;
   onTrained?(trained: Trained): Promise<void>;
   /** Saves the checkpoints of the job's runs, and returns the one to resume from. */
   readonly checkpointer?: Checkpointer | undefined;

@@ -4,12 +4,16 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { built, startScript } from './command.ts';
 
-/** The training waits once it has reached `clock` and taken `checkpoints`, until `release` or a graceful stop. */
-export function createBreakpoint(folder: string, { clock = 0, checkpoints = 0 } = {}) {
+/**
+ * The training waits once it has reached `clock` and taken `checkpoints`, until `release` or a graceful stop. With
+ * `delayMs` it only slows down, by so much at each step.
+ */
+export function createBreakpoint(folder: string, { clock = 0, checkpoints = 0, delayMs = 0 } = {}) {
   const releasePath = join(folder, 'released');
   const query = new URLSearchParams({
     clock: `${clock}`,
     checkpoints: `${checkpoints}`,
+    delayMs: `${delayMs}`,
     releasePath,
   });
   const url = new URL(`./breakpoint-preload.js?${query.toString()}`, import.meta.url);

@@ -282,8 +282,10 @@ class World {
       case 'endGrace':
       case 'failure':
       case 'remark':
+      case 'resize':
       case 'result':
       case 'sendKeep':
+      case 'sendPause':
       case 'show':
       case 'warn':
     }

@@ -1,5 +1,5 @@
 // Preloaded into every thread of a command by helpers/breakpoint.ts. Between clocks, a training reads the control word
-// that requests an early end. That read blocks here, from the breakpoint on.
+// that requests an early end. That read blocks here, from the breakpoint on, or is delayed by `delayMs`.
 import { existsSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { controlIndex, controlLine } from '../../src/engine/memory/layout.ts';
@@ -18,13 +18,20 @@ if (!isMainThread && /(worker|scheduler)-actor/.test(process.argv[1] ?? '')) {
     load(cells, clockCell) >= Number(query.get('clock')) &&
     load(cells, endCell) === 0 &&
     !existsSync(query.get('releasePath')!);
+  const delayMs = Number(query.get('delayMs'));
+  const wait = (cells: Int32Array) => {
+    while (isBlocked(cells)) {
+      Atomics.wait(cells, endCell, 0, delayMs || 10);
+      if (delayMs > 0) return;
+    }
+  };
   Object.assign(Atomics, {
     store(cells: Int32Array, index: number, value: number) {
       if (index === stateCell) checkpoints += 1;
       return store(cells, index, value);
     },
     load(cells: Int32Array, index: number) {
-      if (index === endCell) while (isBlocked(cells)) Atomics.wait(cells, endCell, 0, 10);
+      if (index === endCell) wait(cells);
       return load(cells, index);
     },
   });

@@ -159,6 +159,7 @@ export class Renderer {
         if (event.transient && !verbose && !details) return this.#showTransient(event.text);
         this.#endStage();
         return quiet ? undefined : this.#writeAbove(`${printableLines(event.text)}\n`);
+      case 'resize':
       case 'rebalance': {
         const { kind, text, ...move } = event;
         if (json) this.#json({ event: kind, ...move });

@@ -29,6 +29,9 @@ const [endingCell, lastClockCell, endedCell, stateCell] = [0, 1, 2, 3].map((cell
   controlIndex(controlLine.ending, cell),
 ) as [number, number, number, number];
 
+const holdCell = controlIndex(controlLine.ending, 5);
+const [notHeld, holdAsked, held] = [0, 1, 2];
+
 const [arrivalsCell, generationCell, unreportedCell] = [0, 1, 2].map((cell) =>
   controlIndex(controlLine.arrivals, cell),
 ) as [number, number, number];
@@ -84,6 +87,14 @@ function createEndControl(i32: Int32Array, wake: () => void) {
     askState: () => void Atomics.store(i32, stateCell, 1),
     stateAsked: () => Atomics.load(i32, stateCell) === 1,
     stateTaken: () => void Atomics.store(i32, stateCell, 0),
+    /** Asks runs to wait after each snapshot, or withdraws the request. A run that is waiting continues. */
+    askHold(holds: boolean): void {
+      Atomics.store(i32, holdCell, holds ? holdAsked : notHeld);
+      wake();
+    },
+    /** Called with a snapshot. Returns true if the run must now wait while `isHeld`. */
+    beginHold: () => Atomics.compareExchange(i32, holdCell, holdAsked, held) !== notHeld,
+    isHeld: () => Atomics.load(i32, holdCell) === held,
   };
 }
 

@@ -22,6 +22,8 @@ export type Snapshot = {
   readonly parts: Readonly<Record<string, Uint8Array>>;
   /** Sizes in bytes of the parts that are stored in separate files; absent if `parts` has all. */
   readonly filed?: Readonly<Record<string, number>> | undefined;
+  /** The run waits after this snapshot, so that it can move to other hosts without losing a pass. Never stored. */
+  readonly isHeld?: boolean | undefined;
 };
 
 /** One host's slice of a state part: `bytes` bytes from offset `from`, at address `at`. `whole`: the part's size. */

@@ -95,7 +95,6 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
     },
   });
   const workers = (plan.cluster ? createClusterWorkerChannels : createLocalWorkerChannels)(actor);
-
   const account = createIdleAccount(actor);
   const { isPaused } = openPausing(actor.arena, plan.workers);
   /** Schedules and sends the next clock's work. Returns false if there is none. */
@@ -125,6 +124,7 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
   }
   function* run(): Generator<Step, void> {
     for (;;) {
+      if (control.isHeld()) yield wait(() => !control.isHeld());
       control.setActivity(thread, 'scheduling');
       const didSchedule = schedule();
       const [oldest] = inFlight;

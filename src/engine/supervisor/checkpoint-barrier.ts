@@ -138,13 +138,15 @@ export async function runWithCheckpoints(
         slices.map(({ at: _, ...header }) => header),
       );
       const all = headers.flat();
+      const keep = (content: Pick<Snapshot, 'parts' | 'filed'>) =>
+        hooks.onKept?.({ ...snapshot, ...content, ...(host.beginHold?.() && { isHeld: true }) });
       if (all.reduce((sum, { bytes }) => sum + bytes, 0) > (request.filedFrom ?? Infinity)) {
         await hooks.onFiling?.({ way: 'save', number: 0, parts: slices });
         const filed = Object.fromEntries(all.map(({ name, whole }) => [name, whole]));
-        if (rank === 0) hooks.onKept?.({ ...snapshot, parts: {}, filed });
+        if (rank === 0) keep({ parts: {}, filed });
       } else {
         const whole = await gatherParts({ comm, rank }, slices, { headers, u8: arena.u8 });
-        if (rank === 0) hooks.onKept?.({ ...snapshot, parts: whole });
+        if (rank === 0) keep({ parts: whole });
       }
       return first.rests ? snapshot : undefined;
     });

@@ -100,6 +100,8 @@ export type JobHost = Pick<
       | 'endEarly'
       | 'arrived'
       | 'keepState'
+      | 'holdAtState'
+      | 'beginHold'
       | 'endedBy'
       | 'report'
       | 'files'
@@ -367,6 +369,7 @@ export class Host {
    * @returns the reason why there will be no result; undefined if there will be one
    */
   endEarly(by: EarlyEnd): string | undefined {
+    this.#control.askHold(false);
     return this.#earlyEnd.request(by);
   }
 
@@ -378,6 +381,16 @@ export class Host {
   /** Asks for a snapshot after the current pass, if the run saves its state. */
   keepState(): void {
     this.#control.askState();
+  }
+
+  /** Makes the run wait after its next snapshot. If it is waiting already, it continues until the snapshot after that. */
+  holdAtState(): void {
+    if (!this.isEnding) this.#control.askHold(true);
+  }
+
+  /** For a snapshot that is taken between two runs. Returns true if the next run will wait. */
+  beginHold(): boolean {
+    return this.#control.beginHold();
   }
 
   /** The source of the request that ended a run early, if there was one. */

@@ -174,6 +174,11 @@ export function loadResumeInfo(
       const text = msg`resuming from the model in ${from}, as with --warm-start`;
       hooks.onEvent({ kind: 'facts', text });
     }
+    if (job.launch?.hasCheckpoint && opened?.states.length === 0) {
+      const what = msg`--checkpoint ${directory} is empty on the new rank 0, so the training starts over`;
+      const text = msg`${what}\nuse a folder that all hosts share, or s3://`;
+      hooks.onEvent({ kind: 'warning', text });
+    }
     const states = await broadcastStates(comm, localStates);
     const [defaults = {}] = await comm.allGather(
       localStates[0] ? extractDefaults(localStates[0].identity) : {},
@@ -333,7 +338,7 @@ type CheckpointContext = {
   /** The host's kernel variant. */
   readonly kernels: string;
   readonly hooks: JobHooks;
-  readonly host: Pick<JobHost, 'arena' | 'endedBy'>;
+  readonly host: Pick<JobHost, 'arena' | 'endedBy' | 'holdAtState'>;
   /** On rank 0: the identity of this training, in a form that can be compared with a saved one. */
   identify(saved?: Identity): Promise<Identity>;
 };
@@ -361,7 +366,7 @@ function verifySameTraining(
 function openWriter(
   directory: string,
   world: World,
-  { hooks, identify }: Pick<CheckpointContext, 'hooks' | 'identify'>,
+  { hooks, identify, host }: Omit<CheckpointContext, 'kernels'>,
 ) {
   let [failed, shouldAnnounce] = [false, false];
   const fail = (thrown: unknown) => {
@@ -371,17 +376,19 @@ function openWriter(
     if (!isKnown) hooks.onEvent({ kind: 'warning', text: message });
     failed = true;
   };
-  const writer = createWriter(async (snapshot, header) => {
+  const writer = createWriter(async ({ isHeld, ...snapshot }, header) => {
     try {
       const fullHeader = { ...header, identity: await identify() };
       await withStates(directory, { needsContent: false }, (folder) =>
         writeState(folder, fullHeader, snapshot),
       );
-      if (shouldAnnounce)
+      if (shouldAnnounce || isHeld)
         hooks.onEvent({ kind: 'facts', text: formatSavedNote(snapshot, directory) });
       shouldAnnounce = false;
+      if (isHeld) hooks.onPaused?.();
     } catch (thrown) {
       fail(thrown);
+      if (isHeld) host.holdAtState?.();
     }
   });
   return { writer, fail, announce: () => void (shouldAnnounce = true) };
@@ -396,7 +403,7 @@ export async function openCheckpoint(
   const { directory, everyMs } = job.checkpoint;
   const { world, states } = resumed;
   await verifySameTraining(resumed, identify, { directory, kernels, hooks });
-  const { writer, fail, announce } = openWriter(directory, world, { hooks, identify });
+  const { writer, fail, announce } = openWriter(directory, world, { hooks, identify, host });
   const files = createStateFiles(
     directory,
     { world, arena: host.arena },
@@ -419,7 +426,8 @@ export async function openCheckpoint(
       saveSnapshot(snapshot, of) {
         const partFiles = snapshot.filed && files.take();
         // Skips the state if its part files could not be written.
-        if (snapshot.filed && partFiles === undefined) return;
+        if (snapshot.filed && partFiles === undefined)
+          return snapshot.isHeld ? host.holdAtState?.() : undefined;
         cancelWarning();
         const written = new Date().toISOString();
         const launch = job.checkpoint.fresh ? job.launch?.id : undefined;

@@ -16,8 +16,8 @@ import { entryName, packCode } from './remote/bootstrap.ts';
 import { startRemoteRank } from './remote/remote-rank.ts';
 import type { RankEnd } from './monitor-machine.ts';
 
-/** Settings shared by all attempts of a launch. */
 export type AttemptSettings = {
+  /** Returns the process of a rank. */
   readonly start: RankStarter;
   readonly secret: Uint8Array;
   readonly insecure: boolean;
@@ -32,7 +32,7 @@ export type AttemptListener = {
   ended(rank: number, end: RankEnd): void;
 };
 
-type RankStarter = (rank: RankPlan, listener: RankListener) => RankProcess;
+export type RankStarter = (rank: RankPlan, listener: RankListener) => RankProcess;
 
 export type HostProgram = {
   readonly hostEntry: URL;
@@ -41,6 +41,9 @@ export type HostProgram = {
   /** The ssh command, split into arguments. */
   readonly ssh: readonly string[];
 };
+
+export const savesCheckpoints = (job: DistributedJob): boolean =>
+  job.command === 'train' && job.checkpoint !== undefined;
 
 /**
  * Returns a function that starts a rank's process, locally or over ssh. The code for remote hosts is packed only once.
@@ -55,6 +58,7 @@ export function createRankStarter(
     entry: entryName(hostEntry),
     cwd: process.cwd(),
     wantsWideTiles: wantsWideTiles(job.command === 'train' && gainsFromWideTiles(job)),
+    acceptsNotice: savesCheckpoints(job),
   };
   return (rank, listener) => {
     if (rank.ssh === undefined) return forkRank(startHost(), listener, 'a host process');
@@ -64,7 +68,7 @@ export function createRankStarter(
 
 type RankOutput = Extract<
   LauncherOutput,
-  { readonly kind: 'start' | 'sendJob' | 'sendStop' | 'sendKeep' | 'kill' | 'show' }
+  { readonly kind: 'start' | 'sendJob' | 'sendStop' | 'sendKeep' | 'sendPause' | 'kill' | 'show' }
 >;
 
 export class Attempt {
@@ -101,6 +105,8 @@ export class Attempt {
         return host?.send({ kind: 'stop', after: output.after });
       case 'sendKeep':
         return host?.send({ kind: 'keep' });
+      case 'sendPause':
+        return host?.send({ kind: 'pause' });
       case 'kill':
         return host?.kill();
       case 'show': {

@@ -101,15 +101,28 @@ class Requests {
     this.#isCheckpointRequested = true;
   };
 
-  readonly hooks: Pick<JobHooks, 'onCanEndEarly' | 'onCanCheckpoint'> = {
-    onCanEndEarly: (handler) => {
-      this.#end = handler;
-    },
-    onCanCheckpoint: (handler) => {
-      this.#checkpoint = handler;
-      if (this.#isCheckpointRequested) handler();
-    },
-  };
+  #pause: (() => void) | undefined;
+  readonly #send: (message: FromHost) => void;
+
+  constructor(send: (message: FromHost) => void) {
+    this.#send = send;
+  }
+
+  readonly hooks: Pick<JobHooks, 'onCanEndEarly' | 'onCanCheckpoint' | 'onCanPause' | 'onPaused'> =
+    {
+      onCanPause: (handler) => {
+        this.#pause = handler;
+        this.#send({ kind: 'loaded' });
+      },
+      onPaused: () => this.#send({ kind: 'paused', hasCheckpoint: true }),
+      onCanEndEarly: (handler) => {
+        this.#end = handler;
+      },
+      onCanCheckpoint: (handler) => {
+        this.#checkpoint = handler;
+        if (this.#isCheckpointRequested) handler();
+      },
+    };
 
   /** Asks for an end after the pass; returns the reason if the request is refused. */
   end(by: EarlyEnd): string | undefined {
@@ -119,6 +132,12 @@ class Requests {
   /** Asks for a checkpoint. */
   checkpoint(): void {
     this.#checkpoint();
+  }
+
+  /** Asks for a checkpoint, and to wait there. A job that is still reading its data has nothing to save. */
+  pause(): void {
+    if (this.#pause) this.#pause();
+    else this.#send({ kind: 'paused', hasCheckpoint: false });
   }
 }
 
@@ -131,6 +150,17 @@ function exitWithMonitor({ channel, exit, folder }: Omit<HostEnvironment, 'runJo
   channel.on('disconnect', lost);
   if (!channel.connected) lost();
   return channel.connected;
+}
+
+/** Tells the monitor that this process is ready, and from then on what happens to it besides its job. */
+function startReporting(
+  channel: HostEnvironment['channel'],
+  send: (message: FromHost) => void,
+): void {
+  watchTempFolders((path) => send({ kind: 'folder', path }));
+  channel.on('SIGTERM', () => send({ kind: 'notice' }));
+  setInterval(() => send({ kind: 'alive' }), limits.aliveMs).unref();
+  send({ kind: 'ready' });
 }
 
 /** Serves the monitor until the job has ended in any way. */
@@ -150,7 +180,7 @@ export function serveMonitor({ channel, exit, runJob, folder }: HostEnvironment)
     const fault = toFault(thrown, isInternalBug(thrown) ? 'ERR_INTERNAL' : defaultCode);
     end({ kind: 'fault', fault }, 1);
   };
-  const requests = new Requests();
+  const requests = new Requests(send);
   /** Asks the job to finish early with its current state. Returns whether it agrees. */
   const tryEndEarly = (by: EarlyEnd): boolean => {
     const refusal = requests.end(by);
@@ -190,6 +220,8 @@ export function serveMonitor({ channel, exit, runJob, folder }: HostEnvironment)
       if (message.after === undefined || !tryEndEarly(message.after)) stop();
     } else if (message.kind === 'keep') {
       requests.checkpoint();
+    } else if (message.kind === 'pause') {
+      requests.pause();
     } else if (message.kind === 'taken') {
       events.taken(1);
     } else if (!started && !abort.signal.aborted) {
@@ -198,9 +230,7 @@ export function serveMonitor({ channel, exit, runJob, folder }: HostEnvironment)
     }
   });
   if (!exitWithMonitor({ channel, exit, folder })) return;
-  watchTempFolders((path) => send({ kind: 'folder', path }));
   channel.on('uncaughtException', fail);
   channel.on('unhandledRejection', fail);
-  setInterval(() => send({ kind: 'alive' }), limits.aliveMs).unref();
-  send({ kind: 'ready' });
+  startReporting(channel, send);
 }

@@ -1,34 +1,36 @@
 // The launcher starts one host process per rank, locally or over ssh. Like the monitor of a single host, it owns the
 // terminal, the deadline and the exit code. This file decides nothing: it feeds every event to the state machine
-// (launcher-machine.ts), and executes the outputs.
+// (restart-machine.ts, or elastic-machine.ts), and executes the outputs.
 //
 //   terminal, timers ──▶ launch ──▶ machine
 //                         │ ▲
 //           job, stop     ▼ │    events, done | fault       (channel.ts)
 //                   host process × N
 //                     forked, or over ssh (remote/protocol.ts)
+import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { isLoopback } from '../../base/cluster-config.ts';
-import type { DistributedJob } from '../job.ts';
+import type { DistributedJob, JobEvent } from '../job.ts';
 import { Alarm } from './alarm.ts';
 import {
   Attempt,
   createRankStarter,
+  savesCheckpoints,
+  type RankStarter,
   type AttemptListener,
   type HostProgram,
   type AttemptSettings,
 } from './attempt.ts';
+import type { FromHost } from './channel.ts';
+import { ElasticMachine, type ElasticOutput } from './elastic-machine.ts';
 import type { LauncherInput } from './launcher-machine.ts';
-import { restrictPlan, usesSsh, type LaunchPlan } from './plan.ts';
+import { listHosts, restrictPlan, usesSsh, type LaunchPlan, type RankPlan } from './plan.ts';
 import type { Renderer } from './renderer.ts';
 import { deliverReport, type ReportTargets } from './reports.ts';
-import {
-  restartEvent,
-  RestartMachine,
-  type Restart,
-  type RestartOutput,
-} from './restart-machine.ts';
+import { restartEvent, resizeEvent, RestartMachine } from './restart-machine.ts';
 import { generateSecret } from './secret.ts';
+import { StandbyPool } from './standby.ts';
 import { listenToTerminal, type TerminalInput } from './terminal.ts';
 import { activities } from './verdicts.ts';
 import { WatcherNotifier, type Watcher } from './watcher.ts';
@@ -45,7 +47,8 @@ export type LaunchOptions = HostProgram & {
   /** If undefined, a new secret is generated. */
   readonly secret: Uint8Array | undefined;
   readonly insecure: boolean;
-  readonly joinTimeoutMs: number;
+  /** Default: limits.joinTimeoutMs; for an elastic run, see membership.ts. */
+  readonly joinTimeoutMs: number | undefined;
   /** Maximum number of restarts after a lost host. By default only a run with checkpoints or spares restarts. */
   readonly restartsMax: number | undefined;
   /** Feeds signals and ticks, until the returned function is called. Default: those of this process and its terminal. */
@@ -53,11 +56,27 @@ export type LaunchOptions = HostProgram & {
   readonly spread?: ReportTargets['spread'];
 };
 
-function createMachine({ plan, job, isCustomProgram, deadlineMs, restartsMax }: LaunchOptions) {
-  const hasCheckpoints = job.command === 'train' && job.checkpoint !== undefined;
-  return new RestartMachine({
-    hosts: [...plan.ranks, ...plan.spares].map(({ host }) => host),
+/** @throws ERR_CONFIG if the launch is elastic, and its job cannot move to other hosts */
+export function checkElasticJob({ minHosts }: LaunchPlan, job: DistributedJob): void {
+  if (minHosts === undefined || savesCheckpoints(job)) return;
+  const message =
+    job.command === 'train'
+      ? msg`--min-hosts needs --checkpoint, from which the run continues on other hosts\nset it to a folder that all hosts share, or to s3://bucket/state`
+      : msg`--min-hosts is for train: ${job.command} has no checkpoints\nuse --max-restarts or --spares to survive a lost host`;
+  throw new SystemError('ERR_CONFIG', message);
+}
+
+function createMachine(options: LaunchOptions): RestartMachine | ElasticMachine {
+  const { plan, job, isCustomProgram, deadlineMs, restartsMax, joinTimeoutMs } = options;
+  const { minHosts } = plan;
+  const [hosts, hasCheckpoints] = [listHosts(plan), savesCheckpoints(job)];
+  // A signal to the launcher's process group reaches its local hosts, too. Only an elastic run takes that for a notice.
+  const isPreemptible = ({ ssh }: RankPlan) =>
+    hasCheckpoints && (ssh !== undefined || minHosts !== undefined);
+  const config = {
+    hosts: hosts.map(({ host }) => host),
     spares: plan.spares.length,
+    preemptible: hosts.flatMap((host, member) => (isPreemptible(host) ? [member] : [])),
     port: plan.port,
     isCustomProgram,
     hasCheckpoints,
@@ -65,12 +84,15 @@ function createMachine({ plan, job, isCustomProgram, deadlineMs, restartsMax }: 
     deadlineMs,
     silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
     restartsMax: restartsMax ?? (hasCheckpoints || plan.spares.length ? limits.restartsDefault : 0),
-  });
+  };
+  return minHosts === undefined
+    ? new RestartMachine(config)
+    : new ElasticMachine({ ...config, hostsMin: minHosts, timeoutMs: joinTimeoutMs });
 }
 
 /** Settings shared by all attempts. */
-function createSettings(options: LaunchOptions, machine: RestartMachine): AttemptSettings {
-  const { plan, secret, insecure, joinTimeoutMs, renderer } = options;
+function createSettings(options: LaunchOptions, getThreadsMax: () => number): AttemptSettings {
+  const { plan, secret, insecure, joinTimeoutMs = limits.joinTimeoutMs, renderer } = options;
   // Links within this machine need no encryption, but processes are still authenticated.
   const isLocal = !usesSsh(plan) && isLoopback(plan.rankZeroHost);
   return {
@@ -78,7 +100,7 @@ function createSettings(options: LaunchOptions, machine: RestartMachine): Attemp
     secret: secret ?? generateSecret(),
     insecure: insecure || (secret === undefined && isLocal),
     joinTimeoutMs,
-    getThreadsMax: () => machine.threadsMax,
+    getThreadsMax,
     renderer,
     err: options.streams.err,
   };
@@ -89,77 +111,140 @@ const listenForInput = (
   feed: (input: TerminalInput) => void,
 ) => listen?.(feed) ?? listenToTerminal({ deadlineMs, out: streams.out }, feed);
 
+/** The processes and timers of a launch. */
+class Launcher {
+  readonly #options: LaunchOptions;
+  readonly #machine: RestartMachine | ElasticMachine;
+  readonly #settings: AttemptSettings;
+  readonly #notifier: WatcherNotifier;
+  readonly #grace = new Alarm(() => this.#feed({ kind: 'graceOver' }));
+  readonly #causeGrace = new Alarm(() => this.#feed({ kind: 'causeOver' }));
+  readonly #onExit: (code: number) => void;
+  /** Only in an elastic launch. */
+  readonly #standbys: StandbyPool | undefined;
+  #job: DistributedJob;
+  #attempt: Attempt | undefined;
+  /** The hosts of the latest attempt, as indices into all hosts. */
+  #members: readonly number[] = [];
+  #unlisten: (() => void) | undefined;
+
+  constructor(options: LaunchOptions, onExit: (code: number) => void) {
+    const { plan, job, watcher } = options;
+    const machine = createMachine(options);
+    [this.#options, this.#machine, this.#job, this.#onExit] = [options, machine, job, onExit];
+    this.#settings = createSettings(options, () => machine.threadsMax);
+    this.#notifier = new WatcherNotifier(watcher);
+    if (machine instanceof ElasticMachine) {
+      this.#standbys = new StandbyPool({
+        ...this.#settings,
+        hosts: listHosts(plan),
+        feed: (input) => machine.step(input).forEach((output) => this.#execute(output)),
+      });
+    } else this.#replaceAttempt(plan.ranks.map(({ rank }) => rank));
+  }
+
+  begin(): void {
+    this.#unlisten = listenForInput(this.#options, (input) => {
+      if (input.kind === 'tick') {
+        this.#attempt?.sendHeartbeat();
+        this.#standbys?.sendHeartbeat();
+        this.#options.renderer.tick();
+      }
+      this.#feed(input);
+    });
+    this.#feed({ kind: 'begin' });
+  }
+
+  #feed(input: LauncherInput): void {
+    for (const output of this.#machine.step(input)) this.#execute(output);
+  }
+
+  #onMessage(rank: number, message: FromHost): void {
+    const { launch: run } = this.#job;
+    if (message.kind === 'paused' && message.hasCheckpoint && run)
+      this.#job = { ...this.#job, launch: { ...run, hasCheckpoint: true } };
+    this.#notifier.onMessage(rank, message);
+    this.#feed({ kind: 'message', rank, message });
+  }
+
+  #releaseAttempt(): void {
+    this.#grace.clear();
+    this.#causeGrace.clear();
+    this.#attempt?.release();
+    this.#attempt = undefined;
+  }
+
+  #replaceAttempt(members: readonly number[]): void {
+    this.#releaseAttempt();
+    const start: RankStarter = (host, listener) =>
+      this.#standbys?.take(members[host.rank]!, listener) ?? this.#settings.start(host, listener);
+    const listener: AttemptListener = {
+      message: (rank, message) => this.#onMessage(rank, message),
+      ended: (rank, end) => this.#feed({ kind: 'exit', rank, end }),
+    };
+    const plan = restrictPlan(this.#options.plan, members);
+    this.#attempt = new Attempt(plan, this.#job, { ...this.#settings, start }, listener);
+    this.#members = members;
+  }
+
+  #announce(event: JobEvent): void {
+    this.#notifier.emit(event);
+    this.#options.renderer.show(event);
+  }
+
+  #execute(output: ElasticOutput): void {
+    const { plan, renderer, job, spread } = this.#options;
+    switch (output.kind) {
+      case 'start':
+      case 'sendJob':
+      case 'sendStop':
+      case 'sendKeep':
+      case 'sendPause':
+      case 'kill':
+      case 'show':
+        return this.#attempt?.execute(output);
+      case 'startCauseGrace':
+        return this.#causeGrace.set(limits.causeGraceMs);
+      case 'startGrace':
+        return this.#grace.set(output.ms ?? limits.killGraceMs);
+      case 'endGrace':
+        return this.#grace.clear();
+      case 'connect':
+      case 'disconnect':
+        return this.#standbys?.[output.kind](output.member);
+      case 'release':
+        return this.#releaseAttempt();
+      case 'restart': {
+        const { members, ...restart } = output;
+        this.#announce(restartEvent({ ...restart, hosts: members.length }));
+        return this.#replaceAttempt(members);
+      }
+      case 'resize': {
+        const names = listHosts(plan).map(({ host }) => host);
+        this.#announce(resizeEvent(names, this.#members, output.members));
+        return this.#replaceAttempt(output.members);
+      }
+      case 'note':
+        return this.#announce({ kind: 'facts', text: output.text });
+      case 'exit':
+        this.#unlisten?.();
+        this.#releaseAttempt();
+        this.#standbys?.release();
+        return void this.#notifier.end(output.code).then(() => this.#onExit(output.code));
+      case 'warn':
+      case 'result':
+      case 'remark':
+      case 'failure': {
+        const targets = { notifier: this.#notifier, renderer, job, spread };
+        return deliverReport({ ...targets, isReporter: true, prefix: () => '' }, output);
+      }
+    }
+  }
+}
+
 /**
  * Runs the job on all ranks, to its end. Resolves to the exit code; no process is left.
- * @throws ERR_CONFIG when the package for other hosts cannot be read; nothing was started then.
+ * Rejects with ERR_CONFIG when the package for other hosts cannot be read; nothing was started then.
  */
-export function launch(options: LaunchOptions): Promise<number> {
-  const { plan, renderer, job, spread } = options;
-  const machine = createMachine(options);
-  const settings = createSettings(options, machine);
-  const notifier = new WatcherNotifier(options.watcher);
-  const audience = { notifier, renderer, job, isReporter: true, prefix: () => '', spread };
-
-  return new Promise((resolve) => {
-    const listener: AttemptListener = {
-      message(rank, message) {
-        notifier.onMessage(rank, message);
-        feed({ kind: 'message', rank, message });
-      },
-      ended: (rank, end) => feed({ kind: 'exit', rank, end }),
-    };
-    let attempt = new Attempt(plan, job, settings, listener);
-    const grace = new Alarm(() => feed({ kind: 'graceOver' }));
-    const causeGrace = new Alarm(() => feed({ kind: 'causeOver' }));
-    const releaseAttempt = () => {
-      grace.clear();
-      causeGrace.clear();
-      attempt.release();
-    };
-    const restart = ({ members, ...event }: Restart) => {
-      releaseAttempt();
-      attempt = new Attempt(restrictPlan(plan, members), job, settings, listener);
-      const restarted = restartEvent({ ...event, hosts: members.length });
-      notifier.emit(restarted);
-      renderer.show(restarted);
-    };
-    const execute = (output: RestartOutput): void => {
-      switch (output.kind) {
-        case 'start':
-        case 'sendJob':
-        case 'sendStop':
-        case 'sendKeep':
-        case 'kill':
-        case 'show':
-          return attempt.execute(output);
-        case 'startCauseGrace':
-          return causeGrace.set(limits.causeGraceMs);
-        case 'startGrace':
-          return grace.set(output.ms ?? limits.killGraceMs);
-        case 'endGrace':
-          return grace.clear();
-        case 'restart':
-          return restart(output);
-        case 'exit':
-          unlisten();
-          releaseAttempt();
-          void notifier.end(output.code).then(() => resolve(output.code));
-          return;
-        case 'warn':
-        case 'result':
-        case 'remark':
-        case 'failure':
-          return deliverReport(audience, output);
-      }
-    };
-    const feed = (input: LauncherInput) => machine.step(input).forEach(execute);
-    const unlisten = listenForInput(options, (input) => {
-      if (input.kind === 'tick') {
-        attempt.sendHeartbeat();
-        renderer.tick();
-      }
-      feed(input);
-    });
-    feed({ kind: 'begin' });
-  });
-}
+export const launch = (options: LaunchOptions): Promise<number> =>
+  new Promise((resolve) => new Launcher(options, resolve).begin());

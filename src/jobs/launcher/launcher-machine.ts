@@ -13,6 +13,8 @@
 // SIGTERM, SIGHUP and the deadline let a training finish its pass. All hosts are asked. If they answer that they will
 // have a result, the run continues in the phase `ending`.
 //
+// To move a training to other hosts, `pause` asks rank 0 for a checkpoint. All hosts are stopped once it is saved.
+//
 // A cause is a host's own fault, or a host that ended or fell silent without a message. A host that only lost a peer is
 // a symptom: the machine then waits up to limits.causeGraceMs for the cause.
 import { assert } from '../../base/assert.ts';
@@ -29,6 +31,7 @@ import {
   formatEndingNote,
   formatModelStatus,
   orphanedFault,
+  createDeadlineVerdict,
   createFinalOutputs,
   createRemark,
   createSignalVerdict,
@@ -47,6 +50,8 @@ export type LauncherInput =
   | { readonly kind: 'message'; readonly rank: number; readonly message: FromHost }
   /** The process has ended, or failed to start. */
   | { readonly kind: 'exit'; readonly rank: number; readonly end: RankEnd }
+  /** End the run at its next checkpoint, so that it can continue on other hosts. */
+  | { readonly kind: 'pause' }
   | { readonly kind: 'causeOver' }
   | { readonly kind: 'graceOver' }
   | TerminalInput;
@@ -59,6 +64,7 @@ export type LauncherOutput =
   | { readonly kind: 'sendStop'; readonly rank: number; readonly after?: EarlyEnd }
   /** Ask for a checkpoint after the pass. */
   | { readonly kind: 'sendKeep'; readonly rank: number }
+  | { readonly kind: 'sendPause'; readonly rank: number }
   | { readonly kind: 'kill'; readonly rank: number }
   /** Send `causeOver` after limits.causeGraceMs. */
   | { readonly kind: 'startCauseGrace' }
@@ -120,6 +126,7 @@ export class LauncherMachine {
   #saved: string | undefined;
   /** Rank 0 has the complete result, and can save the model without the other hosts. */
   #isFinished = false;
+  #pause: 'asked' | 'reached' | undefined;
 
   constructor(config: LauncherConfig) {
     assert(config.hosts.length > 0, 'a run has hosts');
@@ -157,6 +164,8 @@ export class LauncherMachine {
         return this.#stop(createVerdict(orphanedFault(input.launcher)));
       case 'outputClosed':
         return this.#stop({ code: brokenPipeCode });
+      case 'pause':
+        return this.#askPause();
       case 'causeOver':
         return this.#phase === 'failing' ? this.#stop(undefined) : [];
       case 'graceOver':
@@ -178,6 +187,16 @@ export class LauncherMachine {
     return this.#isCancelled;
   }
 
+  /** True if the run was stopped at a pause, so that no finished pass is lost. */
+  get isPaused(): boolean {
+    return this.#pause === 'reached' && !this.#isCancelled;
+  }
+
+  /** True while the hosts work towards a result that needs all of them. */
+  get canPause(): boolean {
+    return (this.#phase === 'starting' || this.#phase === 'working') && !this.#isFinished;
+  }
+
   /** One line for tests and traces. */
   toString(): string {
     const states = this.#ranks.map(({ state }) => state).join(' ');
@@ -196,7 +215,11 @@ export class LauncherMachine {
     switch (message.kind) {
       case 'alive':
       case 'folder':
+      case 'loaded':
+      case 'notice':
         return [];
+      case 'paused':
+        return this.#onPaused();
       case 'ending':
         return this.#onEnding();
       case 'ready':
@@ -242,6 +265,7 @@ export class LauncherMachine {
         return [{ kind: 'show', rank, event }];
       case 'profile':
       case 'restart':
+      case 'resize':
         return [];
       case 'finished':
         return rank === 0 ? this.#onFinished() : [];
@@ -264,6 +288,20 @@ export class LauncherMachine {
     return rank === 0 && this.#phase !== 'closing' ? [{ kind: 'show', rank, event }] : [];
   }
 
+  #askPause(): Outputs {
+    if (!this.canPause || this.#pause !== undefined) return [];
+    this.#pause = 'asked';
+    const hasJob = this.#rankState(0).state === 'working';
+    return hasJob ? [{ kind: 'sendPause', rank: 0 }] : this.#onPaused();
+  }
+
+  #onPaused(): Outputs {
+    if (!this.canPause || this.#pause !== 'asked') return [];
+    this.#pause = 'reached';
+    const message = 'the run was paused to change its hosts';
+    return this.#stopFor(createVerdict({ code: 'ERR_ABORTED', message }));
+  }
+
   /** Rank 0 continues to its result, even if it was asked to stop because another host was lost. */
   #onFinished(): Outputs {
     this.#isFinished = true;
@@ -278,7 +316,7 @@ export class LauncherMachine {
     const code = resultExitCode(done);
     const early = this.#endRequest?.verdict.fault;
     const remark = early === undefined || code === 0 ? [] : [createRemark(early)];
-    this.#verdict = { code };
+    [this.#pause, this.#verdict] = [undefined, { code }];
     this.#phase = 'closing';
     // Stops only the hosts that have no job yet: they would wait for one. The other hosts end by themselves.
     const idle = this.#ranks.filter(({ state }) => state === 'starting' || state === 'ready');
@@ -350,7 +388,7 @@ export class LauncherMachine {
 
   #onSignal(name: StopSignal): Outputs {
     // The second Ctrl-C: the user does not want to wait.
-    if (this.#phase === 'closing') return this.#killAll();
+    if (this.#phase === 'closing' && this.#pause !== 'reached') return this.#killAll();
     const isImmediate = name === 'SIGINT' || this.#phase === 'ending';
     return this.#stop(this.#signalVerdict(name), isImmediate ? undefined : name);
   }
@@ -370,6 +408,10 @@ export class LauncherMachine {
 
   /** Handles an external request to stop. A run that is already failing keeps that failure as its verdict. */
   #stop(verdict: Verdict | undefined, after?: EarlyEnd): Outputs {
+    if (this.#pause === 'reached') {
+      // The hosts are stopping already, and now nothing follows them.
+      [this.#pause, this.#verdict] = [undefined, verdict];
+    }
     if (this.#phase === 'closing') return [];
     const effective = this.#symptom === undefined ? verdict : createVerdict(this.#symptom);
     assert(effective !== undefined, 'who stops a run says why');
@@ -450,13 +492,8 @@ export class LauncherMachine {
   }
 
   #deadlineVerdict(): Verdict {
-    const seconds = (this.#config.deadlineMs ?? 0) / 1000;
-    const what = msg`--deadline ${seconds} s passed ${this.#describeRun()}`;
     const remedy = this.#config.activity === undefined ? msg`decrease --max-iter` : 'add hosts';
-    return createVerdict({
-      code: 'ERR_DEADLINE',
-      message: msg`${what}\nincrease --deadline, or ${remedy}`,
-    });
+    return createDeadlineVerdict(this.#config.deadlineMs, this.#describeRun(), remedy);
   }
 
   /** The verdict on a host that ended without a message. */

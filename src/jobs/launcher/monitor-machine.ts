@@ -156,6 +156,9 @@ export class MonitorMachine {
     switch (message.kind) {
       case 'alive':
       case 'folder':
+      case 'loaded':
+      case 'paused':
+      case 'notice':
         return [];
       case 'ending':
         return this.#onEnding();

@@ -27,6 +27,8 @@ export type LaunchPlan = {
   /** Port of rank 0; 0 lets it choose one, like the other hosts. */
   readonly port: number;
   readonly portRange?: PortRange | undefined;
+  /** Set if the run is elastic: it needs only this many hosts. */
+  readonly minHosts?: number | undefined;
 };
 
 export type PlanOptions = {
@@ -36,12 +38,23 @@ export type PlanOptions = {
   readonly portRange?: PortRange | undefined;
   /** Number of spare hosts: the last ones of the list, which take no part at first. */
   readonly spares?: number | undefined;
+  readonly minHosts?: number | undefined;
 };
 
 const local = '127.0.0.1';
 
-/** N hosts on this machine. */
-export function planLocal(size: number, { threads, port, portRange }: PlanOptions): LaunchPlan {
+/** `size`: the number of hosts without the spares. @throws ERR_CONFIG */
+function checkMinHosts({ minHosts = 0, spares = 0 }: PlanOptions, size: number): void {
+  if (minHosts <= size) return;
+  const hosts = spares === 0 ? 'hosts' : 'hosts without the spares';
+  const rule = msg`--min-hosts must be at most the number of ${hosts}, ${size}, got ${minHosts}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\nlower it, or add hosts`);
+}
+
+/** N hosts on this machine. @throws ERR_CONFIG */
+export function planLocal(size: number, options: PlanOptions): LaunchPlan {
+  const { threads, port, portRange, minHosts } = options;
+  checkMinHosts(options, size);
   const ranks = Array.from({ length: size }, (_, rank) => ({
     rank,
     host: 'localhost',
@@ -49,7 +62,7 @@ export function planLocal(size: number, { threads, port, portRange }: PlanOption
     threads,
     localRanks: size,
   }));
-  return { ranks, spares: [], rankZeroHost: local, port: port ?? 0, portRange };
+  return { ranks, spares: [], rankZeroHost: local, port: port ?? 0, portRange, minHosts };
 }
 
 /**
@@ -59,12 +72,14 @@ export function planLocal(size: number, { threads, port, portRange }: PlanOption
 export function planHosts(
   hosts: readonly HostSpec[],
   hostname: string,
-  { threads, port, portRange, spares = 0 }: PlanOptions,
+  options: PlanOptions,
 ): LaunchPlan {
+  const { threads, port, portRange, spares = 0, minHosts } = options;
   if (spares >= hosts.length) {
     const rule = msg`--spares ${spares} leaves no active host: only ${hosts.length} are listed`;
     throw new SystemError('ERR_CONFIG', msg`${rule}\nlist more hosts, or use fewer spares`);
   }
+  checkMinHosts(options, hosts.length - spares);
   const localNames = ['localhost', local, '::1', hostname];
   const ranks = hosts.map((spec, rank): RankPlan => {
     const { name, slots } = spec;
@@ -90,12 +105,13 @@ export function planHosts(
   const rankZeroHost = isAllLocal || first === 'localhost' ? local : first;
   const all = { ranks, spares: [], rankZeroHost, port: port ?? hosts[0]?.port ?? 0, portRange };
   const members = ranks.slice(0, ranks.length - spares).map(({ rank }) => rank);
-  return { ...restrictPlan(all, members), spares: ranks.slice(members.length) };
+  return { ...restrictPlan(all, members), spares: ranks.slice(members.length), minHosts };
 }
 
-/** The launch reduced to these hosts, renumbered from 0. */
+/** The launch reduced to these hosts, renumbered from 0 in this order. */
 export function restrictPlan(plan: LaunchPlan, members: readonly number[]): LaunchPlan {
-  const remaining = [...plan.ranks, ...plan.spares].filter(({ rank }) => members.includes(rank));
+  const all = listHosts(plan);
+  const remaining = members.map((member) => all[member]!);
   const ranks = remaining.map((member, rank) => {
     const localRanks = remaining.filter(
       ({ host, ssh }) => host === member.host && ssh === member.ssh,
@@ -107,9 +123,15 @@ export function restrictPlan(plan: LaunchPlan, members: readonly number[]): Laun
   return { ...plan, ranks, rankZeroHost };
 }
 
+/** All hosts of a launch, the spares last. */
+export const listHosts = ({ ranks, spares }: LaunchPlan): readonly RankPlan[] => [
+  ...ranks,
+  ...spares,
+];
+
 /** True if a host or a spare is started over ssh. */
-export const usesSsh = ({ ranks, spares }: LaunchPlan): boolean =>
-  [...ranks, ...spares].some(({ ssh }) => ssh !== undefined);
+export const usesSsh = (plan: LaunchPlan): boolean =>
+  listHosts(plan).some(({ ssh }) => ssh !== undefined);
 
 /** Number of threads for a rank on a machine with `cores` cores. */
 export function countRankThreads({ threads, localRanks }: RankPlan, cores: number): number {
@@ -119,7 +141,7 @@ export function countRankThreads({ threads, localRanks }: RankPlan, cores: numbe
 
 /** Output of --dry-run. `formatCommand` gives the command line of a rank, ready for a shell. */
 export function formatPlan(
-  { ranks, spares, rankZeroHost, port, portRange }: LaunchPlan,
+  { ranks, spares, rankZeroHost, port, portRange, minHosts }: LaunchPlan,
   job: string,
   formatCommand: (rank: RankPlan) => string,
 ): string {
@@ -134,5 +156,6 @@ export function formatPlan(
   const ports = portRange ? `ports: the first free one of ${formatPortRange(portRange)}\n` : '';
   const names = spares.map(({ host }) => host).join(', ');
   const waiting = spares.length === 0 ? '' : `spare: ${names}\n`;
-  return `${size}${meet}\n${ports}job: ${job}\n${lines.join('')}${waiting}`;
+  const elastic = minHosts === undefined ? '' : `elastic: runs while at least ${minHosts} are up\n`;
+  return `${size}${meet}\n${elastic}${ports}job: ${job}\n${lines.join('')}${waiting}`;
 }

@@ -8,6 +8,9 @@
 // tries the absent hosts again, up to the original number of hosts. If a process fails by itself twice, on the same
 // host at the same clock, a restart will not help, and the run ends. Hosts that fill their memory restart on fewer
 // threads, which does not count as a restart.
+//
+// Nor does a notice, by which a host announces its shutdown: the attempt pauses at a checkpoint, and the next one goes
+// without that host.
 import { assert } from '../../base/assert.ts';
 import type { Fault } from '../../base/errors.ts';
 import { msg, splitLines } from '../../base/message.ts';
@@ -24,9 +27,11 @@ export type RestartConfig = LauncherConfig & {
   readonly spares: number;
   /** Attempts after the first one. */
   readonly restartsMax: number;
+  /** The hosts whose SIGTERM is a notice, as indices into `hosts`. Default: none. */
+  readonly preemptible?: readonly number[];
 };
 
-export type Restart = {
+type Restart = {
   /** The hosts of the next attempt by rank, as indices into `hosts` of the config. */
   readonly members: readonly number[];
   /** Number of the restart, from 1. It is 0 while spares only replace hosts that never started. */
@@ -39,7 +44,26 @@ export type Restart = {
 export type RestartOutput =
   | LauncherOutput
   /** All processes are gone; later events and all ranks belong to the next attempt. */
-  | ({ readonly kind: 'restart' } & Restart);
+  | ({ readonly kind: 'restart' } & Restart)
+  /** The same after a pause or a notice. */
+  | { readonly kind: 'resize'; readonly members: readonly number[] };
+
+/** `before`, `after`: the hosts of two attempts, as indices into `names`. */
+export function resizeEvent(
+  names: readonly string[],
+  before: readonly number[],
+  after: readonly number[],
+): Extract<JobEvent, { kind: 'resize' }> {
+  const listMissing = (members: readonly number[], others: readonly number[]) =>
+    members.filter((member) => !others.includes(member)).map((member) => names[member]!);
+  const [joined, left] = [listMissing(after, before), listMissing(before, after)];
+  const changes = Object.entries({ joined, left })
+    .filter(([, hosts]) => hosts.length > 0)
+    .map(([verb, hosts]) => `; ${hosts.join(', ')} ${verb}`);
+  const verb = before.length === 0 ? 'starting' : 'continuing';
+  const text = `${verb} on ${after.length} of ${names.length} hosts${changes.join('')}`;
+  return { kind: 'resize', hosts: after.length, joined, left, text };
+}
 
 export function restartEvent({
   fault,
@@ -71,6 +95,9 @@ export class RestartMachine {
   #restarts = 0;
   #threadsMax = Infinity;
   #lastFault: FaultLocation | undefined;
+  /** Hosts of the current attempt that have given notice. */
+  #leaving: readonly number[] = [];
+  #hasResized = false;
 
   constructor(config: RestartConfig) {
     this.#config = config;
@@ -80,6 +107,8 @@ export class RestartMachine {
   }
 
   step(input: LauncherInput): readonly RestartOutput[] {
+    const isNotice = input.kind === 'message' && input.message.kind === 'notice';
+    if (isNotice) return this.#onNotice(input.rank);
     const outputs = this.#attempt.step(input).map((output) => this.#addRestartCount(output));
     const failure = outputs.at(-2);
     if (outputs.at(-1)?.kind !== 'exit' || failure?.kind !== 'failure') return outputs;
@@ -89,6 +118,37 @@ export class RestartMachine {
     if (typeof next !== 'string') return [...earlier, ...next];
     const annotated = { ...fault, message: msg`${fault.message}${next}` };
     return [...earlier, { ...failure, fault: annotated }, { kind: 'exit', code: exitCode }];
+  }
+
+  /** Begins the next attempt on these hosts, in place of those that this machine has chosen. */
+  beginOn(members: readonly number[]): readonly RestartOutput[] {
+    [this.#members, this.#unreachable] = [members, []];
+    return this.#begin();
+  }
+
+  #begin(): readonly RestartOutput[] {
+    this.#leaving = [];
+    this.#attempt = this.#createAttempt();
+    return this.#attempt.step({ kind: 'begin' });
+  }
+
+  #onNotice(rank: number): readonly RestartOutput[] {
+    const { hosts, preemptible = [] } = this.#config;
+    const member = this.#members[rank]!;
+    if (!preemptible.includes(member) || this.#leaving.includes(member)) return [];
+    this.#leaving = [...this.#leaving, member];
+    if (!this.canPause) return [];
+    const text = `rank ${rank} (${hosts[member]}) received SIGTERM: it leaves at the next checkpoint`;
+    return [{ kind: 'warn', text }, ...this.#attempt.step({ kind: 'pause' })];
+  }
+
+  /** Continues without the hosts that have given notice. If no other host is left, they are tried again. */
+  #resize(): readonly RestartOutput[] {
+    this.#hasResized = true;
+    this.#unreachable = [...this.#unreachable, ...this.#leaving];
+    if (this.#availableMembers().length === 0) this.#unreachable = [];
+    this.#members = this.#availableMembers();
+    return [{ kind: 'resize', members: this.#members }, ...this.#begin()];
   }
 
   /** The hosts of the next attempt: as many as at the start, if enough are left. */
@@ -111,6 +171,10 @@ export class RestartMachine {
     return this.#threadsMax;
   }
 
+  get canPause(): boolean {
+    return this.#attempt.canPause;
+  }
+
   /** One line for tests and traces. */
   toString(): string {
     return `restart ${this.#restarts} hosts ${this.#members.join()}: ${this.#attempt.toString()}`;
@@ -127,7 +191,10 @@ export class RestartMachine {
   /** Returns the outputs that start the next attempt or, if the run ends, a text to append to its error message. */
   #next(fault: Fault): readonly RestartOutput[] | string {
     const { restartsMax } = this.#config;
-    const { loss, isCancelled } = this.#attempt;
+    const { loss, isCancelled, isPaused } = this.#attempt;
+    // A host that has given notice may be gone before the checkpoint is saved.
+    if (isPaused || (loss && fault.code === 'ERR_PEER_LOST' && this.#leaving.length > 0))
+      return this.#resize();
     const { threads = Infinity } = fault;
     if (threads < this.#threadsMax && !isCancelled) {
       this.#threadsMax = threads;
@@ -158,9 +225,8 @@ export class RestartMachine {
 
   #restart(fault: Fault): readonly RestartOutput[] {
     const { restartsMax } = this.#config;
-    this.#attempt = this.#createAttempt();
     const restart = { members: this.#members, restart: this.#restarts, restartsMax, fault };
-    return [{ kind: 'restart', ...restart }, ...this.#attempt.step({ kind: 'begin' })];
+    return [{ kind: 'restart', ...restart }, ...this.#begin()];
   }
 
   /** Drops a host that failed to start. This does not count as a restart. False if the run needs the host. */
@@ -170,7 +236,8 @@ export class RestartMachine {
     this.#unreachable = [...before, member];
     const members = this.#availableMembers();
     // The first attempt needs the full number of hosts. After a restart, one is enough.
-    const isEnough = members.length >= (this.#lastFault === undefined ? this.#size : 1);
+    const isFirst = this.#lastFault === undefined && !this.#hasResized;
+    const isEnough = members.length >= (isFirst ? this.#size : 1);
     if (isEnough) this.#members = members;
     else this.#unreachable = before;
     return isEnough;

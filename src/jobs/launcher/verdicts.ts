@@ -1,6 +1,6 @@
 // Messages about a run that ends early, shared by the monitor of one host process and the launcher of several.
 import { exitCodeOf, type Fault } from '../../base/errors.ts';
-import { editText, msg, splitLines } from '../../base/message.ts';
+import { editText, msg, splitLines, type Message } from '../../base/message.ts';
 import { earlyEndCodes, stopSignals } from '../../base/signals.ts';
 import type { EarlyEnd, StopSignal, WarningSignal } from '../../base/signals.ts';
 import type { Job, JobDone } from '../job.ts';
@@ -27,6 +27,17 @@ export const createVerdict = (fault: Fault): Verdict => ({ code: exitCodeOf(faul
 export function createSignalVerdict(name: StopSignal, where: string): Verdict {
   const message = `stopped by ${name} ${where}`;
   return { code: 128 + stopSignals[name], fault: { code: 'ERR_ABORTED', message } };
+}
+
+/** `where`: as for a signal. `remedy`: what helps besides more time. */
+export function createDeadlineVerdict(
+  deadlineMs: number | undefined,
+  where: string,
+  remedy: Message,
+): Verdict {
+  const what = msg`--deadline ${(deadlineMs ?? 0) / 1000} s passed ${where}`;
+  const message = msg`${what}\nincrease --deadline, or ${remedy}`;
+  return createVerdict({ code: 'ERR_DEADLINE', message });
 }
 
 /**

@@ -30,19 +30,24 @@ export async function openSearchCheckpoint(
   const resume = run.resume?.state as SearchState | undefined;
   let [state, trials] = [resume, run.resume?.clock ?? 0];
   let timer: NodeJS.Timeout | undefined;
+  let isHeld = false;
   const write = () => {
     clearTimeout(timer);
     timer = undefined;
-    if (state) run.keep({ clock: trials, partitions: 1, hosts: 1, state, parts: {} });
+    if (state) run.keep({ clock: trials, partitions: 1, hosts: 1, state, parts: {}, isHeld });
   };
   hooks.onCanCheckpoint?.(() => {
     checkpoint.announce();
     write();
   });
+  // Only the end of a trial pauses the job, so a refit is never interrupted.
+  let isPauseAsked = false;
+  hooks.onCanPause?.(() => void (isPauseAsked = true));
   return {
     resume,
     save(latest) {
-      [state, trials] = [latest, trials + 1];
+      [state, trials, isHeld] = [latest, trials + 1, isPauseAsked];
+      if (isHeld) return write();
       timer ??= setTimeout(write, Math.min(checkpointer.everyMs, trials * intervalMsPerTrial));
     },
     end(isComplete) {

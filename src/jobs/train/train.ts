@@ -54,6 +54,10 @@ async function maybeOpenCheckpoint(
     opened.announce();
     host.keepState?.();
   });
+  hooks.onCanPause?.(() => {
+    host.holdAtState?.();
+    host.keepState?.();
+  });
   return opened;
 }
 

@@ -18,6 +18,7 @@ const fields: Readonly<Record<LogLine['kind'], Readonly<Record<string, string>>>
   log: { rank: 'number', line: 'string' },
   facts: { rank: 'number', text: 'string' },
   rebalance: { rank: 'number', text: 'string' },
+  resize: { rank: 'number', text: 'string' },
   restart: { rank: 'number', restart: 'number', text: 'string' },
   warning: { rank: 'number', text: 'string' },
   progress: { rank: 'number', clock: 'number', values: 'object' },

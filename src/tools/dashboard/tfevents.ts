@@ -101,6 +101,7 @@ export class EventRecords {
       }
       case 'facts':
       case 'rebalance':
+      case 'resize':
       case 'fault':
       case 'load':
       case 'log':

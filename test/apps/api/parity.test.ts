@@ -119,6 +119,7 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     insecure: 'insecure',
     'max-restarts': 'maxRestarts',
     spares: 'spares',
+    'min-hosts': 'minHosts',
     'join-timeout': 'joinTimeout',
     ssh: 'ssh',
   }),

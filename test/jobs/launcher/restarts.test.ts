@@ -24,6 +24,7 @@ function open(restartsMax = 3, spares = 0) {
   const machine = new RestartMachine({
     hosts: ['a', 'b', 'c', 'd', 'e'].slice(0, 3 + spares),
     spares,
+    preemptible: [1, 2],
     port: 0,
     deadlineMs: undefined,
     silentTicksMax: 3,
@@ -197,6 +198,52 @@ test('restarts: out-of-memory hosts restart while the thread count keeps decreas
     assert.is(run.machine.threadsMax, threads);
   }
   assert.match(findFailure(fill(16)), /full/);
+});
+
+const readResize = ([resize]: readonly RestartOutput[]) =>
+  resize?.kind === 'resize' && resize.members;
+
+test('notice: the run pauses at a checkpoint, and a spare takes over without a restart', () => {
+  const run = open(0, 1);
+  run.work(3, 12);
+  assert.is(kinds(run.say(0, { kind: 'notice' })), '', 'a local host');
+  assert.is(kinds(run.say(1, { kind: 'notice' })), 'warn sendPause');
+  assert.is(kinds(run.say(1, { kind: 'notice' })), '', 'agent and host both report it');
+  assert.match(kinds(run.say(0, { kind: 'paused', hasCheckpoint: true })), /^sendStop/);
+  assert.equal(readResize(run.lose(3, 0)), [0, 2, 3]);
+  run.work(3, 13);
+  assert.equal(run.say(0, { kind: 'done', done })[0], { kind: 'result', done });
+});
+
+test('notice: a host that is gone before the checkpoint is no restart either', () => {
+  const run = open(0);
+  run.work(3, 12);
+  run.say(2, { kind: 'notice' });
+  assert.equal(readResize(run.lose(3, 2)), [0, 1]);
+});
+
+test('notice: a signal or the deadline during the pause ends the run with its own exit code', () => {
+  for (const [input, code] of [
+    [{ kind: 'signal', name: 'SIGTERM' }, 143],
+    [{ kind: 'deadline' }, 124],
+  ] as const) {
+    for (const isPausedFirst of [true, false]) {
+      const run = open();
+      run.work(3, 12);
+      run.say(1, { kind: 'notice' });
+      if (!isPausedFirst) run.machine.step(input);
+      run.say(0, { kind: 'paused', hasCheckpoint: true });
+      if (isPausedFirst) run.machine.step(input);
+      assert.equal(run.lose(3, 0).at(-1), { kind: 'exit', code });
+    }
+  }
+});
+
+test('notice: a finished training is not paused', () => {
+  const run = open();
+  run.work(3, 12);
+  run.say(0, { kind: 'event', event: { kind: 'finished' } });
+  assert.is(kinds(run.say(1, { kind: 'notice' })), '');
 });
 
 test.run();

@@ -12,7 +12,7 @@ import type { Watcher } from '../../../jobs/launcher/watcher.ts';
 import { guardJob, guardMonitoredJob } from '../../../jobs/guard/output-guard.ts';
 import { trainJob } from '../../../jobs/train/train.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
-import { exitCodeOf, toFault } from '../../../base/errors.ts';
+import { configError, exitCodeOf, toFault } from '../../../base/errors.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import { callOption, withCallbacks } from '../hosts/callbacks.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
@@ -66,6 +66,7 @@ async function trainOnThreads(request: TrainCallOptions, { job, hooks }: Run): P
 }
 
 async function trainHere(request: TrainCallOptions, run: Run): Promise<TrainDone> {
+  if (request.minHosts !== undefined) throw configError('minHosts needs hosts', request.hosts);
   if (request.log === undefined) return trainOnThreads(request, run);
   const { job, hooks } = run;
   const watcher = await openLog(request.log, run, [{ rank: 0, host: hostname() }]);

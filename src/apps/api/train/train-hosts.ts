@@ -12,7 +12,7 @@ import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
 import { gainsFromWideTiles } from '../../../jobs/host/dense.ts';
 import { forkHost } from '../../../jobs/launcher/fork-host.ts';
 import { parseHostList } from '../../../jobs/launcher/hosts.ts';
-import { launch, type LaunchOptions } from '../../../jobs/launcher/launch.ts';
+import { checkElasticJob, launch, type LaunchOptions } from '../../../jobs/launcher/launch.ts';
 import { planHosts, planLocal, usesSsh, type LaunchPlan } from '../../../jobs/launcher/plan.ts';
 import { splitShellWords } from '../../../jobs/launcher/remote/ssh.ts';
 import { readSecret } from '../../../jobs/launcher/secret.ts';
@@ -22,10 +22,10 @@ import type { TrainCallOptions } from './train-options.ts';
 
 /** @throws ERR_CONFIG for invalid hosts */
 export function planLaunch(options: TrainCallOptions): LaunchPlan {
-  const { hosts, threads, port, spares } = options;
-  const portRange = parsePortRange(options.portRange);
+  const { hosts, threads, port, spares, minHosts } = options;
+  const shared = { threads, port, portRange: parsePortRange(options.portRange), minHosts };
   if (Array.isArray(hosts) && hosts.length > 0) {
-    return planHosts(parseHostList(hosts.join()), hostname(), { threads, port, portRange, spares });
+    return planHosts(parseHostList(hosts.join()), hostname(), { ...shared, spares });
   }
   if (
     typeof hosts !== 'number' ||
@@ -39,7 +39,7 @@ export function planLaunch(options: TrainCallOptions): LaunchPlan {
     );
   }
   if (spares !== undefined) throw configError('spares needs hosts with names', hosts);
-  return planLocal(hosts, { threads, port, portRange });
+  return planLocal(hosts, shared);
 }
 
 /** Feeds the launcher its ticks, and an interrupt when `signal` fires. */
@@ -70,6 +70,7 @@ export async function trainOnHosts(
   const { ssh = 'ssh', secret, insecure = false, maxRestarts, joinTimeout } = options;
   const aborted = new SystemError('ERR_ABORTED', 'the run was stopped before it finished');
   if (signal.aborted) throw aborted;
+  checkElasticJob(plan, job);
   const hostEntry = requirePackageFile('./host-actor.cjs');
   const secretFile = secret === undefined ? undefined : readSecret(secret);
   if (secretFile?.warning !== undefined) onEvent({ kind: 'warning', text: secretFile.warning });
@@ -98,7 +99,7 @@ export async function trainOnHosts(
     secret: secretFile?.secret,
     insecure,
     restartsMax: maxRestarts,
-    joinTimeoutMs: joinTimeout === undefined ? limits.joinTimeoutMs : joinTimeout * 1000,
+    joinTimeoutMs: joinTimeout && joinTimeout * 1000,
   });
   if (end.done?.command === 'train') return end.done.result;
   throw signal.aborted || end.fault === undefined ? aborted : fromFault(end.fault);

@@ -55,6 +55,7 @@ const rules: readonly OptionSpec[] = Object.entries({
   port: integer('', { min: 1, max: 65535 }),
   maxRestarts: integer('', { min: 0, max: 1000 }),
   spares: integer('', { min: 0, max: limits.hostsMax - 1 }),
+  minHosts: integer('', { min: 1, max: limits.hostsMax }),
   joinTimeout: seconds,
   linkRate: number('', { above: 0 }),
   sendOrder: choice('', ['magnitude', 'random', 'first']),

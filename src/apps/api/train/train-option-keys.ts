@@ -58,6 +58,7 @@ const clusterKeys: OptionKeys<ClusterOptions> = {
   insecure: 'boolean',
   maxRestarts: true,
   spares: true,
+  minHosts: true,
   joinTimeout: true,
   linkRate: true,
   sendEarly: true,

@@ -77,6 +77,8 @@ export type ClusterOptions = {
   readonly maxRestarts?: number;
   /** Number of hosts at the end of `hosts` that stand by to replace lost ones. */
   readonly spares?: number;
+  /** Trains while at least this many of `hosts` are up, and takes in the others as they come. Needs `checkpoint`. */
+  readonly minHosts?: number;
   /** Seconds that hosts wait for each other at the start. */
   readonly joinTimeout?: number;
   /** Bandwidth limit of each link, in megabits per second. Default: none. */

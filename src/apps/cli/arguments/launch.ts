@@ -72,6 +72,10 @@ const options = {
     min: 0,
     max: limits.hostsMax - 1,
   }),
+  minHosts: integer(
+    'train while at least N hosts are up, and take in the others as they come; needs --checkpoint',
+    { defaultText: 'all hosts are needed to start', min: 1, max: limits.hostsMax },
+  ),
   joinTimeout,
   ...watchOptions,
   ssh: text('the ssh command, with its options', { placeholder: 'COMMAND', defaultText: 'ssh' }),
@@ -170,10 +174,18 @@ export const launch = defineWrapperCommand({
   otherwise: `${example}; other commands run on one machine, without launch`,
   read({ options: values, given }, wrapped, line) {
     checkDistributable(wrapped.job);
-    const { port, secret, insecure, ssh = 'ssh', dryRun, maxRestarts, spares } = values;
+    const { port, secret, insecure, ssh = 'ssh', dryRun, maxRestarts, spares, minHosts } = values;
     const hosts = parseHostSource(values, given, wrapped);
     if (spares !== undefined && hosts.kind !== 'list' && hosts.kind !== 'file') {
       throw usageError('--spares needs named hosts', 'give -H a,b,c or --hosts FILE');
+    }
+    if (minHosts !== undefined && hosts.kind === 'kubernetes') {
+      const rule =
+        '--min-hosts cannot be combined with --kubernetes: a Job has a fixed number of pods';
+      throw usageError(
+        rule,
+        'leave it out; with --checkpoint, the Job replaces lost pods and resumes',
+      );
     }
     const joinTimeoutMs = secondsToMs(given['join-timeout']) ?? wrapped.join?.joinTimeoutMs;
     const watch = { ...wrapped.watch, ...parseWatchOptions(given).watch };
@@ -200,6 +212,7 @@ export const launch = defineWrapperCommand({
         dryRun,
         maxRestarts,
         spares,
+        minHosts,
         line,
       },
       wrapped: {

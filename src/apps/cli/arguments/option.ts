@@ -110,4 +110,6 @@ export const commonOptions = toOptionList({
 export const unsupportedOptions: Readonly<Record<string, string>> = {
   slurm: 'under srun, perpetuum train joins the other ranks automatically',
   kubernetes: 'perpetuum launch --kubernetes N -- train … prints a manifest',
+  'min-hosts':
+    'it is an option of perpetuum launch, before --; srun, mpirun and torchrun start a fixed number of hosts',
 };

@@ -94,6 +94,8 @@ export type Launch = {
   readonly maxRestarts?: number | undefined;
   /** Number of spare hosts: the last ones of the list, which replace lost ones. */
   readonly spares?: number | undefined;
+  /** Set if the run is elastic: it needs only this many hosts. */
+  readonly minHosts?: number | undefined;
   /** The unchanged arguments of the command after `--`. */
   readonly line: readonly string[];
 };

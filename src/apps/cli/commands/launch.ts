@@ -7,10 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { SystemError, type Fault } from '../../../base/errors.ts';
 import { msg, splitLines, type Message } from '../../../base/message.ts';
 import { defaultThreads } from '../../../base/threads.ts';
-import { limits } from '../../../base/limits.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import { parseHostFile, parseHostList } from '../../../jobs/launcher/hosts.ts';
-import { launch } from '../../../jobs/launcher/launch.ts';
+import { checkElasticJob, launch } from '../../../jobs/launcher/launch.ts';
 import {
   planHosts,
   planLocal,
@@ -45,7 +44,7 @@ function createPlan(
   {
     hosts,
     ...options
-  }: Pick<Launch, 'port' | 'portRange' | 'spares'> & { readonly hosts: LaunchedHosts },
+  }: Pick<Launch, 'port' | 'portRange' | 'spares' | 'minHosts'> & { readonly hosts: LaunchedHosts },
   threads: number | undefined,
 ): LaunchPlan {
   switch (hosts.kind) {
@@ -145,6 +144,7 @@ export async function runLaunch(
     return 0;
   }
   const plan = createPlan({ ...options, hosts: hostSource }, threads);
+  checkElasticJob(plan, wrapped.job);
   const ssh = splitShellWords(options.ssh);
   warn(listWarnings(request, { size: plan.ranks.length, usesSsh: usesSsh(plan) }));
   if (options.dryRun) {
@@ -167,7 +167,7 @@ export async function runLaunch(
     secret: secretFile?.secret,
     insecure: options.insecure,
     restartsMax: options.maxRestarts,
-    joinTimeoutMs: wrapped.join?.joinTimeoutMs ?? limits.joinTimeoutMs,
+    joinTimeoutMs: wrapped.join?.joinTimeoutMs,
   });
 }
 

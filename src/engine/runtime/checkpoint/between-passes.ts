@@ -136,6 +136,7 @@ export function createPassCheckpointer(actor: ProgramActorContext) {
         return;
       }
       yield wait(() => others.every((worker) => control.clock(worker) >= first));
+      if (control.isHeld()) yield wait(() => !control.isHeld());
       checkpointer?.restore();
       yield* restoreFromFiles(actor);
       control.setMet(first);
@@ -146,6 +147,7 @@ export function createPassCheckpointer(actor: ProgramActorContext) {
       yield wait(() => control.minClock() >= clock);
       assert(plan.tables.length === plan.planned, 'programs that are kept create no tables');
       checkpointer?.passed(() => ({ clock, pass: clock / pass, state: null, parts }));
+      if (control.isHeld()) yield wait(() => !control.isHeld());
       if (thread === 0) control.setMet(clock);
       yield wait(() => control.met() >= clock);
     },

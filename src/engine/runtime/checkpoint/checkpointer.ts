@@ -116,6 +116,7 @@ export function createCheckpointer(actor: ProgramActorContext) {
         ...rest,
         partitions: plan.partitions,
         hosts,
+        ...(isEnabled && control.beginHold() && { isHeld: true }),
         state: structuredClone(state),
         parts: {
           ...copyParts(arena, regions, { ...parts, ...partitionParts }),

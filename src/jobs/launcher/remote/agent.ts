@@ -18,6 +18,8 @@ export type AgentEnvironment = AgentBoot & {
   readonly output: NodeJS.WriteStream;
   /** Ends this process. */
   readonly exit: (code: number) => void;
+  /** Calls `handler` on SIGTERM, which then no longer ends this process. */
+  readonly catchTermination: (handler: () => void) => void;
 };
 
 type HostListener = {
@@ -62,7 +64,8 @@ function startHost(
   return host;
 }
 
-export function serveAgent({ folder, rest, input, output, exit }: AgentEnvironment): void {
+export function serveAgent(environment: AgentEnvironment): void {
+  const { folder, rest, input, output, exit, catchTermination } = environment;
   const frames = new FrameReader();
   let host: ChildProcess | undefined;
   let ended = false;
@@ -86,8 +89,10 @@ export function serveAgent({ folder, rest, input, output, exit }: AgentEnvironme
   };
   const onMessage = (message: ToAgent) => {
     silentTicks = 0;
-    if (message.kind === 'start') host = startHost(folder, message, { send, finish });
-    else if (message.kind !== 'beat' && host?.connected) host.send(message, () => undefined);
+    if (message.kind === 'start') {
+      if (message.acceptsNotice) catchTermination(() => send({ kind: 'notice' }));
+      host = startHost(folder, message, { send, finish });
+    } else if (message.kind !== 'beat' && host?.connected) host.send(message, () => undefined);
   };
   const read = (chunk: Buffer) => {
     try {

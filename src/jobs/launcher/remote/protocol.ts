@@ -9,6 +9,7 @@
 //            ---> job, stop            to the host process
 //            ---> beat                 every limits.aliveMs
 //            <--- ready, event, …      from the host process
+//            <--- notice               SIGTERM, from the agent or the host process: the machine is about to shut down
 //            <--- note                 a message for the user
 //            <--- exit                 the host process is gone, and the folder too; the last frame
 //            <--- stderr               output of all remote processes, unchanged
@@ -25,6 +26,8 @@ export type ToAgent =
       readonly entry: string;
       readonly cwd: string;
       readonly wantsWideTiles: boolean;
+      /** If false, SIGTERM ends the agent and its host process at once. */
+      readonly acceptsNotice: boolean;
     }
   | { readonly kind: 'beat' }
   | ToHost;

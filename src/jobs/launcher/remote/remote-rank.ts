@@ -20,6 +20,7 @@ export type RemoteOptions = {
   readonly entry: string;
   readonly cwd: string;
   readonly wantsWideTiles: boolean;
+  readonly acceptsNotice: boolean;
 };
 
 /** Maximum bytes that a login shell may print before the greeting. */
@@ -126,13 +127,13 @@ class RemoteRank implements RankProcess {
   }
 
   #greet(greeting: { hello: Hello; rest: Buffer }): void {
-    const { host, code, entry, cwd, wantsWideTiles } = this.#options;
+    const { host, code, entry, cwd, wantsWideTiles, acceptsNotice } = this.#options;
     this.#hello = greeting.hello;
     const versionFault = nodeFault(host, greeting.hello.node);
     if (versionFault !== undefined) return this.#refuse(versionFault);
     this.#listener.message({ kind: 'alive' });
     this.#ssh.stdin.write(code);
-    this.#write({ kind: 'start', entry, cwd, wantsWideTiles });
+    this.#write({ kind: 'start', entry, cwd, wantsWideTiles, acceptsNotice });
     this.#read(greeting.rest);
   }
 

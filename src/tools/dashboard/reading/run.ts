@@ -147,6 +147,9 @@ export class Run {
         for (const one of this.#hosts.values()) delete one.status;
         this.restarts = { count: line.restart, at, text: line.text };
         return this.#note({ at, rank, kind: 'warning', text: line.text });
+      case 'resize':
+        for (const one of this.#hosts.values()) delete one.status;
+        return this.#note({ at, rank, kind: 'facts', text: line.text });
       case 'warning':
         return this.#note({ at, rank, kind: 'warning', text: line.text });
       case 'facts':
