@@ -58,15 +58,29 @@ test('a save that is killed at any step leaves a whole pipeline, which the next 
   }));
 
 test('a load that a save overtakes never mixes the parts of two pipelines', () =>
-  withFolder(async (out) => {
+  withFolder(async (folder) => {
     const { pipelines, readVersion } = await fitVersions();
+    const [out, next] = [join(folder, 'out'), join(folder, 'next')];
     await pipelines[0].save(out);
-    for (const round of upTo(10)) {
-      let isSaved = false;
-      const saving = pipelines[(round + 1) % 2]!.save(out).finally(() => (isSaved = true));
-      for (let isLast = false; !isLast; isLast = isSaved) assert.is.not(await readVersion(out), -1);
-      await saving;
-    }
+    await pipelines[1].save(next);
+    const { readFile } = fs.promises;
+    const restore = () => {
+      Object.assign(fs.promises, { readFile });
+      syncBuiltinESMExports();
+    };
+    // The pipeline is replaced between the reads of its two parts.
+    Object.assign(fs.promises, {
+      readFile(...args: Parameters<typeof readFile>) {
+        if (args[0] === join(out, 'model', 'model.json')) {
+          restore();
+          fs.renameSync(out, join(folder, 'old'));
+          fs.renameSync(next, out);
+        }
+        return readFile(...args);
+      },
+    });
+    syncBuiltinESMExports();
+    assert.is(await readVersion(out).finally(restore), 1);
   }));
 
 test.run();
