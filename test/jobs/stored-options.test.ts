@@ -11,6 +11,7 @@ import {
   upgradeJob,
   upgradeParams,
 } from '../../src/base/compat/options.ts';
+import { describeSettings, extractDefaults } from '../../src/jobs/checkpoint/identity.ts';
 import { packageFolder } from '../helpers/command.ts';
 import {
   listDefaults,
@@ -99,6 +100,16 @@ test('released boosting flags keep their early stopping', () => {
   assert.is(parse('--search trees=50,60')['early-stopping'], 'auto');
   assert.equal(parse('--early-stopping no'), parse('--no-early-stopping'));
   assert.is(parse('--early-stopping no --held-out 0.2')['early-stopping-rounds'], 20);
+});
+
+test('a patience turns early stopping on, but a checkpoint that stored `auto` keeps that', () => {
+  for (const flags of ['--n-estimators 50 --early-stopping-rounds 5', '--trees 50 --patience 5']) {
+    const now = describeSettings(parseTrainJob(`boosting ${data} ${flags}`), '');
+    assert.is(now.job.options['early-stopping'], true, flags);
+    const job = { ...now.job, options: { ...now.job.options, 'early-stopping': 'auto' } };
+    for (const given of [undefined, now.given, [...now.given, 'early-stopping']])
+      assert.is(extractDefaults({ ...now, job, given })['early-stopping'], 'auto', flags);
+  }
 });
 
 test('conflicting names are an error on the command line; in the library the released one wins', () => {

@@ -187,12 +187,11 @@ export function upgradeOptions<T>(
 export function listImpliedOptions(model: string, given: Dictionary<unknown>): Dictionary<Value> {
   if (model !== 'boosting') return {};
   const has = (name: string) => readOption(given, name) !== undefined;
+  if (['patience', 'earlyStoppingRounds'].some(has)) return {};
   if (has('trees') && !has('earlyStopping')) return { earlyStopping: 'auto' };
   const isNo = [readOption(given, 'earlyStopping')].flat().includes('no');
   const stops = isNo && ['heldOut', 'validationFraction', 'validation'].some(has);
-  return stops && !['patience', 'earlyStoppingRounds'].some(has)
-    ? { earlyStoppingRounds: releasedPatience }
-    : {};
+  return stops ? { earlyStoppingRounds: releasedPatience } : {};
 }
 
 /** Options or a search space by their released names and values. What no release had stays as it is. */
@@ -224,6 +223,7 @@ export function toStoredOptions<T>(model: string, options: Dictionary<T>): Dicti
   if (!('class-weight' in stored && 'balanced' in listRenamedOptions(model))) return stored;
   if (model === 'boosting') {
     const hasFraction = Number(stored['held-out']) > 0;
+    if (Number(stored['patience']) > 0) stored['early-stopping'] ??= true;
     const isExact = 'trees' in stored && !('patience' in stored) && !hasFraction;
     stored['early-stopping'] ??= isExact ? 'no' : 'auto';
     const isMonitored =

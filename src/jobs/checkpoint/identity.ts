@@ -264,8 +264,11 @@ export function extractDefaults({ job, given }: Identity): Readonly<Record<strin
     name === 'standardize' ||
     (job['model'] === 'boosting' &&
       (name === 'lambda' || (name === 'loss' && value === 'squared')));
-  const defaults = options.filter(([name, value]) =>
-    given ? !given.includes(name) : isOld(name, value),
+  // Earlier releases implied this value by other options, too.
+  const isImplied = (name: string, value: unknown) => name === 'early-stopping' && value === 'auto';
+  const defaults = options.filter(
+    ([name, value]) =>
+      isImplied(name, value) || (given ? !given.includes(name) : isOld(name, value)),
   );
   return upgradeOptions(String(job['model']), Object.fromEntries(defaults));
 }

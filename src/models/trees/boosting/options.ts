@@ -204,7 +204,7 @@ export const options = {
   earlyStopping: orAuto(
     dataDependent(
       flag('first choose the number of rounds on a 20% validation set', true),
-      'on, except for large data sets, and with --n-estimators unless --early-stopping-rounds or --validation-fraction is given',
+      'on with --early-stopping-rounds; otherwise on, except for large data sets and with --n-estimators',
     ),
   ),
   earlyStoppingRounds: withAliases(

@@ -204,15 +204,20 @@ function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
 
 /** Computes a round; returns true after the last one. */
 function* runRound(ctx: Ctx, state: State): Steps<boolean> {
-  const { turns, patience, sample, held, loss } = ctx.options;
+  const { turns, patience, sample, held, loss, rate } = ctx.options;
   const { turn, offset } = state;
   yield* measureGradients(ctx, state);
   const scales = computeScales(ctx.options, state);
-  const isLast = turn === turns || !state.grows || (turn > 0 && ctx.ending);
+  const isLast = turn === turns || (turn > 0 && ctx.ending);
   const plan = ctx.options.withBlocks && (state.blocks ?? firstBlockPlan);
   const hasBlocks = plan?.round === turn;
   const round = { turn, offset, scales, hasBlocks, noise: estimateNoise(ctx, state) };
-  const stops = () => isLast || (held > 0 && patience > 0 && turn - state.best.turn >= patience);
+  // Trees without a split still move the scores, as after a shift of the target. Their leaves are worth another round while
+  // they exceed a standard error, which is when the loss falls by more than this.
+  const lossToBeat = state.loss - rate * round.noise;
+  const isStalled = () => !state.grows && !(state.loss < lossToBeat);
+  const stops = () =>
+    isLast || isStalled() || (held > 0 && patience > 0 && turn - state.best.turn >= patience);
   // The trees share the clock of the gradients, unless the evaluation of the round must come first.
   const needsExtremes = loss.kind === 'quantile' || ctx.options.leafRows !== undefined;
   const grows = !stops() && !stopsByMetric(ctx.options) && !needsExtremes && !growsLocally(ctx);

@@ -26,13 +26,16 @@ type RoundOptions = Pick<
 >;
 type Size = Pick<Samples, 'rows' | 'weights'>;
 
-/** An explicit number of rounds is exact, unless another option asks for early stopping. `auto`: except on large data. */
+/**
+ * An explicit patience asks for early stopping at any size. Without one, an explicit number of rounds is exact, unless rows
+ * are held out. `auto`: early stopping, except on large data.
+ */
 export function resolveEarlyStopping(options: RoundOptions): boolean | 'auto' {
   const { earlyStopping, nEstimators, earlyStoppingRounds, validationFraction } = options;
   if (earlyStoppingRounds === 0) return false;
-  const isExact =
-    nEstimators !== undefined && earlyStoppingRounds === undefined && validationFraction === 0;
-  return earlyStopping ?? (isExact ? false : 'auto');
+  if (earlyStopping !== undefined) return earlyStopping;
+  if (earlyStoppingRounds !== undefined) return true;
+  return nEstimators !== undefined && validationFraction === 0 ? false : 'auto';
 }
 
 /** 0 if the validation set, a fraction `held` of the rows, is only monitored. */
@@ -41,12 +44,9 @@ export const choosePatience = (options: RoundOptions, held: number): number =>
   (held > 0 && resolveEarlyStopping(options) === false ? 0 : defaultPatience);
 
 /** How far the number of rounds moves from a trial's choice (0) to the maximum (1). `--n-estimators` takes over sooner, and twice as fast. */
-function measureFade(
-  { evalMetric, nEstimators, earlyStopping }: RoundOptions,
-  data: Size,
-  isLegacy: boolean,
-): number {
-  if (evalMetric !== 'loss' || earlyStopping === true) return 0;
+function measureFade(options: RoundOptions, data: Size, isLegacy: boolean): number {
+  const { evalMetric, nEstimators } = options;
+  if (evalMetric !== 'loss' || resolveEarlyStopping(options) === true) return 0;
   const [ramp, rows] = [selectRamp(isLegacy), countEffectiveRows(data)];
   if (nEstimators === undefined && !isLegacy) return ramp(rows, largeRows);
   return Math.min(1, 2 * ramp(rows, smallRows));
