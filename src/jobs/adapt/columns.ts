@@ -1,6 +1,6 @@
 // Keeps a column of texts, tags or many categories, which the reader has dropped, if it clearly helps on held-out rows.
 // The integer ids of users and items are tried as categories in the same way.
-import { msg } from '../../base/message.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { findUserAndItem } from '../../data/load/rating-options.ts';
 import { formatColumnArgument } from '../../data/table/names.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -18,7 +18,9 @@ import {
   createTrial,
   formatGain,
   measureGain,
+  pickTrialRows,
   unlessRefused,
+  type Losses,
   type WithData,
 } from './trial.ts';
 
@@ -52,6 +54,32 @@ const isUniqueId = ({ schema, rows }: Samples, at: number): boolean =>
       !hasRecurringValues(feature.categories.length, rows),
   );
 
+/**
+ * Returns a function that gives the losses of a candidate and of a reference with fewer columns, on the same rows. The
+ * candidate's columns decide which rows are copies of each other.
+ */
+function createComparison<Read extends WithData>(context: DefaultsContext<Read>) {
+  const measured = new Map<TrainingSetup<Read>, { rows: Int32Array; losses: Losses | undefined }>();
+  return async (candidate: TrainingSetup<Read>, reference: TrainingSetup<Read>) => {
+    const { arena } = context.session.host;
+    const rows = pickTrialRows(arena, candidate.read.data as Samples, maxTrialRows);
+    const trial = createTrial(context, rows, 5);
+    const measure = async (setup: TrainingSetup<Read>) => {
+      const known = measured.get(setup);
+      if (known?.rows.join() === rows.join()) return known.losses;
+      const { options, read } = await withScaling({ ...context, typed: [] }, setup);
+      // More columns may need a stronger penalty before they help.
+      const tuned = await tunePenalty(context, trial, { data: read.data as Samples, options });
+      const losses = (tuned?.best ?? tuned)?.losses;
+      measured.set(setup, { rows, losses });
+      return losses;
+    };
+    const before = await measure(reference);
+    const after = before && (await measure(candidate));
+    return after && ([after, before] as const);
+  };
+}
+
 /** `context.model` judges the columns. */
 export async function chooseColumns<Read extends WithData>(
   context: DefaultsContext<Read>,
@@ -63,15 +91,9 @@ export async function chooseColumns<Read extends WithData>(
   const candidates = listCandidates(data.schema!, initial.table?.numeric ?? []);
   if (candidates.length === 0) return initial;
   const { arena } = context.session.host;
-  const trial = createTrial(context, data, { folds: 5, maxRows: maxTrialRows });
-  const measure = async (setup: TrainingSetup<Read>) => {
-    const { options, read } = await withScaling({ ...context, typed: [] }, setup);
-    // More columns may need a stronger penalty before they help.
-    const tuned = await tunePenalty(context, trial, { data: read.data as Samples, options });
-    return (tuned?.best ?? tuned)?.losses;
-  };
-  let [best, bestLosses] = [initial, await measure(initial)];
-  if (bestLosses === undefined) return initial;
+  const compare = createComparison(context);
+  const notes: Message[] = [];
+  let best = initial;
   for (const { usableAs, name, at } of candidates) {
     const mark = arena.mark();
     const table = {
@@ -81,15 +103,17 @@ export async function chooseColumns<Read extends WithData>(
     const read = await unlessRefused(context.reload({ table, options: best.options }));
     const isUsable =
       read?.data.kind === 'samples' && read.data.rows === data.rows && !isUniqueId(read.data, at);
-    const losses = isUsable ? await measure({ ...best, table, read }) : undefined;
-    if (losses === undefined || !(measureGain(losses, bestLosses) > minGain)) {
+    const candidate = isUsable ? { ...best, table, read } : undefined;
+    const losses = candidate && (await compare(candidate, best));
+    if (losses === undefined || !(measureGain(...losses) > minGain)) {
       arena.release(mark);
       continue;
     }
     const column = formatColumnArgument({ name, at });
-    const note = msg`using --${usableAs} ${column}: ${formatGain(losses, bestLosses)}; --drop ${column} excludes it`;
-    best = { ...best, table, read: read!, notes: [...(best.notes ?? []), note] };
-    bestLosses = losses;
+    notes.push(
+      msg`using --${usableAs} ${column}: ${formatGain(...losses)}; --drop ${column} excludes it`,
+    );
+    best = candidate!;
   }
-  return best;
+  return notes.length === 0 ? initial : { ...best, notes: [...(initial.notes ?? []), ...notes] };
 }

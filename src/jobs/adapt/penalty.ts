@@ -8,6 +8,7 @@ import {
   createTrial,
   formatGain,
   measureGain,
+  pickTrialRows,
   type Losses,
   type Trial,
   type WithData,
@@ -68,7 +69,7 @@ export async function choosePenalty<Read extends WithData>(
     read: { data },
   } = setup;
   if (!canRunTrial(context, data) || !needsPenaltyTrial(context, data, options)) return setup;
-  const trial = createTrial(context, data, { folds });
+  const trial = createTrial(context, pickTrialRows(context.session.host.arena, data), folds);
   const { losses, best } = (await tunePenalty(context, trial, { data, options })) ?? {};
   if (best === undefined) return setup;
   const rounded = Object.entries(best.change).map(

@@ -9,6 +9,7 @@ import {
   createTrial,
   formatGain,
   measureGain,
+  pickTrialRows,
   unlessRefused,
   type WithData,
 } from './trial.ts';
@@ -60,7 +61,7 @@ export async function chooseWordWeighting<Read extends WithData>(
   if (!canTryTfIdf(context, counts, data))
     return { ...counts, options: keepPenalty(context, counts) };
   const { arena } = context.session.host;
-  const measure = createTrial(context, data, { folds: 3, maxRows: trialRowsMax });
+  const measure = createTrial(context, pickTrialRows(arena, data, trialRowsMax), 3);
   const before = await measure(data, counts.options);
   const mark = arena.mark();
   const settings = {
