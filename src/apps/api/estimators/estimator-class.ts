@@ -135,7 +135,8 @@ export function createEstimatorClass<
       this.#configure(params);
     }
 
-    #configure(params: object): void {
+    #configure(given: object): void {
+      const params = rules.dropReplaced(given);
       const options = rules.resolve(params);
       this.params = params;
       estimatorInfos.set(this, {

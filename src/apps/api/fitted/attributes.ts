@@ -170,7 +170,7 @@ export function readSetting(fitted: Fitted, name: 'alpha' | 'C' | 'l1Ratio'): nu
   const { options, facts, model } = fitted;
   const value = {
     alpha: options['ridge-alpha'] ?? facts['lambda'],
-    C: options['C'],
+    C: options['C'] ?? facts['C'],
     l1Ratio: model === 'lasso' ? 1 : options['l1-ratio'],
   }[name];
   if (typeof value === 'number' && isLinear(fitted)) return value;

@@ -31,6 +31,7 @@ import {
   warnOnce,
   type KeyTree,
 } from './resolve-options.ts';
+import { copySavedMark, findChanges, markAsSaved } from './saved-params.ts';
 import { findAdvice } from './option-advice.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
@@ -153,6 +154,21 @@ function dropFixedOptions(
   });
 }
 
+/** Options that give the strength of a linear model's penalty on another scale, and the option that they stand for. */
+const penaltyScales: Readonly<Record<string, string>> = {
+  C: 'lambda',
+  lambdaRatio: 'lambda',
+  alphaRatio: 'alpha',
+};
+
+/** A change replaces an option under all of its names. */
+function mergeParams(params: object, changes: object, toStandardName: (name: string) => string) {
+  const toSetting = (name: string) => penaltyScales[toStandardName(name)] ?? toStandardName(name);
+  const changed = Object.keys(changes).map(toSetting);
+  const keeps = (name: string) => name in changes || !changed.includes(toSetting(name));
+  return { ...copySavedMark(params), ...filterKeys(params as Params, keeps), ...changes };
+}
+
 export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const { options: own = {}, omits = [], keys: raw = [], task } = spec;
   const isStrict = spec.status === undefined;
@@ -205,16 +221,16 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
         ...(isStrict && { className: spec.name, givenKeys: Object.keys(values) }),
       });
     },
-    /** A change replaces an option under all of its names. */
-    merge(params: object, changes: object): object {
-      const changed = Object.keys(changes).map(toStandardName);
-      const keeps = (name: string) => name in changes || !changed.includes(toStandardName(name));
-      return { ...filterKeys(params as Params, keeps), ...changes };
+    merge: (params: object, changes: object) => mergeParams(params, changes, toStandardName),
+    /** Drops the saved options of a loaded model that the caller has since set under another name. */
+    dropReplaced(params: object): object {
+      const changes = findChanges(params as Params);
+      return changes ? mergeParams(params, changes, toStandardName) : params;
     },
     restore(fitted: Fitted): object {
       const saved = readSavedParams(fitted);
       const params = filterKeys({ ...(spec.fromModelOptions?.(saved, fitted) ?? saved) }, has);
-      return isStrict ? params : addReleasedParams(params, fitted);
+      return markAsSaved(isStrict ? params : addReleasedParams(params, fitted));
     },
   };
 }

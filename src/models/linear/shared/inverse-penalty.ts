@@ -23,7 +23,10 @@ type Options = Readonly<Record<'C' | 'lambda', number | undefined>> & {
   readonly path?: number;
 };
 
-/** Wraps `train`, which then gets C as `lambda`. `getFactor` is for a model whose penalty has another scale. */
+/**
+ * Wraps `train`, which then gets C as `lambda`. If the user or a trial has set `lambda`, the model records its C.
+ * `getFactor` is for a model whose penalty has another scale.
+ */
 export function addInversePenalty<Values extends Options, Facts>(
   train: Train<Values, Facts>,
   getFactor: (data: Samples) => number = () => 1,
@@ -31,14 +34,18 @@ export function addInversePenalty<Values extends Options, Facts>(
   return async (session, request) => {
     const { data, options } = request;
     const { C, lambdaRatio, path } = options;
-    if (C === undefined) return train(session, request);
+    const invert = (value: number) => getFactor(data) / (value * sumGivenWeights(data));
+    if (C === undefined) {
+      const [result, { lambda }] = [await train(session, request), options];
+      return lambda ? { ...result, facts: { ...result.facts, C: invert(lambda) } } : result;
+    }
     const other =
       options.lambda !== undefined ? 'lambda' : lambdaRatio ? 'lambda-ratio' : path && 'path';
     if (other)
       throwConfigError(
         msg`--C and --${other} both set the regularization strength: remove one of them`,
       );
-    const lambda = Math.min(maxAllowedLambda, getFactor(data) / (C * sumGivenWeights(data)));
+    const lambda = Math.min(maxAllowedLambda, invert(C));
     return train(session, { ...request, options: { ...options, lambda } });
   };
 }
