@@ -47,22 +47,13 @@ for (const [name, words, cause] of [
     }));
 }
 
-test('without a checkpoint, a signal loses neither model, and a warm start continues', () =>
+test('without a checkpoint, the model of a stopped run is its result, and replaces a finished one', () =>
   withFolder(async (out) => {
-    await trainUntil([...mlr, '--out', out]);
-    const before = readFiles(out);
-    const { done, messages } = await trainUntil([...mlr, '--out', out], 'SIGTERM');
-    assert.equal([readFiles(out), done.out], [before, join(out, 'unfinished-model')]);
-    assert.match(messages.join('\n'), `--warm-start ${done.out}`);
-    await trainUntil([...mlr, '--out', out, '--warm-start', done.out!]);
-    assert.equal(readdirSync(out), ['model.json', 'weights.safetensors']);
-  }));
-
-test('--deadline without a checkpoint is a time budget, whose model replaces a finished one', () =>
-  withFolder(async (out) => {
-    await trainUntil([...mlr, '--out', out]);
-    const { done } = await trainUntil([...mlr, '--out', out], 'deadline');
-    assert.equal([done.out, readCard(out).modelHash], [out, done.modelHash]);
+    for (const cause of ['SIGTERM', 'deadline'] as const) {
+      await trainUntil([...mlr, '--out', out]);
+      const { done } = await trainUntil([...mlr, '--out', out], cause);
+      assert.equal([done.out, readCard(out).training.stoppedEarly], [out, cause]);
+    }
   }));
 
 test('a stopped model replaces another stopped one, but not one that cannot be read', () =>
@@ -84,16 +75,14 @@ test('a finished model in a bucket stays until another run has finished', async 
     const files = ['/bucket/model/model.json', '/bucket/model/weights.safetensors'];
     const line = [...mlr, '--out', 's3://bucket/model/'];
     await trainUntil(line);
-    for (const parent of ['state', 'model']) {
-      const before = files.map((path) => server.files.get(path));
-      const own = parent === 'state' ? [...line, '--checkpoint', 's3://bucket/state'] : line;
-      const { done } = await trainUntil(own, 'SIGTERM');
-      assert.is(done.out, `s3://bucket/${parent}/unfinished-model`);
-      assert.ok(server.files.has(`/bucket/${parent}/unfinished-model/model.json`));
-      assert.ok(files.every((path, i) => server.files.get(path) === before[i]));
-      await trainUntil(own);
-      assert.equal([...server.files.keys()].sort(), files);
-    }
+    const before = files.map((path) => server.files.get(path));
+    const resumable = [...line, '--checkpoint', 's3://bucket/state'];
+    const { done } = await trainUntil(resumable, 'SIGTERM');
+    assert.is(done.out, 's3://bucket/state/unfinished-model');
+    assert.ok(server.files.has('/bucket/state/unfinished-model/model.json'));
+    assert.ok(files.every((path, i) => server.files.get(path) === before[i]));
+    await trainUntil(resumable);
+    assert.equal([...server.files.keys()].sort(), files);
   }).finally(() => server.close());
 });
 

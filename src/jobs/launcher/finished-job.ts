@@ -4,7 +4,7 @@ import { reserveFolder } from '../../models/store/model-folder.ts';
 import { readCardAt } from '../../models/store/saved.ts';
 import { discardStates } from '../checkpoint/storage.ts';
 import type { TrainJob } from '../job.ts';
-import { removeUnfinishedModels } from '../save/unfinished-model.ts';
+import { removeUnfinishedModel } from '../save/unfinished-model.ts';
 
 /** The folder with the finished model of this job's launch; undefined if there is none. */
 export async function findFinishedModel({ out, fallbackOut, launch }: TrainJob) {
@@ -15,10 +15,9 @@ export async function findFinishedModel({ out, fallbackOut, launch }: TrainJob) 
   return undefined;
 }
 
-/** Removes the locks, states and unfinished models that a lost rank 0 has left. A failure is ignored, since the model is saved. */
-export async function cleanUpFinishedJob(job: TrainJob, out: string): Promise<void> {
-  const { checkpoint } = job;
-  await removeUnfinishedModels(job, out);
+/** Removes the locks, states and unfinished model that a lost rank 0 has left. A failure is ignored, since the model is saved. */
+export async function cleanUpFinishedJob({ checkpoint }: TrainJob, out: string): Promise<void> {
+  if (checkpoint) await removeUnfinishedModel(checkpoint.directory, out);
   await Promise.allSettled([
     reserveFolder(out).then((folder) => folder.release()),
     checkpoint && discardStates(checkpoint.directory),

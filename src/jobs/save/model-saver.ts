@@ -1,6 +1,6 @@
 // Saves the model of a training. If a run is asked to end, its model is saved before it is scored, because scoring may
 // take longer than a batch scheduler waits. If the write fails, the model stays in memory and the write is retried.
-// A model that was stopped early does not replace a finished one: see unfinished-model.ts.
+// With a checkpoint, a model that was stopped early does not replace a finished one: see unfinished-model.ts.
 //
 //   onTrained    the model is trained but not scored yet; it is saved at once if the run is asked to end
 //   tryInShares  on all hosts: if each has a copy of a large model, each hashes and writes a share
@@ -88,28 +88,28 @@ type WriteRequest = {
 
 /** Returns a function that saves a model in `out`, or in a folder of its own if it must not replace the model there. */
 function createGuardedWriter(job: TrainJob, { host, world }: SaveContext, warn: Warn) {
-  let announced: string | undefined;
+  let isAnnounced = false;
   return async (out: string, trained: TrainedModel, { training, writers }: WriteRequest) => {
+    const card = { version: PERPETUUM_VERSION, options: job.options, training, world: writers };
+    const save = (folder: string) => saveModel(folder, host.arena, trained, card);
+    const states = job.checkpoint?.directory;
+    if (states === undefined) return { modelHash: await save(out), out };
     const unfinished = await import('#node-lazy/jobs/save/unfinished-model');
     let reserved: Pick<ModelFolder, 'release'> | undefined;
     // Only rank 0 knows whether the training was stopped early.
     const folder = await broadcast(writers ?? singleHostWorld(host.threads), async () => {
-      const { stoppedEarly } = training;
-      if (stoppedEarly === undefined) return out;
-      const chosen = await unfinished.chooseUnfinishedFolder(job, out, stoppedEarly);
+      if (training.stoppedEarly === undefined) return out;
+      const chosen = await unfinished.chooseUnfinishedFolder(states, out);
       if (chosen !== out) reserved = await reserveFolder(chosen);
       return chosen;
     });
-    const card = { version: PERPETUUM_VERSION, options: job.options, training, world: writers };
-    const modelHash = await saveModel(folder, host.arena, trained, card).finally(() =>
-      reserved?.release(),
-    );
+    const modelHash = await save(folder).finally(() => reserved?.release());
     if (folder === out) {
-      if (world.rank === 0) await unfinished.removeUnfinishedModels(job, out);
-    } else if (announced !== folder && host.endedBy !== undefined) {
+      if (world.rank === 0) await unfinished.removeUnfinishedModel(states, out);
+    } else if (!isAnnounced && host.endedBy !== undefined) {
       // A training that was complete when the request came may still replace the model, once it is scored.
-      announced = folder;
-      warn(unfinished.formatUnfinishedNote(job, out, folder));
+      isAnnounced = true;
+      warn(unfinished.formatUnfinishedNote(states, out));
     }
     return { modelHash, out: folder };
   };
