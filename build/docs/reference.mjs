@@ -6,6 +6,7 @@
 //   <!-- formula MODEL -->               its objective
 //   <!-- commands -->                    a table of all commands
 //   <!-- errors -->                      a table of all error codes
+//   <!-- host-limits -->                 a table of the options that several hosts cannot carry out together
 //   <!-- end -->
 //   64 <!-- workersMax -->               a number of src/base/limits.ts
 //
@@ -15,6 +16,7 @@ import { join } from 'node:path';
 import { readCatalogue } from '../bundles/catalogue.mjs';
 import { skipDynamicImports, importSource } from '../bundles/import-source.mjs';
 import { root } from '../setup.mjs';
+import { hostLimits } from './host-limits.mjs';
 
 const sources = [
   'src/apps/cli/arguments/commands.ts',
@@ -130,7 +132,7 @@ const splitWords = (text = '') => text.split(' ').filter(Boolean);
 
 /** Markers in a page: `<!-- options SUBJECT…: NAME… -->`, the generated text, `<!-- end -->`. */
 const markerPattern =
-  /^<!-- (options|formula|commands|errors)(?: ([^:\n]+?))?(?:: (.+?))? -->\n([^]*?)^<!-- end -->$/gm;
+  /^<!-- (options|formula|commands|errors|host-limits)(?: ([^:\n]+?))?(?:: (.+?))? -->\n([^]*?)^<!-- end -->$/gm;
 
 function optionLines({ subjects, names, links, named }) {
   const others = subjects.flatMap((subject) => listUnlistedOptions(subject, named.get(subject)));
@@ -161,11 +163,20 @@ function errorLines() {
   return ['| code | exit | when | what to do |', '|---|---|---|---|', ...lines];
 }
 
+function hostLimitLines() {
+  const outcomes = { alone: 'rank 0 trains alone', refused: code('ERR_CONFIG') };
+  const lines = hostLimits.map(({ options, models, outcome, reason }) => {
+    return `| ${code(options)} | ${models.map(code).join(', ')} | ${outcomes[outcome]} | ${reason} |`;
+  });
+  return ['| option | models | on several hosts | reason |', '|---|---|---|---|', ...lines];
+}
+
 const writers = {
   options: optionLines,
   formula: formulaLines,
   commands: commandLines,
   errors: errorLines,
+  'host-limits': hostLimitLines,
 };
 
 /** Replaces the contents of all markers in a page. */

@@ -64,6 +64,36 @@ export function resumePrng(state: PrngState): Prng {
   };
 }
 
+/** The image of `state` under a linear map over GF(2). `images`: those of the 128 states with a single bit. */
+function mapState(images: readonly PrngState[], state: PrngState): PrngState {
+  let [a, b, c, d] = [0, 0, 0, 0];
+  images.forEach((image, bit) => {
+    if (((state[bit >> 5]! >>> (bit & 31)) & 1) === 0) return;
+    a ^= image[0];
+    b ^= image[1];
+    c ^= image[2];
+    d ^= image[3];
+  });
+  return [a, b, c, d];
+}
+
+/** The stream of `prng` without its next `draws` numbers. A step is linear, so repeated squaring gives its powers. */
+export function skipDraws(prng: Prng, draws: number): Prng {
+  if (draws === 0) return prng;
+  let images = Array.from({ length: 128 }, (_, bit) => {
+    const word = (index: number) => (bit >> 5 === index ? 1 << (bit & 31) : 0);
+    const unit = resumePrng([word(0), word(1), word(2), word(3)]);
+    unit.uint32();
+    return unit.state();
+  });
+  let state = prng.state();
+  for (let rest = draws; rest > 0; rest = Math.floor(rest / 2)) {
+    if (rest % 2 === 1) state = mapState(images, state);
+    images = images.map((image, _, all) => mapState(all, image));
+  }
+  return resumePrng(state);
+}
+
 /** Draws an index with a probability proportional to its weight; weights are at least 0. */
 export function drawIndex(prng: Prng, weights: Float64Array): number {
   let rest = prng.uniform() * weights.reduce((sum, weight) => sum + weight, 0);

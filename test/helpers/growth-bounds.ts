@@ -69,6 +69,12 @@ const exceptions: readonly Exception[] = [
     loadMemory: times(4),
   },
   {
+    jobs: 'holdout',
+    reason:
+      'it has four reports, each with the totals of every host: two folds, both together, and the test file',
+    evaluateBytes: times(1.4, 4 * 8 * kB),
+  },
+  {
     jobs: 'extra-trees decision-tree',
     reason: 'without --max-samples, every tree needs the rows of all hosts',
     trainBytes: times(4),

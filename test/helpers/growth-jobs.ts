@@ -83,6 +83,7 @@ export const growthJobs: Readonly<Record<string, string>> = {
   loader: 'naive-bayes classes',
   'loader-categories': 'boosting shop --n-estimators 1 --max-depth 2',
   'loader-strings': 'boosting log --n-estimators 1 --max-depth 2',
+  holdout: 'naive-bayes classes --cross-validate 2 --cost fn=5,fp=1',
   logistic: 'logistic classes --lambda 0.001 --max-iter 4',
   'logistic-sparse': 'logistic clicks --lambda 0.001 --max-iter 3',
   mlr: 'mlr classes --lambda 0.001 --max-iter 4',
@@ -161,6 +162,7 @@ export const measureGrowthJob = (name: string, setup: GrowthSetup) =>
     const kept = words.filter((_, i) => !options.split(' ').includes(words[i - (i % 2)]!));
     const job = parseTrainJob(
       `${model} ${files} ${kept.join(' ')} --partitions ${hosts * workers} ${options}`,
+      { holdsOut: name === 'holdout' },
     );
     const { chunkBytes } = limits;
     // Small chunks give each host several parse tasks, as large files do.

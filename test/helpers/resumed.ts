@@ -61,8 +61,8 @@ function createHosts(threads: readonly number[]) {
   });
 }
 
-/** The job of a command line. Only the runs that make the model: it is not tried. */
-export function parseTrainJob(line: string): TrainJob {
+/** The job of a command line. Unless it `holdsOut`, it has only the runs that make the model. */
+export function parseTrainJob(line: string, { holdsOut = false } = {}): TrainJob {
   const words = line.match(/"[^"]*"|\S+/g) ?? [];
   const request = parseCommandLine(
     ['train', ...words.map((word) => word.replaceAll('"', ''))],
@@ -70,7 +70,7 @@ export function parseTrainJob(line: string): TrainJob {
   );
   if (request.kind !== 'job' || request.job.command !== 'train') throw new Error('no training');
   const { heldBack: _, ...job } = request.job;
-  return job;
+  return holdsOut ? request.job : job;
 }
 
 /** Trains on a host, or on several simulated ones. */

@@ -310,14 +310,14 @@ test('holdout: auto evaluates a fast final model even after a long search', asyn
   }
 });
 
-test('holdout: --time warns if sharding prevents a temporal split', () => {
-  const job = { apart: { time: 'day' } };
+test('holdout: --time warns if a warm start prevents a temporal split', () => {
+  const [job, from] = [{ apart: { time: 'day' } }, { model: '', facts: {}, tensors: [] }];
   assert.match(
-    formatMessage(formatUnusedTimeWarning(job, { size: 2 }) ?? ''),
-    /^--time gives no test set, because the rows are sharded across several hosts/,
+    formatMessage(formatUnusedTimeWarning(job, from) ?? ''),
+    /^--time gives no test set, because the warm-start model/,
   );
   assert.equal(
-    [formatUnusedTimeWarning(job, { size: 1 }), formatUnusedTimeWarning({}, { size: 2 })],
+    [formatUnusedTimeWarning(job), formatUnusedTimeWarning({}, from)],
     [undefined, undefined],
   );
 });

@@ -16,7 +16,7 @@ export type AdaptContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'>
   readonly model: Trainable | Chooser;
   /** Absent for data that is used as it is, such as a program's matrix. */
   readonly reload?: DefaultsContext<Read>['reload'] | undefined;
-  /** For `auto`: reads a table again for a model that takes categories and missing cells as they are. */
+  /** For `auto`: reads the data again for a model that takes categories and missing cells as they are, or needs all rows. */
   readCoded?(model: Model<Samples>, table: TrainingSetup<Read>['table']): Promise<Read>;
   /** The options to warn about if they have no effect, by their command-line names. */
   readonly given: readonly string[];
@@ -47,11 +47,15 @@ async function selectModel<Read extends WithData>(
   setup: TrainingSetup<Read>,
 ): Promise<Adapted<Read>> {
   const data = setup.read.data as Samples;
-  let coded: Promise<Read> | undefined;
-  const readFor = (model: Model<Samples>) =>
-    model.coded === true && data.schema && readCoded
-      ? (coded ??= readCoded(model, setup.table))
-      : setup.read;
+  const readings = new Map<string, Promise<Read>>();
+  const readFor = (model: Model<Samples>) => {
+    const isCoded = model.coded === true && data.schema !== undefined;
+    const isGathered = model.whole === true && session.world.size > 1;
+    if (!(isCoded || isGathered) || !readCoded) return setup.read;
+    const form = `${isCoded} ${isGathered}`;
+    if (!readings.has(form)) readings.set(form, readCoded(model, setup.table));
+    return readings.get(form)!;
+  };
   const chosen = await choose(session, {
     ...request,
     data,
@@ -78,15 +82,19 @@ async function chooseColumnsForAuto<Read extends WithData>(
   const model = findQuickModel(initial.read.data as Samples);
   const { options } = initial;
   const { chooseColumns } = await import('./columns.ts');
-  const chosen = await chooseColumns(
-    {
-      ...context,
-      model,
-      alike: true,
-      reload: ({ table }) => context.reload({ table, options }),
-    },
-    { ...initial, options: listDefaults(model.options) },
-  );
+  const { runTrialsOnRankZero } = await import('./hosts.ts');
+  const asQuickModel = (own: DefaultsContext<Read>): DefaultsContext<Read> => ({
+    ...own,
+    model,
+    alike: true,
+    reload: ({ table }) => own.reload({ table, options }),
+  });
+  const choose = (own: DefaultsContext<Read>, setup: TrainingSetup<Read>) =>
+    chooseColumns(asQuickModel(own), setup);
+  const quick = { ...initial, options: listDefaults(model.options) };
+  const chosen =
+    (await runTrialsOnRankZero(asQuickModel(context), quick, choose)) ??
+    (await choose(context, quick));
   return { ...chosen, options };
 }
 

@@ -17,7 +17,8 @@ import {
 } from '../../models/core/prepare/class-weights.ts';
 import { balancedWeights } from '../../models/core/prepare/row-columns.ts';
 import { computeRowLoss } from '../../models/metrics/losses.ts';
-import { predictFolds, type FoldPredictions } from '../evaluate/holdout.ts';
+import type { FoldPredictions } from '../evaluate/fold-predictions.ts';
+import { predictFolds } from '../evaluate/holdout.ts';
 import type { DefaultsContext } from './data-defaults-types.ts';
 
 export type WithData = { readonly data: Dataset };

@@ -3,14 +3,12 @@ import { getMessage, SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { collective } from '../../base/collective.ts';
-import type { World } from '../../base/world.ts';
 import {
   countCells,
   countRecords,
   type Dataset,
   type Samples,
 } from '../../engine/dataset/dataset.ts';
-import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { toOperatingPoint, type ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import { evaluateModel, hasReport } from '../../models/core/evaluate/evaluate.ts';
 import type {
@@ -20,7 +18,7 @@ import type {
   TrainOutcome,
   TrainRequest,
 } from '../../models/core/model.ts';
-import { measureHoldout, evaluateHoldout } from './holdout.ts';
+import { measureHoldout, evaluateHoldout, predictsLabels } from './holdout.ts';
 import type { TrainJob } from '../job.ts';
 import { countLeakedRows, evaluateHarderSplits } from './harder-splits.ts';
 import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
@@ -29,7 +27,7 @@ import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
 /** Any trainable model. Whether it can read the data is checked elsewhere. */
 type AnyTrainable = Pick<
   Model<Samples>,
-  'name' | 'labels' | 'labelsBy' | 'noProbabilities' | 'predict' | 'evaluate'
+  'name' | 'labels' | 'labelsBy' | 'noProbabilities' | 'predict' | 'evaluate' | 'skipsTest'
 >;
 
 type HoldoutInput = {
@@ -40,26 +38,20 @@ type HoldoutInput = {
 
 /** Like `HoldoutInput`, but before `auto` has chosen the model. */
 type HoldoutCheckInput = Omit<HoldoutInput, 'model'> & {
-  readonly model: Pick<AnyTrainable, 'noProbabilities'>;
+  readonly model: Pick<AnyTrainable, 'noProbabilities' | 'skipsTest'>;
 };
 
-/** The reason why no rows can be held out, whatever the data is; undefined if there is no such reason. */
-function findHoldoutBlocker(
-  world: Pick<World, 'size'>,
-  from: TrainedModel | undefined,
-): string | undefined {
-  if (world.size > 1) return 'the rows are sharded across several hosts';
-  return from && 'the warm-start model may have been trained on them';
-}
+const warmStartBlocker = 'the warm-start model may have been trained on them';
 
-/** The reason why no rows of this data can be held out; undefined if some can. */
+/** The reason why no rows of this host's data can be held out; undefined if some can. */
 function findDataBlocker(
   { world }: Session,
-  { request }: Pick<HoldoutInput, 'request'>,
+  { model, request }: HoldoutCheckInput,
 ): Message | undefined {
   const data = request.data as Dataset;
-  const reason = findHoldoutBlocker(world, request.from);
-  if (reason !== undefined) return reason;
+  if (request.from !== undefined) return warmStartBlocker;
+  if (model.skipsTest?.(data as Samples, request.options, world.size))
+    return 'the program caches rows of a table that is sharded across the hosts, so it cannot score them';
   if (data.spill !== undefined) {
     if (data.kind !== 'samples') return 'the data is on disk';
     if (data.groups ?? data.times) return msg`--group and --time need the rows in memory`;
@@ -86,23 +78,19 @@ function throwIfBlocked(reason: Message | undefined): void {
 /** If the user asked to hold out rows, checks that this is possible before the data is read. @throws ERR_CONFIG */
 export function checkHoldoutAllowed(
   holdout: HoldoutSpec | undefined,
-  world: World,
   from: TrainedModel | undefined,
 ): void {
-  if (holdout?.asked === true) throwIfBlocked(findHoldoutBlocker(world, from));
+  if (holdout?.asked === true) throwIfBlocked(from && warmStartBlocker);
 }
 
 /** A warning if --time gives no test set. */
-export function formatUnusedTimeWarning(
+export const formatUnusedTimeWarning = (
   { apart }: Pick<TrainJob, 'apart'>,
-  world: Pick<World, 'size'>,
   from?: TrainedModel,
-): Message | undefined {
-  const reason = apart?.time && findHoldoutBlocker(world, from);
-  return (
-    reason && msg`--time gives no test set, because ${reason}; pass later rows with --test FILE`
-  );
-}
+): Message | undefined =>
+  apart?.time &&
+  from &&
+  msg`--time gives no test set, because ${warmStartBlocker}; pass later rows with --test FILE`;
 
 /** Checks before a long training that its evaluation will be possible. @throws ERR_CONFIG */
 export function checkEvaluationPossible(
@@ -129,26 +117,20 @@ export function createThresholdMetadata(
 }
 
 /** True if rows have labels, and predictions are classes or numbers. */
-async function predictsLabels(
-  session: Session,
-  outcome: TrainOutcome,
-  { model, request }: HoldoutInput,
-) {
+async function hasLabelReport(session: Session, { trained }: TrainOutcome, input: HoldoutInput) {
+  const { model, request } = input;
   if ((request.data as Dataset).kind !== 'samples') return false;
   if (!hasReport(model, request.options, request.data)) return false;
-  if ('targets' in outcome.trained.facts) return true;
-  for (const [, row] of iterateParts(session.host, request.data as Samples, 1)) {
-    const predictions = await model.predict(session, outcome.trained, row, {
-      probabilities: false,
-    });
-    return predictions.kind === 'classes' || predictions.kind === 'numbers';
-  }
-  return false;
+  if ('targets' in trained.facts) return true;
+  return predictsLabels(session, { model: model as Model<Samples>, request }, trained);
 }
 
 type TimedHoldoutInput = HoldoutInput & {
   readonly thresholdSpec: ThresholdSpec | undefined;
   readonly trainingMs: number;
+  readonly wasStopped: boolean;
+  /** The job has --group or --time. */
+  readonly isSplitByColumn: boolean;
   readonly checkpointer: Session['checkpointer'];
 };
 
@@ -168,9 +150,9 @@ async function evaluateLabelled(
   );
   if (result === undefined) return undefined;
   const { report } = result;
-  // Up to three more trials may follow, each about as long as the training.
-  const canAffordMore =
-    !isLong && 3 * trainingMs <= limits.holdoutMs && request.data.spill === undefined;
+  // Up to three more trials may follow, each about as long as the training. They read all rows.
+  const hasAllRows = request.data.spill === undefined && session.world.size === 1;
+  const canAffordMore = !isLong && 3 * trainingMs <= limits.holdoutMs && hasAllRows;
   const harderSplit =
     canAffordMore && report
       ? await evaluateHarderSplits(session, { ...trial, randomSplit: report })
@@ -186,18 +168,41 @@ function isQuickToEvaluate({ model, request, trainingMs }: TimedHoldoutInput): b
   return model.labels === 'class' && data.nonzeros <= limits.holdoutCellsMax;
 }
 
+/** True if rows are to be held out. Hosts may differ in what they spill, and in when they were asked to end. */
+async function willHoldOut(
+  session: Session,
+  { trained }: TrainOutcome,
+  input: TimedHoldoutInput,
+  how: HoldoutSpec,
+): Promise<boolean> {
+  const { world } = session;
+  // A user's program is evaluated only on request: a rerun would repeat its output, and it may be unable to predict.
+  if (!how.asked && 'program' in trained.facts) return false;
+  // A cluster repeats a training only if an option is about the split.
+  if (!how.asked && world.size > 1 && !input.isSplitByColumn) return false;
+  // After an early stop, the user should not have to wait for a held-out evaluation.
+  const isReady = !input.wasStopped && findDataBlocker(session, input) === undefined;
+  return (await collective(world, 'holdout', (comm) => comm.allGather(isReady))).every(Boolean);
+}
+
+/** Errors that follow from the data and the options, so that all hosts get them and can go on together. */
+const sharedErrors = ['ERR_CONFIG', 'ERR_DATA', 'ERR_NOT_FINITE'];
+
 /** Evaluates a training on held-out data. The model already exists, so errors do not end the run. */
 async function evaluateOnHoldout(
-  session: Session,
+  outer: Session,
   outcome: TrainOutcome,
-  input: TimedHoldoutInput,
+  given: TimedHoldoutInput,
 ): Promise<HoldoutEvaluation | undefined> {
-  const { heldBack: how, request, checkpointer } = input;
-  if (how === undefined || findDataBlocker(session, input) !== undefined) return undefined;
-  // A user's program is evaluated only on request: a rerun would repeat its output, and it may be unable to predict.
-  if (!how.asked && 'program' in outcome.trained.facts) return undefined;
+  const { heldBack: how, request, checkpointer } = given;
+  if (how === undefined || !(await willHoldOut(outer, outcome, given, how))) return undefined;
+  const isAlone = outer.world.size === 1;
+  // Several hosts decide by the size of the data alone, since their times differ.
+  const input = isAlone ? given : { ...given, trainingMs: 0 };
+  // Moving partitions would start the job over, with its finished training.
+  const session = { ...outer, runProgram: undefined };
   try {
-    if (await predictsLabels(session, outcome, input)) {
+    if (await hasLabelReport(session, outcome, input)) {
       return await evaluateLabelled(session, input, how);
     }
     if (!how.asked && !isQuickToEvaluate(input)) return undefined;
@@ -206,7 +211,8 @@ async function evaluateOnHoldout(
     return { from: 'held back', ...(await measureHoldout({ ...session, checkpointer }, trial)) };
   } catch (error) {
     session.signal.throwIfAborted();
-    if (!(error instanceof SystemError)) throw error;
+    if (!(error instanceof SystemError && (isAlone || sharedErrors.includes(error.code))))
+      throw error;
     if (how.asked)
       session.warn(msg`could not evaluate the model on held-out rows: ${getMessage(error)}`);
     return undefined;

@@ -36,6 +36,10 @@ export type HoldoutEvaluation = Evaluation & {
   readonly harderSplit?: HarderSplitResult;
 };
 
+export type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'overlapRows'> & {
+  readonly folds: number;
+};
+
 /** Evaluation on rows that were not drawn at random. */
 export type HarderSplitResult = { readonly report: Report } & (
   | {

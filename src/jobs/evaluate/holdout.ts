@@ -1,30 +1,31 @@
 // Held-out evaluation: the training is repeated on some of the rows and tested on the rest. The saved model is trained
-// on all rows.
-import { runToCompletion } from '../../base/steps.ts';
-import { SystemError } from '../../base/errors.ts';
-import { msg } from '../../base/message.ts';
+// on all rows. All hosts must call these functions, and get the results of a single host.
+import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { limits } from '../../base/limits.ts';
-import { type Dataset, type Samples } from '../../engine/dataset/dataset.ts';
+import { sumBy } from '../../base/lists.ts';
+import { type Dataset, type Ratings, type Samples } from '../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { ratingRows } from '../../engine/dataset/rows/ratings.ts';
 import { withTarget } from '../../engine/dataset/targets.ts';
-import { chooseThreshold, type ThresholdSpec } from '../../models/metrics/operating-point.ts';
-import { extractMetrics, type Report } from '../../models/metrics/report.ts';
-import { choosePrimaryMetric, averageMetrics } from '../../models/metrics/compare.ts';
+import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
+import type { Report } from '../../models/metrics/report.ts';
+import { averageMetrics } from '../../models/metrics/compare.ts';
+import { localReducer, type Reducer } from '../../models/metrics/reducer.ts';
 import {
-  applyOperatingPoint,
   evaluateModel,
-  createEvaluator,
+  fetchLocalModel,
   predictRows,
   type EvaluableModel,
   type TargetEvaluation,
 } from '../../models/core/evaluate/evaluate.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
+import { singleHostWorld } from '../../base/world.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../../models/core/model.ts';
 import type { Metrics } from '../../models/core/options/options.ts';
-import { concatArrays } from '../../base/concat.ts';
 import { joinPredictions, type Predictions } from '../../models/core/predict/predictions.ts';
 import { countWeights } from '../../models/core/prepare/sample-weights.ts';
+import { sumInOrder } from '../../models/core/parallel/host-scan.ts';
+import { withGivenPartitions } from '../../models/core/parallel/partition-count.ts';
+import { openDivision, type DividedTraining } from '../../models/core/holdout/division.ts';
 import { createSplitUnits } from '../../models/core/holdout/subset.ts';
 import {
   createDivision,
@@ -34,27 +35,15 @@ import {
   type TrainingInput,
 } from '../../models/core/holdout/fold-model.ts';
 import { maskCategories, type Grouping } from './row-groups.ts';
-import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
-import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
-import { readTrueLabels, type TrueLabels } from '../../models/core/prepare/read-labels.ts';
+import { evaluateFolds, type FoldPredictions } from './fold-predictions.ts';
+import type { HoldoutSpec, HoldoutResult } from './holdout-types.ts';
+import { readTrueLabels } from '../../models/core/prepare/read-labels.ts';
 import {
   createCrossValidationSplits,
   createHoldoutSplit,
   createFeasibleSplits,
 } from '../../models/splits/splitter.ts';
 import type { RowAttributes, Split } from '../../models/splits/attributes.ts';
-
-type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'overlapRows'> & {
-  readonly folds: number;
-};
-
-/** One target's predictions for one fold, in batches, and the true values. */
-export type FoldPredictions = {
-  readonly predictions: readonly Predictions[];
-  readonly truth: TrueLabels;
-  /** The rows' sample weights, if they have any. */
-  readonly weights: Float64Array | undefined;
-};
 
 type HoldoutTrial = {
   readonly model: Model<Samples>;
@@ -94,18 +83,19 @@ function createSplits(
 }
 
 /** Baseline RMSE for ratings: always predicts the mean training rating. */
-function computeBaselineRmse(arena: Arena, trainSet: Dataset, test: Dataset): Metrics {
-  if (
-    trainSet.kind !== 'ratings' ||
-    test.kind !== 'ratings' ||
-    trainSet.minimum === trainSet.maximum
-  )
-    return {};
-  let squares = 0;
-  for (const { rating } of ratingRows(arena, test, { first: 0, last: test.count })) {
-    squares += (rating - trainSet.mean) ** 2;
+async function computeBaselineRmse(
+  { host, world }: Session,
+  { mean, minimum, maximum }: Ratings,
+  test: Ratings,
+): Promise<Metrics> {
+  if (minimum === maximum) return {};
+  function* listSquares() {
+    const last = sumBy(test.blocks, ({ count }) => count);
+    for (const { rating } of ratingRows(host.arena, test, { first: 0, last }))
+      yield (rating - mean) ** 2;
   }
-  return { plainGuessRmse: Math.sqrt(squares / test.count) };
+  const holders = test.countsByHost ? world : singleHostWorld(host.threads);
+  return { plainGuessRmse: Math.sqrt((await sumInOrder(holders, listSquares())) / test.count) };
 }
 
 /** The name has the kind of split, because --test may change when a job resumes. */
@@ -118,25 +108,36 @@ const nameFold = (how: HoldoutSpec, fold: number) => `holdout ${JSON.stringify(h
 export async function measureHoldout<Data extends Dataset>(
   session: Session,
   trial: TrainingInput<Data> & {
-    readonly model: Pick<Model<Data>, 'train' | 'ranking'> & EvaluableModel<Data>;
+    readonly model: Pick<Model<Data>, 'train' | 'ranking'> &
+      EvaluableModel<Data> &
+      DividedTraining<Data>['model'];
     readonly how: HoldoutSpec;
   },
 ): Promise<{ readonly metrics: Metrics; readonly folds: number; readonly report?: Report }> {
   const { arena } = session.host;
   const { model, request, how } = trial;
-  const { facts, take } = createDivision(arena, request.data);
-  const splits = createSplits(facts, { share: defaultShare, ...how }, request.seed);
-  const scoring = { ...session, checkpointer: undefined };
+  const { seed } = request;
+  const { split: divide, take } = await openDivision(session, trial, (data) =>
+    createDivision(arena, data),
+  );
+  const splits = await divide(
+    (rows) => createSplits(rows, { share: defaultShare, ...how }, seed),
+    seed,
+  );
+  const scoring = { ...withGivenPartitions(session, request), checkpointer: undefined };
   const scores: Metrics[] = [];
   let report: Report | undefined;
   for (const [fold, split] of splits.entries()) {
     const scored = await runMutedTrial(session, nameFold(how, fold), (own) =>
-      withFoldModel(own, trial, { ...split, take }, async (trained, test) => {
+      withFoldModel(own, trial, { ...split, take }, async (sharded, test) => {
+        const trained =
+          test.kind === 'ratings' ? await fetchLocalModel(scoring, model, sharded, test) : sharded;
         const evaluation = await evaluateModel(scoring, model, trained, test);
         // Takes the rows again, because mf reorders its ratings.
-        const seen = take(split.train);
+        const seen = await take(split.train);
         const ranked = await model.ranking?.(scoring, trained, { data: test, seen, top: 10 });
-        const baseline = computeBaselineRmse(arena, seen, test);
+        const baseline =
+          seen.kind === 'ratings' && (await computeBaselineRmse(scoring, seen, test as Ratings));
         return { ...evaluation, metrics: { ...evaluation.metrics, ...baseline, ...ranked } };
       }),
     );
@@ -147,16 +148,18 @@ export async function measureHoldout<Data extends Dataset>(
   return { metrics: averageMetrics(scores), folds: splits.length, ...single };
 }
 
+type Scoring = { readonly model: Model<Samples>; readonly trained: TrainedModel };
+
 /**
  * Predictions for each target; undefined if they are neither classes nor numbers. They are copied, because spilled rows
  * are in memory only one part at a time.
  */
-async function predictAll(
+async function predictLocalRows(
   session: Session,
-  model: Model<Samples>,
-  trained: TrainedModel,
+  { model, trained }: Scoring,
   rows: Samples,
-): Promise<readonly (readonly Predictions[])[] | undefined> {
+): Promise<readonly FoldPredictions[] | undefined> {
+  const { arena } = session.host;
   const parts = rows.spill === undefined ? [[0, rows] as const] : iterateParts(session.host, rows);
   const targets: Predictions[][] = [];
   for (const [, part] of parts) {
@@ -169,39 +172,86 @@ async function predictAll(
       (targets[t] ??= []).push(copied);
     }
   }
-  return targets;
+  return targets.map((predictions, t) => {
+    const target = rows.targets?.[t];
+    const truth = readTrueLabels(arena, target === undefined ? rows : withTarget(rows, target));
+    return { predictions, truth, weights: countWeights(arena, rows) };
+  });
 }
 
-/** The predictions of each fold's model for its held-out rows, by target. Undefined if they are neither classes nor numbers. */
+/** `predictLocalRows` for this host's share of the rows. */
+async function predictOwnRows(session: Session, { model, trained }: Scoring, rows: Samples) {
+  if (session.world.size === 1) return predictLocalRows(session, { model, trained }, rows);
+  const { predictShard } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
+  const scoring = { model, trained: await fetchLocalModel(session, model, trained, rows) };
+  return predictShard(session, rows, (local, own) => predictLocalRows(local, scoring, own));
+}
+
+type Training = Pick<HoldoutTrial, 'model' | 'request'>;
+
+const divideRows = (session: Session, training: Training) =>
+  openDivision(session, training, (data) => createSplitUnits(session.host.arena, data));
+
+/** True if a model's predictions are classes or numbers. It is tried on the first row. */
+export async function predictsLabels(
+  session: Session,
+  training: Training,
+  trained: TrainedModel,
+): Promise<boolean> {
+  const { host, world } = session;
+  const { model, request } = training;
+  if (world.size > 1) {
+    const { first, blocks } = request.data;
+    const hasFirstRow = first === 0 && blocks.some(({ rows }) => rows > 0);
+    const row = await (await divideRows(session, training)).take(hasFirstRow ? [0] : []);
+    return (await predictOwnRows(session, { model, trained }, row)) !== undefined;
+  }
+  for (const [, row] of iterateParts(host, request.data, 1)) {
+    const { kind } = await model.predict(session, trained, row, { probabilities: false });
+    return kind === 'classes' || kind === 'numbers';
+  }
+  return false;
+}
+
+/**
+ * The predictions of each fold's model for this host's held-out rows, by target. Undefined if they are neither classes nor
+ * numbers.
+ */
 export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, 'wish'>) {
   const { model, request, grouping, how } = trial;
-  const { arena } = session.host;
+  const { data, seed } = request;
   const quiet = muteSession(session);
-  const division = createSplitUnits(arena, request.data);
+  const { isCoarse, split: divide, take } = await divideRows(session, trial);
   // Spilled data gets a single split by default. It is split by pieces, so it looks small, but it has many rows.
-  const isSpilled = request.data.spill !== undefined;
-  const splitSpec = isSpilled ? { share: defaultShare, ...how } : how;
-  const splits = createSplits({ ...division.facts, ...trial.attributes }, splitSpec, request.seed);
+  const spec = isCoarse ? { share: defaultShare, ...how } : how;
+  const splits = await divide(
+    (rows) => createSplits({ ...rows, ...trial.attributes }, spec, seed),
+    seed,
+  );
+  const sharded =
+    session.world.size > 1 && (await import('#node-lazy/jobs/evaluate/sharded-folds'));
   const folds: (readonly FoldPredictions[])[] = [];
   for (const [fold, split] of splits.entries()) {
-    const parts = await runMutedTrial(session, nameFold(how, fold), (own) =>
-      withFoldModel(own, trial, { ...division, ...split }, async (trained, test) => {
-        const rows = grouping === undefined ? test : maskCategories(arena, test, grouping);
-        const perTarget = await predictAll(quiet, model, trained, rows);
-        return perTarget?.map((predictions, t): FoldPredictions => {
-          const target = rows.targets?.[t];
-          const truth = readTrueLabels(
-            arena,
-            target === undefined ? rows : withTarget(rows, target),
-          );
-          return { predictions, truth, weights: countWeights(arena, rows) };
-        });
-      }),
-    );
+    const run = (own: Session) =>
+      withFoldModel(own, trial, { ...split, take }, (trained, test) => {
+        const rows = grouping ? maskCategories(session.host.arena, test, grouping) : test;
+        return predictOwnRows(quiet, { model, trained }, rows);
+      });
+    // A job may resume on other hosts, and several hosts cut spilled rows in their own way.
+    const name = nameFold(how, fold) + (sharded && isCoarse ? ' of ranges' : '');
+    const parts = await (sharded
+      ? sharded.runShardedFold(session, { name, data, isLast: fold === splits.length - 1 }, run)
+      : runMutedTrial(session, name, run));
     if (parts === undefined) return undefined;
     folds.push(parts);
   }
   return folds;
+}
+
+async function reduce<T>({ world }: Session, steps: (reducer: Reducer) => Steps<T>): Promise<T> {
+  if (world.size === 1) return runToCompletion(steps(localReducer));
+  const { reduceOverHosts } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
+  return reduceOverHosts(world, steps);
 }
 
 /** @throws errors of the training, and ERR_CONFIG for impossible splits or thresholds */
@@ -209,92 +259,19 @@ export async function evaluateHoldout(
   session: Session,
   trial: HoldoutTrial,
 ): Promise<HoldoutResult | undefined> {
-  const { request, wish: thresholdSpec } = trial;
   const folds = await predictFolds(session, trial);
   if (folds === undefined) return undefined;
-  const { targets } = request.data;
-  if (targets === undefined)
-    return evaluateFolds(
-      folds.map(([part]) => part!),
-      thresholdSpec,
-    );
-  const evaluations = targets.flatMap(({ name }, t): TargetEvaluation[] => {
-    const result = evaluateFolds(
-      folds.map((parts) => parts[t]!),
-      undefined,
-    );
-    return result === undefined ? [] : [{ name, metrics: result.metrics, report: result.report! }];
-  });
+  const evaluateTarget = (t: number, thresholdSpec?: ThresholdSpec) => {
+    const parts = folds.map((targets) => targets[t]!);
+    return reduce(session, (reducer) => evaluateFolds(reducer, parts, thresholdSpec));
+  };
+  const { targets } = trial.request.data;
+  if (targets === undefined) return evaluateTarget(0, trial.wish);
+  const evaluations: TargetEvaluation[] = [];
+  for (const [t, { name }] of targets.entries()) {
+    const result = await evaluateTarget(t);
+    if (result) evaluations.push({ name, metrics: result.metrics, report: result.report! });
+  }
   const metrics = averageMetrics(evaluations.map((result) => result.metrics));
   return { metrics, targets: evaluations, folds: folds.length };
-}
-
-/** Evaluates the predictions of all folds. @throws ERR_CONFIG for impossible thresholds */
-function evaluateFolds(
-  folds: readonly FoldPredictions[],
-  thresholdSpec: ThresholdSpec | undefined,
-): HoldoutResult | undefined {
-  const point = thresholdSpec && chooseOperatingPoint(folds, thresholdSpec);
-  const createReport = (selected: readonly FoldPredictions[]) => {
-    const evaluator = createEvaluator(joinTruth(selected.map(({ truth }) => truth)), {
-      weights: joinWeights(selected),
-    });
-    let first = 0;
-    for (const batch of selected.flatMap(({ predictions }) => predictions)) {
-      evaluator.add(point === undefined ? batch : applyOperatingPoint(batch, point), first);
-      first += countRows(batch);
-    }
-    return runToCompletion(evaluator.end())?.report;
-  };
-  const report = createReport(folds);
-  if (report === undefined) return undefined;
-  const metric = choosePrimaryMetric(extractMetrics(report));
-  const scoreFold = (part: FoldPredictions) => {
-    const foldReport = createReport([part]);
-    return (foldReport && extractMetrics(foldReport)[metric]) ?? NaN;
-  };
-  return {
-    metrics: extractMetrics(report),
-    report,
-    folds: folds.length,
-    metric,
-    scores: folds.length === 1 ? [extractMetrics(report)[metric] ?? NaN] : folds.map(scoreFold),
-    ...(point && { operatingPoint: point }),
-  };
-}
-
-const countRows = (batch: Predictions): number => {
-  if (batch.kind === 'classes') return batch.best.length;
-  return batch.kind === 'numbers' ? batch.values.length : 0;
-};
-
-function joinWeights(folds: readonly FoldPredictions[]): Float64Array | undefined {
-  const parts = folds.flatMap(({ weights }) => (weights ? [weights] : []));
-  return parts.length === 0 ? undefined : concatArrays(parts, Float64Array);
-}
-
-function joinTruth(parts: readonly TrueLabels[]): TrueLabels {
-  const numbers = parts.filter((part) => part instanceof Float64Array);
-  if (numbers.length > 0) return concatArrays(numbers, Float64Array);
-  return concatArrays(
-    parts.filter((part) => part instanceof Int32Array),
-    Int32Array,
-  );
-}
-
-/** @throws ERR_CONFIG if the model gives no class probabilities */
-function chooseOperatingPoint(
-  folds: readonly FoldPredictions[],
-  thresholdSpec: ThresholdSpec,
-): OperatingPoint {
-  const predictions = joinPredictions(folds.flatMap((part) => part.predictions));
-  const truth = joinTruth(folds.map((part) => part.truth));
-  if (predictions?.kind !== 'classes' || !(truth instanceof Int32Array)) {
-    throw new SystemError('ERR_CONFIG', msg`--threshold and --cost are for binary classification`);
-  }
-  if (predictions.probabilities === undefined) {
-    const rule = msg`--threshold and --cost need probabilities, which the model does not provide`;
-    throw new SystemError('ERR_CONFIG', msg`${rule}; for svm, add --calibration-folds 5`);
-  }
-  return chooseThreshold({ ...predictions, truth, weights: joinWeights(folds) }, thresholdSpec);
 }

@@ -22,16 +22,16 @@ function findTimeColumn(data: Dataset, name: string): number | SystemError {
   return new SystemError('ERR_CONFIG', msg`${rule}, got "${name}"\n${hint}`);
 }
 
-/** Adds the times of the rows of all hosts, which must all call this. @throws ERR_CONFIG on a single host; several warn */
+/** Adds the times of the rows of all hosts, which must all call this. @throws ERR_CONFIG if they are required; else warns */
 export async function addTimes<Data extends Dataset>(
   { host, world, warn }: Pick<Session, 'host' | 'world' | 'warn'>,
   data: Data,
-  name: string | undefined,
+  { name, isRequired }: { readonly name: string | undefined; readonly isRequired: boolean },
 ): Promise<Data> {
   if (name === undefined) return data;
   const column = findTimeColumn(data, name);
   if (typeof column !== 'number') {
-    if (world.size === 1) throw column;
+    if (isRequired) throw column;
     warn(getMessage(column));
     return data;
   }

@@ -13,7 +13,7 @@ import { pointToOnes } from '../../engine/dataset/shared-ones.ts';
 
 /** A training whose memory is planned. */
 export type PlannedTraining = {
-  readonly job: Pick<TrainJob, 'data' | 'options' | 'memory' | 'spill' | 'heldBack' | 'cluster'>;
+  readonly job: Pick<TrainJob, 'data' | 'options' | 'memory' | 'spill' | 'cluster'>;
   readonly model: LooseModel;
   /** The hosts that share the rows. */
   readonly world: World;

@@ -70,9 +70,9 @@ async function suggestRemedy(
 export const isPiped = (path: string): boolean =>
   isPipe(path, statSync(path, { throwIfNoEntry: false }));
 
-/** True if the training can restart in several processes: not with piped input, or with requested held-out rows. */
-function canRestart({ job }: PlannedTraining): boolean {
-  return job.heldBack?.asked !== true && !job.data.some(isPiped);
+/** True if the training can restart in several processes: not with piped input, or if it needs a single host. */
+function canRestart({ job, model }: PlannedTraining): boolean {
+  return model.findSingleHostOption?.(job.options) === undefined && !job.data.some(isPiped);
 }
 
 /**

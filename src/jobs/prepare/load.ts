@@ -203,8 +203,7 @@ async function prepareJob(
   const job = await resolveNeighbourWeights(host, model, { job: located, hooks, world });
   const { onEvent } = filterHooks(world, hooks);
   const from = await openWarmStart(job, model, { world, arena: host.arena, onEvent });
-  // After a search, rank 0 trains alone and has all rows.
-  checkHoldoutAllowed(job.heldBack, job.search ? singleHostWorld(host.threads) : world, from);
+  checkHoldoutAllowed(job.heldBack, from);
   return { job, resumed, world, model, from };
 }
 
@@ -219,11 +218,14 @@ async function finishLoading(
 ): Promise<LoadedTraining> {
   const hooks = filterHooks(world, allHooks);
   const session = createSession(host, hooks, world);
-  const timeWarning = formatUnusedTimeWarning(job, world, from);
+  const timeWarning = formatUnusedTimeWarning(job, from);
   if (timeWarning) session.warn(timeWarning);
   const request = createTrainingRequest({ job, world, model }, { ...read, from });
   const trial = { model, request, heldBack: job.heldBack };
-  checkEvaluationPossible(session, trial, resolveThresholdSpec(job, read.data));
+  const check = () => checkEvaluationPossible(session, trial, resolveThresholdSpec(job, read.data));
+  // Only some hosts may have rows on disk.
+  if (job.heldBack?.asked) await collective(world, 'holdout', () => Promise.resolve(check()));
+  else check();
   if ('choose' in model) allHooks.onCanEndEarly?.((by) => host.endEarly?.(by));
   const readMs = performance.now();
   const isResumed = resumed !== undefined && resumed.states.length > 0;
@@ -255,14 +257,23 @@ async function finishLoading(
   };
 }
 
+/** The option for which rank 0 must train alone. Simulated and recorded runs use all hosts, so the model refuses it. */
+function findSingleHostOption(host: JobHost, { job, model, world }: PreparedJob) {
+  const canTrainAlone = world.size > 1 && host.workAlone !== undefined && job.record === undefined;
+  return canTrainAlone ? model.findSingleHostOption?.(job.options) : undefined;
+}
+
 /** Makes rank 0 the only host of a training, and reopens the checkpoints for that single host. */
 async function switchToSingleHost(
   host: JobHost,
   { hooks, folders }: LoadRequest,
   prepared: PreparedJob,
 ): Promise<PreparedJob> {
+  const option = findSingleHostOption(host, prepared);
   const reason = `${prepared.model.name} is faster on one host with data of this size`;
-  const text = msg`${reason}: rank 0 trains alone; --partitions N would use all hosts`;
+  const text = option
+    ? msg`${option} needs all rows on one host: rank 0 trains alone`
+    : msg`${reason}: rank 0 trains alone; --partitions N would use all hosts`;
   hooks.onEvent({ kind: 'facts', text });
   const world = singleHostWorld(host.threads);
   prepared.resumed?.release();
@@ -329,7 +340,8 @@ async function loadAndTrain(
   const [training, profiles] = [{ job, model, world, host, hooks }, new Map<string, unknown>()];
   const read = (own: JobHooks) =>
     readUnlessAlone({ ...training, hooks: own, from, resumed, profiles });
-  const loaded = await (balancer?.load(firstHooks, read) ?? read(firstHooks));
+  const isAlone = findSingleHostOption(host, prepared) !== undefined;
+  const loaded = isAlone ? undefined : await (balancer?.load(firstHooks, read) ?? read(firstHooks));
   const { partitions, reloads } = loaded
     ? await choosePartitionCount(training, { loaded, resumed })
     : { partitions: 1, reloads: true };

@@ -82,6 +82,13 @@ type ReadRequest = Pick<ReadContext, 'partitionRule' | 'preview' | 'profiles'> &
   readonly from?: TrainedModel | undefined;
 };
 
+function addJobTimes(host: JobHost, data: Dataset, { job, hooks, world }: ReadRequest) {
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  // Releases ran on several hosts despite a wrong --time, but never with held-out rows.
+  const isRequired = world.size === 1 || job.heldBack?.asked === true;
+  return addTimes({ host, world, warn }, data, { name: job.apart?.time, isRequired });
+}
+
 /** The data of a training, and its test data with the same classes and columns. */
 export async function readTrainingData(
   host: JobHost,
@@ -148,7 +155,6 @@ export async function readTrainingData(
     { arena, world },
     job.wish?.label ?? readSavedPositiveClass(from),
   );
-  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  const timed = await addTimes({ host, world, warn }, labelled, apart?.time);
+  const timed = await addJobTimes(host, labelled, request);
   return { ...datasets, data: { ...timed, ...(job.legacySplits && { legacySplits: true }) } };
 }

@@ -4,7 +4,8 @@
 //   load ─▶ prepare ─▶ passes ─▶ model
 //    ▲ │ cancel          │ pause
 //    └─┴── new shares ◀──┘
-import { canReloadJob, hasPartitionPerWorker } from '../read/load-partitions.ts';
+import { canReloadJob } from '../read/load-partitions.ts';
+import { hasPartitionPerWorker } from '../../models/core/parallel/partition-count.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
 import { formatMessage, msg } from '../../base/message.ts';
@@ -232,7 +233,7 @@ export class Balancer {
       const resume = isNew ? await this.#findState(key) : undefined;
       const workers = sumBy(world.threads);
       const splits =
-        hasPartitionPerWorker(loaded) && !world.shares && request.partitions <= workers;
+        hasPartitionPerWorker(loaded.model, job) && !world.shares && request.partitions <= workers;
       const partitions = splits ? assumedPartitions * workers : request.partitions;
       const { result, pause } = await watchRun(
         { ...context, costMs, partitions },

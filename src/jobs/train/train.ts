@@ -161,8 +161,8 @@ function describeFit(loaded: LoadedTraining, requestedJob: TrainJob) {
       const end = describeEnd(trained, host, getPasses());
       const evaluation = await evaluateTraining(session, trained, {
         ...trial,
-        // After an early stop, the user should not have to wait for a held-out evaluation.
-        heldBack: end.stoppedEarly === undefined ? job.heldBack : undefined,
+        wasStopped: end.stoppedEarly !== undefined,
+        isSplitByColumn: job.apart !== undefined,
         testData,
         leakedRows,
         // If the test files were chosen automatically, the result names them.

@@ -8,6 +8,8 @@
 // the remaining time. The previous fold gives the estimate. For large data, trials on samples of the rows give the
 // first estimate, and also order the candidates. The budget thus limits the number of trials and, for large data, the
 // rows of the final training. If the budget suffices for everything, the same seed gives the same model.
+//
+// On several hosts every trial runs on all of them, and they follow the clock of the slowest.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -25,21 +27,30 @@ import {
   dataDependent,
   choice,
   integer,
+  listDefaults,
   toOptionSpecs,
   text,
   resolveOptions,
   type Metrics,
 } from '../core/options/options.ts';
-import { pickSampleRows } from '../core/holdout/row-sample.ts';
 import { countTrialFolds } from '../core/holdout/trial-folds.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { runRounds, type Standing } from '../search/rounds.ts';
 import { runTrial } from '../search/trial.ts';
-import { readRowAttributes, takeSamples } from '../core/holdout/subset.ts';
+import { boosting } from '../trees/boosting/model.ts';
+import { startBudgetClock, type BudgetClock } from './clock.ts';
+import {
+  countSplitRows,
+  divideRows,
+  drawSample,
+  openCandidateRows,
+  pickLocalRows,
+} from './rows.ts';
+import { selectLocalRows } from '../core/parallel/rows.ts';
 import { listCandidates, formatCandidate, capFolds, type Candidate } from './candidates.ts';
 import { orderCandidates, extrapolateSeconds } from './trials.ts';
-import { assignFolds, createFeasibleSplits } from '../splits/splitter.ts';
-import { selectAttributes, type RowAttributes, type Split } from '../splits/attributes.ts';
+import { createFeasibleSplits } from '../splits/splitter.ts';
+import type { Split } from '../splits/attributes.ts';
 
 const table = {
   budget: text('time budget: 60s, 10m, 2h', { placeholder: 'TIME', defaultText: '60s' }),
@@ -80,6 +91,9 @@ const firstTrialCells = 200_000;
 /** Share of the budget that the final training always gets, even if the trials ran over. */
 const finalBudgetFraction = 0.25;
 
+const isLarge = ({ rows, columns }: Samples) =>
+  rows >= 2 * sampleRows || rows * columns >= largeDataCells;
+
 /** A candidate and its results. */
 type Entry = Standing & {
   readonly candidate: Candidate;
@@ -99,22 +113,24 @@ type Search = {
   readonly metricLabel: string;
   /** The number of folds that it takes to compare candidates. */
   readonly firstFolds: number;
-  secondsLeft(): number;
+  readonly clock: BudgetClock;
   log(text: Message): void;
 };
 
-/** Trains on some rows and evaluates on others. */
+/** Trains on some rows and evaluates on others. `rows`: the numbers of both, over all hosts. */
 async function trainAndScore(
-  { session, request }: Search,
+  { session, request, clock }: Search,
   { candidate }: Entry,
   split: Split,
-): Promise<{ metrics: Metrics; seconds: number }> {
+) {
   const { model } = candidate;
   const data = await request.rowsFor(model);
   assert(data.rows === request.data.rows, 'models read the same rows');
-  const options = capFolds(candidate, split.train.length);
-  const take = (rows: ArrayLike<number>) => takeSamples(session.host.arena, data, rows);
-  return runTrial(session, { model, request: { ...request, data, options } }, { ...split, take });
+  const rows = await countSplitRows(session, split);
+  const trial = { model, request: { ...request, data, options: capFolds(candidate, rows.train) } };
+  const take = await openCandidateRows(session, trial, request.data);
+  const { metrics, seconds } = await runTrial(session, trial, { ...split, take });
+  return { metrics, rows, seconds: await clock.agree(seconds) };
 }
 
 function formatEntry({ name, scores, seconds }: Entry, { by, metricLabel }: Search): string {
@@ -127,32 +143,25 @@ function formatEntry({ name, scores, seconds }: Entry, { by, metricLabel }: Sear
  * Tries the candidates on a sample of the rows, for at most half of the time. Estimates the score of each candidate,
  * and its training time on all rows.
  */
-async function runTrials(
-  search: Search,
-  entries: readonly Entry[],
-  facts: RowAttributes,
-  seed: number,
-) {
-  const { rows } = facts;
-  const folds = Math.floor(rows / sampleRows);
-  const fold = folds > 1 ? assignFolds({ rows }, { folds, seed }) : new Int32Array(rows);
-  const sample = Int32Array.from(fold.keys()).filter((row) => fold[row] === 0);
-  const { train, holdout: test } = createFeasibleSplits(selectAttributes(facts, sample), {
-    share: 0.2,
-    seed,
-  })[0]!;
-  const [largeSample, holdout] = [train, test].map((indices) => indices.map((i) => sample[i]!)) as [
-    Int32Array,
-    Int32Array,
-  ];
-  const step = Math.max(
-    5,
-    Math.ceil((largeSample.length * search.request.data.columns) / firstTrialCells),
-  );
+async function runTrials(search: Search, entries: readonly Entry[]) {
+  const { session, request } = search;
+  const { data, seed } = request;
+  const { rows } = data;
+  const { sample, facts } = await drawSample(session, request, sampleRows);
+  const { train, holdout: test } = createFeasibleSplits(facts, { share: 0.2, seed })[0]!;
+  const [largeSample, testSample] = [train, test].map((indices) =>
+    indices.map((i) => sample[i]!),
+  ) as [Int32Array, Int32Array];
+  const step = Math.max(5, Math.ceil((largeSample.length * data.columns) / firstTrialCells));
   const smallSample = largeSample.filter((_, i) => i % step === 0);
-  const half = search.secondsLeft() / 2;
+  const tryOn = (entry: Entry, trainSample: Int32Array) =>
+    trainAndScore(search, entry, {
+      train: selectLocalRows(data, trainSample),
+      holdout: selectLocalRows(data, testSample),
+    });
+  const half = search.clock.secondsLeft / 2;
   for (const entry of entries) {
-    if (search.secondsLeft() <= half) {
+    if (search.clock.secondsLeft <= half) {
       entry.seconds = Infinity;
       continue;
     }
@@ -160,18 +169,15 @@ async function runTrials(
       entry.trial = metrics;
       entry.trialScore = signedScore(metrics, search.by);
     };
-    const firstTrial = await trainAndScore(search, entry, { train: smallSample, holdout });
+    const firstTrial = await tryOn(entry, smallSample);
     record(firstTrial.metrics);
     entry.seconds = (firstTrial.seconds * rows) / smallSample.length;
     if (
       (firstTrial.seconds * largeSample.length) / smallSample.length >
-      search.secondsLeft() - half
+      search.clock.secondsLeft - half
     )
       continue;
-    const { metrics, seconds } = await trainAndScore(search, entry, {
-      train: largeSample,
-      holdout,
-    });
+    const { metrics, seconds } = await tryOn(entry, largeSample);
     record(metrics);
     entry.seconds = extrapolateSeconds(
       rows,
@@ -184,7 +190,7 @@ async function runTrials(
 /** Evaluates candidates fold by fold while there is time; after each fold only the better half continues. */
 function compare(search: Search, entries: readonly Entry[], splits: readonly Split[]) {
   const { by, request, firstFolds } = search;
-  return runRounds(orderCandidates(entries, search.secondsLeft()), {
+  return runRounds(orderCandidates(entries, search.clock.secondsLeft), {
     folds: splits.length,
     firstFolds: Math.min(firstFolds, splits.length),
     halveBy: () => by,
@@ -194,13 +200,12 @@ function compare(search: Search, entries: readonly Entry[], splits: readonly Spl
       // Time is reserved for training the best candidate on all rows.
       const reserved = Math.max(entry.seconds, pickBestEntry(entries, by).seconds);
       const isFirst = entry.seconds === 0 && entries.every(({ scores }) => scores.length === 0);
-      return isFirst || entry.seconds + reserved <= search.secondsLeft();
+      return isFirst || entry.seconds + reserved <= search.clock.secondsLeft;
     },
     async runTrial(entry, fold) {
-      const split = splits[fold]!;
-      const { metrics, seconds } = await trainAndScore(search, entry, split);
-      entry.seconds = (seconds * request.data.rows) / split.train.length;
-      return { metrics, weight: split.holdout.length };
+      const { metrics, seconds, rows } = await trainAndScore(search, entry, splits[fold]!);
+      entry.seconds = (seconds * request.data.rows) / rows.train;
+      return { metrics, weight: rows.holdout };
     },
     onRecord: (entry) => search.log(formatEntry(entry, search)),
   });
@@ -210,12 +215,12 @@ function compare(search: Search, entries: readonly Entry[], splits: readonly Spl
  * The best candidate on the folds. If there was no time for folds, the best on the sample is taken, preferring
  * candidates that can train in the remaining time.
  */
-function pickBest(entries: readonly Entry[], { by, firstFolds, secondsLeft }: Search): Entry {
+function pickBest(entries: readonly Entry[], { by, firstFolds, clock }: Search): Entry {
   const compared = entries.filter(({ scores }) => scores.length >= firstFolds);
   const best = pickBestEntry(compared.length > 0 ? compared : entries, by);
   if (best.scores.length > 0) return best;
   const tried = entries.filter(({ trial }) => trial !== undefined);
-  const affordable = tried.filter(({ seconds }) => seconds <= secondsLeft());
+  const affordable = tried.filter(({ seconds }) => seconds <= clock.secondsLeft);
   const [first = best] = [...(affordable.length > 0 ? affordable : tried)].sort(
     (a, b) => b.trialScore - a.trialScore,
   );
@@ -223,32 +228,27 @@ function pickBest(entries: readonly Entry[], { by, firstFolds, secondsLeft }: Se
 }
 
 /** The rows for the final training: all, or as many as the time allows. */
-function limitRowsToBudget(
-  { session, log }: Search,
-  data: Samples,
-  { seconds, room }: Readonly<Record<'seconds' | 'room', number>>,
-): Samples {
+async function limitRowsToBudget(
+  { session, request, log }: Search,
+  { candidate: { model, options }, seconds }: Entry,
+  room: number,
+): Promise<Samples> {
+  const data = await request.rowsFor(model);
   if (seconds <= room) return data;
   const count = Math.max(
     Math.min(data.rows, sampleRows / 10),
     Math.floor((data.rows * room) / seconds),
   );
-  const rows = pickSampleRows(session.host.arena, data, count);
   log(
     msg`the time budget allowed training the best model on only ${count} of ${data.rows} rows: increase --budget`,
   );
-  return takeSamples(session.host.arena, data, rows);
+  const training = { model, request: { ...request, data, options } };
+  const take = await openCandidateRows(session, training, request.data);
+  return take(pickLocalRows(session.host.arena, request.data, count));
 }
 
-function checkRequest(session: Session, { data, from, options }: ChoiceRequest): void {
+function checkRequest({ data, from, options }: ChoiceRequest): void {
   if (from !== undefined) checkWarmStart(auto, options, from);
-  if (session.world.size > 1) {
-    const rule = `auto compares models on one host, got ${session.world.size}`;
-    throw new SystemError(
-      'ERR_CONFIG',
-      `${rule}: run auto on one host, then train the chosen model on all hosts`,
-    );
-  }
   if (data.targets !== undefined) {
     const names = data.targets.map(({ name }) => name).join(', ');
     throw new SystemError('ERR_CONFIG', `auto supports one target, got ${names}`);
@@ -257,7 +257,7 @@ function checkRequest(session: Session, { data, from, options }: ChoiceRequest):
 
 async function choose(session: Session, request: ChoiceRequest): Promise<Choice> {
   const { data, seed } = request;
-  checkRequest(session, request);
+  checkRequest(request);
   const {
     budget = '60s',
     cv: requestedFolds,
@@ -269,34 +269,34 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
   const by = requestedMetric ?? (task === 'classification' ? 'log-loss' : 'rmse');
   const budgetSeconds = parseSeconds('budget', budget);
   const folds = Math.min(requestedFolds, data.rows);
-  const started = performance.now();
+  const clock = await startBudgetClock(session, budgetSeconds);
   const search: Search = {
     session,
     request,
     by: resolveMetricKey('scoring', by, { task }),
     metricLabel: by.replaceAll('-', ' '),
     firstFolds: Math.min(folds, countTrialFolds(session, data)),
-    // If the job is asked to end, no time is left for trials.
-    secondsLeft: () =>
-      session.host.endedBy === undefined ? budgetSeconds - (performance.now() - started) / 1000 : 0,
+    clock,
     log: (text) => session.say?.(text, { transient: true }),
   };
   const entries = listCandidates(data, kind === 'auto' ? {} : { task }).map((candidate): Entry => {
     const name = formatCandidate(candidate);
     return { candidate, name, scores: [], testRowCounts: [], seconds: 0, trialScore: 0 };
   });
-  const facts = readRowAttributes(session.host.arena, data);
-  const isLarge = data.rows >= 2 * sampleRows || data.rows * data.columns >= largeDataCells;
-  if (isLarge) await runTrials(search, entries, facts, seed);
-  if (folds > 1) await compare(search, entries, createFeasibleSplits(facts, { folds, seed }));
+  if (isLarge(data)) await runTrials(search, entries);
+  if (folds > 1) {
+    const { split } = await divideRows(session, { model: {}, request });
+    await compare(
+      search,
+      entries,
+      await split((rows) => createFeasibleSplits(rows, { folds, seed }), seed),
+    );
+  }
   const best = pickBest(entries, search);
   const { model } = best.candidate;
   search.log(`selected: ${best.name}`);
-  const availableSeconds = Math.max(search.secondsLeft(), finalBudgetFraction * budgetSeconds);
-  const all = await request.rowsFor(model);
-  const rows = isLarge
-    ? limitRowsToBudget(search, all, { seconds: best.seconds, room: availableSeconds })
-    : all;
+  const availableSeconds = Math.max(search.clock.secondsLeft, finalBudgetFraction * budgetSeconds);
+  const rows = await limitRowsToBudget(search, best, isLarge(data) ? availableSeconds : Infinity);
   const scores = best.scores.length > 0 ? best.scores : [best.trial ?? {}];
   const holdoutMetrics = Object.entries(averageMetrics(scores)).map(([name, value]) => {
     return [`heldOut${name.charAt(0).toUpperCase()}${name.slice(1)}`, value] as const;
@@ -314,7 +314,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
 
 /** The type of auto. It has no `train`: the job trains the candidate that `choose` returns. */
 export type Chooser = Omit<Defined<Samples, typeof table>, 'train' | 'evaluate' | 'predict'> & {
-  /** @throws ERR_CONFIG on several hosts, or for several target columns */
+  /** All hosts must call this. @throws ERR_CONFIG for several target columns */
   choose(session: Session, request: ChoiceRequest): Promise<Choice>;
   findQuickModel(data: Samples): Candidate['model'];
 };
@@ -334,6 +334,9 @@ export const auto: Chooser = {
   defaultPasses: 'depends on the model',
   refuseWarmStart: () =>
     "auto does not support warm start: name the saved model's type instead of auto",
+  // Boosting takes most of the time of the trials.
+  choosePartitions: (data, _, hosts) =>
+    isLarge(data) ? boosting.choosePartitions!(data, listDefaults(boosting.options), hosts) : 1,
   choose,
   findQuickModel: (data) => listCandidates(data)[0]!.model,
 };

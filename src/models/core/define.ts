@@ -77,6 +77,7 @@ type ModelDefinition<
   | 'evaluate'
   | 'choosePartitions'
   | 'countPartitions'
+  | 'findSingleHostOption'
   | 'mustNotSpill'
   | 'needs'
   | 'writes'
@@ -113,6 +114,7 @@ type ModelDefinition<
   readonly test?: StrictMethod<Model<Data, Facts>['evaluate']> | false;
   countPartitions?(size: DataSize, options: OptionValues<O>): number | undefined;
   readonly choosePartitions?: PartitionCountRule<Data, OptionValues<O>>;
+  findSingleHostOption?(options: OptionValues<O>): Message | undefined;
   mustNotSpill?(options: OptionValues<O>): Message | undefined;
   needs?(sizes: SizeEstimate<Data>, options: OptionValues<O>): number;
   writes?(data: Data, options: OptionValues<O>): number;
@@ -320,7 +322,7 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
   axes,
   multiTarget = false,
   ...model
-}: ModelDefinition<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
+}: Omit<ModelDefinition<Kind, O, DataOf<Kind>>, 'findSingleHostOption'>): Defined<DataOf<Kind>, O> {
   const fit = wrapTrain(train, { state, perColumn, sampleWeights });
   const findRestartReason =
     refuseWarmStart && ((options: ModelOptions) => refuseWarmStart(resolveOptions(table, options)));
@@ -378,13 +380,13 @@ export function defineModel<
   Facts extends AnyFacts = AnyFacts,
 >(typed: ModelDefinition<Kind, O, DataOf<Kind>, NoInfer<Facts>>): Defined<DataOf<Kind>, O> {
   // A saved model is paired with its definition by name, at run time.
-  const { consumesData, ...definition } = typed as unknown as ModelDefinition<
+  const { consumesData, findSingleHostOption, ...definition } = typed as unknown as ModelDefinition<
     Kind,
     O,
     DataOf<Kind>
   >;
   const { needs, test } = definition;
-  return assembleDefinition<Kind, O>({
+  const defined = assembleDefinition<Kind, O>({
     ...withFittingScorers(definition),
     ...(test && { test: withFittingThreads(test) }),
     train: withFittingThreads(definition.train, {
@@ -392,4 +394,9 @@ export function defineModel<
       consumesInput: consumesData,
     }),
   });
+  return {
+    ...defined,
+    findSingleHostOption: (options) =>
+      findSingleHostOption?.(resolveOptions(typed.options, options)),
+  };
 }

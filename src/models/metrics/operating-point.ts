@@ -2,10 +2,12 @@
 // It is 0.5 unless one kind of mistake costs more than the other.
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
+import type { Steps } from '../../base/steps.ts';
 import { splitScoresByClass, type PredictedRows } from './classes.ts';
-import { sweepThresholds } from './ranking.ts';
+import { sweepSorted } from './ranking.ts';
 import { choosePositiveClass, type OperatingPoint } from './positive-class.ts';
-import { summarizeWeights } from './weights.ts';
+import { localReducer, type Reducer } from './reducer.ts';
+import type { SortedScores } from './sorted-scores.ts';
 
 /** Costs of a missed row and of a false alarm, in any unit. */
 export type Costs = { readonly missed: number; readonly falseAlarm: number };
@@ -37,38 +39,51 @@ function roundThreshold(p: number): number {
   return Number(p.toPrecision(digits));
 }
 
+type CostedThreshold = Readonly<Record<'cost' | 'threshold', number>>;
+
+/** A score as a probability, and the cost if its rows and all higher ones are called positive. */
+type CostedScore = Readonly<Record<'share' | 'cost', number>>;
+
+const sigmoid = (odds: number) => 1 / (1 + Math.exp(-odds));
+
 /**
- * The threshold with the lowest cost on these rows, halfway between two adjacent scores. Ties go to the threshold
- * nearest to the optimum for calibrated probabilities.
+ * The threshold with the lowest cost on the rows of all hosts, halfway between two adjacent scores. Ties go to the
+ * threshold nearest to the optimum for calibrated probabilities, and then to the higher one.
  */
-function findCheapestPoint(
+function* findCheapestPoint(
+  reducer: Reducer,
   predicted: PredictedRows,
-  point: OperatingPoint,
-  costs: Costs,
-): OperatingPoint {
+  { point, costs }: { readonly point: OperatingPoint; readonly costs: Costs },
+): Steps<OperatingPoint> {
   const { label, threshold: exact } = point;
   const sides = splitScoresByClass(predicted, predicted.classes.indexOf(label));
   if (sides === undefined) return point;
-  const [positives, negatives] = sides;
-  const { total } = summarizeWeights(positives.weights, positives.scores.length);
-  const sigmoid = (odds: number) => 1 / (1 + Math.exp(-odds));
-  let best = { cost: Infinity, threshold: exact };
-  const offer = (cost: number, threshold: number) => {
-    const isNearer = Math.abs(threshold - exact) < Math.abs(best.threshold - exact);
-    if (cost < best.cost || (cost === best.cost && isNearer)) best = { cost, threshold };
+  const [positives, negatives] = (yield* reducer.sort([sides]))[0] as [SortedScores, SortedScores];
+  const computeCost = (hits: number, alarms: number) =>
+    costs.missed * (positives.total - hits) + costs.falseAlarm * alarms;
+  const pickCheaper = (best: CostedThreshold, other: CostedThreshold) => {
+    const isNearer = Math.abs(other.threshold - exact) < Math.abs(best.threshold - exact);
+    return other.cost < best.cost || (other.cost === best.cost && isNearer) ? other : best;
   };
-  let above = { share: 1, cost: costs.missed * total };
-  for (const { score, positives: hits, negatives: alarms } of sweepThresholds(
-    positives,
-    negatives,
-  )) {
-    const p = sigmoid(score);
-    offer(above.cost, (above.share + p) / 2);
-    const cost = costs.missed * (total - hits) + costs.falseAlarm * alarms;
-    above = { share: p, cost };
+  const cutBelow = (above: CostedScore, share: number) => ({
+    cost: above.cost,
+    threshold: (above.share + share) / 2,
+  });
+  // Each host sweeps its range of the scores. The thresholds between the ranges follow when all are gathered.
+  const none = { cost: Infinity, threshold: exact };
+  let range: { top: number; low: CostedScore; best: CostedThreshold } | undefined;
+  for (const step of sweepSorted(positives, negatives)) {
+    const low = { share: sigmoid(step.score), cost: computeCost(step.positives, step.negatives) };
+    if (range === undefined) range = { top: low.share, low, best: none };
+    else [range.best, range.low] = [pickCheaper(range.best, cutBelow(range.low, low.share)), low];
   }
-  offer(above.cost, above.share / 2);
-  return { label, threshold: roundThreshold(best.threshold) };
+  let [best, above] = [none, { share: 1, cost: computeCost(0, 0) }];
+  for (const host of (yield* reducer.gather(range)).toReversed()) {
+    if (host === undefined) continue;
+    best = [cutBelow(above, host.top), host.best].reduce(pickCheaper, best);
+    above = host.low;
+  }
+  return { label, threshold: roundThreshold(pickCheaper(best, cutBelow(above, 0)).threshold) };
 }
 
 /**
@@ -84,7 +99,11 @@ export function toOperatingPoint(
 }
 
 /** The operating point for a request. @throws ERR_CONFIG unless the model has exactly two classes */
-export function chooseThreshold(predicted: PredictedRows, spec: ThresholdSpec): OperatingPoint {
+export function* chooseThreshold(
+  predicted: PredictedRows,
+  spec: ThresholdSpec,
+  reducer = localReducer,
+): Steps<OperatingPoint> {
   const { classes } = predicted;
   if (classes.length !== 2) {
     const rule = msg`--threshold and --cost are for binary classification`;
@@ -92,5 +111,5 @@ export function chooseThreshold(predicted: PredictedRows, spec: ThresholdSpec): 
   }
   const point = toOperatingPoint(classes, spec);
   if (spec.costs === undefined) return point;
-  return findCheapestPoint(predicted, point, spec.costs);
+  return yield* findCheapestPoint(reducer, predicted, { point, costs: spec.costs });
 }

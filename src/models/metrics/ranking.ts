@@ -21,7 +21,11 @@ export type ThresholdStep = {
 export const sweepThresholds = (positives: ScoreList, negatives: ScoreList) =>
   sweepSorted(runToCompletion(sortScores(positives)), runToCompletion(sortScores(negatives)));
 
-function* sweepSorted(positives: SortedScores, negatives: SortedScores): Generator<ThresholdStep> {
+/** Like `sweepThresholds`, over one range of the sorted scores. */
+export function* sweepSorted(
+  positives: SortedScores,
+  negatives: SortedScores,
+): Generator<ThresholdStep> {
   let [p, n] = [positives.scores.length, negatives.scores.length];
   while (p + n > 0) {
     const score = Math.max(

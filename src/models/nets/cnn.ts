@@ -14,7 +14,13 @@ import type { OptionValues } from '../core/options/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers } from './description.ts';
 import { readLayersOption } from './read-layers.ts';
-import { trainNet, estimateNetMemory, chooseNetPartitions, type NetDesign } from './train.ts';
+import {
+  trainNet,
+  estimateNetMemory,
+  chooseNetPartitions,
+  findEarlyStoppingOption,
+  type NetDesign,
+} from './train.ts';
 import {
   cnnOptions,
   formula,
@@ -94,6 +100,7 @@ export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
     const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
     return chooseNetPartitions({ data, hosts }, options, createDesign(data, modelOptions));
   },
+  findSingleHostOption: findEarlyStoppingOption,
   state: netState,
   axes: netAxes,
   sampleWeights: { byClass: true },

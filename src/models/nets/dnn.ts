@@ -13,7 +13,13 @@ import type { OptionValues } from '../core/options/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers, type LayerDescription } from './description.ts';
 import { readLayersOption } from './read-layers.ts';
-import { trainNet, estimateNetMemory, chooseNetPartitions, type NetDesign } from './train.ts';
+import {
+  trainNet,
+  estimateNetMemory,
+  chooseNetPartitions,
+  findEarlyStoppingOption,
+  type NetDesign,
+} from './train.ts';
 import { dnnOptions, formula, likelyTask, mustNotSpill, listUnusedOptions } from './options.ts';
 import { evaluateNet, predictNet } from './predict.ts';
 import { describeCodes, restoreNet } from './restore.ts';
@@ -81,6 +87,7 @@ export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
     const options = { ...modelOptions, task: likelyTask(data, modelOptions) };
     return chooseNetPartitions({ data, hosts }, options, createDesign(options));
   },
+  findSingleHostOption: findEarlyStoppingOption,
   state: netState,
   axes: netAxes,
   sampleWeights: { byClass: true },

@@ -8,7 +8,7 @@
 // continues with the model's weights and scales (warm-start.ts), and never returns a worse model.
 import { sumBy } from '../../base/lists.ts';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
-import { msg } from '../../base/message.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { withTarget } from '../../engine/dataset/targets.ts';
 import { averageMetrics } from '../metrics/compare.ts';
@@ -277,15 +277,23 @@ function addLocalSteps(
   };
 }
 
+/** For `findSingleHostOption`. */
+export function findEarlyStoppingOption({
+  evalMetric,
+  validation,
+  nIterNoChange,
+}: Pick<NetOptionValues, 'evalMetric' | 'validation' | 'nIterNoChange'>): Message | undefined {
+  if (evalMetric !== 'loss') return msg`--eval-metric`;
+  return validation === undefined || nIterNoChange === 0 ? undefined : msg`--validation`;
+}
+
 /** For `choosePartitions`. A step is an epoch. */
 export function chooseNetPartitions(
   { data, hosts }: { readonly data: Samples; readonly hosts: number },
   options: NetOptionValues,
   design: NetDesign,
 ): 1 | undefined {
-  // Several hosts refuse these options, whatever the size of the data.
-  if (hosts === 1 || options.evalMetric !== 'loss' || options.validation !== undefined)
-    return undefined;
+  if (hosts === 1) return undefined;
   const net = netFromFacts(deriveShapeFacts(data, options, design.shape));
   // AdaRevision sends every mini-batch. A sparse first layer is charged alike: a batch touches few of the weights sent.
   const sendsBatches = net.sparse || options.optimizer === 'adarevision';

@@ -17,7 +17,7 @@ export function runTrial<Data extends Dataset>(
     const seconds = (performance.now() - startMs) / 1000;
     const { metrics } = await evaluateModel(quiet, model, trained, test);
     // Takes the training rows again, because mf reorders its ratings.
-    const seen = model.ranking && fold.take(fold.train);
+    const seen = model.ranking && (await fold.take(fold.train));
     const ranked = seen && (await model.ranking?.(quiet, trained, { data: test, seen, top: 10 }));
     return { metrics: { ...metrics, ...ranked }, seconds };
   });

@@ -8,6 +8,11 @@ export type RowAttributes = {
   /** Group id of each row. The ids need not be consecutive. */
   readonly groups?: Int32Array | undefined;
   readonly times?: ArrayLike<number> | undefined;
+  /**
+   * For independent rows of which this host has only some: their positions in the order of row-order.ts, in place of
+   * labels and seed. Splits then list only these rows.
+   */
+  readonly positions?: Int32Array | undefined;
 };
 
 /** Row indices, ascending. */
@@ -32,17 +37,21 @@ export function filterRows(rows: number, holds: (row: number) => boolean): Int32
   return matches.slice(0, count);
 }
 
-/** Divides `order` into the rows of each class. Labels that are mostly distinct are no classes, and give one stratum. */
+/** Labels that are mostly distinct are no classes. */
+export const areClasses = (distinct: number, rows: number): boolean => distinct <= rows / 2;
+
+/** Divides `order` into the rows of each class; without classes, into one stratum. `rows`: those of all hosts. */
 export function listStrata(
   labels: RowAttributes['labels'],
   order: Int32Array,
+  rows = labels?.length ?? 0,
 ): readonly (Int32Array | number[])[] {
   if (labels === undefined) return [order];
   const distinct = new Map<unknown, number>();
   const codes = new Int32Array(labels.length);
   for (let row = 0; row < codes.length; row++) {
     codes[row] = distinct.get(labels[row]) ?? distinct.set(labels[row], distinct.size).size - 1;
-    if (distinct.size > codes.length / 2) return [order];
+    if (!areClasses(distinct.size, rows)) return [order];
   }
   // Labels with the same text, such as 1 and '1', are one class.
   const texts = Array.from(distinct.keys(), String);

@@ -3,9 +3,9 @@
 // future. Models that hold out rows during training reach it through core/holdout/inner-splits.ts. Pure.
 import { SystemError } from '../../base/errors.ts';
 import { lowerBound, upTo } from '../../base/lists.ts';
-import { createPrng, type Prng } from '../../base/prng.ts';
 import { listStrata, type RowAttributes, type Split } from './attributes.ts';
 import { balanceGroups, drawGroups, listGroups } from './groups.ts';
+import { drawKeys, findPositions } from './row-order.ts';
 import { countDistinctTimes, cutPeriods, splitByTime } from './times.ts';
 import { attempt } from '../../base/attempt.ts';
 
@@ -25,31 +25,14 @@ function checkFolds(folds: number, max: number, unit: string): void {
   throw new SystemError('ERR_CONFIG', `${rule}, got ${folds}`);
 }
 
-function randomOrder(rows: number, prng: Prng): Int32Array {
-  // Packs each row with a random key in the high 32 bits. Such 64-bit words sort without a comparator or objects.
-  const words = new Uint32Array(2 * rows);
-  for (let row = 0; row < rows; row++) {
-    words[2 * row] = row;
-    words[2 * row + 1] = prng.uint32();
-  }
-  new BigUint64Array(words.buffer).sort();
-  const order = new Int32Array(rows);
-  for (let i = 0; i < rows; i++) order[i] = words[2 * i]!;
-  return order;
-}
-
 /** Deals out the rows class by class, shuffled within each. `deal` maps a position in that order to a part. */
 function dealRows(
-  { rows, labels }: RowAttributes,
+  { rows, labels, positions }: RowAttributes,
   seed: number,
   deal: (position: number) => number,
 ): Int32Array {
-  const parts = new Int32Array(rows);
-  let position = 0;
-  for (const stratum of listStrata(labels, randomOrder(rows, createPrng(seed)))) {
-    for (let i = 0; i < stratum.length; i++) parts[stratum[i]!] = deal(position++);
-  }
-  return parts;
+  const keys = () => drawKeys(seed, { first: 0, last: rows });
+  return (positions ?? findPositions({ keys: keys(), labels }, rows)).map(deal);
 }
 
 /** Cuts the rows of each class into consecutive folds, whose sizes are those of dealing them out. */

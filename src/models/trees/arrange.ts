@@ -8,7 +8,7 @@ import { joinValidation, keepKnownLabels } from '../core/holdout/holdout.ts';
 import type { Session } from '../core/model.ts';
 import { countLocalRows, partitionRows } from '../core/parallel/rows.ts';
 import { findGroupFrom, sortByGroup, storeGroups } from './groups.ts';
-import { redistributeRows } from './redistribute.ts';
+import { redistributeRows } from '../core/parallel/redistribute.ts';
 import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
 
 /** The validation rows whose label the training data has, numbered across the hosts. */

@@ -208,6 +208,20 @@ test('crossValScore and GridSearchCV negate a loss whose name begins with neg_',
   assert.ok((await search.score(X, z)).rmse > 0);
 });
 
+test('an estimator that is given hosts points to train', async () => {
+  const [options, advice] = [
+    { hosts: 2 } as never,
+    /has no option hosts.*use train\(\{ model, data, hosts/,
+  ];
+  assert.throws(() => new library.XGBClassifier(options), advice);
+  assert.match(
+    await new library.XGBRegressor().fit(X, z, options).then(() => 'accepted', String),
+    advice,
+  );
+  // Released classes have always ignored unknown options.
+  assert.match(String(await captureWarnings(() => new Lasso(options))), advice);
+});
+
 test('GridSearchCV rejects a misspelled key of a released class, and gridSearch only warns', async () => {
   const lasso = new Lasso({ ...one, alpha: 0.1 });
   const searches = [

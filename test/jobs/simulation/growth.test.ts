@@ -15,7 +15,7 @@ import { all, longTest } from '../../helpers/long.ts';
 import { models } from '../../helpers/registry.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 
-const quickJobs = ['loader', 'fm', 'logistic-sparse', 'kmeans'];
+const quickJobs = ['loader', 'holdout', 'fm', 'logistic-sparse', 'kmeans'];
 const wholeModels = ['neighbours', 'dbscan', 'neighbour-search'];
 /** These also run on 256 hosts, which takes about a minute each. */
 const largeJobs = ['boosting', 'logistic'];
@@ -50,6 +50,21 @@ for (const hosts of all ? [4, 16, 64] : [4]) {
     assert.is(await count(4), await count(1));
   });
 }
+
+longTest(
+  'growth: a held-out row costs its host the same bytes on four times the hosts',
+  async () => {
+    const measure = async (hosts: number, rows: number) =>
+      Math.max(
+        ...(await measureGrowthJob('holdout', { hosts, rows })).counts.sum('bytes', 'evaluate'),
+      );
+    const measureAdded = async (hosts: number) =>
+      (await measure(hosts, 4096)) - (await measure(hosts, 256));
+    const [few, many] = [await measureAdded(4), await measureAdded(16)];
+    // A host keeps 1 / hosts of what it exchanges, and many hosts relay short messages. Gathering would cost five times as much.
+    assert.ok(many <= 2 * few, `${few} and ${many} bytes`);
+  },
+);
 
 /**
  * Bytes for each file. A plain entry of a name, a size and a row count takes about 130; a host also keeps a file's owner and

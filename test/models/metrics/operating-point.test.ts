@@ -1,6 +1,7 @@
 // Decision thresholds separate rows correctly, even with probabilities very close to 1.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { runToCompletion } from '../../../src/base/steps.ts';
 import { chooseThreshold, applyThreshold } from '../../../src/models/metrics/operating-point.ts';
 
 test('a cost-based threshold separates probabilities very close to 1', () => {
@@ -12,7 +13,7 @@ test('a cost-based threshold separates probabilities very close to 1', () => {
     best: Int32Array.of(1, 1, 1, 0),
   };
   const costs = { missed: 1, falseAlarm: 10 };
-  const point = chooseThreshold(judged, { label: 'yes', costs });
+  const point = runToCompletion(chooseThreshold(judged, { label: 'yes', costs }));
   assert.ok(point.threshold < 1, String(point.threshold));
   assert.equal([...applyThreshold(judged.classes, judged.probabilities, point)], [1, 0, 0, 0]);
 });

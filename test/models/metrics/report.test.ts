@@ -285,14 +285,17 @@ test('operating point: the selected threshold minimizes the cost', () => {
     { missed: 1, falseAlarm: 7 },
     { missed: 0, falseAlarm: 1 },
   ]) {
-    const { threshold } = chooseThreshold(ofTwo, { costs });
+    const { threshold } = runToCompletion(chooseThreshold(ofTwo, { costs }));
     const least = Math.min(...Array.from({ length: 101 }, (_, i) => cost(i / 100 + 0.005, costs)));
     assert.is(cost(threshold, costs), least, JSON.stringify({ costs, threshold }));
   }
-  const other = chooseThreshold(ofTwo, { label: 'no', threshold: 0.9 });
+  const other = runToCompletion(chooseThreshold(ofTwo, { label: 'no', threshold: 0.9 }));
   assert.equal(other, { label: 'no', threshold: 0.9 });
   const many = { ...ofTwo, classes: ['a', 'b', 'c'] };
-  assert.throws(() => chooseThreshold(many, { threshold: 0.2 }), /are for binary classification/);
+  assert.throws(
+    () => runToCompletion(chooseThreshold(many, { threshold: 0.2 })),
+    /are for binary classification/,
+  );
 });
 
 test.run();

@@ -9,6 +9,10 @@ const advice: readonly (readonly [names: RegExp, text: string, needs?: string])[
     'loss',
   ],
   [/^scalePosWeight$/i, 'use classWeight', 'classWeight'],
+  [
+    /^hosts$/,
+    'estimators run in this process; use train({ model, data, hosts }), which reads files on each host',
+  ],
   [/^qid$/, 'use groups, with the query of each row'],
   [/^probability$/, 'use calibrationFolds: 5', 'calibrationFolds'],
   [

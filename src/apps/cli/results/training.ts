@@ -313,13 +313,13 @@ export function formatTraining(done: TrainDone, job: TrainJob, style: OutputStyl
 
 /** Suggests --test if the model has only been evaluated on its training rows. */
 function suggestHoldout(done: TrainDone, { warmStart }: TrainJob): string {
-  const { test, metrics, training, topics, hosts } = done;
+  const { test, metrics, training, topics } = done;
   const isEvaluated = Object.keys(metrics).some((name) => /^(heldOut|outOfBag)/.test(name));
   const hasLabelledDocuments = topics !== undefined && 'trainAccuracy' in metrics;
   const isLabelled = hasLabelledDocuments || (training?.label ?? training?.targets) !== undefined;
   if (test !== undefined || isEvaluated || !isLabelled) return '';
   const hasEnoughRows = training === undefined || training.rows >= limits.holdoutRowsMin;
-  const canHold = hasEnoughRows && hosts === 1 && warmStart === undefined;
+  const canHold = hasEnoughRows && warmStart === undefined;
   const advice = canHold ? '--test 20% to hold one out' : '--test FILE to evaluate on one';
   return `No test set: add ${advice}.\n`;
 }

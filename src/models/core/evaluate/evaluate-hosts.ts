@@ -3,12 +3,24 @@
 import { collective } from '../../../base/collective.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { singleHostWorld, type World } from '../../../base/world.ts';
-import { countRecords, type Corpus, type Samples } from '../../../engine/dataset/dataset.ts';
+import { defaultPartitionCount, singleHostWorld, type World } from '../../../base/world.ts';
+import {
+  countRecords,
+  type Corpus,
+  type Dataset,
+  type Samples,
+} from '../../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
 import { reduceSums, type Reducer } from '../../metrics/reducer.ts';
 import { reduceWeights, type RowWeights } from '../../metrics/weights.ts';
 import { countOverlap, type HashedRows } from '../holdout/duplicate-rows.ts';
+import {
+  getResamplingWeights,
+  resampleSamples,
+  resampleShards,
+  takeUnweighted,
+} from '../../resample.ts';
+import { takeShardedSubset } from '../holdout/sharded-subset.ts';
 import { createEvaluator } from './evaluate.ts';
 import { createHostReducer } from './host-reducer.ts';
 import { localSamples } from '../parallel/rows.ts';
@@ -34,12 +46,25 @@ function* countShares(
 }
 
 /** Predictions of the same form, for no rows. Functions, which no metric reads, are dropped. */
-function dropRows(value: unknown): unknown {
+export function dropRows(value: unknown): unknown {
   if (ArrayBuffer.isView(value)) return (value as Float64Array).slice(0, 0);
   if (Array.isArray(value)) return value.map(dropRows);
   if (typeof value === 'function') return undefined;
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, dropRows(field)]));
+}
+
+/** A host without rows takes part in the same reductions, so it gets the form of another's result. Others get nothing. */
+function* sendForm<Result>(
+  reducer: Reducer,
+  result: Result,
+  { shares, rank }: { readonly shares: readonly number[]; readonly rank: number },
+): Steps<Result | undefined> {
+  const sender = shares.findIndex((count) => count > 0);
+  const forms = shares.map((count) =>
+    count === 0 && rank === sender ? (dropRows(result) as Result) : undefined,
+  );
+  return (yield* reducer.allToAll(forms))[sender];
 }
 
 /** Returns the evaluation of all rows, on every host. All hosts must call this. */
@@ -77,16 +102,56 @@ export async function evaluateShards(
         0,
       );
     }
-    // A host without rows takes part in the same reductions, so it needs the form of the predictions.
-    const sender = shares.findIndex((count) => count > 0);
-    const forms = shares.map((count) =>
-      count === 0 && world.rank === sender ? dropRows(last) : undefined,
-    );
-    const form = (await run(reducer.allToAll(forms)))[sender];
-    if (form !== undefined) evaluator.add(form as Predictions, 0);
+    const form = await run(sendForm(reducer, last, { shares, rank: world.rank }));
+    if (form !== undefined) evaluator.add(form, 0);
     return run(evaluator.end(reducer));
   });
 }
+
+/** Calls `predict` with this host's rows alone. A host without rows gets an empty result. All hosts must call this. */
+export function predictShard<Result>(
+  session: Session,
+  data: Samples,
+  predict: (session: Session, rows: Samples) => Promise<Result>,
+): Promise<Result | undefined> {
+  const { world, host } = session;
+  return collective(world, 'predictions', async (comm) => {
+    const { reducer, run } = createHostReducer(world, comm);
+    const rows = localSamples(data);
+    const shares = await run(countShares(reducer, rows.rows, data.rows));
+    const local = { ...session, world: singleHostWorld(host.threads) };
+    const result = shares[world.rank]! > 0 ? await predict(local, rows) : undefined;
+    return (await run(sendForm(reducer, result, { shares, rank: world.rank }))) ?? result;
+  });
+}
+
+/** `resampleSamples` for the rows of all hosts, which must all call this. */
+export async function resampleOverHosts(
+  session: Session,
+  data: Samples,
+  maxRows: number,
+): Promise<Dataset> {
+  const {
+    host: { arena },
+    world,
+  } = session;
+  const weights = getResamplingWeights(arena, data);
+  if (weights === undefined) return data;
+  const counts = await collective(world, 'weights', (comm) => comm.allGather(weights.length));
+  if (counts.every((count) => count === data.rows)) return resampleSamples(arena, data, maxRows);
+  const { rows, first, count } = await resampleShards(world, weights, () => maxRows);
+  const { groups: _groups, times: _times, ...own } = data;
+  const drawn = { ...takeUnweighted(arena, own, rows), first, rows: count };
+  const indices = rows.map((_, i) => i);
+  return takeShardedSubset(session, drawn, { indices, partitions: defaultPartitionCount(world) });
+}
+
+/** Runs steps that reduce over all hosts, which must all call this. */
+export const reduceOverHosts = <T>(world: World, steps: (reducer: Reducer) => Steps<T>) =>
+  collective(world, 'reduction', (comm) => {
+    const { reducer, run } = createHostReducer(world, comm);
+    return run(steps(reducer));
+  });
 
 /** `countOverlap` of sharded rows, as a hash join. All hosts must call this. */
 export function countShardedOverlap(world: World, test: HashedRows, train: HashedRows) {

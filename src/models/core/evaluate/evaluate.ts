@@ -32,6 +32,7 @@ import type { Reducer } from '../../metrics/reducer.ts';
 import { summarizeWeights, type RowWeights } from '../../metrics/weights.ts';
 import { countWeights, weightOf } from '../prepare/sample-weights.ts';
 import { limitResample, resampleSamples } from '../../resample.ts';
+import { isShardedTensor } from '../../store/windows.ts';
 
 export type ReportWithCurves =
   | { readonly report: ClassificationReport; readonly curves: readonly ClassCurves[] }
@@ -221,13 +222,25 @@ async function computeReport(
 }
 
 /** A model's own metrics, such as the inertia, count all rows alike. They get each row as often as it weighs. */
-function repeatByWeight({ host, world }: Session, data: Dataset): Dataset {
-  if (data.kind !== 'samples' || world.size > 1) return data;
-  return resampleSamples(
-    host.arena,
-    data,
-    Math.min(Math.ceil(weightOf(data)), limitResample(data)),
+async function repeatByWeight(session: Session, data: Dataset): Promise<Dataset> {
+  if (data.kind !== 'samples') return data;
+  const maxRows = Math.min(Math.ceil(weightOf(data)), limitResample(data));
+  if (session.world.size === 1) return resampleSamples(session.host.arena, data, maxRows);
+  const { resampleOverHosts } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
+  return resampleOverHosts(session, data, maxRows);
+}
+
+/** The model with the rows of its tensors that this host needs to predict its part of `data`. All hosts must call this. */
+export async function fetchLocalModel<Data extends Dataset>(
+  session: Session,
+  model: Pick<Model<Data>, 'fetchShards'>,
+  trained: TrainedModel,
+  data: Data,
+): Promise<TrainedModel> {
+  const lacksRows = trained.tensors.some(
+    (tensor) => isShardedTensor(tensor) || tensor.pick !== undefined,
   );
+  return (lacksRows && (await model.fetchShards?.(session, trained, data))) || trained;
 }
 
 /**
@@ -252,11 +265,10 @@ export async function evaluateModel<Data extends Dataset>(
   }
   // A metric learner (purpose `patterns`) trains on labels, but predicts coordinates.
   if (model.purpose === 'patterns' || !hasReport(model, trained.facts, data)) {
-    const rows = trained.facts.task === 'ranking' ? data : repeatByWeight(session, data);
+    const rows = trained.facts.task === 'ranking' ? data : await repeatByWeight(session, data);
     return { metrics: await model.evaluate(session, trained, rows as Data) };
   }
-  const lacksRows = trained.tensors.some(({ own, pick }) => (own ?? pick) !== undefined);
-  const local = (lacksRows && (await model.fetchShards?.(session, trained, data))) || trained;
+  const local = await fetchLocalModel(session, model, trained, data);
   const predict = (localSession: Session, part: Dataset) =>
     predictRows(localSession, model, local, part as Data, { probabilities: true });
   // Ratings have no report.

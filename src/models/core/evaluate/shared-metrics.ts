@@ -3,6 +3,7 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { evaluateModel } from './evaluate.ts';
 import type { Model } from '../model.ts';
+import { withGivenPartitions } from '../parallel/partition-count.ts';
 
 /** `evaluate` of a model that has no metrics but the shared ones. */
 export const noMetrics = () => Promise.resolve({});
@@ -14,7 +15,11 @@ export function withSharedMetrics<M extends Model<Samples>>(model: M): M {
     const outcome = await model.train(session, { ...request, test: undefined });
     if (request.test === undefined) return outcome;
     await session.arrived?.(outcome.trained);
-    const tested = await evaluate(session, outcome.trained, request.test);
+    const tested = await evaluate(
+      withGivenPartitions(session, request),
+      outcome.trained,
+      request.test,
+    );
     return { ...outcome, metrics: { ...outcome.metrics, ...tested } };
   };
   return { ...model, evaluate, train };

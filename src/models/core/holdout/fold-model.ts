@@ -50,7 +50,7 @@ export function createDivision<Data extends Dataset>(arena: Arena, data: Data): 
 }
 
 /** A split, and the function that takes its parts from the data. */
-export type Fold<Data> = Split & Pick<SplitUnits<Data>, 'take'>;
+export type Fold<Data> = Split & { take(indices: Int32Array): Data | Promise<Data> };
 
 export type TrainingInput<Data extends Dataset> = {
   readonly model: Pick<Model<Data>, 'train'>;
@@ -68,10 +68,10 @@ export async function withFoldModel<Data extends Dataset, T>(
   const mark = arena.mark();
   try {
     const options = trialOptions(request);
-    const trial = { ...request, data: take(train), test: undefined, options };
+    const trial = { ...request, data: await take(train), test: undefined, options };
     const { trained } = await model.train(session, trial);
     // The model needs the column schema to tell whether the numbers are dates.
-    return await use(attachSchema(trained, request.data), take(holdout));
+    return await use(attachSchema(trained, request.data), await take(holdout));
   } finally {
     arena.release(mark);
   }

@@ -217,7 +217,7 @@ export function takeSubset<Data extends Dataset>(
  * Minimum number of segments that spilled rows are divided into. It is large, so that a random sample of the segments has
  * rows from all over the file.
  */
-const segmentsMin = 4096;
+export const segmentsMin = 4096;
 
 /** Consecutive rows of a block. `first`: the index of the first one among this host's rows. */
 type Segment = { readonly first: number; readonly block: SampleBlock };

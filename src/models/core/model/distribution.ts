@@ -1,4 +1,5 @@
 // How a model's training is divided among partitions and hosts.
+import type { Message } from '../../../base/message.ts';
 import type { DataSize } from '../../../base/world.ts';
 import type { Policy } from '../../../engine/supervisor/host.ts';
 import type { ModelOptions } from '../options/options.ts';
@@ -24,6 +25,8 @@ export type Distribution<Data, Facts extends AnyFacts> = {
    * (src/jobs/read/partition-count.ts).
    */
   choosePartitions?(data: Data, options: ModelOptions, hosts: number): number | undefined;
+  /** The option, if any, that needs all rows on one host. Rank 0 then trains alone, whatever the size of the data. */
+  findSingleHostOption?(options: ModelOptions): Message | undefined;
   /** True if hosts should load one partition per worker, unless the run is bulk-synchronous or checkpointed. */
   readonly prefersPartitionPerWorker?: boolean;
   /**
@@ -39,7 +42,7 @@ export type Distribution<Data, Facts extends AnyFacts> = {
   skipsShuffle?(session: Session, request: TrainRequest<Data>): Promise<boolean>;
   /** True if `train` cannot score test data on this many hosts. It warns of that itself. */
   skipsTest?(data: Data, options: ModelOptions, hosts: number): boolean;
-  /** For tensors with `own` or `pick`: returns a model with the rows that `predict` needs for this host's data. All hosts must call it. */
+  /** For tensors that are sharded or have `pick`: returns a model with the rows that `predict` needs for this host's data. All hosts must call it. */
   fetchShards?(
     session: Session,
     trained: TrainedModel<Facts>,

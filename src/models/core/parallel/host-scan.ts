@@ -44,6 +44,14 @@ export function scanHosts(
   });
 }
 
+/** Adds up the values of all hosts one by one. */
+export async function sumInOrder(world: World, values: Iterable<number>): Promise<number> {
+  const { total } = await scanHosts(world, 1, (sums) => {
+    for (const value of values) sums[0]! += value;
+  });
+  return total[0]!;
+}
+
 /** Concatenates the arrays of all hosts, by rank. */
 export async function concatHosts<T extends Uint8Array | Int32Array | Float32Array | Float64Array>(
   world: World,

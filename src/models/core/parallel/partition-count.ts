@@ -1,6 +1,7 @@
 // The default number of partitions of synchronous models. Results depend on it, so it follows the size of the data and
 // not the machine. It is a power of 2: partitions then nest, and divide evenly among the usual numbers of workers.
 import { limits } from '../../../base/limits.ts';
+import { sumBy } from '../../../base/lists.ts';
 import {
   defaultPartitionCount,
   minPartitions,
@@ -8,7 +9,9 @@ import {
   type World,
 } from '../../../base/world.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
+import type { Policy } from '../../../engine/supervisor/host.ts';
 import type { LooseModel, Session } from '../model.ts';
+import type { Execution } from '../model/distribution.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { countEntries } from '../train/run.ts';
 import type { SizeEstimate } from '../train/size-estimate.ts';
@@ -64,7 +67,7 @@ export const estimateRowPartitions = ({ data, hosts = 1 }: SizeEstimate): number
   );
 
 type Training = {
-  readonly model: Pick<LooseModel, 'countPartitions'>;
+  readonly model: Pick<LooseModel, 'countPartitions' | 'prefersPartitionPerWorker'>;
   readonly options: ModelOptions;
   readonly world: World;
 };
@@ -76,6 +79,36 @@ export function countDataPartitions(
 ): number | undefined {
   const count = model.countPartitions?.(size, options);
   return world.partitions ?? (count && Math.max(count, world.size));
+}
+
+type RunSettings = Pick<Execution, 'partitions'> & Pick<Policy, 'consistency'>;
+
+/** True if any number of partitions suits the training, and one for each worker is fastest. */
+export const hasPartitionPerWorker = (
+  model: Training['model'],
+  { partitions, consistency }: RunSettings,
+): boolean => model.prefersPartitionPerWorker === true && consistency !== 'bsp' && !partitions;
+
+/** The partitions by which hosts divide rows: those of `world`, or else those of data whose size is unknown. */
+export function countSharePartitions(
+  { model, options, world }: Training,
+  settings: RunSettings,
+): number {
+  const min = hasPartitionPerWorker(model, settings)
+    ? sumBy(world.shares ?? [1])
+    : model.countPartitions?.({ entries: 0, columns: 0 }, options);
+  return settings.partitions ?? defaultPartitionCount(world, min);
+}
+
+/** The session for scoring rows that the hosts have divided by the user's partitions. A scorer has no request to tell it. */
+export function withGivenPartitions(
+  session: Session,
+  { partitions }: Pick<Execution, 'partitions'>,
+): Session {
+  const { world } = session;
+  return world.size === 1 || partitions === undefined
+    ? session
+    : { ...session, world: { ...world, partitions } };
 }
 
 /** Fixes the partitions of a training that no job has loaded, such as a trial of a search. */

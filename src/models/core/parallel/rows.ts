@@ -1,5 +1,6 @@
 // The row index of a data set (assembly/data.ts), over which the kernels of many models iterate.
 import { assert } from '../../../base/assert.ts';
+import { lowerBound } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { writeRowIndex, type RowIndex } from '../../../engine/dataset/rows/row-index.ts';
@@ -22,6 +23,13 @@ export function countLocalRows(data: Samples): number {
 export function localSamples(data: Samples): Samples {
   return { ...data, rows: countLocalRows(data), first: 0 };
 }
+
+/** Of ascending row numbers, those in `range`, counted from its start. */
+export const selectRowRange = (rows: Int32Array, { first, last }: Range): Int32Array =>
+  rows.subarray(lowerBound(rows, first), lowerBound(rows, last)).map((row) => row - first);
+
+export const selectLocalRows = (data: Samples, rows: Int32Array): Int32Array =>
+  selectRowRange(rows, { first: data.first, last: data.first + countLocalRows(data) });
 
 /** Builds the row index of rows [first, last) of the data set, in newly allocated memory. */
 export function buildRowIndex(

@@ -295,6 +295,15 @@ export const mf = defineModel<'ratings', typeof options, MfFacts>({
   // Training evaluates the test ratings itself.
   test: false,
   evaluate,
+  // Any host may have held-out ratings of any user and item.
+  fetchShards: async (session, trained) =>
+    session.world.size === 1
+      ? trained
+      : (await import('../../core/save/exchange.ts')).replicateTensors(
+          session,
+          trained,
+          () => true,
+        ),
   predict,
   predictsByRows: true,
   recommendsByRows: ['users', 'userBias', 'userChoices'],

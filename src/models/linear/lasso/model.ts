@@ -357,13 +357,19 @@ function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: st
   );
 }
 
+/** The option, if any, that trains on copies of some rows. */
+function findSplittingOption(
+  values: LassoValues & { readonly loss?: string },
+): Message | undefined {
+  const { cv, interval, loss = 'squared_error' } = values;
+  if (interval !== undefined) return msg`--interval`;
+  return loss === 'squared_error' || cv === 0 ? undefined : msg`--cv with --loss ${loss}`;
+}
+
 function mustNotSpill(values: LassoValues & { readonly loss?: string }): Message | undefined {
-  const { cv, interval, updates, loss = 'squared_error' } = values;
-  if (interval !== undefined) return msg`--interval keeps rows`;
-  if (updates === 'independent') return msg`--updates independent keeps rows`;
-  return loss === 'squared_error' || cv === 0
-    ? undefined
-    : msg`--cv with --loss ${loss} keeps rows`;
+  const isIndependent = values.updates === 'independent';
+  const option = isIndependent ? msg`--updates independent` : findSplittingOption(values);
+  return option && msg`${option} keeps rows`;
 }
 
 /** For `choosePartitions`. A step sums the gradient of all columns, then takes many short iterations on the working set. */
@@ -386,6 +392,7 @@ const commonDefinition = {
   ...linearRegressionBase,
   needs: estimateBytes,
   mustNotSpill,
+  findSingleHostOption: findSplittingOption,
   countPartitions: countRowPartitions,
   choosePartitions,
   rebalancing: 'rounded' as const,

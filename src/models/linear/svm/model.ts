@@ -177,6 +177,7 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
     options.kernel === 'linear'
       ? chooseLinearPartitions(data, describeObjective(options), hosts)
       : undefined,
+  findSingleHostOption: ({ kernel }) => (kernel === 'linear' ? undefined : msg`--kernel rbf`),
   mustNotSpill({ kernel, ...options }) {
     if (hasInterceptColumn(options)) return interceptColumnInMemory;
     return kernel === 'linear' ? undefined : msg`--kernel rbf keeps rows`;

@@ -127,6 +127,7 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
   countPartitions: countRowPartitions,
   choosePartitions: (data, options, hosts) =>
     chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
+  findSingleHostOption: ({ interval }) => (interval === undefined ? undefined : msg`--interval`),
   mustNotSpill({ interval, ...options }) {
     if (hasInterceptColumn(options)) return interceptColumnInMemory;
     return interval === undefined ? undefined : msg`--interval keeps rows`;

@@ -1,23 +1,26 @@
-// Moves rows between hosts, so that each has a contiguous range of a new row order. Trees need this for ranking groups,
-// which must not be split, and for validation rows, which follow all training rows. Only rows that change hosts travel.
-// Out of core, the values that arrive are appended to the spill file.
-import { collective, type Communicator } from '../../base/collective.ts';
-import { concatArrays } from '../../base/concat.ts';
-import { limits } from '../../base/limits.ts';
-import { lowerBound, sumBy } from '../../base/lists.ts';
-import type { Range } from '../../base/ranges.ts';
-import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
-import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
-import { rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
-import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
+// Moves rows between hosts, so that each has a contiguous range of a new row order. Folds need this, and trees for ranking
+// groups, which must not be split, and for validation rows, which follow all training rows. Only rows that change hosts
+// travel. Out of core, the values that arrive are appended to the spill file.
+import { collective, type Communicator } from '../../../base/collective.ts';
+import { concatArrays } from '../../../base/concat.ts';
+import { limits } from '../../../base/limits.ts';
+import { lowerBound, sumBy } from '../../../base/lists.ts';
+import type { Range } from '../../../base/ranges.ts';
+import { allocateRowValues } from '../../../engine/dataset/rows/row-values.ts';
+import type { SampleBlock, Samples, Target } from '../../../engine/dataset/dataset.ts';
+import { rowBytes } from '../../../engine/dataset/rows/file-blocks.ts';
+import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
 import { withSpill } from '#node/engine/dataset/spill/file';
-import { toFileLocation } from '../../engine/dataset/spill/locations.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
-import type { Session } from '../core/model.ts';
-import { localSamples } from '../core/parallel/rows.ts';
-import { takeSamples } from '../core/holdout/subset.ts';
+import { toFileLocation } from '../../../engine/dataset/spill/locations.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
+import { withTarget } from '../../../engine/dataset/targets.ts';
+import { readExactLabels } from '../../../data/exact-labels.ts';
+import type { Session } from '../model.ts';
+import { countLocalRows, localSamples } from './rows.ts';
+import { takeSamples } from '../holdout/subset.ts';
 
-/** Rows, and numbers for each of them: its position in the new order, then its weight and offset if it has them. */
+/** Rows, and numbers for each of them: its position in the new order, then its row values. */
 type Batch = { readonly blocks: readonly SampleBlock[]; readonly numbers: readonly Float64Array[] };
 
 /** The rows without what is stored apart from their blocks. */
@@ -127,7 +130,8 @@ async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: 
   const findHost = (row: number) => lowerBound(ends, positions[row]! + 1);
   const rows = new Int32Array(positions.length);
   let count = 0;
-  for (let row = 0; row < positions.length; row++) if (findHost(row) !== rank) rows[count++] = row;
+  for (let row = 0; row < positions.length; row++)
+    if (positions[row]! >= 0 && findHost(row) !== rank) rows[count++] = row;
   const leaving = rows.subarray(0, count);
   const maxRows = Math.max(...(await comm.allGather(leaving.length)));
   const received: Batch[] = [];
@@ -143,62 +147,102 @@ async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: 
 const slicesMax = 256;
 
 /** The blocks of the given rows, in their order. */
-function selectBlocks(arena: Arena, data: Samples, rows: Int32Array): readonly SampleBlock[] {
+function selectBlocks(
+  arena: Arena,
+  data: Samples,
+  { rows, maxSlices }: { readonly rows: Int32Array; readonly maxSlices: number },
+): readonly SampleBlock[] {
   const runs: { first: number; last: number }[] = [];
   for (const row of rows) {
     const run = runs.at(-1);
     if (run?.last === row) run.last += 1;
-    else if (runs.push({ first: row, last: row + 1 }) > slicesMax && !data.spill) {
+    else if (runs.push({ first: row, last: row + 1 }) > maxSlices && !data.spill) {
       return takeSamples(arena, data, rows).blocks;
     }
   }
   return runs.flatMap((run) => sliceSamples(arena, data, run));
 }
 
-/**
- * Reorders rows. `positions`: where each row of this host goes. `shards`: the positions that each host gets.
- * All hosts must call this.
- */
-export async function redistributeRows(
+/** The weights, offsets and targets of this host's rows. */
+function listRowValues(arena: Arena, data: Samples): readonly Float64Array[] {
+  const { i32, f64 } = arena;
+  const rows = countLocalRows(data);
+  const view = (at: number | undefined) =>
+    at === undefined ? [] : [f64.subarray(at / 8, at / 8 + rows)];
+  // Hosts must send the same arrays, but only some may have labels that need f64.
+  const listTarget = (target: Target) => [
+    Float64Array.from(i32.subarray(target.place / 4, target.place / 4 + rows)),
+    ...(target.labels === 'number' ? [readExactLabels(arena, withTarget(data, target))] : []),
+  ];
+  return [
+    ...view(data.weights?.at),
+    ...view(data.offsets),
+    ...(data.targets ?? []).flatMap(listTarget),
+  ];
+}
+
+/** The inverse of `listRowValues`. */
+function storeRowValues(
+  arena: Arena,
+  { weights, offsets, targets }: Samples,
+  values: Float64Array[],
+): Partial<Samples> {
+  const storeNext = () => allocateRowValues(arena, values.shift()!);
+  const storeTarget = (target: Target): Target => ({
+    ...target,
+    place: allocateIntegers(arena, values.shift()!),
+    ...(target.labels === 'number' && { exact: storeNext() }),
+  });
+  return {
+    ...(weights && { weights: { ...weights, at: storeNext() } }),
+    ...(offsets !== undefined && { offsets: storeNext() }),
+    ...(targets && { targets: targets.map(storeTarget) }),
+  };
+}
+
+type RowOrder = {
+  /** Where each row of this host goes; −1 drops it. */
+  readonly positions: Float64Array;
+  /** The positions that each host gets. */
+  readonly shards: readonly Range[];
+  /** Rows in memory are always copied, so that the result may be changed in place. */
+  readonly copies?: boolean;
+};
+
+/** Reorders rows. The result has the totals of `data`, and no groups or times. All hosts must call this. */
+export function redistributeRows(
   { host: { arena }, world }: Session,
   data: Samples,
-  { positions, shards }: { readonly positions: Float64Array; readonly shards: readonly Range[] },
+  { positions, shards, copies = false }: RowOrder,
 ): Promise<Samples> {
-  const local = stripRowValues(data);
-  const { weights, offsets } = data;
-  const addresses = [weights?.at, offsets].filter((at) => at !== undefined);
-  const numbers = [
-    positions,
-    ...addresses.map((at) => arena.f64.subarray(at / 8, at / 8 + local.rows)),
-  ];
-  const step = Math.ceil(limits.shuffleRoundBytes / rowBytes(data));
-  const { received, fileBytes } = await collective(world, 'rows', (comm) =>
-    exchangeRows(
+  return collective(world, 'rows', async (comm) => {
+    const local = stripRowValues(data);
+    const numbers = [positions, ...listRowValues(arena, data)];
+    const { received, fileBytes } = await exchangeRows(
       { arena, comm, rank: world.rank, data: local, numbers, fileBytes: data.spill?.bytes ?? 0 },
       shards,
-      step,
-    ),
-  );
-  const batches = [{ blocks: local.blocks, numbers }, ...received];
-  const [all, ...values] = numbers.map((_, i) =>
-    concatArrays(
-      batches.map((batch) => batch.numbers[i]!),
-      Float64Array,
-    ),
-  );
-  const { first, last } = shards[world.rank]!;
-  const order = new Int32Array(last - first);
-  all!.forEach((at, row) => at >= first && at < last && (order[at - first] = row));
-  const blocks = batches.flatMap((batch) => batch.blocks);
-  const joined = { ...local, blocks, rows: sumBy(blocks, (block) => block.rows) };
-  const moved = values.map((list) => allocateRowValues(arena, pickNumbers(list, order)));
-  return {
-    ...local,
-    rows: data.rows,
-    first,
-    ...(data.spill && { spill: { ...data.spill, bytes: fileBytes } }),
-    blocks: selectBlocks(arena, joined, order),
-    ...(weights && { weights: { ...weights, at: moved[0]! } }),
-    ...(offsets !== undefined && { offsets: moved.at(-1)! }),
-  };
+      Math.ceil(limits.shuffleRoundBytes / rowBytes(data)),
+    );
+    const batches = [{ blocks: local.blocks, numbers }, ...received];
+    const [all, ...values] = numbers.map((_, i) =>
+      concatArrays(
+        batches.map((batch) => batch.numbers[i]!),
+        Float64Array,
+      ),
+    );
+    const { first, last } = shards[world.rank]!;
+    const order = new Int32Array(last - first);
+    all!.forEach((at, row) => at >= first && at < last && (order[at - first] = row));
+    const blocks = batches.flatMap((batch) => batch.blocks);
+    const joined = { ...local, blocks, rows: sumBy(blocks, (block) => block.rows) };
+    const moved = values.map((list) => pickNumbers(list, order));
+    return {
+      ...local,
+      rows: data.rows,
+      first,
+      ...(data.spill && { spill: { ...data.spill, bytes: fileBytes } }),
+      ...storeRowValues(arena, data, moved),
+      blocks: selectBlocks(arena, joined, { rows: order, maxSlices: copies ? 0 : slicesMax }),
+    };
+  });
 }

@@ -1,0 +1,100 @@
+// What a fold's model predicts for its held-out rows, and the scores of these predictions on any number of hosts.
+import { concatArrays } from '../../base/concat.ts';
+import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
+import type { Steps } from '../../base/steps.ts';
+import { applyOperatingPoint, createEvaluator } from '../../models/core/evaluate/evaluate.ts';
+import { joinPredictions, type Predictions } from '../../models/core/predict/predictions.ts';
+import type { TrueLabels } from '../../models/core/prepare/read-labels.ts';
+import { choosePrimaryMetric } from '../../models/metrics/compare.ts';
+import { chooseThreshold, type ThresholdSpec } from '../../models/metrics/operating-point.ts';
+import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
+import { reduceSum, type Reducer } from '../../models/metrics/reducer.ts';
+import { extractMetrics } from '../../models/metrics/report.ts';
+import { reduceWeights } from '../../models/metrics/weights.ts';
+import type { HoldoutResult } from './holdout-types.ts';
+
+/** One target's predictions for this host's rows of one fold, in batches, and the true values. */
+export type FoldPredictions = {
+  readonly predictions: readonly Predictions[];
+  readonly truth: TrueLabels;
+  /** The rows' sample weights, if they have any. */
+  readonly weights: Float64Array | undefined;
+};
+
+function joinTruth(parts: readonly TrueLabels[]): TrueLabels {
+  const numbers = parts.filter((part) => part instanceof Float64Array);
+  if (numbers.length > 0) return concatArrays(numbers, Float64Array);
+  return concatArrays(
+    parts.filter((part) => part instanceof Int32Array),
+    Int32Array,
+  );
+}
+
+export function joinFolds(folds: readonly FoldPredictions[]): FoldPredictions {
+  const weights = folds.flatMap((fold) => (fold.weights ? [fold.weights] : []));
+  return {
+    predictions: folds.flatMap(({ predictions }) => predictions),
+    truth: joinTruth(folds.map(({ truth }) => truth)),
+    weights: weights.length === 0 ? undefined : concatArrays(weights, Float64Array),
+  };
+}
+
+const countRows = (batch: Predictions): number => {
+  if (batch.kind === 'classes') return batch.best.length;
+  return batch.kind === 'numbers' ? batch.values.length : 0;
+};
+
+/** @throws ERR_CONFIG if the model gives no class probabilities */
+function chooseOperatingPoint(
+  reducer: Reducer,
+  { predictions: batches, truth, weights }: FoldPredictions,
+  thresholdSpec: ThresholdSpec,
+): Steps<OperatingPoint> {
+  const predictions = joinPredictions(batches);
+  if (predictions?.kind !== 'classes' || !(truth instanceof Int32Array)) {
+    throw new SystemError('ERR_CONFIG', msg`--threshold and --cost are for binary classification`);
+  }
+  if (predictions.probabilities === undefined) {
+    const rule = msg`--threshold and --cost need probabilities, which the model does not provide`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}; for svm, add --calibration-folds 5`);
+  }
+  return chooseThreshold({ ...predictions, truth, weights }, thresholdSpec, reducer);
+}
+
+function* createReport(
+  reducer: Reducer,
+  { predictions, truth, weights }: FoldPredictions,
+  point: OperatingPoint | undefined,
+) {
+  const rows = yield* reduceSum(reducer, [truth.length]);
+  const { total } = yield* reduceWeights(reducer, weights, rows);
+  const evaluator = createEvaluator(truth, { weights, whole: { rows, total } });
+  let first = 0;
+  for (const batch of predictions) {
+    evaluator.add(point === undefined ? batch : applyOperatingPoint(batch, point), first);
+    first += countRows(batch);
+  }
+  return (yield* evaluator.end(reducer))?.report;
+}
+
+/** Evaluates the predictions of all folds. @throws ERR_CONFIG for impossible thresholds */
+export function* evaluateFolds(
+  reducer: Reducer,
+  folds: readonly FoldPredictions[],
+  thresholdSpec: ThresholdSpec | undefined,
+): Steps<HoldoutResult | undefined> {
+  const all = joinFolds(folds);
+  const point = thresholdSpec && (yield* chooseOperatingPoint(reducer, all, thresholdSpec));
+  const report = yield* createReport(reducer, all, point);
+  if (report === undefined) return undefined;
+  const metrics = extractMetrics(report);
+  const metric = choosePrimaryMetric(metrics);
+  const scores: number[] = [];
+  for (const fold of folds) {
+    const own = folds.length === 1 ? report : yield* createReport(reducer, fold, point);
+    scores.push((own && extractMetrics(own)[metric]) ?? NaN);
+  }
+  const result = { metrics, report, folds: folds.length, metric, scores };
+  return { ...result, ...(point && { operatingPoint: point }) };
+}

@@ -1,0 +1,48 @@
+// Divides loaded data into folds on any number of hosts. The splitter decides which rows go where, and the parts are data
+// sets like those of the loader: every host has the rows of its partitions.
+import type { Dataset } from '../../../engine/dataset/dataset.ts';
+import type { RowAttributes, Split } from '../../splits/attributes.ts';
+import type { LooseModel, Session, TrainRequest } from '../model.ts';
+import { countSharePartitions } from '../parallel/partition-count.ts';
+import type { SplitUnits } from './subset.ts';
+
+/** All hosts must call its functions. Indices count the units of this host. */
+export type Division<Data> = {
+  /** True if rows are split in ranges, because some are on disk. */
+  readonly isCoarse: boolean;
+  /** `create` must use the splitter with this `seed`. */
+  split(
+    create: (attributes: RowAttributes) => readonly Split[],
+    seed: number,
+  ): Promise<readonly Split[]>;
+  take(indices: ArrayLike<number>): Promise<Data>;
+};
+
+export type DividedTraining<Data> = {
+  readonly model: Pick<LooseModel, 'whole' | 'countPartitions' | 'prefersPartitionPerWorker'>;
+  readonly request: Pick<TrainRequest<Data>, 'data' | 'options' | 'partitions' | 'policy'>;
+};
+
+/** `listUnits`: how a single host divides the data. All hosts must call this. */
+export async function openDivision<Data extends Dataset>(
+  session: Session,
+  { model, request }: DividedTraining<Data>,
+  listUnits: (data: Data) => SplitUnits<Data>,
+): Promise<Division<Data>> {
+  const { world } = session;
+  const { data, options, partitions: given, policy } = request;
+  const all: Dataset = data;
+  const hasAllRows = model.whole === true || (all.kind === 'ratings' && !all.countsByHost);
+  if (world.size === 1 || hasAllRows) {
+    const { facts, take } = listUnits(data);
+    return {
+      isCoarse: data.spill !== undefined,
+      split: (create) => Promise.resolve(create(facts)),
+      take: (indices) => Promise.resolve(take(indices)),
+    };
+  }
+  const { divideShards } = await import('#node-lazy/models/core/holdout/sharded-division');
+  const execution = { partitions: given, ...policy };
+  const partitions = countSharePartitions({ model, options, world }, execution);
+  return divideShards(session, data, { partitions, readAttributes: () => listUnits(data).facts });
+}

@@ -1,0 +1,91 @@
+// Splits data that is sharded over several hosts. A host lists only its own rows of each split.
+//
+//   independent rows   the splitter deals them out by their positions, which a sample sort finds (sharded-order.ts)
+//   groups, times      every host has those of all rows, runs the splitter on them, and keeps its range
+//   rows on disk       the splitter deals out consecutive ranges of the rows
+import { collective } from '../../../base/collective.ts';
+import { concatArrays } from '../../../base/concat.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
+import type { World } from '../../../base/world.ts';
+import { countRecords, type Dataset } from '../../../engine/dataset/dataset.ts';
+import type { RowAttributes, Split } from '../../splits/attributes.ts';
+import type { Session } from '../model.ts';
+import { concatHosts } from '../parallel/host-scan.ts';
+import { selectRowRange } from '../parallel/rows.ts';
+import type { Division } from './division.ts';
+import { findShardedPositions, type ShardedRows } from './sharded-order.ts';
+import { takeShardedSubset } from './sharded-subset.ts';
+import { segmentsMin } from './subset.ts';
+
+function findOwnRange({ rank }: World, data: Dataset): Range {
+  if (data.kind === 'ratings') {
+    const counts = data.countsByHost!.map((blocks) => sumBy(blocks));
+    const first = sumBy(counts.slice(0, rank));
+    return { first, last: first + counts[rank]! };
+  }
+  const count =
+    data.kind === 'samples'
+      ? sumBy(data.blocks, ({ rows }) => rows)
+      : sumBy(data.blocks, ({ documents }) => documents);
+  return { first: data.first, last: data.first + count };
+}
+
+const mapSplits = (splits: readonly Split[], convert: (indices: Int32Array) => Int32Array) =>
+  splits.map(({ train, holdout }) => ({ train: convert(train), holdout: convert(holdout) }));
+
+type CreateSplits = (attributes: RowAttributes) => readonly Split[];
+
+/** The ranges depend only on the number of rows, not on the hosts. */
+function splitRanges(rows: number, own: Range, create: CreateSplits): readonly Split[] {
+  const count = Math.min(rows, segmentsMin);
+  const listOwnRows = (range: number) => {
+    const { first, last } = splitRange(rows, count, range);
+    const start = Math.max(first, own.first);
+    const length = Math.max(0, Math.min(last, own.last) - start);
+    return new Int32Array(length).map((_, i) => start - own.first + i);
+  };
+  return mapSplits(create({ rows: count }), (ranges) =>
+    concatArrays(Array.from(ranges, listOwnRows), Int32Array),
+  );
+}
+
+/** `attributes`: with the labels of this host's rows only. */
+async function splitRows(
+  world: World,
+  attributes: RowAttributes,
+  { own, create, seed }: { own: Range; create: CreateSplits; seed: number },
+): Promise<readonly Split[]> {
+  const { rows, groups, times } = attributes;
+  const labels = attributes.labels as ShardedRows['labels'];
+  if ((groups ?? times) === undefined) {
+    const positions = await findShardedPositions(world, { own, rows, labels }, seed);
+    return create({ rows, positions });
+  }
+  // Periods are not stratified.
+  const all = { ...attributes, labels: groups && labels && (await concatHosts(world, labels)) };
+  return mapSplits(create(all), (indices) => selectRowRange(indices, own));
+}
+
+/** All hosts must call this. */
+export async function divideShards<Data extends Dataset>(
+  session: Session,
+  data: Data,
+  { partitions, readAttributes }: { partitions: number; readAttributes(): RowAttributes },
+): Promise<Division<Data>> {
+  const { world } = session;
+  const own = findOwnRange(world, data);
+  const all: Dataset = data;
+  const onDisk = await collective(world, 'on disk', (comm) =>
+    comm.allGather(data.spill !== undefined),
+  );
+  const isCoarse = onDisk.includes(true);
+  return {
+    isCoarse,
+    split: async (create, seed) =>
+      isCoarse
+        ? splitRanges(countRecords(all), own, create)
+        : splitRows(world, readAttributes(), { own, create, seed }),
+    take: (indices) => takeShardedSubset(session, all, { indices, partitions }) as Promise<Data>,
+  };
+}
