@@ -64,7 +64,7 @@ const exceptions: readonly Exception[] = [
     evaluateMessages: times(4),
   },
   {
-    jobs: 'logistic mlr mlr-sgd lasso elastic-net svm svr',
+    jobs: 'logistic mlr mlr-sgd mlr-sparse mlr-ssp mlr-async lasso elastic-net svm svr',
     reason: 'rank 0 reads a table of up to 50,000 rows again, for the trials of its defaults',
     loadMemory: times(4),
   },
@@ -73,6 +73,12 @@ const exceptions: readonly Exception[] = [
     reason:
       'it has four reports, each with the totals of every host: two folds, both together, and the test file',
     evaluateBytes: times(1.4, 4 * 8 * kB),
+  },
+  {
+    jobs: 'mlr-sparse',
+    reason:
+      'batches have a fixed size, so there are more of them, and every host gets the rows of each',
+    trainBytes: times(3.7),
   },
   {
     jobs: 'extra-trees decision-tree',

@@ -40,6 +40,15 @@ const formats = {
       return [label, ...values.map((value, j) => `${512 * j + value + 1}:1`)].join(' ');
     },
   },
+  /** Like `clicks`, but so wide that a host sees few of the columns. */
+  hashed: {
+    suffix: 'libsvm',
+    formatRow(prng) {
+      const values = upTo(32).map((j) => (j % 2 ? prng.below(8192) : drawZipf(prng, 8192)));
+      const label = (values[0]! + Number(prng.below(5) === 0)) % 2;
+      return [label, ...values.map((value, j) => `${8192 * j + value + 1}:1`)].join(' ');
+    },
+  },
   /** A log with string categories. Every host adds new values of `device`. */
   log: {
     suffix: 'csv',
@@ -88,6 +97,9 @@ export const growthJobs: Readonly<Record<string, string>> = {
   'logistic-sparse': 'logistic clicks --lambda 0.001 --max-iter 3',
   mlr: 'mlr classes --lambda 0.001 --max-iter 4',
   'mlr-sgd': 'mlr classes --solver sgd --lambda 0.001 --max-iter 2',
+  'mlr-sparse': 'mlr hashed --solver sgd --lambda 0.001 --max-iter 2',
+  'mlr-ssp': 'mlr classes --solver sgd --lambda 0.001 --max-iter 2 --consistency ssp',
+  'mlr-async': 'mlr classes --solver sgd --lambda 0.001 --max-iter 2 --consistency async',
   lasso: 'lasso numbers --lambda 0.01',
   'elastic-net': 'elastic-net numbers --lambda 0.01',
   svm: 'svm classes --lambda 0.001 --max-iter 4',
@@ -115,7 +127,16 @@ export const growthJobs: Readonly<Record<string, string>> = {
 };
 
 /** Simulating these takes time in proportion to rows × hosts, so they get an eighth of the rows. */
-const slowJobs = ['dml', 'extra-trees', 'mlr-sgd', 'dnn', 'cnn'];
+const slowJobs = [
+  'dml',
+  'extra-trees',
+  'mlr-sgd',
+  'mlr-sparse',
+  'mlr-ssp',
+  'mlr-async',
+  'dnn',
+  'cnn',
+];
 
 const countJobRows = (name: string): number => (slowJobs.includes(name) ? 32 : 256);
 

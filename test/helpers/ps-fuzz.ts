@@ -89,8 +89,9 @@ class Checkers implements Report {
 
   constructor(plan: FuzzPlan, memoryBytes: number, lockStep: boolean, bounds: readonly number[]) {
     this.memory = new BoundedMemory(memoryBytes, this.findings);
+    const createdBound = plan.consistency === 'async' ? Infinity : plan.staleness;
     const getStaleness = (table: number) =>
-      isBarrier(plan, this.#clock) ? 0 : (bounds[table] ?? plan.staleness);
+      isBarrier(plan, this.#clock) ? 0 : (bounds[table] ?? createdBound);
     this.staleness = new StalenessBound(
       { stalenessOf: getStaleness, exact: lockStep },
       this.findings,

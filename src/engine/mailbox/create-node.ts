@@ -66,9 +66,10 @@ export function createNodeWithPorts(
       run: cluster.run,
       tables: plan.tables.map((table) => ({
         ...toShardTable(plan, table),
-        ...(hasRounds && { isFullyCached: true }),
+        ...(hasRounds && { isFullyCached: true, onDemand: false }),
       })),
-      eager: isEager(plan),
+      // Rounds leave all rows marked as fresh for good, so a node that takes over must push their changes.
+      eager: hasRounds === true || isEager(plan),
       asynchronous: consistency === 'async',
       ordered: plan.lockStep,
       clocks: cluster.clocks,
@@ -181,6 +182,7 @@ export function createServerNode(
   const ports = { network, outbox: recordingOutbox ?? outbox, hasRounds, hostClock, foldedClocks };
   const { node, takeRequests, store } = createNodeWithPorts(actor, cluster, ports, tuning);
   const server = { node, inputs: createRecordedInputs(node, replayLog) };
-  const rounds = hasRounds && new RoundNode(actor, cluster, { store, outbox });
-  return { ...(rounds ? addRounds(actor, rounds, server) : server), outbox, store, takeRequests };
+  const rounds = hasRounds ? new RoundNode(actor, cluster, { store, outbox }) : undefined;
+  const front = rounds ? addRounds(actor, rounds, server) : server;
+  return { ...front, rounds, outbox, store, takeRequests };
 }

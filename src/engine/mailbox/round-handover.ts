@@ -65,7 +65,7 @@ export function addRounds<Inputs extends NodeInputs>(
       },
       request(request: RowRequest, worker: number): Steps {
         // A worker may ask before the round node has marked all rows as fresh.
-        const isCopied = request.table < actor.plan.planned;
+        const isCopied = request.table < actor.plan.planned && request.rows !== undefined;
         return inputs.request(isCopied ? { ...request, rows: new Int32Array() } : request, worker);
       },
       *onWorkerProgress(): Steps {

@@ -4,9 +4,8 @@
 //   deltas ─▶ level 1 ─▶ level 0 ─▶ the owner applies them ─▶ level 0 ─▶ level 1 ─▶ values
 //             summed on the way                               forwarded as they are
 //
-// A round's clock is the lowest that the hosts had finished when they joined it. A host joins the next round once it has finished
-// a later clock, so a round may cover several, and the slowest host never waits for a clock of another. Only one round is under way:
-// its values contain all that a host has sent, and only unsent deltas are added on top.
+// A round's clock is the lowest that the hosts had finished when they joined it (round-timing.ts), so a round may cover several.
+// Only one round is under way: its values contain all that a host has sent, and only unsent deltas are added on top.
 //
 // Deltas of a bulk-synchronous run or for a reducer are not summed. They are relayed, and their owner applies them in rank order.
 import { upTo } from '../../base/lists.ts';
@@ -26,6 +25,7 @@ import type { Outbox } from './outbox.ts';
 import { alwaysFreshClock, type NodeStore, type Payloads, type TouchedRows } from './ports.ts';
 import { joinParts, RoundInbox, summed, type Part } from './round-packets.ts';
 import { isSummed, planRoundSteps, type RoundStep } from './round-plan.ts';
+import { RoundTiming } from './round-timing.ts';
 
 /** The round under way. `clock` and `silent` describe the hosts that this one has heard of. */
 type Round = { step: number; clock: number; silent: boolean; parts: readonly Part[] };
@@ -47,14 +47,13 @@ export class RoundNode {
   /** By table: the owned rows that have changed since their values were sent. */
   readonly #changed: readonly RowSet[];
   readonly #inbox = new RoundInbox();
+  readonly #timing: RoundTiming;
   #round: Round | undefined;
   /** Of the last round that has ended. */
   #clock = 0;
   /** The host that joined last, as far as this one knows: in the current round, and in the one before. */
   #straggler = 0;
   #lastStraggler: number | undefined;
-  /** Rounds in a row at whose end this host had finished a later clock already, and its clock at the end of the last one. */
-  #lead = { rounds: 0, clock: 0 };
 
   constructor(
     actor: ActorContext,
@@ -68,6 +67,7 @@ export class RoundNode {
     this.#store = ports.store;
     this.#outbox = ports.outbox;
     this.#steps = planRoundSteps(cluster.rank, cluster.size);
+    this.#timing = new RoundTiming(plan.lockStep ? 'bsp' : plan.policy.consistency, actor.nowMs());
     this.#tables = {
       summed: tables.filter((table) => isSummed(plan, table)),
       relayed: tables.filter((table) => !isSummed(plan, table)),
@@ -90,6 +90,13 @@ export class RoundNode {
   /** Describes what this host waits for, for a timeout message. */
   get waitingFor(): string {
     return `clock ${this.#clock + 1} of rank ${this.#awaited ?? this.#cluster.rank}`;
+  }
+
+  /** Time after which to call `advance` again. */
+  get waitMs(): number | undefined {
+    const { dueMs } = this.#timing;
+    if (dueMs === undefined || this.#round !== undefined || this.finished) return undefined;
+    return Math.max(0, dueMs - this.#actor.nowMs());
   }
 
   get clockStatus(): ClockStatus {
@@ -115,11 +122,12 @@ export class RoundNode {
   /** Takes all steps that are due. Call it when the workers may have finished a clock. */
   *advance(): Steps {
     for (;;) {
+      // See round-handover.ts. A worker registers a table before it ends that clock, so the clock is read first.
+      const clock = Math.min(this.#readHostClock(), findFirstCreatedClock(this.#actor));
+      this.#timing.onClock(clock, this.#actor.nowMs());
       const round = this.#round;
       if (round === undefined) {
-        // See round-handover.ts. A worker registers a table before it ends that clock, so the clock is read first.
-        const clock = Math.min(this.#readHostClock(), findFirstCreatedClock(this.#actor));
-        if (clock <= this.#clock || this.#defers(clock)) return;
+        if (this.finished || !this.#isDue(clock)) return;
         yield* this.#join(clock);
       } else if (this.#awaited === undefined) yield* this.#finishStep(round);
       else return;
@@ -139,22 +147,25 @@ export class RoundNode {
     return plan.lockStep ? control.minPushed() : control.minClock();
   }
 
-  /**
-   * A host that stays ahead would join early and wait, so its next clock would miss the round: reads would be staler than they
-   * need be. It finishes that clock first, if nothing can hold its workers back and no partner has begun.
-   */
-  #defers(clock: number): boolean {
+  #isDue(hostClock: number): boolean {
+    const [hasPartnerBegun, isAwaited] = [!this.#inbox.isEmpty, this.#isAwaited(hostClock)];
+    const state = { hostClock, roundClock: this.#clock, hasPartnerBegun, isAwaited };
+    return this.#timing.isDue(state, this.#actor.nowMs());
+  }
+
+  /** False if the workers can go on from `clock` without a round. */
+  #isAwaited(clock: number): boolean {
     const { plan, control } = this.#actor;
-    if (this.#lead.rounds < 2 || clock !== this.#lead.clock || !this.#inbox.isEmpty) return false;
-    if (clock >= this.#totalClocks || clock === control.barrierClock()) return false;
-    if (plan.policy.consistency === 'auto' || findFirstCreatedClock(this.#actor) < Infinity)
-      return false;
-    return mayRead(readPolicy(plan.tables, plan.policy), clock, this.#clock);
+    // A resumed run begins with a barrier, which no worker announces.
+    if (this.#clock === 0 || clock === control.barrierClock()) return true;
+    if (clock >= this.#totalClocks || findFirstCreatedClock(this.#actor) < Infinity) return true;
+    return !mayRead(readPolicy(plan.tables, plan.policy), clock, this.#clock);
   }
 
   *#join(clock: number): Steps {
     const { relayed: tables } = this.#tables;
     const last = clock >= this.#totalClocks;
+    this.#timing.onJoin(clock, this.#actor.nowMs());
     const { parts, own, silent } = this.#actor.plan.lockStep
       ? { ...(yield* this.#store.flushOrdered()), own: [] }
       : { ...(yield* this.#store.flush({ early: false, last, tables })), silent: false };
@@ -242,8 +253,7 @@ export class RoundNode {
     });
     this.#round = undefined;
     this.#clock = clock;
-    const hostClock = this.#readHostClock();
-    this.#lead = { rounds: hostClock > clock ? this.#lead.rounds + 1 : 0, clock: hostClock };
+    this.#timing.onEnd({ hostClock: this.#readHostClock(), roundClock: clock });
     this.#lastStraggler = this.#straggler === rank ? undefined : this.#straggler;
     for (const table of this.#changed.keys()) control.setTableClock(table, clock);
     control.setShardClock(clock);

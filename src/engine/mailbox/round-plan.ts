@@ -5,17 +5,15 @@ import type { Range } from '../../base/ranges.ts';
 import { directHostsMax, planTopology, type Route } from '../collectives/levels.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 import type { RunPlan } from '../runtime/plan.ts';
-import { isEager, isOnDemand } from '../runtime/remote-rows.ts';
 
 /** True if the deltas of several hosts may be added up on their way. Otherwise the owner needs them one by one. */
 export const isSummed = ({ lockStep }: RunPlan, { reducer }: TablePlan): boolean =>
   !lockStep && reducer === undefined;
 
-/** Rounds suit tables that every host copies in full and exactly, and whose values are due only when all clocks have advanced. */
+/** Rounds suit tables that every host copies in full and exactly. */
 export function usesRounds(plan: RunPlan, hosts = plan.cluster?.size ?? 1): boolean {
-  const { cluster, policy, lockStep, partitions } = plan;
+  const { cluster, lockStep, partitions, exactPrefetch, rowTraffic } = plan;
   if (cluster === undefined || hosts <= directHostsMax) return false;
-  if (!isEager(plan) || (policy.consistency === 'async' && !lockStep)) return false;
   // Early sending, a budget for each link, and recordings are defined by the exchange between pairs.
   const { early, bytesPerSecond } = cluster.sending;
   if (early || bytesPerSecond !== undefined || plan.tickets !== undefined) return false;
@@ -24,15 +22,17 @@ export function usesRounds(plan: RunPlan, hosts = plan.cluster?.size ?? 1): bool
     table.access !== 'replicated' &&
     table.encoding === 'full' &&
     !table.cache &&
-    !isOnDemand(plan, table);
-  const shardBytes = (list: readonly TablePlan[]) =>
-    sumBy(list, ({ rows, columns }) => 4 * rows * columns) / hosts;
+    !(table.access === 'rows' && exactPrefetch);
+  const shardBytes = (countRows: (table: TablePlan) => number) =>
+    sumBy(tables, (table) => 4 * countRows(table) * table.columns) / hosts;
+  const countChanged = ({ id }: TablePlan) => rowTraffic[id]!.changed;
   // These take more bytes in rounds: deltas that are not summed travel in each level, and hosts get rows that they never declare.
-  const costly = tables.filter((table) => !isSummed(plan, table) || table.access === 'rows');
+  const countCostly = (table: TablePlan) =>
+    isSummed(plan, table) ? rowTraffic[table.id]!.unread : countChanged(table);
   const copies = lockStep ? Math.ceil(partitions / hosts) : 1;
-  if (copies * shardBytes(costly) > limits.relayedBytesMax) return false;
+  if (copies * shardBytes(countCostly) > limits.relayedBytesMax) return false;
   // With shards that fill a payload, rounds would save no packets.
-  return shardBytes(tables) <= limits.wireBytes && tables.every(isCopied);
+  return shardBytes(countChanged) <= limits.wireBytes && tables.every(isCopied);
 }
 
 export type RoundStep = {

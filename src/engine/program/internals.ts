@@ -1,5 +1,6 @@
 // What the library's own layers need from a program or its context, beyond the public types.
 import type { Kernels } from '../memory/signatures.ts';
+import type { TableSpec } from '../parameter-server/types.ts';
 import type { Context } from './program.ts';
 
 // A registered symbol, since a user's module may import another copy of the library than the thread that runs it.
@@ -18,3 +19,19 @@ export const withSkipClock = (skip: () => void): object => ({ [skipClockKey]: sk
 /** Ends the clock of a schedule that has done its work itself, and begins the next. Not for pipelines. */
 export const skipClock = (ctx: Context<unknown>): void =>
   (Reflect.get(ctx, skipClockKey) as () => void)();
+
+/** Of a table with access `rows`: about how many rows all hosts change in a clock, and how many of these a host never reads. */
+export type RowTraffic = Readonly<Record<'changed' | 'unread', number>>;
+
+const rowTrafficKey = Symbol.for('perpetuum.rowTraffic');
+
+export const withRowTraffic = (traffic: RowTraffic | undefined): object => ({
+  [rowTrafficKey]: traffic,
+});
+
+/** Unless the program knows better, every row may change, and no host may need it. */
+export const getRowTraffic = (spec: TableSpec): RowTraffic =>
+  (Reflect.get(spec, rowTrafficKey) as RowTraffic | undefined) ?? {
+    changed: spec.rows,
+    unread: spec.access === 'rows' ? spec.rows : 0,
+  };

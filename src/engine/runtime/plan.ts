@@ -10,6 +10,7 @@ import type { LockOrderBuffer } from './record/lock-order.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import type { ScratchPlan } from './scratch.ts';
 import type { ReplicationPlan } from '../parameter-server/replicas/plan.ts';
+import type { RowTraffic } from '../program/internals.ts';
 import type { Snapshot } from '../program/passes.ts';
 import type { PartitionStatePlan } from './partition-state.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
@@ -55,6 +56,8 @@ export type RunPlan = ScratchPlan & {
   readonly unfilled: readonly number[];
   /** See `Program.exactPrefetch`. */
   readonly exactPrefetch: boolean;
+  /** By table, for those that `tables()` declared. */
+  readonly rowTraffic: readonly RowTraffic[];
   /** Number of tables that `tables()` declared; later ones were created during the run. */
   readonly planned: number;
   /** Address of the directory of created tables: see created-tables.ts. */
@@ -204,6 +207,7 @@ type PlannedKey =
   | 'planned'
   | 'unfilled'
   | 'exactPrefetch'
+  | 'rowTraffic'
   | 'scheduled'
   | 'board'
   | 'signals'

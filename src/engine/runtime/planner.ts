@@ -14,6 +14,7 @@ import { fillTable } from '../parameter-server/initial.ts';
 import { planReplication } from '#node/engine/parameter-server/replicas/plan';
 import { chooseLag } from '../parameter-server/replicas/rounds.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
+import { getRowTraffic } from '../program/internals.ts';
 import { countClocks, requireList } from '../program/module.ts';
 import type { AnyProgram, BufferSpec, Setup } from '../program/program.ts';
 import {
@@ -223,6 +224,8 @@ type AllocatedPlan = {
   readonly setup: Setup<unknown>;
 };
 
+const noLogs = { at: 0, bytes: 0, first: 0, grows: false };
+
 /** Allocates tables, buffers and logs in the arena and writes down where they are. */
 function allocatePlan(
   arena: Arena,
@@ -245,7 +248,8 @@ function allocatePlan(
   const call = createProgramCaller(program);
   const declared = call('tables', () => requireList(program.tables(setup), 'tables'));
   const specs = completeSpecs(declared, request, { program, workers: total });
-  const isSharded = topology !== undefined && program.schedule === undefined;
+  const isScheduled = program.schedule !== undefined;
+  const isSharded = topology !== undefined && !isScheduled;
   const programArena = selectArena(arena, request.check);
   const tables = planTables(programArena, specs, request.policy, (rows) =>
     isSharded ? splitRange(rows, topology.size, topology.rank) : { first: 0, last: rows },
@@ -255,7 +259,6 @@ function allocatePlan(
   const buffers = planBuffers(arena, program, { setup, call, programArena });
   const deltaBytes = querySize(program, 'deltaBytes', { setup, call });
   const clocks = call('clocks', () => countClocks(program, setup));
-  const isScheduled = program.schedule !== undefined;
   const pipeline = checkPipeline(program, call('pipeline', () => program.pipeline?.(setup)) ?? 0);
   const lockStep = isLockStep(tables) && pipeline === 0;
   const cluster = topology && {
@@ -280,6 +283,7 @@ function allocatePlan(
     planned: tables.length,
     unfilled: request.hasThreads === true && !isScheduled ? listUnfilled(specs) : [],
     exactPrefetch: program.exactPrefetch === true,
+    rowTraffic: specs.map(getRowTraffic),
     created,
     ...buffers,
     pieces: call('pieces', () => planShardedState(arena, program, setup)),
@@ -290,8 +294,7 @@ function allocatePlan(
   checkReplaced(tables, lockStep && !isScheduled && !request.audit);
   const run = { workers, scheduler: threads, cluster, pipeline, scheduled: isScheduled };
   const summed = planSummedBuffer(arena, program, { ...run, ...buffers });
-  const logs = { at: 0, bytes: 0, first: 0, grows: false };
-  const plan = { ...request, partitions, ...run, ...planned, summed, lockStep, logs };
+  const plan = { ...request, partitions, ...run, ...planned, summed, lockStep, logs: noLogs };
   return { plan: { ...plan, logs: planLogs(arena, plan, deltaBytes) }, specs, setup };
 }
 

@@ -4,6 +4,7 @@
 // counted on the busiest host, and is taken not to overlap computing. Packets and hops follow each protocol's topology.
 import { sumBy } from '../../base/lists.ts';
 import {
+  countExchangesMax,
   describeProtocol,
   protocols,
   type Protocol,
@@ -95,8 +96,9 @@ function estimateLatencyMs(
     const mergesMore = protocol === 'replicas' && last.clocks > first.clocks && hosts > many.hosts;
     const clocks = mergesMore ? (last.clocks * hosts) / many.hosts : estimate('clocks');
     const { clock, exchange } = describeProtocol(protocol, hosts);
+    const exchanges = Math.min(estimate('exchanges'), countExchangesMax(protocol, hosts, clocks));
     const total = (cost: keyof typeof clock) =>
-      Math.max(0, clocks * clock[cost] + estimate('exchanges') * exchange[cost]);
+      Math.max(0, clocks * clock[cost] + exchanges * exchange[cost]);
     return total('packets') * packetMs + total('hops') * latencyMs;
   });
 }

@@ -4,7 +4,9 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { planRoundSteps, type RoundStep } from '../../../src/engine/mailbox/round-plan.ts';
+import { RoundTiming } from '../../../src/engine/mailbox/round-timing.ts';
 import { compileKernels } from '../../../src/engine/memory/kernels.ts';
+import { createPolicy, type Policy } from '../../../src/engine/parameter-server/freshness.ts';
 import type { TableSpec } from '../../../src/engine/parameter-server/types.ts';
 import type { TableView } from '../../../src/engine/parameter-server/views.ts';
 import { defineProgram, type PartitionWork } from '../../../src/engine/program/program.ts';
@@ -35,7 +37,6 @@ function drawRoundsPlan(seed: number, hosts: number): FuzzPlan {
     tables,
     // Prefetches of even seeds are exact.
     prefetches: plan.prefetches && seed % 2 === 1,
-    consistency: ['ssp', 'async'].includes(plan.consistency) ? 'essp' : plan.consistency,
     sending: { ...plan.sending, early: false, bytesPerSecond: undefined },
     ...(seed % 3 === 0 && {
       tables: [...tables, created],
@@ -124,8 +125,14 @@ test('rounds: bulk-synchronous runs are bit-identical to those of two hosts', ()
     );
 });
 
-/** Runs `push` with staleness 1 on 16 hosts, of which rank 0 is slow. The table "sums" has a row for each. */
-function runSums(clocks: number, push: (sums: TableView, work: PartitionWork) => void) {
+type SumsRun = { readonly policy?: Policy; readonly pushMs?: (rank: number) => number };
+
+/** Runs `push` on 16 hosts; by default with staleness 1, and rank 0 is slow. The table "sums" has a row for each. */
+function runSums(
+  clocks: number,
+  push: (sums: TableView, work: PartitionWork) => void,
+  { policy = createPolicy('essp', 1), pushMs = (rank) => (rank === 0 ? 30 : 10) }: SumsRun = {},
+) {
   const threads = upTo(16).fill(1);
   const program = defineProgram<unknown, PartitionWork, null>({
     name: 'sums',
@@ -135,7 +142,6 @@ function runSums(clocks: number, push: (sums: TableView, work: PartitionWork) =>
     push: (ctx, work) => push(ctx.table('sums'), work),
   });
   const source = { program: { builtIn: 'sums' }, userKernels: undefined, canary: undefined };
-  const policy = { consistency: 'essp', staleness: 1 } as const;
   const request = {
     ...source,
     options: {},
@@ -162,7 +168,7 @@ function runSums(clocks: number, push: (sums: TableView, work: PartitionWork) =>
               memory: getHostMemory(rank),
               request,
               place: { rank, size: 16, run: 1, threads, sending: defaultSendOptions },
-              pushMs: () => (rank === 0 ? 30 : 10),
+              pushMs: () => pushMs(rank),
               changed: () => changed(rank),
             }),
         );
@@ -193,6 +199,50 @@ test('rounds: a slow host reads all earlier clocks of hosts that stay ahead', ()
     sums.inc(partition, [1]);
   });
   assert.equal(seen.slice(6), [6, 7, 8]);
+});
+
+/** What rank 1 reads of the clocks of rank 6, in each of its own. */
+function listSeenClocks(clocks: number, run: SumsRun): readonly number[] {
+  const seen: number[] = [];
+  const push = (sums: TableView, { partition }: PartitionWork) => {
+    if (partition === 1) seen.push(sums.get(6)[0]!);
+    sums.inc(partition, [1]);
+  };
+  runSums(clocks, push, run);
+  return seen;
+}
+
+test('rounds: with ssp, copies are refreshed only when they are too old', () => {
+  const seen = listSeenClocks(12, { policy: createPolicy('ssp', 3), pushMs: () => 10 });
+  assert.ok(
+    seen.every((value, clock) => value >= clock - 3),
+    seen.join(),
+  );
+  assert.ok(new Set(seen).size <= 5, seen.join());
+});
+
+test('rounds: with async, a slow host does not hold back the updates of others', () => {
+  const pushMs = (rank: number) => (rank === 0 ? 200 : 10);
+  const seen = listSeenClocks(8, { policy: createPolicy('async'), pushMs });
+  // The hosts are still connecting in the first clocks.
+  assert.ok(
+    seen.every((value, clock) => clock < 3 || value >= clock - 1),
+    seen.join(),
+  );
+});
+
+test('rounds: with async, hosts that finish their clocks at different times share four rounds a clock', () => {
+  const timing = new RoundTiming('async', 0);
+  const state = { hostClock: 1, roundClock: 0, hasPartnerBegun: false, isAwaited: false };
+  timing.onJoin(0, 95);
+  assert.not.ok(timing.isDue({ ...state, hostClock: 0, isAwaited: true }, 99));
+  timing.onClock(1, 100);
+  assert.is(timing.dueMs, 120);
+  assert.equal(
+    [119, 120].map((nowMs) => timing.isDue(state, nowMs)),
+    [false, true],
+  );
+  assert.ok(timing.isDue({ ...state, isAwaited: true }, 100));
 });
 
 test.run();

@@ -79,13 +79,25 @@ test('collectives, rounds and gathers trade packets for hops on many hosts, but 
     [9, 3],
   );
   assert.equal(
-    countOn64Hosts((hosts) => ({ rounds: count(hosts) })),
-    [9, 3],
+    countOn64Hosts((hosts) => ({ rounds: { packets: 2 * (hosts - 1), clocks: 1 } })),
+    [18, 7],
   );
   const order = (hosts: number) => ({
     collectives: { packets: Math.min(3, hosts - 1), clocks: 1 },
   });
   assert.equal(countOn64Hosts(order), [3, 10]);
+});
+
+test('rounds replace the requests and repeated values of ssp and async', () => {
+  const count = (hosts: number) => ({ packets: 20 * (hosts - 1), clocks: 1 });
+  assert.equal(
+    countOn64Hosts((hosts) => ({ rounds: count(hosts) })),
+    [18, 7],
+  );
+  assert.equal(
+    countOn64Hosts((hosts) => ({ asyncRounds: count(hosts) })),
+    [72, 25],
+  );
 });
 
 test('the clocks of replicated tables keep growing if they grew in the calibration', () => {

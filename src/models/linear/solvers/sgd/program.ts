@@ -14,7 +14,9 @@
 // On several hosts, replicated tables come within about 2 % of this test loss, with much less traffic and processor time. They
 // cannot replace this program: `bsp` results, checkpoints and the staleness bound all rest on one clock per mini-batch.
 import { assert } from '../../../../base/assert.ts';
+import { directHostsMax } from '../../../../engine/collectives/levels.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { withRowTraffic, type RowTraffic } from '../../../../engine/program/internals.ts';
 import {
   defineProgram,
   type PartitionWork,
@@ -36,6 +38,8 @@ export type MlrSgdOptions = {
   readonly passes: number;
   /** Byte offset, on this host, of the step sizes of each weight row (step-sizes.ts). If absent, all rows step alike. */
   readonly steps?: number;
+  /** For sparse data. */
+  readonly traffic?: RowTraffic | undefined;
 };
 
 type Partition = { readonly getBatch: ReturnType<typeof createBatchReader>; loss: number };
@@ -96,7 +100,8 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     const samples = asSamples(data);
     const shape = mlrShape(samples, options.intercept);
     const access = samples.storage === 'csr' ? 'rows' : 'snapshot';
-    return [{ name: tableName, rows: shape.rows, columns: shape.classes, access }];
+    const spec = { name: tableName, rows: shape.rows, columns: shape.classes, access } as const;
+    return [{ ...spec, ...withRowTraffic(options.traffic) }];
   },
 
   clocks: ({ data, options }) =>

@@ -5,6 +5,7 @@
 // (assembly/models/softmax.ts). Objective and weights still refer to the original data.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../../engine/memory/arena.ts';
+import type { RowTraffic } from '../../../../engine/program/internals.ts';
 import type { Session } from '../../../core/model.ts';
 import { computeMoments, type ColumnMoments } from '../../../core/parallel/moments.ts';
 import { mlrShape, type MlrShape } from '../../mlr/shape.ts';
@@ -145,12 +146,32 @@ export function createUniformSteps(
   return at;
 }
 
+/** For sparse data, whose batches change only the weights of their own columns, and the intercept. */
+async function estimateTraffic(
+  moments: ColumnMoments,
+  { rows, columns }: Samples,
+  { batchSize, hosts }: Readonly<Record<'batchSize' | 'hosts', number>>,
+): Promise<RowTraffic> {
+  const traffic = { changed: 1, unread: 0 };
+  await forEachColumn(columns, (column) => {
+    const density = moments.count(column) / rows;
+    const changed = batchHitProbability(density, batchSize);
+    traffic.changed += changed;
+    traffic.unread += changed * (1 - batchHitProbability(density, Math.ceil(rows / hosts)));
+  });
+  return traffic;
+}
+
 /** Returns the initial learning rate, and the address of the per-column steps in the host's memory. */
 export async function planSteps(
   session: Session,
   data: Samples,
   options: StepOptions,
-): Promise<{ readonly learningRate: number; readonly steps: number }> {
+): Promise<{
+  readonly learningRate: number;
+  readonly steps: number;
+  readonly traffic?: RowTraffic;
+}> {
   const { lambda, batchSize, intercept } = options;
   const { rows: n, columns } = data;
   const moments = await computeMoments(session, data);
@@ -174,5 +195,8 @@ export async function planSteps(
     const decay = Math.min(fullDecay, decayLimit);
     f32.set([length, length * decay, mean, 0], (steps + column * stepBytes) / 4);
   });
-  return { learningRate, steps };
+  const hosts = session.world.size;
+  if (hosts === 1 || data.storage !== 'csr') return { learningRate, steps };
+  const traffic = await estimateTraffic(moments, data, { batchSize, hosts });
+  return { learningRate, steps, traffic };
 }
