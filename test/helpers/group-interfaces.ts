@@ -8,6 +8,7 @@ export const interfaces: readonly GroupInterface[] = [
     users: ['data', 'models', 'jobs', 'tools', 'apps'],
     entries: [
       'src/engine/program/',
+      'src/engine/collectives/levels.ts',
       'src/engine/collectives/operations.ts',
       'src/engine/collectives/reduction-tree.ts',
       'src/engine/collectives/sparse-operations.ts',

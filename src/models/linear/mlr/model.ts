@@ -38,7 +38,13 @@ import { checkMlrState } from '../stored.ts';
 import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { toSoftmaxWeights, toBinaryWeights } from './binary.ts';
 import { planSteps } from '../solvers/sgd/step-sizes.ts';
-import { canDrift, clocksPerPass, mlrSgd, type MlrSgdOptions } from '../solvers/sgd/program.ts';
+import {
+  canDrift,
+  hasDelayedSteps,
+  clocksPerPass,
+  mlrSgd,
+  type MlrSgdOptions,
+} from '../solvers/sgd/program.ts';
 import { mlrShape } from './shape.ts';
 import type { Objective } from '../solvers/choose.ts';
 import { canShardVectors } from '../solvers/primal/solve.ts';
@@ -151,7 +157,14 @@ async function trainSgd(session: Session, request: Request): Promise<FitResult<C
   const { lambda, fitIntercept: intercept } = request.options;
   const batchSize = Math.min(request.options.batchSize, data.rows);
   const { learningRate } = request.options;
-  const steps = await planSteps(session, data, { lambda, intercept, batchSize, learningRate });
+  const isDelayed = hasDelayedSteps({ hosts: session.world.size, policy });
+  const steps = await planSteps(session, data, {
+    lambda,
+    intercept,
+    batchSize,
+    learningRate,
+    isDelayed,
+  });
   const options: MlrSgdOptions = { lambda, intercept, batchSize, passes, ...steps };
   const partitions = request.partitions ?? defaultPartitionCount(session.world);
   const onEvent = createProgressAggregator(session, countLocalRows(data), passes);

@@ -79,6 +79,10 @@ export function canDrift({ hosts, policy }: Execution): boolean {
   return policy.consistency === 'async' || policy.staleness > 1;
 }
 
+/** True if a read misses nearly all of the last clock: on so many hosts, no host's share of it counts for much. */
+export const hasDelayedSteps = ({ hosts, policy }: Pick<Execution, 'hosts' | 'policy'>): boolean =>
+  hosts > directHostsMax && (policy?.consistency === 'async' || policy?.staleness !== 0);
+
 /** The rows of partition `p` that the clock visits. */
 function nextBatch(ctx: PushContext<MlrSgdOptions, State>, partition: number): Batch {
   const { state, clock } = ctx;

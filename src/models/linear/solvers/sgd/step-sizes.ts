@@ -16,6 +16,8 @@ export type StepOptions = {
   readonly batchSize: number;
   /** If undefined, it is derived from the data. */
   readonly learningRate: number | undefined;
+  /** True if nearly all of a step is computed without the step before it. */
+  readonly isDelayed?: boolean;
 };
 
 /** Bytes of a column's {length, length · decay, mean, 0} of f32, which mlr_sgd_step reads. */
@@ -59,19 +61,22 @@ function computeColumnScale(
   return { mean, spread: varies ? variance : 0, square: varies ? variance : 0 };
 }
 
-/**
- * True if one step length suits all columns: for indicators, and for sparse rows with similar columns, such as weighted
- * words.
- */
-function hasSimilarScales(moments: ColumnMoments, { rows, columns, storage }: Samples): boolean {
-  let [entries, squares, indicators] = [0, 0, true];
+function hasOnlyIndicators(moments: ColumnMoments, { columns }: Samples): boolean {
   for (let j = 0; j < columns; j++) {
     const count = moments.count(j);
-    entries += count;
-    squares += moments.squares(j);
-    indicators &&= moments.sum(j) === count && moments.squares(j) === count;
+    if (moments.sum(j) !== count || moments.squares(j) !== count) return false;
   }
-  if (indicators || storage !== 'csr') return indicators;
+  return true;
+}
+
+/** True if one step length suits all columns of sparse rows, such as weighted words. */
+function hasSimilarScales(moments: ColumnMoments, { rows, columns, storage }: Samples): boolean {
+  if (storage !== 'csr') return false;
+  let [entries, squares] = [0, 0];
+  for (let j = 0; j < columns; j++) {
+    entries += moments.count(j);
+    squares += moments.squares(j);
+  }
   const typical = squares / entries;
   for (let j = 0; j < columns; j++) {
     const [count, columnSquares] = [moments.count(j), moments.squares(j)];
@@ -109,11 +114,16 @@ async function forEachColumn(columns: number, visit: (column: number) => void): 
 async function planStepLengths(
   data: Samples,
   moments: ColumnMoments,
-  { lambda, intercept, rate, norm }: StepOptions & { rate: number; norm: number },
+  { lambda, intercept, isDelayed, rate, norm }: StepOptions & { rate: number; norm: number },
 ): Promise<(column: number) => { length: number; mean: number }> {
   const { rows, columns } = data;
-  if (hasSimilarScales(moments, data)) return () => ({ length: 1, mean: 0 });
   const getScale = (column: number) => computeColumnScale(moments, column, rows, intercept);
+  if (hasOnlyIndicators(moments, data)) {
+    // A delay halves the stable step. The loss curves most along the mean of the rows, so delayed steps are centred.
+    const getMean = (column: number) => (isDelayed && column < columns ? getScale(column).mean : 0);
+    return (column) => ({ length: 1, mean: getMean(column) });
+  }
+  if (hasSimilarScales(moments, data)) return () => ({ length: 1, mean: 0 });
   /** Mean ‖x‖² of the rows after each column is scaled to spread 1. */
   const scaledNorm = async (ridge: number) => {
     let sum = 0;
