@@ -118,6 +118,8 @@ export const growthJobs: Readonly<Record<string, string>> = {
   'sparse-coding': 'sparse-coding numbers --atoms 16 --max-iter 1',
   dml: 'dml classes --rank 16 --pairs 4000 --max-iter 2',
   fm: 'fm clicks --n-components 8 --lambda 0.2 --max-iter 1',
+  'fm-sharded':
+    'fm clicks --n-components 8 --lambda 0.2 --max-iter 2 --min-factor-count 1 --cache-rows 256 --batch-size 128',
   mf: 'mf ratings --solver sgd --n-components 32 --max-iter 3',
   'mf-als': 'mf ratings --solver als --n-components 16 --max-iter 3',
   lda: 'lda texts --topics 16 --max-iter 3',
@@ -134,6 +136,7 @@ const slowJobs = [
   'mlr-sparse',
   'mlr-ssp',
   'mlr-async',
+  'fm-sharded',
   'dnn',
   'cnn',
 ];

@@ -1,8 +1,9 @@
-// The packets of a round of owned rows (round-node.ts): joins the parts for a partner, and holds those that have arrived.
+// The packets of a round (round-node.ts, relay-node.ts): joins the parts for a partner, and holds those that have arrived.
 // A link keeps its order, and a partner sends once in each step, so packets need no numbers.
 import { limits } from '../../base/limits.ts';
+import type { Range } from '../../base/ranges.ts';
 import { joinPayloads } from '../parameter-server/wire/join.ts';
-import { acquirePayloadCopy, retainPayload } from '../transport/payloads.ts';
+import { acquirePayloadCopy, releasePayload, retainPayload } from '../transport/payloads.ts';
 import type { RoundMessage } from './messages.ts';
 
 /** Rows of `owner`, as host `from` has packed them. A part holds one reference to its payload. */
@@ -11,7 +12,15 @@ export type Part = { readonly owner: number; readonly from: number; readonly pay
 /** The `owner` of sums, which may have the rows of several. */
 export const summed = -1;
 
-type PartsPacket = Pick<RoundMessage, 'parts' | 'last'> & { readonly payload: Uint8Array };
+export const selectParts = (parts: readonly Part[], { first, last }: Range): readonly Part[] =>
+  parts.filter(({ owner }) => first <= owner && owner < last);
+
+export function releaseParts(parts: readonly Part[]): void {
+  for (const { payload } of parts) releasePayload(payload);
+}
+
+type PartsMessage = Pick<RoundMessage, 'parts' | 'last'>;
+type PartsPacket = PartsMessage & { readonly payload: Uint8Array };
 
 /** At least one packet. Each has a reference of its own. */
 export function joinParts(parts: readonly Part[]): readonly PartsPacket[] {
@@ -31,14 +40,14 @@ export function joinParts(parts: readonly Part[]): readonly PartsPacket[] {
 }
 
 /** All that a partner has sent in one step. */
-type Delivery = { message: RoundMessage; readonly parts: Part[] };
+type Delivery<Message> = { message: Message; readonly parts: Part[] };
 
-export class RoundInbox {
+export class RoundInbox<Message extends PartsMessage> {
   /** By sender, oldest first. No partner can be more than a round ahead. */
-  readonly #deliveries = new Map<number, Delivery[]>();
+  readonly #deliveries = new Map<number, Delivery<Message>[]>();
 
   /** Copies the payload. */
-  add(sender: number, message: RoundMessage, payload: Uint8Array): void {
+  add(sender: number, message: Message, payload: Uint8Array): void {
     const queue = this.#deliveries.get(sender) ?? [];
     this.#deliveries.set(sender, queue);
     if (queue.at(-1)?.message.last !== false) queue.push({ message, parts: [] });
@@ -60,7 +69,7 @@ export class RoundInbox {
     return senders.find((sender) => this.#deliveries.get(sender)?.[0]?.message.last !== true);
   }
 
-  take(sender: number): Delivery {
+  take(sender: number): Delivery<Message> {
     return this.#deliveries.get(sender)!.shift()!;
   }
 }

@@ -102,7 +102,8 @@ function createGroup(actor: ProgramActorContext, ports: Ports, cacheShare: numbe
         const missing = remote.pinSome(table, stale, cacheShare);
         if (missing.count === 0) continue;
         Atomics.add(arena.i32, pending, 1);
-        ports.send({ table: table.id, ...missing, required, pending });
+        const asked = plan.exactPrefetch && { prefetchClock: actor.control.clock(actor.thread) };
+        ports.send({ table: table.id, ...missing, required, pending, ...asked });
       }
     },
   };
@@ -118,7 +119,8 @@ export function createPrefetcher(actor: ProgramActorContext, ports: Ports): Pref
   // Half of a cache is left for the rows that are needed now.
   const groups = upTo(depth).map(() => createGroup(actor, ports, 0.5 / workers / depth));
   const unite = createUnion(actor);
-  const { first, last } = findWorkerPartitions(actor.plan, actor.thread);
+  const { control, thread } = actor;
+  const { first, last } = findWorkerPartitions(actor.plan, thread);
   let requestedClock = 0;
   return {
     prefetch(push, listNext) {
@@ -128,6 +130,9 @@ export function createPrefetcher(actor: ProgramActorContext, ports: Ports): Pref
         requestedClock = clock + 1;
         groups[requestedClock % depth]!.request(requestedClock, unite(pushes, listNext));
       }
+      if (control.prefetched(thread) === push.clock) return;
+      control.setPrefetched(thread, push.clock);
+      control.wakeMailbox();
     },
     hasArrived: (clock) => !exactPrefetch || groups[clock % depth]!.isIdle(),
   };

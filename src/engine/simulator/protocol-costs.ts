@@ -3,12 +3,12 @@ import { maxBy, upTo } from '../../base/lists.ts';
 import { countPartners, directHostsMax, planTopology } from '../collectives/levels.ts';
 import { findTreeNode as findControlNode } from '../mailbox/control-tree.ts';
 import { countGatherPartners } from '../mailbox/gather-relay.ts';
-import { usesRounds } from '../mailbox/round-plan.ts';
+import { usesRelays, usesRounds } from '../mailbox/round-plan.ts';
 import { asyncRoundsPerClock } from '../mailbox/round-timing.ts';
 import { findTreeNode as findMergeNode } from '../parameter-server/replicas/merge-tree.ts';
 import { readsOnlyReplicas, type RunPlan } from '../runtime/plan.ts';
 
-/** Scheduled runs, replicated tables, owned rows between pairs or in rounds, and the collectives between runs. */
+/** Scheduled runs, replicated tables, owned rows between pairs or in rounds (also relayed), and the collectives between runs. */
 export const protocols = [
   'collectives',
   'replicas',
@@ -27,6 +27,7 @@ export function findProtocol(plan: RunPlan): Protocol {
   if (plan.scheduled) return 'collectives';
   if (usesRounds(plan, 2 * directHostsMax))
     return plan.policy.consistency === 'async' ? 'asyncRounds' : 'rounds';
+  if (usesRelays(plan, 2 * directHostsMax)) return 'rounds';
   return readsOnlyReplicas(plan) ? 'replicas' : 'shards';
 }
 
