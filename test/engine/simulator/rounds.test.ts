@@ -92,6 +92,20 @@ test('rounds: three levels of unequal groups', () => {
   assert.is(check({ ...plan, settings, consistency: 'essp', staleness: 1 }).finished, 35);
 });
 
+for (const consistency of ['ssp', 'async'] as const) {
+  test(`rounds: copies stay fresh after a created table has ended them (${consistency})`, () => {
+    const plan = drawRoundsPlan(3, 9);
+    const tables: readonly TableSpec[] = [
+      plan.tables[0]!,
+      { name: 'rows', rows: 12, columns: 1, access: 'rows' },
+      { name: 'created', rows: 12, columns: 1, access: 'rows' },
+    ];
+    const run = { consistency, staleness: 1, clocks: 8, createdAt: 2, barrierEvery: 6 };
+    const { finished } = check({ ...plan, ...run, tables, failure: undefined, faults: jitter(9) });
+    assert.is(finished, 9);
+  });
+}
+
 test('rounds: bulk-synchronous runs are bit-identical to those of two hosts', () => {
   const runForTables = (hosts: number) =>
     check({
