@@ -7,7 +7,7 @@ import { concatArrays } from '../base/concat.ts';
 import { sortWeighted } from '../base/weighted-quantile.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import type { LabelScaling, Samples } from '../engine/dataset/dataset.ts';
-import { viewLabels } from './exact-labels.ts';
+import { readBlockLabels } from './exact-labels.ts';
 
 /** Labels get an offset if their median is more than this many scales from 0. Below it, f32 resolves 1e-4 scales. */
 const OFFSET_RATIO = 1000;
@@ -40,7 +40,7 @@ export async function sampleLabels(
   const [labels, weights]: [number[], number[]] = [[], []];
   let first = 0;
   for (const block of data.blocks) {
-    const values = viewLabels(arena, block);
+    const values = readBlockLabels(arena, data, block);
     for (let i = (step - ((data.first + first) % step)) % step; i < block.rows; i += step) {
       const weight = data.weights ? arena.f64[data.weights.at / 8 + first + i]! : 1;
       if (!(weight > 0) || Number.isNaN(values[i])) continue;

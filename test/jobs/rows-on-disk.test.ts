@@ -103,6 +103,25 @@ for (const [model, data, label, options] of [
   });
 }
 
+test('rows on disk: numeric labels keep their 64 bits', async () => {
+  const data = join(folder, 'far.csv');
+  const lines = Array.from({ length: rows }, (_, i) => {
+    const x = below(1000) / 8;
+    return `${x},${Math.min(1, i % 7)},${1e9 + x + uniform()}\n`;
+  });
+  writeFileSync(data, `x,weight,y\n${lines.join('')}`);
+  // Rows of weight 0 are dropped in the file.
+  const weights = { 'sample-weight': 'weight' };
+  for (const [model, options] of [
+    ['boosting', { ...weights, 'n-estimators': 3 }],
+    ['svr', { loss: 'squared_epsilon_insensitive' }],
+  ] as const) {
+    const job = { data, test: data, passes: 3, partitions: 1, options };
+    const [inMemory, spilled] = [await trainOn(model, job), await trainFromFile(model, job)];
+    assert.equal([spilled.modelHash, spilled.metrics], [inMemory.modelHash, inMemory.metrics]);
+  }
+});
+
 test('rows on disk: trees on wide sparse rows need less than a byte per cell', async () => {
   const data = join(folder, 'wide.libsvm');
   const line = (i: number) => `${i % 2} ${1 + (i % 2) + below(3)}:1 ${5 + below(3000)}:2\n`;

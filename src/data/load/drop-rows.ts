@@ -5,10 +5,12 @@ import { sumBy, upTo } from '../../base/lists.ts';
 import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
 import { skipRows } from '../../base/row-counts.ts';
 import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
+import { isInFile } from '../../engine/dataset/spill/locations.ts';
+import { readBlockLabels, transferSpilledLabels } from '../exact-labels.ts';
 
 /** Moves the given rows, in ascending order, to the start of a block. */
 function compactBlock(
-  { i32, u8, f64 }: Arena,
+  { i32, u8 }: Arena,
   { storage, stride }: Samples,
   block: SampleBlock,
   rows: readonly number[],
@@ -19,7 +21,6 @@ function compactBlock(
   let nonzeros = 0;
   rows.forEach((row, i) => {
     i32[block.target / 4 + i] = i32[block.target / 4 + row]!;
-    if (block.exact !== undefined) f64[block.exact / 8 + i] = f64[block.exact / 8 + row]!;
     if (before === undefined) {
       const from = block.x + row * rowBytes;
       u8.copyWithin(block.x + i * rowBytes, from, from + rowBytes);
@@ -33,6 +34,20 @@ function compactBlock(
     i32[starts + i + 1] = before[0]! + nonzeros;
   });
   return { ...block, rows: rows.length, nonzeros };
+}
+
+/** Likewise for the labels in f64. */
+function compactExactLabels(
+  arena: Arena,
+  data: Samples,
+  block: SampleBlock,
+  rows: readonly number[],
+): void {
+  const { exact } = block;
+  if (exact === undefined) return;
+  const labels = readBlockLabels(arena, data, block);
+  rows.forEach((row, i) => (labels[i] = labels[row]!));
+  if (isInFile(exact)) transferSpilledLabels(data, labels, { at: exact, mode: 'write' });
 }
 
 /** Renumbers the labels in place, and returns the classes that occur among them. */
@@ -58,6 +73,7 @@ export async function keepRows(
   const compacted = await transformBlocks(arena, data, (block) => {
     const remaining = upTo(block.rows).filter((row) => isKept[first + row]);
     first += block.rows;
+    compactExactLabels(arena, data, block, remaining);
     return compactBlock(arena, data, block, remaining);
   });
   const blocks = compacted.filter((block) => block.rows > 0);

@@ -108,7 +108,7 @@ export function storeBlock(
   }
   const hasFields = rules.kind !== 'text' || task.spill === undefined;
   const fields = hasFields && collectRowFields(thread, rows, output);
-  const labels = exact !== 0 && { exact: copyToArena(thread, exact, exactCount * rows * 8) };
+  const labels = exact !== 0 && { exact: store(exact, exactCount * rows * 8) };
   const stored = { ...shared, ...fields, ...labels, target: copyToArena(thread, target, rows * 4) };
   if (dense !== undefined) return { ...stored, ...storeDense(lines, rows, value, dense) };
   return { ...stored, rowStart: copyToArena(thread, rowStart, (rows + 1) * 4), ...numbers() };

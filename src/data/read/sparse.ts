@@ -3,7 +3,7 @@ import { toFault } from '../../base/errors.ts';
 import { formatMessage } from '../../base/message.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { SampleBlock } from '../../engine/dataset/dataset.ts';
-import { viewLabels } from '../exact-labels.ts';
+import { readBlockLabels } from '../exact-labels.ts';
 import { loadSamplesInSession } from '../load-samples.ts';
 import { createYielder } from '../load/labels.ts';
 import type { LoadedSamples } from '../load/sample-options.ts';
@@ -19,11 +19,8 @@ import {
 /** The memory that the name and the type of a column take. */
 const NAME_BYTES = 48;
 
-function copyBlock(
-  { arena }: Session,
-  block: SampleBlock,
-  { columns, classes, labels, groups }: LoadedSamples,
-): TableBatch {
+function copyBlock({ arena }: Session, block: SampleBlock, data: LoadedSamples): TableBatch {
+  const { columns, classes, labels, groups } = data;
   const { rows, nonzeros } = block;
   const copyIntegers = (at: number, count: number) => arena.i32.slice(at / 4, at / 4 + count);
   const [rowStart, index] = [
@@ -32,7 +29,9 @@ function copyBlock(
   ];
   const value = arena.f32.slice(block.value / 4, block.value / 4 + nonzeros);
   const targets =
-    labels === 'number' ? viewLabels(arena, block).slice() : copyIntegers(block.target, rows);
+    labels === 'number'
+      ? readBlockLabels(arena, data, block).slice()
+      : copyIntegers(block.target, rows);
   const read = (field: number, row: number) => {
     if (field > columns) return groups![row]!;
     if (field === columns)

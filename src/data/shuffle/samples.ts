@@ -66,9 +66,9 @@ async function shuffleRowValues(shuffle: Shuffle, others: readonly Transfer[]): 
   const copyFlat = (address: number, width: number) =>
     addCopy(viewFlat(data, address, width), width);
   // Some blocks of numeric labels may lack f64 values, but all hosts must send the same arrays.
-  const copyExact = ({ labels, blocks }: Samples) => {
-    if (labels !== 'number') return undefined;
-    const address = allocateExactLabels(arena, readExactLabels(arena, { blocks }));
+  const copyExact = (rows: Samples) => {
+    if (rows.labels !== 'number') return undefined;
+    const address = allocateExactLabels(arena, readExactLabels(arena, rows));
     const values = viewFlat(data, address, 8);
     transfers.push({ source: values, destination: values });
     return address;

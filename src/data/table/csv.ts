@@ -9,8 +9,8 @@ import { describeLabelChoice, warnOfGuessedLabel } from './default-label.ts';
 import { requireSameColumns } from './find-columns.ts';
 import { areSplitNames } from './infer-column.ts';
 import { loadTable, SCHEMA_COLUMNS } from './load.ts';
-import type { Samples } from '../../engine/dataset/dataset.ts';
-import { viewLabels } from '../exact-labels.ts';
+import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { readBlockLabels } from '../exact-labels.ts';
 import { mapColumnsByPosition, inferPlainSchema, findPlainFields } from './plain.ts';
 import { profileTable, asCsvShape } from './profile.ts';
 import { findFarRange } from './offsets.ts';
@@ -25,10 +25,11 @@ function hasSuspiciousClasses({ classes, rows }: LoadedSamples): boolean {
   return classes.length === 1 || (classes.length > rows / 2 && !classes.every(isNumber));
 }
 
-async function hasConstantLabel(session: Session, { blocks }: Samples): Promise<boolean> {
-  const labels = blocks.map((block) => viewLabels(session.arena, block));
-  const first = labels.find(({ length }) => length > 0)?.[0] ?? null;
-  const isConstant = labels.every((values) => !values.some((value) => value !== first));
+async function hasConstantLabel(session: Session, data: Samples): Promise<boolean> {
+  const read = (block: SampleBlock) => readBlockLabels(session.arena, data, block);
+  const blocks = data.blocks.filter(({ rows }) => rows > 0);
+  const first = blocks[0] ? read(blocks[0])[0]! : null;
+  const isConstant = blocks.every((block) => read(block).every((value) => value === first));
   const hosts = (await gatherShards(session, { first, isConstant })).filter(
     (host) => host.first !== null,
   );

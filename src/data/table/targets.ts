@@ -183,6 +183,7 @@ function readExactTarget(arena: Arena, data: Samples, parsed: ParsedTargets['par
   }));
   const range = { first: data.first, last: data.first + sumBy(data.blocks, ({ rows }) => rows) };
   return readExactLabels(arena, {
+    ...data,
     blocks: sliceSamples(arena, { ...data, first: parsed.first, blocks }, range),
   });
 }

@@ -232,8 +232,8 @@ export type Samples = LabelScaling & {
   /** The rows on this host, in blocks. */
   readonly blocks: readonly SampleBlock[];
   /**
-   * The spill file, if the data is not in memory. The blocks' `x`, `index` and `value` are then positions in this file
-   * (spill/locations.ts). rows/blocks.ts reads the rows.
+   * The spill file, if the data is not in memory. The blocks' `x`, `index`, `value` and `exact` are then positions in this
+   * file (spill/locations.ts). rows/blocks.ts reads the rows.
    */
   readonly spill?: SampleFile;
   /** Set if the rows are shuffled: the seed of their permutation (shuffle/permutation.ts). */

@@ -19,11 +19,11 @@ export const estimatedShare = 0.9;
 export function estimateRowBytes(sizes: SizeEstimate) {
   if (sizes.kind === 'ratings') return { numbers: 12 * sizes.count, others: 0 };
   const { storage, rows, stride, nonzeros } = sizes;
-  // Numeric labels are kept as f32 and as f64.
-  const labels = (sizes.labels === 'number' ? 12 : 4) * rows;
+  // Numeric labels are also kept as f64, which go where the values go.
+  const exact = sizes.labels === 'number' ? 8 * rows : 0;
   if (storage === 'csr')
-    return { numbers: (sizes.hasOnlyOnes ? 4 : 8) * nonzeros, others: labels + 4 * rows };
-  return { numbers: rows * stride * (storage === 'u8' ? 1 : 4), others: labels };
+    return { numbers: (sizes.hasOnlyOnes ? 4 : 8) * nonzeros + exact, others: 8 * rows };
+  return { numbers: rows * stride * (storage === 'u8' ? 1 : 4) + exact, others: 4 * rows };
 }
 
 /** The default of --memory: the bytes for data, out of the `total` of a process. */

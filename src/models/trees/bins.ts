@@ -9,6 +9,7 @@
 import { sumBy } from '../../base/lists.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
+import { align } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Setup } from '../../engine/program/program.ts';
 import type { Session } from '../core/model.ts';
@@ -199,6 +200,9 @@ export async function binRows(session: Session, data: Samples, binOptions: BinOp
   // Checkpoints are looked up by run number, and this run has none.
   const start = world.size === 1 ? runLocal : run;
   const result = await start({ ...session, checkpointer: undefined }, treesBins, request);
+  // Frees the sample of the cuts, and the workers' copies of its columns.
+  const ends = Object.values(result.buffers).map((view) => view.byteOffset + view.byteLength);
+  session.host.arena.release(align(Math.max(...ends), 16));
   const at = toAddresses(result.buffers);
   return {
     bins: at.bins,

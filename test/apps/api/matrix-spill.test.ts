@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { attempt } from '../../../src/base/attempt.ts';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, Kmeans, Logistic } from '../../../src/index.ts';
+import { close, GradientBoostingRegressor, Kmeans, Logistic } from '../../../src/index.ts';
 
 const [rows, columns] = [40_000, 61];
 const prng = createPrng(5);
@@ -44,6 +44,17 @@ test('matrix on disk: unlabelled rows are left out, and the arrays may change af
   const model = await fitting;
   assert.match(model.summary.notes.join(), spillNote);
   assert.ok(Math.abs(model.summary.objective - expected.summary.objective) < 2e-6);
+});
+
+test('matrix on disk: numeric labels keep their 64 bits', async () => {
+  const y = upTo(rows).map((row) => 1e9 + data[row * columns]!);
+  const settings = { threads: 1, nEstimators: 2, maxDepth: 2, copy: false };
+  for (const X of [flat, sparse]) {
+    const expected = await new GradientBoostingRegressor(settings).fit(X, y);
+    const model = await new GradientBoostingRegressor({ ...settings, memory: 14e6 }).fit(X, y);
+    assert.match(model.summary.notes.join(), spillNote);
+    assert.is(model.summary.objective, expected.summary.objective);
+  }
 });
 
 test('matrix on disk: sample weights count, and rows of weight 0 are dropped', async () => {

@@ -57,7 +57,7 @@ function sliceMatrix(X: Numbers, { first, last }: Range): Numbers {
   };
 }
 
-/** Writes the values of the newest block to the file, and frees them. They lie behind its labels and row offsets. */
+/** Writes the values of the newest block to the file, and frees them. Its memory holds, in order: labels, exact labels, row offsets, values. */
 function spillBlock(
   arena: Arena,
   file: SpillFile,
@@ -72,7 +72,7 @@ function spillBlock(
     );
     return toFileLocation(fileOffset);
   };
-  const { x, index, value, rows, nonzeros } = block;
+  const { x, index, value, rows, nonzeros, exact, rowStart } = block;
   const moved =
     storage === 'csr'
       ? {
@@ -80,8 +80,12 @@ function spillBlock(
           ...(hasValues && { value: write(value, 4 * nonzeros) }),
         }
       : { x: write(x, 4 * rows * stride) };
-  arena.release(storage === 'csr' ? index : x);
-  return { ...block, ...moved };
+  const labels = exact !== undefined && { exact: write(exact, 8 * rows) };
+  arena.release(exact ?? (storage === 'csr' ? rowStart : x));
+  if (storage !== 'csr') return { ...block, ...moved, ...labels };
+  const starts = arena.allocate(4 * rows + 4);
+  arena.copy(starts, rowStart, 4 * rows + 4);
+  return { ...block, ...moved, ...labels, rowStart: starts };
 }
 
 function* copyBlocks(

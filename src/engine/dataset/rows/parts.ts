@@ -2,10 +2,16 @@
 // part's rows into memory, where any model can read them. Ratings are not copied, since models read them block by
 // block.
 import type { Range } from '../../../base/ranges.ts';
-import { countRecords, type Corpus, type Dataset, type Samples } from '../dataset.ts';
+import {
+  countRecords,
+  type Corpus,
+  type Dataset,
+  type SampleBlock,
+  type Samples,
+} from '../dataset.ts';
 import { sliceRatings, sliceSamples } from './slice.ts';
 import type { KernelContext } from './row-index.ts';
-import { rowBytes } from './file-blocks.ts';
+import { createLocationCopier, rowBytes } from './file-blocks.ts';
 import { createBlockCopier } from '#node/engine/dataset/rows/file-blocks';
 
 /** Maximum rows per part, and maximum bytes of its values. A single prediction may be thousands of numbers. */
@@ -35,7 +41,14 @@ function loadRows(tools: KernelContext, data: Samples, range: Range): Samples {
   const copier = createBlockCopier(tools, data, spill);
   const blocks = copier.slice(data, range);
   const bytes = blocks.reduce((sum, block) => sum + copier.copiedBytes(block), 0);
-  return { ...part, blocks: copier.copy(blocks, tools.arena.allocate(bytes + 16)) };
+  const copy = createLocationCopier(tools.arena, spill);
+  const loadLabels = (block: SampleBlock) => {
+    if (block.exact === undefined) return block;
+    const exact = tools.arena.allocate(8 * block.rows);
+    copy(exact, block.exact, 8 * block.rows);
+    return { ...block, exact };
+  };
+  return { ...part, blocks: copier.copy(blocks, tools.arena.allocate(bytes + 16)).map(loadLabels) };
 }
 
 /**

@@ -1,5 +1,5 @@
 // A location points to the values of samples, ratings or documents. Below 4 GiB it is an address in shared memory; above,
-// an offset into the spill file. Per-row metadata always stays in memory.
+// an offset into the spill file. Row offsets, weights and 32-bit labels always stay in memory.
 //
 //   0             4 GiB
 //   │ memory      │ file …

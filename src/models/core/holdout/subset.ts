@@ -10,7 +10,6 @@ import type {
 import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { splitRange } from '../../../base/ranges.ts';
-import { allocateExactLabels } from '../../../data/exact-labels.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 import type { RowAttributes } from '../../splits/attributes.ts';
 import { takeGroupsAndTimes } from '../../../engine/dataset/rows/row-values.ts';
@@ -84,12 +83,13 @@ function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'in
 
 /** Copies the f64 labels of rows, if they have any. */
 function takeExactLabels(
-  arena: Arena,
+  { allocate, copy }: Arena,
   locations: readonly { readonly block: SampleBlock; readonly at: number }[],
 ): Pick<SampleBlock, 'exact'> {
   if (locations.length === 0 || locations.some(({ block }) => block.exact === undefined)) return {};
-  const labels = locations.map(({ block, at }) => arena.f64[block.exact! / 8 + at]!);
-  return { exact: allocateExactLabels(arena, labels) };
+  const exact = allocate(8 * locations.length + 16);
+  locations.forEach(({ block, at }, i) => copy(exact + 8 * i, block.exact! + 8 * at, 8));
+  return { exact };
 }
 
 /** Copies what rows have outside their blocks. */
@@ -151,7 +151,9 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
     rows: count,
     first: 0,
     nonzeros: own.nonzeros,
-    blocks: [{ ...own, ...takeExactLabels(arena, locations), rows: count, x, value: values }],
+    blocks: [
+      { ...own, ...takeExactLabels({ ...arena, copy }, locations), rows: count, x, value: values },
+    ],
     ...takeRowValues(arena, data, rows),
   };
 }

@@ -93,12 +93,11 @@ function storeBlock(
     file.write({ fileOffset, address: 0, bytes: copy.length }),
   );
   exchange.fileBytes += copy.length;
-  const { rows, target, rowStart, exact } = block;
+  const { rows, target, rowStart } = block;
   return {
     ...relocateBlock(data, block, toFileLocation(fileOffset) - mark),
     target: keep(target, 4 * rows),
     ...(data.storage === 'csr' && { rowStart: keep(rowStart, 4 * rows + 4) }),
-    ...(exact !== undefined && { exact: keep(exact, 8 * rows) }),
   };
 }
 

@@ -5,7 +5,7 @@ import { toOptionText } from '../../../base/option-text.ts';
 import { collective } from '../../../base/collective.ts';
 import { msg } from '../../../base/message.ts';
 import type { LabelScaling, Samples, Target } from '../../../engine/dataset/dataset.ts';
-import { readExactLabels } from '../../../data/exact-labels.ts';
+import { readBlockLabels } from '../../../data/exact-labels.ts';
 import {
   findRoundedMedian,
   fitLabelScaling,
@@ -15,6 +15,7 @@ import {
 import { withLabelsAt, withTarget } from '../../../engine/dataset/targets.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Explainer } from '../../explain/explanation.ts';
+import { countLocalRows } from '../parallel/rows.ts';
 import { getLabelOffset } from './label-offset.ts';
 import { shiftPredictions } from '../predict/predictions.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
@@ -25,10 +26,12 @@ const SAMPLE_ROWS = { usual: 10_000, huber: 100_000 };
 
 /** Copies the labels minus `offset` as f32, and returns their address. */
 function storeShiftedLabels(arena: Arena, data: Samples, offset: number): number {
-  const labels = readExactLabels(arena, data);
-  const at = arena.allocate(labels.length * 4 + 16);
-  const shifted = arena.f32.subarray(at / 4, at / 4 + labels.length);
-  for (let row = 0; row < labels.length; row++) shifted[row] = labels[row]! - offset;
+  const at = arena.allocate(countLocalRows(data) * 4 + 16);
+  let to = at / 4;
+  for (const block of data.blocks) {
+    const labels = readBlockLabels(arena, data, block);
+    for (let row = 0; row < labels.length; row++) arena.f32[to++] = labels[row]! - offset;
+  }
   return at;
 }
 

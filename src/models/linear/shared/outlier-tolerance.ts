@@ -2,7 +2,7 @@
 // label can make up nearly all of the objective, and any weights would then be within the tolerance.
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { viewLabels } from '../../../data/exact-labels.ts';
+import { readBlockLabels } from '../../../data/exact-labels.ts';
 import type { Session } from '../../core/model.ts';
 
 /** The distance of a label from the median counts as ordinary up to this many scales. */
@@ -19,7 +19,7 @@ export async function computeInlierFraction(session: Session, data: Samples): Pr
   const { labelMedian = 0, labelScale = 1, weights } = data;
   let [ordinary, all, row] = [0, 0, 0];
   for (const block of data.blocks) {
-    for (const label of viewLabels(arena, block)) {
+    for (const label of readBlockLabels(arena, data, block)) {
       const weight = weights === undefined ? 1 : arena.f64[weights.at / 8 + row++]!;
       const distance = Math.abs(label - labelMedian);
       ordinary += weight * Math.min(distance, ORDINARY_SCALES * labelScale);
