@@ -8,6 +8,7 @@
 //   --sources       lists the traffic by program and collective
 //   --options="…"   further options of `train`
 import { parseArgs } from 'node:util';
+import { stopCompilers } from '../test/helpers/garbage.ts';
 import { growthJobs, measureGrowthJob } from '../test/helpers/growth-jobs.ts';
 import { computeImbalance, phases, type HostCounts } from '../test/helpers/host-traffic.ts';
 import { digits, reportFailure, smoke, table } from './bench.ts';
@@ -26,6 +27,7 @@ const { values } = parseArgs({
   },
 });
 const heapPhases = phases.filter((phase) => values.heap.split(',').includes(phase));
+if (heapPhases.length > 0) stopCompilers();
 const setup = {
   workers: +values.workers,
   rows: Number(values.rows) || undefined,

@@ -168,12 +168,15 @@ export async function allReduceList<Item>(
   comm: Communicator,
   { items, merge }: { items: readonly Item[]; merge(byHost: readonly Item[]): Item },
 ): Promise<readonly Item[]> {
-  const shards = threads.map((_, host) => {
+  const encodeShard = (_: number, host: number) => {
     const { first, last } = splitRange(items.length, size, host);
     return encode(items.slice(first, last));
+  };
+  // Locals of this function would keep every host's message until the end.
+  const merged = await comm.allToAll(threads.map(encodeShard)).then((received) => {
+    const hosts = received.map((bytes) => decode(bytes) as readonly Item[]);
+    return hosts[0]!.map((_, i) => merge(hosts.map((host) => host[i]!)));
   });
-  const hosts = (await comm.allToAll(shards)).map((bytes) => decode(bytes) as readonly Item[]);
-  const merged = hosts[0]!.map((_, i) => merge(hosts.map((host) => host[i]!)));
   return (await comm.allGather(merged)).flat(1);
 }
 
@@ -239,7 +242,8 @@ export async function collective<T>(
   };
   const allToAll = (messages: readonly Uint8Array[]) => {
     const { bytes, ends } = packMessages(messages, world.rank);
-    return runRound(bytes, () => messages[world.rank]!, { ends });
+    const own = messages[world.rank]!;
+    return runRound(bytes, () => own, { ends });
   };
   const gather = (bytes: Uint8Array, only?: number) =>
     only === undefined

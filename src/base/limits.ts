@@ -228,6 +228,8 @@ export const limits = {
   clustersShown: 100,
   /** Classes of a classification problem. */
   classesMax: 4096,
+  /** Categories of a column, and distinct texts that a table's profile keeps of one that needs no parsing in TypeScript. */
+  categoriesMax: 65_536,
   /** Longest label text. */
   labelBytesMax: 256,
   /** Maximum count of a word in a document: 2^24, up to which f32 represents every integer exactly. */

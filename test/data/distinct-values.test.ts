@@ -42,6 +42,30 @@ test('distinct values: counts and order are those of a single host, also if a ho
   );
 });
 
+test('distinct values: a map beyond its limit gets its most frequent keys, and the others get all', async () => {
+  const draw = () => upTo(400).map(() => `v${prng.below(1 + prng.below(300))}`);
+  const shares = upTo(3).map(() => [draw(), draw().slice(0, 20), draw()]);
+  const all = upTo(3).map((i) => [...countOccurrences(shares.flatMap((share) => share[i]!))]);
+  const rank = (counts: Iterable<[string, number]>) =>
+    [...counts].sort(([a, m], [b, n]) => n - m || (a < b ? -1 : 1)).slice(0, 10);
+  const limit = { maxKeys: 100, keptKeys: 10, isLimited: (map: number) => map < 2 };
+  await Promise.all(
+    fakeWorlds(3).map(async (world) => {
+      const maps = shares[world.rank]!.map(countOccurrences);
+      const sizes = await withSession({ ...getTestHost(world.rank), world }, {}, (session) =>
+        allReduceCounts(session, maps, limit),
+      );
+      assert.equal(
+        sizes,
+        all.map(({ length }) => length),
+      );
+      assert.ok(maps[0]!.size < 50);
+      assert.equal(rank(maps[0]!), rank(all[0]!));
+      assert.equal([[...maps[1]!], [...maps[2]!]], all.slice(1));
+    }),
+  );
+});
+
 const [distinct, valueBytes] = [500, 200];
 const lines = upTo(20_000).map(
   (row) => `${`u${prng.below(distinct)}`.padEnd(valueBytes, 'x')},${row % 7},${row % 2}\n`,

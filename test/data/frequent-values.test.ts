@@ -9,6 +9,7 @@ import type { Probes } from '../../src/data/probe/shapes.ts';
 import { findFrequentValues } from '../../src/data/table/frequent-values.ts';
 import { inferTable } from '../../src/data/table/infer-types.ts';
 import { admitManyCategories } from '../../src/data/table/many-categories.ts';
+import { withLimits } from '../helpers/filled-model.ts';
 import { put, withChunks } from '../helpers/loading.ts';
 import { closeShares, getTestHost } from '../helpers/shares.ts';
 import { fakeWorlds, type WorldsOptions } from '../helpers/worlds.ts';
@@ -107,6 +108,58 @@ test('frequent values: an estimate of millions rules a column out only for an ol
     }
   });
 });
+
+/** No batch has a thousand values of a column. Later products have more rows. */
+const sorted = put(
+  getTestHost(),
+  `product,day,y\n${upTo(12_000)
+    .map((row) => {
+      const value = row < 6000 ? Math.floor(row / 6) : 1000 + Math.floor((row - 6000) / 12);
+      return `px_${value}x,${4 + (value % 15)} Nisan ${1900 + Math.floor(value / 15)},${row % 2}\n`;
+    })
+    .join('')}`,
+);
+
+/** Also counts the passes over the file. */
+const inferSorted = (hosts: number, options: Parameters<typeof inferTable>[2]) =>
+  Promise.all(
+    fakeWorlds(hosts).map((world) =>
+      withSession(
+        { ...withChunks(getTestHost(world.rank), 40_000), world },
+        {},
+        async (session) => {
+          let passes = 0;
+          const observer = { onParsed: () => void passes++, deferCleanup() {} };
+          const probes = await probeFiles(session, [sorted], { purpose: 'samples' });
+          return { ...(await inferTable({ ...session, observer }, probes, options)), passes };
+        },
+      ),
+    ),
+  );
+
+test('a profile that lists all values of a column saves the pass that counts them', async () => {
+  const [table] = await inferSorted(1, { manyCategories: true });
+  const categories = upTo(1500).map((value) => `px_${value}x`);
+  assert.equal(table!.judged.get(0), { kind: 'category', categories: categories.sort() });
+  assert.is(table!.passes, 1);
+});
+
+for (const hosts of [1, 3]) {
+  test(`a profile keeps few texts beyond the limit of categories, unless all are parsed (${hosts} hosts)`, () =>
+    withLimits({ categoriesMax: 1100 }, async () => {
+      const products = upTo(1500).map((value) => `px_${value}x`);
+      const top = (count: number) =>
+        [...products.slice(1000).sort(), ...products.slice(0, 1000).sort()].slice(0, count);
+      for (const { columns, judged } of await inferSorted(hosts, {})) {
+        assert.equal([...columns[0]!.texts.keys()], top(1000));
+        assert.is(columns[0]!.distinct, 1500);
+        assert.is(judged.get(1)!.kind, 'date');
+        assert.is(columns[1]!.texts.size, 1500);
+      }
+      for (const { judged } of await inferSorted(hosts, { manyCategories: true }))
+        assert.equal(judged.get(0), { kind: 'category', categories: top(1100).sort() });
+    }));
+}
 
 test('samples of a column with many texts are those of one host, on every host', async () => {
   const list = (hosts: number) =>

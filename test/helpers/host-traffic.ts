@@ -29,7 +29,7 @@ import type { Trained, TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train/train.ts';
 import { hashModel } from '../../src/models/store/weights.ts';
 import { isShardedTensor } from '../../src/models/store/windows.ts';
-import { readLiveBytes } from './garbage.ts';
+import { readIdleBytes, readLiveBytes } from './garbage.ts';
 
 export const phases = ['load', 'train', 'evaluate', 'save'] as const;
 export type Phase = (typeof phases)[number];
@@ -233,7 +233,7 @@ export type MeasuredCluster = {
   readonly hosts: number;
   /** Of each host. Default: 1. */
   readonly workers?: number;
-  /** The phases whose `heapBytes` to measure, at the cost of a garbage collection in each round. */
+  /** The phases whose `heapBytes` to measure, at the cost of a garbage collection in each round. See `stopCompilers`. */
   readonly heapPhases?: readonly Phase[];
   /** Ends the job before it trains. It then has no results. */
   readonly onlyLoads?: boolean | undefined;
@@ -268,12 +268,14 @@ export async function measureHostTraffic(job: TrainJob, measured: MeasuredCluste
   const dispatchers = connectDispatchers(size, (name, from, to, bytes) =>
     counters.get(watchers[from]!.getPhase())!(name.replace(/ [\d.]+$/, ''), from, to, bytes),
   );
-  const idleBytes = heapPhases.length > 0 ? readLiveBytes() : 0;
+  const idleBytes = heapPhases.length > 0 ? await readIdleBytes() : 0;
   let gathers = 0;
   const sampleHeap = (phase: Phase) => {
     if (++gathers % size !== 0 || !heapPhases.includes(phase)) return;
-    const bytes = (readLiveBytes() - idleBytes) / size;
-    counts.heapBytes[phase] = Math.max(counts.heapBytes[phase], bytes);
+    const read = () => (readLiveBytes() - idleBytes) / size;
+    // What a native object held goes only in the collection after it, so a new peak is read again.
+    if (read() > counts.heapBytes[phase])
+      counts.heapBytes[phase] = Math.max(counts.heapBytes[phase], read());
   };
   const watchers: readonly ReturnType<typeof watchHost>[] = hosts.map((host, rank) =>
     watchHost(host, counts, {

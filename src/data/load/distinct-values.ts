@@ -4,11 +4,19 @@
 //   local values ── all-to-all by hash ─▶ owners drop duplicates and add counts ── all-gather ─▶ restore the order
 //
 // The hosts' shares follow each other in rank order. So the result is in order of first appearance, as on a single host.
+import { allReduceSums } from '../../base/collective.ts';
 import { concatArrays } from '../../base/concat.ts';
-import { sumBy } from '../../base/lists.ts';
-import { bucketValues, createSelector, LINE_FEED, type ValueList } from '../parse/value-lists.ts';
+import { findIndices, lowerBound, sumBy } from '../../base/lists.ts';
+import {
+  bucketValues,
+  createSelector,
+  findLineStarts,
+  LINE_FEED,
+  type ValueList,
+} from '../parse/value-lists.ts';
 import { exchangeValues } from './shared-tasks.ts';
 import type { Session } from './session.ts';
+import { gatherTopValues } from './top-values.ts';
 
 /** `positions`: the index of each value in the list of the host that it came from. */
 type Message = ValueList & { readonly positions: Uint32Array };
@@ -51,16 +59,19 @@ export function internValues(session: Session, { size, lines }: ValueList) {
   });
 }
 
-/** Keeps the first occurrence of each value in the messages of all hosts, with its total count. */
-async function mergeMessages(session: Session, messages: readonly Message[]): Promise<Shard> {
+/** Keeps the first occurrence of each value in the messages of all hosts, with its total count. `received`: their sizes. */
+async function mergeMessages(
+  session: Session,
+  all: Message,
+  received: readonly number[],
+): Promise<Shard> {
   const { arena } = session;
-  const all = concatMessages(messages);
   const mark = arena.mark();
   const { entries } = await internValues(session, all);
   const numbers = arena.i32.subarray(entries / 4);
   const firsts = new Uint32Array(all.size);
   let [i, distinct] = [0, 0];
-  const sizes = messages.map(({ size }) => {
+  const sizes = received.map((size) => {
     const before = distinct;
     for (const end = i + size; i < end; i++) {
       if (numbers[i] === distinct) firsts[distinct++] = i;
@@ -91,31 +102,91 @@ function interleaveShards(shards: readonly Shard[]): ValueList {
   return createSelector(all)(order);
 }
 
+/** The values that this host owns, merged from those of all hosts. No message is kept while it waits. */
+const reduceScatterValues = (session: Session, local: ValueList): Promise<Shard> =>
+  exchangeValues(session, partitionValues(local, session.world.size)).then((messages) =>
+    mergeMessages(
+      session,
+      concatMessages(messages),
+      messages.map(({ size }) => size),
+    ),
+  );
+
 /** The union of the hosts' lists of distinct values. All hosts must call this. */
 export async function allReduceValues(session: Session, local: ValueList): Promise<ValueList> {
-  const { comm, world } = session;
-  const received = await exchangeValues(session, partitionValues(local, world.size));
-  const shard = await mergeMessages(session, received);
-  return interleaveShards(await comm.allGather(shard));
+  return interleaveShards(await session.comm.allGather(await reduceScatterValues(session, local)));
 }
 
-/** Replaces the counts in each map by those of all hosts. Keys have no line feeds. All hosts must call this. */
+/** A limited map with more than `maxKeys` keys on all hosts gets only its `keptKeys` most frequent ones, or a few more. */
+type CountLimit = Readonly<Record<'maxKeys' | 'keptKeys', number>> & {
+  readonly isLimited: (map: number) => boolean;
+};
+
+/** The number of each value's map, with which its line begins. */
+function listMapNumbers(list: ValueList): Uint32Array {
+  const { buffer, byteOffset, length } = list.lines;
+  const text = Buffer.from(buffer, byteOffset, length);
+  return findLineStarts(list)
+    .subarray(0, list.size)
+    .map((at) => parseInt(text.toString('latin1', at, text.indexOf(' ', at)), 10));
+}
+
+/** Takes the maps that exceed the limit out of a shard. Returns the rest, and of each such map its size and top values. */
+async function splitOffLargeMaps(
+  session: Session,
+  shard: Shard,
+  { maps, maxKeys, keptKeys, isLimited }: CountLimit & { readonly maps: number },
+) {
+  const { comm, world } = session;
+  const large = new Map<number, { readonly keys: number; readonly tops: readonly ValueList[] }>();
+  if (sumBy(await comm.allGather(shard.size)) <= maxKeys) return { rest: shard, large };
+  const [numbers, keys] = [listMapNumbers(shard), new Int32Array(maps)];
+  for (const map of numbers) keys[map]! += 1;
+  await allReduceSums(world, comm, keys);
+  const [select, indices] = [createSelector(shard), numbers.map((_, i) => i)];
+  for (const map of findIndices([...keys], (count, i) => count > maxKeys && isLimited(i))) {
+    const lists = [select(indices.filter((i) => numbers[i] === map))];
+    const { top } = await session.ask({ kind: 'rank', lists, limit: keptKeys, areDisjoint: true });
+    large.set(map, { keys: keys[map]!, tops: await gatherTopValues(session, top, keptKeys) });
+  }
+  const kept = indices.filter((i) => !large.has(numbers[i]!));
+  let end = 0;
+  const sizes = shard.sizes.map((size) => {
+    const first = lowerBound(kept, end);
+    return lowerBound(kept, (end += size)) - first;
+  });
+  const rest = { ...select(kept), positions: kept.map((i) => shard.positions[i]!), sizes };
+  return { rest, large };
+}
+
+/**
+ * Replaces the counts in each map by those of all hosts, and returns how many keys these have. Keys have no line feeds.
+ * All hosts must call this.
+ */
 export async function allReduceCounts(
   session: Session,
   maps: readonly Map<string, number>[],
-): Promise<void> {
+  limit?: CountLimit,
+): Promise<number[]> {
   const counts = Uint32Array.from(maps.flatMap((map) => [...map.values()]));
   const lines = Buffer.concat(
     maps.map((map, i) => Buffer.from(Array.from(map.keys(), (key) => `${i} ${key}\n`).join(''))),
   );
   for (const map of maps) map.clear();
-  const all = await allReduceValues(session, { size: counts.length, lines, counts });
-  const text = Buffer.from(all.lines.buffer);
-  let at = 0;
-  for (const count of all.counts) {
-    const end = text.indexOf(LINE_FEED, at);
-    const line = text.toString('utf8', at, end);
-    maps[parseInt(line, 10)]!.set(line.slice(line.indexOf(' ') + 1), count);
-    at = end + 1;
+  const shard = await reduceScatterValues(session, { size: counts.length, lines, counts });
+  const { rest = shard, large } = limit
+    ? await splitOffLargeMaps(session, shard, { ...limit, maps: maps.length })
+    : {};
+  const tops = [...(large?.values() ?? [])].flatMap((map) => map.tops);
+  for (const list of [interleaveShards(await session.comm.allGather(rest)), ...tops]) {
+    const text = Buffer.from(list.lines.buffer, list.lines.byteOffset, list.lines.length);
+    let at = 0;
+    for (const count of list.counts) {
+      const end = text.indexOf(LINE_FEED, at);
+      const line = text.toString('utf8', at, end);
+      maps[parseInt(line, 10)]!.set(line.slice(line.indexOf(' ') + 1), count);
+      at = end + 1;
+    }
   }
+  return maps.map((map, i) => large?.get(i)?.keys ?? map.size);
 }

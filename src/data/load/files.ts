@@ -178,6 +178,23 @@ function summarizeShares(shares: readonly ShareResults[]) {
   return { file, ...sumProgress(steps), totals: mergeTotals(totals) };
 }
 
+/** What a host keeps of the reports of all: the totals, the number of its first row, and where its shares begin. */
+function mergeReports(
+  shares: readonly ShareResults[],
+  hosts: readonly ReturnType<typeof summarizeShares>[],
+  rank: number,
+) {
+  const earlier = hosts.slice(0, rank);
+  return {
+    totals: mergeTotals(hosts.map((host) => host.totals)),
+    first: sumBy(earlier, (host) => host.totals.rows),
+    files: shares.map((share) => ({
+      ...share,
+      before: sumProgress(earlier.filter(({ file }) => file === share.file)),
+    })),
+  };
+}
+
 /** The blocks before the first violation. */
 function locateBlocks({
   file,
@@ -259,12 +276,9 @@ export async function parseFiles(
     ...share,
     results: results.slice(end, (end += share.tasks.length)),
   }));
-  const hosts = await gather(summarizeShares(read));
-  const earlier = hosts.slice(0, rank);
-  const files = read.map((share) => ({
-    ...share,
-    before: sumProgress(earlier.filter(({ file }) => file === share.file)),
-  }));
+  const { files, totals, first } = await gather(summarizeShares(read)).then((hosts) =>
+    mergeReports(read, hosts, rank),
+  );
   const pieces = files.flatMap(locateBlocks);
   const own = await findFault(
     session,
@@ -282,12 +296,11 @@ export async function parseFiles(
   }
   if (session.observer)
     await notifyObserver(session, plans, (await gather(results.map(({ rows }) => rows))).flat());
-  const totals = mergeTotals(hosts.map((host) => host.totals));
   const rowCounts = sumRowCounts([
     totals.rowCounts,
     ...plans.map(({ probe }) => countProbedRows(probe)),
   ]);
-  return { ...totals, rowCounts, pieces, files, first: sumBy(earlier, (host) => host.totals.rows) };
+  return { ...totals, rowCounts, pieces, files, first };
 }
 
 /** Called after a pass, before its 32-bit counts are merged. @throws ERR_DATA without rows, ERR_LIMIT for too many */

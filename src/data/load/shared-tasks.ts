@@ -30,11 +30,11 @@ export function assignHosts(
   });
 }
 
-/** Sends each host its own plain data. Both lists are by rank. */
-export async function exchangeValues<T>({ comm }: Session, values: readonly T[]): Promise<T[]> {
-  const received = await comm.allToAll(values.map((value) => serialize(value)));
+/** Sends each host its own plain data. Both lists are by rank. It is not `async`, which would keep `values` meanwhile. */
+export function exchangeValues<T>({ comm }: Session, values: readonly T[]): Promise<T[]> {
   // Copy first: deserialized arrays would otherwise be views into a buffer that the hosts share.
-  return received.map((bytes) => deserialize(new Uint8Array(bytes)) as T);
+  const decode = (bytes: Uint8Array) => deserialize(new Uint8Array(bytes)) as T;
+  return comm.allToAll(values.map((value) => serialize(value))).then((all) => all.map(decode));
 }
 
 /** How to parse a block again. `first`: the number of its first row. */

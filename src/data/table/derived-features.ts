@@ -234,9 +234,11 @@ export function collectParsedTexts(
 /** Maximum distinct texts listed per chunk, if a column's features are computed from its texts. */
 export const MAX_LISTED_TEXTS = 32_768;
 
-/** Maximum distinct texts that are listed when a file is read by a schema. */
-export const chooseTextLimit = ({ features, label }: Pick<Schema, 'features' | 'label'>): number =>
-  features.some(needsTexts) || isParsedInTs(label?.form) ? MAX_LISTED_TEXTS : 64;
+/** How many distinct texts are listed when a file is read by a schema. */
+export const chooseTextLimits = ({ features, label }: Pick<Schema, 'features' | 'label'>) =>
+  features.some(needsTexts) || isParsedInTs(label?.form)
+    ? { distinctMax: MAX_LISTED_TEXTS }
+    : { distinctMax: 64, unlimited: [] };
 
 /** True if a column may need parsing in TypeScript. That is then decided from the full list of its texts. */
 export const mayHaveParts = ({ texts, many, dateTexts, rows, missing }: ColumnStats): boolean =>

@@ -3,6 +3,7 @@
 //
 //   saved      size   region=north  region=south               age
 //   extended   size   region=north  region=south  region=east  age        later features move to the right
+import { limits } from '../../base/limits.ts';
 import { findCategory, indexCategories } from '../cells/categories.ts';
 import { splitChoices } from '../cells/multi-value.ts';
 import { trimInvisible } from '../cells/to-ascii.ts';
@@ -11,7 +12,6 @@ import type { Session } from '../load/session.ts';
 import type { Probes } from '../probe/shapes.ts';
 import type { FeatureTally } from './warnings.ts';
 import type { ColumnStats } from './column-stats.ts';
-import { CATEGORIES_MAX } from './infer-column.ts';
 import { matchSchema } from './match.ts';
 import { profileDataRows } from './profile.ts';
 import {
@@ -46,11 +46,12 @@ function extendCategories(
   takesMany: boolean,
 ): FeatureColumn {
   if (feature.kind === 'code') {
-    const limit = takesMany || feature.categories.length > MAX_CODES ? CATEGORIES_MAX : MAX_CODES;
+    const limit =
+      takesMany || feature.categories.length > MAX_CODES ? limits.categoriesMax : MAX_CODES;
     return { ...feature, categories: appendCategories(feature.categories, column, limit) };
   }
   if (feature.kind !== 'category') return feature;
-  const categories = appendCategories(feature.categories, column, CATEGORIES_MAX);
+  const categories = appendCategories(feature.categories, column, limits.categoriesMax);
   // `layOut` sets the position of the indicator.
   return { ...feature, categories, ...(column.missing > 0 && { missing: 0 }) };
 }
@@ -124,7 +125,7 @@ export async function extendSchema(
     (isCategorical(feature) || feature.kind === 'words' || feature.part?.of === 'choice');
   if (!schema.features.some(canGrow)) return schema;
   const asTexts = fields.filter((field, i) => field >= 0 && isCategorical(schema.features[i]!));
-  const profileOptions = { asTexts, distinctMax: CATEGORIES_MAX, codes };
+  const profileOptions = { asTexts, distinctMax: limits.categoriesMax, codes };
   const profiled = await profileDataRows(session, probes, profileOptions);
   const columns = fields.map((field) => profiled.columns[field]!);
   const features: FeatureColumn[] = [];

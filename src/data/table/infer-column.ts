@@ -45,9 +45,8 @@ const dropColumn = (why: IgnoreReason, warnings: readonly Message[] = []) =>
 /** A categorical column with numeric values, which a second profiling pass must list. */
 const unlistedCategories = { kind: 'category', categories: undefined } as const;
 
-/** Maximum number of categories: for every model, and for --categorical and many-categories.ts. */
+/** Maximum number of categories for every model. --categorical and many-categories.ts allow `limits.categoriesMax`. */
 export const DEFAULT_MAX_CATEGORIES = 1000;
-export const CATEGORIES_MAX = 65_536;
 /** Minimum mean rows per value for ids, or very many values, to be categories: shops qualify, customers often do not. */
 export const MIN_ROWS_PER_VALUE = 5;
 

@@ -1,4 +1,5 @@
 // Determines how a table is read: a training set by its own cells, a later file by the schema of a trained model.
+import { limits } from '../../base/limits.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
@@ -13,14 +14,14 @@ import { inferTable, prefixWithPath, type InferredTable } from './infer-types.ts
 import { extendSchema } from './extend-schema.ts';
 import { estimateDistinctNumbers, plainRange, type ColumnStats } from './column-stats.ts';
 import { findColumn } from './find-columns.ts';
-import { CATEGORIES_MAX, inferColumnType } from './infer-column.ts';
+import { inferColumnType } from './infer-column.ts';
 import type { TableLocale } from './column-type.ts';
 import { warnOfFormatChanges, adaptFeatureToFile } from './saved-formats.ts';
 import { matchSchema } from './match.ts';
 import { findIdColumn, formatColumnName } from './names.ts';
 import { countWithComma, countWithPoint, inferLocale, countPresent } from './numbers.ts';
 import { skipRepeatedHeaders, type TableProfile } from '../tidy/repeated-headers.ts';
-import { collectParsedTexts, chooseTextLimit } from './derived-features.ts';
+import { collectParsedTexts, chooseTextLimits } from './derived-features.ts';
 import { buildSchema } from './plan.ts';
 import type { FieldMapping, LabelPlan, WordMapping } from './field-mapping.ts';
 import { profileDataRows, profileTable, asCsvShape } from './profile.ts';
@@ -103,7 +104,7 @@ async function inferTargets(
     const rule = msg`--ignore-case supports only one target`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, and --label names ${targets.length}`);
   }
-  const profileOptions = { asTexts: targets, distinctMax: CATEGORIES_MAX, codes };
+  const profileOptions = { asTexts: targets, distinctMax: limits.categoriesMax, codes };
   const listed = await profileTable(session, probes, profileOptions);
   const fixedKind = {
     kind: labels === 'number' ? ('number' as const) : ('class' as const),
@@ -207,7 +208,7 @@ export async function applySchema(
         })
       : saved;
   const matched = matchSchema(first, schema);
-  const profileOptions = { asTexts: [], distinctMax: chooseTextLimit(schema), codes };
+  const profileOptions = { asTexts: [], ...chooseTextLimits(schema), codes };
   const profiled = await profileDataRows(session, probes, profileOptions);
   const { columns } = profiled;
   const locale = inferLocale(columns, table, asCsvShape(first), schema);

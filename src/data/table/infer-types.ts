@@ -1,5 +1,6 @@
 // Examines all cells of a table, and infers the type of each column. Training (infer-schema.ts) and `inspect` use the
 // result.
+import { limits } from '../../base/limits.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
@@ -15,7 +16,6 @@ import type { ColumnStats } from './column-stats.ts';
 import { warnOfSentinels, mayHaveCode } from './sentinels.ts';
 import {
   DEFAULT_MAX_CATEGORIES,
-  CATEGORIES_MAX,
   inferColumnType,
   classifyHighCardinality,
 } from './infer-column.ts';
@@ -146,6 +146,21 @@ function useOnlyTextColumn(
   if (texts.length === 1) types.set(texts[0]!.at, { kind: 'words' });
 }
 
+/** Profiles a table. The columns that TypeScript may have to parse (`parsed`) take another pass, which lists all their texts. */
+async function profileParsedColumns(session: Session, probes: Probes, codes: readonly string[]) {
+  const profile = async (distinctMax: number, parsed: readonly number[]) => {
+    const options = { asTexts: [], distinctMax, codes, unlimited: parsed };
+    return { profiled: await profileDataRows(session, probes, options), distinctMax, parsed };
+  };
+  const first = await profile(DEFAULT_MAX_CATEGORIES + 1, []);
+  const { hasTags } = asCsvShape(probes[0]);
+  const parsed = findIndices(
+    first.profiled.columns,
+    (column) => (hasTags && column.many) || mayHaveParts(column),
+  );
+  return parsed.length === 0 ? first : profile(MAX_LISTED_TEXTS, parsed);
+}
+
 /** Profiles a table and infers its column types. `needsCodeCheck` selects columns to re-read for codes such as 999. */
 export async function inferTable(
   session: Session,
@@ -158,15 +173,8 @@ export async function inferTable(
   const table = { ...options.table, keepsPositions, legacyColumns, hasRatingIds };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);
-  let distinctMax = DEFAULT_MAX_CATEGORIES + 1;
-  const profileAll = (asTexts: readonly number[] = []) =>
-    profileDataRows(session, probes, { asTexts, distinctMax, codes });
-  let profiled = await profileAll();
-  const mayHaveTags = asCsvShape(first).hasTags && profiled.columns.some(({ many }) => many);
-  if (mayHaveTags || profiled.columns.some(mayHaveParts)) {
-    distinctMax = MAX_LISTED_TEXTS;
-    profiled = await profileAll();
-  }
+  const initial = await profileParsedColumns(session, probes, codes);
+  let { profiled, distinctMax } = initial;
   const uses = resolveColumnOptions(profiled.columns, asCsvShape(first), options);
   const { target, targets, doubt, isPredicted } = uses;
   let inferred = inferColumnTypes(profiled.columns, first, table, uses);
@@ -176,8 +184,10 @@ export async function inferTable(
   );
   const long = findLongCodeColumns(profiled.columns, inferred.judged, uses, options);
   if (unlisted.length + long.length > 0) {
-    if ((table.categorical ?? []).length > 0) distinctMax = CATEGORIES_MAX;
-    profiled = await profileAll([...unlisted, ...long]);
+    if ((table.categorical ?? []).length > 0) distinctMax = limits.categoriesMax;
+    const asTexts = [...unlisted, ...long];
+    const unlimited = [...initial.parsed, ...asTexts];
+    profiled = await profileDataRows(session, probes, { asTexts, distinctMax, codes, unlimited });
     inferred = inferColumnTypes(profiled.columns, first, table, uses);
     for (const at of unlisted) {
       const type = finalizeCategories(profiled.columns[at]!, uses, distinctMax - 1, first.path);

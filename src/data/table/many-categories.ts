@@ -1,6 +1,7 @@
 // Columns with thousands of values that each recur in many rows: zip codes, products, publishers. The first profiling
-// pass lists at most DEFAULT_MAX_CATEGORIES texts, and leaves such a column out like an id. For models that can use it,
-// another pass counts its values, and the rows per value decide.
+// pass lists at most DEFAULT_MAX_CATEGORIES texts of a batch, and leaves such a column out like an id. For models that can
+// use it, another pass counts its values unless all were listed, and the rows per value decide.
+import { limits } from '../../base/limits.ts';
 import { MAX_CODES } from '../../engine/dataset/schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
@@ -8,7 +9,7 @@ import type { Probes } from '../probe/shapes.ts';
 import type { ColumnUses } from './column-options.ts';
 import type { ColumnStats } from './column-stats.ts';
 import type { ColumnType } from './column-type.ts';
-import { CATEGORIES_MAX, MIN_ROWS_PER_VALUE } from './infer-column.ts';
+import { MIN_ROWS_PER_VALUE } from './infer-column.ts';
 import type { TableProfile } from '../tidy/repeated-headers.ts';
 import { countPresent } from './numbers.ts';
 import { findFrequentValues } from './frequent-values.ts';
@@ -41,7 +42,7 @@ export const selectCodedCategories = (
     categories,
     column,
     manyCategories === true || (manyCategories === 'recurring' && hasRecurringValues(column))
-      ? CATEGORIES_MAX
+      ? limits.categoriesMax
       : MAX_CODES,
   );
 
@@ -53,11 +54,15 @@ function mayHaveCategories(
 ): boolean {
   if (type?.kind !== 'out' || (type.why !== 'identifier' && type.why !== 'text')) return false;
   if (isGarbled(column) || (type.why === 'text' && isProse(column, type))) return false;
-  const isListed = !column.many && column.numbers === 0;
-  if (isListed) return hasRecurringValues(column);
+  const isCounted = (!column.many || column.distinct !== undefined) && column.numbers === 0;
+  if (isCounted) return hasRecurringValues(column);
   const limit = Math.min(valuesMax, countPresent(column) / ESTIMATED_ROWS_MIN);
   return column.distinctEstimate <= limit;
 }
+
+/** True if the profile already has all values of a column. */
+const isListed = ({ many, dated, numbers, texts }: ColumnStats): boolean =>
+  !many && !dated && numbers === 0 && texts.size <= limits.categoriesMax;
 
 type Findings = Pick<SamplesOptions, 'legacyCounts'> & {
   readonly profiled: TableProfile;
@@ -78,14 +83,15 @@ export async function admitManyCategories(
       !uses.isPredicted(column.at) && mayHaveCategories(column, types.get(column.at), valuesMax),
   );
   if (candidates.length === 0) return profiled;
-  const frequent = await findFrequentValues(session, probes, {
-    columns: candidates,
-    limit: CATEGORIES_MAX,
-    codes,
-  });
+  // Repeated headers are missing from the profile, but not from the counts of another pass.
+  const unlisted = candidates.filter((column) => !isListed(column) || profiled.noRows.size > 0);
+  const request = { columns: unlisted, limit: limits.categoriesMax, codes };
+  const frequent =
+    unlisted.length > 0 ? await findFrequentValues(session, probes, request) : undefined;
+  const admitted = new Set(candidates);
   const columns = profiled.columns.map((column) => {
-    const counted = { ...column, ...frequent.get(column.at), many: false, dated: false };
-    if (!frequent.has(column.at) || !hasRecurringValues(counted)) return column;
+    const counted = { ...column, ...frequent?.get(column.at), many: false, dated: false };
+    if (!admitted.has(column) || !hasRecurringValues(counted)) return column;
     types.set(column.at, { kind: 'category', categories: [...counted.texts.keys()].sort() });
     return counted;
   });

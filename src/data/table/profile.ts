@@ -10,6 +10,7 @@ import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { mergeColumnStats, type ColumnStats } from './column-stats.ts';
 import { listCodeSpellings, listMissingEntries, createKnownTask } from './codes.ts';
 import { dropRepeatedHeaders } from '../tidy/repeated-headers.ts';
+import { limits } from '../../base/limits.ts';
 import { upTo } from '../../base/lists.ts';
 
 export const asCsvShape = (probe: Probe) => probe.shape as CsvShape;
@@ -36,12 +37,17 @@ type ProfileOptions = Pick<ProfileRules, 'counting'> & {
   readonly skipped?: readonly number[];
   readonly distinctMax: number;
   readonly codes: readonly string[];
+  /** The columns whose texts are all needed, however many they are; by default all. See `limitTexts`. */
+  readonly unlimited?: readonly number[];
 };
+
+/** The most frequent texts that remain of a column with too many. */
+const KEPT_TEXTS = 1000;
 
 export async function planProfile(
   session: Session,
   probes: Probes,
-  { codes, skipped = [], ...options }: ProfileOptions,
+  { codes, skipped = [], unlimited: _, ...options }: ProfileOptions,
 ): Promise<FilePlan[]> {
   const { fields, unused = [] } = asCsvShape(probes[0]);
   const missing =
@@ -59,10 +65,22 @@ export async function planProfile(
     ...form,
     missing,
     ...options,
-  })).map((plan) => ({
-    ...plan,
-    together: countChunksPerTask(plan.probe.bytes, session.pool.chunkBytes, fields),
+  })).map(({ probe, rules }) => ({
+    // With a spread, V8 gives the plan of every file a hidden class of its own.
+    probe,
+    rules,
+    together: countChunksPerTask(probe.bytes, session.pool.chunkBytes, fields),
   }));
+}
+
+/**
+ * Every batch adds texts: all of its own if they are few, as in a sorted file, or else its most frequent ones. So a column
+ * that ends up with more than a model can use has `many`, as if one batch had held them.
+ */
+function limitTexts(column: ColumnStats, distinct: number): ColumnStats {
+  const ranked = [...column.texts].sort(([a, m], [b, n]) => n - m || (a < b ? -1 : 1));
+  const texts = new Map(ranked.slice(0, KEPT_TEXTS));
+  return { ...column, texts, many: true, ...(!column.many && { distinct }) };
 }
 
 async function computeProfile(session: Session, probes: Probes, options: ProfileOptions) {
@@ -74,12 +92,16 @@ async function computeProfile(session: Session, probes: Probes, options: Profile
     gather: (own) => gatherShards(session, own),
     reduce: (items, merge) => reduceShards(session, items, merge),
   });
-  if (isSharded(session))
-    await allReduceCounts(
-      session,
-      columns.map(({ texts }) => texts),
-    );
-  return columns;
+  const { unlimited } = options;
+  const isLimited = (at: number) => unlimited !== undefined && !unlimited.includes(at);
+  const maps = columns.map(({ texts }) => texts);
+  const limit = { isLimited, maxKeys: limits.categoriesMax, keptKeys: KEPT_TEXTS };
+  const sizes = isSharded(session)
+    ? await allReduceCounts(session, maps, unlimited && limit)
+    : maps.map(({ size }) => size);
+  return columns.map((column, at) =>
+    sizes[at]! > limit.maxKeys && isLimited(at) ? limitTexts(column, sizes[at]!) : column,
+  );
 }
 
 /** Like `profileTable`, without the copies of the header. */

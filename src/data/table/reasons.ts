@@ -1,4 +1,5 @@
 // Explains why columns of a table are dropped, with sample cells. Shared by training and `inspect`.
+import { limits } from '../../base/limits.ts';
 import { parseDate } from '../cells/dates.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import { estimateDistinctNumbers, listExamples, type ColumnStats } from './column-stats.ts';
@@ -10,7 +11,7 @@ import {
   type IgnoredColumn,
   type IgnoreReason,
 } from '../../engine/dataset/schema.ts';
-import { CATEGORIES_MAX, DEFAULT_MAX_CATEGORIES, MIN_ROWS_PER_VALUE } from './infer-column.ts';
+import { DEFAULT_MAX_CATEGORIES, MIN_ROWS_PER_VALUE } from './infer-column.ts';
 import type { ColumnType } from './column-type.ts';
 import { joinMessages, msg, type Message } from '../../base/message.ts';
 
@@ -59,7 +60,7 @@ export function isProse(column: ColumnStats, type: ColumnType | undefined): bool
 /** Exact if all values are listed. The sketch of numbers is the more precise one until it fills up. */
 function estimateDistinct(column: ColumnStats): number {
   const { texts, many, numbers, distinctEstimate } = column;
-  if (numbers === 0) return many ? distinctEstimate : texts.size;
+  if (numbers === 0) return column.distinct ?? (many ? distinctEstimate : texts.size);
   const few = estimateDistinctNumbers(column);
   return few < DEFAULT_MAX_CATEGORIES ? few + texts.size : distinctEstimate;
 }
@@ -72,7 +73,7 @@ export function suggestEncoding(column: ColumnStats, type: ColumnType): Encoding
   if (areMostlyLong(listExamples(column))) return 'text';
   const distinct = estimateDistinct(column);
   const recurs = hasRecurringValues(distinct, column.rows - column.missing);
-  return recurs && distinct <= CATEGORIES_MAX ? 'categorical' : undefined;
+  return recurs && distinct <= limits.categoriesMax ? 'categorical' : undefined;
 }
 
 /** True if a column has too many values to list, but several rows for each. */

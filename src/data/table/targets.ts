@@ -4,6 +4,7 @@
 //                                                              └──── features ────────┘   └ targets ┘
 //
 // Files that are read later may lack some of the targets.
+import { limits } from '../../base/limits.ts';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
@@ -14,7 +15,6 @@ import type { PreviewedSize, SizePreview } from '../load/size-preview.ts';
 import { isNumber } from '../probe/cells.ts';
 import type { ColumnStats } from './column-stats.ts';
 import { findColumn, type NamedColumn } from './find-columns.ts';
-import { CATEGORIES_MAX } from './infer-column.ts';
 import { formatColumnName } from './names.ts';
 import { inferNumberType } from './numbers.ts';
 import {
@@ -96,7 +96,7 @@ export function inferTarget(
   const classes = classNames(new Set(listed.texts.keys()));
   const isClass = decision.kind === 'class';
   if (isClass && listed.many) {
-    const rule = `${formatColumnName(column)} has more than ${CATEGORIES_MAX} classes`;
+    const rule = `${formatColumnName(column)} has more than ${limits.categoriesMax} classes`;
     throw new SystemError('ERR_DATA', msg`${rule}; for a numeric target, use --task regression`);
   }
   if (isClass && !areNumbers(classes))

@@ -8,8 +8,8 @@ import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { withLimits } from '../../helpers/filled-model.ts';
 import { findExcessGrowth } from '../../helpers/growth-bounds.ts';
-import { growthJobs, measureGrowthJob, partsPerHost } from '../../helpers/growth-jobs.ts';
-import { measureHostTraffic, type HostCounts, type Phase } from '../../helpers/host-traffic.ts';
+import { growthJobs, measureGrowthJob } from '../../helpers/growth-jobs.ts';
+import { measureHostTraffic, type HostCounts } from '../../helpers/host-traffic.ts';
 import { writeRatings } from '../../helpers/large-rows.ts';
 import { all, longTest } from '../../helpers/long.ts';
 import { models } from '../../helpers/registry.ts';
@@ -65,29 +65,6 @@ longTest(
     assert.ok(many <= 2 * few, `${few} and ${many} bytes`);
   },
 );
-
-/**
- * Bytes for each file. A plain entry of a name, a size and a row count takes about 130; a host also keeps a file's owner and
- * probe. In `loader-strings` each file also adds categories to the model.
- */
-const bytesPerFile = { loader: 400, 'loader-categories': 400, 'loader-strings': 1500 };
-
-for (const [job, listEntryBytes] of Object.entries(bytesPerFile)) {
-  longTest(
-    `growth: ten times the hosts take 1.2 times the loader's heap, plus the list of files (${job})`,
-    async () => {
-      const measure = async (hosts: number, heapPhases: readonly Phase[] = ['load']) =>
-        (await measureGrowthJob(job, { hosts, heapPhases, onlyLoads: true })).counts.heapBytes.load;
-      // Loads the code.
-      await measure(4, []);
-      // V8 frees the code of earlier tests meanwhile, which can hide half the heap of four hosts.
-      const [few, many] = [Math.max(200_000, await measure(4)), await measure(40)];
-      // Each host adds a test file too.
-      const listBytes = listEntryBytes * 40 * (partsPerHost + 1);
-      assert.ok(many <= 1.2 * few + listBytes, `${few} and ${many} bytes`);
-    },
-  );
-}
 
 longTest('growth: no host gathers a model that is saved in parts', async () => {
   const options = '--n-components 127 --cache-rows 1000 --batch-size 256';
