@@ -43,7 +43,7 @@ export const leasedBytes = (data: Samples, count: number): number =>
   overAllocation * Math.min(count * readBytes, data.rows * rowBytes(data));
 
 /** Returns a binary search for the blocks that cover a range: there may be many blocks, and many leases. */
-export function createBlockFinder({ blocks, first }: Samples) {
+function createBlockFinder({ blocks, first }: Samples) {
   const starts = new Float64Array(blocks.length);
   let row = first;
   blocks.forEach(({ rows }, i) => {
