@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { train } from '../../../src/index.ts';
 import { attempt } from '../../../src/base/attempt.ts';
 import { createBreakpoint } from '../../helpers/breakpoint.ts';
 import {
@@ -162,18 +163,65 @@ slowTest('elastic: below the minimum the run waits, and then exits with 4 and it
   }),
 );
 
+slowTest('notice: if the checkpoint cannot be written, the run goes on with its hosts', () =>
+  withMarket(async ({ machines, launch }, folder) => {
+    const { launcher, run, release } = launch('', `${boosting} --checkpoint state`);
+    await launcher.waitForText('"iteration":3,');
+    rmSync(join(folder, 'state'), { recursive: true });
+    writeFileSync(join(folder, 'state'), 'not a folder');
+    machines[1]!.notify();
+    await launcher.waitForText(/warning: .*--checkpoint state/, 'err');
+    release();
+    assert.is((await run.finish(0))['hosts'], 3);
+  }),
+);
+
+slowTest('elastic: a rank 0 that does not see the checkpoint of the one before it says so', () =>
+  withMarket(async ({ machines, launch }, folder) => {
+    const { launcher, run, release } = launch('--min-hosts 3', `${boosting} --checkpoint state`);
+    await run.waitForTraining(3);
+    machines[0]!.notify();
+    await launcher.waitForText('waiting up to 1800 s', 'err');
+    rmSync(join(folder, 'state'), { recursive: true });
+    machines[0]!.powerOff();
+    await launcher.waitForText('it joins when it answers', 'err');
+    machines[0]!.powerOn();
+    release();
+    const { code, err } = await launcher.ended;
+    assert.is(code, 0, err);
+    assert.match(err, '--checkpoint state is empty on the new rank 0');
+  }),
+);
+
+test('elastic: train() takes minHosts, with hosts and a checkpoint', () =>
+  withFolder(async (folder) => {
+    const job = {
+      model: 'mlr',
+      data: writeSpotData(folder, 'a.csv', 100),
+      threads: 1,
+      minHosts: 1,
+    };
+    const refuse = (more: object) => train({ ...job, ...more }).then(() => 'trained', String);
+    assert.match(await refuse({}), 'minHosts needs hosts');
+    assert.match(await refuse({ hosts: 1 }), /minHosts.* needs .*checkpoint/);
+    const kinds: string[] = [];
+    const checkpoint = join(folder, 'state');
+    await train({ ...job, hosts: 1, checkpoint, onEvent: ({ kind }) => void kinds.push(kind) });
+    assert.is(kinds[0], 'resize');
+  }));
+
 test('elastic: launches that cannot be elastic are refused, with the reason', async () => {
-  const train = 'train mlr a.csv --checkpoint state';
+  const command = 'train mlr a.csv --checkpoint state';
   for (const [line, reason] of [
     [
       'launch --local 2 --min-hosts 1 --dry-run -- train mlr a.csv',
       '--min-hosts needs --checkpoint',
     ],
-    [`launch --local 2 --min-hosts 3 -- ${train}`, 'at most the number of hosts, 2, got 3'],
-    [`launch -H a,b,c --spares 1 --min-hosts 3 -- ${train}`, 'without the spares, 2, got 3'],
-    [`launch --kubernetes 3 --min-hosts 2 -- ${train}`, 'a Job has a fixed number of pods'],
+    [`launch --local 2 --min-hosts 3 -- ${command}`, 'at most the number of hosts, 2, got 3'],
+    [`launch -H a,b,c --spares 1 --min-hosts 3 -- ${command}`, 'without the spares, 2, got 3'],
+    [`launch --kubernetes 3 --min-hosts 2 -- ${command}`, 'a Job has a fixed number of pods'],
     ['launch --local 2 --min-hosts 1 -- predict m a.csv --out p/', 'predict has no checkpoints'],
-    [`${train} --min-hosts 2`, 'start a fixed number of hosts'],
+    [`${command} --min-hosts 2`, 'start a fixed number of hosts'],
   ] as const) {
     const { code, err } = await perpetuum(line.split(' '));
     assert.is(code, 2, err);
