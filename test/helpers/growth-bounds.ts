@@ -78,7 +78,7 @@ const exceptions: readonly Exception[] = [
     jobs: 'mlr-sparse',
     reason:
       'batches have a fixed size, so there are more of them, and every host gets the rows of each',
-    trainBytes: times(3.7),
+    trainBytes: times(3.8),
   },
   {
     jobs: 'mlr-sparse',

@@ -40,12 +40,12 @@ const formats = {
       return [label, ...values.map((value, j) => `${512 * j + value + 1}:1`)].join(' ');
     },
   },
-  /** Like `clicks`, but so wide that a host sees few of the columns. */
+  /** Like `clicks`, but with five classes, and so wide that a host sees few of the columns. */
   hashed: {
     suffix: 'libsvm',
     formatRow(prng) {
       const values = upTo(32).map((j) => (j % 2 ? prng.below(8192) : drawZipf(prng, 8192)));
-      const label = (values[0]! + Number(prng.below(5) === 0)) % 2;
+      const label = (values[0]! + Number(prng.below(5) === 0)) % 5;
       return [label, ...values.map((value, j) => `${8192 * j + value + 1}:1`)].join(' ');
     },
   },
