@@ -1,6 +1,7 @@
 // Held-out evaluation on several hosts gives the model and the scores of one host, to the last bit.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { withLimits } from '../helpers/filled-model.ts';
 import { longTest } from '../helpers/long.ts';
 import type { TrainingSite } from '../helpers/resumed.ts';
 import { listDifferentMetrics, trainInFolder, writeSplitData } from '../helpers/split-data.ts';
@@ -103,12 +104,11 @@ for (const model of ['fm', 'dnn']) {
   );
 }
 
-test('holdout of rows on disk: any number of several hosts holds out the same ranges', async () => {
-  const line = bayes(`@many.csv ${weighted} --spill @spill --test 20%`);
-  const [two, found] = [await train(line, { threads: [1, 1] }), await train(line, three)];
-  assert.ok(Math.abs(found.scores.report!.rows - 2100) < 100);
-  assert.equal(found.scores, two.scores);
-});
+test('holdout of rows on disk: hosts that cut a block hold out the segments of one host', () =>
+  withLimits({ chunkBytes: 2 ** 16 }, async () => {
+    const line = bayes(`@many.csv ${weighted} --spill @spill --test 20%`);
+    assert.equal((await train(line, three)).scores, (await train(line, one)).scores);
+  }));
 
 test('holdout on 3 hosts: an impossible split is a warning, and the model is kept', async () => {
   const line = bayes(`@few.csv ${sick} --time day --cross-validate 9`);

@@ -85,9 +85,13 @@ export function selectLocalRows(
   const { arena, spill: file } = session;
   const range = localRowRange(session, rows);
   const all = { ...data, first, blocks };
+  let end = first;
+  const isCut = blocks.some((block) => end < range.first && (end += block.rows) > range.first);
   return {
     first: range.first,
-    blocks: sliceSamples(arena, all, range),
+    blocks: sliceSamples(arena, all, range).map((block, i) =>
+      isCut && i === 0 ? { ...block, continues: true } : block,
+    ),
     ...(file && { spill: describeSpillFile(file) }),
   };
 }

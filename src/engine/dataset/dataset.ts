@@ -88,6 +88,8 @@ export type SampleBlock = {
   readonly value: number;
   /** While `value` equals this, the values are all 1, shared with other blocks, and read-only. Never set for custom programs. */
   readonly ones?: number;
+  /** Set by the loader on a host's first block, if that is the rest of one that began on a lower rank. */
+  readonly continues?: true;
 };
 
 export const denseBlock = (fields: Pick<SampleBlock, 'rows' | 'target' | 'x'>): SampleBlock => ({

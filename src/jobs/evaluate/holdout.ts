@@ -18,7 +18,6 @@ import {
   type EvaluableModel,
   type TargetEvaluation,
 } from '../../models/core/evaluate/evaluate.ts';
-import { singleHostWorld } from '../../base/world.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../../models/core/model.ts';
 import type { Metrics } from '../../models/core/options/options.ts';
 import { joinPredictions, type Predictions } from '../../models/core/predict/predictions.ts';
@@ -94,8 +93,7 @@ async function computeBaselineRmse(
     for (const { rating } of ratingRows(host.arena, test, { first: 0, last }))
       yield (rating - mean) ** 2;
   }
-  const holders = test.countsByHost ? world : singleHostWorld(host.threads);
-  return { plainGuessRmse: Math.sqrt((await sumInOrder(holders, listSquares())) / test.count) };
+  return { plainGuessRmse: Math.sqrt((await sumInOrder(world, listSquares())) / test.count) };
 }
 
 /** The name has the kind of split, because --test may change when a job resumes. */
@@ -237,8 +235,7 @@ export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, '
         const rows = grouping ? maskCategories(session.host.arena, test, grouping) : test;
         return predictOwnRows(quiet, { model, trained }, rows);
       });
-    // A job may resume on other hosts, and several hosts cut spilled rows in their own way.
-    const name = nameFold(how, fold) + (sharded && isCoarse ? ' of ranges' : '');
+    const name = nameFold(how, fold);
     const parts = await (sharded
       ? sharded.runShardedFold(session, { name, data, isLast: fold === splits.length - 1 }, run)
       : runMutedTrial(session, name, run));

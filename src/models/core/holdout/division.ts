@@ -31,9 +31,7 @@ export async function openDivision<Data extends Dataset>(
 ): Promise<Division<Data>> {
   const { world } = session;
   const { data, options, partitions: given, policy } = request;
-  const all: Dataset = data;
-  const hasAllRows = model.whole === true || (all.kind === 'ratings' && !all.countsByHost);
-  if (world.size === 1 || hasAllRows) {
+  if (world.size === 1 || model.whole === true) {
     const { facts, take } = listUnits(data);
     return {
       isCoarse: data.spill !== undefined,

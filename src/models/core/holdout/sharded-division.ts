@@ -2,13 +2,13 @@
 //
 //   independent rows   the splitter deals them out by their positions, which a sample sort finds (sharded-order.ts)
 //   groups, times      every host has those of all rows, runs the splitter on them, and keeps its range
-//   rows on disk       the splitter deals out consecutive ranges of the rows
+//   rows on disk       the splitter deals out the segments that a single host cuts its blocks into
 import { collective } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import { sumBy } from '../../../base/lists.ts';
-import { splitRange, type Range } from '../../../base/ranges.ts';
+import type { Range } from '../../../base/ranges.ts';
 import type { World } from '../../../base/world.ts';
-import { countRecords, type Dataset } from '../../../engine/dataset/dataset.ts';
+import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
 import type { Session } from '../model.ts';
 import { concatHosts } from '../parallel/host-scan.ts';
@@ -16,7 +16,7 @@ import { selectRowRange } from '../parallel/rows.ts';
 import type { Division } from './division.ts';
 import { findShardedPositions, type ShardedRows } from './sharded-order.ts';
 import { takeShardedSubset } from './sharded-subset.ts';
-import { segmentsMin } from './subset.ts';
+import { listSegmentRanges } from './subset.ts';
 
 function findOwnRange({ rank }: World, data: Dataset): Range {
   if (data.kind === 'ratings') {
@@ -36,17 +36,35 @@ const mapSplits = (splits: readonly Split[], convert: (indices: Int32Array) => I
 
 type CreateSplits = (attributes: RowAttributes) => readonly Split[];
 
-/** The ranges depend only on the number of rows, not on the hosts. */
-function splitRanges(rows: number, own: Range, create: CreateSplits): readonly Split[] {
-  const count = Math.min(rows, segmentsMin);
-  const listOwnRows = (range: number) => {
-    const { first, last } = splitRange(rows, count, range);
+/** The rows of each block that a single host would have; undefined if all rows are in memory. */
+async function gatherSpilledBlocks(world: World, data: Dataset): Promise<number[] | undefined> {
+  if (data.kind !== 'samples') return undefined;
+  const hosts = await collective(world, 'on disk', async (comm) => {
+    if (!(await comm.allGather(data.spill !== undefined)).includes(true)) return undefined;
+    const sizes = data.blocks.map(({ rows }) => rows);
+    return comm.allGather({ sizes, continues: data.blocks[0]?.continues === true });
+  });
+  return hosts?.reduce((all: number[], { sizes, continues }) => {
+    for (const [i, rows] of sizes.entries())
+      all.push(rows + (continues && i === 0 ? all.pop()! : 0));
+    return all;
+  }, []);
+}
+
+function splitSegments(
+  blockRows: readonly number[],
+  own: Range,
+  create: CreateSplits,
+): readonly Split[] {
+  const segments = listSegmentRanges(blockRows);
+  const listOwnRows = (segment: number) => {
+    const { first, last } = segments[segment]!;
     const start = Math.max(first, own.first);
     const length = Math.max(0, Math.min(last, own.last) - start);
     return new Int32Array(length).map((_, i) => start - own.first + i);
   };
-  return mapSplits(create({ rows: count }), (ranges) =>
-    concatArrays(Array.from(ranges, listOwnRows), Int32Array),
+  return mapSplits(create({ rows: segments.length }), (indices) =>
+    concatArrays(Array.from(indices, listOwnRows), Int32Array),
   );
 }
 
@@ -76,15 +94,12 @@ export async function divideShards<Data extends Dataset>(
   const { world } = session;
   const own = findOwnRange(world, data);
   const all: Dataset = data;
-  const onDisk = await collective(world, 'on disk', (comm) =>
-    comm.allGather(data.spill !== undefined),
-  );
-  const isCoarse = onDisk.includes(true);
+  const blockRows = await gatherSpilledBlocks(world, all);
   return {
-    isCoarse,
+    isCoarse: blockRows !== undefined,
     split: async (create, seed) =>
-      isCoarse
-        ? splitRanges(countRecords(all), own, create)
+      blockRows
+        ? splitSegments(blockRows, own, create)
         : splitRows(world, readAttributes(), { own, create, seed }),
     take: (indices) => takeShardedSubset(session, all, { indices, partitions }) as Promise<Data>,
   };

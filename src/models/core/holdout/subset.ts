@@ -9,7 +9,8 @@ import type {
 } from '../../../engine/dataset/dataset.ts';
 import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { splitRange } from '../../../base/ranges.ts';
+import { upTo } from '../../../base/lists.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 import type { RowAttributes } from '../../splits/attributes.ts';
 import { takeGroupsAndTimes } from '../../../engine/dataset/rows/row-values.ts';
@@ -219,26 +220,30 @@ export function takeSubset<Data extends Dataset>(
  * Minimum number of segments that spilled rows are divided into. It is large, so that a random sample of the segments has
  * rows from all over the file.
  */
-export const segmentsMin = 4096;
+const segmentsMin = 4096;
+
+/** The rows of each segment, given the rows of each block that a single host has. */
+export function listSegmentRanges(blockRows: readonly number[]): readonly Range[] {
+  const each = Math.ceil(segmentsMin / blockRows.length);
+  let end = 0;
+  return blockRows.flatMap((rows) => {
+    const [start, parts] = [(end += rows) - rows, Math.min(each, rows)];
+    return upTo(parts).map((i) => {
+      const { first, last } = splitRange(rows, parts, i);
+      return { first: start + first, last: start + last };
+    });
+  });
+}
 
 /** Consecutive rows of a block. `first`: the index of the first one among this host's rows. */
 type Segment = { readonly first: number; readonly block: SampleBlock };
 
 function splitIntoSegments(arena: Arena, data: Samples): readonly Segment[] {
-  const each = Math.ceil(segmentsMin / data.blocks.length);
-  let before = 0;
-  return data.blocks.flatMap((block) => {
-    const single = { ...data, blocks: [block], first: 0 };
-    const parts = Math.min(each, block.rows);
-    const start = before;
-    before += block.rows;
-    return Array.from({ length: parts }, (_, i) => splitRange(block.rows, parts, i)).flatMap(
-      (range) =>
-        sliceSamples(arena, single, range).map((part) => ({
-          first: start + range.first,
-          block: part,
-        })),
-    );
+  let [index, first] = [0, 0];
+  return listSegmentRanges(data.blocks.map(({ rows }) => rows)).map((range) => {
+    while (first + data.blocks[index]!.rows <= range.first) first += data.blocks[index++]!.rows;
+    const [block] = sliceSamples(arena, { ...data, blocks: [data.blocks[index]!], first }, range);
+    return { first: range.first, block: block! };
   });
 }
 
