@@ -64,7 +64,7 @@ const exceptions: readonly Exception[] = [
     evaluateMessages: times(4),
   },
   {
-    jobs: 'logistic mlr mlr-sgd mlr-sparse mlr-ssp mlr-async lasso elastic-net svm svr',
+    jobs: 'logistic mlr mlr-sgd mlr-sparse mlr-ssp lasso elastic-net svm svr',
     reason: 'rank 0 reads a table of up to 50,000 rows again, for the trials of its defaults',
     loadMemory: times(4),
   },

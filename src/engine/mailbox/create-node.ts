@@ -193,5 +193,5 @@ export function createServerNode(
   const server = { node, inputs: relay?.wrapInputs(inputs) ?? inputs };
   const rounds = hasRounds ? new RoundNode(actor, cluster, { store, outbox }) : undefined;
   const front = rounds ? addRounds(actor, rounds, server) : server;
-  return { ...front, rounds, relay, outbox, store, takeRequests };
+  return { ...front, relay, outbox, store, takeRequests };
 }

@@ -96,7 +96,7 @@ function createNodeParticipant(
 ): Participant {
   const replayLog = actor.plan.tickets && recordMailbox();
   const created = createServerNode(actor, cluster, network, tuning, replayLog);
-  const { node, inputs, rounds, relay, outbox, takeRequests, store } = created;
+  const { node, inputs, relay, outbox, takeRequests, store } = created;
   const replicas = cluster.replication && new ReplicaNode(actor, cluster, outbox);
   const { packet, onWorkerProgress } = combineInputs(actor, inputs, replicas);
   const pacer = createClockPacer(actor, tuning.strideMs);
@@ -109,7 +109,7 @@ function createNodeParticipant(
       return replicas?.waitingFor ?? node.waitingFor;
     },
     get waitMs() {
-      return isBusy() ? 0 : minDefined(outbox.waitMs, pacer.waitMs ?? rounds?.waitMs);
+      return isBusy() ? 0 : minDefined(outbox.waitMs, pacer.waitMs);
     },
     needsPolling: true,
     get clocks() {

@@ -64,7 +64,7 @@ export class RoundNode {
     this.#store = ports.store;
     this.#outbox = ports.outbox;
     this.#steps = planRoundSteps(cluster.rank, cluster.size);
-    this.#timing = new RoundTiming(plan.lockStep ? 'bsp' : plan.policy.consistency, actor.nowMs());
+    this.#timing = new RoundTiming(plan.lockStep ? 'bsp' : plan.policy.consistency);
     this.#tables = {
       summed: tables.filter((table) => isSummed(plan, table)),
       relayed: tables.filter((table) => !isSummed(plan, table)),
@@ -87,13 +87,6 @@ export class RoundNode {
   /** Describes what this host waits for, for a timeout message. */
   get waitingFor(): string {
     return `clock ${this.#clock + 1} of rank ${this.#awaited ?? this.#cluster.rank}`;
-  }
-
-  /** Time after which to call `advance` again. */
-  get waitMs(): number | undefined {
-    const { dueMs } = this.#timing;
-    if (dueMs === undefined || this.#round !== undefined || this.finished) return undefined;
-    return Math.max(0, dueMs - this.#actor.nowMs());
   }
 
   get clockStatus(): ClockStatus {
@@ -121,10 +114,9 @@ export class RoundNode {
     for (;;) {
       // See round-handover.ts. A worker registers a table before it ends that clock, so the clock is read first.
       const clock = Math.min(this.#readHostClock(), findFirstCreatedClock(this.#actor));
-      this.#timing.onClock(clock, this.#actor.nowMs());
       const round = this.#round;
       if (round === undefined) {
-        if (this.finished || !this.#isDue(clock)) return;
+        if (!this.#isDue(clock)) return;
         yield* this.#join(clock);
       } else if (this.#awaited === undefined) yield* this.#finishStep(round);
       else return;
@@ -150,13 +142,12 @@ export class RoundNode {
       isRoundAwaited(this.#actor, hostClock, this.#clock) ||
       findFirstCreatedClock(this.#actor) < Infinity;
     const state = { hostClock, roundClock: this.#clock, hasPartnerBegun, isAwaited };
-    return this.#timing.isDue(state, this.#actor.nowMs());
+    return this.#timing.isDue(state);
   }
 
   *#join(clock: number): Steps {
     const { relayed: tables } = this.#tables;
     const last = clock >= this.#totalClocks;
-    this.#timing.onJoin(clock, this.#actor.nowMs());
     const { parts, own, silent } = this.#actor.plan.lockStep
       ? { ...(yield* this.#store.flushOrdered()), own: [] }
       : { ...(yield* this.#store.flush({ early: false, last, tables })), silent: false };

@@ -24,6 +24,8 @@ function allowsLevels({ cluster, tickets }: RunPlan, hosts: number): boolean {
 export function usesRounds(plan: RunPlan, hosts = plan.cluster?.size ?? 1): boolean {
   const { lockStep, partitions, exactPrefetch, rowTraffic } = plan;
   if (!allowsLevels(plan, hosts)) return false;
+  // Workers that never wait would run through many short clocks during one round, and diverge.
+  if (plan.policy.consistency === 'async' && !lockStep) return false;
   const tables = plan.tables.slice(0, plan.planned);
   const isCopied = (table: TablePlan) =>
     table.access !== 'replicated' &&

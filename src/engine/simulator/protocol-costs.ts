@@ -4,19 +4,11 @@ import { countPartners, directHostsMax, planTopology } from '../collectives/leve
 import { findTreeNode as findControlNode } from '../mailbox/control-tree.ts';
 import { countGatherPartners } from '../mailbox/gather-relay.ts';
 import { usesRelays, usesRounds } from '../mailbox/round-plan.ts';
-import { asyncRoundsPerClock } from '../mailbox/round-timing.ts';
 import { findTreeNode as findMergeNode } from '../parameter-server/replicas/merge-tree.ts';
 import { readsOnlyReplicas, type RunPlan } from '../runtime/plan.ts';
 
 /** Scheduled runs, replicated tables, owned rows between pairs or in rounds (also relayed), and the collectives between runs. */
-export const protocols = [
-  'collectives',
-  'replicas',
-  'shards',
-  'rounds',
-  'asyncRounds',
-  'gathers',
-] as const;
+export const protocols = ['collectives', 'replicas', 'shards', 'rounds', 'gathers'] as const;
 export type Protocol = (typeof protocols)[number];
 
 /** `packets`: of the busiest host, in the direction that has more. */
@@ -25,8 +17,7 @@ export type ProtocolCounts = Readonly<Record<'packets' | 'clocks', number>>;
 /** Judged for the smallest predicted cluster that exchanges in levels. */
 export function findProtocol(plan: RunPlan): Protocol {
   if (plan.scheduled) return 'collectives';
-  if (usesRounds(plan, 2 * directHostsMax))
-    return plan.policy.consistency === 'async' ? 'asyncRounds' : 'rounds';
+  if (usesRounds(plan, 2 * directHostsMax)) return 'rounds';
   if (usesRelays(plan, 2 * directHostsMax)) return 'rounds';
   return readsOnlyReplicas(plan) ? 'replicas' : 'shards';
 }
@@ -34,7 +25,6 @@ export function findProtocol(plan: RunPlan): Protocol {
 /** The most exchanges in `clocks` clocks. A round has two, and replaces the requests and further values that pairs exchange. */
 export function countExchangesMax(protocol: Protocol, hosts: number, clocks: number): number {
   if (hosts <= directHostsMax) return Infinity;
-  if (protocol === 'asyncRounds') return 2 * asyncRoundsPerClock * clocks;
   return protocol === 'rounds' ? 2 * clocks : Infinity;
 }
 
@@ -73,7 +63,6 @@ export function describeProtocol(
     case 'shards':
       return { clock: { packets: 0, hops: 1 }, exchange: { packets: hosts - 1, hops: 1 } };
     case 'rounds':
-    case 'asyncRounds':
       return { clock: { packets: 0, hops: 1 }, exchange: inLevels };
     case 'gathers': {
       const packets = countGatherPartners(hosts);

@@ -4,7 +4,6 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { planRoundSteps, type RoundStep } from '../../../src/engine/mailbox/round-plan.ts';
-import { RoundTiming } from '../../../src/engine/mailbox/round-timing.ts';
 import { compileKernels } from '../../../src/engine/memory/kernels.ts';
 import { createPolicy, type Policy } from '../../../src/engine/parameter-server/freshness.ts';
 import type { TableSpec } from '../../../src/engine/parameter-server/types.ts';
@@ -37,6 +36,7 @@ function drawRoundsPlan(seed: number, hosts: number): FuzzPlan {
     tables,
     // Prefetches of even seeds are exact.
     prefetches: plan.prefetches && seed % 2 === 1,
+    consistency: plan.consistency === 'async' ? 'essp' : plan.consistency,
     sending: { ...plan.sending, early: false, bytesPerSecond: undefined },
     ...(seed % 3 === 0 && {
       tables: [...tables, created],
@@ -92,7 +92,7 @@ test('rounds: three levels of unequal groups', () => {
   assert.is(check({ ...plan, settings, consistency: 'essp', staleness: 1 }).finished, 35);
 });
 
-for (const consistency of ['ssp', 'async'] as const) {
+for (const consistency of ['ssp', 'essp'] as const) {
   test(`rounds: copies stay fresh after a created table has ended them (${consistency})`, () => {
     const plan = drawRoundsPlan(3, 9);
     const tables: readonly TableSpec[] = [
@@ -233,30 +233,6 @@ test('rounds: with ssp, copies are refreshed only when they are too old', () => 
     seen.join(),
   );
   assert.ok(new Set(seen).size <= 5, seen.join());
-});
-
-test('rounds: with async, a slow host does not hold back the updates of others', () => {
-  const pushMs = (rank: number) => (rank === 0 ? 200 : 10);
-  const seen = listSeenClocks(8, { policy: createPolicy('async'), pushMs });
-  // The hosts are still connecting in the first clocks.
-  assert.ok(
-    seen.every((value, clock) => clock < 3 || value >= clock - 1),
-    seen.join(),
-  );
-});
-
-test('rounds: with async, hosts that finish their clocks at different times share four rounds a clock', () => {
-  const timing = new RoundTiming('async', 0);
-  const state = { hostClock: 1, roundClock: 0, hasPartnerBegun: false, isAwaited: false };
-  timing.onJoin(0, 95);
-  assert.not.ok(timing.isDue({ ...state, hostClock: 0, isAwaited: true }, 99));
-  timing.onClock(1, 100);
-  assert.is(timing.dueMs, 120);
-  assert.equal(
-    [119, 120].map((nowMs) => timing.isDue(state, nowMs)),
-    [false, true],
-  );
-  assert.ok(timing.isDue({ ...state, isAwaited: true }, 100));
 });
 
 test.run();

@@ -88,15 +88,11 @@ test('collectives, rounds and gathers trade packets for hops on many hosts, but 
   assert.equal(countOn64Hosts(order), [3, 10]);
 });
 
-test('rounds replace the requests and repeated values of ssp and async', () => {
+test('rounds replace the requests and repeated values of ssp', () => {
   const count = (hosts: number) => ({ packets: 20 * (hosts - 1), clocks: 1 });
   assert.equal(
     countOn64Hosts((hosts) => ({ rounds: count(hosts) })),
     [18, 7],
-  );
-  assert.equal(
-    countOn64Hosts((hosts) => ({ asyncRounds: count(hosts) })),
-    [72, 25],
   );
 });
 

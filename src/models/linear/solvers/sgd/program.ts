@@ -81,7 +81,7 @@ export function canDrift({ hosts, policy }: Execution): boolean {
 
 /** True if a read misses nearly all of the last clock: on so many hosts, no host's share of it counts for much. */
 export const hasDelayedSteps = ({ hosts, policy }: Pick<Execution, 'hosts' | 'policy'>): boolean =>
-  hosts > directHostsMax && (policy?.consistency === 'async' || policy?.staleness !== 0);
+  hosts > directHostsMax && policy?.consistency !== 'async' && policy?.staleness !== 0;
 
 /** The rows of partition `p` that the clock visits. */
 function nextBatch(ctx: PushContext<MlrSgdOptions, State>, partition: number): Batch {
