@@ -80,7 +80,10 @@ export class SpotRun {
       ({ return: machine.powerOn, kill: machine.powerOff, notice: machine.notify })[kind]();
       if (hosts >= minHosts) await this.waitForTraining(hosts, from);
       else await this.#waitUntil('it waited', () => this.#err.includes('waiting up to', errFrom));
-      if (kind === 'notice') machine.powerOff();
+      if (kind !== 'notice') continue;
+      // The machine outlives its notice, and the launcher reaches it again, but must not use it.
+      await sleep(2000);
+      machine.powerOff();
     }
   }
 
