@@ -166,7 +166,6 @@ const pureFiles = [
   'src/engine/parameter-server/row-set.ts',
   'src/engine/mailbox/token-bucket.ts',
   'src/engine/mailbox/gather-relay.ts',
-  'src/engine/mailbox/relay-',
   'src/engine/mailbox/round-',
   'src/engine/parameter-server/freshness.ts',
   'src/engine/runtime/adaptive.ts',

@@ -86,12 +86,6 @@ const exceptions: readonly Exception[] = [
     trainMemory: times(1.35),
   },
   {
-    jobs: 'fm-sharded',
-    reason:
-      'batches have a fixed size, so there are more of them, and relays add bytes in each level',
-    trainBytes: times(3.4),
-  },
-  {
     jobs: 'extra-trees decision-tree',
     reason: 'without --max-samples, every tree needs the rows of all hosts',
     trainBytes: times(4),
@@ -120,7 +114,7 @@ const exceptions: readonly Exception[] = [
     evaluateBytes: times(3),
   },
   {
-    jobs: 'lda mf mf-als fm-sharded',
+    jobs: 'lda mf mf-als',
     reason: 'a model up to `limits.partBytes` is one file with one hash, so rank 0 gathers it',
     saveMessages: times(4.2),
     saveBytes: times(4.2),

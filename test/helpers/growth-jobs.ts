@@ -117,8 +117,6 @@ export const growthJobs: Readonly<Record<string, string>> = {
   'sparse-coding': 'sparse-coding numbers --atoms 16 --max-iter 1',
   dml: 'dml classes --rank 16 --pairs 4000 --max-iter 2',
   fm: 'fm clicks --n-components 8 --lambda 0.2 --max-iter 1',
-  'fm-sharded':
-    'fm clicks --n-components 8 --lambda 0.2 --max-iter 2 --min-factor-count 1 --cache-rows 256 --batch-size 128',
   mf: 'mf ratings --solver sgd --n-components 32 --max-iter 3',
   'mf-als': 'mf ratings --solver als --n-components 16 --max-iter 3',
   lda: 'lda texts --topics 16 --max-iter 3',
@@ -128,16 +126,7 @@ export const growthJobs: Readonly<Record<string, string>> = {
 };
 
 /** Simulating these takes time in proportion to rows × hosts, so they get an eighth of the rows. */
-const slowJobs = [
-  'dml',
-  'extra-trees',
-  'mlr-sgd',
-  'mlr-sparse',
-  'mlr-ssp',
-  'fm-sharded',
-  'dnn',
-  'cnn',
-];
+const slowJobs = ['dml', 'extra-trees', 'mlr-sgd', 'mlr-sparse', 'mlr-ssp', 'dnn', 'cnn'];
 
 const countJobRows = (name: string): number => (slowJobs.includes(name) ? 32 : 256);
 

@@ -1,7 +1,7 @@
 // A seed of the parameter server's fuzz: real tables, kernels, workers and server nodes of some hosts over the
 // simulated network, while faults happen; and the checkers of their properties.
 import type { StateMachines } from '../../src/engine/mailbox/machines.ts';
-import { usesRelays, usesRounds } from '../../src/engine/mailbox/round-plan.ts';
+import { usesRounds } from '../../src/engine/mailbox/round-plan.ts';
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
 import { findOwnedRows } from '../../src/engine/runtime/plan.ts';
 import { BoundedMemory } from '../engine/checkers/bounded-memory.ts';
@@ -34,7 +34,6 @@ type FuzzReport = {
   readonly reads: number;
   readonly events: number;
   readonly hasRounds: boolean;
-  readonly hasRelays: boolean;
   readonly finished: number;
   readonly faults: number;
   /** For a plan with fractions: bytes of every table of every host that finished. */
@@ -255,7 +254,6 @@ export function runPlan(plan: FuzzPlan, options: FuzzOptions = {}): FuzzReport {
     hash: trace.hash,
     events,
     hasRounds: alive.some(({ host }) => usesRounds(host.plan)),
-    hasRelays: alive.some(({ host }) => usesRelays(host.plan)),
     reads: checkers?.reads ?? 0,
     finished: ended.length,
     faults: alive.length - ended.length,

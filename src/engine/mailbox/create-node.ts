@@ -14,10 +14,9 @@ import type { StateMachines } from './machines.ts';
 import { ServerNode, type NodeOutbox, type RowRequest } from './server-node.ts';
 import { Outbox } from './outbox.ts';
 import { areShardsDue } from './pacer.ts';
-import { RelayNode } from './relay-node.ts';
 import { addRounds, isHandedOver } from './round-handover.ts';
 import { RoundNode } from './round-node.ts';
-import { usesRelays, usesRounds } from './round-plan.ts';
+import { usesRounds } from './round-plan.ts';
 import { createNodeStore, toShardTable, type StoreTuning } from './store.ts';
 
 /** Extra batches that may be in flight beyond one per clock of staleness, for early sending. */
@@ -180,18 +179,10 @@ export function createServerNode(
     replayLog?.write('folded', folded);
     return folded;
   };
-  const relay = usesRelays(actor.plan) ? new RelayNode(actor, cluster, outbox) : undefined;
-  const ports = {
-    network,
-    outbox: relay ?? recordingOutbox ?? outbox,
-    hasRounds,
-    hostClock,
-    foldedClocks,
-  };
+  const ports = { network, outbox: recordingOutbox ?? outbox, hasRounds, hostClock, foldedClocks };
   const { node, takeRequests, store } = createNodeWithPorts(actor, cluster, ports, tuning);
-  const inputs = createRecordedInputs(node, replayLog);
-  const server = { node, inputs: relay?.wrapInputs(inputs) ?? inputs };
+  const server = { node, inputs: createRecordedInputs(node, replayLog) };
   const rounds = hasRounds ? new RoundNode(actor, cluster, { store, outbox }) : undefined;
   const front = rounds ? addRounds(actor, rounds, server) : server;
-  return { ...front, relay, outbox, store, takeRequests };
+  return { ...front, outbox, store, takeRequests };
 }

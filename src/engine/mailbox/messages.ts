@@ -7,7 +7,6 @@
 //   client ◀── values ── owner                    rows, in parts, with the client's batches up to `appliedEpoch`
 //   host ── deltas, sums ──▶ host, ◀── merged ──  changes of replicated tables (replica-node.ts)
 //   host ── round ──▶ partner                     on many hosts: deltas or values of several owners (round-node.ts)
-//   host ── relay ──▶ partner                     on many hosts: batches, asks or values of several hosts (relay-node.ts)
 //   host ── table ──▶ everyone                    a table that was created during the run
 //   rank 0 ── last ──▶ everyone                   the clock after which the run ends early
 //   host ── ending ──▶ rank 0                     a request to end the run early
@@ -90,15 +89,6 @@ export type RoundMessage = {
   /** In a bulk-synchronous run: none of the hosts that the sender has heard of had deltas. */
   readonly silent: boolean;
 } & Pick<ReplicaMessage, 'clock' | 'straggler' | 'lastClock' | 'run'>;
-
-/** A packet of one step of a round of relayed packets: see relay-node.ts. */
-export type RelayMessage = { readonly kind: 'relay' } & Pick<
-  RoundMessage,
-  'parts' | 'last' | 'clock' | 'run'
->;
-
-/** In a run with relays. `sequence`: twice the number of the packet in its lane, plus 1 in the lane of values. */
-export type LaneMessage = PeerMessage & { readonly sequence: number };
 
 /** A part of a message of a collective operation; the payload has its bytes. */
 export type Segment = {

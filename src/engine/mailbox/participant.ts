@@ -96,7 +96,7 @@ function createNodeParticipant(
 ): Participant {
   const replayLog = actor.plan.tickets && recordMailbox();
   const created = createServerNode(actor, cluster, network, tuning, replayLog);
-  const { node, inputs, relay, outbox, takeRequests, store } = created;
+  const { node, inputs, outbox, takeRequests, store } = created;
   const replicas = cluster.replication && new ReplicaNode(actor, cluster, outbox);
   const { packet, onWorkerProgress } = combineInputs(actor, inputs, replicas);
   const pacer = createClockPacer(actor, tuning.strideMs);
@@ -119,8 +119,7 @@ function createNodeParticipant(
       return store.bytesSent.map((bytes, id) => bytes + (replicas?.bytesSent[id] ?? 0));
     },
     get clockStatus() {
-      const status = relay?.completeStatus(node.clockStatus) ?? node.clockStatus;
-      return replicas?.completeStatus(status) ?? status;
+      return replicas?.completeStatus(node.clockStatus) ?? node.clockStatus;
     },
     get buffered() {
       return node.buffered;

@@ -6,12 +6,15 @@ import { findFirstCreatedClock } from '../runtime/created-tables.ts';
 import type { Packet } from '../transport/network.ts';
 import type { PeerMessage, RoundMessage } from './messages.ts';
 import type { RoundNode } from './round-node.ts';
-import type { NodeInputs, RowRequest, ServerNode } from './server-node.ts';
+import type { RowRequest, ServerNode } from './server-node.ts';
 
 type NodeStatus = Pick<
   ServerNode,
   'finished' | 'waitingFor' | 'clockStatus' | 'buffered' | 'toString'
 >;
+type NodeInputs = Pick<ServerNode, 'packet' | 'onWorkerProgress'> & {
+  request(request: RowRequest, worker: number): Steps;
+};
 
 const haveRoundsEnded = (actor: ActorContext): boolean =>
   actor.control.shardClock() >= findFirstCreatedClock(actor);

@@ -9,8 +9,11 @@
 //
 // Deltas of a bulk-synchronous run or for a reducer are not summed. They are relayed, and their owner applies them in rank order.
 import { upTo } from '../../base/lists.ts';
+import type { Range } from '../../base/ranges.ts';
 import type { Steps } from '../../base/steps.ts';
+import { mayRead } from '../parameter-server/freshness.ts';
 import { RowSet } from '../parameter-server/row-set.ts';
+import { readPolicy } from '../parameter-server/table.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 import type { ActorContext } from '../runtime/context.ts';
 import { findFirstCreatedClock } from '../runtime/created-tables.ts';
@@ -20,19 +23,19 @@ import type { ClockStatus } from './clock-status.ts';
 import type { RoundMessage } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 import { alwaysFreshClock, type NodeStore, type Payloads, type TouchedRows } from './ports.ts';
-import {
-  joinParts,
-  releaseParts,
-  RoundInbox,
-  selectParts,
-  summed,
-  type Part,
-} from './round-packets.ts';
-import { isRoundAwaited, isSummed, planRoundSteps, type RoundStep } from './round-plan.ts';
+import { joinParts, RoundInbox, summed, type Part } from './round-packets.ts';
+import { isSummed, planRoundSteps, type RoundStep } from './round-plan.ts';
 import { RoundTiming } from './round-timing.ts';
 
 /** The round under way. `clock` and `silent` describe the hosts that this one has heard of. */
 type Round = { step: number; clock: number; silent: boolean; parts: readonly Part[] };
+
+const selectParts = (parts: readonly Part[], { first, last }: Range) =>
+  parts.filter(({ owner }) => first <= owner && owner < last);
+
+function releaseParts(parts: readonly Part[]): void {
+  for (const { payload } of parts) releasePayload(payload);
+}
 
 export class RoundNode {
   readonly #actor: ActorContext;
@@ -43,7 +46,7 @@ export class RoundNode {
   readonly #tables: Readonly<Record<'summed' | 'relayed', readonly TablePlan[]>>;
   /** By table: the owned rows that have changed since their values were sent. */
   readonly #changed: readonly RowSet[];
-  readonly #inbox = new RoundInbox<RoundMessage>();
+  readonly #inbox = new RoundInbox();
   readonly #timing: RoundTiming;
   #round: Round | undefined;
   /** Of the last round that has ended. */
@@ -137,12 +140,18 @@ export class RoundNode {
   }
 
   #isDue(hostClock: number): boolean {
-    const hasPartnerBegun = !this.#inbox.isEmpty;
-    const isAwaited =
-      isRoundAwaited(this.#actor, hostClock, this.#clock) ||
-      findFirstCreatedClock(this.#actor) < Infinity;
+    const [hasPartnerBegun, isAwaited] = [!this.#inbox.isEmpty, this.#isAwaited(hostClock)];
     const state = { hostClock, roundClock: this.#clock, hasPartnerBegun, isAwaited };
     return this.#timing.isDue(state);
+  }
+
+  /** False if the workers can go on from `clock` without a round. */
+  #isAwaited(clock: number): boolean {
+    const { plan, control } = this.#actor;
+    // A resumed run begins with a barrier, which no worker announces.
+    if (this.#clock === 0 || clock === control.barrierClock()) return true;
+    if (clock >= this.#totalClocks || findFirstCreatedClock(this.#actor) < Infinity) return true;
+    return !mayRead(readPolicy(plan.tables, plan.policy), clock, this.#clock);
   }
 
   *#join(clock: number): Steps {

@@ -1,9 +1,8 @@
-// The packets of a round (round-node.ts, relay-node.ts): joins the parts for a partner, and holds those that have arrived.
+// The packets of a round of owned rows (round-node.ts): joins the parts for a partner, and holds those that have arrived.
 // A link keeps its order, and a partner sends once in each step, so packets need no numbers.
 import { limits } from '../../base/limits.ts';
-import type { Range } from '../../base/ranges.ts';
 import { joinPayloads } from '../parameter-server/wire/join.ts';
-import { acquirePayloadCopy, releasePayload, retainPayload } from '../transport/payloads.ts';
+import { acquirePayloadCopy, retainPayload } from '../transport/payloads.ts';
 import type { RoundMessage } from './messages.ts';
 
 /** Rows of `owner`, as host `from` has packed them. A part holds one reference to its payload. */
@@ -12,15 +11,7 @@ export type Part = { readonly owner: number; readonly from: number; readonly pay
 /** The `owner` of sums, which may have the rows of several. */
 export const summed = -1;
 
-export const selectParts = (parts: readonly Part[], { first, last }: Range): readonly Part[] =>
-  parts.filter(({ owner }) => first <= owner && owner < last);
-
-export function releaseParts(parts: readonly Part[]): void {
-  for (const { payload } of parts) releasePayload(payload);
-}
-
-type PartsMessage = Pick<RoundMessage, 'parts' | 'last'>;
-type PartsPacket = PartsMessage & { readonly payload: Uint8Array };
+type PartsPacket = Pick<RoundMessage, 'parts' | 'last'> & { readonly payload: Uint8Array };
 
 /** At least one packet. Each has a reference of its own. */
 export function joinParts(parts: readonly Part[]): readonly PartsPacket[] {
@@ -40,14 +31,14 @@ export function joinParts(parts: readonly Part[]): readonly PartsPacket[] {
 }
 
 /** All that a partner has sent in one step. */
-type Delivery<Message> = { message: Message; readonly parts: Part[] };
+type Delivery = { message: RoundMessage; readonly parts: Part[] };
 
-export class RoundInbox<Message extends PartsMessage> {
+export class RoundInbox {
   /** By sender, oldest first. No partner can be more than a round ahead. */
-  readonly #deliveries = new Map<number, Delivery<Message>[]>();
+  readonly #deliveries = new Map<number, Delivery[]>();
 
   /** Copies the payload. */
-  add(sender: number, message: Message, payload: Uint8Array): void {
+  add(sender: number, message: RoundMessage, payload: Uint8Array): void {
     const queue = this.#deliveries.get(sender) ?? [];
     this.#deliveries.set(sender, queue);
     if (queue.at(-1)?.message.last !== false) queue.push({ message, parts: [] });
@@ -69,7 +60,7 @@ export class RoundInbox<Message extends PartsMessage> {
     return senders.find((sender) => this.#deliveries.get(sender)?.[0]?.message.last !== true);
   }
 
-  take(sender: number): Delivery<Message> {
+  take(sender: number): Delivery {
     return this.#deliveries.get(sender)!.shift()!;
   }
 }

@@ -1,29 +1,22 @@
-// Which runs exchange their owned rows in rounds (round-node.ts) or relay their packets (relay-node.ts), and the steps of a round. Pure.
+// Which runs exchange their owned rows in rounds (round-node.ts), and the steps of a round. Pure.
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import { directHostsMax, planTopology, type Route } from '../collectives/levels.ts';
-import { mayRead } from '../parameter-server/freshness.ts';
-import { readPolicy } from '../parameter-server/table.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
-import type { ActorContext } from '../runtime/context.ts';
 import type { RunPlan } from '../runtime/plan.ts';
 
 /** True if the deltas of several hosts may be added up on their way. Otherwise the owner needs them one by one. */
 export const isSummed = ({ lockStep }: RunPlan, { reducer }: TablePlan): boolean =>
   !lockStep && reducer === undefined;
 
-function allowsLevels({ cluster, tickets }: RunPlan, hosts: number): boolean {
+/** Rounds suit tables that every host copies in full and exactly. */
+export function usesRounds(plan: RunPlan, hosts = plan.cluster?.size ?? 1): boolean {
+  const { cluster, lockStep, partitions, exactPrefetch, rowTraffic } = plan;
   if (cluster === undefined || hosts <= directHostsMax) return false;
   // Early sending, a budget for each link, and recordings are defined by the exchange between pairs.
   const { early, bytesPerSecond } = cluster.sending;
-  return !early && bytesPerSecond === undefined && tickets === undefined;
-}
-
-/** Rounds suit tables that every host copies in full and exactly. */
-export function usesRounds(plan: RunPlan, hosts = plan.cluster?.size ?? 1): boolean {
-  const { lockStep, partitions, exactPrefetch, rowTraffic } = plan;
-  if (!allowsLevels(plan, hosts)) return false;
+  if (early || bytesPerSecond !== undefined || plan.tickets !== undefined) return false;
   // Workers that never wait would run through many short clocks during one round, and diverge.
   if (plan.policy.consistency === 'async' && !lockStep) return false;
   const tables = plan.tables.slice(0, plan.planned);
@@ -42,30 +35,6 @@ export function usesRounds(plan: RunPlan, hosts = plan.cluster?.size ?? 1): bool
   if (copies * shardBytes(countCostly) > limits.relayedBytesMax) return false;
   // With shards that fill a payload, rounds would save no packets.
   return shardBytes(countChanged) <= limits.wireBytes && tables.every(isCopied);
-}
-
-/**
- * Relays suit exact prefetches of one clock. They wait for the slowest host in every clock, which would undo the lead that a
- * higher staleness allows.
- */
-export function usesRelays(plan: RunPlan, hosts = plan.cluster?.size ?? 1): boolean {
-  const tables = plan.tables.slice(0, plan.planned);
-  const { consistency, staleness } = readPolicy(tables, plan.policy);
-  if (!allowsLevels(plan, hosts) || consistency !== 'essp' || staleness !== 1) return false;
-  return plan.exactPrefetch && tables.some(({ access }) => access === 'rows');
-}
-
-/** False if workers that have finished `clock` clocks can go on without a round after that of `roundClock`. */
-export function isRoundAwaited(
-  { plan, control }: ActorContext,
-  clock: number,
-  roundClock: number,
-): boolean {
-  // A resumed run begins with a barrier, which no worker announces.
-  if (plan.resume !== undefined && roundClock === 0) return true;
-  if (clock === control.barrierClock()) return true;
-  if (clock >= (control.lastClock() || plan.cluster!.clocks)) return true;
-  return !mayRead(readPolicy(plan.tables, plan.policy), clock, roundClock);
 }
 
 export type RoundStep = {

@@ -42,14 +42,6 @@ export type RowRequest = {
   /** Undefined: all rows. */
   readonly rows: Int32Array | undefined;
   readonly required: number;
-  /** For an exact prefetch: the worker's clock when it asked. */
-  readonly prefetchClock?: number;
-};
-
-/** The inputs of a server node that rounds and relays intercept. */
-export type NodeInputs = Pick<ServerNode, 'packet' | 'onWorkerProgress'> & {
-  request(request: RowRequest, worker: number): Steps;
-  room(to: number): Steps;
 };
 
 /** The rows that were asked of each owner; an empty list stands for all. */

@@ -157,10 +157,6 @@ function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, cal
     /** Like `setClock`, but wakes no thread: other threads wait for the next step, not for the clock. */
     noteClock: (actor: number, clock: number) =>
       void Atomics.store(i32, wordIndex(clocks, actor), clock),
-    /** The latest clock in which `worker` has made its exact prefetches. */
-    prefetched: (worker: number) => Atomics.load(i32, wordIndex(clocks, worker, 1)),
-    setPrefetched: (worker: number, clock: number) =>
-      void Atomics.store(i32, wordIndex(clocks, worker, 1), clock),
     pushed: (worker: number) => Atomics.load(i32, wordIndex(pushed, worker)),
     setPushed(worker: number, pushes: number): void {
       Atomics.store(i32, wordIndex(pushed, worker), pushes);

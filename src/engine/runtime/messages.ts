@@ -114,8 +114,6 @@ export type RowRequestMessage = {
   readonly required: number;
   /** For a prefetch: index of an i32 to decrement when the rows have arrived. Absent if the worker waits for them. */
   readonly pending?: number;
-  /** For an exact prefetch: the worker's clock when it asked. */
-  readonly prefetchClock?: number;
 };
 
 export type Event =

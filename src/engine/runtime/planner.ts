@@ -282,7 +282,7 @@ function allocatePlan(
     tables,
     planned: tables.length,
     unfilled: request.hasThreads === true && !isScheduled ? listUnfilled(specs) : [],
-    exactPrefetch: program.exactPrefetch === true && program.prefetch !== undefined,
+    exactPrefetch: program.exactPrefetch === true,
     rowTraffic: specs.map(getRowTraffic),
     created,
     ...buffers,

@@ -102,8 +102,7 @@ function createGroup(actor: ProgramActorContext, ports: Ports, cacheShare: numbe
         const missing = remote.pinSome(table, stale, cacheShare);
         if (missing.count === 0) continue;
         Atomics.add(arena.i32, pending, 1);
-        const asked = plan.exactPrefetch && { prefetchClock: actor.control.clock(actor.thread) };
-        ports.send({ table: table.id, ...missing, required, pending, ...asked });
+        ports.send({ table: table.id, ...missing, required, pending });
       }
     },
   };
@@ -119,8 +118,7 @@ export function createPrefetcher(actor: ProgramActorContext, ports: Ports): Pref
   // Half of a cache is left for the rows that are needed now.
   const groups = upTo(depth).map(() => createGroup(actor, ports, 0.5 / workers / depth));
   const unite = createUnion(actor);
-  const { control, thread } = actor;
-  const { first, last } = findWorkerPartitions(actor.plan, thread);
+  const { first, last } = findWorkerPartitions(actor.plan, actor.thread);
   let requestedClock = 0;
   return {
     prefetch(push, listNext) {
@@ -130,9 +128,6 @@ export function createPrefetcher(actor: ProgramActorContext, ports: Ports): Pref
         requestedClock = clock + 1;
         groups[requestedClock % depth]!.request(requestedClock, unite(pushes, listNext));
       }
-      if (control.prefetched(thread) === push.clock) return;
-      control.setPrefetched(thread, push.clock);
-      control.wakeMailbox();
     },
     hasArrived: (clock) => !exactPrefetch || groups[clock % depth]!.isIdle(),
   };

@@ -3,11 +3,11 @@ import { maxBy, upTo } from '../../base/lists.ts';
 import { countPartners, directHostsMax, planTopology } from '../collectives/levels.ts';
 import { findTreeNode as findControlNode } from '../mailbox/control-tree.ts';
 import { countGatherPartners } from '../mailbox/gather-relay.ts';
-import { usesRelays, usesRounds } from '../mailbox/round-plan.ts';
+import { usesRounds } from '../mailbox/round-plan.ts';
 import { findTreeNode as findMergeNode } from '../parameter-server/replicas/merge-tree.ts';
 import { readsOnlyReplicas, type RunPlan } from '../runtime/plan.ts';
 
-/** Scheduled runs, replicated tables, owned rows between pairs or in rounds (also relayed), and the collectives between runs. */
+/** Scheduled runs, replicated tables, owned rows between pairs or in rounds, and the collectives between runs. */
 export const protocols = ['collectives', 'replicas', 'shards', 'rounds', 'gathers'] as const;
 export type Protocol = (typeof protocols)[number];
 
@@ -18,7 +18,6 @@ export type ProtocolCounts = Readonly<Record<'packets' | 'clocks', number>>;
 export function findProtocol(plan: RunPlan): Protocol {
   if (plan.scheduled) return 'collectives';
   if (usesRounds(plan, 2 * directHostsMax)) return 'rounds';
-  if (usesRelays(plan, 2 * directHostsMax)) return 'rounds';
   return readsOnlyReplicas(plan) ? 'replicas' : 'shards';
 }
 
