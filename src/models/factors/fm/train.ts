@@ -6,6 +6,7 @@ import type { FitResult } from '../../core/train/fit-result.ts';
 import { planHoldout } from '../../core/holdout/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import type { Session, Tensor, FittedFacts } from '../../core/model.ts';
+import { runCheckpointedTrial } from '../../core/train/checkpoint-hooks.ts';
 import { countEntries, hasEndedEarly, run } from '../../core/train/run.ts';
 import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
@@ -138,8 +139,17 @@ async function fit(
     top: undefined,
   });
   const holdout = await planHoldout(session, joined.data, { ...joined.holdout, seed });
-  const trial = await train(joined.data, { holdout });
-  if (await hasEndedEarly(session)) return trial;
+  let stopped: Awaited<ReturnType<typeof train>> | undefined;
+  const trial = await runCheckpointedTrial(
+    session,
+    { name: 'epochs', isInSeries: true },
+    async () => {
+      const fitted = await train(joined.data, { holdout });
+      if (await hasEndedEarly(session)) stopped = fitted;
+      return { bestPasses: fitted.bestPasses, heldOutLoss: fitted.heldOutLoss };
+    },
+  );
+  if (stopped) return stopped;
   session.host.arena.release(mark);
   return { ...(await train(data, { passes: trial.bestPasses })), heldOutLoss: trial.heldOutLoss };
 }
