@@ -15,7 +15,7 @@ import { all, longTest } from '../../helpers/long.ts';
 import { models } from '../../helpers/registry.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 
-const quickJobs = ['loader', 'holdout', 'fm', 'logistic-sparse', 'kmeans'];
+const quickJobs = ['loader', 'fm', 'logistic-sparse', 'kmeans'];
 const wholeModels = ['neighbours', 'dbscan', 'neighbour-search'];
 /** These also run on 256 hosts, which takes about a minute each. */
 const largeJobs = ['boosting', 'logistic'];
