@@ -102,6 +102,7 @@ function word(output: LauncherOutput): string {
       return `warn ${output.text.split(':')[0]}`;
     case 'startCauseGrace':
       return 'causeGrace';
+    case 'sendPause':
     case 'endGrace':
     case 'result':
       return output.kind;
