@@ -28,12 +28,12 @@ export class EarlyEndTracker {
     this.#current = { name: program.name, canEnd, trains };
     this.#running = true;
     const requested = this.#requested;
-    if (requested === undefined || !canEnd) return;
+    if (requested === undefined || !canEnd || this.#hasModel) return;
     // The request may have arrived while the run was paused for a checkpoint.
     if (request.goesOn === true) this.#control.askEnd(earlyEndCodes[requested]);
     // The request may also have ended an earlier run that left no model, as in a search for the number of clusters.
     // This run then gets `lastRunMs` before it is asked to end.
-    else if (!this.#hasModel) {
+    else {
       const end = () => this.#control.askEnd(earlyEndCodes[requested]);
       this.#timer = setTimeout(end, limits.lastRunMs).unref();
     }
@@ -52,7 +52,7 @@ export class EarlyEndTracker {
   request(by: EarlyEnd): string | undefined {
     const { name, canEnd, trains } = this.#current;
     this.#requested = by;
-    if (this.#running && canEnd) this.#control.askEnd(earlyEndCodes[by]);
+    if (this.#running && canEnd && !this.#hasModel) this.#control.askEnd(earlyEndCodes[by]);
     else if (!this.#hasResult) {
       // Runs that measure the data before there is a model cannot give a result.
       return this.#running && trains ? `${name} does not support stopping between passes` : '';

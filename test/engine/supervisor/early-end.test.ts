@@ -56,4 +56,17 @@ test('early end: evaluation runs after training are not cut short', () => {
   assert.is(seen.asked, 1);
 });
 
+test('early end: a request that arrives during a fold of the evaluation does not cut it short', () => {
+  const { seen, ending } = createEndingFixture();
+  ending.begin(program, runRequest);
+  ending.end(true);
+  ending.markTrained();
+  ending.begin(program, runRequest);
+  assert.is(ending.request('SIGTERM'), undefined);
+  // The fold goes on after a checkpoint.
+  ending.end(true);
+  ending.begin(program, { ...runRequest, goesOn: true });
+  assert.is(seen.asked, 0);
+});
+
 test.run();
