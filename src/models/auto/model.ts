@@ -161,7 +161,8 @@ async function runTrials(search: Search, entries: readonly Entry[]) {
     });
   const half = search.clock.secondsLeft / 2;
   for (const entry of entries) {
-    if (search.clock.secondsLeft <= half) {
+    // The first candidate is the quickest, and is tried with any budget.
+    if (entry !== entries[0] && search.clock.secondsLeft <= half) {
       entry.seconds = Infinity;
       continue;
     }
