@@ -10,6 +10,9 @@ import {
   type Encoding,
   type Schema,
 } from '../../engine/dataset/schema.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { areSignificant, groupDuplicates } from '../../models/core/holdout/duplicate-rows.ts';
+import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { tunePenalty } from './penalty.ts';
 import { withScaling } from './standardize.ts';
@@ -18,7 +21,6 @@ import {
   createTrial,
   formatGain,
   measureGain,
-  pickTrialRows,
   unlessRefused,
   type Losses,
   type WithData,
@@ -55,6 +57,18 @@ const isUniqueId = ({ schema, rows }: Samples, at: number): boolean =>
   );
 
 /**
+ * A sample of the rows. If many are copies, as after oversampling, each is taken once. Otherwise a held-out copy of a training
+ * row would reward a column for memorizing it, and would count as evidence of its own.
+ */
+function pickTrialRows(arena: Arena, data: Samples): Int32Array {
+  const rows = pickSampleRows(arena, data, Math.min(data.rows, maxTrialRows));
+  const { groups, copies } = groupDuplicates(arena, data);
+  if (!areSignificant(copies, data.rows)) return rows;
+  const seen = new Set<number>();
+  return rows.filter((row) => seen.size < seen.add(groups[row]!).size);
+}
+
+/**
  * Returns a function that gives the losses of a candidate and of a reference with fewer columns, on the same rows. The
  * candidate's columns decide which rows are copies of each other.
  */
@@ -62,7 +76,7 @@ function createComparison<Read extends WithData>(context: DefaultsContext<Read>)
   const measured = new Map<TrainingSetup<Read>, { rows: Int32Array; losses: Losses | undefined }>();
   return async (candidate: TrainingSetup<Read>, reference: TrainingSetup<Read>) => {
     const { arena } = context.session.host;
-    const rows = pickTrialRows(arena, candidate.read.data as Samples, maxTrialRows);
+    const rows = pickTrialRows(arena, candidate.read.data as Samples);
     const trial = createTrial(context, rows, 5);
     const measure = async (setup: TrainingSetup<Read>) => {
       const known = measured.get(setup);

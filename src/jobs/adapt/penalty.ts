@@ -1,4 +1,5 @@
 // Tunes the default penalty of a table with few rows per column on held-out rows.
+import { upTo } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { formatOptionFlags, type ModelOptions } from '../../models/core/options/options.ts';
@@ -8,7 +9,6 @@ import {
   createTrial,
   formatGain,
   measureGain,
-  pickTrialRows,
   type Losses,
   type Trial,
   type WithData,
@@ -69,7 +69,7 @@ export async function choosePenalty<Read extends WithData>(
     read: { data },
   } = setup;
   if (!canRunTrial(context, data) || !needsPenaltyTrial(context, data, options)) return setup;
-  const trial = createTrial(context, pickTrialRows(context.session.host.arena, data), folds);
+  const trial = createTrial(context, Int32Array.from(upTo(data.rows)), folds);
   const { losses, best } = (await tunePenalty(context, trial, { data, options })) ?? {};
   if (best === undefined) return setup;
   const rounded = Object.entries(best.change).map(

@@ -4,9 +4,6 @@ import { sumBy } from '../../base/lists.ts';
 import { roundToDigits } from '../../base/decimal.ts';
 import { limits } from '../../base/limits.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
-import { areSignificant, groupDuplicates } from '../../models/core/holdout/duplicate-rows.ts';
-import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
 import { takeSamples } from '../../models/core/holdout/subset.ts';
 import type { Model } from '../../models/core/model.ts';
 import { resolveOptions, type ModelOptions } from '../../models/core/options/options.ts';
@@ -110,19 +107,6 @@ export const unlessRefused = <T>(attempt: Promise<T>): Promise<T | undefined> =>
 /** Measures options on data that has the rows of the trial. Undefined if the model refuses them. */
 export type Trial = (data: Samples, options: ModelOptions) => Promise<Losses | undefined>;
 
-/**
- * The rows of a trial: a sample of at most `maxRows`. If many rows are copies, as after oversampling, each is taken once. Otherwise
- * a held-out copy of a training row would reward memorizing, and would count as evidence of its own.
- */
-export function pickTrialRows(arena: Arena, data: Samples, maxRows = Infinity): Int32Array {
-  const rows = pickSampleRows(arena, data, Math.min(data.rows, maxRows));
-  const { groups, copies } = groupDuplicates(arena, data);
-  if (!areSignificant(copies, data.rows)) return rows;
-  const seen = new Set<number>();
-  return rows.filter((row) => seen.size < seen.add(groups[row]!).size);
-}
-
-/** `rows`: see `pickTrialRows`. */
 export function createTrial(
   context: DefaultsContext<unknown>,
   rows: Int32Array,

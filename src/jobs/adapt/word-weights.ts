@@ -2,6 +2,7 @@
 import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { weightOf } from '../../models/core/prepare/sample-weights.ts';
+import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
 import {
@@ -9,7 +10,6 @@ import {
   createTrial,
   formatGain,
   measureGain,
-  pickTrialRows,
   unlessRefused,
   type WithData,
 } from './trial.ts';
@@ -61,7 +61,8 @@ export async function chooseWordWeighting<Read extends WithData>(
   if (!canTryTfIdf(context, counts, data))
     return { ...counts, options: keepPenalty(context, counts) };
   const { arena } = context.session.host;
-  const measure = createTrial(context, pickTrialRows(arena, data, trialRowsMax), 3);
+  const rows = pickSampleRows(arena, data, Math.min(data.rows, trialRowsMax));
+  const measure = createTrial(context, rows, 3);
   const before = await measure(data, counts.options);
   const mark = arena.mark();
   const settings = {
