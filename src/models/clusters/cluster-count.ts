@@ -5,33 +5,42 @@
 //
 // This is the variance between clusters divided by the variance within them, each divided by its degrees of freedom.
 // The search tries a coarse grid first, then every number around the best grid point.
+import type { Session } from '../core/model.ts';
 import type { OptionSearch } from '../core/options/options.ts';
+import { runTrial } from '../core/settings/trial.ts';
+import type { Score } from '../core/settings/winner.ts';
 
 export const maxAutoClusters = 30;
 const coarseGrid = [2, 3, 4, 5, 6, 8, 10, 13, 17, 22, maxAutoClusters];
 
-/** `fitInertia` trains with that many clusters and returns the inertia, or undefined if training was stopped. */
+/** `fitInertia` trains with that many clusters, and returns the inertia. */
 export async function chooseClusterCount(
+  session: Session,
   rows: number,
-  fitInertia: (clusters: number) => Promise<number | undefined>,
+  fitInertia: (session: Session, clusters: number) => Promise<number>,
 ): Promise<OptionSearch> {
-  const totalInertia = (await fitInertia(1)) ?? 0;
-  const scores = new Map<number, number>();
-  const scoreCandidates = async (candidates: readonly number[]) => {
-    for (const clusters of candidates) {
-      if (clusters >= rows || scores.has(clusters)) continue;
-      const inertia = await fitInertia(clusters);
-      if (inertia === undefined) return;
+  const mark = session.host.arena.mark();
+  const totalInertia = await fitInertia(session, 1);
+  session.host.arena.release(mark);
+  const { best, scored } = await runTrial<number, Score>(session, {
+    name: 'cluster-count',
+    *candidates(standings) {
+      yield* coarseGrid.filter((clusters) => clusters < rows);
+      const index = coarseGrid.indexOf(standings.best?.candidate ?? 1);
+      const [from = 2, to = maxAutoClusters] = [coarseGrid[index - 1], coarseGrid[index + 1]];
+      for (let clusters = from; clusters <= Math.min(to, rows - 1); clusters++)
+        if (!coarseGrid.includes(clusters)) yield clusters;
+    },
+    async score(own, clusters) {
+      const inertia = await fitInertia(own, clusters);
       const between = (totalInertia - inertia) / (clusters - 1);
-      scores.set(clusters, inertia > 0 ? (between * (rows - clusters)) / inertia : Infinity);
-    }
-  };
-  const findBest = () =>
-    [...scores].reduce((top, entry) => (entry[1] > top[1] ? entry : top), [1, -Infinity])[0];
-  await scoreCandidates(coarseGrid);
-  const gridIndex = coarseGrid.indexOf(findBest());
-  const [from = 2, to = maxAutoClusters] = [coarseGrid[gridIndex - 1], coarseGrid[gridIndex + 1]];
-  await scoreCandidates(Array.from({ length: to - from + 1 }, (_, i) => from + i));
-  const values = [...scores].sort(([a], [b]) => a - b).map(([value, score]) => ({ value, score }));
-  return { option: 'n-clusters', metric: 'Caliński–Harabasz', values, bestValue: findBest() };
+      return { loss: inertia > 0 ? -(between * (rows - clusters)) / inertia : -Infinity };
+    },
+    checkpointKey: (index) => ({ name: `clusters ${index}`, isInSeries: true }),
+  });
+  const values = scored
+    .map(({ candidate, score }) => ({ value: candidate, score: -score.loss }))
+    .sort((a, b) => a.value - b.value);
+  const bestValue = best?.candidate ?? 1;
+  return { option: 'n-clusters', metric: 'Caliński–Harabasz', values, bestValue };
 }

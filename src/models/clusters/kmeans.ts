@@ -38,16 +38,11 @@ import {
   improvementTolerance,
 } from '../core/options/options.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
-import {
-  convergenceFields,
-  countEntries,
-  hasEndedEarly,
-  resolveLimits,
-  run,
-} from '../core/train/run.ts';
+import { convergenceFields, countEntries, resolveLimits, run } from '../core/train/run.ts';
 import { withFeatureStats } from '../core/prepare/feature-stats.ts';
 import { hasUniformScale, momentBytes, computeScales } from '../core/parallel/moments.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import { chooseClusterCount, maxAutoClusters } from './cluster-count.ts';
 import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
@@ -105,7 +100,10 @@ type ClusterFacts = ColumnFacts & {
   readonly areWeights?: boolean;
 };
 
-type Request = TrainRequest<Samples, OptionValues<typeof options>>;
+type Values = OptionValues<typeof options>;
+type Chosen = Readonly<Record<'nClusters' | 'nInit', number>>;
+type Request = TrainRequest<Samples, Values>;
+type ResolvedRequest = TrainRequest<Samples, Resolved<Values, Chosen>>;
 
 /** The nearest centre of each row, and its distance. */
 async function findNearestCentres(
@@ -168,7 +166,10 @@ function copyCentres({ host: { arena } }: Session, data: Samples, { points }: Po
 }
 
 /** The number of clusters, and the address of the initial centres (0 if they are to be drawn). */
-async function loadInitialCentres(session: Session, { data, from, options: values }: Request) {
+async function loadInitialCentres(
+  session: Session,
+  { data, from, options: values }: ResolvedRequest,
+) {
   const { nClusters: clusters, centers } = values;
   if (typeof centers === 'object') return copyCentres(session, data, centers);
   if (centers !== undefined) return readCentres(session, data, centers);
@@ -177,36 +178,32 @@ async function loadInitialCentres(session: Session, { data, from, options: value
   return { clusters, centres: tensorAddress(from, 'centres') };
 }
 
-type ClusterFitResult = FitResult<FittedFacts<ClusterFacts>> & { readonly objective: number };
-
 /** Restarts for each candidate number of clusters. */
 const autoRestarts = 3;
 
-/** Tries several numbers of clusters, then trains again with the best number. */
-async function trainAuto(session: Session, request: Request): Promise<ClusterFitResult> {
+async function resolveClusters(session: Session, request: Request, resolver: Resolver<Chosen>) {
   const { data, options: values } = request;
-  const { host } = session;
-  const nInit =
-    typeof values.nInit === 'number'
-      ? values.nInit
-      : Math.max(autoRestarts, defaultRestarts(request));
-  const train = (clusters: number) =>
-    trainClusters(session, { ...request, options: { ...values, nInit, nClusters: clusters } });
-  const optionSearch = await chooseClusterCount(data.rows, async (clusters) => {
-    if (clusters > 2 && (await hasEndedEarly(session))) return undefined;
-    const mark = host.arena.mark();
-    const { objective } = await train(clusters);
-    host.arena.release(mark);
-    return objective;
+  const isSearch = resolver.fixed.nClusters === undefined && values.centers === undefined;
+  const nInit = await resolver.applyRule('kmeans-restarts', 'nInit', () =>
+    Math.max(isSearch ? autoRestarts : 1, defaultRestarts(request)),
+  );
+  if (!isSearch) return {};
+  const optionSearch = await chooseClusterCount(session, data.rows, async (own, nClusters) => {
+    const trial = { ...request, options: { ...values, nInit, nClusters } };
+    return (await trainClusters(own, trial)).objective;
   });
-  return { ...(await train(optionSearch.bestValue)), optionSearch };
+  resolver.acceptTrial('cluster-count', { nClusters: optionSearch.bestValue });
+  return { optionSearch };
 }
 
-async function trainClusters(session: Session, request: Request): Promise<ClusterFitResult> {
+async function trainClusters(
+  session: Session,
+  request: ResolvedRequest,
+  searched: Pick<FitResult, 'optionSearch'> = {},
+): Promise<FitResult<FittedFacts<ClusterFacts>> & { readonly objective: number }> {
   const { data, options: values, seed } = request;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
   const { clusters, centres } = await loadInitialCentres(session, request);
-  if (clusters === 'auto') return trainAuto(session, request);
   if (clusters > data.rows && request.from === undefined) {
     const rule = msg`--n-clusters must be at most the number of rows, ${data.rows}`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, got ${clusters}`);
@@ -218,7 +215,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
     request.from,
   );
   const addresses = { scales, means, centres };
-  const restarts = typeof values.nInit === 'number' ? values.nInit : defaultRestarts(request);
+  const restarts = values.nInit;
   const keepsEmpty = request.from !== undefined;
   const lloydOptions = { ...values, clusters, restarts, keepsEmpty, ...limits, density, addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
@@ -237,6 +234,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
     objective,
     passes,
     ...convergenceFields(improvement, limits),
+    ...searched,
   };
 }
 
@@ -300,7 +298,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     tensors: { centres: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
   }),
   sampleWeights: { scale: 'given' },
-  train: withFeatureStats(trainClusters),
+  train: withFeatureStats(resolveThenTrain(resolveClusters, trainClusters)),
   factors: 'centres',
   async clusters(session, trained, { data, most: maxClusters }) {
     const { facts } = trained;

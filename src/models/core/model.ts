@@ -29,6 +29,11 @@ export type Model<Data extends Dataset, Facts extends AnyFacts = AnyFacts> = Des
   Capabilities<Data, Facts> & {
     readonly name: string;
     readonly options: readonly OptionSpec[];
+    /**
+     * Groups of settings that decide one thing together, such as the names of a penalty, by their names in programs. If the
+     * user sets one of a group, a replay takes none of it.
+     */
+    readonly linkedSettings?: readonly (readonly string[])[];
     /** Options that have no effect with these options and this data. Maps command-line names to reasons. */
     unused?(options: ModelOptions, data: Data): Unused<string>;
     /** Validates a saved model's facts and tensors. Used if its card has no checksum. */

@@ -8,6 +8,7 @@ import type { OpenFile } from '../../store/safetensors.ts';
 import type { TensorType } from '../../store/tensors.ts';
 import type { Metrics, ModelOptions, OptionSearch, Path, StallReason } from '../options/options.ts';
 import type { TopicsSummary } from '../predict/listings.ts';
+import type { Settings } from '../settings/settings.ts';
 import type { Checkpointer } from './checkpointer.ts';
 import type { SharedFacts, AnyFacts } from './facts.ts';
 
@@ -56,6 +57,13 @@ export type TrainedModel<Facts extends AnyFacts = AnyFacts> = {
   readonly tensors: readonly Tensor[];
 };
 
+/** A trial that has run: its name, and what it cost. */
+export type TrialReport = {
+  readonly name: string;
+  readonly candidates: number;
+  readonly seconds: number;
+};
+
 export type Session = {
   readonly host: JobHost;
   /**
@@ -81,6 +89,8 @@ export type Session = {
   readonly signal: AbortSignal;
   onProgress(clock: number, values: Metrics): void;
   onEvent(event: Event, thread: number): void;
+  /** Called after each trial, with the number of candidates that it has scored. */
+  onTrial?(trial: TrialReport): void;
   warn(text: Message): void;
   /** Prints a note during the training. */
   say?(text: Message, how?: { readonly transient: true }): void;
@@ -108,6 +118,8 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   readonly audit: boolean;
   /** The model for a warm start. It is of the same kind, and every host has its tensors. */
   readonly from?: TrainedModel<Facts> & { readonly options?: Readonly<Record<string, unknown>> };
+  /** The settings of another model, which this training takes in place of its rules and trials. */
+  readonly replayed?: Settings | undefined;
   /** In a warm start on a table: 1 for each column that the saved model lacked, else 0. */
   readonly newColumns?: Uint8Array;
   /** In a warm start: the batch has a class that the saved model lacked. */
@@ -134,6 +146,8 @@ export type TrainOutcome = {
   readonly path?: Path;
   /** Present if an option was chosen among several values. */
   readonly optionSearch?: OptionSearch;
+  /** What the model's rules and trials have chosen. */
+  readonly settings?: Settings;
   /** Present for topic models. */
   readonly topics?: TopicsSummary;
   /** Number of iterations of the parameter server. */

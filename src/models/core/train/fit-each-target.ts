@@ -28,7 +28,7 @@ function keepOnly(arena: Arena, mark: number, tensors: readonly Tensor[]): reado
   });
 }
 
-type TargetResult = Pick<FitResult, 'run' | 'passes' | 'converged'> & {
+type TargetResult = Pick<FitResult, 'run' | 'passes' | 'converged' | 'settings'> & {
   readonly model: TargetModel<Tensor>;
   readonly objective: number;
   readonly metrics: Metrics;
@@ -46,7 +46,11 @@ export function fitEachTarget<Values>(
     for (const target of data.targets ?? []) {
       const mark = arena.mark();
       const targetData = withTarget(data, target);
-      const fitResult = await train(session, { ...request, data: targetData, test: undefined });
+      const replayed = request.replayed && {
+        options: { ...request.replayed.options, ...request.replayed.targets?.[target.name] },
+      };
+      const targetRequest = { ...request, data: targetData, test: undefined, replayed };
+      const fitResult = await train(session, targetRequest);
       const {
         facts: extraFacts,
         objective,
@@ -69,7 +73,9 @@ function mergeResults(data: Samples, all: readonly TargetResult[]): FitResult {
   const total = (select: (result: TargetResult) => number) =>
     all.reduce((sum, result) => sum + select(result), 0);
   const convergence = all.map(({ converged = null }) => converged);
+  const chosen = all.map(({ model, settings }) => [model.name, settings?.options ?? {}] as const);
   return {
+    settings: { options: {}, targets: Object.fromEntries(chosen) },
     run: { ...run, clocks: total((result) => result.run.clocks) },
     ...combineModels(
       data,

@@ -1,0 +1,82 @@
+// Resolve, then train. A model's `resolve` fills in the settings that are open, by named rules and trials; its `train` gets
+// plain values. A value from the user or from replayed settings is never open, so no rule or trial can override it.
+import { assert } from '../../../base/assert.ts';
+import type { AnyFacts, Session, TrainRequest } from '../model.ts';
+import type { FitResult } from '../train/fit-result.ts';
+import type { Setting, SettingMap } from './settings.ts';
+
+/** Records the choices of a model. `Chosen`: the settings that it may choose. They are options, or have names of their own. */
+export type Resolver<Chosen> = {
+  /** The values that the user or replayed settings have fixed. `auto` fixes nothing. */
+  readonly fixed: Partial<Chosen>;
+  /** The fixed value of a setting, or else that of the rule `by`. */
+  applyRule<Name extends keyof Chosen>(
+    by: string,
+    name: Name,
+    compute: () => Chosen[Name] | Promise<Chosen[Name]>,
+  ): Promise<Chosen[Name]>;
+  /** Takes the winner of the trial `by`, in place of what rules have chosen. None of its settings may be fixed. */
+  acceptTrial(by: string, winner: Partial<Chosen>): void;
+};
+
+const listFixed = (values: object) =>
+  Object.entries(values).filter(([, value]) => value !== undefined && value !== 'auto');
+
+/** `chosen` has the results of the resolver's rules and trials so far. */
+export function createResolver<Chosen>(given: object, replayed: SettingMap = {}) {
+  const stored = Object.entries(replayed).map(([name, { value }]) => [name, value] as const);
+  const fixed = Object.fromEntries([
+    ...listFixed(Object.fromEntries(stored)),
+    ...listFixed(given),
+  ]) as Partial<Chosen>;
+  const chosen: Record<string, Setting> = {};
+  const resolver: Resolver<Chosen> = {
+    fixed,
+    async applyRule(by, name, compute) {
+      if (fixed[name] !== undefined) return fixed[name];
+      const value = await compute();
+      chosen[name as string] = { value: value as Setting['value'], source: 'rule', by };
+      return value;
+    },
+    acceptTrial(by, winner) {
+      for (const [name, value] of Object.entries(winner)) {
+        assert(!(name in fixed), `the trial ${by} leaves ${name} alone, which is fixed`);
+        chosen[name] = { value: value as Setting['value'], source: 'trial', by };
+      }
+    },
+  };
+  return { resolver, chosen: chosen as SettingMap };
+}
+
+/** The options as `train` sees them. */
+export type Resolved<Options, Chosen> = Omit<Options, keyof Chosen> & Chosen;
+
+/**
+ * Joins the two stages of a model. `resolve` must choose every setting of `Chosen` that is open, whatever the size of the
+ * data, so that a replay has nothing left to choose. It returns work that `train` would repeat, such as binned rows.
+ */
+export const resolveThenTrain =
+  <Data, Options extends object, Chosen, Shared, Facts, Saved extends AnyFacts>(
+    resolve: (
+      session: Session,
+      request: TrainRequest<Data, Options, Saved>,
+      resolver: Resolver<Chosen>,
+    ) => Promise<Shared>,
+    train: (
+      session: Session,
+      request: TrainRequest<Data, Resolved<Options, Chosen>, Saved>,
+      shared: Shared,
+    ) => Promise<FitResult<Facts>>,
+  ) =>
+  async (
+    session: Session,
+    request: TrainRequest<Data, Options, Saved>,
+  ): Promise<FitResult<Facts>> => {
+    const { resolver, chosen } = createResolver<Chosen>(request.options, request.replayed?.options);
+    const shared = await resolve(session, request, resolver);
+    const values = Object.entries(chosen).map(([name, { value }]) => [name, value] as const);
+    const options = { ...request.options, ...resolver.fixed, ...Object.fromEntries(values) };
+    const resolved = { ...request, options: options as unknown as Resolved<Options, Chosen> };
+    const fitResult = await train(session, resolved, shared);
+    return { ...fitResult, settings: { options: { ...fitResult.settings?.options, ...chosen } } };
+  };
