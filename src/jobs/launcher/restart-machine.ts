@@ -12,6 +12,7 @@
 // Nor does a notice, by which a host announces its shutdown: the attempt pauses at a checkpoint, and the next one goes
 // without that host.
 import { assert } from '../../base/assert.ts';
+import { countOccurrences } from '../../base/lists.ts';
 import type { Fault } from '../../base/errors.ts';
 import { msg, splitLines } from '../../base/message.ts';
 import type { JobEvent } from '../job.ts';
@@ -48,6 +49,11 @@ export type RestartOutput =
   /** The same after a pause or a notice. */
   | { readonly kind: 'resize'; readonly members: readonly number[] };
 
+const formatHostNames = (names: readonly string[]): string =>
+  Array.from(countOccurrences(names), ([name, count]) =>
+    count === 1 ? name : `${count} hosts on ${name}`,
+  ).join(', ');
+
 /** `before`, `after`: the hosts of two attempts, as indices into `names`. */
 export function resizeEvent(
   names: readonly string[],
@@ -59,9 +65,10 @@ export function resizeEvent(
   const [joined, left] = [listMissing(after, before), listMissing(before, after)];
   const changes = Object.entries({ joined, left })
     .filter(([, hosts]) => hosts.length > 0)
-    .map(([verb, hosts]) => `; ${hosts.join(', ')} ${verb}`);
-  const verb = before.length === 0 ? 'starting' : 'continuing';
-  const text = `${verb} on ${after.length} of ${names.length} hosts${changes.join('')}`;
+    .map(([verb, hosts]) => `; ${formatHostNames(hosts)} ${verb}`);
+  const count = `${after.length} of ${names.length} hosts`;
+  const text =
+    before.length === 0 ? `starting on ${count}` : `continuing on ${count}${changes.join('')}`;
   return { kind: 'resize', hosts: after.length, joined, left, text };
 }
 

@@ -271,6 +271,11 @@ Target: churned (no, yes); 7 features.
   );
 });
 
+test('train: does not suggest --test after a stop, which skips the evaluation', () => {
+  const text = train({ training: { rows: 4000, columns: 7, label }, stoppedEarly: 'deadline' });
+  assert.not.match(text, 'No test set');
+});
+
 test('train: reports per-fold scores, test files, interruption and non-convergence', () => {
   const folds = {
     ...createHoldout(churned),

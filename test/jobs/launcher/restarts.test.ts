@@ -3,7 +3,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
 import type { FromHost } from '../../../src/jobs/launcher/channel.ts';
-import { RestartMachine, type RestartOutput } from '../../../src/jobs/launcher/restart-machine.ts';
+import {
+  resizeEvent,
+  RestartMachine,
+  type RestartOutput,
+} from '../../../src/jobs/launcher/restart-machine.ts';
 import type { RankEnd } from '../../../src/jobs/launcher/monitor-machine.ts';
 import { formatMessage } from '../../../src/base/message.ts';
 
@@ -244,6 +248,16 @@ test('notice: a finished training is not paused', () => {
   run.work(3, 12);
   run.say(0, { kind: 'event', event: { kind: 'finished' } });
   assert.is(kinds(run.say(1, { kind: 'notice' })), '');
+});
+
+test('resize: the text names each machine once, and none at the start', () => {
+  const names = ['a', 'b', 'b', 'c'];
+  const start = resizeEvent(names, [], [0, 1, 2]);
+  assert.equal([start.text, start.joined], ['starting on 3 of 4 hosts', ['a', 'b', 'b']]);
+  assert.is(
+    resizeEvent(names, [0, 3], [0, 1, 2]).text,
+    'continuing on 3 of 4 hosts; 2 hosts on b joined; c left',
+  );
 });
 
 test.run();

@@ -313,6 +313,8 @@ export function formatTraining(done: TrainDone, job: TrainJob, style: OutputStyl
 
 /** Suggests --test if the model has only been evaluated on its training rows. */
 function suggestHoldout(done: TrainDone, { warmStart }: TrainJob): string {
+  // A stopped run skips the held-out evaluation, whether or not the user asked for one.
+  if (done.stoppedEarly !== undefined) return '';
   const { test, metrics, training, topics } = done;
   const isEvaluated = Object.keys(metrics).some((name) => /^(heldOut|outOfBag)/.test(name));
   const hasLabelledDocuments = topics !== undefined && 'trainAccuracy' in metrics;
