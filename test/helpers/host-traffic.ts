@@ -157,7 +157,7 @@ function createNetworks(
   }));
 }
 
-function connectRun(onMessage: OnMessage): NonNullable<SimulatedRunOptions['connect']> {
+export function connectRun(onMessage: OnMessage): NonNullable<SimulatedRunOptions['connect']> {
   return (hosts, time) => {
     const defer = (deliver: () => void) => time.scheduleAfter(0, 'packets', deliver);
     return createNetworks((rank) => hosts[rank]!, { size: hosts.length, defer }, onMessage);

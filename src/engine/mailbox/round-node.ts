@@ -18,7 +18,7 @@ import type { TablePlan } from '../parameter-server/types.ts';
 import type { ActorContext } from '../runtime/context.ts';
 import { findFirstCreatedClock } from '../runtime/created-tables.ts';
 import { findOwnedRows, type ClusterPlan } from '../runtime/plan.ts';
-import { releasePayload } from '../transport/payloads.ts';
+import { releasePayload, retainPayload } from '../transport/payloads.ts';
 import type { ClockStatus } from './clock-status.ts';
 import type { RoundMessage } from './messages.ts';
 import type { Outbox } from './outbox.ts';
@@ -173,10 +173,10 @@ export class RoundNode {
     const hasSums = tables.length > 0 && round.step < this.#steps.length / 2;
     // Only a host's own deltas are rounded: it keeps the error, and so still reads its own writes.
     const isExact = round.step > 0 || round.clock >= this.#totalClocks;
-    for (const { host, shards: owners } of sends) {
+    for (const { hosts, shards: owners } of sends) {
       const payloads = hasSums ? yield* this.#store.takeSums({ tables, owners, isExact }) : [];
       const sums = this.#toParts(summed, payloads);
-      yield* this.#send(host, round, [...sums, ...selectParts(round.parts, owners)]);
+      yield* this.#send(hosts, round, [...sums, ...selectParts(round.parts, owners)]);
       releaseParts(sums);
     }
     const staying = new Set(selectParts(round.parts, kept));
@@ -184,14 +184,17 @@ export class RoundNode {
     round.parts = [...staying];
   }
 
-  *#send(to: number, { clock, silent }: Round, parts: readonly Part[]): Steps {
+  *#send(hosts: readonly number[], { clock, silent }: Round, parts: readonly Part[]): Steps {
     const { run } = this.#cluster;
     const [straggler, lastClock] = [this.#straggler, this.#actor.control.lastClock()];
     const common = { kind: 'round', clock, silent, straggler, lastClock, run } as const;
     for (const { payload, ...listed } of joinParts(parts)) {
       const header: RoundMessage = { ...common, ...listed };
-      this.#store.countSent([payload]);
-      this.#outbox.send(to, { header, payload });
+      for (const host of hosts) {
+        this.#store.countSent([payload]);
+        this.#outbox.send(host, { header, payload: retainPayload(payload) });
+      }
+      releasePayload(payload);
       if (!listed.last) yield;
     }
   }

@@ -13,10 +13,10 @@ export const summed = -1;
 
 type PartsPacket = Pick<RoundMessage, 'parts' | 'last'> & { readonly payload: Uint8Array };
 
-/** At least one packet. Each has a reference of its own. */
+/** At least one packet, each with a reference of its own. They are filled, so that their number follows the bytes and not the hosts. */
 export function joinParts(parts: readonly Part[]): readonly PartsPacket[] {
   const retained = parts.map(({ payload }) => retainPayload(payload));
-  const payloads = joinPayloads(retained, limits.wireJoinBytes);
+  const payloads = joinPayloads(retained, limits.wireBytes);
   if (payloads.length === 0) payloads.push(new Uint8Array(0));
   let next = 0;
   return payloads.map((payload, i) => {

@@ -2,7 +2,7 @@
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
-import { directHostsMax, planTopology, type Route } from '../collectives/levels.ts';
+import { directHostsMax, planTopology } from '../collectives/levels.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
 import type { RunPlan } from '../runtime/plan.ts';
 
@@ -25,20 +25,17 @@ export function usesRounds(plan: RunPlan, hosts = plan.cluster?.size ?? 1): bool
     table.encoding === 'full' &&
     !table.cache &&
     !(table.access === 'rows' && exactPrefetch);
-  const shardBytes = (countRows: (table: TablePlan) => number) =>
-    sumBy(tables, (table) => 4 * countRows(table) * table.columns) / hosts;
-  const countChanged = ({ id }: TablePlan) => rowTraffic[id]!.changed;
   // These take more bytes in rounds: deltas that are not summed travel in each level, and hosts get rows that they never declare.
-  const countCostly = (table: TablePlan) =>
-    isSummed(plan, table) ? rowTraffic[table.id]!.unread : countChanged(table);
+  const countCostlyRows = (table: TablePlan) =>
+    rowTraffic[table.id]![isSummed(plan, table) ? 'unread' : 'changed'];
+  const shardBytes = sumBy(tables, (table) => 4 * countCostlyRows(table) * table.columns) / hosts;
   const copies = lockStep ? Math.ceil(partitions / hosts) : 1;
-  if (copies * shardBytes(countCostly) > limits.relayedBytesMax) return false;
-  // With shards that fill a payload, rounds would save no packets.
-  return shardBytes(countChanged) <= limits.wireBytes && tables.every(isCopied);
+  return copies * shardBytes <= limits.relayedBytesMax && tables.every(isCopied);
 }
 
 export type RoundStep = {
-  readonly sends: readonly Route[];
+  /** The hosts of an entry get the same packets. */
+  readonly sends: readonly { readonly hosts: readonly number[]; readonly shards: Range }[];
   /** The shards whose parts stay on this host. */
   readonly kept: Range;
   /** The hosts that send to this one. */
@@ -52,7 +49,7 @@ export type RoundStep = {
 export function planRoundSteps(rank: number, size: number): readonly RoundStep[] {
   const levels = planTopology(rank, size).whole.map(({ sends, sources: [own, ...others] }) => ({
     kept: own!.group,
-    partners: others.map(({ group, receives }) => ({ host: receives[0]!.host, shards: group })),
+    partners: others.map(({ group, receives }) => ({ hosts: [receives[0]!.host], shards: group })),
     clients: sends.map(({ host }) => host).filter((host) => host !== rank),
   }));
   return [
@@ -61,8 +58,8 @@ export function planRoundSteps(rank: number, size: number): readonly RoundStep[]
       .map(({ kept, partners, clients }) => ({ kept, sends: partners, sources: clients })),
     ...levels.map(({ kept, partners, clients }) => ({
       kept,
-      sends: clients.map((host) => ({ host, shards: kept })),
-      sources: partners.map(({ host }) => host),
+      sends: [{ hosts: clients, shards: kept }],
+      sources: partners.flatMap(({ hosts }) => hosts),
     })),
   ];
 }

@@ -75,10 +75,13 @@ test('rounds: a host sends 12 messages on 16 hosts and 18 on 64, to hosts that e
         )
         .sort();
     assert.equal(
-      list((rank, { sends }) => sends.map(({ host }) => `${rank} ${host}`)),
+      list((rank, { sends }) =>
+        sends.flatMap(({ hosts }) => hosts.map((host) => `${rank} ${host}`)),
+      ),
       list((rank, { sources }) => sources.map((host) => `${host} ${rank}`)),
     );
-    return Math.max(...plans.map((steps) => steps.flatMap(({ sends }) => sends).length));
+    const listReceivers = ({ sends }: RoundStep) => sends.flatMap(({ hosts }) => hosts);
+    return Math.max(...plans.map((steps) => steps.flatMap(listReceivers).length));
   };
   assert.equal([16, 64].map(countSends), [12, 18]);
   for (const size of [9, 11, 32, 33, 47, 129]) assert.ok(countSends(size) <= 30, `${size} hosts`);

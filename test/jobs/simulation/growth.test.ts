@@ -9,6 +9,7 @@ import { withFolder } from '../../helpers/command.ts';
 import { withLimits } from '../../helpers/filled-model.ts';
 import { findExcessGrowth } from '../../helpers/growth-bounds.ts';
 import { growthJobs, measureGrowthJob } from '../../helpers/growth-jobs.ts';
+import { measureTableExchange } from '../../helpers/growth-tables.ts';
 import { measureHostTraffic, type HostCounts } from '../../helpers/host-traffic.ts';
 import { writeRatings } from '../../helpers/large-rows.ts';
 import { all, longTest } from '../../helpers/long.ts';
@@ -41,6 +42,22 @@ for (const job of Object.keys(growthJobs)) {
       before = counts;
     }
   });
+}
+
+for (const [define, shards, traffic] of [
+  [test, 'a small part of a payload', { tableMiB: 4, stride: 1 }],
+  [test, 'above a payload, with few changed rows', { tableMiB: 72, stride: 64 }],
+  [longTest, 'above a payload only on 16 hosts', { tableMiB: 20, stride: 1 }],
+  [longTest, 'above a payload', { tableMiB: 72, stride: 1 }],
+] as const) {
+  define(
+    `growth: a table stays within the bounds if its shards are ${shards} (16, 64 hosts)`,
+    async () => {
+      const few = await measureTableExchange(16, traffic);
+      assert.ok(few.messagesPerClock > 0);
+      assert.equal(findExcessGrowth('table', few, await measureTableExchange(64, traffic)), []);
+    },
+  );
 }
 
 for (const hosts of all ? [4, 16, 64] : [4]) {
