@@ -64,6 +64,19 @@ type CorpusInputOptions = Pick<
   'vocabulary' | 'documents' | 'textColumn' | 'dateColumn' | 'nameColumn' | keyof TextOptions
 >;
 
+/** Restricts how training data is read: to suit all candidates of a search, or to get the columns that a checkpoint has. */
+export type ReadingRules = Pick<
+  SamplesOptions,
+  | 'needsOrigin'
+  | 'manyCategories'
+  | 'distinctValuesMax'
+  | 'hasRatingIds'
+  | 'splitsTagsIntoWords'
+  | 'keepsWeightLayout'
+  | 'keepsPositions'
+  | 'legacyTypes'
+> & { readonly ignoresValidationWeights?: boolean };
+
 export type TrainJob = {
   readonly command: 'train';
   /** A built-in model's name, or the path of a module that exports `program`. */
@@ -121,24 +134,7 @@ export type TrainJob = {
   readonly memory?: number | undefined;
   /** Directory of the saved model that training continues from. */
   readonly warmStart?: string | undefined;
-  /** The job continues a checkpoint from before sample weights were taken out of the data: see `WeightRules`. */
-  readonly legacyWeights?: true;
-  /** See `Samples`. */
-  readonly legacySplits?: true;
-  /** Leave out columns with many categories: a resumed checkpoint lacks them, or a candidate of a search cannot take them. */
-  readonly fewCategories?: true;
-  /** The checkpoint is from a version that left out columns with millions of values. */
-  readonly legacyCounts?: true;
-  /** The job continues a checkpoint from before trees kept their rare categories. */
-  readonly dropsRareCategories?: true;
-  /** The job continues a checkpoint from before lists of integers could be tags. */
-  readonly positionalLists?: true;
-  /** The job continues a checkpoint from before many tags stayed whole, and before fm knew users and items. */
-  readonly legacyColumns?: true;
-  /** The checkpoint predates `Schema.logicalTypes`. */
-  readonly legacyTypes?: true;
-  /** Why this training fits no column offsets, although its model allows them. */
-  readonly needsOrigin?: string | undefined;
+  readonly reading?: ReadingRules | undefined;
   /** Standardise the columns of a table if their units differ: see standardize.ts. */
   readonly alike?: true | undefined;
   /** Columns with the group and the time of each row. */

@@ -96,15 +96,15 @@ test('frequent values: a host of four receives less than one copy of the distinc
 test('frequent values: an estimate of millions rules a column out only for an old checkpoint', async () => {
   await onHosts(1, async (session, probes, table) => {
     const columns = table.columns.with(0, { ...table.columns[0]!, ...huge, distinctEstimate: 3e6 });
-    for (const legacyCounts of [false, true]) {
+    for (const distinctValuesMax of [undefined, 2 ** 21]) {
       const types = new Map(table.judged);
       await admitManyCategories(session, probes, {
         ...table,
         profiled: { ...table.profiled, columns },
         types,
-        legacyCounts,
+        distinctValuesMax,
       });
-      assert.is(types.get(0)!.kind, legacyCounts ? 'out' : 'category');
+      assert.is(types.get(0)!.kind, distinctValuesMax ? 'out' : 'category');
     }
   });
 });

@@ -99,6 +99,8 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/anywhere/',
       'src/models/auto/model.ts',
       'src/models/search/',
+      'src/models/upgrade/upgrade.ts',
+      'src/models/upgrade/request.ts',
       'src/models/interop/export.ts',
       'src/models/interop/import.ts',
     ],

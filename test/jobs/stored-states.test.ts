@@ -191,7 +191,7 @@ for (const [name, training] of Object.entries(trainings)) {
       {
         ...parseTrainJob(defaults ? `${line} ${defaults}` : line),
         partitions,
-        ...(legacyWeights && { legacyWeights }),
+        ...(legacyWeights && { reading: { keepsWeightLayout: true } }),
       },
       { threads },
       () => (training.rawLabels ? { checkpointer } : {}),

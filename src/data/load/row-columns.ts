@@ -23,7 +23,10 @@ import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
 
-export type RowColumnOptions = Pick<SamplesOptions, 'rowColumns' | 'weightRules' | 'like'>;
+export type RowColumnOptions = Pick<
+  SamplesOptions,
+  'rowColumns' | 'weightRules' | 'keepsWeightLayout' | 'like'
+>;
 
 type RowColumnContext = { readonly arena: Arena; readonly gather: Gather };
 
@@ -127,21 +130,21 @@ async function storeWeights(
 async function takeWeights(
   { arena, gather }: RowColumnContext,
   data: Samples,
-  { rowColumns, weightRules, like }: RowColumnOptions,
+  { rowColumns, keepsWeightLayout = false, like }: RowColumnOptions,
 ): Promise<Samples> {
   const name = rowColumns?.['weights'];
   if (name === undefined) return data;
   const column = findColumn(data, name, 'sample-weight');
-  const isLegacy = weightRules?.legacy === true;
   const weights = await storeWeights(
     { arena, gather },
     await readWeights(arena, data, column),
-    isLegacy,
+    keepsWeightLayout,
   );
   // A column that is the exposure too is read from later data.
   const isExposed = name === rowColumns?.['exposure'];
   const keepsColumn = isExposed || like?.schema?.features.some((feature) => feature.name === name);
-  const isRemoved = data.schema?.named === true && data.columns > 1 && !keepsColumn && !isLegacy;
+  const isRemoved =
+    data.schema?.named === true && data.columns > 1 && !keepsColumn && !keepsWeightLayout;
   const rest = isRemoved
     ? await removeColumn(arena, data, column)
     : {

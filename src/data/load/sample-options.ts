@@ -39,18 +39,18 @@ export type SamplesOptions = LoadOptions &
      */
     readonly coded?: boolean | 'numbers' | undefined;
     /**
-     * CSV: use columns with thousands of recurring values as categories (table/many-categories.ts). `recurring`, for
-     * checkpoints of earlier versions: other coded columns keep only their 254 most frequent categories.
+     * CSV: use columns with thousands of recurring values as categories (table/many-categories.ts). With
+     * `recurring`, other coded columns keep only their 254 most frequent categories.
      */
     readonly manyCategories?: boolean | 'recurring' | undefined;
-    /** CSV, for checkpoints of earlier versions: columns with millions of values are left out. */
-    readonly legacyCounts?: boolean | undefined;
+    /** CSV: a column that seems to have more values is left out. Default: no limit. */
+    readonly distinctValuesMax?: number | undefined;
     /** For libsvm and tables. */
     readonly preview?: SizePreview | undefined;
     /** CSV: integers in the columns that ratings have as user and item are ids, not amounts. */
     readonly hasRatingIds?: boolean | undefined;
-    /** CSV, for checkpoints of 1.0.0 and before: many tags are split into words. */
-    readonly legacyColumns?: boolean | undefined;
+    /** CSV: a column with many different tags is read as words. */
+    readonly splitsTagsIntoWords?: boolean | undefined;
     /** Width and height that images of other sizes are scaled to; detected when absent. */
     readonly imageSize?: { readonly width: number; readonly height: number } | undefined;
     /** CSV: whether a column that names the rows is kept as their ids. */
@@ -69,6 +69,8 @@ export type SamplesOptions = LoadOptions &
      */
     readonly rowColumns?: Readonly<Record<string, string>> | undefined;
     readonly weightRules?: WeightRules | undefined;
+    /** Rows of weight 0 stay, the weights' column stays as zeros, and the weights keep their scale. */
+    readonly keepsWeightLayout?: boolean | undefined;
     /** Why the model allows no column offsets (../offsets). A column far from zero then gets a warning instead. */
     readonly needsOrigin?: string | undefined;
     /** The training set, when loading data for a trained model. */
@@ -84,8 +86,6 @@ export type SamplesOptions = LoadOptions &
 export type WeightRules = {
   /** Rows with a missing or negative weight are dropped with a warning; by default they are an error. */
   readonly dropsInvalid?: boolean;
-  /** For a checkpoint of an earlier release: all rows and the column stay, and weights are not rescaled. */
-  readonly legacy?: boolean;
 };
 
 /** True if the rows are read to be trained on: a training set, or the batch of a warm start. */

@@ -98,7 +98,7 @@ export type LoadOptions = OpenOptions & {
   readonly tables?: ReadonlyMap<string, ColumnTable> | undefined;
   /** Options name a column after a wrapper of Extended JSON, as in `size.$numberInt`: the wrappers are not decoded. */
   readonly namesWrappers?: boolean | undefined;
-  /** Lists of integers are never tags: an option names an item such as `scores.0`, or an old checkpoint is resumed. */
+  /** Lists of integers are never tags: for example, an option names an item such as `scores.0`. */
   readonly keepsPositions?: boolean | undefined;
   /** See `TypedSource`. */
   readonly legacyTypes?: boolean | undefined;

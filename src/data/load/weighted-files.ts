@@ -74,17 +74,17 @@ async function loadPositive(session: Session, { load, probes, options }: Weighte
 async function loadWeighted(session: Session, files: WeightedLoad) {
   const { load, probes, options } = files;
   const { arena } = session;
-  const isLegacy = options.weightRules?.legacy === true;
+  const keepsRows = options.keepsWeightLayout === true;
   const mark = arena.mark();
   const all = await load(session, probes, options).catch((error: unknown) => {
     // The cells that cannot be read may be in rows of weight 0.
-    if (toFault(error).code !== 'ERR_DATA' || probes[0].format !== 'csv' || isLegacy) throw error;
+    if (toFault(error).code !== 'ERR_DATA' || probes[0].format !== 'csv' || keepsRows) throw error;
     return undefined;
   });
   const checked = all && (await checkWeights(createContext(session), all, options));
   // Rows that a table has lost with a warning, such as those without a label, may weigh 0 too.
   const hasWarnings = probes[0].format === 'csv' && all?.warnings.length !== 0;
-  if (all && checked && ((checked.dropped === 0 && !hasWarnings) || isLegacy)) {
+  if (all && checked && ((checked.dropped === 0 && !hasWarnings) || keepsRows)) {
     return { data: all, dropped: 0, warnings: checked.warnings };
   }
   arena.release(mark);

@@ -282,7 +282,7 @@ type InferOptions = TableOptions & {
   /** True if the table has a header. An unnamed column is then a row index. */
   readonly named: boolean;
   readonly keepsPositions?: boolean | undefined;
-  readonly legacyColumns?: boolean | undefined;
+  readonly splitsTagsIntoWords?: boolean | undefined;
   /** True if the column has ids, whatever its name. */
   readonly isId?: boolean;
   readonly asked?: Encoding | 'numeric' | undefined;

@@ -59,7 +59,8 @@ export const prefixWithPath = ({ path }: Probe, texts: readonly Message[]) =>
 function inferColumnTypes(
   columns: readonly ColumnStats[],
   probe: Probe,
-  table: TableOptions & Pick<SamplesOptions, 'keepsPositions' | 'legacyColumns' | 'hasRatingIds'>,
+  table: TableOptions &
+    Pick<SamplesOptions, 'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds'>,
   uses: ColumnUses,
   allowsRowIndex = false,
 ): InferredTypes {
@@ -168,9 +169,9 @@ export async function inferTable(
   options: SamplesOptions,
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
-  const { legacyColumns, hasRatingIds } = options;
+  const { splitsTagsIntoWords, hasRatingIds } = options;
   const { keepsPositions } = session;
-  const table = { ...options.table, keepsPositions, legacyColumns, hasRatingIds };
+  const table = { ...options.table, keepsPositions, splitsTagsIntoWords, hasRatingIds };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);
   const initial = await profileParsedColumns(session, probes, codes);
@@ -198,7 +199,7 @@ export async function inferTable(
   }
   const { judged: types, locale, notes } = inferred;
   useOnlyTextColumn(profiled.columns, types, uses);
-  const findings = { types, uses, legacyCounts: options.legacyCounts };
+  const findings = { types, uses, distinctValuesMax: options.distinctValuesMax };
   if ((options.manyCategories ?? false) !== false)
     profiled = await admitManyCategories(session, probes, { ...findings, profiled, codes });
   const { columns } = profiled;

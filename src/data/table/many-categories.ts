@@ -15,8 +15,6 @@ import { countPresent } from './numbers.ts';
 import { findFrequentValues } from './frequent-values.ts';
 import { isGarbled, isProse } from './reasons.ts';
 
-/** With `legacyCounts`, a column is left out if it seems to have more values than this. */
-const LEGACY_VALUES_MAX = 2 ** 21;
 /** Fewer estimated rows per value rule a column out. This leaves three standard errors to MIN_ROWS_PER_VALUE. */
 const ESTIMATED_ROWS_MIN = 2;
 
@@ -64,7 +62,7 @@ function mayHaveCategories(
 const isListed = ({ many, dated, numbers, texts }: ColumnStats): boolean =>
   !many && !dated && numbers === 0 && texts.size <= limits.categoriesMax;
 
-type Findings = Pick<SamplesOptions, 'legacyCounts'> & {
+type Findings = Pick<SamplesOptions, 'distinctValuesMax'> & {
   readonly profiled: TableProfile;
   readonly types: Map<number, ColumnType>;
   readonly uses: ColumnUses;
@@ -75,9 +73,8 @@ type Findings = Pick<SamplesOptions, 'legacyCounts'> & {
 export async function admitManyCategories(
   session: Session,
   probes: Probes,
-  { profiled, types, uses, codes, legacyCounts }: Findings,
+  { profiled, types, uses, codes, distinctValuesMax: valuesMax = Infinity }: Findings,
 ): Promise<TableProfile> {
-  const valuesMax = legacyCounts === true ? LEGACY_VALUES_MAX : Infinity;
   const candidates = profiled.columns.filter(
     (column) =>
       !uses.isPredicted(column.at) && mayHaveCategories(column, types.get(column.at), valuesMax),

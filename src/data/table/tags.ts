@@ -46,8 +46,8 @@ export function inferTags(
   column: ColumnStats,
   {
     keepsPositions = false,
-    legacyColumns = false,
-  }: Pick<SamplesOptions, 'keepsPositions' | 'legacyColumns'>,
+    splitsTagsIntoWords = false,
+  }: Pick<SamplesOptions, 'keepsPositions' | 'splitsTagsIntoWords'>,
 ): TypeInference | undefined {
   const texts = [...column.texts.keys()];
   const areIds = !keepsPositions && hasIntegerTags(column);
@@ -61,7 +61,7 @@ export function inferTags(
     const note = `${formatColumnName(column)} has lists of many different tags; those that recur become features`;
     const areDigits = !keepsPositions && /^\d+$/.test(all);
     const tokens =
-      areDigits || legacyColumns
+      areDigits || splitsTagsIntoWords
         ? { areIds: areDigits }
         : { separator: chooseTagSeparator(column) };
     return { type: { kind: 'words', ...tokens }, doubts: [], notes: [note] };

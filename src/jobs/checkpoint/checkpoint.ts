@@ -19,7 +19,7 @@ import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
-import { createCheckpointer, describeResumedState, type SharedState } from './checkpointer.ts';
+import { createCheckpointer, type SharedState } from './checkpointer.ts';
 import { decodeSnapshot, encodeSnapshot } from './snapshot-codec.ts';
 import {
   modelCopyName,
@@ -40,9 +40,11 @@ import {
   type StateFile,
 } from './state-files.ts';
 import { extractDefaults, diffIdentities, prepareIdentity, type Identity } from './identity.ts';
+import { listMissedChanges, upgradeCheckpoint, type CheckpointUpgrade } from './upgrade.ts';
 
 export type Checkpoint = {
   readonly checkpointer: Checkpointer;
+  readonly upgrade: CheckpointUpgrade;
   /** Requests a message to the user when the next state has been saved. */
   announce(): void;
   /** Finishes the writes of a training that has failed. It keeps the folder's lock: the job may open its checkpoint again. */
@@ -67,18 +69,7 @@ export type ResumeInfo = {
   readonly defaults: Readonly<Record<string, unknown>>;
   /** Its table options, with those that its trials chose. */
   readonly table: TableOptions;
-  /** See `TrainJob`. */
-  readonly legacyWeights: boolean;
-  readonly legacySplits: boolean;
-  /** False if the training began in a version that subtracted no column offsets. */
-  readonly hasOffsets: boolean;
-  /** False if it began in a version that left out columns with many categories. */
-  readonly hasManyCategories: boolean;
-  readonly legacyCounts: boolean;
-  /** False if it began in a version that read all lists of integers by position. */
-  readonly hasIntegerTags: boolean;
-  /** See `TrainJob`. */
-  readonly legacyTypes: boolean;
+  readonly upgrade: CheckpointUpgrade;
   /** The model to warm-start from, if the states were written by another version. */
   readonly warmStartPath: string | undefined;
   /** Releases the lock on the folder. */
@@ -185,8 +176,9 @@ export function loadResumeInfo(
     );
     const { input } = (localStates[0]?.identity.job ?? {}) as Partial<TrainJob>;
     const [table = {}] = await comm.allGather(input?.table ?? {});
-    const lacks = async (feature: keyof Identity) =>
-      (await comm.allGather(localStates[0] !== undefined && !localStates[0].identity[feature]))[0]!;
+    const [missed = []] = await comm.allGather(
+      localStates[0] ? listMissedChanges(localStates[0]) : [],
+    );
     const [first] = states;
     const inheritsPartitions = first !== undefined && partitions === undefined;
     return {
@@ -197,13 +189,7 @@ export function loadResumeInfo(
       identity: localStates[0]?.identity,
       defaults,
       table,
-      legacyWeights: (await lacks('weightsAtLoad')) && job.options['sample-weight'] !== undefined,
-      legacySplits: await lacks('innerSplits'),
-      hasOffsets: !(await lacks('offsets')),
-      hasManyCategories: !(await lacks('manyCategories')),
-      legacyCounts: await lacks('unlimitedCounts'),
-      legacyTypes: await lacks('logicalTypes'),
-      hasIntegerTags: !(await lacks('integerTags')),
+      upgrade: upgradeCheckpoint(job, { missed, states }),
       warmStartPath: from ?? undefined,
       release: () => opened?.lock.release(),
     };
@@ -229,19 +215,6 @@ function formatSavedNote({ pass }: Snapshot, directory: string): string {
 }
 
 type StateInfo = Omit<StateHeader, 'identity'>;
-
-/** The flags for new states. A resumed job keeps those of the version that began it. */
-function listVersionFlags(states: ResumeInfo['states']) {
-  const resumed = describeResumedState(states);
-  return {
-    occurring: !resumed.hasAllColumns,
-    centred: !resumed.hasRawColumns,
-    labelScaling: !resumed.hasRawLabels,
-    longWindows: !resumed.hasShortWindows,
-    gradualTrees: !resumed.hasLegacyTrees,
-    validatedDefaults: !resumed.hasLegacyDefaults,
-  };
-}
 
 /**
  * Part files of large states. All hosts write them together while the run waits. Rank 0 then records their names in the
@@ -320,9 +293,10 @@ function warnIfNeverSaved(
 
 /** The checkpoint of a rank other than 0: it resumes with the others, and writes only part files of large states. */
 const createFollowerCheckpoint = (
-  states: readonly SharedState[],
+  { states, upgrade }: ResumeInfo,
   ports: Pick<Parameters<typeof createCheckpointer>[1], 'nowMs' | 'hasEndedEarly' | 'openFiles'>,
 ): Checkpoint => ({
+  upgrade,
   checkpointer: createCheckpointer(states, {
     ...ports,
     everyMs: Infinity,
@@ -365,7 +339,7 @@ function verifySameTraining(
 /** Writes states in the background. A failure is a warning, once: the training goes on. */
 function openWriter(
   directory: string,
-  world: World,
+  { world, upgrade }: ResumeInfo,
   { hooks, identify, host }: Omit<CheckpointContext, 'kernels'>,
 ) {
   let [failed, shouldAnnounce] = [false, false];
@@ -378,7 +352,7 @@ function openWriter(
   };
   const writer = createWriter(async ({ isHeld, ...snapshot }, header) => {
     try {
-      const fullHeader = { ...header, identity: await identify() };
+      const fullHeader = upgrade.addMarks({ ...header, identity: await identify() });
       await withStates(directory, { needsContent: false }, (folder) =>
         writeState(folder, fullHeader, snapshot),
       );
@@ -401,9 +375,9 @@ export async function openCheckpoint(
   { kernels, hooks, host, identify }: CheckpointContext,
 ): Promise<Checkpoint> {
   const { directory, everyMs } = job.checkpoint;
-  const { world, states } = resumed;
+  const { world, states, upgrade } = resumed;
   await verifySameTraining(resumed, identify, { directory, kernels, hooks });
-  const { writer, fail, announce } = openWriter(directory, world, { hooks, identify, host });
+  const { writer, fail, announce } = openWriter(directory, resumed, { hooks, identify, host });
   const files = createStateFiles(
     directory,
     { world, arena: host.arena },
@@ -414,10 +388,11 @@ export async function openCheckpoint(
     hasEndedEarly: () => host.endedBy !== undefined,
     openFiles: files.of,
   };
-  if (world.rank > 0) return createFollowerCheckpoint(states, ports);
+  if (world.rank > 0) return createFollowerCheckpoint(resumed, ports);
   const partitions = defaultPartitionCount(world);
   const cancelWarning = warnIfNeverSaved(job, everyMs, hooks);
   return {
+    upgrade,
     checkpointer: createCheckpointer(states, {
       ...ports,
       everyMs,
@@ -431,8 +406,7 @@ export async function openCheckpoint(
         cancelWarning();
         const written = new Date().toISOString();
         const launch = job.checkpoint.fresh ? job.launch?.id : undefined;
-        const flags = { ...listVersionFlags(states), launch };
-        writer.put(snapshot, { ...of, partitions, ...flags, written, files: partFiles });
+        writer.put(snapshot, { ...of, partitions, launch, written, files: partFiles });
       },
     }),
     announce,

@@ -9,15 +9,19 @@ import type { SavedState, StateHeader, TrialResults } from './files.ts';
 export type SharedState = Omit<SavedState, 'identity'> & { readonly parts: readonly string[] };
 
 /** Properties of the state that the job resumes from. */
-export const describeResumedState = ([state]: readonly SharedState[]) => ({
-  hosts: state?.kept.hosts,
-  hasAllColumns: state !== undefined && state.occurring !== true,
-  hasRawColumns: state !== undefined && state.centred !== true,
-  hasRawLabels: state !== undefined && state.labelScaling !== true,
-  hasShortWindows: state !== undefined && state.longWindows !== true,
-  hasLegacyTrees: state !== undefined && state.gradualTrees !== true,
-  hasLegacyDefaults: state !== undefined && state.validatedDefaults !== true,
-});
+function describeResumedState([state]: readonly SharedState[]) {
+  const lacks = (mark: string) =>
+    state !== undefined && (state as Readonly<Record<string, unknown>>)[mark] !== true;
+  return {
+    hosts: state?.kept.hosts,
+    hasAllColumns: lacks('occurring'),
+    hasRawColumns: lacks('centred'),
+    hasRawLabels: lacks('labelScaling'),
+    hasShortWindows: lacks('longWindows'),
+    hasLegacyTrees: lacks('gradualTrees'),
+    hasLegacyDefaults: lacks('validatedDefaults'),
+  };
+}
 
 type Ports = {
   readonly everyMs: number;
@@ -28,7 +32,7 @@ type Ports = {
   onResume(saved: SharedState): void;
   saveSnapshot(
     snapshot: Snapshot,
-    of: Pick<StateHeader, 'run' | 'program' | 'trial' | 'trials'>,
+    of: Pick<StateHeader, 'run' | 'program' | 'trial' | 'trials' | 'settings'>,
   ): void;
 };
 
@@ -38,6 +42,7 @@ const trialRunOffset = 1_000_000;
 /** What a job's training and all its trials share. */
 type Progress = {
   trials: TrialResults;
+  settings: NonNullable<StateHeader['settings']>;
   savedMs: number;
   /** What follows a trial that was cut short rests on a wrong result, and must not be saved. */
   isTrialOpen: boolean;
@@ -51,19 +56,27 @@ const encodeResult = (result: unknown) =>
 const decodeResult = (text: string) =>
   (createValueDecoder().decode(Buffer.from(text, 'base64')) as { result?: unknown }).result;
 
-function openSeries(
-  { trial, firstRun }: Series,
-  job: {
-    readonly states: readonly SharedState[];
-    readonly ports: Ports;
-    readonly progress: Progress;
-  },
-): Checkpointer {
+type Job = {
+  readonly states: readonly SharedState[];
+  readonly ports: Ports;
+  readonly progress: Progress;
+};
+
+/** Keeps the result of a trial in place of its settings. */
+function endTrial({ ports, progress }: Job, key: string, result: TrialResults[string]): void {
+  const others = Object.entries(progress.settings).filter(([at]) => !at.startsWith(`${key}/`));
+  progress.settings = Object.fromEntries(others);
+  if (ports.hasEndedEarly()) progress.isTrialOpen = true;
+  else progress.trials = { ...progress.trials, [key]: result };
+}
+
+function openSeries({ trial, firstRun }: Series, job: Job): Checkpointer {
   const { ports, progress } = job;
   const { everyMs, nowMs, openFiles, onResume } = ports;
   const states = job.states.filter((state) => state.trial === trial);
   const findState = (run: number) => states.find((state) => state.run === run);
-  let runs = firstRun;
+  // `resolutions` tells apart the settings of trainings that begin between the same two runs.
+  let [runs, resolutions] = [firstRun, 0];
   const checkpointer: Checkpointer = {
     everyMs,
     // Earlier versions saved no trials, so their behaviour concerns only the training.
@@ -72,8 +85,15 @@ function openSeries(
       return findState(runs);
     },
     mark() {
-      const marked = runs;
-      return () => void (runs = marked);
+      const marked = [runs, resolutions] as const;
+      return () => void ([runs, resolutions] = marked);
+    },
+    openSettings() {
+      const key = `${trial ?? ''}/${runs} ${resolutions++}`;
+      return {
+        saved: progress.settings[key],
+        keep: (record) => void (progress.settings = { ...progress.settings, [key]: record }),
+      };
     },
     peek(ahead) {
       const saved = findState(runs + ahead);
@@ -83,6 +103,7 @@ function openSeries(
     },
     begin(program, takesOver) {
       const run = takesOver ? runs - 1 : runs++;
+      if (!takesOver) resolutions = 0;
       const saved = findState(run)?.program === program ? findState(run) : undefined;
       if (saved !== undefined) onResume(saved);
       return {
@@ -92,7 +113,8 @@ function openSeries(
         keep(snapshot) {
           if (progress.isTrialOpen) return;
           progress.savedMs = nowMs();
-          ports.saveSnapshot(snapshot, { run, program, trial, trials: progress.trials });
+          const { trials, settings } = progress;
+          ports.saveSnapshot(snapshot, { run, program, trial, trials, settings });
         },
       };
     },
@@ -103,13 +125,12 @@ function openSeries(
       const key = `${trial ?? ''}/${runs} ${name}`;
       const known = progress.trials[key];
       if (known !== undefined) {
-        runs = known.runs;
+        if (known.runs !== runs) [runs, resolutions] = [known.runs, 0];
         return decodeResult(known.result) as Result;
       }
       const own = { trial: key, firstRun: firstRun + trialRunOffset };
       const result = await run(isInSeries === true ? checkpointer : openSeries(own, job));
-      if (ports.hasEndedEarly()) progress.isTrialOpen = true;
-      else progress.trials = { ...progress.trials, [key]: { runs, result: encodeResult(result) } };
+      endTrial(job, key, { runs, result: encodeResult(result) });
       return result;
     },
   };
@@ -118,6 +139,8 @@ function openSeries(
 
 export function createCheckpointer(states: readonly SharedState[], ports: Ports): Checkpointer {
   const trials = Object.fromEntries(states.flatMap((state) => Object.entries(state.trials ?? {})));
-  const progress = { trials, savedMs: ports.nowMs(), isTrialOpen: false };
+  const byAge = states.toSorted((a, b) => a.written.localeCompare(b.written));
+  const settings = byAge.at(-1)?.settings ?? {};
+  const progress = { trials, settings, savedMs: ports.nowMs(), isTrialOpen: false };
   return openSeries({ firstRun: 0 }, { states, ports, progress });
 }

@@ -15,6 +15,7 @@ import { writeFileAtomic } from '../../base/files/atomic-file.ts';
 import { parseCard } from '../../models/store/card.ts';
 import { findModel } from '../../models/registry.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
+import type { SettingsRecord } from '../../models/core/model/checkpointer.ts';
 import { unfinishedModelName } from '../guard/own-files.ts';
 import type { TrainJob } from '../job.ts';
 import { decodeSnapshot, encodeSnapshotChunks } from './snapshot-codec.ts';
@@ -29,28 +30,18 @@ export type TrialResults = Readonly<
   Record<string, { readonly runs: number; readonly result: string }>
 >;
 
-/** The header of a state file. */
+/** The header of a state file. It also has the marks of upgrade.ts. */
 export type StateHeader = {
   /** Number of the run in its job, from 0, and its program. */
   readonly run: number;
   readonly program: string;
   /** Number of partitions that the job's rows were divided into. */
   readonly partitions: number;
-  /** True if columns that occur in no row were left out. States of earlier versions include them. */
-  readonly occurring?: boolean | undefined;
-  /** True if linear models centred columns far from zero, and dml preconditioned them. States of earlier versions did not. */
-  readonly centred?: boolean | undefined;
-  /** True if the labels have their offset and scale. States of earlier versions have them as given. */
-  readonly labelScaling?: boolean | undefined;
-  /** True if the windows of lda may have more than 64 tokens for each word. Those of earlier versions do not. */
-  readonly longWindows?: boolean | undefined;
-  /** True if trees have category blocks, and defaults that change gradually with size. Those of earlier versions do not. */
-  readonly gradualTrees?: boolean | undefined;
-  /** False for the defaults of 1.0.0 and before: see `hasLegacyDefaults` and `legacyColumns`. */
-  readonly validatedDefaults?: boolean | undefined;
   /** The trial that the run belongs to; undefined for the training itself. */
   readonly trial?: string | undefined;
   readonly trials?: TrialResults;
+  /** What rules and trials have chosen so far, for each training of the job that is under way. */
+  readonly settings?: Readonly<Record<string, SettingsRecord>>;
   readonly identity: Identity;
   readonly written: string;
   /** With --fresh: the id of the launch that wrote the state. */

@@ -44,20 +44,6 @@ export type Identity = {
   readonly imports?: Hashes;
   /** Hashes of the files that options name, except --validation, which is in `data`. States of earlier versions have only the file names. */
   readonly named?: Hashes;
-  /** Sample weights were taken out of the data when it was loaded. States of earlier versions lack this. */
-  readonly weightsAtLoad?: true;
-  /** Set if inner splits follow groups, times and weights. A state without it continues with the splits that it had. */
-  readonly innerSplits?: true;
-  /** Set if columns far from zero may have offsets. A state without it continues with the columns as they are. */
-  readonly offsets?: true;
-  /** Set if columns with many categories may be used. A state without it continues with the columns that it had. */
-  readonly manyCategories?: true;
-  /** Likewise for columns with more than 2²¹ values. */
-  readonly unlimitedCounts?: true;
-  /** Set if lists of integers may be tags. A state without it continues with a column for each position. */
-  readonly integerTags?: true;
-  /** See `Schema.logicalTypes`. */
-  readonly logicalTypes?: true;
 };
 
 /** Fields that do not affect the result, such as output paths, watchers and the number of threads. */
@@ -66,20 +52,12 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'cluster',
   'data',
   'heldBack',
-  'dropsRareCategories',
-  'fewCategories',
-  'legacyColumns',
-  'legacyCounts',
-  'legacySplits',
-  'legacyTypes',
-  'legacyWeights',
   'memory',
-  'needsOrigin',
   'out',
   'fallbackOut',
-  'positionalLists',
   'profiled',
   'pushTimeoutMs',
+  'reading',
   'sending',
   'spill',
   'stalenessCap',
@@ -123,14 +101,6 @@ export function describeSettings(
   return {
     job: normalizeJson(stored) as Identity['job'],
     ...(typed && { given: typed }),
-    ...(job.options['sample-weight'] !== undefined &&
-      !job.legacyWeights && { weightsAtLoad: true }),
-    ...(!job.legacySplits && { innerSplits: true }),
-    ...(job.needsOrigin === undefined && { offsets: true }),
-    ...(job.fewCategories === undefined && { manyCategories: true }),
-    ...(!job.legacyCounts && { unlimitedCounts: true }),
-    ...(job.positionalLists === undefined && { integerTags: true }),
-    ...(!job.legacyTypes && { logicalTypes: true }),
     kernels,
   };
 }

@@ -91,21 +91,9 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
   const job = {
     ...requestedJob,
     ...(resumed?.warmStartPath !== undefined && { warmStart: resumed.warmStartPath }),
-    ...(resumed?.legacySplits && { legacySplits: true as const }),
-    ...(resumed?.legacyWeights && { legacyWeights: true as const }),
-    ...(resumed?.hasManyCategories === false && { fewCategories: true as const }),
-    ...(resumed?.states.some((state) => state.gradualTrees !== true) && {
-      dropsRareCategories: true as const,
-    }),
-    ...(resumed?.states.some((state) => state.validatedDefaults !== true) && {
-      legacyColumns: true as const,
-    }),
-    ...(resumed && { input: restoreChosenColumns(requestedJob.input, resumed.table) }),
-    ...(resumed?.hasIntegerTags === false && { positionalLists: true as const }),
-    ...(resumed?.legacyCounts && { legacyCounts: true as const }),
-    ...(resumed?.legacyTypes && { legacyTypes: true as const }),
-    ...(resumed?.hasOffsets === false && {
-      needsOrigin: 'the checkpoint was created without offsets',
+    ...(resumed && {
+      input: restoreChosenColumns(requestedJob.input, resumed.table),
+      reading: resumed.upgrade.reading,
     }),
   };
   // Library calls have no `typed` list, so every option with a value counts as given.

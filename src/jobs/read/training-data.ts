@@ -50,7 +50,7 @@ export function selectTableOptions(
 /** Keeps the wrappers of Extended JSON, or the positions in lists, if an option of the model or split names one. */
 function keepNamedColumns(
   input: TrainJob['input'],
-  { options, apart, positionalLists, legacyTypes }: TrainJob,
+  { options, apart, reading: { keepsPositions, legacyTypes } = {} }: TrainJob,
 ): TrainJob['input'] {
   const names = Object.values({ ...options, ...apart }).filter(
     (value) => typeof value === 'string',
@@ -59,7 +59,7 @@ function keepNamedColumns(
     ...input.opening,
     ...(legacyTypes && { legacyTypes }),
     ...(hasWrapperColumn(names) && { namesWrappers: true }),
-    ...((positionalLists ?? hasItemColumn(names)) && { keepsPositions: true }),
+    ...((keepsPositions ?? hasItemColumn(names)) && { keepsPositions: true }),
   };
   return { ...input, opening };
 }
@@ -96,7 +96,7 @@ export async function readTrainingData(
   request: ReadRequest,
 ): Promise<TrainingData> {
   const { job, hooks, world, from } = request;
-  const { data, test, apart } = job;
+  const { data, test, apart, reading = {} } = job;
   if (model.readsFiles === true) return { data: createFileOnlySamples(data), test: undefined };
   const tableOptions = selectTableOptions(model, job.options);
   const spillPolicy = createSpillPolicy({ ...request, model, host });
@@ -115,17 +115,12 @@ export async function readTrainingData(
     // A custom program may change values in place.
     sharesOnes: !isProgramPath(job.model),
     ...selectRowColumns(model, job.options),
-    ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
     whole: model.whole === true,
     ids: model.ids,
-    legacyColumns: job.legacyColumns,
-    legacyCounts: job.legacyCounts,
-    hasRatingIds: model.hasRatingIds === true && !job.legacyColumns,
-    manyCategories:
-      job.fewCategories !== true &&
-      model.takesManyCategories?.(job.options) &&
-      (job.dropsRareCategories ? ('recurring' as const) : true),
-    needsOrigin: job.needsOrigin ?? explainOrigin(model, job.options),
+    hasRatingIds: model.hasRatingIds === true,
+    needsOrigin: explainOrigin(model, job.options),
+    ...reading,
+    manyCategories: model.takesManyCategories?.(job.options) && (reading.manyCategories ?? true),
     ...(job.spill !== undefined && { spill: { directory: job.spill } }),
     ...(spillPolicy !== undefined && {
       spillPolicy,
@@ -139,7 +134,7 @@ export async function readTrainingData(
     async (pool) => {
       const readContext = { ...common, pool };
       const both = await readTrainAndTest(model.input, { readContext, data, test, from });
-      const validationContext = job.legacySplits
+      const validationContext = reading.ignoresValidationWeights
         ? { ...readContext, rowColumns: undefined }
         : readContext;
       return {
@@ -156,5 +151,8 @@ export async function readTrainingData(
     job.wish?.label ?? readSavedPositiveClass(from),
   );
   const timed = await addJobTimes(host, labelled, request);
-  return { ...datasets, data: { ...timed, ...(job.legacySplits && { legacySplits: true }) } };
+  return {
+    ...datasets,
+    data: { ...timed, ...(reading.ignoresValidationWeights && { legacySplits: true }) },
+  };
 }

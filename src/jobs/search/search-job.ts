@@ -186,12 +186,16 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
   const takesMany = candidates.every((candidate) =>
     model.takesManyCategories?.(applyCandidate(job, model, candidate).options),
   );
-  const reading = { needsOrigin, ...(!takesMany && { fewCategories: true as const }) };
+  const reading = {
+    ...job.reading,
+    ...(needsOrigin && { needsOrigin }),
+    ...(!takesMany && { manyCategories: false }),
+  };
   const workAlone = <T>(body: () => Promise<T>) =>
     world.size === 1 ? body() : host.workAlone!(body);
   const [loaded, checkpoint] = await collective(world, 'search data', async () => {
     const read = await workAlone(() =>
-      load({ ...applyCandidate(job, model, candidates[0]!), ...reading }),
+      load({ ...applyCandidate(job, model, candidates[0]!), reading }),
     );
     return [
       read,

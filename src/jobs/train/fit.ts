@@ -31,9 +31,15 @@ async function train(
   checkpoint: Checkpoint | undefined,
 ): Promise<TrainOutcome> {
   const { checkpointer } = checkpoint ?? session;
+  const upgraded =
+    (await checkpoint?.upgrade.upgradeRequest(
+      session,
+      { model, request },
+      checkpoint.checkpointer,
+    )) ?? request;
   const outcome = await trainFinite(model.options, request.options, () =>
     // TypeScript cannot know that the data has the kind that the model reads.
-    model.train({ ...session, checkpointer }, request as TrainRequest<never>),
+    model.train({ ...session, checkpointer }, upgraded as TrainRequest<never>),
   );
   return { ...outcome, trained: attachSchema(outcome.trained, request.data) };
 }

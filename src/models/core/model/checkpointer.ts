@@ -1,5 +1,6 @@
 // How a training saves its state, and resumes from it. src/jobs/checkpoint implements this.
 import type { Snapshot, LocalSlice } from '../../../engine/program/passes.ts';
+import type { SettingMap } from '../settings/settings.ts';
 
 /** Files with the parts of a large state. All hosts of a job save them together; each reads what it needs. */
 export type StateFiles = {
@@ -26,6 +27,9 @@ export type Trial = {
   /** Its runs count among those of the training, because stored checkpoints number them so. */
   readonly isInSeries?: boolean;
 };
+
+/** What the rules and trials of a training have chosen. `isComplete`: nothing is left to choose. */
+export type SettingsRecord = { readonly chosen: SettingMap; readonly isComplete: boolean };
 
 /** Checkpointing: saves the state of each run of a job, and supplies it when the job resumes. */
 export type Checkpointer = {
@@ -61,6 +65,11 @@ export type Checkpointer = {
   mark?(): () => void;
   /** For migrations: the state of the next run (0) or a later one, whatever its program is. */
   peek?(ahead: number): SavedRun | undefined;
+  /** Called when a training begins to choose its settings. `saved`: what it had chosen before it was interrupted. */
+  openSettings?(): {
+    readonly saved: SettingsRecord | undefined;
+    keep(record: SettingsRecord): void;
+  };
   /** Runs a trial, unless a state has its result, which must be plain data or typed arrays. */
   runTrial?<Result>(trial: Trial, run: (own: Checkpointer) => Promise<Result>): Promise<Result>;
   /**

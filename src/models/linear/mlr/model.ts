@@ -35,7 +35,6 @@ import {
   locateWeights,
 } from '../shared/predict.ts';
 import { checkMlrState } from '../stored.ts';
-import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { toSoftmaxWeights, toBinaryWeights } from './binary.ts';
 import { planSteps } from '../solvers/sgd/step-sizes.ts';
 import {
@@ -220,16 +219,15 @@ const getPenaltyFactor = ({ classes }: Samples) => (classes.length === 2 ? 2 : 1
 
 const defaultLambda = (data: Samples) => getPenaltyFactor(data) * getDefaultLambda(data);
 
-/** The default of 1.0.0, which its checkpoints keep. */
-const legacyLambda = (data: Samples) => Math.max(1e-4, 0.3 / weightOf(data));
-
 async function train(
   session: Session,
   rawRequest: RawRequest,
 ): Promise<FitResult<ClassifierFacts>> {
   const { data } = rawRequest;
-  const findDefault = session.checkpointer?.hasLegacyDefaults ? legacyLambda : defaultLambda;
-  const options = { ...rawRequest.options, lambda: rawRequest.options.lambda ?? findDefault(data) };
+  const options = {
+    ...rawRequest.options,
+    lambda: rawRequest.options.lambda ?? defaultLambda(data),
+  };
   const request: Request = { ...rawRequest, options };
   if (options.l1Ratio && (options.solver === 'sgd' || options.method === 'ascent'))
     throwConfigError(

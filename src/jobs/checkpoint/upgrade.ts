@@ -1,0 +1,93 @@
+// The one place where a checkpoint of an earlier release is told from a current one. It becomes loader options, and settings
+// or a warm start (src/models/upgrade). The rest of the job knows nothing of its age.
+//
+// A state has a mark for each change that its release had. The states of an upgraded training lack the same marks as the
+// one that it resumed, so they get the same upgrade.
+import type { Dataset } from '../../engine/dataset/dataset.ts';
+import type { Checkpointer, Session, TrainRequest } from '../../models/core/model.ts';
+import { trainingChanges } from '../../models/upgrade/upgrade.ts';
+import type { ReadingRules, TrainJob } from '../job.ts';
+import type { Trainable } from '../read/training-data.ts';
+import type { SharedState } from './checkpointer.ts';
+
+/** The changes to the reading of data, oldest first, by the keys that mark them in an identity. */
+const readingChanges = [
+  // Sample weights are taken out of the data when it is loaded.
+  'weightsAtLoad',
+  // Columns far from zero may have offsets.
+  'offsets',
+  // Columns with many categories may be used.
+  'manyCategories',
+  // Inner splits follow groups, times and weights.
+  'innerSplits',
+  // Lists of integers may be tags.
+  'integerTags',
+  // See `Schema.logicalTypes`.
+  'logicalTypes',
+  // Columns with more than 2²¹ values may be used.
+  'unlimitedCounts',
+] as const;
+
+export type Change = (typeof trainingChanges | typeof readingChanges)[number];
+
+type Marks = { readonly [Mark in Change]?: boolean };
+
+/** The changes that came after the release of a state. */
+export const listMissedChanges = (state: { readonly identity: object }): readonly Change[] => [
+  ...trainingChanges.filter((change) => (state as Marks)[change] !== true),
+  ...readingChanges.filter((change) => (state.identity as Marks)[change] !== true),
+];
+
+function upgradeReading(
+  predates: (change: Change) => boolean,
+  { options }: Pick<TrainJob, 'options'>,
+): ReadingRules {
+  const hasWeights = options['sample-weight'] !== undefined;
+  return {
+    ...(predates('weightsAtLoad') && hasWeights && { keepsWeightLayout: true }),
+    ...(predates('offsets') && { needsOrigin: 'the checkpoint was created without offsets' }),
+    ...(predates('gradualTrees') && { manyCategories: 'recurring' }),
+    ...(predates('manyCategories') && { manyCategories: false }),
+    ...(predates('innerSplits') && { ignoresValidationWeights: true }),
+    ...(predates('integerTags') && { keepsPositions: true }),
+    ...(predates('logicalTypes') && { legacyTypes: true }),
+    ...(predates('validatedDefaults') && { splitsTagsIntoWords: true, hasRatingIds: false }),
+    ...(predates('unlimitedCounts') && { distinctValuesMax: 2 ** 21 }),
+  };
+}
+
+type Training = { readonly model: Trainable; readonly request: TrainRequest<Dataset> };
+
+/** `missed`: see `listMissedChanges`; empty for a new training. */
+export function upgradeCheckpoint(
+  job: Pick<TrainJob, 'options'>,
+  { missed, states }: { missed: readonly Change[]; states: readonly SharedState[] },
+) {
+  const predates = (change: Change) => missed.includes(change);
+  const mark = (changes: readonly Change[]): Marks =>
+    Object.fromEntries(changes.filter((change) => !predates(change)).map((each) => [each, true]));
+  return {
+    reading: upgradeReading(predates, job),
+    /** The header of a new state, with its marks. */
+    addMarks: <Header extends { readonly identity: object }>(header: Header): Header => ({
+      ...header,
+      ...mark(trainingChanges),
+      identity: { ...header.identity, ...mark(readingChanges) },
+    }),
+    /** The request that continues the training. All hosts must call this, before its first run. */
+    async upgradeRequest(session: Session, training: Training, checkpointer: Checkpointer) {
+      if (missed.length === 0) return training.request;
+      const { upgradeRequest } = await import('../../models/upgrade/request.ts');
+      const old = { predates, peek: (run: number) => checkpointer.peek?.(run) };
+      const request = await upgradeRequest({ ...session, checkpointer: undefined }, training, old);
+      if (request.from === training.request.from) return request;
+      // The runs of a warm start are numbered after those of the old states.
+      const runs = states.filter(({ trial, settings }) => (trial ?? settings) === undefined);
+      old.peek(runs.at(-1)?.run ?? 0)?.announce();
+      for (let run = 0; run <= (runs.at(-1)?.run ?? -1); run++) checkpointer.begin('upgrade');
+      return request;
+    },
+  };
+}
+
+export type CheckpointUpgrade = ReturnType<typeof upgradeCheckpoint>;

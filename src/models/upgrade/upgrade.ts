@@ -1,0 +1,49 @@
+// What a model family needs to know of an old checkpoint, and what it makes of it. Only the files of this folder know how
+// earlier releases trained. src/jobs/checkpoint/upgrade.ts calls them before a training resumes.
+import type { SavedRun, Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import type { Setting } from '../core/settings/settings.ts';
+
+/** The changes to training, oldest first, by the keys that mark them in a state. The list is closed: see `storedSettings`. */
+export const trainingChanges = [
+  // Columns that occur in no row are left out.
+  'occurring',
+  // Linear models centre columns far from zero, and dml preconditions them.
+  'centred',
+  // Numeric labels have an offset and a scale.
+  'labelScaling',
+  // The windows of lda may have more than 64 tokens for each word.
+  'longWindows',
+  // Trees have category blocks, and defaults that change gradually with size.
+  'gradualTrees',
+  // The defaults of 1.1.0: other penalties, cross-validated trials, and trials in warm starts.
+  'validatedDefaults',
+  // A state has the settings that rules and trials have chosen, so later changes of defaults need no mark.
+  'storedSettings',
+] as const;
+
+/** The changes to the rows that a model gets. The identity of a state marks them. */
+type RowChange = 'weightsAtLoad' | 'innerSplits';
+
+export type OldCheckpoint = {
+  /** True if the training began before this change. */
+  predates(change: (typeof trainingChanges)[number] | RowChange): boolean;
+  /** The state of the training's n-th run, if it has one. */
+  peek(run: number): SavedRun | undefined;
+};
+
+export type Upgrade = {
+  /** They replace rules and trials, as in a replay. An option that the user has set wins. */
+  readonly settings?: Readonly<Record<string, Setting['value'] | undefined>>;
+  /** A warm start. No run then resumes from an old state. The states stay, so a later resumption gets the same upgrade. */
+  readonly from?: TrainedModel;
+};
+
+/**
+ * All hosts call it, and must get the same result. `request` is as the job has it: the labels have no offset yet. With
+ * several targets it is called again for each, whose settings apply if the target gets a model of its own.
+ */
+export type Upgrader<Data, Options> = (
+  session: Session,
+  request: TrainRequest<Data, Options>,
+  old: OldCheckpoint,
+) => Upgrade | Promise<Upgrade>;
