@@ -135,8 +135,6 @@ export type TrainJob = {
   /** Directory of the saved model that training continues from. */
   readonly warmStart?: string | undefined;
   readonly reading?: ReadingRules | undefined;
-  /** Standardise the columns of a table if their units differ: see standardize.ts. */
-  readonly alike?: true | undefined;
   /** Columns with the group and the time of each row. */
   readonly apart?: { readonly group?: string; readonly time?: string };
   /** Rows of the training data that are held out to evaluate the model; none when absent. */

@@ -6,6 +6,7 @@ import type { Model } from '../../models/core/model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
 import { listUnusedWarnings } from '../../models/core/options/unused.ts';
 import type { Trainable } from '../read/training-data.ts';
+import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { resolveDataDefaults } from './data-defaults.ts';
 import { findLeakageWarnings } from './leakage.ts';
@@ -64,38 +65,14 @@ async function selectModel<Read extends WithData>(
   });
   const { model } = chosen;
   const options = { ...listDefaults(model.options), ...chosen.options };
+  const selected = applyChoice(setup, { source: 'trial', by: 'auto', options: chosen.options });
   return {
-    ...setup,
+    ...selected,
     model,
     options,
     chosen,
     read: { ...(await readFor(model)), data: chosen.data },
   };
-}
-
-/** The first candidate, a linear model, judges the columns for all. */
-async function chooseColumnsForAuto<Read extends WithData>(
-  context: DefaultsContext<Read>,
-  { findQuickModel }: Chooser,
-  initial: TrainingSetup<Read>,
-): Promise<TrainingSetup<Read>> {
-  const model = findQuickModel(initial.read.data as Samples);
-  const { options } = initial;
-  const { chooseColumns } = await import('./columns.ts');
-  const { runTrialsOnRankZero } = await import('./hosts.ts');
-  const asQuickModel = (own: DefaultsContext<Read>): DefaultsContext<Read> => ({
-    ...own,
-    model,
-    alike: true,
-    reload: ({ table }) => own.reload({ table, options }),
-  });
-  const choose = (own: DefaultsContext<Read>, setup: TrainingSetup<Read>) =>
-    chooseColumns(asQuickModel(own), setup);
-  const quick = { ...initial, options: listDefaults(model.options) };
-  const chosen =
-    (await runTrialsOnRankZero(asQuickModel(context), quick, choose)) ??
-    (await choose(context, quick));
-  return { ...chosen, options };
 }
 
 export async function adaptToData<Read extends WithData>(
@@ -104,14 +81,6 @@ export async function adaptToData<Read extends WithData>(
 ): Promise<Adapted<Read>> {
   const { model, reload } = context;
   warnOfInput(context, initial);
-  if ('choose' in model) {
-    const setup = reload
-      ? await chooseColumnsForAuto({ ...context, reload }, model, initial)
-      : initial;
-    return selectModel(context, model, setup);
-  }
-  return {
-    ...(reload ? await resolveDataDefaults({ ...context, reload }, initial) : initial),
-    model,
-  };
+  const setup = reload ? await resolveDataDefaults({ ...context, reload }, initial) : initial;
+  return 'choose' in model ? selectModel(context, model, setup) : { ...setup, model };
 }

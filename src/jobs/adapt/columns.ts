@@ -1,6 +1,6 @@
 // Keeps a column of texts, tags or many categories, which the reader has dropped, if it clearly helps on held-out rows.
 // The integer ids of users and items are tried as categories in the same way.
-import { msg, type Message } from '../../base/message.ts';
+import { msg } from '../../base/message.ts';
 import { findUserAndItem } from '../../data/load/rating-options.ts';
 import { formatColumnArgument } from '../../data/table/names.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -13,14 +13,17 @@ import {
 import type { Arena } from '../../engine/memory/arena.ts';
 import { areSignificant, groupDuplicates } from '../../models/core/holdout/duplicate-rows.ts';
 import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
+import { muteSession } from '../../models/core/holdout/fold-model.ts';
+import { listDefaults } from '../../models/core/options/options.ts';
+import { runTrial } from '../../models/core/settings/trial.ts';
+import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { tunePenalty } from './penalty.ts';
 import { withScaling } from './standardize.ts';
 import {
   canRunTrial,
-  createTrial,
+  createScorer,
   formatGain,
-  measureGain,
   unlessRefused,
   type Losses,
   type WithData,
@@ -29,8 +32,6 @@ import {
 /** Each column takes another reading of the data. */
 const maxColumns = 4;
 const maxTrialRows = 20_000;
-/** In standard errors. Every later file must have a kept column, so chance should not decide. */
-const minGain = 2;
 
 type Candidate = ColumnRef & { readonly usableAs: Encoding };
 
@@ -68,66 +69,69 @@ function pickTrialRows(arena: Arena, data: Samples): Int32Array {
   return rows.filter((row) => seen.size < seen.add(groups[row]!).size);
 }
 
-/**
- * Returns a function that gives the losses of a candidate and of a reference with fewer columns, on the same rows. The
- * candidate's columns decide which rows are copies of each other.
- */
-function createComparison<Read extends WithData>(context: DefaultsContext<Read>) {
-  const measured = new Map<TrainingSetup<Read>, { rows: Int32Array; losses: Losses | undefined }>();
-  return async (candidate: TrainingSetup<Read>, reference: TrainingSetup<Read>) => {
-    const { arena } = context.session.host;
-    const rows = pickTrialRows(arena, candidate.read.data as Samples);
-    const trial = createTrial(context, rows, 5);
-    const measure = async (setup: TrainingSetup<Read>) => {
-      const known = measured.get(setup);
-      if (known?.rows.join() === rows.join()) return known.losses;
-      const { options, read } = await withScaling({ ...context, typed: [] }, setup);
-      // More columns may need a stronger penalty before they help.
-      const tuned = await tunePenalty(context, trial, { data: read.data as Samples, options });
-      const losses = (tuned?.best ?? tuned)?.losses;
-      measured.set(setup, { rows, losses });
-      return losses;
-    };
-    const before = await measure(reference);
-    const after = before && (await measure(candidate));
-    return after && ([after, before] as const);
+/** Returns a function that scores the columns of a setup on some rows, with the model itself or with a linear one. */
+async function createJudge<Read extends WithData>(given: DefaultsContext<Read>, data: Samples) {
+  const linear =
+    given.model.columnJudge === 'linear' &&
+    (await import('../../models/auto/model.ts')).findLinearModel(data);
+  const session = { ...muteSession(given.session), onTrial: () => undefined };
+  const context = { ...given, session, ...(linear && { model: linear, typed: [] }) };
+  const measured = new Map<Read, { rows: Int32Array; losses: Losses | undefined }>();
+  return async (setup: TrainingSetup<Read>, rows: Int32Array) => {
+    const known = measured.get(setup.read);
+    if (known?.rows.join() === rows.join()) return known.losses;
+    const own = linear ? { ...setup, options: listDefaults(linear.options) } : setup;
+    const { options, read } = await withScaling(context, own);
+    // More columns may need a stronger penalty before they help.
+    const training = { data: read.data as Samples, options };
+    const { best } = await tunePenalty(context, createScorer(context, rows, 5), training);
+    measured.set(read, { rows, losses: best?.score });
+    return best?.score;
   };
 }
 
-/** `context.model` judges the columns. */
 export async function chooseColumns<Read extends WithData>(
   context: DefaultsContext<Read>,
   initial: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
+  const { session, model, request } = context;
   const { data } = initial.read;
   // A warm start has the columns of its model.
-  if (!canRunTrial(context, data) || context.request.from !== undefined) return initial;
+  if (!canRunTrial(context, data) || request.from !== undefined) return initial;
+  // Many sparse columns would be slow in a model that makes them dense.
+  if (!model.columnJudge || model.takesManyCategories?.(initial.options) === false) return initial;
   const candidates = listCandidates(data.schema!, initial.table?.numeric ?? []);
   if (candidates.length === 0) return initial;
-  const { arena } = context.session.host;
-  const compare = createComparison(context);
-  const notes: Message[] = [];
+  const { arena } = session.host;
+  const judge = await createJudge(context, data);
   let best = initial;
   for (const { usableAs, name, at } of candidates) {
     const mark = arena.mark();
-    const table = {
-      ...best.table,
-      [usableAs]: [...(best.table?.[usableAs] ?? []), name || `${at}`],
-    };
-    const read = await unlessRefused(context.reload({ table, options: best.options }));
-    const isUsable =
-      read?.data.kind === 'samples' && read.data.rows === data.rows && !isUniqueId(read.data, at);
-    const candidate = isUsable ? { ...best, table, read } : undefined;
-    const losses = candidate && (await compare(candidate, best));
-    if (losses === undefined || !(measureGain(...losses) > minGain)) {
-      arena.release(mark);
-      continue;
+    const table = { [usableAs]: [...(best.table?.[usableAs] ?? []), name || `${at}`] };
+    const choice = { source: 'trial', by: 'columns', table } as const;
+    const extended = applyChoice(best, choice);
+    const read = await unlessRefused(context.reload(extended));
+    if (
+      read?.data.kind === 'samples' &&
+      read.data.rows === data.rows &&
+      !isUniqueId(read.data, at)
+    ) {
+      // The candidate's columns decide which rows are copies of each other.
+      const rows = pickTrialRows(arena, read.data);
+      const standings = await runTrial<TrainingSetup<Read>, Losses>(session, {
+        name: 'columns',
+        candidates: () => [best, { ...extended, read }],
+        score: (_, setup) => judge(setup, rows),
+        isCostly: () => true,
+      });
+      const [gain, column] = [formatGain(standings), formatColumnArgument({ name, at })];
+      if (gain !== undefined) {
+        const note = msg`using --${usableAs} ${column}: ${gain}; --drop ${column} excludes it`;
+        best = applyChoice(standings.best!.candidate, { ...choice, note });
+        continue;
+      }
     }
-    const column = formatColumnArgument({ name, at });
-    notes.push(
-      msg`using --${usableAs} ${column}: ${formatGain(...losses)}; --drop ${column} excludes it`,
-    );
-    best = candidate!;
+    arena.release(mark);
   }
-  return notes.length === 0 ? initial : { ...best, notes: [...(initial.notes ?? []), ...notes] };
+  return best;
 }

@@ -3,6 +3,7 @@ import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { LooseModel, Session, PenaltyScaler, TrainRequest } from '../../models/core/model.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
+import type { SettingMap } from '../../models/core/settings/settings.ts';
 import type { Message } from '../../base/message.ts';
 
 /** The settings that the defaults may change, and the data that was read with them. */
@@ -10,6 +11,8 @@ export type TrainingSetup<Read> = {
   readonly options: ModelOptions;
   readonly table: TableOptions | undefined;
   readonly read: Read;
+  /** The options and table options that rules and trials have chosen, by their names in programs. */
+  readonly settings?: SettingMap;
   /** Tell the user what was chosen, and why. */
   readonly notes?: readonly Message[];
 };
@@ -24,9 +27,7 @@ export type ClassRules = {
 export type DefaultsContext<Read> = {
   readonly session: Session;
   readonly model: LooseModel;
-  /** The result of `shouldStandardize`. If false, the user has chosen the scaling or the penalty. */
-  readonly alike: boolean;
-  /** Names of the options that the user set. */
+  /** The command-line names of the options that the user or replayed settings have fixed. */
   readonly typed: readonly string[];
   /** The request of a trial, apart from its data and options. `from` is the model of a warm start. */
   readonly request: Omit<TrainRequest<never>, 'data' | 'options'>;

@@ -35,11 +35,11 @@ export async function runTrialsOnRankZero<Read extends WithData>(
     const setup = alone && (await resolve(alone.context, { ...initial, read: alone.read }));
     arena.release(mark);
     if (!setup?.notes?.length) return null;
-    const { options, table, notes } = setup;
-    return { options, notes, ...(table !== initial.table && { table }) };
+    const { read: _, table, ...choices } = setup;
+    return { ...choices, ...(table !== initial.table && { table }) };
   });
   if (chosen === null) return undefined;
-  const { options, table = initial.table, notes } = chosen;
+  const { options, table = initial.table } = chosen;
   const read = 'table' in chosen ? await context.reload({ options, table }) : initial.read;
-  return { options, table, notes, read };
+  return { ...chosen, table, read };
 }

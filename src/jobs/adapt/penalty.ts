@@ -3,14 +3,16 @@ import { upTo } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { formatOptionFlags, type ModelOptions } from '../../models/core/options/options.ts';
+import { runTrial } from '../../models/core/settings/trial.ts';
+import { measureGain } from '../../models/core/settings/winner.ts';
+import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import {
   canRunTrial,
-  createTrial,
+  createScorer,
   formatGain,
-  measureGain,
   type Losses,
-  type Trial,
+  type Scorer,
   type WithData,
 } from './trial.ts';
 
@@ -22,26 +24,26 @@ const [stepFactor, maxSteps] = [4, 10];
 /** The steps are too coarse to gain from more. */
 const folds = 3;
 
-/** The losses of the default options, and the best change of them. Undefined if the model refuses the data. */
-export async function tunePenalty(
+/** The candidates are changes of the options; the first is empty. None has a score if the model refuses the data. */
+export const tunePenalty = (
   context: DefaultsContext<unknown>,
-  measure: Trial,
+  score: Scorer,
   { data, options }: { readonly data: Samples; readonly options: ModelOptions },
-) {
-  const losses = await measure(data, options);
-  if (losses === undefined) return undefined;
-  let best: { readonly change: ModelOptions; readonly losses: Losses } | undefined;
-  for (let step = 1; step <= maxSteps; step++) {
-    const change = scalePenalty(context, { data, options }, stepFactor ** step);
-    const tried = change && (await measure(data, { ...options, ...change }));
-    if (tried === undefined) break;
-    const gain = measureGain(tried, best?.losses ?? losses);
-    if (gain > 0) best = { change: change!, losses: tried };
-    // An error rate is too noisy to stop at its first rise.
-    else if (!(gain > -1)) break;
-  }
-  return { losses, best };
-}
+) =>
+  runTrial<ModelOptions, Losses>(context.session, {
+    name: 'penalty',
+    *candidates(standings) {
+      yield {};
+      for (let step = 1; step <= maxSteps; step++) {
+        const last = standings.scored[step - 1];
+        // An error rate is too noisy to stop at its first rise.
+        if (last === undefined || !(measureGain(last.score, standings.best!.score) > -1)) return;
+        const change = scalePenalty(context, { data, options }, stepFactor ** step);
+        if (change !== undefined) yield change;
+      }
+    },
+    score: (_, change) => score(data, { ...options, ...change }),
+  });
 
 function scalePenalty(
   { classRules, model, request, typed }: DefaultsContext<unknown>,
@@ -63,18 +65,17 @@ export async function choosePenalty<Read extends WithData>(
   context: DefaultsContext<Read>,
   setup: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
-  const {
-    options,
-    notes = [],
-    read: { data },
-  } = setup;
+  const { options, read } = setup;
+  const { data } = read;
   if (!canRunTrial(context, data) || !needsPenaltyTrial(context, data, options)) return setup;
-  const trial = createTrial(context, Int32Array.from(upTo(data.rows)), folds);
-  const { losses, best } = (await tunePenalty(context, trial, { data, options })) ?? {};
-  if (best === undefined) return setup;
-  const rounded = Object.entries(best.change).map(
+  const score = createScorer(context, Int32Array.from(upTo(data.rows)), folds);
+  const standings = await tunePenalty(context, score, { data, options });
+  const gain = formatGain(standings);
+  if (gain === undefined) return setup;
+  const change = standings.best!.candidate;
+  const rounded = Object.entries(change).map(
     ([name, value]) => [name, Number(Number(value).toPrecision(3))] as const,
   );
-  const note = msg`using ${formatOptionFlags(Object.fromEntries(rounded))}: ${formatGain(best.losses, losses!)}`;
-  return { ...setup, options: { ...options, ...best.change }, notes: [...notes, note] };
+  const note = msg`using ${formatOptionFlags(Object.fromEntries(rounded))}: ${gain}`;
+  return applyChoice(setup, { source: 'trial', by: 'penalty', options: change, note });
 }

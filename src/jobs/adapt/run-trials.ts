@@ -1,4 +1,4 @@
-// The order of the trials of a linear model or fm.
+// The order of the trials of a linear model, fm or auto.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { measureLabelScale } from '../../models/core/prepare/label-scaling.ts';
 import { chooseColumns } from './columns.ts';
@@ -7,7 +7,7 @@ import { runTrialsOnRankZero } from './hosts.ts';
 import { choosePenalty } from './penalty.ts';
 import { withScaling } from './standardize.ts';
 import type { WithData } from './trial.ts';
-import { chooseWordWeighting } from './word-weights.ts';
+import { chooseWordWeighting, keepTfIdfPenalty } from './word-weights.ts';
 
 /** A default penalty may depend on the unit of the label, so every reading of the data is given that. */
 async function addLabelScale<Read extends WithData>(
@@ -34,10 +34,8 @@ export async function runTrials<Read extends WithData>(
   const shared = await runTrialsOnRankZero(givenContext, given, runTrials);
   if (shared !== undefined) return shared;
   const [context, initial] = await addLabelScale(givenContext, given);
-  const { model } = context;
-  // A trial of many sparse columns would be slow with a model that makes them dense.
-  const triesColumns = model.triesColumns && model.takesManyCategories?.(initial.options);
-  const chosen = triesColumns ? await chooseColumns(context, initial) : initial;
-  const setup = await choosePenalty(context, await withScaling(context, chosen));
-  return model.weighsWords === true ? chooseWordWeighting(context, setup) : setup;
+  const scaled = await withScaling(context, await chooseColumns(context, initial));
+  if (context.model.weighsWords !== true) return choosePenalty(context, scaled);
+  const tuned = await choosePenalty(context, keepTfIdfPenalty(context, scaled));
+  return chooseWordWeighting(context, tuned);
 }

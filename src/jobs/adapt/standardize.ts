@@ -1,57 +1,59 @@
 // Decides whether to standardise columns. Table columns have different units: a salary is not more important than an
 // age because its numbers are larger. Tables are standardised by default, unless
 // --C, --alpha or --lambda gives a penalty in the columns' units, or --eps a radius.
+import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
-import type { Session } from '../../models/core/model.ts';
+import type { ModelOptions } from '../../models/core/options/options.ts';
 import {
   hasUniformScale,
   computeMeanAndStdDev,
   warnIfScalesDiffer,
 } from '../../models/core/parallel/moments.ts';
 import { arePixels } from '../../models/core/prepare/pixels.ts';
+import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
-import { msg } from '../../base/message.ts';
 
-/** Warns that a penalty depends on the units of the columns. */
-async function warnOfUnscaledPenalty(
-  session: Session,
-  data: Samples,
-  option: string,
-): Promise<void> {
+type Context = DefaultsContext<unknown>;
+
+/** The given option whose value is meant for unscaled columns. With an RBF kernel, the penalty is on weights of rows. */
+const findUnscaledOption = ({ typed }: Context, { kernel }: ModelOptions) =>
+  typed.find((name) => ['C', 'lambda', 'alpha', 'eps'].includes(name) && kernel !== 'rbf');
+
+/** True if no option decides the scaling. Centring would change the directions that the cosine compares. */
+export const isScalingOpen = (context: Context, options: ModelOptions): boolean =>
+  !context.typed.includes('standardize') &&
+  findUnscaledOption(context, options) === undefined &&
+  options['metric'] !== 'cosine';
+
+const hasUnits = (data: Dataset): data is Samples =>
+  data.kind === 'samples' && data.image === undefined && data.scale === 1 && !hasUniformScale(data);
+
+async function chooseStandardize(context: Context, options: ModelOptions, data: Dataset) {
+  const { session, model, request } = context;
+  const isOpen = isScalingOpen(context, options);
+  // A warm start keeps the scaling of its model.
+  const saved = request.from?.options?.['standardize'];
+  if (isOpen && typeof saved === 'boolean') return saved;
+  if (!hasUnits(data)) return false;
+  // Scaling would amplify the nearly constant pixels at the edges, which a model of distances cannot weigh down.
+  if (isOpen) return !(model.purpose === 'patterns' && (await arePixels(session, data)));
+  const option = findUnscaledOption(context, options);
+  if (option === undefined) return false;
   const remedy = msg`--${option} depends on feature scales, which --standardize equalizes`;
   warnIfScalesDiffer(session, data, { ...(await computeMeanAndStdDev(session, data)), remedy });
+  return false;
 }
 
-/** True if `alike` asks for standardisation, and the data is a table with units. */
-async function resolveStandardize(
-  { session, model, alike, typed }: DefaultsContext<unknown>,
-  data: Dataset,
-): Promise<boolean> {
-  const penalty = typed.find((name) => ['C', 'lambda', 'alpha', 'eps'].includes(name));
-  const hasUnscaledPenalty = !alike && penalty !== undefined && !typed.includes('standardize');
-  if (!alike && !hasUnscaledPenalty) return false;
-  if (data.kind !== 'samples' || data.image !== undefined || data.scale !== 1) return false;
-  if (hasUniformScale(data)) return false;
-  const { arena } = session.host;
-  const mark = arena.mark();
-  if (hasUnscaledPenalty) await warnOfUnscaledPenalty(session, data, penalty);
-  // Scaling would amplify the nearly constant pixels at the edges, which a model of distances cannot weigh down.
-  const standardize = alike && !(model.purpose === 'patterns' && (await arePixels(session, data)));
-  arena.release(mark);
-  return standardize;
-}
-
-/** Resolves the option `standardize`, if the model has it and it is off. */
+/** Resolves the option `standardize`, if the model has it and it is off by default. */
 export async function withScaling<Read extends { readonly data: Dataset }>(
-  context: DefaultsContext<Read>,
+  context: Context,
   setup: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
-  if (setup.options['standardize'] !== false || context.keepsScaling === true) return setup;
-  // A warm start keeps the scaling of its model.
-  const saved = context.request.from?.options?.['standardize'];
-  const standardize =
-    context.alike && typeof saved === 'boolean'
-      ? saved
-      : await resolveStandardize(context, setup.read.data);
-  return { ...setup, options: { ...setup.options, standardize } };
+  const isFixed = context.keepsScaling === true || context.typed.includes('standardize');
+  if (setup.options['standardize'] !== false || isFixed) return setup;
+  const { arena } = context.session.host;
+  const mark = arena.mark();
+  const standardize = await chooseStandardize(context, setup.options, setup.read.data);
+  arena.release(mark);
+  return applyChoice(setup, { source: 'rule', by: 'standardize', options: { standardize } });
 }

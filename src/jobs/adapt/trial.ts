@@ -1,4 +1,4 @@
-// Compares settings of a training by the loss of the same held-out rows. It runs on one host, with the rows in memory.
+// Scores the candidates of this stage's trials by the loss of the same held-out rows. It runs on one host, with the rows in memory.
 import { SystemError } from '../../base/errors.ts';
 import { sumBy } from '../../base/lists.ts';
 import { roundToDigits } from '../../base/decimal.ts';
@@ -13,6 +13,8 @@ import {
   resolveClassWeights,
 } from '../../models/core/prepare/class-weights.ts';
 import { balancedWeights } from '../../models/core/prepare/row-columns.ts';
+import type { Standings } from '../../models/core/settings/trial.ts';
+import type { Score } from '../../models/core/settings/winner.ts';
 import { computeRowLoss } from '../../models/metrics/losses.ts';
 import type { FoldPredictions } from '../evaluate/fold-predictions.ts';
 import { predictFolds } from '../evaluate/holdout.ts';
@@ -21,7 +23,7 @@ import type { DefaultsContext } from './data-defaults-types.ts';
 export type WithData = { readonly data: Dataset };
 
 /** The loss of each held-out row, times its share of the weight. `name`: of the loss. */
-export type Losses = { readonly name: string; readonly rows: readonly number[] };
+export type Losses = Score & { readonly name: string };
 
 /** Fewer rows tell too little. */
 const minRows = 20;
@@ -30,12 +32,13 @@ const share = 0.2;
 /** Loose stopping rules: predictions settle long before the objective converges. */
 const looseStopping = { tolerance: 1e-3, passes: undefined };
 
-/** True for a new training on a labelled table in memory. */
+/** True for a new training on a labelled table in memory, unless it replays settings. */
 export const suitsTrial = (
-  { isResumed }: DefaultsContext<unknown>,
+  { isResumed, request }: DefaultsContext<unknown>,
   data: Dataset,
 ): data is Samples =>
   isResumed !== true &&
+  request.replayed === undefined &&
   data.kind === 'samples' &&
   data.schema !== undefined &&
   (data.spill ?? data.targets) === undefined &&
@@ -89,11 +92,11 @@ function listLosses(parts: readonly FoldPredictions[], isMedian: boolean): Losse
     parts,
     ({ weights, truth }) => weights?.reduce((a, b) => a + b, 0) ?? truth.length,
   );
-  const rows = parts.flatMap((part) => {
+  const rowLosses = parts.flatMap((part) => {
     const { of } = createRowLoss(part, isMedian);
     return Array.from(part.truth, (_, i) => (of(i) * (part.weights?.[i] ?? 1)) / total);
   });
-  return { name: createRowLoss(parts[0]!, isMedian).name, rows };
+  return { name: createRowLoss(parts[0]!, isMedian).name, loss: sumBy(rowLosses), rowLosses };
 }
 
 /** Runs a part of a trial. Settings that the model or the reader refuses are no candidates. */
@@ -105,13 +108,13 @@ export const unlessRefused = <T>(attempt: Promise<T>): Promise<T | undefined> =>
   });
 
 /** Measures options on data that has the rows of the trial. Undefined if the model refuses them. */
-export type Trial = (data: Samples, options: ModelOptions) => Promise<Losses | undefined>;
+export type Scorer = (data: Samples, options: ModelOptions) => Promise<Losses | undefined>;
 
-export function createTrial(
+export function createScorer(
   context: DefaultsContext<unknown>,
   rows: Int32Array,
   folds: number,
-): Trial {
+): Scorer {
   const { session, classRules } = context;
   const { arena } = session.host;
   const count = rows.length;
@@ -136,22 +139,9 @@ export function createTrial(
   };
 }
 
-/**
- * How much lower the mean loss of `candidate` is than that of `reference`, in standard errors. The row that gains most is
- * left out: one outlier would favour any setting that ignores its column.
- */
-export function measureGain(candidate: Losses, reference: Losses): number {
-  const gains = reference.rows
-    .map((loss, i) => loss - candidate.rows[i]!)
-    .sort((a, b) => a - b)
-    .slice(0, -1);
-  const total = sumBy(gains);
-  const error = Math.sqrt(sumBy(gains, (gain) => (gain - total / gains.length) ** 2));
-  return total === 0 ? 0 : total / error;
-}
-
-/** Such as `log loss 0.21 instead of 0.56 on validation rows`. */
-export function formatGain(candidate: Losses, reference: Losses): string {
-  const [now, before] = [candidate, reference].map(({ rows }) => roundToDigits(sumBy(rows), 3));
-  return `${candidate.name} ${now} instead of ${before} on validation rows`;
+/** Such as `log loss 0.21 instead of 0.56 on validation rows`. Undefined if the first candidate has won. */
+export function formatGain({ best, scored: [first] }: Standings<unknown, Losses>) {
+  if (best?.candidate === first?.candidate) return undefined;
+  const [now, before] = [best!, first!].map(({ score }) => roundToDigits(score.loss, 3));
+  return `${best!.score.name} ${now} instead of ${before} on validation rows`;
 }

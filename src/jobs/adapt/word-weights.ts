@@ -1,16 +1,18 @@
 // Switches the words of text columns to tf-idf weights if that predicts held-out rows better than plain counts.
 import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
-import { weightOf } from '../../models/core/prepare/sample-weights.ts';
+import { sumGivenWeights, weightOf } from '../../models/core/prepare/sample-weights.ts';
 import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
+import { runTrial } from '../../models/core/settings/trial.ts';
+import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
-import type { ModelOptions } from '../../models/core/options/options.ts';
+import { isScalingOpen } from './standardize.ts';
 import {
   canRunTrial,
-  createTrial,
+  createScorer,
   formatGain,
-  measureGain,
   unlessRefused,
+  type Losses,
   type WithData,
 } from './trial.ts';
 
@@ -19,15 +21,14 @@ const [rowsMin, rowsMax] = [200, 50_000];
 /** Maximum number of rows in a trial. */
 const trialRowsMax = 4000;
 /**
- * The penalty for tf-idf, as λ × rows. It is weak because tf-idf values are small and need large weights. On held-out
- * posts of 20 Newsgroups, 0.01 gave a lower log loss than the λ used for counts.
+ * The C of tf-idf, whose values are small and need large weights. On held-out posts of 20 Newsgroups, it gave a lower log
+ * loss than the C of counts.
  */
-const penalty = 0.01;
-/** Options by which the user sets a penalty. */
-const penalties = ['lambda-ratio', 'path'];
+const tfIdfC = 100;
 
-const hasPenalty = ({ typed }: DefaultsContext<unknown>) =>
-  penalties.some((name) => typed.includes(name));
+const isPenaltyOpen = (context: DefaultsContext<unknown>, { options }: TrainingSetup<unknown>) =>
+  isScalingOpen(context, options) &&
+  !['lambda-ratio', 'path'].some((name) => context.typed.includes(name));
 
 /** True if the options do not fix the word weighting, and a single host can try both counts and tf-idf. */
 function canTryTfIdf(
@@ -35,46 +36,55 @@ function canTryTfIdf(
   { table }: TrainingSetup<unknown>,
   data: Dataset,
 ): data is Samples {
-  if (!context.alike || !canRunTrial(context, data)) return false;
-  const isDecided = (table?.tfIdf ?? context.request.from) !== undefined || hasPenalty(context);
+  if (!canRunTrial(context, data)) return false;
+  const isDecided = (table?.tfIdf ?? context.request.from) !== undefined;
   const hasWords = data.schema!.features.some(({ kind }) => kind === 'words');
   return !isDecided && hasWords && data.rows >= rowsMin && data.rows <= rowsMax;
 }
 
-/** A warm start keeps the model's tf-idf weights, and with them its penalty, unless the options set another one. */
-function keepPenalty(
+/** A warm start keeps the model's tf-idf weights, and with them its penalty. */
+export function keepTfIdfPenalty<Read extends WithData>(
   context: DefaultsContext<unknown>,
-  { options, read: { data } }: TrainingSetup<WithData>,
-): ModelOptions {
-  const lambda = context.request.from?.options?.['lambda'];
-  if (typeof lambda !== 'number' || !context.alike || data.kind !== 'samples') return options;
-  const isTfIdf = data.schema?.features.some((feature) => 'rarity' in feature) === true;
-  return isTfIdf && !hasPenalty(context) ? { ...options, lambda } : options;
+  setup: TrainingSetup<Read>,
+): TrainingSetup<Read> {
+  const { data } = setup.read;
+  const saved = context.request.from?.options ?? {};
+  const name = ['C', 'lambda'].find((key) => typeof saved[key] === 'number');
+  const isTfIdf =
+    data.kind === 'samples' && data.schema?.features.some((feature) => 'rarity' in feature);
+  if (name === undefined || isTfIdf !== true || !isPenaltyOpen(context, setup)) return setup;
+  const options = { [name]: Number(saved[name]) };
+  return applyChoice(setup, { source: 'rule', by: 'tf-idf-warm-start', options });
 }
 
-/** Returns the settings and the data, switched to tf-idf if a trial shows that this is better. */
+/** Returns the settings and the data, switched to tf-idf if a trial shows that this is better. `counts` may have a tuned C. */
 export async function chooseWordWeighting<Read extends WithData>(
   context: DefaultsContext<Read>,
   counts: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
   const { data } = counts.read;
-  if (!canTryTfIdf(context, counts, data))
-    return { ...counts, options: keepPenalty(context, counts) };
+  if (!isPenaltyOpen(context, counts) || !canTryTfIdf(context, counts, data)) return counts;
   const { arena } = context.session.host;
   const rows = pickSampleRows(arena, data, Math.min(data.rows, trialRowsMax));
-  const measure = createTrial(context, rows, 3);
-  const before = await measure(data, counts.options);
+  const score = createScorer(context, rows, 3);
+  const options = { C: (tfIdfC * weightOf(data)) / sumGivenWeights(data) };
+  const choice = { source: 'trial', by: 'tf-idf', options, table: { tfIdf: true } } as const;
+  const weighted = applyChoice(counts, choice);
   const mark = arena.mark();
-  const settings = {
-    table: { ...counts.table, tfIdf: true },
-    options: { ...counts.options, lambda: penalty / weightOf(data) },
-  };
-  const read = before && (await unlessRefused(context.reload(settings)));
-  const after = read && (await measure(read.data as Samples, settings.options));
-  if (after === undefined || !(measureGain(after, before!) > 0)) {
+  const standings = await runTrial<TrainingSetup<Read>, Losses>(context.session, {
+    name: 'tf-idf',
+    async *candidates({ scored }) {
+      yield counts;
+      const read = scored.length > 0 && (await unlessRefused(context.reload(weighted)));
+      if (read) yield { ...weighted, read };
+    },
+    score: (_, setup) => score(setup.read.data as Samples, setup.options),
+  });
+  const gain = formatGain(standings);
+  if (gain === undefined) {
     arena.release(mark);
     return counts;
   }
-  const note = msg`using TF-IDF weighting with its own regularization: ${formatGain(after, before!)}; --no-tf-idf disables it`;
-  return { ...settings, read: read!, notes: [...(counts.notes ?? []), note] };
+  const note = msg`using TF-IDF weighting with its own regularization: ${gain}; --no-tf-idf disables it`;
+  return applyChoice(standings.best!.candidate, { ...choice, note });
 }

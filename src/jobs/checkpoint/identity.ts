@@ -211,7 +211,7 @@ function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean):
     maxIter,
     tol,
     randomState,
-    // `alike` is not compared: its effect, `standardize`, is already in `options`.
+    // Earlier releases recorded `alike`, whose effect, `standardize`, is in `options`.
     alike: undefined,
     // Earlier releases recorded --memory.
     memory: undefined,

@@ -313,11 +313,14 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
   };
 }
 
+/** The first candidate, which is the quickest. It judges columns for `auto` and `fm`. */
+export const findLinearModel = (data: Samples): Candidate['model'] =>
+  listCandidates(data)[0]!.model;
+
 /** The type of auto. It has no `train`: the job trains the candidate that `choose` returns. */
 export type Chooser = Omit<Defined<Samples, typeof table>, 'train' | 'evaluate' | 'predict'> & {
   /** All hosts must call this. @throws ERR_CONFIG for several target columns */
   choose(session: Session, request: ChoiceRequest): Promise<Choice>;
-  findQuickModel(data: Samples): Candidate['model'];
 };
 
 export const auto: Chooser = {
@@ -332,6 +335,7 @@ export const auto: Chooser = {
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options: toOptionSpecs(table),
   weightRules: {},
+  columnJudge: 'linear',
   defaultPasses: 'depends on the model',
   refuseWarmStart: () =>
     "auto does not support warm start: name the saved model's type instead of auto",
@@ -339,5 +343,4 @@ export const auto: Chooser = {
   choosePartitions: (data, _, hosts) =>
     isLarge(data) ? boosting.choosePartitions!(data, listDefaults(boosting.options), hosts) : 1,
   choose,
-  findQuickModel: (data) => listCandidates(data)[0]!.model,
 };

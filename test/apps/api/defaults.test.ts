@@ -107,7 +107,7 @@ for (const [name, Class] of Object.entries(estimators)) {
 
 test('defaults: text gets TF-IDF and a matching penalty if a trial scores better', async () => {
   const options = await compareSources(Logistic as Estimator, posts);
-  assert.is(options['lambda'], 0.01 / posts.length);
+  assert.is(options['C'], 100);
   const { summary } = await new Logistic(run).fit(posts, 'y');
   assert.match(summary.notes.join('\n'), /TF-IDF.*table\.tfIdf: false disables it/);
 });

@@ -3,7 +3,6 @@
 import { throwConfigError } from '../../../base/errors.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import { adaptToData, type AdaptContext, type Adapted } from '../../../jobs/adapt/adapt.ts';
-import { shouldStandardize } from '../../../jobs/adapt/data-defaults.ts';
 import { countFreeBytes } from '../../../jobs/memory/budget.ts';
 import { fit } from '../../../jobs/train/fit.ts';
 import type { Chooser } from '../../../models/auto/model.ts';
@@ -57,7 +56,6 @@ function createAdaptContext<Read>(session: Session, source: Source<Read>): Adapt
     model,
     session,
     request,
-    alike: shouldStandardize(model, Object.fromEntries(set)),
     typed: set.map(([name]) => name),
     // The options of a loaded model include the defaults.
     given: (params.givenKeys ?? [])

@@ -8,7 +8,6 @@ import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
 import { defaultSendOptions } from '../../../engine/runtime/plan.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { formats } from '../../../data/probe/shapes.ts';
-import { shouldStandardize } from '../../../jobs/adapt/data-defaults.ts';
 import { parseDelimiter, parseEncoding } from '../../../jobs/read/file-options.ts';
 import type { InputOptions, TrainJob } from '../../../jobs/job.ts';
 import {
@@ -244,7 +243,6 @@ export async function createTrainJob(request: TrainCallOptions): Promise<TrainJo
     input: createInput(request),
     options: { ...listDefaults(specs), ...given },
     ...(specs.length > 0 && { typed: listGivenOptions(given) }),
-    ...(shouldStandardize({ options: specs }, given) && { alike: true }),
     sending: { ...defaultSendOptions, ...sending },
     ...omitUndefined({
       fallbackOut,

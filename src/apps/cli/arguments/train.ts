@@ -7,7 +7,6 @@ import { quoteForShell } from '../../../base/format.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import { parseSeconds } from '../../../base/seconds.ts';
 import { didYouMean } from '../../../base/suggest.ts';
-import { shouldStandardize } from '../../../jobs/adapt/data-defaults.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import { listSearchedValues, type SearchSpec } from '../../../jobs/search/spec.ts';
 import { readingOptions, runSettings } from '../../../models/core/options/unused.ts';
@@ -195,7 +194,6 @@ function parseModelFields({ name, model, given }: TrainArguments, set: readonly 
     ...cap,
     options: parseModelOptions(model!, given),
     byHosts: given['staleness'] === undefined,
-    ...(shouldStandardize(model!, given) && { alike: true as const }),
   };
 }
 

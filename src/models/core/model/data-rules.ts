@@ -51,8 +51,11 @@ export type DataRules<Data extends Dataset> = {
   readonly ids?: boolean;
   /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/adapt/word-weights.ts). */
   readonly weighsWords?: boolean;
-  /** True if a trial decides whether to keep a column of texts, tags or many categories (src/jobs/adapt/columns.ts). */
-  readonly triesColumns?: boolean;
+  /**
+   * Set if a trial decides whether to keep a column of texts, tags or many categories (src/jobs/adapt/columns.ts). The judge is
+   * the model itself, or a linear model, which is quicker.
+   */
+  readonly columnJudge?: 'self' | 'linear';
   /** True if the model learns from the ids of users and items. */
   readonly hasRatingIds?: boolean;
   /** See `PenaltyScaler`. */

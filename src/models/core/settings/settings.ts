@@ -4,7 +4,7 @@ import type { ModelOptions } from '../options/options.ts';
 
 /** A value of a training, and where it came from. */
 export type Setting = {
-  readonly value: ModelOptions[string] | readonly number[];
+  readonly value: ModelOptions[string] | readonly number[] | readonly string[];
   /** `default`: a constant. `replay`: the settings of another model. */
   readonly source: 'user' | 'default' | 'rule' | 'trial' | 'replay';
   /** The name of the rule or trial. */

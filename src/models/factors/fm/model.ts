@@ -107,7 +107,7 @@ export const fm = defineModel<'samples', typeof fmOptions, FmFacts>({
   unused: () => ({ tol: 'because it stops by the validation loss' }),
   takesManyCategories: () => true,
   hasRatingIds: true,
-  triesColumns: true,
+  columnJudge: 'linear',
   // Larger tables stop early. In a warm start, a penalty that suits the batch would erase what the model has learned.
   scalePenalty: ({ data, isWarmStart }, factor) =>
     data.rows >= minFmHoldoutRows || isWarmStart ? undefined : { lambda: factor * defaultLambda },

@@ -396,7 +396,7 @@ const commonDefinition = {
   countPartitions: countRowPartitions,
   choosePartitions,
   rebalancing: 'rounded' as const,
-  triesColumns: true,
+  columnJudge: 'self' as const,
   writes: (data: Samples, { loss = 'squared_error' }: LassoValues & { readonly loss?: string }) =>
     loss === 'squared_error' ? estimateColumnFileBytes(data) : 0,
   formula: [

@@ -34,7 +34,7 @@ import {
 import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
-import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
+import { createPenaltyScaler, getDefaultC, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import type { ClassifierFacts } from '../shared/facts.ts';
 
@@ -198,8 +198,8 @@ export const logistic = defineModel<
   input: 'samples',
   rebalancing: 'exact',
   weighsWords: true,
-  triesColumns: true,
-  scalePenalty: createPenaltyScaler('lambda', getDefaultLambda),
+  columnJudge: 'self',
+  scalePenalty: createPenaltyScaler('C', getDefaultC),
   defaultPasses,
   tolerance: dualityGapTolerance(defaultTolerance),
   options: logisticOptions,

@@ -50,7 +50,7 @@ import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes, solveLinear, splitWeights } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
-import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
+import { createPenaltyScaler, getDefaultC, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import type { ClassifierFacts } from '../shared/facts.ts';
 
@@ -273,8 +273,8 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
   input: 'samples',
   rebalancing: 'exact',
   weighsWords: true,
-  triesColumns: true,
-  scalePenalty: createPenaltyScaler('lambda', defaultLambda),
+  columnJudge: 'self',
+  scalePenalty: createPenaltyScaler('C', getDefaultC),
   defaultPasses: `batch ${batchPasses}, sgd ${sgdPasses}`,
   tolerance: dualityGapTolerance(defaultTolerance),
   options: mlrOptions,

@@ -7,6 +7,9 @@ import { weightOf } from '../../core/prepare/sample-weights.ts';
 /** scikit-learn's and liblinear's C = 1. */
 export const getDefaultLambda = (data: Samples): number => 1 / weightOf(data);
 
+/** The same as C: 1, unless the weights have a unit, on which the default must not depend. */
+export const getDefaultC = (data: Samples): number => 1 / (data.weights?.unit ?? 1);
+
 /** Fitting noise adds about columns / rows to the test loss. With this many rows per column, that is about 3 %. */
 export const safeRowsPerColumn = 30;
 
@@ -24,5 +27,7 @@ export const createPenaltyScaler =
   ({ data, options }, factor) => {
     if (setsPenalty(options) || data.rows >= safeRowsPerColumn * data.columns) return undefined;
     const value = findDefault(data, options);
-    return value === undefined ? undefined : { [name]: factor * value };
+    return value === undefined
+      ? undefined
+      : { [name]: name === 'C' ? value / factor : value * factor };
   };

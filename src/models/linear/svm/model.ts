@@ -36,7 +36,7 @@ import { countOutputs } from '../solvers/problem.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { scoreStride } from './scores.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
-import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
+import { createPenaltyScaler, getDefaultC, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import {
   estimateInterceptColumnBytes,
@@ -202,9 +202,9 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
     }
     return linearAxes(from);
   },
-  triesColumns: true,
-  scalePenalty: createPenaltyScaler('lambda', (data, { kernel }) =>
-    kernel === 'rbf' ? undefined : getDefaultLambda(data),
+  columnJudge: 'self',
+  scalePenalty: createPenaltyScaler('C', (data, { kernel }) =>
+    kernel === 'rbf' ? undefined : getDefaultC(data),
   ),
   perColumn: { keepsAll: ({ kernel }) => kernel !== 'linear' },
   train: addInversePenalty(trainSvm),

@@ -33,7 +33,7 @@ import type { Loss } from '../solvers/problem.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
-import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
+import { createPenaltyScaler, getDefaultC, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import {
   estimateInterceptColumnBytes,
@@ -136,12 +136,12 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
     estimateInterceptColumnBytes(estimate.data, options) +
     estimateLinearBytes(estimate, { loss: describeLoss(options), alpha: 0 }, options),
   perColumn: {},
-  triesColumns: true,
+  columnJudge: 'self',
   predictsMedian: (options) => !isSquared(resolveOptions(svrOptions, options)),
   scalePenalty: createPenaltyScaler(
-    'lambda',
+    'C',
     (data, options) =>
-      getDefaultLambda(data) /
+      getDefaultC(data) *
       (isSquared(resolveOptions(svrOptions, options)) ? 1 : estimateDeviation(data)),
   ),
   train: addIntervalSupport(addInversePenalty(train)),
