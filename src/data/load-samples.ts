@@ -37,6 +37,7 @@ export type { LoadHost, LoadOptions } from './load/session.ts';
 export type { PreviewedSize, SizePreview } from './load/size-preview.ts';
 export type { Column, ColumnBatch } from './columns/batch.ts';
 export { createBatchStore, type ColumnTable } from './columns/store.ts';
+export { findColumns } from './table/find-columns.ts';
 export { listTableFiles } from './convert/table-files.ts';
 
 const FORMATS: readonly Format[] = ['libsvm', 'csv', 'mtx', 'idx', 'images'];
@@ -233,7 +234,7 @@ async function readSamples(
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
   const { format, delimiter, header, like, compared = false, dropsFooter = compared } = options;
-  const schema = like?.schema;
+  const schema = like?.schema ?? options.template?.schema;
   if (format !== undefined) requireFormat(format, FORMATS, 'samples');
   const named = await findListedImages(session, paths, options);
   if (named !== undefined) {
@@ -250,7 +251,7 @@ async function readSamples(
     everyLine: like !== undefined && !dropsFooter,
     names: schema?.named === true ? listExpectedNames(schema) : undefined,
     scalars: schema === undefined ? listScalarColumns(options) : undefined,
-    legacyTypes: session.legacyTypes || hasLegacyTypes(schema),
+    legacyTypes: session.legacyTypes || hasLegacyTypes(like?.schema),
     isUnnamed: schema?.named === false,
     columns: schema && listValidWidths(schema),
   });

@@ -43,6 +43,7 @@ import type { HoldoutSpec, HoldoutEvaluation } from './evaluate/holdout-types.ts
 import type { JsonVersion } from '../base/compat/results.ts';
 import type { RowCounts } from '../base/row-counts.ts';
 import { formatMessage, type Message, type Wording } from '../base/message.ts';
+import type { Settings } from '../models/core/settings/settings.ts';
 
 export type InputOptions = FileFormatOptions & {
   /** CSV: name or number of the label column, or `last`. */
@@ -134,6 +135,10 @@ export type TrainJob = {
   readonly memory?: number | undefined;
   /** Directory of the saved model that training continues from. */
   readonly warmStart?: string | undefined;
+  /** Directory of the saved model whose settings the training takes. */
+  readonly settings?: string | undefined;
+  /** What the job has taken of that model, once it is read. */
+  readonly replay?: Pick<SamplesOptions, 'template'> & { readonly settings: Settings };
   readonly reading?: ReadingRules | undefined;
   /** Columns with the group and the time of each row. */
   readonly apart?: { readonly group?: string; readonly time?: string };

@@ -191,7 +191,7 @@ type Iterations = {
 /** Summary of a training run. */
 export type FitSummary = Pick<
   TrainOutcome,
-  'objective' | 'metrics' | 'converged' | 'gap' | 'clocks'
+  'objective' | 'metrics' | 'converged' | 'gap' | 'clocks' | 'settings'
 > &
   Iterations & {
     /** Notes about the data, and warnings of the training. */

@@ -56,6 +56,8 @@ import { resolveSynonyms } from './options/option-values.ts';
 export type RunOptions = FitOptions & {
   /** Not available here: `train` writes checkpoints of a program. */
   readonly checkpoint?: never;
+  /** Not available here: a program has no rules or trials, so pass its `options` again. */
+  readonly settings?: never;
   /** The path of a file, or data in memory: rows as objects, rows of numbers, ratings or texts. */
   readonly data: ProgramData;
   /** A list of labels, or the name of the label column. For rows as objects and rows of numbers. */

@@ -8,7 +8,8 @@ export type TableLocale = { readonly decimal: ',' | '.'; readonly dayFirst: bool
 /** The type of a column, and how to read its cells. These are the operations of assembly/parse/table.ts. */
 export type ColumnType =
   | { readonly kind: 'number'; readonly form: CellFormat }
-  | { readonly kind: 'date'; readonly form: CellFormat }
+  /** `parts`: those that become features, such as the weekday. Default: by the range of the dates. */
+  | { readonly kind: 'date'; readonly form: CellFormat; readonly parts?: readonly string[] }
   | { readonly kind: 'truth' }
   /** Several numbers in each cell, or several choices. */
   | { readonly kind: 'numbers'; readonly count: number; readonly form: CellFormat }

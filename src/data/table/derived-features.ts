@@ -81,13 +81,15 @@ type DateContext = {
   /** Categories become numbers, and missing cells stay NaN: see CodeColumn. */
   readonly coded: boolean;
   readonly others: readonly FeatureColumn[];
+  /** See `ColumnType`. */
+  readonly chosen: readonly string[] | undefined;
 };
 
 /** The features derived from a date: its parts, and the days since earlier date columns. */
 export function deriveDateFeatures(
   date: NumberColumn,
   column: ColumnStats,
-  { coded, others }: DateContext,
+  { coded, others, chosen }: DateContext,
 ): readonly FeatureColumn[] {
   const { form = {}, name, at } = date;
   const { least, largest, hasTimes } = computeDateRange(column, form);
@@ -98,7 +100,8 @@ export function deriveDateFeatures(
     to += featureWidth(feature);
   };
   for (const { of, values, days, rows } of parts) {
-    if (!(largest - least >= days) || column.rows < rows || (of === 'hour' && !hasTimes)) continue;
+    const isUseful = largest - least >= days && column.rows >= rows && (of !== 'hour' || hasTimes);
+    if (!(chosen?.includes(of) ?? isUseful)) continue;
     const base = { name: `${of} of ${name}`, at, to, part: { column: name, of, form } };
     if (!coded) add({ kind: 'category', ...base, categories: values });
     else if (of === 'weekday') add({ kind: 'code', ...base, categories: values });
@@ -213,7 +216,7 @@ const isParsedInTs = ({ amounts, written }: CellFormat = {}) =>
   amounts === true || written === true;
 
 /** True if a feature's cells are parsed in TypeScript, because the table kernels cannot read them. */
-const needsTexts = (feature: FeatureColumn): boolean =>
+export const needsTexts = (feature: FeatureColumn): boolean =>
   ('form' in feature && isParsedInTs(feature.form)) ||
   feature.part?.of === 'number' ||
   feature.part?.of === 'choice';

@@ -45,6 +45,12 @@ const dropColumn = (why: IgnoreReason, warnings: readonly Message[] = []) =>
 /** A categorical column with numeric values, which a second profiling pass must list. */
 const unlistedCategories = { kind: 'category', categories: undefined } as const;
 
+/** The type of a column that must be categorical. */
+export const listCategories = ({ many, dated, numbers, texts }: ColumnStats): ColumnType =>
+  many || dated || numbers > 0
+    ? unlistedCategories
+    : { kind: 'category', categories: [...texts.keys()].sort() };
+
 /** Maximum number of categories for every model. --categorical and many-categories.ts allow `limits.categoriesMax`. */
 export const DEFAULT_MAX_CATEGORIES = 1000;
 /** Minimum mean rows per value for ids, or very many values, to be categories: shops qualify, customers often do not. */
@@ -298,11 +304,7 @@ export function inferColumnType(
   if (asked === 'text') return toInference({ kind: 'words' });
   if (asked === 'tags')
     return toInference({ kind: 'words', separator: chooseTagSeparator(column) });
-  if (asked === 'categorical') {
-    const isWhole = !column.many && !column.dated && column.numbers === 0;
-    const categories = [...column.texts.keys()].sort();
-    return toInference(isWhole ? { kind: 'category', categories } : unlistedCategories);
-  }
+  if (asked === 'categorical') return toInference(listCategories(column));
   // A column that is declared numeric gets a type or an error.
   if (asked === 'numeric') return inferNumberType(column, locale, options, true)!;
   const tags = inferTags(column, options);

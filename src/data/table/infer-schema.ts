@@ -3,7 +3,7 @@ import { limits } from '../../base/limits.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
-import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
+import type { InferTargetKind, SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import { isMissingLabel } from '../missing.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
@@ -30,6 +30,7 @@ import type { CellFormat, Schema } from '../../engine/dataset/schema.ts';
 import { listSchemaColumns, checkTargets, inferTarget, countFeatureColumns } from './targets.ts';
 import { fitVocabularies, createKnownLexicon } from './vocabularies.ts';
 import { fitTableOffsets } from './offsets.ts';
+import { findTemplate } from './template.ts';
 
 /** A table's schema, and how to read this file with it. */
 export type TableSchemaPlan = {
@@ -110,7 +111,12 @@ async function inferTargets(
     kind: labels === 'number' ? ('number' as const) : ('class' as const),
     why: '',
   };
-  const hints = { locale, inferTargetKind: inferTargetKind ?? (() => fixedKind) };
+  const decide: InferTargetKind = (name, texts) => {
+    const known = findTemplate(options)?.targets?.find((target) => target.name === name);
+    if (known) return { kind: known.categories ? 'class' : 'number', why: '' };
+    return inferTargetKind?.(name, texts) ?? fixedKind;
+  };
+  const hints = { locale, inferTargetKind: decide };
   const first = countFeatureColumns(schema);
   const profiles = targets.map((at) => ({ column: columns[at]!, listed: listed[at]! }));
   return { ...schema, targets: profiles.map((one, i) => inferTarget(one, first + i, hints)) };
@@ -167,7 +173,9 @@ export async function inferSchema(
     { columns, shape: asCsvShape(first), roles: uses.roles, needsOrigin: options.needsOrigin },
   );
   const schema = await inferTargets(session, probes, inferred, featuresOnly, options);
-  const everyText = column !== undefined && uses.forcedKind(column.at) === 'categorical';
+  const everyText =
+    (column !== undefined && uses.forcedKind(column.at) === 'categorical') ||
+    options.template?.classes.some(isMissingLabel) === true;
   const label = column && planLabel(column, labels, { locale, everyText, path: first.path, table });
   const { group } = uses;
   const id = options.ids === true ? (findIdColumn(schema.leftOut, schema)?.at ?? -1) : -1;

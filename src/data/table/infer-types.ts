@@ -30,6 +30,7 @@ import { isProse } from './reasons.ts';
 import { areLongCodes, mayHaveLongCodes } from './offsets.ts';
 import { checkTimeZone } from './time-zones.ts';
 import { findIndices } from '../../base/lists.ts';
+import { openTemplate, type Template } from './template.ts';
 
 type InferredTypes = {
   /** The type of each column, by index. */
@@ -55,19 +56,22 @@ export type InferredTable = InferredTypes & {
 export const prefixWithPath = ({ path }: Probe, texts: readonly Message[]) =>
   texts.map((text) => msg`${path}: ${text}`);
 
+/** The uses of the columns, and the types that a template gives those that no option names. */
+type Uses = ColumnUses & { readonly template: Template | undefined };
+
 /** Infers the types of all columns. `allowsRowIndex`: a column that looks like a row index may be a feature. */
 function inferColumnTypes(
   columns: readonly ColumnStats[],
   probe: Probe,
   table: TableOptions &
     Pick<SamplesOptions, 'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds'>,
-  uses: ColumnUses,
+  uses: Uses,
   allowsRowIndex = false,
 ): InferredTypes {
   const shape = asCsvShape(probe);
   const locale = inferLocale(columns, table, shape);
-  const warnings = prefixWithPath(probe, shape.doubts);
-  const notes: Message[] = [];
+  const warnings = [...prefixWithPath(probe, shape.doubts), ...(uses.template?.doubts ?? [])];
+  const notes: Message[] = [...(uses.template?.notes ?? [])];
   const types = new Map<number, ColumnType>();
   const ids = table.hasRatingIds === true ? findUserAndItem(columns.map(({ name }) => name)) : [];
   for (const column of columns) {
@@ -77,12 +81,12 @@ function inferColumnTypes(
       continue;
     }
     const isNamed = shape.hasHeader && (!allowsRowIndex || isRowIdName(column.heading));
-    const inferred = inferColumnType(column, locale, {
-      ...table,
-      named: isNamed,
-      isId: ids.includes(at),
-      asked: uses.forcedKind(at),
-    });
+    const asked = uses.forcedKind(at);
+    const inferred =
+      (asked === undefined && !uses.isPredicted(at)
+        ? uses.template?.findType(column)
+        : undefined) ??
+      inferColumnType(column, locale, { ...table, named: isNamed, isId: ids.includes(at), asked });
     types.set(at, inferred.type);
     if (uses.isPredicted(at)) continue;
     warnings.push(...inferred.doubts);
@@ -100,12 +104,14 @@ function inferColumnTypes(
 /** Final type of a categorical column, once its texts are listed. `maxCategories`: the maximum number of categories. */
 function finalizeCategories(
   column: ColumnStats,
-  uses: ColumnUses,
+  uses: Uses,
   maxCategories: number,
   path: string,
 ): ColumnType {
-  const why =
-    uses.forcedKind(column.at) === 'categorical' ? undefined : classifyHighCardinality(column);
+  const isAsked = uses.forcedKind(column.at) === 'categorical';
+  // many-categories.ts counts those of a template.
+  const fixed = column.many ? 'identifier' : undefined;
+  const why = isAsked ? undefined : uses.template ? fixed : classifyHighCardinality(column);
   if (why !== undefined) return { kind: 'out', why };
   if (!column.many) return { kind: 'category', categories: [...column.texts.keys()].sort() };
   const rule = `${formatColumnName(column)} has more than ${maxCategories} categories`;
@@ -148,7 +154,12 @@ function useOnlyTextColumn(
 }
 
 /** Profiles a table. The columns that TypeScript may have to parse (`parsed`) take another pass, which lists all their texts. */
-async function profileParsedColumns(session: Session, probes: Probes, codes: readonly string[]) {
+async function profileParsedColumns(
+  session: Session,
+  probes: Probes,
+  codes: readonly string[],
+  template: Template | undefined,
+) {
   const profile = async (distinctMax: number, parsed: readonly number[]) => {
     const options = { asTexts: [], distinctMax, codes, unlimited: parsed };
     return { profiled: await profileDataRows(session, probes, options), distinctMax, parsed };
@@ -157,7 +168,8 @@ async function profileParsedColumns(session: Session, probes: Probes, codes: rea
   const { hasTags } = asCsvShape(probes[0]);
   const parsed = findIndices(
     first.profiled.columns,
-    (column) => (hasTags && column.many) || mayHaveParts(column),
+    (column) =>
+      ((hasTags || template?.isParsed(column.at) === true) && column.many) || mayHaveParts(column),
   );
   return parsed.length === 0 ? first : profile(MAX_LISTED_TEXTS, parsed);
 }
@@ -174,16 +186,19 @@ export async function inferTable(
   const table = { ...options.table, keepsPositions, splitsTagsIntoWords, hasRatingIds };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);
-  const initial = await profileParsedColumns(session, probes, codes);
+  const template = openTemplate(session, first, options);
+  const initial = await profileParsedColumns(session, probes, codes, template);
   let { profiled, distinctMax } = initial;
-  const uses = resolveColumnOptions(profiled.columns, asCsvShape(first), options);
+  const uses = { ...resolveColumnOptions(profiled.columns, asCsvShape(first), options), template };
   const { target, targets, doubt, isPredicted } = uses;
   let inferred = inferColumnTypes(profiled.columns, first, table, uses);
   // Categorical columns whose texts were not all listed take another pass.
   const unlisted = [...inferred.judged].flatMap(([at, type]) =>
     !isPredicted(at) && type.kind === 'category' && type.categories === undefined ? [at] : [],
   );
-  const long = findLongCodeColumns(profiled.columns, inferred.judged, uses, options);
+  const long = template
+    ? []
+    : findLongCodeColumns(profiled.columns, inferred.judged, uses, options);
   if (unlisted.length + long.length > 0) {
     if ((table.categorical ?? []).length > 0) distinctMax = limits.categoriesMax;
     const asTexts = [...unlisted, ...long];
@@ -198,12 +213,17 @@ export async function inferTable(
       inferred.judged.set(at, inferLongCodes(profiled.columns[at]!) ?? inferred.judged.get(at)!);
   }
   const { judged: types, locale, notes } = inferred;
-  useOnlyTextColumn(profiled.columns, types, uses);
-  const findings = { types, uses, distinctValuesMax: options.distinctValuesMax };
-  if ((options.manyCategories ?? false) !== false)
+  if (!template) useOnlyTextColumn(profiled.columns, types, uses);
+  const findings = {
+    types,
+    uses,
+    distinctValuesMax: options.distinctValuesMax,
+    fixed: template && unlisted,
+  };
+  if (template || (options.manyCategories ?? false) !== false)
     profiled = await admitManyCategories(session, probes, { ...findings, profiled, codes });
   const { columns } = profiled;
-  const features = columns.filter(({ at }) => !isPredicted(at));
+  const features = template ? [] : columns.filter(({ at }) => !isPredicted(at));
   const numbers = columns.filter(({ at }) => types.get(at)?.kind === 'number');
   const far = await warnOfSentinels(session, probes, numbers.filter(needsCodeCheck), codes);
   const warnings = [

@@ -67,17 +67,20 @@ type Findings = Pick<SamplesOptions, 'distinctValuesMax'> & {
   readonly types: Map<number, ColumnType>;
   readonly uses: ColumnUses;
   readonly codes: readonly string[];
+  /** With a template: its categorical columns. They are admitted whatever their values are, and no others. */
+  readonly fixed: readonly number[] | undefined;
 };
 
 /** Changes the type of such columns to categories. Returns the profile with their most frequent values. */
 export async function admitManyCategories(
   session: Session,
   probes: Probes,
-  { profiled, types, uses, codes, distinctValuesMax: valuesMax = Infinity }: Findings,
+  { profiled, types, uses, codes, distinctValuesMax: valuesMax = Infinity, fixed }: Findings,
 ): Promise<TableProfile> {
-  const candidates = profiled.columns.filter(
-    (column) =>
-      !uses.isPredicted(column.at) && mayHaveCategories(column, types.get(column.at), valuesMax),
+  const candidates = profiled.columns.filter((column) =>
+    fixed
+      ? fixed.includes(column.at) && types.get(column.at)?.kind === 'out'
+      : !uses.isPredicted(column.at) && mayHaveCategories(column, types.get(column.at), valuesMax),
   );
   if (candidates.length === 0) return profiled;
   // Repeated headers are missing from the profile, but not from the counts of another pass.
@@ -88,7 +91,7 @@ export async function admitManyCategories(
   const admitted = new Set(candidates);
   const columns = profiled.columns.map((column) => {
     const counted = { ...column, ...frequent?.get(column.at), many: false, dated: false };
-    if (!admitted.has(column) || !hasRecurringValues(counted)) return column;
+    if (!admitted.has(column) || !(fixed ?? hasRecurringValues(counted))) return column;
     types.set(column.at, { kind: 'category', categories: [...counted.texts.keys()].sort() });
     return counted;
   });

@@ -14,6 +14,7 @@ import { toColumnRef, type FeatureColumn, type Schema } from '../../engine/datas
 import type { TableSchemaPlan } from './infer-schema.ts';
 import { findTargetFields } from './targets.ts';
 import type { Preprocessing } from '../preprocessing.ts';
+import { findTemplate } from './template.ts';
 
 /** Index of the column that --label names; undefined if it names none. @throws ERR_CONFIG */
 const findNamedLabel = (shape: CsvShape, { label = 'last' }: SamplesOptions) =>
@@ -115,6 +116,9 @@ export function findPlainFields(probe: Probe, options: SamplesOptions): PlainFie
   const found = schema
     ? findPredictionFields(probe, schema, options)
     : findTrainingFields(shape, options);
+  const template = findTemplate(options);
+  const fitted = template && findPredictionFields(probe, template, options);
+  if (template && fitted?.features.join() !== found?.features.join()) return undefined;
   return shape.texts.every((field) => field === found?.label) ? found : undefined;
 }
 

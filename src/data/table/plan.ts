@@ -154,8 +154,8 @@ function createFeatures(
     return createPartFeatures(column, type, to, coded);
   }
   const feature = createFeature(column, type, to, encoding);
-  if (feature.kind !== 'date') return [feature];
-  return [feature, ...deriveDateFeatures(feature, column, { coded, others })];
+  if (feature.kind !== 'date' || type.kind !== 'date') return [feature];
+  return [feature, ...deriveDateFeatures(feature, column, { coded, others, chosen: type.parts })];
 }
 
 /** True for an item of a list, such as `x.3`, that is missing more often than the first item. */

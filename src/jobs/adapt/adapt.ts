@@ -2,7 +2,7 @@
 // a program's data take this same way, so that a table gives one model from any source.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Choice, Chooser } from '../../models/auto/model.ts';
-import type { Model } from '../../models/core/model.ts';
+import type { Model, TrialReport } from '../../models/core/model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
 import { listUnusedWarnings } from '../../models/core/options/unused.ts';
 import type { Trainable } from '../read/training-data.ts';
@@ -12,6 +12,7 @@ import { resolveDataDefaults } from './data-defaults.ts';
 import { findLeakageWarnings } from './leakage.ts';
 import type { WithData } from './trial.ts';
 import type { Message } from '../../base/message.ts';
+import { describeWinner } from './collect-settings.ts';
 
 export type AdaptContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'> & {
   readonly model: Trainable | Chooser;
@@ -28,6 +29,7 @@ export type AdaptContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'>
 export type Adapted<Read> = TrainingSetup<Read> & {
   readonly model: Trainable;
   readonly chosen?: Choice;
+  readonly trials: readonly TrialReport[];
 };
 
 function warnOfInput<Read extends WithData>(
@@ -46,7 +48,7 @@ async function selectModel<Read extends WithData>(
   { session, request, readCoded }: AdaptContext<Read>,
   { choose }: Chooser,
   setup: TrainingSetup<Read>,
-): Promise<Adapted<Read>> {
+): Promise<Omit<Adapted<Read>, 'trials'>> {
   const data = setup.read.data as Samples;
   const readings = new Map<string, Promise<Read>>();
   const readFor = (model: Model<Samples>) => {
@@ -71,16 +73,21 @@ async function selectModel<Read extends WithData>(
     model,
     options,
     chosen,
+    settings: { ...setup.settings, ...describeWinner('auto', chosen.options) },
     read: { ...(await readFor(model)), data: chosen.data },
   };
 }
 
 export async function adaptToData<Read extends WithData>(
-  context: AdaptContext<Read>,
+  outer: AdaptContext<Read>,
   initial: TrainingSetup<Read>,
 ): Promise<Adapted<Read>> {
+  const trials: TrialReport[] = [];
+  const onTrial = (trial: TrialReport) => void trials.push(trial);
+  const context = { ...outer, session: { ...outer.session, onTrial } };
   const { model, reload } = context;
   warnOfInput(context, initial);
   const setup = reload ? await resolveDataDefaults({ ...context, reload }, initial) : initial;
-  return 'choose' in model ? selectModel(context, model, setup) : { ...setup, model };
+  const chosen = 'choose' in model ? await selectModel(context, model, setup) : { ...setup, model };
+  return { ...chosen, trials };
 }

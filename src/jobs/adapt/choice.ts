@@ -3,6 +3,7 @@ import type { Message } from '../../base/message.ts';
 import { camelCase, type ModelOptions } from '../../models/core/options/options.ts';
 import type { Setting } from '../../models/core/settings/settings.ts';
 import type { TrainingSetup } from './data-defaults-types.ts';
+import { toOptionText } from '../../base/option-text.ts';
 
 type Choice = Omit<Setting, 'value'> & {
   readonly options?: ModelOptions;
@@ -15,7 +16,7 @@ export function applyChoice<Read>(
   { options, table, note, ...source }: Choice,
 ): TrainingSetup<Read> {
   const chosen = Object.entries({ ...options, ...table }).map(
-    ([name, value]) => [camelCase(name), { value, ...source }] as const,
+    ([name, value]) => [camelCase(name), { value: toOptionText(value), ...source }] as const,
   );
   return {
     ...setup,

@@ -3,8 +3,8 @@ import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { LooseModel, Session, PenaltyScaler, TrainRequest } from '../../models/core/model.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
-import type { SettingMap } from '../../models/core/settings/settings.ts';
 import type { Message } from '../../base/message.ts';
+import type { SettingMap } from '../../models/core/settings/settings.ts';
 
 /** The settings that the defaults may change, and the data that was read with them. */
 export type TrainingSetup<Read> = {

@@ -3,7 +3,7 @@ import { SystemError } from '../../base/errors.ts';
 import { singleHostWorld } from '../../base/world.ts';
 import { adaptPolicyToHosts } from '../../engine/parameter-server/freshness.ts';
 import type { LooseModel, Session, TrainRequest } from '../../models/core/model.ts';
-import { listDefaults } from '../../models/core/options/options.ts';
+import { kebabCase, listDefaults } from '../../models/core/options/options.ts';
 import type { AdaptContext } from '../adapt/adapt.ts';
 import type { DefaultsContext, TrainingSetup } from '../adapt/data-defaults-types.ts';
 import { createSession } from '../host/job-host.ts';
@@ -31,7 +31,8 @@ export function createTrainingRequest(
   const policy = isLoose ? { ...loose, staleness: capped } : requested;
   const { stalenessCap } = job;
   const run = { options, policy, stalenessCap, partitions, passes, tolerance, seed, audit };
-  return { ...datasets, ...run, ...(from && { from }) } as unknown as TrainRequest<never>;
+  const replayed = job.replay?.settings;
+  return { ...datasets, ...run, replayed, ...(from && { from }) } as unknown as TrainRequest<never>;
 }
 
 /** The job with the model and the settings that the data has decided. */
@@ -82,7 +83,10 @@ export function createAdaptContext(training: Training, read: TrainingData) {
     session,
     model,
     request: { ...createTrainingRequest(training, { ...read, from }), test: undefined },
-    typed: job.typed ?? Object.keys(job.options),
+    typed: [
+      ...(job.typed ?? Object.keys(job.options)),
+      ...Object.keys(job.replay?.settings.options ?? {}).map(kebabCase),
+    ],
     given: job.typed ?? [],
     warnOfUnused: session.warn,
     ...(world.size > 1 && { readAlone }),

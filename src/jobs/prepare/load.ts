@@ -36,6 +36,7 @@ import {
 } from '../evaluate/holdout-evaluation.ts';
 import { countDataPartitions, measureData } from '../../models/core/parallel/partition-count.ts';
 import { createReadHooks, readUnlessAlone } from '../read/first-read.ts';
+import { applyReplay, flattenInput, listUserNames, readReplaySource } from './replay-job.ts';
 
 async function resolveModel(name: string): Promise<Trainable | Chooser> {
   if (name === 'auto') return (await import('../../models/auto/model.ts')).auto;
@@ -177,12 +178,18 @@ async function prepareJob(
   if (resumed) folders.push(resumed);
   const continued = applyResumeInfo(requestedJob, resumed);
   const world = resumed?.world ?? explicitWorld ?? joined;
+  const source =
+    continued.settings === undefined
+      ? undefined
+      : await readReplaySource(continued.settings, world, hooks);
   const { model, job: located } = await collective(world, 'model', async (comm) => {
-    const resolved = await resolveModel(continued.model);
-    folders.push(...(await reserveFolders(continued, world)));
+    const isReplayedAuto = source !== undefined && continued.model === 'auto';
+    const resolved = await resolveModel(isReplayedAuto ? source.model : continued.model);
+    const settled = source ? applyReplay(continued, resolved, source) : continued;
+    folders.push(...(await reserveFolders(settled, world)));
     return {
       model: resolved,
-      job: await resolveSplitFolder(continued, { model: resolved, world, comm, hooks }),
+      job: await resolveSplitFolder(settled, { model: resolved, world, comm, hooks }),
     };
   });
   await checkSpill(located, model);
@@ -192,7 +199,7 @@ async function prepareJob(
   const { onEvent } = filterHooks(world, hooks);
   const from = await openWarmStart(job, model, { world, arena: host.arena, onEvent });
   checkHoldoutAllowed(job.heldBack, from);
-  return { job, resumed, world, model, from };
+  return { job, resumed, world, model, from, userNames: listUserNames(requestedJob) };
 }
 
 type PreparedJob = Awaited<ReturnType<typeof prepareJob>>;
@@ -201,7 +208,7 @@ type PreparedJob = Awaited<ReturnType<typeof prepareJob>>;
 async function finishLoading(
   host: JobHost,
   { hooks: allHooks, startMs }: LoadRequest,
-  { job, resumed, world, model, from }: PreparedJob,
+  { job, resumed, world, model, from, userNames }: PreparedJob,
   read: TrainingData,
 ): Promise<LoadedTraining> {
   const hooks = filterHooks(world, allHooks);
@@ -240,6 +247,8 @@ async function finishLoading(
     givenJob: job,
     job: updateJob(job, { ...adapted, model: chosen?.model.name ?? job.model }),
     model: adapted.model,
+    sources: { userNames, input: flattenInput(job), adapted: adapted.settings ?? {} },
+    trials: adapted.trials,
     // The trials of auto count as training.
     ...(chosen ? { chosen, loadedMs: readMs } : { loadedMs: performance.now() }),
   };

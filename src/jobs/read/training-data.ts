@@ -117,6 +117,7 @@ export async function readTrainingData(
     ...selectRowColumns(model, job.options),
     whole: model.whole === true,
     ids: model.ids,
+    template: job.replay?.template,
     hasRatingIds: model.hasRatingIds === true,
     needsOrigin: explainOrigin(model, job.options),
     ...reading,

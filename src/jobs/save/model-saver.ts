@@ -40,7 +40,7 @@ export type ModelSaver = {
 /** Metadata about the training, for the model card. */
 export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
   const { objective, metrics, converged, gap, tolerance, clocks, passes, policy } = scored;
-  const { stoppedEarly, test } = scored;
+  const { stoppedEarly, test, settings } = scored;
   return {
     data: job.data,
     objective,
@@ -53,6 +53,7 @@ export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
     seed: job.seed,
     threads: scored.workers,
     ...policy,
+    settings,
     ...(stoppedEarly !== undefined && { stoppedEarly }),
     ...(stoppedEarly === undefined &&
       job.launch?.isKubernetesJob && { kubernetesJob: job.launch.id }),

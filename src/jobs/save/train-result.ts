@@ -4,7 +4,7 @@ import { broadcast } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { Choice } from '../../models/auto/model.ts';
-import type { TrainedModel } from '../../models/core/model.ts';
+import type { TrainedModel, TrialReport } from '../../models/core/model.ts';
 import { isShardedModel } from '../../models/store/windows.ts';
 import type { Host, JobHost } from '../../engine/supervisor/host.ts';
 import { toPortableJob } from '../read/job-files.ts';
@@ -15,6 +15,7 @@ import { summarizeData } from '../read/data-summary.ts';
 import type { Trainable } from '../read/training-data.ts';
 import type { ModelSaver } from './model-saver.ts';
 import { pickRowCounts } from '../../base/row-counts.ts';
+import type { SettingSources } from '../adapt/collect-settings.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -38,6 +39,8 @@ export type LoadedTraining = {
   readonly from: TrainedModel | undefined;
   /** Set for `train auto`. `job` and `model` are then the ones that `auto` chose. */
   readonly chosen?: Choice;
+  readonly sources: SettingSources;
+  readonly trials: readonly TrialReport[];
   readonly startMs: number;
   readonly loadedMs: number;
   /** See `Session.runProgram`. */

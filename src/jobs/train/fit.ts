@@ -3,19 +3,23 @@
 //
 //     open the checkpoint ──▶ train ──▶ evaluate ──▶ save ──▶ remove the checkpoint
 import type { Dataset } from '../../engine/dataset/dataset.ts';
-import type { Session, TrainOutcome, TrainRequest } from '../../models/core/model.ts';
+import type { Session, TrainOutcome, TrainRequest, TrialReport } from '../../models/core/model.ts';
 import { attachSchema } from '../../models/core/save/attach-schema.ts';
 import { trainFinite } from '../../models/core/train/finite.ts';
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
 import type { PlannedTraining } from '../memory/estimate.ts';
 import { explainMemoryFailure } from '../memory/shortfall.ts';
 import type { Trainable } from '../read/training-data.ts';
+import { collectSettings, type SettingSources } from '../adapt/collect-settings.ts';
 
 /** A training, and what its source does at each stage. */
 export type Fit<Evaluated, Result> = Pick<PlannedTraining, 'job' | 'world'> & {
   readonly session: Session;
   readonly model: Trainable;
   readonly request: TrainRequest<Dataset>;
+  readonly sources: SettingSources;
+  /** The trials that have run before the training. */
+  readonly trials: readonly TrialReport[];
   /** Undefined for a training without checkpoints. */
   openCheckpoint(): Promise<Checkpoint | undefined>;
   /** Runs the training, to report on it meanwhile. */
@@ -27,7 +31,7 @@ export type Fit<Evaluated, Result> = Pick<PlannedTraining, 'job' | 'world'> & {
 
 /** @throws ERR_NOT_FINITE if the training diverges */
 async function train(
-  { session, model, request }: Fit<unknown, unknown>,
+  { session, model, request, sources, trials: earlier }: Fit<unknown, unknown>,
   checkpoint: Checkpoint | undefined,
 ): Promise<TrainOutcome> {
   const { checkpointer } = checkpoint ?? session;
@@ -37,11 +41,14 @@ async function train(
       { model, request },
       checkpoint.checkpointer,
     )) ?? request;
+  const trials = [...earlier];
+  const onTrial = (trial: TrialReport) => void trials.push(trial);
   const outcome = await trainFinite(model.options, request.options, () =>
     // TypeScript cannot know that the data has the kind that the model reads.
-    model.train({ ...session, checkpointer }, upgraded as TrainRequest<never>),
+    model.train({ ...session, checkpointer, onTrial }, upgraded as TrainRequest<never>),
   );
-  return { ...outcome, trained: attachSchema(outcome.trained, request.data) };
+  const settings = collectSettings(upgraded, outcome, sources);
+  return { ...outcome, settings, trials, trained: attachSchema(outcome.trained, request.data) };
 }
 
 export async function fit<Evaluated, Result>(source: Fit<Evaluated, Result>): Promise<Result> {

@@ -146,6 +146,8 @@ function describeFit(loaded: LoadedTraining, requestedJob: TrainJob) {
   return {
     job,
     model,
+    sources: loaded.sources,
+    trials: loaded.trials,
     session: { ...session, arrived, runProgram: loaded.runProgram },
     request: evaluatesHere ? { ...request, test: undefined } : request,
     async watch(train: () => Promise<TrainOutcome>) {

@@ -60,7 +60,14 @@ export const findLoadSpec = (type: unknown): ClassLoadSpec | undefined =>
   (type as { readonly loading?: ClassLoadSpec } | undefined)?.loading;
 
 /** Options that belong to one call. A fitted model that kept them would keep earlier models and closures alive. */
-const transientOptions = new Set(['warmStart', 'checkpoint', 'signal', 'onProgress', 'onMessage']);
+const transientOptions = new Set([
+  'warmStart',
+  'settings',
+  'checkpoint',
+  'signal',
+  'onProgress',
+  'onMessage',
+]);
 
 const omitTransient = (params: object) =>
   Object.fromEntries(Object.entries(params).filter(([name]) => !transientOptions.has(name)));

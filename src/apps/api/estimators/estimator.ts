@@ -47,6 +47,8 @@ export type CommonOptions = {
   readonly staleness?: number;
   /** A fitted or loaded model of the same kind, from which training continues. */
   readonly warmStart?: FittedModel;
+  /** A fitted or loaded model of the same kind, whose task, column types and hyperparameters are used without any tuning. */
+  readonly settings?: FittedModel;
   /** A directory in which `fit` saves its state periodically. The same fit resumes from it after an interruption. */
   readonly checkpoint?: string | CheckpointOptions;
   /** Overrides the inferred column types, and selects the feature columns. */
@@ -99,6 +101,7 @@ export const fitOptionKeys: OptionKeys<CommonOptions> = {
   consistency: true,
   staleness: true,
   warmStart: true,
+  settings: true,
   checkpoint: checkpointKeys,
   table: tableOptionKeys,
   copy: 'boolean',

@@ -19,7 +19,7 @@ import type { LoadedInput } from '../inputs/input-types.ts';
 import { resolveCheckpoint } from '../options/checkpoint.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import { warnOnce } from '../options/resolve-options.ts';
-import type { FitOptions } from './estimator.ts';
+import type { ResolvedParams } from '../options/replay.ts';
 
 type Loaded = { readonly data: Dataset; readonly read?: LoadedInput['read'] | undefined };
 
@@ -34,7 +34,7 @@ type Additions = {
 type Source<Read> = Pick<AdaptContext<Read>, 'reload' | 'readCoded' | 'classRules'> & {
   readonly model: AnyModel | Model<never> | Chooser;
   /** The options of the call. `givenKeys`: those that the caller has set; a class may have added others. */
-  readonly params: FitOptions & { readonly givenKeys?: readonly string[] };
+  readonly params: ResolvedParams & { readonly givenKeys?: readonly string[] };
   /** The options of the model, with its defaults. */
   readonly options: ModelOptions;
   readonly loaded: Read;
@@ -98,6 +98,12 @@ export async function fitInMemory<Read extends Loaded>(
     session,
     model,
     request,
+    sources: {
+      userNames: [...(params.userNames ?? Object.keys(params)), ...Object.keys(params.table ?? {})],
+      input: { ...params, ...params.table },
+      adapted: adapted.settings ?? {},
+    },
+    trials: adapted.trials,
     job: { data: [], options: request.options, memory: params.memory },
     world: session.world,
     openCheckpoint: async () => resumed?.open(),

@@ -20,8 +20,8 @@ import {
   prepareThreshold,
 } from '../../../jobs/adapt/positive-class.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
-import { resolveModelOptions, withDefaults, type FitOptions } from './estimator.ts';
-import { findWarmStart, createTrainRequest, type Fitted } from '../fitted/fitted.ts';
+import { resolveModelOptions, withDefaults } from './estimator.ts';
+import { findFitted, findWarmStart, createTrainRequest, type Fitted } from '../fitted/fitted.ts';
 import { withCachedInput } from '../inputs/input-cache.ts';
 import type { InputData, LoadedInput } from '../inputs/input-data.ts';
 import { tableName } from '../tables/load-table.ts';
@@ -39,6 +39,7 @@ import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { captureInput } from '../inputs/capture-input.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
 import { muteSession } from '../../../models/core/holdout/fold-model.ts';
+import { applyReplay, type ResolvedParams } from '../options/replay.ts';
 
 /** A model, with what an estimator class decides only when it has the data. */
 export type Learner = Defined<Samples, OptionTable> & {
@@ -51,7 +52,7 @@ export type Learner = Defined<Samples, OptionTable> & {
 };
 
 /** The options of an estimator, with what no option table can hold. */
-export type ClassFitOptions = FitOptions &
+export type ClassFitOptions = ResolvedParams &
   WeightOptions &
   ClassRules & {
     /** All labels, if the rows may lack some. */
@@ -75,7 +76,7 @@ function selectVariant(
   data: Samples,
 ) {
   const given = Object.keys(toModelOptions(learner.table, fit));
-  const model = (learner as Partial<Learner>).selectVariant?.(data, given);
+  const model = fit.replay ? undefined : (learner as Partial<Learner>).selectVariant?.(data, given);
   if (model === undefined) return { model: learner, options };
   const own = Object.entries(options).filter(([name]) => camelCase(name) in model.table);
   return { model, options: withDefaults(model.options, Object.fromEntries(own)) };
@@ -174,25 +175,17 @@ function moveWeightList(fit: ClassFitOptions, input: FitInput): [ClassFitOptions
   return [others, { ...input, roles: { ...input.roles, sampleWeight } }];
 }
 
-/** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
-export async function fitRows(
-  learner: Learner | Chooser,
-  params: ClassFitOptions,
-  fitInput: FitInput,
-  labels: Labelling,
-): Promise<Fitted> {
-  const [fit, { validation: given, roles, ...input }] = moveWeightList(params, fitInput);
-  const { variants, matrixDefaults } = learner as Partial<Learner>;
-  const model = variants?.find(({ name }) => findWarmStart(fit, name)) ?? learner;
-  const validation =
-    given && checkTakesValidation(model, fit) ? captureInput(given, fit) : undefined;
-  const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
-  const options = resolveModelOptions(model, {
-    ...(matrixDefaults && isMatrix(input.X) && matrixDefaults),
-    ...inheritScaling(saved),
-    ...fit,
-    ...toColumnOptions(roles),
-  });
+type Training = Pick<FitCall, 'fit' | 'labels'> & {
+  readonly options: ModelOptions;
+  readonly saved: Fitted | undefined;
+};
+
+/** The options for loading the rows, and the weights, groups and times that are no columns of them. */
+function planLoading(
+  model: Learner | Chooser,
+  { fit, options, saved, labels }: Training,
+  { roles, ...input }: InputData & { readonly roles: FitInput['roles'] },
+) {
   const { values, time, columns } = resolveRoles(model, options, {
     ...roles,
     X: input.X,
@@ -203,6 +196,7 @@ export async function fitRows(
     ...(saved && { like: extractPreprocessing('samples', saved), extend: true, compared: true }),
     labels,
     table: fit.table ?? undefined,
+    template: fit.replay?.template,
     namesWrappers: hasWrapperColumn([...Object.values(options), columns.group, time].map(String)),
     coded: model.coded,
     sharesOnes: true,
@@ -215,13 +209,48 @@ export async function fitRows(
       (await importSpillRules()).createFitSpillPolicy(session, spilling),
     ...(Array.isArray(input.targets) && { several: input.targets as readonly string[] }),
   };
+  return { values, loadOptions };
+}
+
+/** The models whose settings a class can replay. For `auto`, that is whichever has won. */
+function listReplayable(learner: Learner | Chooser, { settings }: ClassFitOptions) {
+  if (!('choose' in learner)) return learner.variants ?? [learner];
+  const winner = settings && findFitted(settings)?.code;
+  return [(winner ?? learner) as unknown as Learner];
+}
+
+/** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
+export async function fitRows(
+  learner: Learner | Chooser,
+  params: ClassFitOptions,
+  fitInput: FitInput,
+  labels: Labelling,
+): Promise<Fitted> {
+  const { variants, matrixDefaults } = learner as Partial<Learner>;
+  const replay = applyReplay(params, listReplayable(learner, params), labels);
+  const [fit, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
+  const model = replay.model ?? variants?.find(({ name }) => findWarmStart(fit, name)) ?? learner;
+  const validation =
+    given && checkTakesValidation(model, fit) ? captureInput(given, fit) : undefined;
+  const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
+  const options = resolveModelOptions(model, {
+    ...(matrixDefaults && isMatrix(input.X) && matrixDefaults),
+    ...inheritScaling(saved),
+    ...fit,
+    ...toColumnOptions(roles),
+  });
+  const { values, loadOptions } = planLoading(
+    model,
+    { fit, options, saved, labels },
+    { ...input, roles },
+  );
   const call = { job: 'fit', options: fit } as const;
   return withCachedInput(call, { ...input, values }, loadOptions, async (session, read, reload) => {
     if (saved && fit.classes) placeClasses(read.data.classes, fit.classes);
     const declared = saved ? undefined : fit.classes;
     const loaded = declared ? declareClasses(session.host.arena, read, declared) : read;
     const { data, classes } = loaded;
-    if (!saved && !declared && labels === 'class') checkTask(model, data);
+    if (!saved && !declared && !fit.replay && labels === 'class') checkTask(model, data);
     const request = createTrainRequest(session.host, fit);
     const fitted = await fitInMemory<LoadedInput>(session, {
       ...selectVariant(model, fit, options, data),

@@ -48,6 +48,7 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { cachePerModel, countIterations } from '../fitted/attributes.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
+import { applyReplay } from '../options/replay.ts';
 
 /** Options of `LatentDirichletAllocation`. */
 export type LatentDirichletAllocationOptions = Omit<CommonOptions, 'table' | 'tol'> &
@@ -204,9 +205,10 @@ declareNoOptions(TopicModel, ['transform', 'score', 'perplexity', 'save']);
 
 /** @throws ERR_CONFIG for documents that are neither strings nor word counts, ERR_DATA for texts without words */
 async function fitLda(
-  fit: LatentDirichletAllocationOptions,
+  params: LatentDirichletAllocationOptions,
   texts: Documents,
 ): Promise<TopicModel> {
+  const fit = applyReplay(params, [lda]).params;
   const { stopWords, minDf, maxDf, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
   const words = { stopWords, minDf, maxDf, minLength, phrases };

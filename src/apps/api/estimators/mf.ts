@@ -74,6 +74,7 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
 import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
+import { applyReplay } from '../options/replay.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
@@ -332,9 +333,10 @@ function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
 
 /** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
 async function fitMf(
-  params: MatrixFactorizationOptions,
+  given: MatrixFactorizationOptions,
   ratings: Ratable,
 ): Promise<MatrixFactorizationModel> {
+  const { params } = applyReplay(given, [mf]);
   const options = resolveModelOptions(mf, params);
   const arrays = await readRatings(ratings, { ...params, withRatings: true });
   checkLengths(arrays);

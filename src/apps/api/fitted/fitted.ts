@@ -39,6 +39,7 @@ import { warnOnce } from '../options/resolve-options.ts';
 import type { LoadedSamples } from '../../../data/load/sample-options.ts';
 import { toPublicResult, type FitSummary } from '../results.ts';
 import { resultShapes, translateResult } from '../../../base/compat/results.ts';
+import type { TrainJob } from '../../../jobs/job.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -46,7 +47,7 @@ export type { FitSummary };
 
 type StoredSummary = Pick<
   TrainOutcome,
-  'objective' | 'metrics' | 'converged' | 'gap' | 'tolerance' | 'passes' | 'clocks'
+  'objective' | 'metrics' | 'converged' | 'gap' | 'tolerance' | 'passes' | 'clocks' | 'settings'
 >;
 
 /** Undefined for a custom program, whose name may be that of a built-in model. */
@@ -54,13 +55,23 @@ const findBuiltInName = ({ model, facts }: Pick<Fitted, 'model' | 'facts'>): str
   'program' in facts ? undefined : model;
 
 const createSummary = (
-  { objective, metrics, converged, gap, tolerance, passes, clocks }: StoredSummary,
+  { objective, metrics, converged, gap, tolerance, passes, clocks, settings }: StoredSummary,
   notes: readonly string[],
   trained: Pick<Fitted, 'model' | 'facts'>,
 ): FitSummary =>
   toPublicResult(
     'summary',
-    { objective, metrics, converged, gap, tolerance, passes, clocks, notes },
+    {
+      objective,
+      metrics,
+      converged,
+      gap,
+      tolerance,
+      passes,
+      clocks,
+      notes,
+      ...(settings && { settings }),
+    },
     findBuiltInName(trained),
   );
 
@@ -267,7 +278,7 @@ function copyWarmStart(
 /** The part of a train request that comes from FitOptions. */
 export function createTrainRequest(
   host: JobHost,
-  options: FitOptions,
+  options: FitOptions & Pick<TrainJob, 'replay'>,
 ): Omit<TrainRequest<never>, 'data' | 'options'> {
   const {
     randomState: seed = 1,
@@ -285,6 +296,7 @@ export function createTrainRequest(
     seed,
     passes,
     tolerance,
+    replayed: options.replay?.settings,
     ...copyWarmStart(host, options),
   };
 }

@@ -91,6 +91,7 @@ export function checkTarget(y: unknown): void {
 export type RowsOptions = Pick<
   SamplesOptions,
   | 'table'
+  | 'template'
   | 'coded'
   | 'manyCategories'
   | 'group'

@@ -169,6 +169,16 @@ function mergeParams(params: object, changes: object, toStandardName: (name: str
   return { ...copySavedMark(params), ...filterKeys(params as Params, keeps), ...changes };
 }
 
+/** The options for the model. `userNames`: those that follow from the caller's, and not from the defaults of the class. */
+function translateParams({ toModelOptions: translate }: ClassSpec, values: Params): Params {
+  const [options = values, defaults] = [values, {}].map(
+    (own) => translate?.(own as never) as Params,
+  );
+  const isChanged = (name: string) =>
+    values[name] !== undefined || options[name] !== defaults?.[name];
+  return { ...options, userNames: Object.keys({ ...values, ...options }).filter(isChanged) };
+}
+
 export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const { options: own = {}, omits = [], keys: raw = [], task } = spec;
   const isStrict = spec.status === undefined;
@@ -216,7 +226,7 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
       const values = toOptionValues(specs, resolveSynonyms(upgraded), route);
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));
       return copyOptions(params, {
-        ...(spec.toModelOptions?.(values as never) ?? values),
+        ...translateParams(spec, values),
         ...(task && { task }),
         ...(isStrict && { className: spec.name, givenKeys: Object.keys(values) }),
       });

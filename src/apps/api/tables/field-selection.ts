@@ -26,7 +26,7 @@ export type FieldSelection = {
 
 type SelectionOptions = Pick<
   SamplesOptions,
-  'like' | 'extend' | 'compared' | 'table' | 'group' | 'rowColumns' | 'namesWrappers'
+  'like' | 'template' | 'extend' | 'compared' | 'table' | 'group' | 'rowColumns' | 'namesWrappers'
 > & { readonly keepsLabels?: boolean };
 
 export const allFields: FieldSelection = { isRead: () => true };
@@ -131,10 +131,11 @@ function createModelRules(schema: Schema): FieldRules {
 }
 
 export function createFieldRules(
-  { like, table = {}, namesWrappers, group, rowColumns }: SelectionOptions,
+  { like, template, table = {}, namesWrappers, group, rowColumns }: SelectionOptions,
   targets: readonly string[],
 ): FieldRules {
-  if (like?.schema !== undefined) return createModelRules(like.schema);
+  const schema = (like ?? template)?.schema;
+  if (schema !== undefined) return createModelRules(schema);
   const { categorical = [] } = table;
   const keepsWrappers =
     namesWrappers === true ||

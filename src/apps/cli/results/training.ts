@@ -36,6 +36,7 @@ import { formatFactors } from './factors.ts';
 import { formatTimeShares } from './scaling.ts';
 import { formatTopics } from './topics.ts';
 import type { HoldoutEvaluation } from '../../../jobs/evaluate/holdout-types.ts';
+import { formatSettings } from './settings.ts';
 
 /** `37 rounds`, in the unit of the model that was trained. */
 const formatSteps = ({ model, bestModel, passes }: TrainDone) =>
@@ -298,6 +299,7 @@ export function formatTraining(done: TrainDone, job: TrainJob, style: OutputStyl
   return joinBlocks([
     quiet ? ending + model : ending + advice + formatNextSteps(done, job, program),
     details ? formatDetails(done) : '',
+    details ? formatSettings(done) : '',
     bestModel === undefined || details ? formatPath(done.path) : '',
     formatSearch(done.search, details),
     formatTrials(done.optionSearch),

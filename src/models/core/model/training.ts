@@ -146,8 +146,10 @@ export type TrainOutcome = {
   readonly path?: Path;
   /** Present if an option was chosen among several values. */
   readonly optionSearch?: OptionSearch;
-  /** What the model's rules and trials have chosen. */
+  /** What the model was trained with. A model's `train` lists only what its rules and trials have chosen. */
   readonly settings?: Settings;
+  /** The trials that have run. */
+  readonly trials?: readonly TrialReport[];
   /** Present for topic models. */
   readonly topics?: TopicsSummary;
   /** Number of iterations of the parameter server. */

@@ -1,10 +1,9 @@
 // Settings: the plain values that a model is trained with, each with its source. A saved model stores them, and a later
 // training can replay them. docs/reference/rules.md lists the rules and trials by name.
-import type { ModelOptions } from '../options/options.ts';
 
 /** A value of a training, and where it came from. */
 export type Setting = {
-  readonly value: ModelOptions[string] | readonly number[] | readonly string[];
+  readonly value: number | string | boolean | readonly (number | string)[];
   /** `default`: a constant. `replay`: the settings of another model. */
   readonly source: 'user' | 'default' | 'rule' | 'trial' | 'replay';
   /** The name of the rule or trial. */
@@ -18,6 +17,10 @@ export type SettingMap = Readonly<Record<string, Setting>>;
 export type Settings = {
   /** The task and the hyperparameters, and values such as the number of rounds that early stopping has chosen. */
   readonly options: SettingMap;
+  /** The label, the positive class, and the options for reading the data. */
+  readonly input?: SettingMap;
+  /** The columns of a table, grouped by their type and its source. */
+  readonly columns?: readonly (Setting & { readonly names: readonly string[] })[];
   /** If each target has a model of its own: what was chosen for each. */
   readonly targets?: Readonly<Record<string, SettingMap>>;
 };

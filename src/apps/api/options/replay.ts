@@ -1,0 +1,66 @@
+// The option `settings` of an estimator: takes the settings of a fitted model in place of its defaults.
+import { throwConfigError } from '../../../base/errors.ts';
+import { inputSettings } from '../../../jobs/adapt/collect-settings.ts';
+import {
+  checkReplayedModel,
+  createReplaySource,
+  incompleteReplayWarning,
+  listSettingValues,
+  selectReplayed,
+} from '../../../jobs/adapt/replay.ts';
+import type { TrainJob } from '../../../jobs/job.ts';
+import type { LooseModel } from '../../../models/core/model.ts';
+import type { FitOptions } from '../estimators/estimator.ts';
+import { findFitted } from '../fitted/fitted.ts';
+import { formatForLibrary } from './option-names.ts';
+import { warnOnce } from './resolve-options.ts';
+import type { Labelling } from '../../../engine/dataset/dataset.ts';
+
+/** The options of a fit, with what its class has added. `userNames`: the options that follow from the caller's. */
+export type ResolvedParams = FitOptions &
+  Pick<TrainJob, 'replay'> & { readonly userNames?: readonly string[] };
+
+type Replaying = Pick<LooseModel, 'name' | 'linkedSettings'>;
+
+/**
+ * The options with the replayed values, and the one of `models` that they are for.
+ * @throws ERR_CONFIG if `settings` is no model, or one of another kind or task
+ */
+export function applyReplay<Params extends ResolvedParams, Model extends Replaying>(
+  params: Params,
+  models: readonly Model[],
+  labels?: Labelling,
+): { readonly params: Params; readonly model?: Model } {
+  const { settings: from, table, userNames = [] } = params;
+  if (from === undefined) return { params };
+  const fitted =
+    findFitted(from) ?? throwConfigError('settings must be a model returned by fit or load');
+  const { settings } = fitted.summary;
+  if (settings === undefined) warnOnce(formatForLibrary(incompleteReplayWarning));
+  const source = createReplaySource(fitted, settings);
+  const model = models.find(({ name }) => name === source.model) ?? models[0]!;
+  checkReplayedModel(model.name, source);
+  const replayed = selectReplayed(model, source.settings, [
+    ...userNames,
+    ...Object.keys(table ?? {}),
+  ]);
+  const task = source.settings.options['task']?.value;
+  const { task: ownTask = labels === 'class' ? 'classification' : task } = params as {
+    readonly task?: string;
+  };
+  if (task !== undefined && task !== 'auto' && ownTask !== task)
+    throwConfigError(
+      `settings must be those of a model for ${String(ownTask)}, got ${String(task)}`,
+    );
+  const { threshold } = source;
+  const hasThreshold = ['threshold', 'costs', 'positive'].some((name) => userNames.includes(name));
+  const replayedParams = {
+    ...params,
+    ...listSettingValues(replayed.input, [...inputSettings.corpus, 'positive']),
+    ...listSettingValues(replayed.options),
+    ...(threshold !== undefined && !hasThreshold && { threshold }),
+    table: { ...listSettingValues(replayed.input, inputSettings.table), ...table },
+    replay: { settings: replayed, template: source.template },
+  };
+  return { params: replayedParams, model };
+}

@@ -1,0 +1,173 @@
+// Gathers the settings of a finished training, with their sources: the user's options, a replay, and what the rules and
+// trials of this stage and of the model have chosen.
+import { attempt } from '../../base/attempt.ts';
+import { groupBy } from '../../base/lists.ts';
+import { toOptionText } from '../../base/option-text.ts';
+import { findColumns } from '../../data/load-samples.ts';
+import type { Dataset } from '../../engine/dataset/dataset.ts';
+import {
+  sourceColumnName,
+  uniqueBySourceColumn,
+  type FeatureColumn,
+  type Schema,
+} from '../../engine/dataset/schema.ts';
+import type { TrainOutcome, TrainRequest } from '../../models/core/model.ts';
+import { camelCase, type ScalarOptions } from '../../models/core/options/options.ts';
+import type { Setting, SettingMap, Settings } from '../../models/core/settings/settings.ts';
+
+/** The options about the input that are settings. Lists of columns are not: the columns have their own settings. */
+export const inputSettings = {
+  table: [
+    'tfIdf',
+    'phrases',
+    'missing',
+    'missingValues',
+    'decimal',
+    'dayFirst',
+    'timeZone',
+    'ignoreCase',
+  ],
+  corpus: [
+    'stopWords',
+    'minDf',
+    'maxDf',
+    'minLength',
+    'phrases',
+    'vocabulary',
+    'documents',
+    'textColumn',
+    'dateColumn',
+    'nameColumn',
+  ],
+  columns: ['user', 'item', 'rating'],
+  imageSize: ['width', 'height'],
+  apart: ['group', 'time'],
+} as const;
+
+const columnLists = ['columns', 'drop', 'text', 'tags', 'categorical', 'numeric'] as const;
+
+/** Where the values of a training came from. Names are those of programs. */
+export type SettingSources = {
+  /** The options that the user has set, of the model and of the input. */
+  readonly userNames: readonly string[];
+  /** The options about the input, the user's and the replayed ones, in one flat record. */
+  readonly input: Readonly<Record<string, unknown>>;
+  /** What this stage has chosen. */
+  readonly adapted: SettingMap;
+};
+
+/** The options that the search `by` has chosen, as settings. */
+export const describeWinner = (by: string, options: ScalarOptions): SettingMap =>
+  Object.fromEntries(
+    Object.entries(options).map(([name, value]) => [
+      camelCase(name),
+      { value, source: 'trial', by },
+    ]),
+  );
+
+function nameColumnType(feature: FeatureColumn): string {
+  if (feature.part !== undefined) return feature.part.of === 'choice' ? 'choices' : 'numbers';
+  if (feature.kind === 'words') return feature.separator === undefined ? 'text' : 'tags';
+  const names = { number: 'numeric', date: 'date', truth: 'boolean' };
+  return feature.kind === 'category' || feature.kind === 'code'
+    ? 'categorical'
+    : names[feature.kind];
+}
+
+function describeColumns(
+  { features, leftOut }: Schema,
+  { input, adapted }: SettingSources,
+  otherwise: Omit<Setting, 'value'>,
+): NonNullable<Settings['columns']> {
+  const columns = [
+    ...uniqueBySourceColumn(features).map((feature) => {
+      return { ...feature, name: sourceColumnName(feature), value: nameColumnType(feature) };
+    }),
+    ...leftOut.map((column) => ({ ...column, value: 'unused' })),
+  ].map(({ name, heading = name, at, value }) => ({ name, heading, at, value }));
+  const sources = new Map<number, Omit<Setting, 'value'>>();
+  const mark = (names: unknown, source: Omit<Setting, 'value'>) => {
+    // A list may also name the label, or a column that was never read.
+    for (const name of Array.isArray(names) ? (names as string[]) : [])
+      attempt(() => findColumns(columns, [name], ''))?.forEach((at) => sources.set(at, source));
+  };
+  for (const list of columnLists) {
+    const { value, ...source } = adapted[list] ?? { source: 'rule' };
+    mark(value, source);
+  }
+  for (const list of columnLists.slice(1)) mark(input[list], { source: 'user' });
+  if (input['columns'] !== undefined)
+    for (const { at, why } of leftOut) if (why === 'asked') sources.set(at, { source: 'user' });
+  const described = columns.map(({ name, at, value }) => {
+    return { name: name || String(at), setting: { value, ...(sources.get(at) ?? otherwise) } };
+  });
+  return [...groupBy(described, ({ setting }) => JSON.stringify(setting)).values()].map((same) => {
+    return { ...same[0]!.setting, names: same.map(({ name }) => name) };
+  });
+}
+
+/** Settings for the values that are defined. `otherwise`: the source of those that the user has not set. */
+function describeValues(
+  values: object,
+  { userNames }: SettingSources,
+  otherwise: (name: string) => Omit<Setting, 'value'>,
+): SettingMap {
+  const described = Object.entries(values).flatMap(([key, value]: [string, unknown]) => {
+    const name = camelCase(key);
+    const source = userNames.includes(name) ? { source: 'user' } : otherwise(name);
+    return value === undefined ? [] : [[name, { value: toOptionText(value), ...source }] as const];
+  });
+  return Object.fromEntries(described) as SettingMap;
+}
+
+function describeInput(data: Dataset, sources: SettingSources, replayed: SettingMap = {}) {
+  const { input, adapted } = sources;
+  const names: readonly string[] = Object.values(inputSettings).flat();
+  const { label, targets = label ? [label] : [] } = ('schema' in data && data.schema) || {};
+  const values = {
+    label: targets.map(({ name, at }) => name || at).join() || input['label'],
+    positive: 'wanted' in data ? data.wanted : undefined,
+    ...Object.fromEntries(names.map((name) => [name, input[name]])),
+  };
+  const rules: Readonly<Record<string, string>> = { label: 'label', positive: 'positive-class' };
+  const described = describeValues(values, sources, (name) => {
+    if (name in replayed) return { source: 'replay' };
+    return name in rules ? { source: 'rule', by: rules[name]! } : { source: 'user' };
+  });
+  return { ...described, ...(adapted['tfIdf'] && { tfIdf: adapted['tfIdf'] }) };
+}
+
+export function collectSettings(
+  { options, passes, tolerance, seed, replayed, data }: TrainRequest<Dataset>,
+  { settings: chosen, trained: { facts } }: TrainOutcome,
+  sources: SettingSources,
+): Settings {
+  const values = { ...options, maxIter: passes, tol: tolerance, randomState: seed };
+  const isOption = (name: string) => name !== 'tfIdf' && !columnLists.includes(name as never);
+  const { task } = facts;
+  const schema = facts.schema ?? ('schema' in data ? data.schema : undefined);
+  const typeSource = replayed
+    ? ({ source: 'replay' } as const)
+    : ({ source: 'rule', by: 'column-type' } as const);
+  return {
+    options: {
+      ...describeValues(values, sources, () => ({ source: 'default' })),
+      ...replayed?.options,
+      ...(options['task'] === 'auto' &&
+        task !== undefined && { task: { value: task, source: 'rule', by: 'task' } }),
+      ...Object.fromEntries(Object.entries(sources.adapted).filter(([name]) => isOption(name))),
+      ...chosen?.options,
+    },
+    input: describeInput(data, sources, replayed?.input),
+    ...(schema && { columns: describeColumns(schema, sources, typeSource) }),
+    ...(chosen?.targets && { targets: mergeTargetSettings(chosen.targets, replayed?.targets) }),
+  };
+}
+
+const mergeTargetSettings = (
+  chosen: NonNullable<Settings['targets']>,
+  replayed: Settings['targets'],
+) =>
+  Object.fromEntries(
+    Object.entries(chosen).map(([name, own]) => [name, { ...replayed?.[name], ...own }]),
+  );

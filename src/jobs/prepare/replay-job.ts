@@ -1,0 +1,96 @@
+// The settings of a job on files: takes those of the saved model that --settings names, and says which are the user's.
+import { broadcast } from '../../base/collective.ts';
+import type { World } from '../../base/world.ts';
+import type { LooseModel } from '../../models/core/model.ts';
+import { camelCase, kebabCase, listDefaults } from '../../models/core/options/options.ts';
+import type { Settings } from '../../models/core/settings/settings.ts';
+import { readCardOptions } from '../../models/store/card.ts';
+import { inputSettings } from '../adapt/collect-settings.ts';
+import {
+  checkReplayedModel,
+  createReplaySource,
+  incompleteReplayWarning,
+  listSettingValues,
+  selectReplayed,
+  type ReplaySource,
+} from '../adapt/replay.ts';
+import type { JobHooks, TrainJob } from '../job.ts';
+
+/** The options about the input, in one flat record. */
+export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
+  ...input.table,
+  ...input.corpus,
+  ...input.columns,
+  ...input.imageSize,
+  ...apart,
+  label: input.label === 'last' ? undefined : input.label,
+  positive: wish?.label,
+});
+
+/** The options that the user has set, by their names in programs. The job must not have replayed settings yet. */
+export function listUserNames(job: TrainJob): readonly string[] {
+  const { typed = Object.keys(job.options), passes: maxIter, tolerance: tol, seed } = job;
+  const others = { ...flattenInput(job), maxIter, tol, ...(seed !== 1 && { randomState: seed }) };
+  const names = Object.entries(others).flatMap(([name, value]) =>
+    value === undefined ? [] : name,
+  );
+  return [...typed.map(camelCase), ...names];
+}
+
+/** Rank 0 reads the card. @throws ERR_CHECKPOINT if `path` is not a model */
+export const readReplaySource = (path: string, world: World, hooks: JobHooks) =>
+  broadcast(world, async (): Promise<ReplaySource> => {
+    const { card } = await (await import('#node-lazy/models/store/saved')).readCardAt(path);
+    const settings = card.training['settings'] as Settings | undefined;
+    if (settings === undefined) hooks.onEvent({ kind: 'warning', text: incompleteReplayWarning });
+    const model = card.facts.program ?? card.model;
+    return createReplaySource({ ...card, model, options: readCardOptions(card) }, settings);
+  });
+
+/** The job with the replayed settings. One for `auto` becomes one for `model`. @throws ERR_CONFIG */
+export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySource): TrainJob {
+  const isAuto = job.model === 'auto';
+  if (!isAuto) checkReplayedModel(job.model, source);
+  const replayed = selectReplayed(model, source.settings, listUserNames(job));
+  const { maxIter, tol, randomState, ...values } = listSettingValues(replayed.options);
+  const stored = Object.entries(values).map(([name, value]) => [kebabCase(name), value] as const);
+  const options = Object.entries({
+    ...(isAuto && listDefaults(model.options)),
+    ...job.options,
+    ...Object.fromEntries(stored),
+  }).filter(
+    ([name]) =>
+      (!isAuto && name in job.options) || model.options.some((option) => option.name === name),
+  );
+  const merge = <Group extends object>(group: keyof typeof inputSettings, own?: Group) => {
+    const merged = { ...listSettingValues(replayed.input, inputSettings[group]), ...own };
+    return Object.keys(merged).length > 0 && { [group]: merged as Group };
+  };
+  const { input } = job;
+  const { label = input.label, positive } = listSettingValues(replayed.input);
+  const { threshold } = source;
+  const hasThreshold = (job.wish?.threshold ?? job.wish?.costs ?? job.wish?.label) !== undefined;
+  const wish = {
+    ...(positive !== undefined && { label: String(positive) }),
+    ...(threshold !== undefined && !hasThreshold && { threshold }),
+    ...job.wish,
+  };
+  return {
+    ...job,
+    model: source.model,
+    options: Object.fromEntries(options) as TrainJob['options'],
+    passes: job.passes ?? (maxIter as number | undefined),
+    tolerance: job.tolerance ?? (tol as number | undefined),
+    seed: (randomState as number | undefined) ?? job.seed,
+    input: {
+      ...input,
+      label: String(label),
+      ...(model.input === 'corpus' ? merge('corpus', input.corpus) : merge('table', input.table)),
+      ...merge('columns', input.columns),
+      ...merge('imageSize', input.imageSize),
+    },
+    ...merge('apart', job.apart),
+    ...(Object.keys(wish).length > 0 && { wish }),
+    replay: { settings: replayed, template: source.template },
+  };
+}

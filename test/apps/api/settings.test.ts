@@ -1,0 +1,115 @@
+// A model shows its settings with their sources, and `settings` trains another one with them.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import * as P from '../../../src/index.ts';
+import { withFolder } from '../../helpers/command.ts';
+import { findFitted } from '../../../src/apps/api/fitted/fitted.ts';
+
+test.after(() => P.close());
+
+const threads = 1;
+const boosting = { threads, nEstimators: 5 };
+
+const listTypes = ({ summary }: { summary: P.FitSummary }) =>
+  Object.fromEntries(
+    summary.settings!.columns!.flatMap(({ names, value }) => names.map((name) => [name, value])),
+  );
+
+const day = (days: number) => new Date(Date.UTC(2024, 0, 1 + days)).toISOString().slice(0, 10);
+
+/** Pairs of columns that are read differently, unless the first one's type is replayed. */
+const flips: Record<string, readonly [first: (i: number) => unknown, (i: number) => unknown]> = {
+  'codes lose their letters': [(i) => ['A1', '2', '3'][i % 3], (i) => `${1 + (i % 3)}`],
+  'numbers gain leading zeros': [(i) => `${10 + (i % 7)}`, (i) => `0${i % 7}`],
+  'numbers ascend like a row index': [(i) => (i * 37) % 50, (i) => i + 1],
+  'a row index is shuffled': [(i) => i + 1, (i) => (i * 37) % 50],
+  'numbers look like dates': [(i) => 1000 + (i % 9), (i) => 20240101 + (i % 9)],
+  'categories stop recurring': [(i) => `k${i % 4}`, (i) => `k${i}`],
+  'categories become two booleans': [
+    (i) => ['yes', 'no', 'maybe'][i % 3],
+    (i) => ['yes', 'no'][i % 2],
+  ],
+  'dates span one week': [(i) => day(3 * i), (i) => day(i % 7)],
+  'dates span a year': [(i) => day(i % 7), (i) => day(3 * i)],
+  'numbers are all missing': [(i) => (i * 37) % 50, () => ''],
+};
+
+const drawTable = (cell: (i: number) => unknown, rows = 120) =>
+  upTo(rows).map((i) => ({ size: (i * 7) % 11, other: cell(i), y: ((i * 7) % 11) + (i % 3) / 4 }));
+
+for (const [name, [first, later]] of Object.entries(flips)) {
+  test(`replayed settings keep a column's type: ${name}`, async () => {
+    const describe = (model: P.RegressionModel) => [
+      listTypes(model),
+      findFitted(model)!.facts.schema!.features.map(({ name }) => name),
+    ];
+    const fit = (cell: typeof first, more = {}) =>
+      new P.GradientBoostingRegressor({ ...boosting, ...more }).fit(drawTable(cell), 'y');
+    const model = await fit(first);
+    assert.not.equal(describe(await fit(later)), describe(model), 'the batch flips it');
+    assert.equal(describe(await fit(later, { settings: model })), describe(model));
+  });
+}
+
+test('replayed settings keep more categories than a batch would get', async () => {
+  const fit = (cell: (i: number) => unknown, more = {}) =>
+    new P.Ridge({ threads, ...more }).fit(drawTable(cell, 1500), 'y');
+  const replayed = await fit((i) => `k${i}`, { settings: await fit((i) => `k${i % 4}`) });
+  assert.is(replayed.coef.length, 1 + 1500);
+});
+
+test('each setting names its source, and a loaded model has the same settings', () =>
+  withFolder(async (folder) => {
+    const table = { categorical: ['other'], missing: 'category' } as const;
+    const estimator = new P.GradientBoostingRegressor({ ...boosting, table });
+    const model = await estimator.fit(
+      drawTable((i) => i % 4),
+      'y',
+    );
+    const { options, input, columns } = model.summary.settings!;
+    assert.equal(options['nEstimators'], { value: 5, source: 'user' });
+    assert.equal(options['learningRate'], { value: 0.1, source: 'default' });
+    assert.equal(input!['missing'], { value: 'category', source: 'user' });
+    assert.equal(columns, [
+      { value: 'numeric', source: 'rule', by: 'column-type', names: ['size'] },
+      { value: 'categorical', source: 'user', names: ['other'] },
+    ]);
+    await model.save(folder);
+    assert.equal((await P.load(folder)).summary.settings, model.summary.settings);
+  }));
+
+test("the user's option wins over a replayed one, even with its default value", async () => {
+  const rows = drawTable((i) => i % 4);
+  const first = { ...boosting, learningRate: 0.5, maxDepth: 2, table: { drop: ['other'] } };
+  const settings = await new P.GradientBoostingRegressor(first).fit(rows, 'y');
+  const changes = { learningRate: 0.1, table: { numeric: ['other'] } };
+  const model = await new P.GradientBoostingRegressor({ threads, settings, ...changes }).fit(
+    rows,
+    'y',
+  );
+  const { learningRate, maxDepth } = model.summary.settings!.options;
+  assert.equal(
+    [learningRate, maxDepth],
+    [
+      { value: 0.1, source: 'user' },
+      { value: 2, source: 'replay' },
+    ],
+  );
+  const direct = await new P.GradientBoostingRegressor({ ...first, ...changes }).fit(rows, 'y');
+  assert.equal(await model.predict(rows), await direct.predict(rows));
+});
+
+test('settings of another model or task, and a batch without a column, are refused', async () => {
+  const rows = drawTable((i) => i % 4);
+  const settings = await new P.GradientBoostingRegressor(boosting).fit(rows, 'y');
+  const fail = (fit: Promise<unknown>) => fit.then(String, (error: Error) => error.message);
+  assert.match(await fail(new P.Ridge({ settings }).fit(rows, 'y')), 'got those of boosting');
+  const classifier = new P.GradientBoostingClassifier({ settings });
+  assert.match(await fail(classifier.fit(rows, 'other')), 'for classification, got regression');
+  const narrow = rows.map(({ size, y }) => ({ size, y }));
+  const regressor = new P.GradientBoostingRegressor({ settings });
+  assert.match(await fail(regressor.fit(narrow, 'y')), 'needs column "other"');
+});
+
+test.run();
