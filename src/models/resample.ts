@@ -76,9 +76,9 @@ export async function resampleShards(
   return { ...drawStrata(weights, span, count), count, repeated };
 }
 
-/** The weights to resample by; undefined if the data has none, or is that of an earlier release's checkpoint. */
+/** The weights to resample by; undefined if the data has none, or they apply only to the loss. */
 export const getResamplingWeights = (arena: Arena, data: Samples): Float64Array | undefined =>
-  data.weights?.legacy === true ? undefined : countWeights(arena, data);
+  data.weights?.scope === 'loss' ? undefined : countWeights(arena, data);
 
 /** The size of a resample whose rows are copied. */
 export const limitResample = (data: Samples): number =>

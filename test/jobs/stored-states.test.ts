@@ -20,12 +20,10 @@ type Training = {
   readonly threads?: readonly number[];
   /** Partitions of the release, where later ones have others by default. */
   readonly partitions?: number;
-  /** Its release kept a place for the weight column, and so does the training that goes on. */
-  readonly legacyWeights?: true;
   /** Share by which the objective may differ: each host has a part of the state, or the arithmetic has changed since. */
   readonly near?: number;
-  /** Its defaults were derived from the labels in another way than today, and it keeps them. */
-  readonly rawLabels?: true;
+  /** No options state how its release scaled labels or weights, so the uninterrupted run is upgraded too. */
+  readonly isUpgraded?: true;
   /** Options that state the data-dependent defaults of its release, which it keeps. */
   readonly defaults?: string;
 };
@@ -41,7 +39,7 @@ const first: Readonly<Record<string, Training>> = {
   },
   dml: { line: 'dml classes.csv --rank 2 --tolerance 0 --passes 12', near: 1e-6 },
   dnn: { line: 'dnn classes.csv --layers 8 --passes 5 --batch-size 16 --consistency bsp' },
-  'elastic-net': { line: 'elastic-net numbers.csv --loss huber --path 9', rawLabels: true },
+  'elastic-net': { line: 'elastic-net numbers.csv --loss huber --path 9', isUpgraded: true },
   kmeans: { line: 'kmeans classes.csv --clusters 5 --tolerance 0 --restarts 3' },
   lasso: { line: 'lasso numbers.csv --path 9 --lambda-ratio 0.01' },
   lda: { line: 'lda texts.tsv --topics 8 --passes 6' },
@@ -105,20 +103,20 @@ const net = '--passes 6 --batch-size 16 --consistency bsp';
 const second: Readonly<Record<string, Training>> = {
   'boosting-weights': {
     line: 'boosting numbers.csv --trees 8 --depth 3 --weights b',
-    legacyWeights: true,
+    isUpgraded: true,
   },
   'forest-weights': {
     line: 'random-forest classes.csv --trees 40 --weights b',
-    legacyWeights: true,
+    isUpgraded: true,
   },
-  huber: { line: 'elastic-net numbers.csv --loss huber --path 9', rawLabels: true },
+  huber: { line: 'elastic-net numbers.csv --loss huber --path 9', isUpgraded: true },
   'kmeans-weights': {
     line: 'kmeans classes.csv --clusters 5 --tolerance 0 --weights b',
-    legacyWeights: true,
+    isUpgraded: true,
   },
   'logistic-weights': {
     line: 'logistic classes.csv --lambda 1e-4 --weights b',
-    legacyWeights: true,
+    isUpgraded: true,
   },
   'mf-als': {
     line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0',
@@ -126,7 +124,7 @@ const second: Readonly<Record<string, Training>> = {
     defaults: alsDefaults,
   },
   pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9', near: 1e-6 },
-  'svr-hinge': { line: 'svr numbers.csv --loss hinge --tolerance 1e-9', rawLabels: true },
+  'svr-hinge': { line: 'svr numbers.csv --loss hinge --tolerance 1e-9', isUpgraded: true },
   'two-hosts-boosting': { line: 'boosting classes.csv --trees 8 --depth 5', threads: twoHosts },
   'two-hosts-dnn': { line: `dnn classes.csv --layers 8 ${net}`, threads: twoHosts, near: 0.2 },
   'two-hosts-kmeans': {
@@ -180,22 +178,19 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Res
     return { done, events, said: said.join('\n') };
   });
 
+/** No run resumes from the state of another program. */
+const dropProgress = (text: string) => text.replace(/"program":"[^"]*"/, '"program":"none"');
+
 /** These saved one array over all rows, which now is divided among the hosts. */
 const withRowState = /^(?:lasso|nmf|sparse-coding) /;
 
 for (const [name, training] of Object.entries(trainings)) {
-  const { line, threads = [1], partitions, near, legacyWeights, defaults } = training;
+  const { line, threads = [1], partitions, near, isUpgraded, defaults } = training;
   test(`a released checkpoint resumes: ${name}`, async () => {
-    const checkpointer = { everyMs: 3_600_000, hasRawLabels: true, begin: () => ({ keep() {} }) };
-    const whole = await trainOnSite(
-      {
-        ...parseTrainJob(defaults ? `${line} ${defaults}` : line),
-        partitions,
-        ...(legacyWeights && { reading: { keepsWeightLayout: true } }),
-      },
-      { threads },
-      () => (training.rawLabels ? { checkpointer } : {}),
-    );
+    const job = { ...parseTrainJob(defaults ? `${line} ${defaults}` : line), partitions };
+    const whole = isUpgraded
+      ? (await goOn(name, { threads, change: dropProgress })).done
+      : await trainOnSite(job, { threads }, () => ({}));
     const legacy = await findLegacyState(name);
     const places = threads.length > 1 ? [threads, [2]] : [[2]];
     if (withRowState.test(line)) places.push([1, 1, 1]);

@@ -117,13 +117,13 @@ async function reserveColumn(arena: Arena, data: Samples, column: number): Promi
 async function storeWeights(
   { arena, gather }: RowColumnContext,
   rawWeights: Float64Array,
-  isLegacy = false,
+  keepsScale = false,
 ) {
   const { weights, unit } = await rescaleWeights(rawWeights, gather);
-  const counts = isLegacy ? rawWeights : weights;
+  const counts = keepsScale ? rawWeights : weights;
   const sum = await sumWeights(counts, gather);
   const areWhole = (await gather(weights.every(Number.isInteger))).every(Boolean);
-  const scale = isLegacy ? ({ legacy: true } as const) : { unit, areWhole };
+  const scale = !keepsScale && { unit, areWhole };
   return { at: allocateRowValues(arena, counts), total: sum, sum, ...scale };
 }
 

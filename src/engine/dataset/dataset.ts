@@ -202,8 +202,6 @@ export type Samples = LabelScaling & {
   readonly groups?: Int32Array;
   /** Time of each row of all hosts, in any unit, for splits into past and future. */
   readonly times?: Float32Array;
-  /** The training resumes a checkpoint of a release whose inner splits ignored groups, times and weights. */
-  readonly legacySplits?: true;
   /**
    * Weights of this host's rows, f64 at `at`; absent if all rows weigh the same. They are loaded as numbers of rows
    * (load/weight-scale.ts), and a model may get them in another scale (core/prepare/sample-weights.ts).
@@ -220,8 +218,11 @@ export type Samples = LabelScaling & {
     readonly areWhole?: boolean;
     /** The weights are multiplied by class weights. */
     readonly byClass?: true;
-    /** See `WeightRules`. */
-    readonly legacy?: true;
+    /**
+     * Limits what the weights apply to. `training`: not to the metric of early stopping. `loss`: nor to counts and samples
+     * of rows.
+     */
+    readonly scope?: 'training' | 'loss';
   };
   /** The column that had the weights, if it keeps its place. It is 0 here and in all later data. */
   readonly weightColumn?: number;

@@ -14,7 +14,6 @@ function describeResumedState([state]: readonly SharedState[]) {
     state !== undefined && (state as Readonly<Record<string, unknown>>)[mark] !== true;
   return {
     hosts: state?.kept.hosts,
-    hasAllColumns: lacks('occurring'),
     hasRawColumns: lacks('centred'),
     hasRawLabels: lacks('labelScaling'),
     hasShortWindows: lacks('longWindows'),

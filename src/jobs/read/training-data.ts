@@ -151,9 +151,5 @@ export async function readTrainingData(
     { arena, world },
     job.wish?.label ?? readSavedPositiveClass(from),
   );
-  const timed = await addJobTimes(host, labelled, request);
-  return {
-    ...datasets,
-    data: { ...timed, ...(reading.ignoresValidationWeights && { legacySplits: true }) },
-  };
+  return { ...datasets, data: await addJobTimes(host, labelled, request) };
 }

@@ -1,9 +1,44 @@
 // The defaults that linear models had in earlier releases.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { weightOf } from '../core/prepare/sample-weights.ts';
-import type { Upgrader } from './upgrade.ts';
+import { defaultLambdaRatio } from '../linear/lasso/options.ts';
+import { computeLabelStdDev } from '../linear/shared/regression.ts';
+import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 
-export const upgradeMlr: Upgrader<Samples, object> = (_, { data }, old) =>
-  old.predates('validatedDefaults')
-    ? { settings: { lambda: Math.max(1e-4, 0.3 / weightOf(data)) } }
-    : {};
+type Options = Partial<Record<'C' | 'alpha' | 'epsilon', number>> & { readonly loss?: string };
+type LinearUpgrader = Upgrader<Samples, Options>;
+
+/** The columns that the weights of a state belong to. */
+const describeColumns = (old: OldCheckpoint) => ({
+  ...(old.predates('occurring') && { dropsEmptyColumns: false }),
+  ...(old.predates('centred') && { centersColumns: false }),
+});
+
+export const upgradeLinear: LinearUpgrader = (_, __, old) => ({ settings: describeColumns(old) });
+
+export const upgradeMlr: LinearUpgrader = (_, { data, options }, old) => {
+  const hasOldPenalty = old.predates('validatedDefaults') && options.C === undefined;
+  const lambda = hasOldPenalty ? Math.max(1e-4, 0.3 / weightOf(data)) : undefined;
+  return { settings: { ...describeColumns(old), lambda } };
+};
+
+export const upgradeElasticNet: LinearUpgrader = (_, { options: { loss, alpha } }, old) => {
+  const isOpen = loss !== 'squared_error' && alpha === undefined;
+  return {
+    settings: {
+      ...describeColumns(old),
+      ...(isOpen && old.predates('validatedDefaults') && { alphaRatio: defaultLambdaRatio }),
+      ...(isOpen && old.predates('labelScaling') && { balancesPenalties: false }),
+    },
+  };
+};
+
+/** λ and ε of the hinge loss followed the labels' standard deviation. */
+export const upgradeSvr: LinearUpgrader = async (session, { data, options }, old) => {
+  const { loss, epsilon } = options;
+  const isHinge = loss === undefined ? epsilon !== undefined : loss === 'epsilon_insensitive';
+  const settings = describeColumns(old);
+  if (!isHinge || !old.predates('labelScaling')) return { settings };
+  const stdDev = (await computeLabelStdDev(session, data, { intercept: true })) || 1;
+  return { settings: { ...settings, lambda: 1 / weightOf(data) / stdDev, epsilon: 0.1 * stdDev } };
+};

@@ -4,12 +4,18 @@ import { withTarget } from '../../engine/dataset/targets.ts';
 import type { LooseModel, Session, TrainRequest } from '../core/model.ts';
 import { kebabCase, resolveOptions, type OptionTable } from '../core/options/options.ts';
 import type { SettingMap } from '../core/settings/settings.ts';
-import { upgradeMlr } from './linear.ts';
+import { upgradeElasticNet, upgradeLinear, upgradeMlr, upgradeSvr } from './linear.ts';
+import { listSharedSettings, upgradeRows } from './shared.ts';
 import type { OldCheckpoint, Upgrade, Upgrader } from './upgrade.ts';
 
 /** By the name of the model. */
 const upgraders: Readonly<Record<string, Upgrader<never, never>>> = {
+  'elastic-net': upgradeElasticNet,
+  lasso: upgradeLinear,
+  logistic: upgradeLinear,
   mlr: upgradeMlr,
+  svm: upgradeLinear,
+  svr: upgradeSvr,
 };
 
 type Request = TrainRequest<Dataset>;
@@ -31,7 +37,7 @@ export async function upgradeRequest(
   const options = resolveOptions(model.table ?? {}, request.options);
   const upgrade = async (data: Dataset): Promise<Upgrade> =>
     (await upgraders[model.name]?.(session, { ...request, data, options } as never, old)) ?? {};
-  const { data, replayed } = request;
+  const [data, { replayed }] = [upgradeRows(request, old), request];
   const whole = await upgrade(data);
   const targets = { ...replayed?.targets };
   if (data.kind === 'samples') {
@@ -40,13 +46,16 @@ export async function upgradeRequest(
       targets[target.name] = { ...own, ...targets[target.name] };
     }
   }
-  const settings = toSettingMap(whole);
+  const settings = toSettingMap({
+    settings: { ...listSharedSettings(data, old), ...whole.settings },
+  });
   const open = Object.entries(settings)
     .map(([name, { value }]) => [kebabCase(name), value] as const)
-    .filter(([name]) => request.options[name] === undefined && !('targets' in data))
+    .filter(([name]) => request.options[name] === undefined && Object.keys(targets).length === 0)
     .filter(([name]) => model.options.some((option) => option.name === name));
   return {
     ...request,
+    data,
     ...(whole.from && { from: whole.from }),
     options: { ...request.options, ...Object.fromEntries(open) } as Request['options'],
     replayed: { ...replayed, options: { ...settings, ...replayed?.options }, targets },

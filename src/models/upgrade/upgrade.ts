@@ -3,7 +3,7 @@
 import type { SavedRun, Session, TrainedModel, TrainRequest } from '../core/model.ts';
 import type { Setting } from '../core/settings/settings.ts';
 
-/** The changes to training, oldest first, by the keys that mark them in a state. The list is closed: see `storedSettings`. */
+/** The changes to training, oldest first, by the keys that mark them in a state. */
 export const trainingChanges = [
   // Columns that occur in no row are left out.
   'occurring',

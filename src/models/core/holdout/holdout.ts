@@ -46,8 +46,8 @@ export const stopMetric = (evalMetric: MetricName | 'loss', task: string) =>
     : resolveMetricKey('eval-metric', evalMetric, { task, more: ['loss'] });
 
 /** True if the rows count by their weights in --eval-metric. Class weights alone, which have no unit, do not change a metric. */
-export const weighsStopMetric = ({ weights, legacySplits }: Samples): boolean =>
-  weights?.unit !== undefined && !legacySplits;
+export const weighsStopMetric = ({ weights }: Samples): boolean =>
+  weights?.unit !== undefined && weights.scope === undefined;
 
 /** The rows of this host whose label occurs in the training data, too. */
 export function keepKnownLabels(arena: Arena, data: Samples): Samples {

@@ -16,8 +16,8 @@ import { concatHosts } from '../parallel/host-scan.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 
 /** The groups and times to split by, and their number of units. Undefined if the rows are split one by one. */
-export function findDependence({ groups, times, legacySplits }: Samples) {
-  if (legacySplits || (groups ?? times) === undefined) return undefined;
+export function findDependence({ groups, times }: Samples) {
+  if ((groups ?? times) === undefined) return undefined;
   // Appended validation rows may have neither.
   const attributes: RowAttributes = { rows: (groups ?? times)!.length, groups, times };
   const units = countUnits(attributes);

@@ -49,8 +49,6 @@ export type Checkpointer = {
         readonly kept: Pick<Snapshot, 'state' | 'partitions'>;
       }
     | undefined;
-  /** True if the state also has the columns that occur in no row of the data. */
-  readonly hasAllColumns?: boolean | undefined;
   /** True if the state is of a solver that neither centred nor preconditioned its columns. */
   readonly hasRawColumns?: boolean | undefined;
   /** True if the state is of a version without label scaling: it goes on without an offset, and with its defaults. */

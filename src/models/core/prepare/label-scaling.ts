@@ -20,6 +20,7 @@ import { getLabelOffset } from './label-offset.ts';
 import { shiftPredictions } from '../predict/predictions.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
 import { hasLogLink } from '../options/regression-loss.ts';
+import { getReplayed } from '../settings/settings.ts';
 
 /** Rows that the scaling is fitted on. Huber's δ is the scale itself, so it is worth the time to sort more. */
 const SAMPLE_ROWS = { usual: 10_000, huber: 100_000 };
@@ -63,7 +64,8 @@ function applyScalings(arena: Arena, data: Samples, { label, targets }: Scalings
 }
 
 /** The offset of a training that cannot choose one, and the option that causes it. */
-function findFixedOffset({ checkpointer }: Session, { options, from }: TrainRequest<Samples>) {
+function findFixedOffset(request: TrainRequest<Samples>) {
+  const { options, from } = request;
   const { loss, task } = options;
   // These models depend on where 0 is.
   if (hasLogLink(loss)) return { offset: 0, cause: msg`--loss ${toOptionText(loss)}` };
@@ -73,9 +75,8 @@ function findFixedOffset({ checkpointer }: Session, { options, from }: TrainRequ
   if (task === 'ranking') return { offset: 0, cause: msg`--task ranking` };
   if (from !== undefined) return { offset: getLabelOffset(from.facts), cause: msg`--warm-start` };
   if (options['criterion'] === 'poisson') return { offset: 0, cause: msg`--criterion poisson` };
-  return checkpointer?.hasRawLabels === true
-    ? { offset: 0, cause: msg`this --checkpoint` }
-    : undefined;
+  const offset = getReplayed(request, 'labelOffset');
+  return typeof offset === 'number' ? { offset, cause: msg`the setting labelOffset` } : undefined;
 }
 
 /** Fits the scaling of one numeric label. `whole`: every host has all rows. */
@@ -92,7 +93,7 @@ async function fitScaling(
     : collective(session.world, 'labels', ({ gather }) =>
         sampleLabels(arena, data, { size, gather }),
       ));
-  const fixed = findFixedOffset(session, request);
+  const fixed = findFixedOffset(request);
   if (fixed === undefined) return fitLabelScaling(sample);
   const median = findRoundedMedian(sample, fixed.offset);
   if (median !== undefined) {

@@ -18,6 +18,7 @@ import { runLocal } from '../train/run.ts';
 import { listDeclaredTensors } from '../../store/stored.ts';
 import type { StateRules } from '../../store/stored-rules.ts';
 import { Solver, type SolverSetup } from '../solver/solver.ts';
+import { getReplayed } from '../settings/settings.ts';
 
 /** Minimum number of columns for renumbering. Shorter vectors take hardly any memory. */
 export const columnsMin = 1 << 14;
@@ -184,9 +185,8 @@ export function withNonEmptyColumns<Values>(
 ): Train<Values> {
   return async (session, request) => {
     const { data, from } = request;
-    // States written by earlier versions have all columns.
     const keepsAllColumns =
-      session.checkpointer?.hasAllColumns === true || keepsAll(request.options);
+      getReplayed(request, 'dropsEmptyColumns') === false || keepsAll(request.options);
     const numbering =
       isWide(data) && !keepsAllColumns ? await renumberColumns(session, request, state) : undefined;
     if (numbering === undefined) return train(session, request);

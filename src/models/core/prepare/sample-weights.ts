@@ -122,9 +122,9 @@ export function withSampleWeights<Options extends { readonly classWeight?: Class
   };
 }
 
-/** The number of rows that defaults follow: `weightOf`, except for a checkpoint of a release that did not do so. */
+/** The number of rows that defaults follow: `weightOf`, unless the weights apply only to the loss. */
 export const countEffectiveRows = (data: Pick<Samples, 'rows' | 'weights'>): number =>
-  data.weights?.legacy === true ? data.rows : weightOf(data);
+  data.weights?.scope === 'loss' ? data.rows : weightOf(data);
 
 /** The number of rows, each counted by its weight. */
 export const weightOf = ({ rows, weights }: Pick<Samples, 'rows' | 'weights'>): number =>

@@ -1,7 +1,7 @@
 // Resolve, then train. A model's `resolve` fills in the settings that are open, by named rules and trials; its `train` gets
 // plain values. A value from the user or from replayed settings is never open, so no rule or trial can override it.
 import { assert } from '../../../base/assert.ts';
-import type { AnyFacts, Session, TrainRequest } from '../model.ts';
+import type { AnyFacts, Checkpointer, Session, TrainRequest } from '../model.ts';
 import type { FitResult } from '../train/fit-result.ts';
 import type { Setting, SettingMap } from './settings.ts';
 
@@ -22,8 +22,14 @@ export type Resolver<Chosen> = {
 const listFixed = (values: object) =>
   Object.entries(values).filter(([, value]) => value !== undefined && value !== 'auto');
 
-/** `chosen` has the results of the resolver's rules and trials so far. */
-export function createResolver<Chosen>(given: object, replayed: SettingMap = {}) {
+type StoredSettings = ReturnType<NonNullable<Checkpointer['openSettings']>>;
+
+/** `chosen` has the results of the resolver's rules and trials so far. A resumed training keeps those in `checkpoint`. */
+export function createResolver<Chosen>(
+  given: object,
+  replayed: SettingMap = {},
+  checkpoint?: StoredSettings,
+) {
   const stored = Object.entries(replayed).map(([name, { value }]) => [name, value] as const);
   const fixed = Object.fromEntries([
     ...listFixed(Object.fromEntries(stored)),
@@ -34,8 +40,13 @@ export function createResolver<Chosen>(given: object, replayed: SettingMap = {})
     fixed,
     async applyRule(by, name, compute) {
       if (fixed[name] !== undefined) return fixed[name];
-      const value = await compute();
+      const earlier = checkpoint?.saved?.chosen[name as string];
+      // The rule still runs, since it may do work that `train` shares.
+      const computed = await compute();
+      const value = earlier?.source === 'rule' ? (earlier.value as typeof computed) : computed;
       chosen[name as string] = { value: value as Setting['value'], source: 'rule', by };
+      if (checkpoint?.saved?.isComplete !== true)
+        checkpoint?.keep({ chosen: { ...chosen }, isComplete: false });
       return value;
     },
     acceptTrial(by, winner) {
@@ -72,8 +83,13 @@ export const resolveThenTrain =
     session: Session,
     request: TrainRequest<Data, Options, Saved>,
   ): Promise<FitResult<Facts>> => {
-    const { resolver, chosen } = createResolver<Chosen>(request.options, request.replayed?.options);
+    const checkpoint = session.checkpointer?.openSettings?.();
+    const own = createResolver<Chosen>(request.options, request.replayed?.options, checkpoint);
+    const { resolver } = own;
     const shared = await resolve(session, request, resolver);
+    // The state of a run fits only the settings that it began with, whatever today's rules and trials choose.
+    const chosen = { ...own.chosen, ...(checkpoint?.saved?.isComplete && checkpoint.saved.chosen) };
+    checkpoint?.keep({ chosen, isComplete: true });
     const values = Object.entries(chosen).map(([name, { value }]) => [name, value] as const);
     const options = { ...request.options, ...resolver.fixed, ...Object.fromEntries(values) };
     const resolved = { ...request, options: options as unknown as Resolved<Options, Chosen> };

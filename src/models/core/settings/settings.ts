@@ -24,3 +24,7 @@ export type Settings = {
   /** If each target has a model of its own: what was chosen for each. */
   readonly targets?: Readonly<Record<string, SettingMap>>;
 };
+
+/** A replayed setting that is no option, for the stages that all models share. */
+export const getReplayed = (request: { readonly replayed?: Settings | undefined }, name: string) =>
+  request.replayed?.options[name]?.value;

@@ -36,12 +36,12 @@ const frozenSquares = 1e20;
  * the settings of a run that trains only these: their first update was fitted to the whole update of the others.
  */
 export function limitUpdate(
-  { host: { arena }, checkpointer }: Session,
+  { host: { arena } }: Session,
   request: FmRequest,
   tensors: readonly Tensor[],
 ): Partial<FmSettings> | undefined {
   const share = getBatchShare(request);
-  if (share === 1 || checkpointer?.hasLegacyDefaults === true) return undefined;
+  if (share === 1) return undefined;
   let hasNewFeatures = false;
   for (const tensor of tensors) {
     const before = viewFloats(arena, findTensor(request.from!, tensor.name)!);

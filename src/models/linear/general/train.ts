@@ -28,6 +28,7 @@ import { estimateDeviation } from '../../../data/label-scaling.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import { solveLinear, splitWeights } from '../solvers/solve.ts';
 import type { RegressionFacts, UnsavedRegressionFacts } from '../shared/facts.ts';
+import { getReplayed } from '../../core/settings/settings.ts';
 
 type Values = OptionValues<typeof elasticNetOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -66,15 +67,12 @@ async function solve(
   loss: RegressionLoss,
 ): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from, tolerance = defaultTolerance, passes = defaultPasses } = request;
-  const defaultRatio = session.checkpointer?.hasLegacyDefaults
-    ? defaultLambdaRatio
-    : getDefaultRatio(data);
-  const { l1Ratio, alphaRatio = defaultRatio, fitIntercept: intercept } = options;
+  const { l1Ratio, alphaRatio = getDefaultRatio(data), fitIntercept: intercept } = options;
   // With a log link, the coefficients do not grow with the labels.
   const isBalanced =
     loss.kind === 'huber' &&
     options.alpha === undefined &&
-    session.checkpointer?.hasRawLabels !== true;
+    getReplayed(request, 'balancesPenalties') !== false;
   const alpha = isBalanced ? balancePenalties(l1Ratio, estimateDeviation(data)) : l1Ratio;
   const gapScale = loss.kind === 'huber' ? await computeInlierFraction(session, data) : 1;
   const solved = await solveLinear(session, request, {

@@ -18,6 +18,7 @@ import {
 } from '../../core/parallel/moments.ts';
 import { findFarColumns } from './far-columns.ts';
 import { isSmallEnoughToCopy, withScaledRows } from './scaled-rows.ts';
+import { getReplayed } from '../../core/settings/settings.ts';
 
 export const standardizeOption = {
   standardize: standardizeFlag('standardize features to unit variance'),
@@ -93,7 +94,7 @@ async function fitScaling(
     options.fitIntercept &&
     options.interceptScaling === undefined &&
     isAffordable &&
-    session.checkpointer?.hasRawColumns !== true
+    getReplayed(request, 'centersColumns') !== false
       ? await findFarColumns(session, data, { distance, constants: from !== undefined })
       : new Map<number, number>();
   if (options.standardize) return { ...(await fitFactors(session, request, centres)), centres };

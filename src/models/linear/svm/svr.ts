@@ -19,7 +19,6 @@ import {
   evaluateRegression,
   loadWarmStartWeights,
   linearRegressionBase,
-  computeLabelStdDev,
   addIntervalSupport,
   storeInterceptAsMetadata,
 } from '../shared/regression.ts';
@@ -57,16 +56,13 @@ const describeLoss = (options: Request['options'], parameter = options.epsilon ?
 });
 
 /** λ and ε. Their defaults follow the labels' scale, so that the model does not depend on the labels' unit. */
-async function resolveLambdaEpsilon(session: Session, { data, options }: Request) {
+function resolveLambdaEpsilon({ data, options }: Request) {
   const { lambda, epsilon } = options;
   if (isSquared(options)) {
     return { lambda: lambda ?? getDefaultLambda(data), epsilon: epsilon ?? 0 };
   }
   if (lambda !== undefined && epsilon !== undefined) return { lambda, epsilon };
-  const stdDev =
-    session.checkpointer?.hasRawLabels === true
-      ? (await computeLabelStdDev(session, data, { intercept: true })) || 1
-      : estimateDeviation(data);
+  const stdDev = estimateDeviation(data);
   return {
     lambda: lambda ?? getDefaultLambda(data) / stdDev,
     epsilon: epsilon ?? epsilonFraction * stdDev,
@@ -78,7 +74,7 @@ async function solve(
   request: Request,
 ): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from } = request;
-  const { lambda, epsilon } = await resolveLambdaEpsilon(session, request);
+  const { lambda, epsilon } = resolveLambdaEpsilon(request);
   const { tolerance = defaultTolerance } = request;
   const gapScale = isSquared(options) ? 1 : await computeInlierFraction(session, data);
   const { fit: found, tensors } = await solveMargin(

@@ -1,0 +1,22 @@
+// What earlier releases did differently for all models of samples.
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import type { TrainRequest } from '../core/model.ts';
+import type { OldCheckpoint, Upgrade } from './upgrade.ts';
+
+/** The rows without what the training has ignored so far. The queries of a ranking are no split. */
+export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCheckpoint): Dataset {
+  if (data.kind !== 'samples' || !old.predates('innerSplits')) return data;
+  const { groups, times: _, weights, ...rows } = data;
+  const scope = old.predates('weightsAtLoad') ? 'loss' : 'training';
+  return {
+    ...rows,
+    ...(groups && options['task'] === 'ranking' && { groups }),
+    ...(weights && { weights: { ...weights, scope } }),
+  } satisfies Samples;
+}
+
+export function listSharedSettings(data: Dataset, old: OldCheckpoint): Upgrade['settings'] {
+  if (data.kind !== 'samples') return {};
+  const hasNumbers = [data, ...(data.targets ?? [])].some(({ labels }) => labels === 'number');
+  return { ...(hasNumbers && old.predates('labelScaling') && { labelOffset: 0 }) };
+}

@@ -1,0 +1,126 @@
+// What a checkpoint keeps when the release changes: see src/jobs/checkpoint/upgrade.ts. stored-states.test.ts and
+// stored-checkpoints.test.ts resume the states of all releases.
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { sumBy, upTo } from '../../src/base/lists.ts';
+import { formatMessage } from '../../src/base/message.ts';
+import { isState, readStates } from '../../src/jobs/checkpoint/files.ts';
+import { listMissedChanges, type Change } from '../../src/jobs/checkpoint/upgrade.ts';
+import type { JobHooks } from '../../src/jobs/job.ts';
+import { packageFolder, withFolder } from '../helpers/command.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
+
+const stored = join(packageFolder, 'test/testdata/states');
+test.before(() => process.chdir(stored));
+test.after(() => process.chdir(packageFolder));
+
+const readHooks = { onSkip: () => undefined, replace: () => Promise.resolve(false) };
+
+async function resume(line: string, directory: string, hooks: Partial<JobHooks> = {}) {
+  let said = '';
+  const job = { ...parseTrainJob(line), checkpoint: { directory, everyMs: 0, fresh: false } };
+  const done = await trainOnSite(job, { threads: [1] }, () => ({
+    onEvent: (event) => void (said += 'text' in event ? formatMessage(event.text) : ''),
+    ...hooks,
+  }));
+  return { ...done, said };
+}
+
+/** Trains to the end, but fails before the states are removed. Returns the last ones. */
+async function interrupt(line: string, directory: string) {
+  const failure = new Error('interrupted');
+  const thrown = await resume(line, directory, { onTrained: () => Promise.reject(failure) }).catch(
+    (error: unknown) => error,
+  );
+  assert.is(thrown, failure);
+  return readStates(directory, readHooks);
+}
+
+function editHeaders(directory: string, change: (text: string) => string): void {
+  for (const file of readdirSync(directory).filter(isState)) {
+    const path = join(directory, file);
+    writeFileSync(path, change(readFileSync(path, 'latin1')), 'latin1');
+  }
+}
+
+/** No run resumes from the state of another program. */
+const dropProgress = (text: string) => text.replace(/"program":"[^"]*"/, '"program":"none"');
+
+const second = '../releases/6108e216/checkpoints';
+
+for (const [fixture, line] of [
+  ['mlr-sgd', 'mlr classes.csv --solver sgd --passes 5 --consistency bsp'],
+  ['dnn', 'dnn classes.csv --layers 8 --passes 5 --batch-size 16 --consistency bsp'],
+  [`${second}/svr-hinge`, 'svr numbers.csv --loss hinge --tolerance 1e-9'],
+  [`${second}/boosting-weights`, 'boosting numbers.csv --trees 8 --depth 3 --weights b'],
+] as const) {
+  test(`the states that an upgraded training writes resume too: ${fixture}`, () =>
+    withFolder(async (folder) => {
+      const [once, twice] = [join(folder, 'once'), join(folder, 'twice')];
+      for (const directory of [once, twice]) cpSync(fixture, directory, { recursive: true });
+      const [old] = await readStates(once, readHooks);
+      const written = (await interrupt(line, twice)).at(-1)!;
+      assert.is.not(written.written, old!.written);
+      assert.equal(listMissedChanges(written), listMissedChanges(old!));
+      const [expected, resumed] = [await resume(line, once), await resume(line, twice)];
+      assert.match(resumed.said, written.written);
+      assert.is(resumed.modelHash, expected.modelHash);
+    }));
+}
+
+test('a new checkpoint needs no upgrade, and keeps what rules and trials had chosen', () =>
+  withFolder(async (folder) => {
+    const line = 'kmeans classes.csv --n-clusters auto --tolerance 0';
+    const [directory, edited] = [join(folder, 'state'), join(folder, 'edited')];
+    const states = await interrupt(line, directory);
+    assert.equal(listMissedChanges(states[0]!), []);
+    cpSync(directory, edited, { recursive: true });
+    const { said, modelHash } = await resume(line, directory);
+    assert.is(modelHash, (await resume(line, join(folder, 'new'))).modelHash);
+    assert.ok(said.split('resuming').length - 1 < states.length, 'finished trials are skipped');
+    // As if the release that wrote the states had chosen otherwise.
+    editHeaders(edited, (text) =>
+      dropProgress(text).replace(/"nClusters":\{"value":\d+/, '"nClusters":{"value":7'),
+    );
+    const explicit = await resume(line.replace('auto', '7 --n-init 3'), join(folder, 'explicit'));
+    assert.is((await resume(line, edited)).objective, explicit.objective);
+  }));
+
+/** Leaves the states of a training as a release before `change` would have, but without progress. */
+async function beginBefore(change: Change, line: string, directory: string) {
+  await interrupt(line, directory);
+  editHeaders(directory, (text) => dropProgress(text).replace(`,"${change}":true`, ''));
+}
+
+test('a training that began before inner splits followed groups keeps its split', () =>
+  withFolder(async (folder) => {
+    const data = join(folder, 'data.csv');
+    const rows = upTo(200).map((i) => [`g${i % 20}`, i % 23, (i % 23) * 3 + Math.cos(i * i)]);
+    writeFileSync(data, ['g,x,y', ...rows].join('\n'));
+    const line = `boosting ${data} --n-estimators 6 --validation-fraction 0.3`;
+    const [grouped, directory] = [`${line} --group g`, join(folder, 'state')];
+    const expected = await resume(`${line} --drop g`, directory);
+    assert.is.not((await resume(grouped, directory)).objective, expected.objective);
+    await beginBefore('innerSplits', grouped, directory);
+    assert.is((await resume(grouped, directory)).objective, expected.objective);
+  }));
+
+test('a training that began with all columns keeps those that occur in no row', () =>
+  withFolder(async (folder) => {
+    const [data, directory] = [join(folder, 'wide.svm'), join(folder, 'state')];
+    const rows = upTo(60).map((i) => `${i % 2} ${1 + (i % 7)}:1 ${20_000 + (i % 5)}:1`);
+    writeFileSync(data, rows.join('\n'));
+    const line = `mlr ${data} --solver sgd --lambda 0.01 --passes 3 --consistency bsp`;
+    const measureState = async () =>
+      sumBy(
+        Object.values((await interrupt(line, directory))[0]!.kept.parts),
+        (part) => part.length,
+      );
+    assert.ok((await measureState()) < 20_000);
+    await beginBefore('occurring', line, directory);
+    assert.ok((await measureState()) > 4 * 20_000);
+  }));
+
+test.run();
