@@ -88,6 +88,15 @@ test('a new checkpoint needs no upgrade, and keeps what rules and trials had cho
     assert.is((await resume(line, edited)).objective, explicit.objective);
   }));
 
+test('a resumed training reports the settings of an uninterrupted one, with their sources', () =>
+  withFolder(async (folder) => {
+    const [line, directory] = ['svr wide.csv --label n0', join(folder, 'state')];
+    const { settings } = await resume(line, directory);
+    assert.ok(Object.values(settings!.options).some(({ source }) => source === 'trial'));
+    await interrupt(line, directory);
+    assert.equal((await resume(line, directory)).settings, settings);
+  }));
+
 /** Leaves the states of a training as a release before `change` would have, but without progress. */
 async function beginBefore(change: Change, line: string, directory: string) {
   await interrupt(line, directory);

@@ -146,7 +146,7 @@ export function collectSettings(
   const isOption = (name: string) => name !== 'tfIdf' && !columnLists.includes(name as never);
   const { task } = facts;
   const schema = facts.schema ?? ('schema' in data ? data.schema : undefined);
-  const typeSource = replayed
+  const typeSource = replayed?.input
     ? ({ source: 'replay' } as const)
     : ({ source: 'rule', by: 'column-type' } as const);
   return {

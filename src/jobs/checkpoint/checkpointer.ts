@@ -91,7 +91,10 @@ function openSeries({ trial, firstRun }: Series, job: Job): Checkpointer {
       const key = `${trial ?? ''}/${runs} ${resolutions++}`;
       return {
         saved: progress.settings[key],
-        keep: (record) => void (progress.settings = { ...progress.settings, [key]: record }),
+        keep(record) {
+          // A choice that was cut short must be made again.
+          if (!ports.hasEndedEarly()) progress.settings = { ...progress.settings, [key]: record };
+        },
       };
     },
     peek(ahead) {

@@ -41,13 +41,17 @@ async function train(
       { model, request },
       checkpoint.checkpointer,
     )) ?? request;
+  // A resumed job has what ../adapt chose among its options. Only the checkpoint knows where they came from.
+  const stored = checkpointer?.openSettings?.();
+  const adapted = stored?.saved?.chosen ?? sources.adapted;
+  stored?.keep({ chosen: adapted, isComplete: true });
   const trials = [...earlier];
   const onTrial = (trial: TrialReport) => void trials.push(trial);
   const outcome = await trainFinite(model.options, request.options, () =>
     // TypeScript cannot know that the data has the kind that the model reads.
     model.train({ ...session, checkpointer, onTrial }, upgraded as TrainRequest<never>),
   );
-  const settings = collectSettings(upgraded, outcome, sources);
+  const settings = collectSettings(upgraded, outcome, { ...sources, adapted });
   return { ...outcome, settings, trials, trained: attachSchema(outcome.trained, request.data) };
 }
 

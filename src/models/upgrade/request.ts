@@ -21,10 +21,13 @@ const upgraders: Readonly<Record<string, Upgrader<never, never>>> = {
 type Request = TrainRequest<Dataset>;
 type UpgradedModel = Pick<LooseModel, 'name' | 'options'> & { readonly table?: OptionTable };
 
-const toSettingMap = ({ settings = {} }: Upgrade): SettingMap =>
+/** The settings that the options of the training leave open. */
+const toSettingMap = ({ options }: Request, settings: Upgrade['settings'] = {}): SettingMap =>
   Object.fromEntries(
     Object.entries(settings).flatMap(([name, value]) =>
-      value === undefined ? [] : [[name, { value, source: 'rule', by: 'old checkpoint' }]],
+      value === undefined || (options[kebabCase(name)] ?? 'auto') !== 'auto'
+        ? []
+        : [[name, { value, source: 'rule', by: 'old checkpoint' }]],
     ),
   );
 
@@ -42,13 +45,14 @@ export async function upgradeRequest(
   const targets = { ...replayed?.targets };
   if (data.kind === 'samples') {
     for (const target of data.targets ?? []) {
-      const own = toSettingMap(await upgrade(withTarget(data, target)));
+      const own = toSettingMap(request, (await upgrade(withTarget(data, target))).settings);
       targets[target.name] = { ...own, ...targets[target.name] };
     }
   }
-  const settings = toSettingMap({
-    settings: { ...listSharedSettings(data, old), ...whole.settings },
-  });
+  const settings = toSettingMap(request, { ...listSharedSettings(data, old), ...whole.settings });
+  const isEmpty = [settings, ...Object.values(targets)].every(
+    (each) => Object.keys(each).length === 0,
+  );
   const open = Object.entries(settings)
     .map(([name, { value }]) => [kebabCase(name), value] as const)
     .filter(([name]) => request.options[name] === undefined && Object.keys(targets).length === 0)
@@ -58,6 +62,8 @@ export async function upgradeRequest(
     data,
     ...(whole.from && { from: whole.from }),
     options: { ...request.options, ...Object.fromEntries(open) } as Request['options'],
-    replayed: { ...replayed, options: { ...settings, ...replayed?.options }, targets },
+    replayed: isEmpty
+      ? replayed
+      : { ...replayed, options: { ...settings, ...replayed?.options }, targets },
   };
 }
