@@ -41,8 +41,8 @@ const link = { delayMs: 0, jitterMs: 0, prng: createTestPrng(1) };
 const proxies: SlowProxy[] = [];
 test.after(() => proxies.forEach((proxy) => proxy.close()));
 
-const withHosts = <T>(body: (hosts: readonly Host[]) => Promise<T>) =>
-  withCluster([1, 2], body, async (port) => {
+const withHosts = <T>(body: (hosts: readonly Host[]) => Promise<T>, threads = [1, 2]) =>
+  withCluster(threads, body, async (port) => {
     const proxy = await startSlowProxy(port, link);
     proxies.push(proxy);
     return proxy.port;
@@ -50,6 +50,8 @@ const withHosts = <T>(body: (hosts: readonly Host[]) => Promise<T>) =>
 
 function train(line: string, policy = moveTwice, onMove?: (host: Host) => void) {
   link.delayMs = line.includes('--no-rebalance') ? 0 : 10;
+  // A host takes a stop request only until its first model is trained, so `onMove` gets hosts of its own.
+  const threads = onMove && [1, 1];
   return withHosts(async (hosts) => {
     const events: JobEvent[] = [];
     const jobs = hosts.map(async (host) => {
@@ -71,7 +73,7 @@ function train(line: string, policy = moveTwice, onMove?: (host: Host) => void) 
     await Promise.allSettled(jobs);
     const [done] = await Promise.all(jobs);
     return { ...done!, events, moves: events.filter((event) => event.kind === 'rebalance') };
-  });
+  }, threads);
 }
 
 const exact = '--consistency bsp --partitions 16';
@@ -199,7 +201,7 @@ test('a host that loads slowly loses rows before the training begins', async () 
     assert.equal(shares, [14, 2]);
 });
 
-// Last, because the hosts remember the request. lda has no preliminary run that the move could fall into.
+// lda has no preliminary run that the move could fall into.
 test('a stop request during rebalancing still produces a model', async () => {
   const { moves, passes, stoppedEarly } = await train(
     `lda ${texts} --topics 8 --passes 60 ${exact} --rebalance`,
