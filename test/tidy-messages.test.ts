@@ -24,6 +24,8 @@ const exceptions = Object.values({
     'data/inspect.ts',
     'engine/simulator/options.ts',
     'jobs/launcher/kubernetes.ts',
+    'jobs/options/input-options.ts',
+    'jobs/options/train-options.ts',
     'models/topics/shared/page/detail.ts',
   ],
 })

@@ -1,10 +1,11 @@
-// Post-processes the declarations that TypeScript emits. It adds the help of model options, which editors show, and the
+// Post-processes the declarations that TypeScript emits. It adds the help of model and job options, which editors show, and the
 // names that projects without the DOM library lack. TypeScript takes a file's module kind from its package: the
 // declarations are CommonJS, and ES module callers get theirs from `NAME.d.mts`.
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { readCatalogue } from './catalogue.mjs';
 import { bundleInputs } from './node.mjs';
+import { readJobOptionDocs } from '../docs/job-options.mjs';
 import { hashInputs, runStep } from '../incremental.mjs';
 import { resolveImport, root, runTool } from '../setup.mjs';
 
@@ -32,6 +33,24 @@ function commentOptions(text, models) {
       return head + commented.join('\n');
     },
   );
+}
+
+/** Likewise in the tables of job options, for the options and aliases that have no doc comment. */
+async function describeJobOptions() {
+  const docs = await readJobOptionDocs();
+  for (const name of ['input-options', 'train-options']) {
+    const path = join(from, `jobs/options/${name}.d.ts`);
+    let prefix = '';
+    const lines = readFileSync(path, 'utf8').split('\n');
+    const commented = lines.flatMap((line, at) => {
+      if (line.startsWith('export ')) prefix = line.includes(' searchOptions:') ? 'search.' : '';
+      const [, indent, key] = /^( {4}| {8}(?=readonly ))(?:readonly )?(\w+): /.exec(line) ?? [];
+      const describe = docs.get(prefix + key);
+      const isBare = describe !== undefined && !lines[at - 1].endsWith('*/');
+      return isBare ? [`${indent}/** ${describe()} */`, line] : [line];
+    });
+    writeFileSync(path, commented.join('\n'));
+  }
 }
 
 async function describeOptions() {
@@ -115,6 +134,7 @@ export const writeDeclarations = () =>
     const status = runTool('node_modules/typescript/bin/tsc', ['-p', '.', '--noCheck']);
     if (status !== 0) throw new Error('tsc could not write the declarations');
     await describeOptions();
+    await describeJobOptions();
     declareGlobals();
     writeWithImports(entryNames.map((name) => join(to, `${name}.d.ts`)));
     for (const name of entryNames) {

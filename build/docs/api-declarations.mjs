@@ -9,6 +9,7 @@ import { join, relative } from 'node:path';
 import { SyntaxKind } from 'typescript/ast';
 import { API, SignatureKind, SymbolFlags, TypeFormatFlags } from 'typescript/sync';
 import { readCatalogue } from '../bundles/catalogue.mjs';
+import { readJobOptionDocs } from './job-options.mjs';
 import { root } from '../setup.mjs';
 
 const formatFlags =
@@ -156,7 +157,8 @@ function readMember(checker, symbol, options) {
     ? formatNode(node.type)
     : checker
         .typeToString(type, undefined, formatFlags)
-        .replace(/^NonNullable<(.*) \| undefined>$/, '$1');
+        .replace(/^NonNullable<(.*?)(?: \| undefined|(?<='))>$/, '$1')
+        .replaceAll(/readonly (?=\w+: )|;(?= \})/g, '');
   const option = options.find((each) => toCamelCase(each.name) === symbol.name);
   if (option !== undefined) return describeOption(option, name, typeText);
   const target = options.find(({ aliases = {} }) => Object.hasOwn(aliases, symbol.name));
@@ -178,8 +180,23 @@ const getNodeKey = (node) => `${getPath(node)}:${node.pos}:${node.kind}`;
 const findOwner = (node, owners) =>
   node && (owners.get(getNodeKey(node)) ?? findOwner(node.parent, owners));
 
+/** Job options are declared in tables, so their owner is the export that the type's declaration names, and that has them. */
+function findJobOwner(checker, symbol, member, owners) {
+  const named = getNode(symbol)
+    .getText()
+    .match(/\b[A-Z]\w+Options\b/g);
+  return [...owners.values()].find(
+    (item) =>
+      item.symbol.id !== symbol.id &&
+      named.includes(item.name) &&
+      checker
+        .getPropertiesOfType(checker.getDeclaredTypeOfSymbol(item.symbol))
+        .some(({ name }) => name === member.name),
+  );
+}
+
 /** Public members of a type. Those that another exported type declares are replaced by its name, in `bases`. */
-function readMembers({ checker, owners, models }, symbol, name) {
+function readMembers({ checker, owners, models, jobDocs }, symbol, name) {
   const names =
     getNode(symbol)
       .getText()
@@ -187,15 +204,24 @@ function readMembers({ checker, owners, models }, symbol, name) {
   const options = names.flatMap(
     (each) => models.find((model) => toCamelCase(model.name) === each)?.options ?? [],
   );
+  const isJobType = getPath(getNode(symbol)).endsWith('api/train/train-options.ts');
+  const prefix = name === 'TrainSearchOptions' ? 'search.' : '';
   const [bases, members] = [new Set(), []];
   for (const member of checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))) {
     const node = getNode(member);
     const isPublic = /^[a-z]/i.test(member.name) && !/^private /.test(node?.getText() ?? '');
     if (!isPublic || findDeprecation(checker, member)) continue;
-    const owner = findOwner(node, owners);
+    const isJobOption = isJobType && !getPath(node).startsWith('src/apps/');
+    const owner = isJobOption
+      ? findJobOwner(checker, symbol, member, owners)
+      : findOwner(node, owners);
     const isInherited = owner && owner.name !== name && isWholeBase(checker, symbol, owner.symbol);
     if (isInherited) bases.add(owner.name);
-    else members.push(readMember(checker, member, options));
+    else {
+      const own = readMember(checker, member, options);
+      const needsHelp = isJobOption && own.doc === '';
+      members.push(needsHelp ? { ...own, doc: jobDocs.get(prefix + member.name)() } : own);
+    }
   }
   if (options.length > 0)
     members.sort((a, b) => a.signatures[0].localeCompare(b.signatures[0], 'en'));
@@ -263,7 +289,7 @@ function collectUnexportedOptions(checker, exported) {
 
 /** Returns the `current` exports of all entry points, and the `deprecated` ones as `{ name, kind, advice }`. */
 export async function readExports() {
-  const models = await readCatalogue();
+  const [models, jobDocs] = [await readCatalogue(), await readJobOptionDocs()];
   const api = new API({ cwd: root });
   try {
     const snapshot = api.createSnapshot({ openProjects: [join(root, 'tsconfig.json')] });
@@ -281,7 +307,7 @@ export async function readExports() {
       entries: [...entries],
       path: getPath(node),
       ...readComment(checker, symbol),
-      ...readDeclaration({ checker, owners, models }, symbol, name),
+      ...readDeclaration({ checker, owners, models, jobDocs }, symbol, name),
     }));
     return { current, deprecated };
   } finally {

@@ -141,6 +141,7 @@ export const interfaces: readonly GroupInterface[] = [
     users: ['tools', 'apps'],
     entries: [
       'src/jobs/job.ts',
+      'src/jobs/options/',
       'src/jobs/checkpoint/in-memory.ts',
       'src/jobs/read/job-files.ts',
       'src/jobs/adapt/',
@@ -161,7 +162,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/jobs/evaluate/holdout-types.ts',
       'src/jobs/read/validation.ts',
       'src/jobs/search/spec.ts',
-      'src/jobs/read/file-options.ts',
       'src/jobs/launcher/',
     ],
   },

@@ -99,6 +99,7 @@ const threadedLines = [
   'naive-bayes @messy.txt --format csv --delimiter ; --header --encoding windows-1252 --no-tidy --label y --drop junk --categorical code --numeric id --text note --tags tags --tf-idf --missing category --missing-values 99 --decimal , --day-first --time-zone Europe/Berlin --ignore-case --test 20% --partitions 3',
   'naive-bayes @book.xlsx --sheet B --no-header --test 20% --threshold 0.4 --positive 0 --partitions 3',
   `${boosting} --warm-start @base --test @later.csv --partitions 3 --checkpoint @state --checkpoint-interval 1s --fresh --rebalance`,
+  `${boosting} --settings @base --test @later.csv --partitions 3`,
   `naive-bayes ${table} --search var-smoothing=0.01,0.1 --search-method random --search-trials 2 --search-folds 2 --scoring roc_auc --search-budget 1h --test 20%`,
   'auto @rows.csv --columns a,b --cv 2 --budget 0.001s --cost fn=3,fp=1',
 ];

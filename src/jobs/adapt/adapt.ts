@@ -4,7 +4,7 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Choice, Chooser } from '../../models/auto/model.ts';
 import type { Model, TrialReport } from '../../models/core/model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
-import { listUnusedWarnings } from '../../models/core/options/unused.ts';
+import { listUnusedWarnings } from '../options/unused-warnings.ts';
 import type { Trainable } from '../read/training-data.ts';
 import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';

@@ -7,7 +7,7 @@ import { singleHostWorld, type World } from '../../base/world.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { Session, TrainedModel } from '../../models/core/model.ts';
 import type { OnDiskSelector } from '../../models/store/saved.ts';
-import { listUnusedForSavedModel } from '../../models/core/options/unused.ts';
+import { listUnusedForSavedModel } from '../options/unused-warnings.ts';
 import { loadModels, type AnyModel } from '../../models/registry.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createSession, filterHooks, joinWorld, withHost } from '../host/job-host.ts';

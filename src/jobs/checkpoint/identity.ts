@@ -218,7 +218,10 @@ function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean):
     model,
     options,
   } as unknown as TrainJob;
-  return mapJobPaths(upgradeJob(normalized), (path, option = '') =>
+  const upgraded = upgradeJob(normalized);
+  // Searched options are compared by their space. `train()` also used to list searched run options here.
+  const fixed = Object.entries(upgraded.options).filter(([name]) => !upgraded.search?.space[name]);
+  return mapJobPaths({ ...upgraded, options: Object.fromEntries(fixed) }, (path, option = '') =>
     isHashed(option) ? '' : basename(path),
   );
 }

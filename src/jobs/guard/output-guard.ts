@@ -192,6 +192,7 @@ function listJobInputs(job: Job): readonly FileUse[] {
       .map((path) => ({ path })),
     { path: isTraining && isProgramPath(job.model) ? job.model : undefined },
     { path: isTraining ? job.warmStart : undefined, folder: 'model' },
+    { path: isTraining ? job.settings : undefined, folder: 'model' },
     { path: 'modelDirectory' in job ? job.modelDirectory : undefined, folder: 'model' },
   ];
 }

@@ -34,7 +34,7 @@ export type LaunchPlan = {
 export type PlanOptions = {
   /** --threads of the job. */
   readonly threads: number | undefined;
-  readonly port: number | undefined;
+  readonly port?: number | undefined;
   readonly portRange?: PortRange | undefined;
   /** Number of spare hosts: the last ones of the list, which take no part at first. */
   readonly spares?: number | undefined;

@@ -119,6 +119,7 @@ export function toPortableJob(original: TrainJob): TrainJob {
     model,
     spill,
     warmStart,
+    settings,
     ...rest
   } = job;
   return {
@@ -126,6 +127,7 @@ export function toPortableJob(original: TrainJob): TrainJob {
     model: isProgramPath(model) ? resolve(model) : model,
     ...(spill !== undefined && { spill: resolve(spill) }),
     ...(warmStart !== undefined && { warmStart: absolutePath(warmStart) }),
+    ...(settings !== undefined && { settings: absolutePath(settings) }),
   };
 }
 

@@ -2,18 +2,21 @@
 import { upgradeRunName } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
+import { parseBudget } from '../../base/seconds.ts';
 import { didYouMean } from '../../base/suggest.ts';
 import { checkOptions } from '../../models/core/options/check-option.ts';
+import { toMetricKey } from '../../models/core/options/metrics.ts';
 import type { ScalarOptions, OptionSpec } from '../../models/core/options/options.ts';
 import { runOptions } from '../../models/core/options/run-options.ts';
+import type { WrittenOptions } from '../../models/core/options/written-options.ts';
 import {
   chooseMethod,
   isRange,
   resolveSpace,
   type Sampling,
-  type SearchMethod,
   type Space,
 } from '../../models/search/space.ts';
+import { searchOptions } from '../options/train-options.ts';
 
 export type SearchSpec = Omit<Sampling, 'seed'> & {
   /** Keyed by the options' command-line names. */
@@ -22,8 +25,6 @@ export type SearchSpec = Omit<Sampling, 'seed'> & {
   /** The metric's key in evaluations, such as `logLoss`. */
   readonly by?: string | undefined;
 };
-
-export const defaultSearchFolds = 5;
 
 /** Options that name a file or a column, or decide what the labels are. The data is read once, so they are fixed. */
 const fixedOptions = [
@@ -61,14 +62,12 @@ export function findSearchableOption(model: SearchedModel, name: string): Option
   throw new SystemError('ERR_CONFIG', msg`${rule}\nit can vary ${names.join(', ')}`);
 }
 
-type SearchSettings = Omit<SearchSpec, 'method' | 'folds'> & {
-  readonly method?: SearchMethod | undefined;
-  readonly folds?: number | undefined;
-};
+type SearchValues = Pick<SearchSpec, 'space'> &
+  Omit<WrittenOptions<typeof searchOptions>, 'budget'> & { readonly budget?: number | string };
 
 /** Checks a search against the options of its model, and fills in the defaults. @throws ERR_CONFIG */
-export function createSearchSpec(model: SearchedModel, settings: SearchSettings): SearchSpec {
-  const { trials, folds = defaultSearchFolds } = settings;
+export function createSearchSpec(model: SearchedModel, settings: SearchValues): SearchSpec {
+  const { nIter: trials, cv: folds = searchOptions.cv.default, scoring, budget } = settings;
   const space = resolveSpace(settings.space, (name) => findSearchableOption(model, name));
   for (const [name, values] of Object.entries(space)) {
     const option = findSearchableOption(model, name);
@@ -81,7 +80,8 @@ export function createSearchSpec(model: SearchedModel, settings: SearchSettings)
     const rule = msg`--search-trials is for a random search or halving: a grid tries all combinations`;
     throw new SystemError('ERR_CONFIG', msg`${rule}\nleave it out`);
   }
-  return { ...settings, space, method, folds };
+  const budgetSeconds = parseBudget('search.budget', budget);
+  return { space, method, trials, folds, by: scoring && toMetricKey(scoring), budgetSeconds };
 }
 
 /** One value of each searched option. Defaults that depend on the given options treat these as given. */

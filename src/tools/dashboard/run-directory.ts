@@ -34,8 +34,8 @@ type RunLogOptions = LogClaim & {
 
 /** Paths of all files that determine the result. */
 function listInputFiles({ job }: RunCard): readonly string[] {
-  const { model, warmStart } = job;
-  const others = warmStart === undefined ? [] : [warmStart];
+  const { model, warmStart, settings } = job;
+  const others = [warmStart, settings].filter((path) => path !== undefined);
   return [...(isProgramPath(model) ? [model] : []), ...listJobPaths(job), ...others];
 }
 

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
 import { resolveModelOptions } from '../../../src/apps/api/estimators/estimator.ts';
 import { createParamRules } from '../../../src/apps/api/options/estimator-params.ts';
-import { createTrainJob } from '../../../src/apps/api/train/train-job.ts';
+import { createLibraryJob } from '../../../src/apps/api/train/train-job.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { toOptionText } from '../../../src/base/option-text.ts';
 import * as library from '../../../src/index.ts';
@@ -35,7 +35,7 @@ function listRoutes(model, spec, written) {
     'command line': () =>
       parseCommandLine(['train', model.name, 'rows.csv', ...flags], catalogue).job.options,
     train: async () =>
-      (await createTrainJob({ model: model.name, data: 'rows.csv', options: params })).options,
+      (await createLibraryJob({ model: model.name, data: 'rows.csv', options: params })).options,
     // A class without a task of its own.
     class: () =>
       resolveModelOptions(
@@ -112,7 +112,7 @@ test('an alias that cannot be used is an error in a class, and a warning in trai
   ]) {
     assert.throws(() => new library.XGBRegressor(options), message);
     const warnings = await captureWarnings(() =>
-      createTrainJob({ model: 'boosting', data: 'a', options }),
+      createLibraryJob({ model: 'boosting', data: 'a', options }),
     );
     assert.match(warnings.join(), message);
   }

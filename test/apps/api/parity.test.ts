@@ -1,16 +1,21 @@
-// Every option of the command line has a counterpart in the library, or a stated reason why it has none.
+// Every option of the command line has a counterpart in the library, or a stated reason why it has none. Those of a
+// training are declared in src/jobs/options, and give the same job by either route.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
 import { estimatorInfos } from '../../../src/apps/api/estimators/estimator-info.ts';
-import { createTrainJob } from '../../../src/apps/api/train/train-job.ts';
+import { createLibraryJob } from '../../../src/apps/api/train/train-job.ts';
+import { resolveTrainOptions } from '../../../src/apps/api/train/train-option-keys.ts';
 import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
 import { inputGroups } from '../../../src/apps/cli/arguments/input.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
+import { describeSettings, diffIdentities } from '../../../src/jobs/checkpoint/identity.ts';
+import { jobOptions } from '../../../src/jobs/options/train-options.ts';
 import { catalogue } from '../../../src/models/catalogue.ts';
 import { camelCase } from '../../../src/models/core/options/options.ts';
 import * as library from '../../../src/index.ts';
 import type { TrainFilesOptions } from '../../../src/index.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
 
 type Options = Partial<TrainFilesOptions>;
 
@@ -70,6 +75,7 @@ const trainCounterparts: Readonly<Record<string, readonly [string, Options]>> = 
   out: ['a', { out: 'a' }],
   'fallback-out': ['b --out a', { out: 'a', fallbackOut: 'b' }],
   'warm-start': ['a', { warmStart: 'a' }],
+  settings: ['a', { settings: 'a' }],
   checkpoint: ['a', { checkpoint: 'a' }],
   'checkpoint-interval': [
     '9s --checkpoint a',
@@ -221,35 +227,132 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
 
 const toPlain = (value: unknown) => JSON.parse(JSON.stringify(value)) as Record<string, unknown>;
 
-function parseJob(options: string) {
-  const threads = options.includes('--threads') ? '' : '--threads 1';
-  const line = `train random-forest a.csv --json ${threads} ${options}`;
+function parseJob(options: string, model = 'random-forest') {
+  const line = `train ${model} a.csv --json ${options}`;
   const request = parseCommandLine(line.split(' ').filter(Boolean), catalogue);
   return toPlain((request as { job: unknown }).job);
 }
 
 const createJob = async (options: Options) =>
-  toPlain(await createTrainJob({ model: 'random-forest', data: 'a.csv', threads: 1, ...options }));
+  toPlain(
+    await createLibraryJob(
+      resolveTrainOptions({ model: 'random-forest', data: 'a.csv', ...options }),
+    ),
+  );
 
-/** `typed` only selects warnings. The library takes `threads` as exact, and the command line as a maximum. */
-const omitHints = ({ typed: _, byWork: __, ...job }: Record<string, unknown>) => job;
+test('parity: each train() option builds the same job as its CLI flag, in every field', async () => {
+  // The command line chooses its default number of threads by the size of the files.
+  const [line, base] = ['--n-estimators 3', { options: { nEstimators: 3 } }];
+  const warnings = await captureWarnings(async () => {
+    for (const [name, [rest, options]] of Object.entries(trainCounterparts)) {
+      const threads = name === 'threads' ? '' : '--threads 1';
+      const expected = parseJob(`${line} ${threads} --${name} ${rest}`);
+      assert.not.equal(expected, parseJob(`${line} --threads 1`), name);
+      assert.equal(await createJob({ ...base, threads: 1, ...options }), expected, name);
+    }
+  });
+  assert.equal(warnings, []);
+});
 
-test('parity: each train() option builds the same job as its CLI flag', async () => {
-  const plain = omitHints(parseJob(''));
-  for (const [name, [rest, options]] of Object.entries(trainCounterparts)) {
-    const expected = omitHints(parseJob(`--${name} ${rest}`));
-    assert.not.equal(expected, plain, name);
-    assert.equal(omitHints(await createJob(options)), expected, name);
+test('parity: every model has the same default job, also with a search', async () => {
+  for (const { name: model } of catalogue) {
+    assert.equal(
+      { ...(await createJob({ model })), threads: 0 },
+      { ...parseJob('', model), threads: 0 },
+      model,
+    );
+    if (model === 'auto') continue;
+    const search = { space: { tol: [0.1, 0.2] } };
+    assert.equal(
+      await createJob({ model, search }),
+      parseJob('--search tol=0.1,0.2', model),
+      model,
+    );
   }
+});
+
+test('parity: only train() holds out groups of a recorded run without being asked', async () => {
+  const expected = { ...parseJob('--threads 1 --group a --record r'), heldBack: { asked: false } };
+  assert.equal(await createJob({ threads: 1, group: 'a', record: 'r' }), expected);
+  assert.not.ok(parseJob('--group a --record r')['heldBack']);
+});
+
+test('parity: only with default options is --threads an upper limit, where threads is exact', async () => {
+  const exact = await createJob({ threads: 8 });
+  assert.is(exact['byWork'], false);
+  assert.equal(parseJob('--threads 8'), { ...exact, byWork: true });
+});
+
+test('a checkpoint that lists a searched maxIter among the hyperparameters still fits its job', async () => {
+  const search = { space: { maxIter: [2, 3] } };
+  const job = await createLibraryJob({ model: 'mlr', data: 'a.csv', search });
+  const identify = (options: object) => ({
+    ...describeSettings({ ...job, options: { ...job.options, ...options } }, ''),
+    data: [],
+    program: [],
+  });
+  assert.equal(diffIdentities(identify({ 'max-iter': 2 }), identify({})), []);
+  assert.is(diffIdentities(identify({ lambda: 2 }), identify({})).length, 1);
+});
+
+/** Keys of `train` that are not in the table, with the flags that they stand for. */
+const libraryOnly = {
+  model: 'MODEL',
+  data: 'FILE',
+  options: "the model's flags",
+  sampleWeight: "the model's --sample-weight",
+  testSize: '--test N%',
+  hosts: '--local, -H',
+  'search.space': '--search',
+  signal: 'Ctrl-C',
+  onEvent: '--json',
+};
+
+/** The keys that `train` accepts at a path, from its warning about an unknown one. */
+async function listKeys(path?: string): Promise<readonly string[]> {
+  const unknown = { qqqqqqqq: 1 };
+  const options = { model: 'mlr', data: 'a', ...(path ? { [path]: unknown } : unknown) };
+  const [warning] = await captureWarnings(() => resolveTrainOptions(options));
+  const keys = /it has (.*)/.exec(warning!)![1]!.split(', ');
+  return path === 'search' ? keys.map((key) => `search.${key}`) : keys;
+}
+
+test('parity: no option of a training is declared for only one route', async () => {
+  const nested = ['table', 'ratings', 'texts', 'search', 'checkpoint'];
+  const keys = [...(await listKeys())].filter((key) => !nested.includes(key));
+  for (const path of nested) keys.push(...(await listKeys(path)));
+  const declared = [...jobOptions.map(({ key }) => key), ...Object.keys(libraryOnly)];
+  assert.equal(keys.sort(), declared.sort());
+  const flags = new Set(['train', 'launch'].flatMap(listCommandOptions).map(({ name }) => name));
+  const compared = [
+    ...Object.keys(trainCounterparts),
+    ...namedCounterparts['train']!,
+    ...namedCounterparts['launch']!,
+  ];
+  assert.equal(
+    jobOptions.filter(({ name }) => !flags.has(name) || !compared.includes(name)),
+    [],
+  );
+  const undeclared = compared.filter((flag) => !jobOptions.some(({ name }) => name === flag));
+  assert.equal(undeclared, ['search', 'set', 'local', 'host', 'hosts']);
+});
+
+test('parity: messages of train() spell an option by its path', async () => {
+  const refuse = (options: Options) =>
+    library.train({ model: 'mlr', data: 'a.csv', ...options }).then(() => 'accepted', String);
+  assert.match(
+    await refuse({ testSize: 0.2, crossValidate: 3 }),
+    'use either testSize or crossValidate',
+  );
+  const search = { space: { C: [1, 2] }, method: 'grid', nIter: 2 } as const;
+  assert.match(await refuse({ search }), 'search.nIter is for a random search');
 });
 
 test('parity: train() refuses the numbers and choices that the command line refuses', async () => {
   const options = ['train', 'launch'].flatMap(listCommandOptions);
   const direct = options.filter(({ name }) => {
     const isNamed = namedCounterparts['launch']!.includes(name) && name !== 'local';
-    return (
-      name !== 'threads' && (isNamed || camelCase(name) in (trainCounterparts[name]?.[1] ?? {}))
-    );
+    return isNamed || camelCase(name) in (trainCounterparts[name]?.[1] ?? {});
   });
   for (const { name, minimum, maximum, exclusive, choices } of direct) {
     const below = minimum === undefined ? [] : [exclusive ? minimum : minimum - 1];

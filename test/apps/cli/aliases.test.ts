@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createTrainJob } from '../../../src/apps/api/train/train-job.ts';
+import { createLibraryJob } from '../../../src/apps/api/train/train-job.ts';
 import { resolveTrainOptions } from '../../../src/apps/api/train/train-option-keys.ts';
 import type { TrainCallOptions } from '../../../src/apps/api/train/train-options.ts';
 import { releasedFlags } from '../../../src/apps/cli/arguments/aliases.ts';
@@ -25,7 +25,7 @@ import { readTree } from '../../helpers/source-tree.ts';
 const parse = (line: string) => parseCommandLine(line.split(' '), models);
 const parseJob = (line: string) => (parse(line) as { job: TrainJob }).job;
 const createJob = (options: Partial<TrainCallOptions>) =>
-  createTrainJob(resolveTrainOptions({ model: 'dnn', data: 'a', ...options }));
+  createLibraryJob(resolveTrainOptions({ model: 'dnn', data: 'a', ...options }));
 
 /** Without the arguments as they were typed, which `launch` keeps. */
 const describe = (line: string): unknown =>

@@ -9,8 +9,6 @@ import type { TrainJob } from '../../../src/jobs/job.ts';
 import { findNearestWord } from '../../../src/base/suggest.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { JobRequest } from '../../../src/apps/cli/arguments/request.ts';
-import { inputGroups } from '../../../src/apps/cli/arguments/input.ts';
-import { readingOptions } from '../../../src/models/core/options/unused.ts';
 import { listAvailableModels } from '../../../src/apps/cli/program-options.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { fakeModels, jsonRoundTrip } from '../../helpers/fake-models.ts';
@@ -196,15 +194,6 @@ test('a train job records explicit options, even if they equal the defaults', ()
   assert.equal(parseTyped(line), ['consistency', 'tol', 'solver']);
   assert.equal(parseTyped('train mlr a'), []);
   assert.equal(parseTyped('train mf a --user u --text-column t'), ['user', 'text-column']);
-});
-
-test('every data-specific input option is listed under its kind of data', () => {
-  const shared = ['label', 'missing-values'];
-  const found = inputGroups
-    .filter(({ title }) => title !== 'Files')
-    .flatMap(({ options }) => options.map(({ name }) => name))
-    .filter((name) => !shared.includes(name));
-  assert.equal(found.sort(), [...new Set(Object.values(readingOptions).flat())].sort());
 });
 
 test('--deadline and the output flags are parsed into the job', () => {

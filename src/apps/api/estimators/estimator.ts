@@ -1,6 +1,6 @@
 // Training in memory: arrays in, arrays out. The supervisor runs in the caller's process, and never blocks it.
 import { assert } from '../../../base/assert.ts';
-import { oneOf } from '../../../base/option-types.ts';
+import { tableOptions } from '../../../jobs/options/input-options.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
   listDefaults,
@@ -20,7 +20,7 @@ import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { checkpointKeys, type CheckpointOptions } from '../options/checkpoint.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
-import type { OptionKeys } from '../options/resolve-options.ts';
+import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
 import type { ReleasedRunOptions } from '../../../base/compat/option-types.ts';
 import { toPublicResult } from '../results.ts';
 
@@ -73,23 +73,6 @@ export type CommonOptions = {
 /** `CommonOptions`, with their names from before version 1.0. */
 export type FitOptions = CommonOptions & ReleasedRunOptions;
 
-export const tableOptionKeys: OptionKeys<TableOptions, 'joinCase'> = {
-  columns: true,
-  drop: true,
-  categorical: true,
-  numeric: true,
-  text: true,
-  tags: true,
-  tfIdf: 'boolean',
-  phrases: 'boolean',
-  missing: oneOf('mean', 'category', 'drop', 'error'),
-  missingValues: true,
-  decimal: oneOf(',', '.'),
-  dayFirst: 'boolean',
-  timeZone: true,
-  ignoreCase: 'boolean',
-};
-
 export const fitOptionKeys: OptionKeys<CommonOptions> = {
   verbose: true,
   nJobs: true,
@@ -103,7 +86,7 @@ export const fitOptionKeys: OptionKeys<CommonOptions> = {
   warmStart: true,
   settings: true,
   checkpoint: checkpointKeys,
-  table: tableOptionKeys,
+  table: toOptionKeys(tableOptions) satisfies OptionKeys<TableOptions, 'joinCase'>,
   copy: 'boolean',
   memory: 'number',
   signal: true,

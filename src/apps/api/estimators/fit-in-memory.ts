@@ -16,7 +16,7 @@ import type { AnyModel } from '../../../models/registry.ts';
 import { createTrainRequest, extractFitted, type Fitted } from '../fitted/fitted.ts';
 import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
 import type { LoadedInput } from '../inputs/input-types.ts';
-import { resolveCheckpoint } from '../options/checkpoint.ts';
+import { resolveCheckpoint } from '../../../jobs/options/shared-fields.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import { warnOnce } from '../options/resolve-options.ts';
 import type { ResolvedParams } from '../options/replay.ts';

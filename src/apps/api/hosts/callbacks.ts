@@ -5,7 +5,7 @@ import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { libraryWording } from '../options/option-names.ts';
 
 /** Calls a user callback, and catches its errors. */
-type SafeCall = (callback: () => unknown) => void;
+export type SafeCall = (callback: () => unknown) => void;
 
 /**
  * Runs `body` with a signal that fires when `signal` does or when a callback fails.
@@ -14,6 +14,7 @@ type SafeCall = (callback: () => unknown) => void;
 export async function withCallbacks<T>(
   signal: AbortSignal | undefined,
   body: (signal: AbortSignal, call: SafeCall) => Promise<T>,
+  wording = libraryWording,
 ): Promise<T> {
   if (signal) requireType('signal', signal, optionTypes.signal);
   const failed = new AbortController();
@@ -43,7 +44,7 @@ export async function withCallbacks<T>(
     const result = await body(combined, call);
     if (errors.length === 0) return result;
   } catch (error) {
-    if (errors.length === 0) throw applyWording(error, libraryWording);
+    if (errors.length === 0) throw applyWording(error, wording);
   } finally {
     finished = true;
   }

@@ -7,7 +7,8 @@ import { createPacer, forEachInTurn } from '../hosts/slices.ts';
 import { readOnHost, tableName } from '../tables/load-table.ts';
 import { forEachRow, isStream } from '../tables/sources.ts';
 import type { TextOptions } from '../../../data/corpus/options.ts';
-import { warnOnce, type OptionKeys } from '../options/resolve-options.ts';
+import { corpusOptions, wordOptions } from '../../../jobs/options/input-options.ts';
+import { toOptionKeys, warnOnce, type OptionKeys } from '../options/resolve-options.ts';
 import { tableInternals, type DataTable } from '../tables/data-table.ts';
 import { findIndices, sumBy, upTo } from '../../../base/lists.ts';
 import {
@@ -35,13 +36,10 @@ type Counts = { readonly words: number; readonly entries: readonly (readonly [nu
 /** Texts, or rows of word counts. */
 export type Documents = readonly (string | Counts)[];
 
-export const textOptionKeys: OptionKeys<TextOptions, 'minDocuments' | 'maxShare'> = {
-  stopWords: true,
-  minDf: 'number',
-  maxDf: 'number',
-  minLength: 'number',
-  phrases: 'boolean',
-};
+export const textOptionKeys: OptionKeys<TextOptions, 'minDocuments' | 'maxShare'> = toOptionKeys({
+  ...wordOptions,
+  phrases: corpusOptions.phrases,
+});
 
 /** Length of text that is encoded at a time. */
 const CHUNK_CHARACTERS = 1 << 16;

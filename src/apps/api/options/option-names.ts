@@ -2,21 +2,19 @@
 //
 //     use --solver als, --no-bias or --path 20  ──>  use solver: 'als', bias: false or path: 20
 import { formatMessage, type Message, type Wording } from '../../../base/message.ts';
+import { columnOptions } from '../../../jobs/options/input-options.ts';
+import { flattenTable } from '../../../jobs/options/option.ts';
 import { camelCase } from '../../../models/core/options/options.ts';
 import { runOptions } from '../../../models/core/options/run-options.ts';
 import { catalogue } from '../../../models/catalogue.ts';
 
-/** Options that have a different name in the library, keyed by their command-line name. */
-const libraryNames: Readonly<Record<string, string>> = {
-  class: 'label',
-  cost: 'costs',
-  'search-trials': 'search.nIter',
-};
+/** Options with their flags, and their paths in a call. */
+type Spellings = readonly { readonly name: string; readonly key: string }[];
 
-/** Options that `fit` and `train` nest in `table`. */
-const tableOptions = [
-  ...['columns', 'drop', 'categorical', 'numeric', 'text', 'tags', 'missing', 'decimal'],
-  ...['ignore-case', 'tf-idf', 'day-first', 'time-zone'],
+const estimatorSpellings: Spellings = [
+  { name: 'class', key: 'label' },
+  { name: 'cost', key: 'costs' },
+  ...flattenTable(columnOptions, 'table.'),
 ];
 
 /** Options that are function arguments in the library. Messages show only their value. */
@@ -28,15 +26,17 @@ function isChoice(name: string, value: string): boolean {
   return specs.some((spec) => spec.name === name && spec.choices?.includes(value));
 }
 
-/** `topLevel`: the options of `table` that the function takes at the top level instead. */
-export function createLibraryWording(topLevel: readonly string[] = []): Wording {
+/** `spellings`: those of a function, where they differ from the estimators'. Other flags are in camel case. */
+export function createLibraryWording(spellings: Spellings = []): Wording {
+  const keys = new Map([...estimatorSpellings, ...spellings].map(({ name, key }) => [name, key]));
   return (option, following) => {
     const name = option.replace(/^no-/, '');
-    const own = libraryNames[name] ?? camelCase(name);
-    const key = tableOptions.includes(name) && !topLevel.includes(own) ? `table.${own}` : own;
+    const key = keys.get(name) ?? camelCase(name);
     if (name !== option) return `${key}: false${following}`;
     const [, value, rest] = /^ ([^\s,:;()]*[^\s,:;().])([^]*)/.exec(following) ?? [];
     if (value === undefined) return key + following;
+    if (name === 'test' && value.endsWith('%'))
+      return `testSize${value === 'N%' ? '' : `: ${parseFloat(value) / 100}`}${rest}`;
     if (ARGUMENTS.includes(name)) return value + rest!;
     if (/^-?\d[\d.]*(e-?\d+)?$/.test(value)) return `${key}: ${value}${rest}`;
     return isChoice(name, value) ? `${key}: '${value}'${rest}` : key + following;

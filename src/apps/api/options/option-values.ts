@@ -1,7 +1,6 @@
 // Converts the options that a program writes to those of a model, as their declarations say. The estimator classes and
 // `train` share it.
 import { configError, formatExcerpt, throwConfigError } from '../../../base/errors.ts';
-import type { ClassWeightList } from '../../../base/option-text.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { expandAliases, listAliases } from '../../../models/core/options/aliases.ts';
 import { findViolatedRule, resolveWord } from '../../../models/core/options/check-option.ts';
@@ -11,35 +10,16 @@ import {
   type OptionSpec,
   type OptionTable,
 } from '../../../models/core/options/options.ts';
+import type { WrittenOptions } from '../../../models/core/options/written-options.ts';
 import type { CommonOptions } from '../estimators/estimator.ts';
 import { warnOnce } from './resolve-options.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
-/** A program may also write a structured value as its text. */
-type Written<Value> = Value extends ClassWeightList
-  ? `${string}=${string}`
-  : Value extends object
-    ? string
-    : Value;
-
-type Intersect<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
-  all: infer All,
-) => void
-  ? All
-  : never;
-
-type AliasesOf<Table extends OptionTable> = NonNullable<Table[keyof Table]['types']>['aliases'];
-
-/** Without aliases it is `unknown`: an empty object type would let any value pass as options. */
-type AliasSettings<Aliases> = [Aliases] extends [never] ? unknown : Partial<Intersect<Aliases>>;
-
 /** The hyperparameters of a model, as programs may write them. */
-export type NaturalSettings<Model extends { readonly table: OptionTable }> = {
-  readonly [Name in keyof Model['table']]?:
-    | Written<NonNullable<Model['table'][Name]['default']>>
-    | NonNullable<Model['table'][Name]['types']>['takes'];
-} & AliasSettings<AliasesOf<Model['table']>>;
+export type NaturalSettings<Model extends { readonly table: OptionTable }> = WrittenOptions<
+  Model['table']
+>;
 
 /** `null` selects the default, unless the option has the word `none`. */
 function convertValue(spec: OptionSpec, value: unknown): unknown {

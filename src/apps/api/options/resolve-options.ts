@@ -3,8 +3,9 @@
 // value of the wrong type is a warning here; code that cannot use it calls `requireType`.
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
 import { formatExcerpt, SystemError } from '../../../base/errors.ts';
-import { optionTypes, type OptionType } from '../../../base/option-types.ts';
+import { oneOf, optionTypes, type OptionType } from '../../../base/option-types.ts';
 import { upgradeCallOptions, type ReleasedCallOption } from '../../../base/compat/functions.ts';
+import type { Options as JobOptions } from '../../../jobs/options/option.ts';
 
 /** An option's type, or the keys of a nested options object; `true` if the code that uses it checks its value. */
 type KeySpec = true | keyof typeof optionTypes | OptionType | KeyTree;
@@ -168,6 +169,16 @@ export function resolveCallOptions<Options extends object | undefined>(
 /** The keys of options that are declared at run time, such as a model's hyperparameters. */
 export const toKeyTree = (names: readonly string[]): KeyTree =>
   Object.fromEntries(names.map((name) => [name, true]));
+
+/** The keys of a table of job options. Without `checksRanges`, the caller checks its numbers and choices. */
+export function toOptionKeys<Table extends JobOptions>(table: Table, { checksRanges = true } = {}) {
+  const keys = Object.entries(table).map(([key, { type, choices = [] }]): [string, KeySpec] => {
+    if (type === 'boolean' || type === 'switch') return [key, 'boolean'];
+    if (type === 'text' || !checksRanges) return [key, true];
+    return [key, type === 'choice' ? oneOf(...choices) : 'number'];
+  });
+  return Object.fromEntries(keys) as OptionKeys<Table>;
+}
 
 /** For a function without options: warns about the keys of the objects that it got beyond its parameters. */
 export function checkExtraArguments(caller: string, extra: readonly unknown[]): void {

@@ -1,6 +1,4 @@
 // The decision threshold of a binary classifier, as options of the library.
-import { configError } from '../../../base/errors.ts';
-import type { ThresholdSpec } from '../../../models/metrics/operating-point.ts';
 import type { ClassLabel } from '../inputs/labels.ts';
 import type { NestedKeys, OptionKeys } from './resolve-options.ts';
 
@@ -27,24 +25,3 @@ export const thresholdOptionKeys: OptionKeys<ThresholdOptions> = {
     'costs'
   >,
 };
-
-/** Only the fields that were given. @throws ERR_CONFIG */
-export function toThresholdSpec({ positive, threshold, costs }: ThresholdOptions): ThresholdSpec {
-  const label = positive !== undefined && { label: String(positive) };
-  if (threshold !== undefined) {
-    if (costs !== undefined) throw configError('costs choose the threshold: leave one out', 'both');
-    if (typeof threshold === 'number' && threshold >= 0 && threshold <= 1)
-      return { ...label, threshold };
-    throw configError('threshold must be a number from 0 to 1', threshold);
-  }
-  if (costs === undefined || costs === null) return { ...label };
-  const { falseNegative: missed, falsePositive: falseAlarm } = costs;
-  const isCost = (cost: number) => Number.isFinite(cost) && cost >= 0;
-  if (isCost(missed) && isCost(falseAlarm) && missed + falseAlarm > 0) {
-    return { ...label, costs: { missed, falseAlarm } };
-  }
-  throw configError(
-    'costs must have falseNegative and falsePositive: numbers >= 0, not both 0',
-    costs,
-  );
-}

@@ -15,7 +15,7 @@ import { withLoaders } from '../../../jobs/read/input.ts';
 import { withRemote } from '../../../jobs/read/job-files.ts';
 import type { JobHooks } from '../../../jobs/job.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
-import { camelCase } from '../../../models/core/options/options.ts';
+import { camelCase, kebabCase } from '../../../models/core/options/options.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { createLibraryWording } from '../options/option-names.ts';
 import type { DataTable } from './data-table.ts';
@@ -108,7 +108,9 @@ function toPath(source: unknown): string {
   throw configError('readTable takes a path, a URL or a list of them', source);
 }
 
-const wording = createLibraryWording(['decimal', 'dayFirst', 'columns']);
+const wording = createLibraryWording(
+  Object.keys(rules).map((key) => ({ name: kebabCase(key), key })),
+);
 
 /**
  * Reads a table into memory: CSV, Parquet, Arrow, Excel, JSON, NumPy, ARFF or LibSVM, compressed or not. `source` is a

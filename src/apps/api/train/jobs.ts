@@ -10,16 +10,17 @@ import {
 } from '../../../jobs/job.ts';
 import type { Watcher } from '../../../jobs/launcher/watcher.ts';
 import { guardJob, guardMonitoredJob } from '../../../jobs/guard/output-guard.ts';
+import { jobOptions } from '../../../jobs/options/train-options.ts';
 import { trainJob } from '../../../jobs/train/train.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { configError, exitCodeOf, toFault } from '../../../base/errors.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
-import { callOption, withCallbacks } from '../hosts/callbacks.ts';
+import { callOption, withCallbacks, type SafeCall } from '../hosts/callbacks.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
-import { formatForLibrary, libraryWording } from '../options/option-names.ts';
+import { createLibraryWording, formatForLibrary } from '../options/option-names.ts';
 import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
-import { createTrainJob } from './train-job.ts';
+import { createLibraryJob } from './train-job.ts';
 import type { TrainCallOptions } from './train-options.ts';
 import { checkExtraArguments, warnOnce } from '../options/resolve-options.ts';
 import { resolveTrainOptions } from './train-option-keys.ts';
@@ -27,6 +28,9 @@ import { toPublicResult, type TrainResult } from '../results.ts';
 import { getTrainedModel } from '../../../base/compat/results.ts';
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
+
+/** `checkpoint` may be the directory itself. */
+const wording = createLibraryWording(jobOptions.filter(({ name }) => name !== 'checkpoint'));
 
 /** Warnings with a code also reach callers that listen to no events. */
 function emitProcessWarning(event: JobEvent): void {
@@ -103,30 +107,22 @@ async function launchTraining(request: TrainCallOptions, run: Run): Promise<Trai
  */
 export async function train(options: TrainCallOptions): Promise<TrainResult> {
   const request = resolveTrainOptions(options);
-  return withCallerStack(() =>
-    withCallbacks(request.signal, async (signal, call) => {
-      const onEvent = (event: JobEvent) => {
-        emitProcessWarning(event);
-        call(() =>
-          callOption(
-            options,
-            'onEvent',
-            toPublicResult('event', formatEvent(event, libraryWording), request.model),
-          ),
-        );
-      };
-      const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
-      await guardMonitoredJob(run.job, {
-        inputs: [{ path: request.secret }],
-        outputs: [{ option: 'log', path: request.log, folder: 'log' }],
-      });
-      const result = await (request.hosts === undefined
-        ? trainHere(request, run)
-        : launchTraining(request, run));
-      if (result.stoppedEarly === undefined) warnIfUnconverged(request.model, result);
-      return toPublicResult('training', result, getTrainedModel(result));
-    }),
-  );
+  const runTraining = async (signal: AbortSignal, call: SafeCall) => {
+    const onEvent = (event: JobEvent) => {
+      emitProcessWarning(event);
+      const shown = () => toPublicResult('event', formatEvent(event, wording), request.model);
+      call(() => callOption(options, 'onEvent', shown()));
+    };
+    const run = { job: await createLibraryJob(request), hooks: { signal, onEvent } };
+    await guardMonitoredJob(run.job, {
+      inputs: [{ path: request.secret }],
+      outputs: [{ option: 'log', path: request.log, folder: 'log' }],
+    });
+    const result = await (request.hosts === undefined ? trainHere : launchTraining)(request, run);
+    if (result.stoppedEarly === undefined) warnIfUnconverged(request.model, result);
+    return toPublicResult('training', result, getTrainedModel(result));
+  };
+  return withCallerStack(() => withCallbacks(request.signal, runTraining, wording));
 }
 
 /**

@@ -2,73 +2,36 @@
 import { renamedTrainOptions, upgradeKeys } from '../../../base/compat/flags.ts';
 import { isString } from '../../../base/option-types.ts';
 import { renamedRunOptions } from '../../../base/compat/options.ts';
+import { corpusOptions, ratingOptions, tableOptions } from '../../../jobs/options/input-options.ts';
+import { flattenTable } from '../../../jobs/options/option.ts';
+import { launchOptions, searchOptions, trainOptions } from '../../../jobs/options/train-options.ts';
 import { catalogue } from '../../../models/catalogue.ts';
+import { listAliases } from '../../../models/core/options/aliases.ts';
+import type { WrittenOptions } from '../../../models/core/options/written-options.ts';
 import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { isKnownMetric } from '../../../models/metrics/compare.ts';
 import type { SearchRange } from '../../../models/search/space.ts';
-import { tableOptionKeys } from '../estimators/estimator.ts';
 import {
   checkKeys,
   copyOptions,
   resolveOptions,
   warnOnce,
-  type NestedKeys,
+  toOptionKeys,
   type OptionKeys,
 } from '../options/resolve-options.ts';
 import { checkpointKeys } from '../options/checkpoint.ts';
 import { resolveSynonyms } from '../options/option-values.ts';
-import { textOptionKeys } from '../inputs/texts.ts';
 import { thresholdOptionKeys } from '../options/threshold.ts';
-import type {
-  ClusterOptions,
-  ReadOptions,
-  TrainCallOptions,
-  TrainSearchOptions,
-} from './train-options.ts';
+import type { TrainCallOptions, TrainSearchOptions } from './train-options.ts';
 
-type Released = typeof renamedTrainOptions;
+const topLevel = { ...trainOptions, ...launchOptions };
 
-const readKeys: OptionKeys<ReadOptions> = {
-  format: true,
-  delimiter: true,
-  header: 'boolean',
-  encoding: true,
-  sheet: true,
-  tidy: 'boolean',
-  label: true,
-  table: tableOptionKeys,
-  imageSize: { width: true, height: true } satisfies NestedKeys<ReadOptions, 'imageSize'>,
-  ratings: { user: true, item: true, rating: true } satisfies NestedKeys<ReadOptions, 'ratings'>,
-  texts: {
-    ...textOptionKeys,
-    vocabulary: true,
-    documents: true,
-    textColumn: true,
-    dateColumn: true,
-    nameColumn: true,
-  } satisfies OptionKeys<NonNullable<ReadOptions['texts']>, keyof Released['texts']>,
-};
-
-const clusterKeys: OptionKeys<ClusterOptions> = {
-  hosts: true,
-  ssh: true,
-  port: true,
-  portRange: true,
-  secret: true,
-  insecure: 'boolean',
-  maxRestarts: true,
-  spares: true,
-  minHosts: true,
-  joinTimeout: true,
-  linkRate: true,
-  sendEarly: true,
-  rebalance: true,
-  sendOrder: true,
-  deltaEncoding: true,
-};
-
-type Synonym = 'target' | 'groups' | 'cv' | 'posLabel';
+type Synonym = Exclude<keyof WrittenOptions<typeof topLevel>, keyof typeof topLevel>;
 type ReleasedKey = 'outElse' | keyof typeof renamedRunOptions;
+
+const aliases = Object.fromEntries(
+  listAliases(flattenTable(topLevel)).map(({ name, spec }) => [name, spec.key]),
+) as Record<Synonym, keyof typeof topLevel>;
 
 const trainKeys: OptionKeys<TrainCallOptions, Synonym | ReleasedKey> = {
   model: true,
@@ -76,37 +39,17 @@ const trainKeys: OptionKeys<TrainCallOptions, Synonym | ReleasedKey> = {
   options: true,
   sampleWeight: true,
   search: true,
-  test: true,
   testSize: true,
-  crossValidate: true,
-  group: true,
-  time: true,
-  timeGap: true,
-  out: true,
-  fallbackOut: true,
-  warmStart: true,
-  threads: true,
-  nJobs: true,
-  partitions: true,
-  memory: true,
-  spill: true,
-  consistency: true,
-  staleness: true,
-  maxIter: true,
-  epochs: true,
-  tol: true,
-  randomState: true,
-  audit: 'boolean',
-  log: true,
-  record: true,
-  check: 'boolean',
-  pushTimeout: true,
+  hosts: true,
   signal: true,
   onEvent: 'function',
-  checkpoint: checkpointKeys,
-  ...readKeys,
+  ...toOptionKeys(topLevel, { checksRanges: false }),
   ...thresholdOptionKeys,
-  ...clusterKeys,
+  imageSize: { width: true, height: true },
+  table: toOptionKeys(tableOptions),
+  ratings: toOptionKeys(ratingOptions),
+  texts: toOptionKeys(corpusOptions),
+  checkpoint: checkpointKeys,
 };
 
 const rangeKeys: OptionKeys<SearchRange> = {
@@ -122,14 +65,7 @@ function checkSearchKeys(search: TrainSearchOptions<unknown>): void {
   const space = Object.fromEntries(
     Object.keys(search.space ?? {}).map((name) => [name, rangeKeys]),
   );
-  const keys: OptionKeys<TrainSearchOptions, keyof Released['search']> = {
-    space,
-    method: true,
-    nIter: true,
-    cv: true,
-    scoring: true,
-    budget: true,
-  };
+  const keys = { space, ...toOptionKeys(searchOptions, { checksRanges: false }) };
   checkKeys("train's search", search, keys);
 }
 
@@ -191,18 +127,16 @@ export function resolveTrainOptions(given: TrainCallOptions): TrainCallOptions {
     ...renamedRunOptions,
     ...renamedTrainOptions,
   });
-  const request = resolveOptions<Omit<TrainCallOptions, ReleasedKey>, Synonym>(
+  const request = hoistRunOptions(upgraded);
+  if (request.search) checkSearchKeys(request.search);
+  return resolveOptions<Omit<TrainCallOptions, ReleasedKey>, Synonym>(
     'train',
-    hoistRunOptions(upgraded),
+    copyOptions(request, { ...resolveSynonyms(request), options: addWeights(request) }),
     trainKeys,
     {
-      target: 'label',
-      groups: ['group', isString],
-      cv: ['crossValidate', (folds) => !hasTestSet && isFoldCount(folds)],
-      posLabel: 'positive',
+      ...aliases,
+      groups: [aliases.groups, isString],
+      cv: [aliases.cv, (folds) => !hasTestSet && isFoldCount(folds)],
     },
   );
-  if (request.search) checkSearchKeys(request.search);
-  if ((request.sampleWeight ?? request.epochs ?? request.nJobs) === undefined) return request;
-  return copyOptions(request, { ...resolveSynonyms(request), options: addWeights(request) });
 }

@@ -10,8 +10,11 @@ import {
   upgradeValue,
 } from '../../../base/compat/options.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { jobOptions } from '../../../jobs/options/train-options.ts';
+import { listAliases, omitLibraryAliases } from '../../../models/core/options/aliases.ts';
 import { kebabCase } from '../../../models/core/options/options.ts';
-import { isOption, type CommandOption } from './option.ts';
+import type { CommandOption } from '../../../jobs/options/option.ts';
+import { isOption } from './option.ts';
 
 export type AliasScope = {
   readonly options: readonly CommandOption[];
@@ -32,11 +35,9 @@ export const releasedFlags: ReadonlyMap<string, string> = new Map(
 );
 
 const synonyms: ReadonlyMap<string, string> = new Map([
-  ['cv', 'cross-validate'],
-  ['epochs', 'max-iter'],
-  ['n-jobs', 'threads'],
-  ['pos-label', 'positive'],
-  ['target', 'label'],
+  ...listAliases(omitLibraryAliases(jobOptions)).map(
+    ({ name, spec }) => [kebabCase(name), spec.name] as const,
+  ),
   ['test-size', 'test'],
 ]);
 

@@ -4,8 +4,14 @@ import { formatMessage } from '../../../base/message.ts';
 import type { Job } from '../../../jobs/job.ts';
 import { formatFlagList } from '../../../models/core/options/unused.ts';
 import type { Environment } from '../environment.ts';
-import { toOptionList, resolveValues } from './option.ts';
-import type { CommandOption, Flags, OptionGroup, Options, OptionValues } from './option.ts';
+import type { CommandOption, Options } from '../../../jobs/options/option.ts';
+import {
+  toOptionList,
+  resolveValues,
+  type Flags,
+  type OptionGroup,
+  type OptionValues,
+} from './option.ts';
 import type { JobRequest, JsonFlags, LaunchRequest, ModelInfo, OutputFlags } from './request.ts';
 import { readArguments, usageError, type Grammar } from './values.ts';
 

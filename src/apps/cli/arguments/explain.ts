@@ -9,7 +9,8 @@ import {
   splitModelArgument,
   listExplicitInput,
 } from './input.ts';
-import { switchFlag, pickExplicit, repeatable } from './option.ts';
+import { switchFlag, repeatable } from '../../../jobs/options/option.ts';
+import { pickExplicit } from './option.ts';
 import { parseKeep } from './output-format.ts';
 import { deadline } from './train-options.ts';
 import { usageError } from './values.ts';

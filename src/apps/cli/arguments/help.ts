@@ -15,7 +15,8 @@ import { describeRange } from '../../../models/core/options/check-option.ts';
 import type { Command, HelpTopic } from './command.ts';
 import { commands, listOptionGroups } from './commands.ts';
 import { errorMeanings } from './error-meanings.ts';
-import { commonOptions, type CommandOption, type OptionGroup } from './option.ts';
+import type { CommandOption } from '../../../jobs/options/option.ts';
+import { commonOptions, type OptionGroup } from './option.ts';
 import type { ModelInfo } from './request.ts';
 import { generalTrainOptions, train } from './train.ts';
 

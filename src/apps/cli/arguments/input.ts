@@ -1,148 +1,22 @@
-// Arguments of commands that read data: their options, grouped by kind of data, and their files.
+// Arguments of commands that read data: their options, and their files.
 import { parseByteSize } from '../../../base/byte-sizes.ts';
 import { limits } from '../../../base/limits.ts';
 import { defaultThreads, estimateOverheadBytes } from '../../../base/threads.ts';
-import { formats } from '../../../data/probe/shapes.ts';
-import { parseDelimiter, parseEncoding } from '../../../jobs/read/file-options.ts';
-import type { InputOptions } from '../../../jobs/job.ts';
+import { optionalGroup } from '../../../base/optional-fields.ts';
+import { createInputOptions, type ReadValues } from '../../../jobs/options/create-job.ts';
 import {
-  dataDependent,
-  choice,
-  integer,
-  number,
-  orShare,
-  text,
-} from '../../../models/core/options/options.ts';
+  columnOptions,
+  corpusOptions,
+  fileOptions,
+  ratingOptions,
+  readOptions,
+  tableOptions,
+} from '../../../jobs/options/input-options.ts';
 import { listNoEffectWarnings } from './command.ts';
-import {
-  toggle,
-  switchFlag,
-  toOptionList,
-  repeatable,
-  pickExplicit,
-  resolveValues,
-} from './option.ts';
-import type { Flags, OptionGroup } from './option.ts';
-import { optionalGroup, usageError } from './values.ts';
+import { toOptionList, pickExplicit, type Flags, type OptionGroup } from './option.ts';
+import { usageError } from './values.ts';
 
-export const fileOptions = {
-  format: dataDependent(choice('input format', formats), 'detected'),
-  delimiter: text('column delimiter: one character, or tab', {
-    placeholder: 'CHAR',
-    defaultText: 'detected',
-  }),
-  header: toggle('the first line is a header', 'detected'),
-  encoding: text('text encoding, such as windows-1252, shift_jis or utf-16le', {
-    placeholder: 'NAME',
-    defaultText: 'detected',
-  }),
-  sheet: text('worksheet to read, by name or number', {
-    placeholder: 'NAME',
-    defaultText: 'the first',
-  }),
-  tidy: toggle('remove titles, comments and totals from text tables and workbooks', 'on'),
-};
-
-const label = text('target column, by name or number; separate several with commas', {
-  placeholder: 'COLUMN',
-  defaultText: 'the last',
-});
-
-/** Options that override which columns of a table are used, and their detected types. */
-const columnOptions = {
-  drop: repeatable(text('columns to exclude', { placeholder: 'A,B' })),
-  columns: repeatable(text('use only these columns as features', { placeholder: 'A,B' })),
-  categorical: repeatable(
-    text('columns to treat as categorical, even if numeric', { placeholder: 'A,B' }),
-  ),
-  numeric: repeatable(
-    text('columns to treat as numeric, even if they look like identifiers', { placeholder: 'A,B' }),
-  ),
-  text: repeatable(text('free-text columns, encoded as bags of words', { placeholder: 'A,B' })),
-  tags: repeatable(
-    text('columns with lists of tags, such as E11.9;I10, encoded as one feature per tag', {
-      placeholder: 'A,B',
-    }),
-  ),
-  tfIdf: toggle(
-    'apply TF-IDF weighting to text columns',
-    'no; mlr, logistic: if it validates better',
-  ),
-  missing: dataDependent(
-    choice(
-      'missing numeric values: impute the mean; also add an indicator column; drop the row; or fail',
-      ['mean', 'category', 'drop', 'error'],
-    ),
-    'mean',
-  ),
-  missingValues: repeatable(
-    text('values to treat as missing, such as 99,-999', { placeholder: 'A,B' }),
-  ),
-  decimal: dataDependent(choice('decimal separator', [',', '.']), 'detected'),
-  dayFirst: toggle('read 04/03/2001 as 4 March', 'detected'),
-  timeZone: text('zone of weekdays and hours: Europe/Berlin, +05:30, UTC or as-written', {
-    placeholder: 'ZONE',
-    defaultText: "that of the column's offsets, else UTC",
-  }),
-  ignoreCase: toggle('merge labels that differ only in case, such as yes and Yes', 'no'),
-};
-
-const imageSize = text('resize all images to this size', {
-  placeholder: 'WxH',
-  defaultText: 'the original size, or 64 if sizes differ or are large',
-});
-
-const ratingColumn = (name: string, at: number) =>
-  text(`${name} column, by name or number`, {
-    placeholder: 'COLUMN',
-    defaultText: `detected by name, else ${at}`,
-  });
-
-/** Names of the columns of ratings, for models that train on them. */
-const ratingOptions = {
-  user: ratingColumn('user', 0),
-  item: ratingColumn('item', 1),
-  rating: ratingColumn('rating', 2),
-};
-
-const phrases = switchFlag(
-  'merge collocations, such as united-states; with --text: add word bigrams',
-);
-
-/** Options for reading documents, for models that train on them. */
-const corpusOptions = {
-  textColumn: text('text column of a table, by name or number', {
-    placeholder: 'COLUMN',
-    defaultText: 'text',
-  }),
-  dateColumn: text('date column of the documents: year, YYYY-MM or YYYY-MM-DD', {
-    placeholder: 'COLUMN',
-    defaultText: 'date or year, if present',
-  }),
-  nameColumn: text('title column of the documents', {
-    placeholder: 'COLUMN',
-    defaultText: 'name or title, if present',
-  }),
-  documents: dataDependent(
-    choice('what counts as one document', ['files', 'lines']),
-    'files of a folder, lines of a file',
-  ),
-  stopWords: text('stop words: a language such as german, none, or a file', {
-    placeholder: 'WHICH',
-    defaultText: 'the list for the detected language; none for word counts',
-  }),
-  phrases,
-  minDf: orShare(integer('minimum document frequency of a word', { defaultText: '2', min: 1 })),
-  maxDf: number('maximum document frequency of a word: a fraction up to 1, or a count', {
-    defaultText: '1',
-    above: 0,
-  }),
-  minLength: integer('minimum word length', { defaultText: '2', min: 1 }),
-  vocabulary: text('vocabulary file, one word per line; for word counts, it names the columns', {
-    placeholder: 'FILE',
-    defaultText: 'built from the documents',
-  }),
-};
+const { label, imageSize } = readOptions;
 
 export const inputGroups: readonly OptionGroup[] = [
   { title: 'Files', options: toOptionList(fileOptions) },
@@ -152,29 +26,15 @@ export const inputGroups: readonly OptionGroup[] = [
   { title: 'Texts', options: toOptionList(corpusOptions) },
 ];
 
-/** 64 means 64x64. */
-function parseImageSize(value: string): NonNullable<InputOptions['imageSize']> {
-  const [, width, height = width] = /^([1-9]\d{0,4})(?:[x×*]([1-9]\d{0,4}))?$/.exec(value) ?? [];
-  if (width !== undefined) return { width: Number(width), height: Number(height) };
-  const rule = '--image-size must be a width and a height in pixels';
-  throw usageError(`${rule}, got "${value}"`, 'for example --image-size 96x64');
-}
+/** The given input options, as the library takes them. */
+export const pickReadOptions = (flags: Flags): ReadValues => ({
+  ...pickExplicit(readOptions, flags),
+  ...optionalGroup('table', pickExplicit(tableOptions, flags)),
+  ...optionalGroup('ratings', pickExplicit(ratingOptions, flags)),
+  ...optionalGroup('texts', pickExplicit(corpusOptions, flags)),
+});
 
-export function parseInputOptions(flags: Flags): InputOptions {
-  const options = resolveValues({ ...fileOptions, label, imageSize }, flags);
-  const { format, delimiter, header, encoding, sheet, tidy } = options;
-  return {
-    format,
-    label: options.label ?? 'last',
-    delimiter: delimiter && parseDelimiter(delimiter),
-    header,
-    ...optionalGroup('table', pickExplicit({ ...columnOptions, phrases }, flags)),
-    ...optionalGroup('opening', { encoding: encoding && parseEncoding(encoding), sheet, tidy }),
-    ...(options.imageSize && { imageSize: parseImageSize(options.imageSize) }),
-    ...optionalGroup('corpus', pickExplicit(corpusOptions, flags)),
-    ...optionalGroup('columns', pickExplicit(ratingOptions, flags)),
-  };
-}
+export const parseInputOptions = (flags: Flags) => createInputOptions(pickReadOptions(flags));
 
 const inputNames = inputGroups.flatMap(({ options }) => options.map(({ name }) => name));
 

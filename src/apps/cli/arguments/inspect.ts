@@ -1,7 +1,7 @@
 // perpetuum inspect: how a file is read.
 import { defineCommand, createJobRequest } from './command.ts';
 import { checkData, inputGroups, parseInputOptions, resolveResources } from './input.ts';
-import { switchFlag } from './option.ts';
+import { switchFlag } from '../../../jobs/options/option.ts';
 import { deadline, json, threads } from './train-options.ts';
 
 export const inspect = defineCommand({

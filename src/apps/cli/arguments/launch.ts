@@ -1,15 +1,22 @@
 // perpetuum launch: its own options, then `--`, then the command for all hosts.
 import { limits } from '../../../base/limits.ts';
-import { parsePortRange, podsPort } from '../../../base/ports.ts';
+import { parsePortRange } from '../../../base/ports.ts';
+import { launchOptions } from '../../../jobs/options/train-options.ts';
 import { integer, text } from '../../../models/core/options/options.ts';
 import { listNoEffectWarnings, secondsToMs } from './command.ts';
 import { checkDistributable, parseJoinOptions } from './joining.ts';
-import { commonOptions, repeatable, switchFlag, toOptionList } from './option.ts';
-import type { Flags, OptionValues } from './option.ts';
+import { repeatable, switchFlag } from '../../../jobs/options/option.ts';
+import {
+  commonOptions,
+  resolveValues,
+  toOptionList,
+  type Flags,
+  type OptionValues,
+} from './option.ts';
 import type { JobRequest, Launch } from './request.ts';
 import { parseWatchOptions } from './train.ts';
 import { defineWrapperCommand } from './wrapper-command.ts';
-import { joinTimeout, portRange, watchOptions } from './train-options.ts';
+import { watchOptions } from './train-options.ts';
 import { usageError } from './values.ts';
 
 const example = 'for example perpetuum launch --local 2 -- train mlr data.csv';
@@ -51,40 +58,14 @@ const options = {
     max: limits.hostsMax,
   }),
   ...kubernetesOptions,
-  port: integer('port of rank 0', {
-    defaultText: `from --port-range; ${podsPort} with --kubernetes`,
-    min: 1,
-    max: 65535,
-  }),
-  portRange,
-  secret: text("file with the hosts' shared secret: 16 bytes or more", {
-    placeholder: 'FILE',
-    defaultText: 'generated for each run',
-  }),
-  insecure: switchFlag('unencrypted connections between hosts, for a private network'),
-  maxRestarts: integer('maximum number of restarts from the last checkpoint after a host is lost', {
-    defaultText: `${limits.restartsDefault} with --checkpoint or --spares, ${limits.podRestartsDefault} with --kubernetes, else 0`,
-    min: 0,
-    max: 1000,
-  }),
-  spares: integer('keep the last N hosts of -H or --hosts as spares for lost ones', {
-    defaultText: 'none',
-    min: 0,
-    max: limits.hostsMax - 1,
-  }),
-  minHosts: integer(
-    'train while at least N hosts are up, and take in the others as they come; needs --checkpoint',
-    { defaultText: 'all hosts are needed to start', min: 1, max: limits.hostsMax },
-  ),
-  joinTimeout,
+  ...launchOptions,
   ...watchOptions,
-  ssh: text('the ssh command, with its options', { placeholder: 'COMMAND', defaultText: 'ssh' }),
   dryRun: switchFlag('print the launch plan without starting anything'),
 };
 
 /** The typed options that the command in a pod has, too. Kubernetes has no launcher that could carry them out. */
 function listPodOptions(given: Flags, { job }: JobRequest): readonly string[] {
-  const { insecure } = options;
+  const { portRange, insecure } = options;
   const shared = toOptionList({
     portRange,
     insecure,
@@ -174,7 +155,8 @@ export const launch = defineWrapperCommand({
   otherwise: `${example}; other commands run on one machine, without launch`,
   read({ options: values, given }, wrapped, line) {
     checkDistributable(wrapped.job);
-    const { port, secret, insecure, ssh = 'ssh', dryRun, maxRestarts, spares, minHosts } = values;
+    const { joinTimeout: _, ssh = 'ssh', ...launcher } = resolveValues(launchOptions, given);
+    const { spares, minHosts, dryRun } = values;
     const hosts = parseHostSource(values, given, wrapped);
     if (spares !== undefined && hosts.kind !== 'list' && hosts.kind !== 'file') {
       throw usageError('--spares needs named hosts', 'give -H a,b,c or --hosts FILE');
@@ -203,16 +185,11 @@ export const launch = defineWrapperCommand({
     return {
       kind: 'launch',
       launch: {
-        hosts,
-        port,
+        ...launcher,
         portRange: parsePortRange(values.portRange),
-        secret,
-        insecure,
         ssh,
+        hosts,
         dryRun,
-        maxRestarts,
-        spares,
-        minHosts,
         line,
       },
       wrapped: {

@@ -1,7 +1,8 @@
 // Commands for a first look: the models, this machine, and a training on the package's own data.
+import { trainOptions } from '../../../jobs/options/train-options.ts';
 import { text } from '../../../models/core/options/options.ts';
 import { defineCommand, requireNoArguments, createStandaloneRequest } from './command.ts';
-import { trainOptions } from './train-options.ts';
+import { deadline, json } from './train-options.ts';
 
 export const models = defineCommand({
   name: 'models',
@@ -32,7 +33,7 @@ export const doctor = defineCommand({
   },
 });
 
-const { threads, maxIter, randomState, deadline, json } = trainOptions;
+const { threads, maxIter, randomState } = trainOptions;
 
 export const demo = defineCommand({
   name: 'demo',

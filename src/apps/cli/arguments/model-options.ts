@@ -1,13 +1,7 @@
 // Reads the options of a built-in model (from its option table) or of a user's program.
-import { assert } from '../../../base/assert.ts';
 import { expandAliases, omitLibraryAliases } from '../../../models/core/options/aliases.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
-import {
-  camelCase,
-  kebabCase,
-  type OptionSpec,
-  type ScalarOptions,
-} from '../../../models/core/options/options.ts';
+import { camelCase, kebabCase, type ScalarOptions } from '../../../models/core/options/options.ts';
 import type { Flags } from './option.ts';
 import type { ModelInfo } from './request.ts';
 import { usageError } from './values.ts';
@@ -15,16 +9,16 @@ import { usageError } from './values.ts';
 type Options = Record<string, number | string | boolean>;
 
 /**
- * Options of a user's program: `--name value` for declared ones, or `--set name=value`. With --set, numbers and
- * true/false are parsed, and everything else is a string. The program adds its own defaults.
+ * The given options of a model: `--name value` for declared ones, or `--set name=value` for a user's program. With
+ * --set, numbers and true/false are parsed, and everything else is a string.
  */
-export function parseProgramOptions(
+export function parseModelOptions(
   settings: readonly string[],
-  program: Pick<ModelInfo, 'options'> | undefined,
+  model: Pick<ModelInfo, 'options'> | undefined,
   flags: Flags,
 ): ScalarOptions {
   const options: Options = {};
-  for (const { name } of program?.options ?? []) {
+  for (const { name } of model?.options ?? []) {
     const value = flags[name];
     if (value !== undefined && typeof value !== 'object') options[name] = value;
   }
@@ -42,21 +36,6 @@ export function parseProgramOptions(
     const number = text.trim() === '' ? NaN : Number(text);
     const boolean = text === 'true' || text === 'false';
     options[name] = Number.isNaN(number) ? (boolean ? text === 'true' : text) : number;
-  }
-  return options;
-}
-
-/** The given options of a model, and its constant defaults. */
-export function parseModelOptions(
-  model: { readonly options: readonly OptionSpec[] },
-  flags: Flags,
-): ScalarOptions {
-  const options: Options = {};
-  for (const spec of model.options) {
-    const value = flags[spec.name] ?? spec.default;
-    if (value === undefined) continue;
-    assert(typeof value !== 'object', `--${spec.name} is not repeatable`);
-    options[spec.name] = value;
   }
   return options;
 }

@@ -1,27 +1,11 @@
-// Command options as data, keyed by camelCase name: `joinTimeout` is --join-timeout. The parser, the help and the
-// types of the values are all derived from these tables.
+// The values of a command's options, and their types, derived from its option tables.
 import {
-  dataDependent,
-  flag,
-  kebabCase,
-  type Option,
-  type OptionSpec,
-} from '../../../models/core/options/options.ts';
-
-export type CommandOption = Omit<OptionSpec, 'type'> & {
-  /** switch: no value and no --no- form; the others are as in OptionSpec. */
-  readonly type: OptionSpec['type'] | 'switch';
-  /** May be given several times; its value is a list. */
-  readonly repeatable?: true;
-  readonly short?: string;
-  /** A switch that this option turns on. */
-  readonly implies?: string;
-  /**
-   * The value of the option if it is typed without one. A numeric option still takes the next argument if that is an
-   * integer. A text option takes a value only as `--name=VALUE`.
-   */
-  readonly alone?: number | string;
-};
+  flattenTable,
+  switchFlag,
+  toFlag,
+  type CommandOption,
+  type Options,
+} from '../../../jobs/options/option.ts';
 
 /** Related options; `--help all` shows them together. */
 export type OptionGroup = {
@@ -29,8 +13,6 @@ export type OptionGroup = {
   readonly options: readonly CommandOption[];
   readonly note?: string;
 };
-
-export type Options = Readonly<Record<string, Omit<CommandOption, 'name'>>>;
 
 type Value = number | string | boolean | readonly string[];
 
@@ -47,20 +29,22 @@ export type OptionValues<O extends Options> = {
 export const resolveValues = <O extends Options>(options: O, flags: Flags): OptionValues<O> =>
   Object.fromEntries(
     Object.entries(options).map(([name, option]) => {
-      return [name, flags[kebabCase(name)] ?? (option.repeatable ? [] : option.default)];
+      return [name, flags[toFlag(name, option)] ?? (option.repeatable ? [] : option.default)];
     }),
   ) as OptionValues<O>;
 
 type ExplicitValues<O extends Options> = {
-  readonly [Name in keyof O]?: Exclude<OptionValues<O>[Name], undefined>;
+  readonly [Name in keyof O]?: O[Name] extends { readonly parse: (text: string) => infer Parsed }
+    ? Parsed
+    : Exclude<OptionValues<O>[Name], undefined>;
 };
 
-/** The values that were typed, keyed by the options' camelCase names. */
+/** The values that were typed, keyed by the options' camelCase names. @throws ERR_CONFIG from a parser */
 export const pickExplicit = <O extends Options>(options: O, flags: Flags): ExplicitValues<O> =>
   Object.fromEntries(
-    Object.keys(options).flatMap((name) => {
-      const value = flags[kebabCase(name)];
-      return value === undefined ? [] : [[name, value]];
+    Object.entries(options).flatMap(([name, option]) => {
+      const value = flags[toFlag(name, option)];
+      return value === undefined ? [] : [[name, option.parse?.(String(value)) ?? value]];
     }),
   ) as ExplicitValues<O>;
 
@@ -71,32 +55,19 @@ const jsonVersion: CommandOption = {
   default: '1',
   help: 'like --json; version 2 has the standard field names',
   implies: 'json',
+  isOverridable: true,
 };
 
-/** Every --json comes with --json-version. */
+/** Every --json comes with --json-version. Aliases are replaced before a line is parsed: see aliases.ts. */
 export const toOptionList = (options: Options): readonly CommandOption[] =>
-  Object.entries(options).flatMap(([name, option]) => [
-    { name: kebabCase(name), ...option },
-    ...(name === 'json' ? [jsonVersion] : []),
-  ]);
+  flattenTable(options).flatMap(({ aliases: _, ...option }) =>
+    option.name === 'json' ? [option, jsonVersion] : option,
+  );
 
 /** True if an argument is an option. A negative number is a value, `-` alone is a name. */
 export function isOption(argument: string): boolean {
   return /^-(-|[A-Za-z])/.test(argument);
 }
-
-/** An option without a value and without a `--no-` form. */
-export const switchFlag = (help: string) => ({ ...flag(help, false), type: 'switch' as const });
-
-/** `--x` or `--no-x`; undefined if neither is given. */
-export const toggle = (help: string, defaultText: string) =>
-  dataDependent(flag(help, false), defaultText);
-
-/** Lets a text option be given several times. */
-export const repeatable = (option: Option<string | undefined>) => ({
-  ...option,
-  repeatable: true as const,
-});
 
 export const commonOptions = toOptionList({
   quiet: switchFlag('hide progress; print only warnings, errors and the result'),

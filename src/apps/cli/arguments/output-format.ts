@@ -4,7 +4,7 @@ import {
   parseOutputName,
   type TableFormat,
 } from '../../../base/files/output-formats.ts';
-import { switchFlag } from './option.ts';
+import { switchFlag } from '../../../jobs/options/option.ts';
 import { usageError } from './values.ts';
 
 type OutputOptions = { readonly as: TableFormat | undefined; readonly out: string | undefined };

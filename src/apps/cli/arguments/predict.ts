@@ -19,7 +19,8 @@ import {
   splitModelArgument,
   listExplicitInput,
 } from './input.ts';
-import { commonOptions, switchFlag, repeatable } from './option.ts';
+import { switchFlag, repeatable } from '../../../jobs/options/option.ts';
+import { commonOptions } from './option.ts';
 import {
   checkRaw,
   chooseOutputFormat,

@@ -7,13 +7,8 @@ import {
   type Command,
   type Request,
 } from './command.ts';
-import {
-  switchFlag,
-  toOptionList,
-  repeatable,
-  resolveValues,
-  type OptionValues,
-} from './option.ts';
+import { switchFlag, repeatable } from '../../../jobs/options/option.ts';
+import { toOptionList, resolveValues, type OptionValues } from './option.ts';
 import type { JobRequest } from './request.ts';
 import {
   findFirstPositional,

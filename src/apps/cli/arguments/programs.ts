@@ -1,6 +1,6 @@
 // perpetuum new and perpetuum kernel: commands for users who write programs.
 import { defineCommand, requireOneArgument, createWriteRequest } from './command.ts';
-import { switchFlag } from './option.ts';
+import { switchFlag } from '../../../jobs/options/option.ts';
 import { usageError } from './values.ts';
 
 export const newProgram = defineCommand({

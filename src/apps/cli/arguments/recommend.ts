@@ -8,8 +8,9 @@ import {
   createJobRequest,
   parseJsonFlags,
 } from './command.ts';
-import { fileOptions, parseInputOptions, resolveResources, splitModelArgument } from './input.ts';
-import { switchFlag, repeatable } from './option.ts';
+import { fileOptions } from '../../../jobs/options/input-options.ts';
+import { parseInputOptions, resolveResources, splitModelArgument } from './input.ts';
+import { switchFlag, repeatable } from '../../../jobs/options/option.ts';
 import { checkRaw, chooseOutputFormat, listExtensionWarnings, rawOption } from './output-format.ts';
 import { deadline, memory, threads } from './train-options.ts';
 import { usageError } from './values.ts';

@@ -8,7 +8,7 @@ import {
   requireNoArguments,
   createStandaloneRequest,
 } from './command.ts';
-import { switchFlag } from './option.ts';
+import { switchFlag } from '../../../jobs/options/option.ts';
 import { deadline } from './train-options.ts';
 import { usageError } from './values.ts';
 

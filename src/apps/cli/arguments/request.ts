@@ -3,9 +3,11 @@ import type { PortRange } from '../../../base/ports.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { DistributedJob, Job, TrainJob } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
+import type { launchOptions } from '../../../jobs/options/train-options.ts';
 import type { Model } from '../../../models/core/model.ts';
 import type { LineListener } from '../../../tools/dashboard/run-lines.ts';
 import type { JsonVersion } from '../../../base/compat/results.ts';
+import type { OptionValues } from './option.ts';
 
 /** The properties of a model that the command line uses. */
 export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'defaultPasses'> &
@@ -64,7 +66,10 @@ export type TrainingRequest = JobRequest & { readonly job: TrainJob };
 export type DistributedRequest = JobRequest & { readonly job: DistributedJob };
 
 /** The hosts of perpetuum launch, and how they are started. */
-export type Launch = {
+export type Launch = Omit<
+  Partial<OptionValues<typeof launchOptions>>,
+  'portRange' | 'joinTimeout'
+> & {
   /** Where the hosts come from: this machine, a list, a file, or a Kubernetes cluster. */
   readonly hosts:
     | { readonly kind: 'local'; readonly size: number }
@@ -84,18 +89,10 @@ export type Launch = {
         readonly serviceAccount: string | undefined;
         readonly isPlainJob: boolean;
       };
-  readonly port: number | undefined;
   readonly portRange?: PortRange | undefined;
-  readonly secret: string | undefined;
   readonly insecure: boolean;
   readonly ssh: string;
   readonly dryRun: boolean;
-  /** Default: `limits.restartsDefault` if there are checkpoints or spare hosts, else 0. */
-  readonly maxRestarts?: number | undefined;
-  /** Number of spare hosts: the last ones of the list, which replace lost ones. */
-  readonly spares?: number | undefined;
-  /** Set if the run is elastic: it needs only this many hosts. */
-  readonly minHosts?: number | undefined;
   /** The unchanged arguments of the command after `--`. */
   readonly line: readonly string[];
 };

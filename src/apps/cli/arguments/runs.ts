@@ -9,7 +9,7 @@ import {
   parseJsonFlags,
   parseOutputFlags,
 } from './command.ts';
-import { switchFlag } from './option.ts';
+import { switchFlag } from '../../../jobs/options/option.ts';
 import type { OutputFlags } from './request.ts';
 import { deadline, json, log, out, port } from './train-options.ts';
 import { usageError } from './values.ts';

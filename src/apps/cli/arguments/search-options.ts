@@ -1,65 +1,21 @@
-// Training options for a hyperparameter search, and the syntax of its values:
+// Reads the hyperparameter search of a training. The syntax of its values:
 //
 //   --search max-depth=4,6,8                 a list
 //   --search 'hidden-layer-sizes=64|64,32'   a list of values that contain commas
 //   --search n-estimators=50..400            a range, of integers if the option takes integers
 //   --search alpha=1e-4..1:log               a logarithmic range
-import { limits } from '../../../base/limits.ts';
-import { parseSeconds } from '../../../base/seconds.ts';
+import { searchOptions } from '../../../jobs/options/train-options.ts';
 import {
   createSearchSpec,
-  defaultSearchFolds,
   findSearchableOption,
   type SearchSpec,
 } from '../../../jobs/search/spec.ts';
-import {
-  choice,
-  dataDependent,
-  integer,
-  kebabCase,
-  text,
-  type OptionSpec,
-} from '../../../models/core/options/options.ts';
+import type { OptionSpec } from '../../../models/core/options/options.ts';
 import { renameAlias } from '../../../models/core/options/aliases.ts';
-import { toMetricKey } from '../../../models/core/options/metrics.ts';
-import { defaultTrials, searchMethods } from '../../../models/search/space.ts';
-import { pickExplicit, repeatable, type Flags } from './option.ts';
+import { pickExplicit, toOptionList, type Flags } from './option.ts';
 import type { ModelInfo } from './request.ts';
+import { spaceOptions } from './train-options.ts';
 import { readArguments, usageError } from './values.ts';
-
-export const searchOptions = {
-  search: repeatable(
-    text(
-      'tune this option of the model over a list (max-depth=4,6,8) or a range (n-estimators=50..400, alpha=1e-4..1:log); may be repeated',
-      { placeholder: 'NAME=VALUES' },
-    ),
-  ),
-  searchMethod: dataDependent(
-    choice('all combinations, random draws, or successive halving over the folds', searchMethods),
-    'grid for lists, else random',
-  ),
-  searchTrials: integer('number of candidates to draw', {
-    min: 1,
-    max: limits.searchCandidatesMax,
-    defaultText: `${defaultTrials.fixed}; a random search with --search-budget up to ${defaultTrials.timed}`,
-  }),
-  searchFolds: integer('cross-validation folds of the search', {
-    default: defaultSearchFolds,
-    min: 2,
-    max: 100,
-  }),
-  scoring: text(
-    'with --search: metric that compares the candidates, such as roc_auc, log-loss or rmse',
-    {
-      placeholder: 'METRIC',
-      defaultText: 'accuracy; for regression r2',
-    },
-  ),
-  searchBudget: text('start no trial after this time, such as 60s or 10m', {
-    placeholder: 'TIME',
-    defaultText: 'no limit',
-  }),
-};
 
 const example = 'for example --search max-depth=4,6,8 or --search alpha=1e-4..1:log';
 
@@ -103,13 +59,13 @@ function parseValues(
 
 /** The search that the options ask for; undefined without --search. @throws ERR_CONFIG */
 export function parseSearch(model: ModelInfo | undefined, flags: Flags): SearchSpec | undefined {
-  const { search, ...settings } = pickExplicit(searchOptions, flags);
+  const { search } = pickExplicit(spaceOptions, flags);
   if (search === undefined) {
-    const [dependent] = Object.keys(settings);
+    const dependent = toOptionList(searchOptions).find(({ name }) => flags[name])?.name;
     if (dependent === undefined) return undefined;
     const remedy =
       dependent === 'scoring' ? 'remove it: an evaluation reports all metrics' : example;
-    throw usageError(`--${kebabCase(dependent)} needs --search NAME=VALUES`, remedy);
+    throw usageError(`--${dependent} needs --search NAME=VALUES`, remedy);
   }
   if (model === undefined) {
     throw usageError(
@@ -133,15 +89,5 @@ export function parseSearch(model: ModelInfo | undefined, flags: Flags): SearchS
     }
     space[name] = parseValues(option, values, `perpetuum train ${model.name}`);
   }
-  const { searchMethod: method, searchTrials: trials, searchFolds: folds } = settings;
-  const { scoring, searchBudget: budget } = settings;
-  const budgetSeconds = budget === undefined ? undefined : parseSeconds('--search-budget', budget);
-  return createSearchSpec(model, {
-    space,
-    method,
-    trials,
-    folds,
-    by: scoring && toMetricKey(scoring),
-    budgetSeconds,
-  });
+  return createSearchSpec(model, { ...pickExplicit(searchOptions, flags), space });
 }

@@ -9,7 +9,8 @@ import {
   type Policy,
 } from '../../../engine/parameter-server/freshness.ts';
 import { defineCommand, createJobRequest, requireOneArgument } from './command.ts';
-import { switchFlag, pickExplicit } from './option.ts';
+import { switchFlag } from '../../../jobs/options/option.ts';
+import { pickExplicit } from './option.ts';
 import type { TrainingRequest } from './request.ts';
 import { defineWrapperCommand } from './wrapper-command.ts';
 import { deadline, json } from './train-options.ts';

@@ -8,7 +8,7 @@ import {
   splitModelArgument,
   listExplicitInput,
 } from './input.ts';
-import { switchFlag } from './option.ts';
+import { switchFlag } from '../../../jobs/options/option.ts';
 import { deadline } from './train-options.ts';
 
 export const topics = defineCommand({

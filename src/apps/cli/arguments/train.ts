@@ -1,34 +1,30 @@
 // perpetuum train. Its options depend on MODEL, but options may come before MODEL. So a first pass finds MODEL, using
 // the options of all models. A second pass parses the line with that model's options.
-import { kebabCase } from '../../../models/core/options/options.ts';
 import { listAliasSpecs, omitLibraryAliases } from '../../../models/core/options/aliases.ts';
 import { assert } from '../../../base/assert.ts';
 import { quoteForShell } from '../../../base/format.ts';
+import { optionalGroup } from '../../../base/optional-fields.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
-import { parseSeconds } from '../../../base/seconds.ts';
 import { didYouMean } from '../../../base/suggest.ts';
-import type { TrainJob } from '../../../jobs/job.ts';
-import { listSearchedValues, type SearchSpec } from '../../../jobs/search/spec.ts';
-import { readingOptions, runSettings } from '../../../models/core/options/unused.ts';
-import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
+import { createTrainJob, type TrainValues } from '../../../jobs/options/create-job.ts';
+import type { CommandOption } from '../../../jobs/options/option.ts';
+import {
+  checkpointOptions,
+  consistencyOptions,
+  stoppingOptions,
+  trainOptions,
+} from '../../../jobs/options/train-options.ts';
+import { listSearchedValues } from '../../../jobs/search/spec.ts';
 import { releasedFlags, standardizeFlags } from './aliases.ts';
 import { createJobRequest, type Command } from './command.ts';
-import { checkData, inputGroups, parseInputOptions, resolveResources } from './input.ts';
+import { checkData, inputGroups, pickReadOptions, resolveResources } from './input.ts';
 import { parseJoinOptions } from './joining.ts';
-import { parseEvaluation } from './evaluation-options.ts';
-import { expandFlags, parseModelOptions, parseProgramOptions } from './model-options.ts';
-import { commonOptions, isOption, pickExplicit, resolveValues } from './option.ts';
-import type { CommandOption, Flags, OptionValues } from './option.ts';
+import { expandFlags, parseModelOptions } from './model-options.ts';
+import { commonOptions, isOption, pickExplicit, toOptionList, type Flags } from './option.ts';
 import { parseSearch } from './search-options.ts';
 import type { JobRequest, ModelInfo } from './request.ts';
-import {
-  stoppingOptions,
-  consistencyOptions,
-  trainGroups,
-  trainOptions,
-  watchOptions,
-} from './train-options.ts';
-import { findFirstPositional, optionalGroup, readArguments, usageError } from './values.ts';
+import { setOptions, trainGroups, watchOptions } from './train-options.ts';
+import { findFirstPositional, matchPercent, readArguments, usageError } from './values.ts';
 
 const pageHint =
   'save the model with --out DIR; then perpetuum explain DIR --page FILE plots feature ' +
@@ -69,12 +65,9 @@ export const generalTrainOptions: readonly CommandOption[] = groups.flatMap(
   ({ options }) => options,
 );
 
-/** Options that custom algorithms could declare before `train` had them. The algorithm's own meaning prevails. */
+/** See `isOverridable`. */
 export const overridableOptions: readonly string[] = [
-  'json-version',
-  'port-range',
-  'rebalance',
-  'time-gap',
+  ...generalTrainOptions.flatMap(({ name, isOverridable }) => (isOverridable ? name : [])),
   ...releasedFlags.values(),
 ];
 
@@ -88,7 +81,8 @@ const declares = (model: ModelInfo | undefined, flag: string) =>
 function selectGeneralFlags(given: Flags, model: ModelInfo | undefined): Flags {
   const entries = Object.entries(given).flatMap(([flag, value]) => {
     if (!declares(model, flag)) return [[releasedFlags.get(flag) ?? flag, value] as const];
-    return overridableOptions.includes(flag) ? [] : [[flag, value] as const];
+    // The queries of a ranking are also the groups of its splits.
+    return flag === 'group' ? [[flag, value] as const] : [];
   });
   return Object.fromEntries(entries);
 }
@@ -136,32 +130,33 @@ function findModel(name: string, models: readonly ModelInfo[]): ModelInfo {
   throw usageError(`unknown model "${name}"${didYouMean(alias, names)}`, next);
 }
 
-type TrainOptions = OptionValues<typeof trainOptions>;
-
-/** Names of the typed options that affect the training or the reading of data. */
-function listExplicitOptions({ options }: ModelInfo, flags: Flags): readonly string[] {
-  const reading = Object.values(readingOptions).flat();
-  const specific = options.map(({ name }) => name);
-  const names = new Set([...runSettings.map(kebabCase), ...specific, ...reading, 'group']);
-  return [...names].filter((name) => flags[name] !== undefined);
+/** --test takes files, and a percentage of the rows to hold out. @throws ERR_CONFIG */
+function parseTest(words: readonly string[] = []) {
+  const test = words.filter((word) => matchPercent(word) === undefined);
+  const [percent, second] = words.flatMap((word) => matchPercent(word) ?? []);
+  if (percent === undefined) return { test };
+  if (second !== undefined) throw usageError('--test takes one percentage', 'remove one of them');
+  if (Number(percent) > 0 && Number(percent) < 100)
+    return { test, testSize: Number(percent) / 100 };
+  throw usageError(`--test must be below 100%, got "${percent}%"`, 'for example --test 20%');
 }
 
-/** @throws ERR_CONFIG for an option that needs another one */
-function checkSaving(options: TrainOptions, model: string): void {
-  const { checkpoint, checkpointInterval, fresh, fallbackOut, out } = options;
-  if (fallbackOut !== undefined && out === undefined) {
-    throw usageError('--fallback-out needs --out DIR', 'add --out DIR');
+/** Refuses combinations that `train()` has always let pass. @throws ERR_CONFIG */
+function checkCombinations(flags: Flags, model: string, testFiles: number): void {
+  const has = (name: string) => flags[name] !== undefined;
+  const needs = { 'fallback-out': 'out', 'checkpoint-interval': 'checkpoint', fresh: 'checkpoint' };
+  for (const [name, other] of Object.entries(needs)) {
+    if (has(name) && !has(other))
+      throw usageError(`--${name} needs --${other} DIR`, `add --${other} DIR`);
   }
-  if (checkpoint === undefined) {
-    const dependent =
-      checkpointInterval !== undefined ? '--checkpoint-interval' : fresh ? '--fresh' : undefined;
-    if (dependent === undefined) return;
-    throw usageError(`${dependent} needs --checkpoint DIR`, 'add --checkpoint DIR');
+  if (has('time-gap') && (!has('time') || (testFiles > 0 && !has('cost')))) {
+    const remedy = 'use it with --time COLUMN, and without --test FILE';
+    throw usageError('--time-gap is for splits by time', remedy);
   }
-  const other = (['record', 'spill', 'audit'] as const).find((name) => options[name]);
+  const other = ['record', 'spill', 'audit'].find(has);
   const conflict = model === 'auto' ? model : other && `--${other}`;
-  if (conflict === undefined) return;
-  throw usageError(`--checkpoint cannot be combined with ${conflict}`, 'remove one of them');
+  if (has('checkpoint') && conflict !== undefined)
+    throw usageError(`--checkpoint cannot be combined with ${conflict}`, 'remove one of them');
 }
 
 /** Reads the options for log, dashboard and profile. `launch` has some of them, too. */
@@ -173,116 +168,27 @@ export function parseWatchOptions(flags: Flags, log?: string): Pick<JobRequest, 
   return optionalGroup('watch', { log, ...watch });
 }
 
-/** The model, the data files and the options on the command line. */
-type TrainArguments = {
-  readonly name: string;
-  /** Undefined for a user's program whose options are not needed. */
-  readonly model: ModelInfo | undefined;
-  readonly data: readonly string[];
-  /** Searched options count as given. */
-  readonly given: Flags;
-  /** See `selectGeneralFlags`. */
-  readonly general: Flags;
-  readonly search: SearchSpec | undefined;
-};
+/** --json and --quiet turn the default off, unless --group or --time is given. A recording must not depend on measured times. */
+const holdsOutByDefault = ({ group, time, json, quiet, record }: Flags) =>
+  record === undefined && ((group ?? time) !== undefined || !(json ?? quiet));
 
-function parseModelFields({ name, model, given }: TrainArguments, set: readonly string[]) {
-  const cap = given['staleness'] !== undefined && { stalenessCap: Number(given['staleness']) };
-  if (isProgramPath(name))
-    return { options: parseProgramOptions(set, model, given), byHosts: false, ...cap };
-  return {
-    ...cap,
-    options: parseModelOptions(model!, given),
-    byHosts: given['staleness'] === undefined,
-  };
-}
-
-/** Options that change a run's steps or concern its workers. Any of them makes `usesDefaults` false. */
-const tuningOptions = {
-  ...stoppingOptions,
-  ...consistencyOptions,
-  partitions: true,
-  ...watchOptions,
-  log: true,
-};
+/** Options that change a run's steps or concern its workers. */
+const tuningFlags = [
+  ...toOptionList({ ...stoppingOptions, ...consistencyOptions, ...watchOptions }).map(
+    ({ name }) => name,
+  ),
+  ...['deadline', 'partitions', 'log'],
+];
 
 /**
  * True for a built-in model with default options. Such a training treats --threads as an upper limit, since benchmarks
  * have measured how much data it needs before threads pay off.
  */
-function usesDefaults({ name, model, given }: TrainArguments): boolean {
-  if (isProgramPath(name)) return false;
-  const names = [
-    ...model!.options.map((option) => option.name),
-    ...Object.keys(tuningOptions).map(kebabCase),
-  ];
+function usesDefaults({ name, options }: ModelInfo, given: Flags): boolean {
   // The steps of dnn's default layers on a small file are too short to share, however many epochs there are.
-  return names.every(
+  return [...options.map((option) => option.name), ...tuningFlags].every(
     (option) => given[option] === undefined || (name === 'dnn' && option === 'max-iter'),
   );
-}
-
-function createTrainJob(args: TrainArguments, options: TrainOptions): TrainJob {
-  const { name, model, data, given, search } = args;
-  const {
-    out,
-    fallbackOut,
-    partitions,
-    maxIter: passes,
-    tol: tolerance,
-    randomState: seed,
-    audit,
-    spill,
-    record,
-  } = options;
-  const { warmStart, checkpoint, checkpointInterval = '5m', fresh, linkRate } = options;
-  checkSaving(options, name);
-  const evaluation = parseEvaluation(
-    declares(model, 'cost') ? { ...options, cost: undefined } : options,
-    given,
-  );
-  const { consistency, staleness } = pickExplicit(trainOptions, given);
-  return {
-    command: 'train',
-    model: name,
-    data,
-    // A search keeps all cores busy, even with small files.
-    ...resolveResources(given, search ? [] : [...data, ...evaluation.test]),
-    // A recorded run always uses all its threads, since a replay needs the same number of threads.
-    ...(record === undefined && { byWork: given['threads'] === undefined || usesDefaults(args) }),
-    ...createPolicy(consistency, staleness),
-    out,
-    fallbackOut,
-    partitions,
-    passes,
-    tolerance,
-    seed,
-    audit,
-    spill,
-    record,
-    warmStart,
-    ...(model && { typed: listExplicitOptions(model, given) }),
-    ...(options.rebalance !== undefined && { rebalance: options.rebalance }),
-    ...(options.check && { check: true }),
-    pushTimeoutMs: options.pushTimeout * 1000,
-    input: parseInputOptions(args.general),
-    sending: {
-      bytesPerSecond: linkRate && (linkRate * 1e6) / 8,
-      early: options.sendEarly,
-      order: options.sendOrder,
-      encoding: options.deltaEncoding,
-    },
-    ...(checkpoint !== undefined && {
-      checkpoint: {
-        directory: checkpoint,
-        everyMs: parseSeconds('--checkpoint-interval', checkpointInterval) * 1000,
-        fresh,
-      },
-    }),
-    ...parseModelFields(args, options.set),
-    ...evaluation,
-    ...(search && { search }),
-  };
 }
 
 /** @throws ERR_CONFIG for the first violated rule */
@@ -304,22 +210,39 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
   });
   const given = model ? expandFlags(model, flags, context) : flags;
   const general = selectGeneralFlags(given, model);
-  const options = resolveValues(trainOptions, general);
-  const [setting] = options.set;
-  if (!isCustom && setting !== undefined) {
-    const rule = `--set is for custom algorithms, got "${setting}"`;
+  const { set = [] } = pickExplicit(setOptions, general);
+  if (!isCustom && set.length > 0) {
+    const rule = `--set is for custom algorithms, got "${set[0]}"`;
     throw usageError(rule, `${context} --help lists the options of ${name}`);
   }
   const data = checkData(words.slice(1), context);
   const search = parseSearch(model, { ...given, scoring: general['scoring'] });
-  const all = { ...given, ...listSearchedValues(search) };
+  const explicit = pickExplicit(trainOptions, general);
+  const evaluation = parseTest(explicit.test);
+  checkCombinations(general, name, evaluation.test.length);
+  // A search keeps all cores busy, even with small files.
+  const { threads, memory } = resolveResources(given, search ? [] : [...data, ...evaluation.test]);
+  const values: TrainValues = {
+    ...explicit,
+    ...pickReadOptions(general),
+    ...optionalGroup('checkpoint', pickExplicit(checkpointOptions, general)),
+    ...evaluation,
+    ...(memory !== undefined && { memory }),
+  };
+  const job = createTrainJob(values, {
+    model: name,
+    specs: model?.options,
+    options: parseModelOptions(set, model, given),
+    data,
+    search,
+    threads,
+    isThreadLimit: !isCustom && usesDefaults(model!, { ...given, ...listSearchedValues(search) }),
+    defaultHoldout: holdsOutByDefault(given) ? { asked: false } : undefined,
+  });
   return {
-    ...createJobRequest(
-      general,
-      createTrainJob({ name, model, data, given: all, general, search }, options),
-    ),
+    ...createJobRequest(general, job),
     join: parseJoinOptions(general),
-    ...parseWatchOptions(given, options.log),
+    ...parseWatchOptions(given, explicit.log),
   };
 }
 

@@ -10,7 +10,8 @@ import {
 } from '../../../models/core/options/check-option.ts';
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
 import { listAliasSpellings, resolveAlias, standardizeFlags, type AliasScope } from './aliases.ts';
-import { isOption, unsupportedOptions, type CommandOption, type Flags } from './option.ts';
+import type { CommandOption } from '../../../jobs/options/option.ts';
+import { isOption, unsupportedOptions, type Flags } from './option.ts';
 
 /** A usage error: the violated rule, and on the next line the remedy. */
 export function usageError(problem: string, remedy: string): SystemError {
@@ -189,16 +190,4 @@ export function readArguments(line: readonly string[], grammar: Grammar) {
     if (option.implies !== undefined) flags[option.implies] = true;
   }
   return { words, given: flags };
-}
-
-type Present<T> = { readonly [Name in keyof T]?: Exclude<T[Name], undefined> };
-
-/** `{ [name]: fields }` without the undefined fields, or `{}` if all are undefined. */
-export function optionalGroup<K extends string, T extends object>(
-  name: K,
-  fields: T,
-): { readonly [Name in K]?: Present<T> } {
-  const defined = Object.entries(fields).filter(([, value]) => value !== undefined);
-  const part = defined.length === 0 ? {} : { [name]: Object.fromEntries(defined) };
-  return part as { readonly [Name in K]?: Present<T> };
 }

@@ -2,7 +2,8 @@
 import type { Job } from '../../../jobs/job.ts';
 import type { Command, Request, ParsedArguments } from './command.ts';
 import { parseOutputFlags } from './command.ts';
-import { toOptionList, resolveValues, type Options } from './option.ts';
+import type { Options } from '../../../jobs/options/option.ts';
+import { toOptionList, resolveValues } from './option.ts';
 import type { JobRequest } from './request.ts';
 import { findFirstPositional, readArguments, usageError, type Grammar } from './values.ts';
 

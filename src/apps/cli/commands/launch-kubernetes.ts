@@ -21,6 +21,7 @@ function usesLocalFiles({ job, watch }: DistributedRequest, line: readonly strin
           job.spill,
           job.record,
           job.warmStart,
+          job.settings,
           watch?.log,
           watch?.profile,
           watch?.tokenFile,

@@ -2,7 +2,6 @@
 import { checkRowLimit } from '../../api/inputs/table-input.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { assert } from '../../../base/assert.ts';
-import { limits } from '../../../base/limits.ts';
 import { formatMessage } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
@@ -12,12 +11,13 @@ import {
 } from '../../cli/results/score-warnings.ts';
 import { explainTrained } from '../../../jobs/apply/explain.ts';
 import { inspectJob } from '../../../jobs/read/inspect.ts';
-import type { InputOptions, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
+import type { JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import {
   canHavePage,
   containsTrainingRows,
   renderModelPage,
 } from '../../../jobs/apply/model-page.ts';
+import { createTrainJob } from '../../../jobs/options/create-job.ts';
 import { createTrainingMetadata } from '../../../jobs/save/model-saver.ts';
 import { trainJob } from '../../../jobs/train/train.ts';
 import type { Report } from '../../../models/metrics/report.ts';
@@ -35,8 +35,6 @@ import { renderImportanceChart } from '../../../models/explain/page/importance.t
 import { formatHeading } from '../../../models/explain/format.ts';
 import { findModel } from '../../../models/registry.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
-import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
-import { withDefaults } from '../../api/estimators/estimator.ts';
 import type { WorkerMessage, Outcome, Task } from './messages.ts';
 import { encodeTable } from './text.ts';
 
@@ -48,37 +46,33 @@ const columnsShown = 12;
 
 type PostMessage = (message: WorkerMessage) => void;
 
-/** The table as a job reads it. */
-type Table = Pick<Task, 'name' | 'predicts'> & { readonly input: InputOptions };
-
 /** How the table is read. */
-async function inspect(host: JobHost, { name, input }: Table, hooks: JobHooks) {
+async function inspect(host: JobHost, { data, input }: TrainJob, hooks: JobHooks) {
   const mark = host.arena.mark();
   const quiet = { ...hooks, onEvent: () => undefined };
-  const done = await inspectJob({ command: 'inspect', data: [name], threads: 1, input }, quiet);
+  const done = await inspectJob({ command: 'inspect', data, threads: 1, input }, quiet);
   host.arena.release(mark);
   assert(done.command === 'inspect' && done.files[0] !== undefined, 'a file has an inspection');
   return done.files[0];
 }
 
-const createJob = ({ name, input, predicts }: Table): TrainJob => ({
-  command: 'train',
-  model: 'auto',
-  data: [name],
-  test: [],
-  out: undefined,
-  threads: 1,
-  ...createPolicy(),
-  partitions: undefined,
-  passes: undefined,
-  tolerance: undefined,
-  seed: 1,
-  audit: false,
-  pushTimeoutMs: limits.pushTimeoutMs,
-  input,
-  options: withDefaults(auto.options, { budget, task: predicts }),
-  heldBack: { asked: true },
-});
+/** The job reads the table from memory. */
+async function createJob(task: Task): Promise<TrainJob> {
+  const { name, label = 'last', without, predicts } = task;
+  const job = createTrainJob(
+    { label, table: { drop: without } },
+    {
+      model: 'auto',
+      specs: auto.options,
+      options: { budget, task: predicts },
+      data: [name],
+      threads: 1,
+      defaultHoldout: { asked: true },
+    },
+  );
+  const given = new Map([[name, await encodeTable(task)]]);
+  return { ...job, input: { ...job.input, opening: { given } } };
+}
 
 type ModelArtifacts = Pick<Outcome, 'selected' | 'mayBeNumbers' | 'files'> & {
   readonly explanation: Explanation;
@@ -91,10 +85,9 @@ const mayBeNumbers = ({ labels, label }: Samples): boolean =>
 /** Trains, and extracts the model's files and explanation while the model is still in the host's memory. */
 async function train(
   host: JobHost,
-  table: Table,
+  job: TrainJob,
   hooks: JobHooks,
 ): Promise<ModelArtifacts & TrainDone> {
-  const job = createJob(table);
   const artifacts: ModelArtifacts[] = [];
   const done = await trainJob(job, {
     ...hooks,
@@ -164,9 +157,7 @@ const stripOptionAdvice = (text: string) => text.replace(/[;:] [^;:]*--[a-z][^]*
  * @throws errors of reading and of training
  */
 export async function trainOnTable(task: Task, post: PostMessage): Promise<Outcome> {
-  const { name, label = 'last', without, predicts } = task;
-  const given = new Map([[name, await encodeTable(task)]]);
-  const table = { name, predicts, input: { label, table: { drop: without }, opening: { given } } };
+  const job = await createJob(task);
   const { signal } = new AbortController();
   const hostRequest = { job: 'fit', threads: 1, reproducible: true } as const;
   return sharedHostPool.use(hostRequest, signal, async (host) => {
@@ -179,9 +170,9 @@ export async function trainOnTable(task: Task, post: PostMessage): Promise<Outco
         if (event.kind === 'facts') post({ kind: 'step', text: formatMessage(event.text) });
       },
     };
-    const inspection = await inspect(host, table, hooks);
+    const inspection = await inspect(host, job, hooks);
     post({ kind: 'table', table: inspection });
     checkRowLimit(inspection.rows);
-    return describe(await train(host, table, hooks));
+    return describe(await train(host, job, hooks));
   });
 }

@@ -15,6 +15,8 @@ import {
 /** Options by their names in programs. */
 type Settings = Readonly<Record<string, unknown>>;
 
+type Named = Pick<OptionSpec, 'name' | 'aliases'>;
+
 /** How a route reports an alias that cannot be used, and writes options in that report. */
 export type AliasRoute = {
   /** If it returns, the alias is ignored. */
@@ -23,7 +25,7 @@ export type AliasRoute = {
 };
 
 /** The aliases of a model's options, each with the name of its option. All names are in camel case. */
-export const listAliases = (specs: readonly OptionSpec[]) =>
+export const listAliases = <Spec extends Named>(specs: readonly Spec[]) =>
   specs.flatMap((spec) =>
     Object.entries(spec.aliases ?? {}).map(([name, alias]) => {
       return { name, alias, spec, target: camelCase(spec.name) };
@@ -31,7 +33,7 @@ export const listAliases = (specs: readonly OptionSpec[]) =>
   );
 
 /** The options with only those aliases that are also flags. */
-export const omitLibraryAliases = (specs: readonly OptionSpec[]): readonly OptionSpec[] =>
+export const omitLibraryAliases = <Spec extends Named>(specs: readonly Spec[]): readonly Spec[] =>
   specs.map((spec) => {
     const flags = Object.entries(spec.aliases ?? {}).filter(([, alias]) => !alias.isLibraryOnly);
     return spec.aliases ? { ...spec, aliases: Object.fromEntries(flags) } : spec;
