@@ -7,9 +7,9 @@
 import { netAxes } from './axes.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
 import { defineModel } from '../core/define.ts';
-import type { FitResult } from '../core/train/fit-result.ts';
+import { resolveThenTrain, type Resolver } from '../core/settings/resolver.ts';
 import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
-import type { Session, TrainRequest, TargetsFacts } from '../core/model.ts';
+import type { Session, TrainRequest } from '../core/model.ts';
 import type { OptionValues } from '../core/options/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers } from './description.ts';
@@ -19,6 +19,7 @@ import {
   estimateNetMemory,
   chooseNetPartitions,
   findEarlyStoppingOption,
+  formatImageShape,
   type NetDesign,
 } from './train.ts';
 import {
@@ -27,8 +28,11 @@ import {
   resolveImageShape,
   likelyTask,
   mustNotSpill,
+  linkedSettings,
   listUnusedOptions,
+  type NetSettings,
 } from './options.ts';
+import { resolveNet } from './resolve.ts';
 import { evaluateNet, predictNet } from './predict.ts';
 import { netState, type NetFacts } from './stored.ts';
 import { msg } from '../../base/message.ts';
@@ -49,15 +53,17 @@ function defaultLayers({ width, height }: ImageShape): string {
   return [...layers, '128'].join(', ');
 }
 
+const defaultShift = ({ width, height }: ImageShape) => Math.floor(Math.min(width, height) / 14);
+
 const minPasses = 12;
 
 type Request = TrainRequest<Samples, OptionValues<typeof cnnOptions>, NetFacts>;
 
 function createDesign(data: Samples, modelOptions: Request['options']): NetDesign {
-  const image = resolveImageShape(data, modelOptions);
+  const image = resolveImageShape(data, modelOptions.image);
   const layers = readLayersOption(modelOptions.layers ?? defaultLayers(image));
   parseLayers(layers);
-  const { shift = Math.floor(Math.min(image.width, image.height) / 14), flip } = modelOptions;
+  const { shift = defaultShift(image), flip } = modelOptions;
   return {
     name: 'cnn',
     shape: { hidden: [], layers, image },
@@ -66,14 +72,21 @@ function createDesign(data: Samples, modelOptions: Request['options']): NetDesig
   };
 }
 
-function trainImages(
-  session: Session,
-  request: Request,
-): Promise<FitResult<NetFacts | TargetsFacts>> {
-  const { data, options: modelOptions } = request;
-  const design = createDesign(data, modelOptions);
-  const options = { ...modelOptions, task: resolveTask(data, modelOptions.task) };
-  return trainNet(session, { ...request, options }, design);
+type Chosen = NetSettings & Readonly<Record<'image' | 'layers', string> & { shift: number }>;
+
+async function resolveCnn(session: Session, request: Request, resolver: Resolver<Chosen>) {
+  const { data, options: values } = request;
+  const image = resolveImageShape(data, values.image);
+  if (data.image === undefined)
+    await resolver.applyRule('cnn-image', 'image', () => formatImageShape(image));
+  const options = {
+    ...values,
+    task: resolveTask(data, values.task),
+    layers: await resolver.applyRule('cnn-layers', 'layers', () => defaultLayers(image)),
+    shift: await resolver.applyRule('cnn-shift', 'shift', () => defaultShift(image)),
+  };
+  const design = createDesign(data, options);
+  return resolveNet(session, { ...request, options }, { resolver, design });
 }
 
 export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
@@ -104,7 +117,8 @@ export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
   state: netState,
   axes: netAxes,
   sampleWeights: { byClass: true },
-  train: trainImages,
+  linkedSettings,
+  train: resolveThenTrain(resolveCnn, trainNet),
   defaultPasses: `${minPasses}; more with few images`,
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   evaluate: async (session, trained, data) => (await evaluateNet(session, trained, data)).metrics,

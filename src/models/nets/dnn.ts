@@ -8,7 +8,8 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import { defineModel } from '../core/define.ts';
 import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
 import { sumGivenWeights } from '../core/prepare/sample-weights.ts';
-import type { TrainRequest } from '../core/model.ts';
+import type { Session, TrainRequest } from '../core/model.ts';
+import { resolveThenTrain, type Resolver } from '../core/settings/resolver.ts';
 import type { OptionValues } from '../core/options/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers, type LayerDescription } from './description.ts';
@@ -20,7 +21,8 @@ import {
   findEarlyStoppingOption,
   type NetDesign,
 } from './train.ts';
-import { dnnOptions, formula, likelyTask, mustNotSpill, listUnusedOptions } from './options.ts';
+import { dnnOptions, formula, likelyTask, linkedSettings, mustNotSpill, listUnusedOptions, type NetSettings } from './options.ts';
+import { resolveNet } from './resolve.ts';
 import { evaluateNet, predictNet } from './predict.ts';
 import { describeCodes, restoreNet } from './restore.ts';
 import { netState, type NetFacts } from './stored.ts';
@@ -31,11 +33,11 @@ type DnnValues = OptionValues<typeof dnnOptions>;
 
 const dnnLayerKinds = new Set<LayerDescription['kind']>(['dense', 'dropout', 'own']);
 
+const chooseLayers = (task: string) => (task === 'autoencoder' ? '64,8,64' : '128,64');
+
 /** The hidden layers: as numbers of units if they have no other settings, else as text. @throws ERR_CONFIG */
 function parseHiddenLayers({ hiddenLayerSizes, task }: DnnValues): NetDesign['shape'] {
-  const line = readLayersOption(
-    hiddenLayerSizes ?? (task === 'autoencoder' ? '64,8,64' : '128,64'),
-  );
+  const line = readLayersOption(hiddenLayerSizes ?? chooseLayers(task));
   const items = parseLayers(line);
   if (/^[\d, ]+$/.test(line)) return { hidden: line.split(',').map(Number) };
   if (task === 'autoencoder') {
@@ -55,12 +57,25 @@ const createDesign = (options: DnnValues): NetDesign => ({
   minPasses: minPasses[options.task === 'autoencoder' ? 'codes' : 'others'],
 });
 
-function resolveWeightDecay(data: Samples, { alpha, weightDecay, batchSize = 200 }: DnnValues) {
-  if (alpha === undefined) return weightDecay;
-  return alpha / (sumGivenWeights(data) * Math.min(1, batchSize / data.rows));
-}
+/** `alphaBatchSize`: the rows of the batch whose weight divides --alpha. */
+type Chosen = NetSettings & { readonly hiddenLayerSizes: string; readonly alphaBatchSize: number };
 
-type Request = TrainRequest<Samples, DnnValues, NetFacts>;
+async function resolveDnn(
+  session: Session,
+  request: TrainRequest<Samples, DnnValues, NetFacts>,
+  resolver: Resolver<Chosen>,
+) {
+  const { data, options: values } = request;
+  // With several targets, each has its own task.
+  const task = data.targets ? 'regression' : resolveTask(data, values.task);
+  const hiddenLayerSizes = await resolver.applyRule('dnn-layers', 'hiddenLayerSizes', () => chooseLayers(task));
+  const options = { ...values, task, hiddenLayerSizes };
+  if (values.alpha !== undefined) {
+    const rows = await resolver.applyRule('dnn-alpha', 'alphaBatchSize', () => values.batchSize ?? 200);
+    options.weightDecay = values.alpha / (sumGivenWeights(data) * Math.min(1, rows / data.rows));
+  }
+  return resolveNet(session, { ...request, options }, { resolver, design: createDesign(options) });
+}
 
 export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   name: 'dnn',
@@ -91,13 +106,8 @@ export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   state: netState,
   axes: netAxes,
   sampleWeights: { byClass: true },
-  train(session, request: Request) {
-    const { data, options: modelOptions } = request;
-    // With several targets, each has its own task.
-    const task = data.targets ? 'regression' : resolveTask(data, modelOptions.task);
-    const options = { ...modelOptions, task, weightDecay: resolveWeightDecay(data, modelOptions) };
-    return trainNet(session, { ...request, options }, createDesign(options));
-  },
+  linkedSettings: [...linkedSettings, ['alpha', 'weightDecay', 'alphaBatchSize']],
+  train: resolveThenTrain(resolveDnn, trainNet),
   defaultPasses: `${minPasses.others}; ${minPasses.codes} for an autoencoder; more with few rows`,
   labelsBy: ({ task = 'auto' }) =>
     task === 'autoencoder' ? 'none' : labellingForTask(String(task)),

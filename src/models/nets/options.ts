@@ -15,9 +15,7 @@ import {
   text,
   type OptionValues,
 } from '../core/options/options.ts';
-import { trialShare } from '../core/holdout/trial-folds.ts';
 import { optimizers, schedules } from './optimizer.ts';
-import type { TrainRequest } from '../core/model.ts';
 import { evalMetricOption, validationOption } from '../core/holdout/holdout.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
 import type { Unused } from '../core/options/unused.ts';
@@ -180,7 +178,7 @@ export type NetOptionValues = Omit<
  */
 export function resolveImageShape(
   { image, columns }: Pick<Samples, 'image' | 'columns'>,
-  { image: requested }: Pick<CnnOptionValues, 'image'>,
+  requested?: string,
 ): ImageShape {
   if (requested !== undefined) {
     const sizes = /^(\d+)x(\d+)(?:x(\d+))?$/.exec(requested)?.slice(1) ?? [];
@@ -197,64 +195,39 @@ export function resolveImageShape(
   return { width: columns, height: 1, channels: 1 };
 }
 
+/** What the rules and the trial of a network choose. */
+export type NetSettings = Readonly<
+  Record<'batchSize' | 'learningRate' | 'validationFraction' | 'epochs', number>
+> & {
+  /** False after a trial, which has found the best epoch already. */
+  readonly keepsBestEpoch: boolean;
+  readonly initialOutputs: 'random' | 'constant';
+  /** The share of a warm start's update that is kept. Default 1. */
+  readonly updateShare?: number;
+};
+
+const stopSettings = ['epochs', 'keepsBestEpoch', 'initialOutputs', 'updateShare'];
+export const linkedSettings = [
+  ['maxIter', ...stopSettings],
+  ['validation', 'validationFraction', 'nIterNoChange', ...stopSettings],
+];
+
 /** Memory limit for the layers' outputs, which caps the default batch size. */
 const maxBatchBytes = 2 ** 30;
 
 /**
- * Number of rows in a batch. Default: small for few rows, so that a pass has many steps; larger for many rows;
- * smaller for large images. `rowBytes`: the memory that one row takes in the network.
+ * Small for few rows, so that a pass has many steps; larger for many rows; smaller for large images.
+ * `rowBytes`: the memory that one row takes in the network.
  */
-export function chooseBatchSize(
-  rows: number,
-  rowBytes: number,
-  { batchSize, task }: Pick<NetOptionValues, 'batchSize'> & Partial<Pick<NetOptionValues, 'task'>>,
-): number {
+export function chooseBatchSize(rows: number, rowBytes: number, task?: string): number {
   const largest = task === 'autoencoder' ? 64 : 128;
   const defaultSize = Math.min(largest, Math.max(16, 2 ** Math.round(Math.log2(rows / 20))));
-  const memoryLimit = Math.max(1, Math.floor(maxBatchBytes / rowBytes));
-  return Math.min(rows, batchSize ?? Math.min(defaultSize, memoryLimit));
-}
-
-const [minSteps, maxPasses] = [2000, 100_000];
-
-/** Number of passes. Default: more for few rows, so that there are at least `minSteps` steps. */
-export function choosePassCount(
-  stepsPerPass: number,
-  requested: number | undefined,
-  minPasses: number,
-): number {
-  const defaultPasses = Math.max(minPasses, Math.ceil(minSteps / stepsPerPass));
-  const passes = requested ?? defaultPasses;
-  if (passes <= maxPasses) return passes;
-  throw new SystemError('ERR_CONFIG', msg`--max-iter must be at most ${maxPasses}, got ${passes}`);
+  return Math.min(defaultSize, Math.max(1, Math.floor(maxBatchBytes / rowBytes)));
 }
 
 export const minHoldoutRows = 1000;
 
-/** Held-out share of the rows, unless there is a validation file. */
-export const chooseHoldoutShare = (
-  { rows }: Samples,
-  { validationFraction, nIterNoChange }: NetOptionValues,
-): number => (nIterNoChange === 0 ? 0 : (validationFraction ?? (rows >= minHoldoutRows ? 0.1 : 0)));
-
-export const minTrialRows = 50;
-
-/**
- * True if a trial run must find the number of passes: with few rows, the final training holds none out. A warm start has
- * its trial on any batch that can spare a row, because the model has more to lose.
- */
-export function needsTrialRun({
-  data,
-  validation,
-  options: { validationFraction, nIterNoChange, task },
-  passes,
-  from,
-}: TrainRequest<Samples, NetOptionValues>): boolean {
-  const isUnspecified =
-    (validationFraction ?? validation ?? passes) === undefined && nIterNoChange > 0;
-  const isSmall = data.rows >= (from ? 1 / trialShare : minTrialRows) && data.rows < minHoldoutRows;
-  return isUnspecified && isSmall && task !== 'autoencoder';
-}
+export const chooseHoldoutShare = ({ rows }: Samples): number => (rows >= minHoldoutRows ? 0.1 : 0);
 
 export function listUnusedOptions(
   options: Pick<DnnOptionValues, 'optimizer' | 'nIterNoChange'> &

@@ -5,11 +5,11 @@
 // x are scaled columns (scaling.ts). The loss is −ln softmax of the class; for numbers ½ e² or Huber's, with the
 // error e in standard deviations of y; for an autoencoder the mean over all columns. Training by mini-batches
 // (program.ts) has no certificate of convergence; held-out rows decide which pass was the best. A warm start
-// continues with the model's weights and scales (warm-start.ts), and never returns a worse model.
-import { sumBy } from '../../base/lists.ts';
+// continues with the model's weights and scales (resolve.ts limits the update), and never returns a worse model.
+import { sumBy, upTo } from '../../base/lists.ts';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
-import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
 import { withTarget } from '../../engine/dataset/targets.ts';
 import { averageMetrics } from '../metrics/compare.ts';
 import { windowBytes } from '../../engine/dataset/rows/windows.ts';
@@ -23,18 +23,17 @@ import type { Session, TrainedModel, TrainRequest, TargetsFacts } from '../core/
 import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
 import type { Metrics } from '../core/options/options.ts';
 import { mergeTargets } from '../core/save/targets.ts';
-import { lockStep, run } from '../core/train/run.ts';
+import { lockStep, run, type TypedRun } from '../core/train/run.ts';
 import { momentBytes } from '../core/parallel/moments.ts';
 import { countLocalMembers } from './worker-group.ts';
 import { estimateStepNs } from './network.ts';
-import { countPasses, locateBestWeights, readValidationLoss } from './best-pass.ts';
+import { countPasses, locateBestWeights } from './best-pass.ts';
 import type { Augmentation } from './augmentation.ts';
 import {
   chooseBatchSize,
   chooseHoldoutShare,
-  needsTrialRun,
-  choosePassCount,
   type NetOptionValues,
+  type NetSettings,
 } from './options.ts';
 import { netTrain } from './program.ts';
 import { planLocalSteps } from './rounds.ts';
@@ -49,20 +48,20 @@ import {
 import { loadCustomKernels } from './custom-kernels.ts';
 import { countRowGroups, layOutActivations } from './activations.ts';
 import { evaluateNet } from './predict.ts';
-import { choosePasses, computeBaseline } from './trial.ts';
 import { dropObsoleteParts } from './obsolete-parts.ts';
-import { countSteps, type NetOptions } from './state.ts';
+import { countSteps, type NetBuffers, type NetOptions } from './state.ts';
 import { lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
 import { createWarmStartRows, exportWeights } from './tensors.ts';
 import { planDutyCycle } from './duty-cycle.ts';
 import type { MultiTargets } from './loss.ts';
-import { limitUpdate } from './warm-start.ts';
+import { computeClassLogits } from '../core/prepare/class-logits.ts';
+import { averageWithSaved } from '../core/warm-start/shared-layers.ts';
 import { addSeenWeight } from '../core/warm-start/evidence.ts';
 import { withWinograd } from './winograd.ts';
 import type { Holdout } from '../core/holdout/inner-splits.ts';
 import { planHoldout } from '../core/holdout/inner-splits.ts';
 
-type Request = TrainRequest<Samples, NetOptionValues, NetFacts>;
+export type NetRequest = TrainRequest<Samples, NetOptionValues, NetFacts>;
 
 /** The settings in which dnn and cnn differ. */
 export type NetDesign = {
@@ -73,6 +72,9 @@ export type NetDesign = {
   readonly motion?: Augmentation;
   readonly minPasses: number;
 };
+
+export const formatImageShape = ({ width, height, channels }: ImageShape): string =>
+  `${width}x${height}x${channels}`;
 
 /** Up to this many columns, sparse rows are unpacked: the first layer then reads dense rows. */
 export const maxDenseColumns = 4096;
@@ -147,7 +149,7 @@ function deriveShapeFacts(
 /** Facts of the model before training. */
 async function createFacts(
   session: Session,
-  { data, options, from }: Request,
+  { data, options, from }: NetRequest,
   { shape }: NetDesign,
 ): Promise<NetFacts> {
   const shaped = deriveShapeFacts(data, options, shape);
@@ -164,8 +166,7 @@ async function createFacts(
   const saved = from.facts;
   const { mean, deviation } = saved;
   const formatLayers = ({ layers, hidden }: NetDesign['shape']) => layers ?? hidden.join();
-  const formatImageSize = ({ image }: NetDesign['shape']) =>
-    image ? `${image.width}x${image.height}x${image.channels}` : 'none';
+  const formatImageSize = ({ image }: NetDesign['shape']) => (image ? formatImageShape(image) : 'none');
   checkShape({ facts: { image: formatImageSize(saved) } }, 'image', formatImageSize(facts));
   checkShape(
     { facts: { layers: formatLayers(saved) } },
@@ -205,44 +206,60 @@ function computePenalty(
   return (lambda / 2) * squares;
 }
 
-type ProgramInput = Pick<Request, 'data' | 'options' | 'partitions' | 'passes'> &
-  Holdout & { readonly hosts: number; readonly several?: MultiTargets | undefined };
+/** The rows of a training, with those of a validation file. */
+type Split = Holdout & { readonly data: Samples };
 
-function resolveNetOptions(
-  { data, options: modelOptions, partitions, passes, hosts, held, heldFrom, several }: ProgramInput,
-  facts: NetFacts,
-  design: NetDesign,
+const [minSteps, maxPasses] = [2000, 100_000];
+
+/** The defaults of a run. Few rows get more epochs, so that there are at least `minSteps` steps. */
+export function chooseRunDefaults(
+  { data, held, heldFrom: rows = data.rows }: Split,
+  options: NetOptionValues,
+  { facts, minPasses }: { readonly facts: NetFacts; readonly minPasses: number },
 ) {
-  const {
-    dropout,
-    batchNorm,
-    optimizer,
-    learningRate,
-    weightDecay: lambda,
-    nIterNoChange: patience,
-  } = modelOptions;
-  const net = withWinograd(netFromFacts(facts, { normed: batchNorm, keep: 1 - dropout }));
-  const batchSize = chooseBatchSize(
-    heldFrom ?? data.rows,
-    layOutActivations(net, 1, 1).bytes,
-    modelOptions,
-  );
-  const batch = { held, heldFrom, batchSize };
+  const { bytes } = layOutActivations(createNet(facts, options), 1, 1);
+  const { batchSize = chooseBatchSize(rows, bytes, options.task) } = options;
+  const steps = countSteps(data.rows, { held, batchSize: Math.min(rows, batchSize) });
+  const epochs = Math.max(minPasses, Math.ceil(minSteps / steps));
+  return { batchSize, epochs, learningRate: options.optimizer === 'adam' ? 0.005 : 0.05 };
+}
+
+const createNet = (facts: NetFacts, { batchNorm, dropout }: NetOptionValues) =>
+  withWinograd(netFromFacts(facts, { normed: batchNorm, keep: 1 - dropout }));
+
+type RunSettings = Omit<NetSettings, 'validationFraction' | 'initialOutputs'>;
+type ProgramInput = Pick<NetRequest, 'options' | 'partitions' | 'passes'> &
+  Split & { readonly hosts: number; readonly several?: MultiTargets | undefined };
+
+function createProgramOptions(
+  input: ProgramInput,
+  settings: RunSettings,
+  { facts, motion }: Pick<NetDesign, 'motion'> & { readonly facts: NetFacts },
+) {
+  const { data, options, partitions, passes = settings.epochs, hosts, held, heldFrom } = input;
+  if (passes > maxPasses)
+    throwConfigError(msg`--max-iter must be at most ${maxPasses}, got ${passes}`);
+  const { optimizer, momentum, schedule, warmUp, weightDecay: lambda } = options;
+  const net = createNet(facts, options);
+  const batchSize = Math.min(heldFrom ?? data.rows, settings.batchSize);
+  const patience = settings.keepsBestEpoch ? options.nIterNoChange : 0;
   const isHostWide = partitions === undefined;
   return {
     net,
-    loss: { ...lossFromFacts(facts), ...(several && { target: several }) },
-    ...batch,
+    loss: { ...lossFromFacts(facts), ...(input.several && { target: input.several }) },
+    held,
+    heldFrom,
+    batchSize,
     optimizer,
     lambda,
     patience,
-    stopBy: patience === 0 ? undefined : stopMetric(modelOptions.evalMetric, modelOptions.task),
-    momentum: modelOptions.momentum,
-    schedule: modelOptions.schedule,
-    warmUp: modelOptions.warmUp,
-    learningRate: learningRate ?? (optimizer === 'adam' ? 0.005 : 0.05),
-    passes: choosePassCount(countSteps(data.rows, batch), passes, design.minPasses),
-    ...(design.motion && { motion: design.motion }),
+    stopBy: patience === 0 ? undefined : stopMetric(options.evalMetric, options.task),
+    momentum,
+    schedule,
+    warmUp,
+    learningRate: settings.learningRate,
+    passes,
+    ...(motion && { motion }),
     together: isHostWide,
     turns: planDutyCycle(net, batchSize, partitions ?? hosts),
     inPlace: isHostWide && hosts === 1 && optimizer !== 'adarevision',
@@ -255,7 +272,7 @@ function resolveNetOptions(
  */
 function addLocalSteps(
   hosts: number,
-  { data, policy }: Pick<Request, 'data' | 'policy'>,
+  { data, policy }: Pick<NetRequest, 'data' | 'policy'>,
   options: NetOptions,
 ): NetOptions {
   const { net, together, optimizer, passes } = options;
@@ -315,9 +332,12 @@ export function estimateNetMemory(
 ): number {
   const { data, threads, hosts = 1 } = sizeEstimate;
   const facts = { ...deriveShapeFacts(data, options, design.shape), mean: 0, deviation: 1 };
-  const holdout = { held: chooseHoldoutShare(data, options), heldFrom: undefined, hosts: 1 };
-  const input = { data, options, partitions: undefined, passes: undefined, ...holdout };
-  const plainOptions = { ...resolveNetOptions(input, facts, design), means: 0, scales: 0 };
+  const { nIterNoChange, validationFraction = chooseHoldoutShare(data) } = options;
+  const split = { data, held: nIterNoChange === 0 ? 0 : validationFraction, heldFrom: undefined };
+  const input = { ...split, options, partitions: undefined, passes: undefined, hosts: 1 };
+  const network = { ...design, facts };
+  const settings = { ...chooseRunDefaults(split, options, network), keepsBestEpoch: true };
+  const plainOptions = { ...createProgramOptions(input, settings, network), means: 0, scales: 0 };
   const planned = addLocalSteps(hosts, { data, policy: lockStep }, plainOptions);
   // `data` is one host's share, and the planned batch is that of all hosts together.
   const programOptions = { ...planned, batchSize: planned.batchSize / hosts };
@@ -328,8 +348,6 @@ export function estimateNetMemory(
     estimateBufferBytes(netTrain, sizeEstimate, { options: programOptions, partitions: threads })
   );
 }
-
-const total = (numbers: readonly number[]) => numbers.reduce((sum, n) => sum + n, 0);
 
 /** Estimates the work: the number of phases (two per step), and a phase's time on one thread in nanoseconds. */
 function estimateWork(options: NetOptions, rows: number) {
@@ -346,14 +364,14 @@ function estimateWork(options: NetOptions, rows: number) {
  * The training data, and which of its rows are held out: a share (`held`), or all from an index on (`heldFrom`).
  * @throws ERR_CONFIG for --validation on several hosts
  */
-function selectHoldout({ host, world }: Session, request: Request) {
+function selectHoldout({ host, world }: Session, request: NetRequest, heldOut: number): Split {
   const { data, validation, partitions, options } = request;
   if (data.targets !== undefined && (validation !== undefined || options.evalMetric !== 'loss')) {
     const rule = msg`--validation and --eval-metric support only one target`;
     throw new SystemError('ERR_CONFIG', msg`${rule}: remove them, or choose one with --label`);
   }
   if (validation === undefined || options.nIterNoChange === 0) {
-    return { data, held: chooseHoldoutShare(data, options), heldFrom: undefined };
+    return { data, held: options.nIterNoChange === 0 ? 0 : heldOut, heldFrom: undefined };
   }
   if (world.size > 1 || partitions !== undefined) {
     const rule = msg`--validation is for one host without --partitions`;
@@ -362,13 +380,13 @@ function selectHoldout({ host, world }: Session, request: Request) {
       msg`${rule}: use --validation-fraction, a validation fraction`,
     );
   }
-  return joinValidation(host.arena, data, { validation, heldOut: options.validationFraction });
+  return joinValidation(host.arena, data, { validation, heldOut });
 }
 
 /** Chooses the rows that a run holds out. */
 async function addHoldout(
   session: Session,
-  { data, seed }: Request,
+  { data, seed }: NetRequest,
   options: NetOptions,
 ): Promise<NetOptions> {
   const { heldMask } = await planHoldout(session, data, { ...options, seed });
@@ -383,7 +401,7 @@ async function addHoldout(
 /** Means and scales of the columns: from the model that training continues, or else from the data. */
 async function prepareScaling(
   session: Session,
-  { data, from, options }: Request,
+  { data, from, options }: NetRequest,
   { shape }: NetDesign,
   keepsZeros: boolean,
 ) {
@@ -402,7 +420,7 @@ async function prepareScaling(
 async function chooseBetterModel(
   session: Session,
   trained: TrainedModel<NetFacts>,
-  { data, options: { weightDecay: lambda }, from }: Request,
+  { data, from, lambda }: Pick<NetRequest, 'data' | 'from'> & { readonly lambda: number },
 ) {
   const { facts, tensors } = trained;
   const fitted = await computeObjective(session, trained, data, lambda);
@@ -418,75 +436,86 @@ async function chooseBetterModel(
   };
 }
 
-export async function trainNet(
+/** The outputs of the best constant. Numbers are standardized. */
+async function computeBaseline(session: Session, data: Samples, { classes, outputs }: NetFacts) {
+  if (classes.length === 0 || data.targets !== undefined) return upTo(outputs).map(() => 0);
+  return computeClassLogits(session, data, outputs);
+}
+
+/** Prepares what the trials and the final training share. `heldOut`: the validation fraction. */
+export async function createTrainer(
   session: Session,
-  request: Request,
-  design: NetDesign,
-): Promise<FitResult<NetFacts | TargetsFacts>> {
+  request: NetRequest,
+  { heldOut, ...design }: NetDesign & { readonly heldOut: number },
+) {
   const { data, options: modelOptions, seed, audit, policy, from } = request;
+  const { host, world } = session;
   checkData(design.name, data, modelOptions);
   const facts = await createFacts(session, request, design);
   const scaling = await prepareScaling(session, request, design, facts.sparse);
-  const isPartitioned = session.world.size > 1 || request.partitions !== undefined;
-  if (isPartitioned && modelOptions.evalMetric !== 'loss') {
-    const rule = msg`--eval-metric is for one host without --partitions`;
-    throw new SystemError('ERR_CONFIG', msg`${rule}: remove it`);
-  }
-  const split = selectHoldout(session, request);
-  const multiTargets = data.targets && (await writeTargets(session, data, request.options.loss));
-  const input = { ...request, ...split, several: multiTargets, hosts: session.world.size };
-  const plainOptions = { ...resolveNetOptions(input, facts, design), ...scaling };
-  const baseOptions = addLocalSteps(session.world.size, request, plainOptions);
-  const localWorkers = countLocalMembers(session, estimateWork(baseOptions, split.data.rows));
-  const workers = session.world.size === 1 ? localWorkers : total(session.world.threads);
-  const program =
-    from === undefined
-      ? netTrain
-      : withInitialRows(netTrain, createWarmStartRows(session.host, from, baseOptions.net));
-  const start = async (options: NetOptions, own = session) =>
-    run(dropObsoleteParts(own), program, {
-      data: multiTargets ? labelWithRowIndices(session.host.arena, data) : split.data,
+  if ((world.size > 1 || request.partitions !== undefined) && modelOptions.evalMetric !== 'loss')
+    throwConfigError(msg`--eval-metric is for one host without --partitions: remove it`);
+  const split = selectHoldout(session, request, heldOut);
+  const multiTargets = data.targets && (await writeTargets(session, data, modelOptions.loss));
+  const input = { ...request, ...split, several: multiTargets, hosts: world.size };
+  const initialRows = from && createWarmStartRows(host, from, createNet(facts, modelOptions));
+  const program = initialRows ? withInitialRows(netTrain, initialRows) : netTrain;
+  const plan = async (settings: NetSettings): Promise<NetOptions> => {
+    const options = createProgramOptions(input, settings, { ...design, facts });
+    const startsConstant = settings.initialOutputs === 'constant' && from === undefined;
+    const baseline = startsConstant ? await computeBaseline(session, data, facts) : undefined;
+    return addLocalSteps(world.size, request, { ...options, ...scaling, baseline });
+  };
+  const start = async (own: Session, options: NetOptions) => {
+    const workers = countLocalMembers(session, estimateWork(options, split.data.rows));
+    return run(dropObsoleteParts(own), program, {
+      data: multiTargets ? labelWithRowIndices(host.arena, data) : split.data,
       seed,
       audit,
       options: await addHoldout(session, request, options),
-      partitions: request.partitions ?? workers,
-      workers: localWorkers,
+      partitions: request.partitions ?? (world.size === 1 ? workers : sumBy(world.threads)),
+      workers,
       userKernels: facts.kernels,
       // Threads of one host compute each gradient together, so nothing can be stale.
-      policy: options.together && session.world.size === 1 ? lockStep : policy,
+      policy: options.together && world.size === 1 ? lockStep : policy,
     });
-  const isLegacy = session.checkpointer?.hasLegacyDefaults === true;
-  const isExact = from !== undefined && isLegacy;
-  const hasTrial = needsTrialRun(request) && !isExact;
-  const startsConstant = hasTrial && from === undefined && !isLegacy;
-  const baseline = startsConstant ? await computeBaseline(session, data, facts) : undefined;
-  const limits = {
-    isCostly: design.shape.image !== undefined,
-    keepsRate: modelOptions.learningRate !== undefined,
   };
-  const { options, validated: trial } = hasTrial
-    ? await choosePasses(session, { data, options: { ...baseOptions, baseline }, start, ...limits })
-    : { options: baseOptions };
-  const runResult = await start(options);
-  const passes = countPasses(runResult, options);
+  return { ...design, facts, split, multiTargets, plan, start };
+}
+
+export type Trainer = Awaited<ReturnType<typeof createTrainer>>;
+
+/** `finalRun`: set if a rule has needed its validation loss. */
+type SharedWork = { readonly trainer: Trainer; readonly finalRun?: TypedRun<NetBuffers> | undefined };
+
+export async function trainNet(
+  session: Session,
+  request: TrainRequest<Samples, NetSettings, NetFacts>,
+  { trainer, finalRun }: SharedWork,
+): Promise<FitResult<NetFacts | TargetsFacts>> {
+  const { data, from } = request;
+  const { facts, multiTargets } = trainer;
+  const options = await trainer.plan(request.options);
+  const runResult = finalRun ?? (await trainer.start(session, options));
   const addresses = await locateBestWeights(session, runResult, options);
   const scales = [
-    { name: 'means', shape: [data.columns], at: scaling.means },
-    { name: 'scales', shape: [data.columns], at: scaling.scales },
+    { name: 'means', shape: [data.columns], at: options.means },
+    { name: 'scales', shape: [data.columns], at: options.scales },
   ];
   const tensors = [...scales, ...exportWeights(session.host, options.net, addresses)];
-  const trained: TrainedModel<NetFacts> = { model: design.name, facts, tensors };
-  const summary = { run: runResult, passes };
-  const { weightDecay: lambda } = modelOptions;
+  const trained: TrainedModel<NetFacts> = { model: trainer.name, facts, tensors };
+  const summary = { run: runResult, passes: countPasses(runResult, options) };
+  const { lambda } = options;
   if (multiTargets)
     return {
       ...summary,
       ...(await splitByTarget(session, trained, { data, multiTargets, lambda })),
     };
-  const validated = trial ?? [{ options, ...readValidationLoss(session, runResult, options) }];
-  if (!isExact) await limitUpdate(session, request, { trained, validated, start });
-  const { metrics, ...better } = await chooseBetterModel(session, trained, request);
-  return { ...summary, facts: { ...facts, ...addSeenWeight(request) }, ...better, metrics };
+  const { updateShare = 1 } = request.options;
+  if (from && updateShare < 1)
+    averageWithSaved(session.host.arena, { from, trained }, 1 - updateShare);
+  const better = await chooseBetterModel(session, trained, { ...request, lambda });
+  return { ...summary, facts: { ...facts, ...addSeenWeight(request) }, ...better };
 }
 
 const prefixTrainMetrics = (metrics: Metrics): Metrics =>

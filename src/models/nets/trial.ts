@@ -2,7 +2,6 @@
 // how many passes the network overfits; the final training then uses all rows.
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import type { RunResult } from '../../engine/supervisor/host.ts';
 import {
   countTrialFolds,
   findBestStep,
@@ -11,68 +10,29 @@ import {
   type ValidationCurve,
 } from '../core/holdout/trial-folds.ts';
 import type { Session } from '../core/model.ts';
-import { computeClassLogits } from '../core/prepare/class-logits.ts';
-import { hasEndedEarly } from '../core/train/run.ts';
-import { countPasses, createLossReader, readValidationLoss } from './best-pass.ts';
+import { runTrial } from '../core/settings/trial.ts';
+import { countPasses, createLossReader } from './best-pass.ts';
 import { learningRateAt } from './optimizer.ts';
 import { findBestPass, findPlateauPass, meanLoss } from './pass-loss.ts';
 import { countSteps, type NetOptions } from './state.ts';
-import type { NetFacts } from './stored.ts';
-import type { Validated } from './warm-start.ts';
+import type { Trainer } from './train.ts';
 
-/** The outputs of the best constant. Numbers are standardized. */
-export async function computeBaseline(
-  session: Session,
-  data: Samples,
-  { classes, outputs }: NetFacts,
-): Promise<readonly number[]> {
-  if (classes.length === 0 || data.targets !== undefined) return upTo(outputs).map(() => 0);
-  return computeClassLogits(session, data, outputs);
-}
-
-/** The losses of a trial's passes. Checkpoints of earlier releases may have more, whose learning rate was falling to 0. */
-function readLosses(session: Session, runResult: RunResult, options: NetOptions) {
-  const read = createLossReader(session, runResult)!;
-  const passes = countPasses(runResult, options);
-  return { read, passes: findPlateauPass(read, passes, options.patience) ?? passes };
-}
-
-type Trial = {
-  readonly data: Samples;
-  readonly options: NetOptions;
-  readonly start: (options: NetOptions) => Promise<RunResult>;
-  /** True if the user has set the learning rate. */
-  readonly keepsRate: boolean;
+/** The best number of passes, and its loss. */
+type PassScore = {
+  readonly steps: number;
+  readonly loss: number;
+  readonly curves: readonly ValidationCurve[];
 };
 
-type Choice = { readonly passes: number; readonly validated: readonly Validated[] };
-
-async function validateOnce(session: Session, { options, start }: Trial): Promise<Choice> {
-  const runResult = await start(options);
-  const { read, passes } = readLosses(session, runResult, options);
-  return {
-    passes: findBestPass(read, passes, options) + 1,
-    validated: [{ options, ...readValidationLoss(session, runResult, options) }],
-  };
-}
-
-async function crossValidate(session: Session, trial: Trial, folds: number): Promise<Choice> {
-  const { arena } = session.host;
-  const curves: ValidationCurve[] = [];
-  for (let fold = 0; fold < folds; fold++) {
-    const mark = arena.mark();
-    const runResult = await trial.start({ ...trial.options, fold });
-    const { read, passes } = readLosses(session, runResult, trial.options);
-    const losses = upTo(passes).map((pass) => meanLoss(read, pass));
-    curves.push({ losses: [NaN, ...losses], rows: read(0)[2]! });
-    arena.release(mark);
-    if (await hasEndedEarly(session)) break;
-  }
-  const { steps: passes } = findBestStep(curves);
-  const validated = curves.map((curve, fold) => {
-    return { options: { ...trial.options, fold }, loss: readLoss(curve, passes), rows: curve.rows };
-  });
-  return { passes, validated };
+async function validate(session: Session, { start }: Trainer, options: NetOptions) {
+  const runResult = await start(session, options);
+  const read = createLossReader(session, runResult)!;
+  const all = countPasses(runResult, options);
+  // Checkpoints of earlier releases may have more passes, whose learning rate was falling to 0.
+  const passes = findPlateauPass(read, all, options.patience) ?? all;
+  const losses = [NaN, ...upTo(passes).map((pass) => meanLoss(read, pass))];
+  const steps = findBestPass(read, passes, options) + 1;
+  return { steps, loss: losses[steps]!, curves: [{ losses, rows: read(0)[2]! }] };
 }
 
 /** The mean learning rate in the first `passes` passes of a run. */
@@ -87,26 +47,36 @@ function averageRate(options: NetOptions, { rows }: Samples, passes: number): nu
  * A trial stops early in a long schedule, often during its warm-up, and the final training has a whole short one. It gets a
  * lower rate or more passes, so that each row moves the weights as far as in the trial.
  */
-function matchSchedule(final: NetOptions, { data, options: trial, keepsRate }: Trial): NetOptions {
-  const { passes, learningRate } = final;
-  const ratio = averageRate(trial, data, passes) / averageRate(final, data, passes);
+export function matchSchedule(options: NetOptions, data: Samples, passes: number) {
+  const trial = { ...options, held: trialShare };
+  const ratio = averageRate(trial, data, passes) / averageRate({ ...options, passes }, data, passes);
   return ratio < 1
-    ? { ...final, learningRate: keepsRate ? learningRate : ratio * learningRate }
-    : { ...final, passes: Math.min(trial.passes, Math.round(ratio * passes)) };
+    ? { epochs: passes, rateFactor: ratio }
+    : { epochs: Math.min(options.passes, Math.round(ratio * passes)), rateFactor: 1 };
 }
 
-/** The options of the final training, and the validations that chose them. `isCostly`: one validation must do. */
-export async function choosePasses(
-  session: Session,
-  { isCostly, ...given }: Trial & { readonly isCostly: boolean },
-): Promise<{ readonly options: NetOptions; readonly validated: readonly Validated[] }> {
-  const { data, options } = given;
-  const trial = { ...given, options: { ...options, held: trialShare, isRehearsal: true } } as const;
-  const folds = isCostly || options.stopBy !== undefined ? 1 : countTrialFolds(session, data);
-  const { passes, validated } = await (folds === 1
-    ? validateOnce(session, trial)
-    : crossValidate(session, trial, folds));
-  const final = { ...options, passes, patience: 0, stopBy: undefined };
-  const isMatched = options.optimizer !== 'adarevision' && !session.checkpointer?.hasLegacyDefaults;
-  return { options: isMatched ? matchSchedule(final, trial) : final, validated };
+/** The best number of passes, and each fold's options, loss and number of validation rows. */
+export async function findBestPassCount(session: Session, trainer: Trainer, options: NetOptions) {
+  const isCostly = trainer.shape.image !== undefined || options.stopBy !== undefined;
+  const folds = isCostly ? 1 : countTrialFolds(session, trainer.split.data);
+  const foldOptions = upTo(folds).map((fold): NetOptions => {
+    return { ...options, held: trialShare, isRehearsal: true, ...(folds > 1 && { fold }) };
+  });
+  const { best } = await runTrial<undefined, PassScore>(session, {
+    name: 'network-epochs',
+    // One training scores every number of passes.
+    candidates: () => [undefined],
+    folds,
+    score: (own, _, fold) => validate(own, trainer, foldOptions[fold]!),
+    combine(scores) {
+      const curves = scores.flatMap((score) => score.curves);
+      return { ...findBestStep(curves), curves };
+    },
+    checkpointKey: (_, fold) => ({ name: `epochs ${fold}`, isInSeries: true }),
+  });
+  const { steps: passes, curves } = best!.score;
+  const validated = curves.map((curve, fold) => {
+    return { options: foldOptions[fold]!, loss: readLoss(curve, passes), rows: curve.rows };
+  });
+  return { passes, validated };
 }

@@ -116,10 +116,9 @@ test('layers: an invalid specification is rejected with a syntax hint', () => {
 });
 
 test('the default batch size shrinks so that large images fit in memory', () => {
-  assert.is(chooseBatchSize(60_000, 100_000, { batchSize: undefined }), 128);
-  assert.is(chooseBatchSize(60_000, 2 ** 26, { batchSize: undefined }), 16);
-  assert.is(chooseBatchSize(60_000, 2 ** 26, { batchSize: 40 }), 40);
-  assert.is(chooseBatchSize(200, 1, { batchSize: undefined }), 16);
+  assert.is(chooseBatchSize(60_000, 100_000), 128);
+  assert.is(chooseBatchSize(60_000, 2 ** 26), 16);
+  assert.is(chooseBatchSize(200, 1), 16);
 });
 
 test('cnn: refuses images of another size', async () => {

@@ -21,7 +21,8 @@ import {
   maxGramRowsPerDirection,
   minColumnsPerRow,
 } from '../../../src/models/factors/pca/lanczos/solver.ts';
-import { minHoldoutRows, minTrialRows } from '../../../src/models/nets/options.ts';
+import { minHoldoutRows } from '../../../src/models/nets/options.ts';
+import { minTrialRows } from '../../../src/models/nets/resolve.ts';
 import { maxDenseColumns } from '../../../src/models/nets/train.ts';
 import { drawBytes, drawDense, drawPadded, drawRatings, drawSparse } from './problems.ts';
 import { measureLoss, readKernelConstant, type Threshold } from './threshold.ts';

@@ -1,0 +1,102 @@
+// The rules and the trial of a network: its held-out share, batch size, learning rate and epochs, and how much of a warm
+// start's update it keeps.
+import { runMutedTrial } from '../core/holdout/fold-model.ts';
+import { trialShare } from '../core/holdout/trial-folds.ts';
+import type { Session } from '../core/model.ts';
+import type { Resolver } from '../core/settings/resolver.ts';
+import { hasEndedEarly } from '../core/train/run.ts';
+import { chooseUpdateShare, type Validation } from '../core/warm-start/evidence.ts';
+import { readValidationLoss } from './best-pass.ts';
+import { chooseHoldoutShare, minHoldoutRows, type NetSettings } from './options.ts';
+import type { NetOptions } from './state.ts';
+import {
+  chooseRunDefaults,
+  createTrainer,
+  type NetDesign,
+  type NetRequest,
+  type Trainer,
+} from './train.ts';
+import { findBestPassCount, matchSchedule } from './trial.ts';
+
+export const minTrialRows = 50;
+
+/** With few rows, the final training holds none out. A warm start has more to lose, so any batch that can spare a row will do. */
+function needsTrial({ data: { rows }, validation, from }: NetRequest, fixed: Partial<NetSettings>) {
+  const isSmall = rows >= (from ? 1 / trialShare : minTrialRows) && rows < minHoldoutRows;
+  return isSmall && (fixed.validationFraction ?? validation) === undefined;
+}
+
+/** A run that has chosen the number of passes: its options, and the loss and number of its validation rows. */
+type Validated = { readonly options: NetOptions } & ReturnType<typeof readValidationLoss>;
+
+/** Compares the runs of a warm start with the saved weights, on the same validation rows. */
+async function validateUpdate(
+  session: Session,
+  { start }: Trainer,
+  validated: readonly Validated[],
+) {
+  const { arena } = session.host;
+  const folds: Validation[] = [];
+  for (const [fold, { options, loss: after, rows }] of validated.entries()) {
+    // A single pass would not be evaluated.
+    const frozen = { ...options, learningRate: 0, passes: 2 };
+    const before = await runMutedTrial(session, `saved model ${fold}`, async (own) => {
+      if (rows === 0) return NaN;
+      const mark = arena.mark();
+      const { loss } = readValidationLoss(own, await start(own, frozen), frozen);
+      arena.release(mark);
+      return loss;
+    });
+    folds.push({ before, after, rows });
+  }
+  return folds;
+}
+
+export async function resolveNet(
+  session: Session,
+  request: NetRequest,
+  { resolver, design }: { readonly resolver: Resolver<NetSettings>; readonly design: NetDesign },
+) {
+  const { data, options, passes, from } = request;
+  const { fixed } = resolver;
+  const isLegacy = session.checkpointer?.hasLegacyDefaults === true;
+  const stopsEarly = options.nIterNoChange > 0;
+  const isLengthOpen = (passes ?? fixed.epochs) === undefined && stopsEarly && options.task !== 'autoencoder' && !(from && isLegacy);
+  const hasTrial = isLengthOpen && needsTrial(request, fixed);
+  const heldOut = await resolver.applyRule('network-holdout', 'validationFraction', () =>
+    stopsEarly && request.validation === undefined ? chooseHoldoutShare(data) : 0,
+  );
+  const trainer = await createTrainer(session, request, { ...design, heldOut });
+  const defaults = chooseRunDefaults(trainer.split, options, trainer);
+  const settings: NetSettings = {
+    validationFraction: heldOut,
+    batchSize: await resolver.applyRule('network-steps', 'batchSize', () => defaults.batchSize),
+    epochs: passes ?? (await resolver.applyRule('network-steps', 'epochs', () => defaults.epochs)),
+    learningRate: await resolver.applyRule('network-rate', 'learningRate', () => defaults.learningRate),
+    keepsBestEpoch: await resolver.applyRule('network-holdout', 'keepsBestEpoch', () => stopsEarly),
+    initialOutputs: await resolver.applyRule('network-start', 'initialOutputs', () =>
+      hasTrial && from === undefined && !isLegacy ? 'constant' : 'random',
+    ),
+  };
+  const planned = await trainer.plan(settings);
+  const trial = hasTrial ? await findBestPassCount(session, trainer, planned) : undefined;
+  if (trial) {
+    const { epochs, rateFactor } =
+      options.optimizer === 'adarevision' || isLegacy
+        ? { epochs: trial.passes, rateFactor: 1 }
+        : matchSchedule(planned, data, trial.passes);
+    const rate = fixed.learningRate === undefined && { learningRate: rateFactor * settings.learningRate };
+    resolver.acceptTrial('network-epochs', { epochs, keepsBestEpoch: false, ...rate });
+  }
+  // The saved weights cannot be scored by a metric, nor on a class that they lack.
+  if (!from || !isLengthOpen || options.evalMetric !== 'loss' || request.hasNewClasses)
+    return { trainer };
+  const finalRun = trial ? undefined : await trainer.start(session, planned);
+  const validated = trial?.validated ?? [{ options: planned, ...readValidationLoss(session, finalRun!, planned) }];
+  await resolver.applyRule('network-update', 'updateShare', async () => {
+    if (await hasEndedEarly(session)) return 1;
+    const folds = await validateUpdate(session, trainer, validated);
+    return chooseUpdateShare(session, request, { folds, option: 'max-iter' });
+  });
+  return { trainer, finalRun };
+}
