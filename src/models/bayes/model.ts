@@ -18,6 +18,7 @@ import { countRowPartitions, estimateRowPartitions } from '../core/parallel/part
 import { countSumPartitions } from '../core/parallel/single-host.ts';
 import { rejectNumericLabels, requireClasses } from '../core/prepare/labels.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import { allocateArray, f64 } from '../core/solver/buffers.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { countEntries, run, runLocal } from '../core/train/run.ts';
@@ -46,7 +47,8 @@ export { readStatistics } from './one-row.ts';
 export { computeSmoothing, estimateProbabilities, type BayesFacts } from './table.ts';
 
 type Saved = TrainedModel<BayesFacts>;
-type Request = TrainRequest<Samples, Options, BayesFacts>;
+type Chosen = Pick<BayesFacts, 'distribution'>;
+type Request<Values = Resolved<Options, Chosen>> = TrainRequest<Samples, Values, BayesFacts>;
 
 const toReading = (
   { classes }: Pick<Samples, 'classes'>,
@@ -130,14 +132,24 @@ function refuseNegative({ columnNames, base }: Samples, column: number): never {
   );
 }
 
+const resolve = (
+  _: Session,
+  { data, options: values, from }: Request<Options>,
+  resolver: Resolver<Chosen>,
+) =>
+  resolver.applyRule(
+    'bayes-distribution',
+    'distribution',
+    () => from?.facts.distribution ?? resolveDistribution(values, data),
+  );
+
 async function train(session: Session, request: Request): Promise<FitResult<BayesFacts>> {
   const { data, options: values, from } = request;
   const { arena } = session.host;
   const { world } = session;
   if (from === undefined) requireClasses('naive-bayes', data);
   if (from === undefined) rejectNumericLabels(data, 'a regressor, such as a linear model');
-  const distribution =
-    values.distribution ?? from?.facts.distribution ?? resolveDistribution(values, data);
+  const { distribution } = values;
   const kind = { distribution, ...(distribution === 'bernoulli' && { binarize: values.binarize }) };
   for (const [name, value] of Object.entries(from ? kind : {})) checkShape(from!, name, value);
   const reading = toReading(data, kind);
@@ -233,7 +245,7 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
     learnsFromOneClass: true,
   }),
   sampleWeights: { scale: 'given' },
-  train,
+  train: resolveThenTrain(resolve, train),
   async predict(session, trained, data) {
     const { facts } = trained;
     const table = allocateArray(session.host, f64(countTableCells(facts)));

@@ -27,6 +27,7 @@ import {
   type OptionValues,
 } from '../core/options/options.ts';
 import type { Predictions } from '../core/predict/predictions.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import type { StateRules } from '../store/stored-rules.ts';
 import { countWeights, weightsOption } from '../core/prepare/sample-weights.ts';
 import { limitResample, resampleRows, takeUnweighted } from '../resample.ts';
@@ -34,7 +35,14 @@ import { explainMetricOrigin, metricOption } from './metric.ts';
 import { createListReader, describeNeighbours, runSearch } from './search.ts';
 import { storePoints } from './store.ts';
 import { checkPoints, collectRowNames, declarePointAxes, type NeighboursFacts } from './stored.ts';
-import { chooseScaling, evaluateChoices, findBestChoice, neighboursBytes } from './tuning.ts';
+import {
+  candidateCounts,
+  chooseNeighbourCount,
+  chooseScaling,
+  evaluateChoices,
+  hasScalableColumns,
+  neighboursBytes,
+} from './tuning.ts';
 
 const options = {
   task: choice('task type; auto: inferred from the labels', [
@@ -62,8 +70,6 @@ const options = {
 /** The names of the weightings in saved models. */
 const storedVotes = { triangular: 'nearer', uniform: 'equal', distance: 'distance' } as const;
 
-const candidateKs = [1, 2, 3, 5, 8, 12, 18, 25, 40, 60];
-
 /** The mean distance is reported over `distanceNeighbours` neighbours, and the closest `namedNeighbours` are listed. */
 const [distanceNeighbours, namedNeighbours] = [10, 5];
 
@@ -76,7 +82,15 @@ function checkState(stored: StateRules): void {
   if (stored.length('weights') > 0) stored.floats('weights', [rows]);
 }
 
-type Request = TrainRequest<Samples, OptionValues<typeof options>, NeighboursFacts>;
+type Values = OptionValues<typeof options>;
+type Chosen = {
+  readonly nNeighbors: number;
+  readonly standardize: boolean;
+  /** All numbers are divided by one factor, the root mean square of their deviations. */
+  readonly scalesJointly: boolean;
+  /** Whole weights count as copies of a row. */
+  readonly repeatsRows: boolean;
+};
 
 /**
  * Repeats each row by its weight, so that it counts as that many neighbours; undefined for fractional or too large
@@ -88,32 +102,61 @@ function repeatRows({ host }: Session, data: Samples): Int32Array | undefined {
   return resampleRows(countWeights(host.arena, data)!, sum);
 }
 
-async function storeRows(
+/** Returns the points and their leave-one-out metrics, which the trial of k has needed. */
+async function resolveNeighbours(
   session: Session,
-  { data, options: values, from }: Request,
-): Promise<FitResult<NeighboursFacts>> {
-  const k = values.nNeighbors;
-  const repeated = k === undefined ? undefined : repeatRows(session, data);
+  { data, options: values, from }: TrainRequest<Samples, Values, NeighboursFacts>,
+  resolver: Resolver<Chosen>,
+) {
+  const { fixed } = resolver;
   const task = resolveTask(data, values.task);
-  const kind = storedVotes[values.weights];
+  // A tuned k counts distinct rows.
+  const repeatsRows = await resolver.applyRule(
+    'neighbours-weights',
+    'repeatsRows',
+    () => fixed.nNeighbors !== undefined,
+  );
+  const repeated = repeatsRows ? repeatRows(session, data) : undefined;
+  // A warm start validates on its batch alone, so only a batch that is larger than the model chooses k again.
+  const k =
+    from && data.rows <= from.facts.rows
+      ? await resolver.applyRule('neighbours-warm-start', 'nNeighbors', () => from.facts.neighbours)
+      : fixed.nNeighbors;
   // A row would find its own copies, so leave-one-out uses the distinct rows, and as many as k copies amount to.
   const copies = (repeated?.length ?? data.rows) / data.rows;
-  // A warm start validates on its batch alone, so only a batch that is larger than the model chooses k again.
-  const tuned = from && data.rows <= from.facts.rows ? [from.facts.neighbours] : candidateKs;
-  const choices = k === undefined ? tuned : [Math.max(1, Math.round(k / copies))];
-  const search = { choices, votes: kind, metric: values.metric };
-  const isNew = from === undefined && values.standardize === undefined;
-  const standardize = isNew
-    ? await chooseScaling(session, data, search)
-    : values.standardize === true;
-  const store = (rows: Samples) => storePoints(session, rows, { ...search, from, standardize });
+  const choices = k === undefined ? candidateCounts : [Math.max(1, Math.round(k / copies))];
+  const search = { choices, votes: storedVotes[values.weights], metric: values.metric, from };
+  let standardize =
+    fixed.scalesJointly === true ? ('jointly' as const) : fixed.standardize === true;
+  if (from === undefined && fixed.standardize === undefined) {
+    if (hasScalableColumns(data, values.metric)) {
+      standardize = await chooseScaling(session, data, search);
+      const winner = {
+        standardize: standardize === true,
+        scalesJointly: standardize === 'jointly',
+      };
+      resolver.acceptTrial('neighbours-scaling', winner);
+    } else await resolver.applyRule('neighbours-unscaled', 'standardize', () => false);
+  }
+  const store = (rows: Samples) => storePoints(session, rows, { ...search, standardize });
   const distinct = await store(data);
-  const metrics = await evaluateChoices(session, data, distinct, { ...search, from, standardize });
+  const evaluate = () => evaluateChoices(session, data, distinct, { ...search, standardize });
+  const shared = { task, repeated, store, distinct };
+  if (k !== undefined) return { ...shared, metrics: (await evaluate())[0]! };
+  const { nNeighbors, metrics } = await chooseNeighbourCount(session, evaluate);
+  resolver.acceptTrial('neighbours-count', { nNeighbors });
+  return { ...shared, metrics };
+}
+
+async function storeRows(
+  session: Session,
+  { data, options: values, from }: TrainRequest<Samples, Resolved<Values, Chosen>, NeighboursFacts>,
+  { task, repeated, store, distinct, metrics }: Awaited<ReturnType<typeof resolveNeighbours>>,
+): Promise<FitResult<NeighboursFacts>> {
   const stored = repeated
     ? await store(takeUnweighted(session.host.arena, data, repeated))
     : distinct;
-  const best = findBestChoice(metrics);
-  const { accuracy, rmse = 0 } = metrics[best]!;
+  const { accuracy, rmse = 0 } = metrics;
   // Leave-one-out is impossible with a single row, so the error then counts as 0.
   const error = accuracy === undefined ? rmse ** 2 : 1 - accuracy;
   return {
@@ -122,8 +165,8 @@ async function storeRows(
     facts: {
       task,
       ...stored.facts,
-      neighbours: k ?? choices[best]!,
-      votes: kind,
+      neighbours: values.nNeighbors,
+      votes: storedVotes[values.weights],
       ...collectRowNames(data, repeated, from),
     },
     passes: 1,
@@ -149,7 +192,11 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
   state: checkState,
   axes: declarePointAxes,
   sampleWeights: { scale: 'counts' },
-  train: storeRows,
+  linkedSettings: [
+    ['nNeighbors', 'repeatsRows'],
+    ['standardize', 'scalesJointly'],
+  ],
+  train: resolveThenTrain(resolveNeighbours, storeRows),
   async predict(session, trained, data): Promise<Predictions> {
     const { classes, votes: kind, neighbours: k } = trained.facts;
     const run = await runSearch(session, trained, { data, choices: [k], kept: distanceNeighbours });

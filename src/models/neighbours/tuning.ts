@@ -8,6 +8,8 @@ import type { Session } from '../core/model.ts';
 import type { Metrics } from '../core/options/options.ts';
 import { listMeasuredColumns } from '../core/parallel/moments.ts';
 import { countWeights } from '../core/prepare/sample-weights.ts';
+import { runTrial } from '../core/settings/trial.ts';
+import type { Score } from '../core/settings/winner.ts';
 import { addPartitionSums, viewRecord } from '../core/solver/buffers.ts';
 import type { SizeEstimate } from '../core/train/size-estimate.ts';
 import { resampleRows } from '../resample.ts';
@@ -34,10 +36,6 @@ function readMetrics(sums: Float64Array, choices: readonly number[], K: number):
 }
 
 const getLoss = ({ logLoss, rmse = Infinity }: Metrics) => logLoss ?? rmse;
-
-/** The choice with the smallest loss; the first if several are equal. */
-export const findBestChoice = (scores: readonly Metrics[]): number =>
-  scores.reduce((best, metrics, i) => (getLoss(metrics) < getLoss(scores[best]!) ? i : best), 0);
 
 export type Choices = {
   /** The values of k to evaluate. */
@@ -121,20 +119,44 @@ export function neighboursBytes({ data, threads }: SizeEstimate): number {
   return countBytes(data) + 2 * (countBytes(sample) + copied);
 }
 
+/** False if the distances cannot depend on a scaling of the numbers. */
+export const hasScalableColumns = (data: Samples, metric: ScalingOptions['metric']): boolean =>
+  !isSparse(data) && metric !== 'cosine' && listMeasuredColumns(data).length > 0;
+
 /** Chooses whether the numbers keep their relative sizes. Their common unit must not decide what other columns count. */
 export async function chooseScaling(
   session: Session,
   data: Samples,
   choices: Choices & Pick<ScalingOptions, 'metric'>,
-): Promise<ScalingOptions['standardize']> {
-  const measured = listMeasuredColumns(data).length;
-  if (isSparse(data) || measured === 0 || choices.metric === 'cosine') return false;
-  const proportional = measured < data.columns && 'jointly';
-  const measureLoss = async (standardize: ScalingOptions['standardize']) => {
-    const scores = await evaluateOnSample(session, data, { ...choices, standardize });
-    return getLoss(scores[findBestChoice(scores)]!);
-  };
-  return (await measureLoss(true)) <= (await measureLoss(proportional)) || proportional;
+) {
+  const { best } = await runTrial<ScalingOptions['standardize'], Score>(session, {
+    name: 'neighbours-scaling',
+    candidates: () => [true, listMeasuredColumns(data).length < data.columns && 'jointly'],
+    async score(own, standardize) {
+      const scores = await evaluateOnSample(own, data, { ...choices, standardize });
+      return { loss: Math.min(...scores.map(getLoss)) };
+    },
+  });
+  return best!.candidate;
+}
+
+export const candidateCounts = [1, 2, 3, 5, 8, 12, 18, 25, 40, 60];
+
+/** Chooses k. `search` scores all of `candidateCounts` at once. */
+export async function chooseNeighbourCount(
+  session: Session,
+  search: () => Promise<readonly Metrics[]>,
+) {
+  let scores: readonly Metrics[] | undefined;
+  const { best } = await runTrial<number, Score & { readonly metrics: Metrics }>(session, {
+    name: 'neighbours-count',
+    candidates: () => candidateCounts,
+    async score(_, k) {
+      const metrics = (scores ??= await search())[candidateCounts.indexOf(k)]!;
+      return { loss: getLoss(metrics), metrics };
+    },
+  });
+  return { nNeighbors: best!.candidate, metrics: best!.score.metrics };
 }
 
 /** The fraction of rows whose nearest other row has the same class. `scales`: address of the columns' scale factors. */

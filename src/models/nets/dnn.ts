@@ -21,7 +21,15 @@ import {
   findEarlyStoppingOption,
   type NetDesign,
 } from './train.ts';
-import { dnnOptions, formula, likelyTask, linkedSettings, mustNotSpill, listUnusedOptions, type NetSettings } from './options.ts';
+import {
+  dnnOptions,
+  formula,
+  likelyTask,
+  linkedSettings,
+  mustNotSpill,
+  listUnusedOptions,
+  type NetSettings,
+} from './options.ts';
 import { resolveNet } from './resolve.ts';
 import { evaluateNet, predictNet } from './predict.ts';
 import { describeCodes, restoreNet } from './restore.ts';
@@ -68,10 +76,16 @@ async function resolveDnn(
   const { data, options: values } = request;
   // With several targets, each has its own task.
   const task = data.targets ? 'regression' : resolveTask(data, values.task);
-  const hiddenLayerSizes = await resolver.applyRule('dnn-layers', 'hiddenLayerSizes', () => chooseLayers(task));
+  const hiddenLayerSizes = await resolver.applyRule('dnn-layers', 'hiddenLayerSizes', () =>
+    chooseLayers(task),
+  );
   const options = { ...values, task, hiddenLayerSizes };
   if (values.alpha !== undefined) {
-    const rows = await resolver.applyRule('dnn-alpha', 'alphaBatchSize', () => values.batchSize ?? 200);
+    const rows = await resolver.applyRule(
+      'dnn-alpha',
+      'alphaBatchSize',
+      () => values.batchSize ?? 200,
+    );
     options.weightDecay = values.alpha / (sumGivenWeights(data) * Math.min(1, rows / data.rows));
   }
   return resolveNet(session, { ...request, options }, { resolver, design: createDesign(options) });

@@ -61,7 +61,11 @@ export async function resolveNet(
   const { fixed } = resolver;
   const isLegacy = session.checkpointer?.hasLegacyDefaults === true;
   const stopsEarly = options.nIterNoChange > 0;
-  const isLengthOpen = (passes ?? fixed.epochs) === undefined && stopsEarly && options.task !== 'autoencoder' && !(from && isLegacy);
+  const isLengthOpen =
+    (passes ?? fixed.epochs) === undefined &&
+    stopsEarly &&
+    options.task !== 'autoencoder' &&
+    !(from && isLegacy);
   const hasTrial = isLengthOpen && needsTrial(request, fixed);
   const heldOut = await resolver.applyRule('network-holdout', 'validationFraction', () =>
     stopsEarly && request.validation === undefined ? chooseHoldoutShare(data) : 0,
@@ -72,7 +76,11 @@ export async function resolveNet(
     validationFraction: heldOut,
     batchSize: await resolver.applyRule('network-steps', 'batchSize', () => defaults.batchSize),
     epochs: passes ?? (await resolver.applyRule('network-steps', 'epochs', () => defaults.epochs)),
-    learningRate: await resolver.applyRule('network-rate', 'learningRate', () => defaults.learningRate),
+    learningRate: await resolver.applyRule(
+      'network-rate',
+      'learningRate',
+      () => defaults.learningRate,
+    ),
     keepsBestEpoch: await resolver.applyRule('network-holdout', 'keepsBestEpoch', () => stopsEarly),
     initialOutputs: await resolver.applyRule('network-start', 'initialOutputs', () =>
       hasTrial && from === undefined && !isLegacy ? 'constant' : 'random',
@@ -85,14 +93,18 @@ export async function resolveNet(
       options.optimizer === 'adarevision' || isLegacy
         ? { epochs: trial.passes, rateFactor: 1 }
         : matchSchedule(planned, data, trial.passes);
-    const rate = fixed.learningRate === undefined && { learningRate: rateFactor * settings.learningRate };
+    const rate = fixed.learningRate === undefined && {
+      learningRate: rateFactor * settings.learningRate,
+    };
     resolver.acceptTrial('network-epochs', { epochs, keepsBestEpoch: false, ...rate });
   }
   // The saved weights cannot be scored by a metric, nor on a class that they lack.
   if (!from || !isLengthOpen || options.evalMetric !== 'loss' || request.hasNewClasses)
     return { trainer };
   const finalRun = trial ? undefined : await trainer.start(session, planned);
-  const validated = trial?.validated ?? [{ options: planned, ...readValidationLoss(session, finalRun!, planned) }];
+  const validated = trial?.validated ?? [
+    { options: planned, ...readValidationLoss(session, finalRun!, planned) },
+  ];
   await resolver.applyRule('network-update', 'updateShare', async () => {
     if (await hasEndedEarly(session)) return 1;
     const folds = await validateUpdate(session, trainer, validated);

@@ -166,7 +166,8 @@ async function createFacts(
   const saved = from.facts;
   const { mean, deviation } = saved;
   const formatLayers = ({ layers, hidden }: NetDesign['shape']) => layers ?? hidden.join();
-  const formatImageSize = ({ image }: NetDesign['shape']) => (image ? formatImageShape(image) : 'none');
+  const formatImageSize = ({ image }: NetDesign['shape']) =>
+    image ? formatImageShape(image) : 'none';
   checkShape({ facts: { image: formatImageSize(saved) } }, 'image', formatImageSize(facts));
   checkShape(
     { facts: { layers: formatLayers(saved) } },
@@ -486,7 +487,10 @@ export async function createTrainer(
 export type Trainer = Awaited<ReturnType<typeof createTrainer>>;
 
 /** `finalRun`: set if a rule has needed its validation loss. */
-type SharedWork = { readonly trainer: Trainer; readonly finalRun?: TypedRun<NetBuffers> | undefined };
+type SharedWork = {
+  readonly trainer: Trainer;
+  readonly finalRun?: TypedRun<NetBuffers> | undefined;
+};
 
 export async function trainNet(
   session: Session,

@@ -49,7 +49,8 @@ function averageRate(options: NetOptions, { rows }: Samples, passes: number): nu
  */
 export function matchSchedule(options: NetOptions, data: Samples, passes: number) {
   const trial = { ...options, held: trialShare };
-  const ratio = averageRate(trial, data, passes) / averageRate({ ...options, passes }, data, passes);
+  const ratio =
+    averageRate(trial, data, passes) / averageRate({ ...options, passes }, data, passes);
   return ratio < 1
     ? { epochs: passes, rateFactor: ratio }
     : { epochs: Math.min(options.passes, Math.round(ratio * passes)), rateFactor: 1 };

@@ -3,7 +3,11 @@
 import { rmSync, truncateSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { resolveLdaOptions, type LdaRequest } from '../../../src/models/topics/lda/options.ts';
+import {
+  chooseMinWindow,
+  resolveLdaOptions,
+  type LdaRequest,
+} from '../../../src/models/topics/lda/options.ts';
 import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
@@ -194,8 +198,9 @@ test('lda: reports a spill file that is truncated or deleted during training', a
 test('lda: a window has 64 to 256 tokens for each word, unless a small one is asked for', () => {
   const windowsFor = (words: number, window: number, hasShortWindows = false) => {
     const data = { words, tokens: 2 ** 26, documents: 2 ** 20 };
-    const asked = { data, options: { 'n-components': 10, sampler: 'exact', window } };
-    return resolveLdaOptions(asked as unknown as LdaRequest, 8, { hasShortWindows }).windows;
+    const minWindow = chooseMinWindow(words, window, hasShortWindows);
+    const asked = { data, options: { 'n-components': 10, sampler: 'exact', window, minWindow } };
+    return resolveLdaOptions(asked as unknown as LdaRequest, 8).windows;
   };
   const vocabularies = [14, 15, 16, 18, 19].map((bits) => 2 ** bits);
   assert.equal(

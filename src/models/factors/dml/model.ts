@@ -17,7 +17,12 @@ import {
   type Metrics,
   number,
   text,
+  type OptionValues,
 } from '../../core/options/options.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
+import { runTrial } from '../../core/settings/trial.ts';
+import type { Score } from '../../core/settings/winner.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import { convergenceFields, resolveLimits, run, runLocal } from '../../core/train/run.ts';
 import { allocateDenseRows } from '../../explain/sample.ts';
 import { columnScales, computeMeanAndStdDev } from '../../core/parallel/moments.ts';
@@ -221,37 +226,99 @@ const blendWeights = [1, 0.75, 0.5, 0.25, 0];
 /** Maximum number of rows used to compare these blends. */
 const maxBlendRows = 5000;
 
-/**
- * Finds the blend of L and the principal components with the best nearest-neighbour accuracy. Where the original
- * distances already work well, L alone may be worse.
- * @returns the address of the blend, or undefined if L alone is best
- */
-async function findBestBlend(
-  session: Session,
-  all: Samples,
-  { axes, trained }: { readonly axes: number; readonly trained: TrainedModel<DmlFacts> },
-): Promise<number | undefined> {
+type Values = OptionValues<typeof options>;
+/** `blendWeight`: the weight of L in its blend with the principal components. */
+type Chosen = Readonly<Record<'nComponents' | 'blendWeight', number>>;
+type Request<Options = Values> = TrainRequest<Samples, Options, DmlFacts>;
+
+/** Learns L. `blend` mixes it with the principal components, and returns the address of the result. */
+async function learnMap(session: Session, request: Request, rank: number) {
+  const { data, seed, from } = request;
   const { arena, kernels } = session.host;
-  const [matrix, scales] = trained.tensors;
-  const [learnedMatrix, length] = [matrix!.at, matrix!.shape.reduce((a, b) => a * b, 1)];
+  const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
+  const { similar, dissimilar, lambda, margin, pairs: count } = request.options;
+  const pairs = await preparePairs(session, data, { similar, dissimilar, count, seed });
+  const start = await prepareStart(session, request, { rank, partitions });
+  const { scales, axes } = start;
+  const common = {
+    rank,
+    lambda,
+    margin,
+    ...pairs,
+    ...start,
+    ...limits,
+    isScaled: from !== undefined,
+  };
+  const fit = (changes: Partial<typeof common>) =>
+    run(session, dmlProgram, { data, seed, partitions, options: { ...common, ...changes } });
+  const learned = await fit({});
+  const [matrix, length] = [learned.buffers.matrix.byteOffset, rank * data.columns];
   const norm = (at: number) => Math.sqrt(kernels.f32_sum_squares(length, at));
-  const normRatio = norm(learnedMatrix) / (norm(axes) || 1);
-  const count = Math.min(all.rows, maxBlendRows);
-  const rows = pickSampleRows(arena, all, count);
-  const sample = takeSamples(arena, all, rows);
-  let best = { accuracy: -1, at: learnedMatrix };
-  for (const weight of blendWeights) {
-    const at = weight === 1 ? learnedMatrix : arena.allocate(length * 4);
-    if (weight < 1) {
-      arena.f32.fill(0, at / 4, at / 4 + length);
-      kernels.f32_axpy(length, weight, learnedMatrix, at);
-      kernels.f32_axpy(length, (1 - weight) * normRatio, axes, at);
-    }
-    const tensors = [{ ...matrix!, at }, scales!];
-    const accuracy = await computeMappedAccuracy(session, { ...trained, tensors }, sample);
-    if (accuracy > best.accuracy) best = { accuracy, at };
-  }
-  return best.at === learnedMatrix ? undefined : best.at;
+  const blend = (weight: number) => {
+    if (weight === 1) return matrix;
+    const at = arena.allocate(length * 4);
+    arena.f32.fill(0, at / 4, at / 4 + length);
+    kernels.f32_axpy(length, weight, matrix, at);
+    kernels.f32_axpy(length, (1 - weight) * (norm(matrix) / (norm(axes) || 1)), axes, at);
+    return at;
+  };
+  const toModel = (at: number) => ({
+    model: 'dml',
+    facts: { rank },
+    tensors: [
+      { name: 'matrix', shape: [rank, data.columns], at },
+      { name: 'scales', shape: [data.columns], at: scales },
+    ],
+  });
+  return { limits, learned, fit, blend, toModel };
+}
+
+/** Where the original distances already work well, L alone may be worse. The trial of blends needs L, and returns it. */
+async function resolveMap(session: Session, request: Request, resolver: Resolver<Chosen>) {
+  const { data, from } = request;
+  const counts = { saved: from?.facts.rank, usual: defaultRank };
+  const rank = await resolveDirectionCount(resolver, data, counts);
+  if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
+  const map = await learnMap(session, request, rank);
+  await resolver.applyRule('dml-pairs', 'blendWeight', () => 1);
+  const hasDrawnPairs = data.classes.length > 0 && request.options.similar === undefined;
+  if (!hasDrawnPairs || resolver.fixed.blendWeight !== undefined) return map;
+  const { arena } = session.host;
+  const rows = pickSampleRows(arena, data, Math.min(data.rows, maxBlendRows));
+  const sample = takeSamples(arena, data, rows);
+  const { best } = await runTrial<number, Score>(session, {
+    name: 'dml-blend',
+    candidates: () => blendWeights,
+    score: async (own, weight) => ({
+      loss: -(await computeMappedAccuracy(own, map.toModel(map.blend(weight)), sample)),
+    }),
+  });
+  resolver.acceptTrial('dml-blend', { blendWeight: best!.candidate });
+  return map;
+}
+
+async function blendMap(
+  session: Session,
+  { data, options: { blendWeight } }: Request<Resolved<Values, Chosen>>,
+  { limits, learned, fit, blend, toModel }: Awaited<ReturnType<typeof learnMap>>,
+): Promise<FitResult<DmlFacts>> {
+  const [, passes = 0, improvement = 0] = learned.buffers.results;
+  // A single pass evaluates the objective of the blend, on the same pairs.
+  const pairs = { near: asPairs(learned.buffers.near), far: asPairs(learned.buffers.far) };
+  const runResult =
+    blendWeight === 1
+      ? learned
+      : await fit({ ...pairs, initialMap: blend(blendWeight), isScaled: true, passes: 1 });
+  const trained = toModel(runResult.buffers.matrix.byteOffset);
+  return {
+    run: runResult,
+    facts: trained.facts,
+    tensors: trained.tensors,
+    objective: runResult.buffers.results[0]!,
+    passes,
+    metrics: await compareAccuracy(session, trained, data),
+    ...convergenceFields(improvement, limits),
+  };
 }
 
 export const dml = defineModel<'samples', typeof options, DmlFacts>({
@@ -283,71 +350,7 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
   axes: () => ({
     tensors: { matrix: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
   }),
-  async train(session, request) {
-    const { data, options: modelOptions, seed, from } = request;
-    const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
-    const requested = modelOptions.nComponents ?? from?.facts.rank;
-    const rank = resolveDirectionCount(data, {
-      option: 'n-components',
-      requested,
-      usual: defaultRank,
-    });
-    if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
-    const { similar, dissimilar, lambda, margin, pairs: count } = modelOptions;
-    const pairs = await preparePairs(session, data, { similar, dissimilar, count, seed });
-    const start = await prepareStart(session, request, { rank, partitions });
-    const { scales, axes } = start;
-    const programOptions = {
-      rank,
-      lambda,
-      margin,
-      ...pairs,
-      ...start,
-      isScaled: from !== undefined,
-    };
-    const fit = (options: typeof programOptions, passes: number) =>
-      run(session, dmlProgram, {
-        data,
-        seed,
-        partitions,
-        options: { ...options, ...limits, passes },
-      });
-    const listTensors = (matrix: number) => [
-      { name: 'matrix', shape: [rank, data.columns], at: matrix },
-      { name: 'scales', shape: [data.columns], at: scales },
-    ];
-    const toTrainedModel = (matrix: number) => {
-      return { model: 'dml', facts: { rank }, tensors: listTensors(matrix) };
-    };
-    let runResult = await fit(programOptions, limits.passes);
-    const [, steps = 0, improvement = 0] = runResult.buffers.results;
-    const fitted = toTrainedModel(runResult.buffers.matrix.byteOffset);
-    const blend =
-      data.classes.length > 0 && similar === undefined
-        ? await findBestBlend(session, data, { axes, trained: fitted })
-        : undefined;
-    if (blend !== undefined) {
-      // A single pass evaluates the objective of the blend, on the same pairs.
-      const { near, far } = runResult.buffers;
-      const selected = { near: asPairs(near), far: asPairs(far) };
-      runResult = await fit(
-        { ...programOptions, ...selected, initialMap: blend, isScaled: true },
-        1,
-      );
-    }
-    const [objective = NaN] = runResult.buffers.results;
-    const tensors = { matrix: runResult.buffers.matrix.byteOffset, scales };
-    const trained = toTrainedModel(tensors.matrix);
-    return {
-      run: runResult,
-      facts: { rank },
-      tensors,
-      objective,
-      passes: steps,
-      metrics: await compareAccuracy(session, trained, data),
-      ...convergenceFields(improvement, limits),
-    };
-  },
+  train: resolveThenTrain(resolveMap, blendMap),
   factors: 'matrix',
   evaluate: compareAccuracy,
   async predict(session, trained, data) {

@@ -24,13 +24,16 @@ import { loadWarmStartRows } from './initial-rows.ts';
 import { chooseBlocks, readResult, type Side } from './layout.ts';
 import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
+import { resolveThenTrain } from '../../core/settings/resolver.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { createFactorTensors } from './factor-tensors.ts';
 import { chooseMfPartitions, estimateMfMemory, estimateMfDiskBytes } from './size-estimate.ts';
 import {
   defaultPasses,
   defaultTolerance,
+  linkedSettings,
   options,
+  resolveMf,
   resolveSolverConfig,
   listUnusedOptions,
   type MfRequest,
@@ -291,7 +294,8 @@ export const mf = defineModel<'ratings', typeof options, MfFacts>({
   consumesData: true,
   spreads: () => true,
   writes: estimateMfDiskBytes,
-  train,
+  linkedSettings,
+  train: resolveThenTrain(resolveMf, train),
   // Training evaluates the test ratings itself.
   test: false,
   evaluate,

@@ -11,7 +11,8 @@ import {
   number,
   type OptionValues,
 } from '../../core/options/options.ts';
-import type { TrainRequest } from '../../core/model.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import type { Resolved, Resolver } from '../../core/settings/resolver.ts';
 import { maxBlocks, type MfOptions } from './layout.ts';
 import { getMfFacts, type MfFacts } from './packed.ts';
 import type { RowsOptions } from './rows/layout.ts';
@@ -96,15 +97,31 @@ export const options = {
   ),
 };
 
-type MfOptionValues = OptionValues<typeof options>;
-export type MfRequest = TrainRequest<Ratings, MfOptionValues, MfFacts>;
+export type MfOptionValues = OptionValues<typeof options>;
+type Solver = keyof typeof defaultPasses;
 
-/** The options, with defaults that follow from the data. */
-function resolveOptions({ options: values, data }: Pick<MfRequest, 'options' | 'data'>) {
-  const implicit = values.implicit ?? data.areEvents === true;
-  return { ...values, implicit, solver: values.solver ?? (implicit ? 'als' : 'sgd') } as const;
-}
-type ResolvedOptions = ReturnType<typeof resolveOptions>;
+/** The solver adapts `relativeLambda` and `maxShrinkage` to the noise. --lambda and --shrinkage replace them. */
+type Chosen = { readonly implicit: boolean; readonly solver: Solver } & Readonly<
+  Record<
+    | 'nComponents'
+    | 'epochs'
+    | 'confidence'
+    | 'learningRate'
+    | 'maxHalvings'
+    | 'relativeLambda'
+    | 'maxShrinkage',
+    number
+  >
+> & { readonly lambda: number | undefined };
+
+export type MfRequest = TrainRequest<Ratings, Resolved<MfOptionValues, Chosen>, MfFacts>;
+
+export const linkedSettings = [
+  ['maxIter', 'epochs'],
+  ['lambda', 'relativeLambda'],
+  ['shrinkage', 'maxShrinkage'],
+  ['learningRate', 'maxHalvings'],
+];
 
 /**
  * Every rating updates its user and its item, so more ratings per row need shorter steps. The
@@ -120,39 +137,76 @@ function defaultLearningRate({ users, items, count }: Ratings): number {
  * For implicit feedback with few items, a high rank overfits. About 0.4 √items gave the best
  * recommendations, both on 60 to 1,682 films of MovieLens 100K and on 100 to 1,600 words of news.
  */
-function defaultRank({ data: { items }, from }: MfRequest, implicit: boolean): number {
-  if (from !== undefined) return getMfFacts(from).rank;
-  if (!implicit) return 32;
-  return Math.min(32, Math.max(4, 4 * Math.round(0.1 * Math.sqrt(items))));
-}
+const defaultRank = ({ items }: Ratings, implicit: boolean): number =>
+  implicit ? Math.min(32, Math.max(4, 4 * Math.round(0.1 * Math.sqrt(items)))) : 32;
 
-function defaultPassCount(solver: ResolvedOptions['solver'], { count }: Ratings): number {
+function defaultPassCount(solver: Solver, { count }: Ratings): number {
   if (solver !== 'sgd') return defaultPasses[solver];
   const passes = Math.ceil(minUpdates / count);
   return Math.min(maxSgdPasses, Math.max(defaultPasses.sgd, passes));
 }
 
-/** Options that all solvers share. */
-function createCommonOptions(request: MfRequest, values: ResolvedOptions): MfOptions {
+/** The options, with the values of the rules where they are open. Estimates of memory need them before the training. */
+export function addDefaults(values: MfOptionValues, data: Ratings): MfRequest['options'] {
+  const { implicit = data.areEvents === true, solver = implicit ? 'als' : 'sgd' } = values;
   return {
-    rank: values.nComponents ?? defaultRank(request, values.implicit),
-    lambda: values.lambda ?? defaultLambda[values.implicit ? 'implicit' : values.solver],
-    relative: {
-      lambda: values.lambda === undefined && !values.implicit,
-      shrinkage: values.shrinkage === undefined,
-    },
-    shrinkage: values.shrinkage ?? defaultShrinkage,
-    bias: values.bias && !values.implicit,
-    learningRate: values.learningRate ?? defaultLearningRate(request.data),
+    ...values,
+    implicit,
+    solver,
+    nComponents: values.nComponents ?? defaultRank(data, implicit),
+    epochs: defaultPassCount(solver, data),
+    lambda: values.lambda ?? (implicit ? defaultLambda.implicit : undefined),
+    relativeLambda: defaultLambda[solver],
+    // A pair with the mean count has twice the confidence of a missing pair.
+    confidence: values.confidence ?? 1 / (data.mean || 1),
+    learningRate: values.learningRate ?? defaultLearningRate(data),
     maxHalvings: values.learningRate === undefined ? 6 : 0,
-    blocks: values.blocks,
-    passes: request.passes ?? defaultPassCount(values.solver, request.data),
-    test: request.test,
-    implicit: values.implicit,
+    maxShrinkage: defaultShrinkage,
   };
 }
 
-function checkOptions(values: ResolvedOptions, data: Ratings): void {
+/** Chooses the settings that the solver reads. */
+export async function resolveMf(
+  _: Session,
+  { data, options: values, from, passes }: TrainRequest<Ratings, MfOptionValues, MfFacts>,
+  resolver: Resolver<Chosen>,
+): Promise<void> {
+  const defaults = addDefaults({ ...values, ...resolver.fixed }, data);
+  const rank = from ? getMfFacts(from).rank : defaults.nComponents;
+  await resolver.applyRule('mf-feedback', 'implicit', () => defaults.implicit);
+  await resolver.applyRule('mf-feedback', 'solver', () => defaults.solver);
+  await resolver.applyRule('mf-rank', 'nComponents', () => rank);
+  if (passes === undefined) await resolver.applyRule('mf-steps', 'epochs', () => defaults.epochs);
+  const penalty = defaults.lambda === undefined ? 'relativeLambda' : 'lambda';
+  await resolver.applyRule('mf-penalty', penalty, () => defaults[penalty]);
+  if (defaults.implicit)
+    await resolver.applyRule('mf-feedback', 'confidence', () => defaults.confidence);
+  if (defaults.solver !== 'sgd') return;
+  for (const name of ['learningRate', 'maxHalvings'] as const)
+    await resolver.applyRule('mf-steps', name, () => defaults[name]);
+  if (values.shrinkage === undefined)
+    await resolver.applyRule('mf-penalty', 'maxShrinkage', () => defaults.maxShrinkage);
+}
+
+/** Options that all solvers share. */
+function createCommonOptions({ options: values, passes, test }: MfRequest): MfOptions {
+  const { lambda, shrinkage, implicit } = values;
+  return {
+    rank: values.nComponents,
+    lambda: lambda ?? values.relativeLambda,
+    shrinkage: shrinkage ?? values.maxShrinkage,
+    relative: { lambda: lambda === undefined, shrinkage: shrinkage === undefined },
+    bias: values.bias && !implicit,
+    learningRate: values.learningRate,
+    maxHalvings: values.maxHalvings,
+    blocks: values.blocks,
+    passes: passes ?? values.epochs,
+    test,
+    implicit,
+  };
+}
+
+function checkOptions({ options: values, data }: MfRequest): void {
   const { solver, implicit } = values;
   const fail = (rule: Message, actual: Message): never => {
     throw new SystemError('ERR_CONFIG', msg`${rule}, got ${actual}`);
@@ -172,16 +226,15 @@ function checkOptions(values: ResolvedOptions, data: Ratings): void {
 
 /** The program of the chosen solver, and its options. @throws ERR_CONFIG for options that exclude each other */
 export function resolveSolverConfig(request: MfRequest) {
-  const values = resolveOptions(request);
-  checkOptions(values, request.data);
+  const { options: values } = request;
+  checkOptions(request);
   const { solver } = values;
-  if (solver === 'sgd') return { solver, options: createCommonOptions(request, values) } as const;
+  if (solver === 'sgd') return { solver, options: createCommonOptions(request) } as const;
   const options: RowsOptions = {
-    ...createCommonOptions(request, values),
+    ...createCommonOptions(request),
     byRow: true,
     solver,
-    // By default a pair with the mean count has twice the confidence of a missing pair.
-    confidence: values.implicit ? (values.confidence ?? 1 / (request.data.mean || 1)) : 0,
+    confidence: values.implicit ? values.confidence : 0,
     nonNegative: values.nonNegative,
     subspace: values.subspace,
     tolerance: request.tolerance ?? defaultTolerance,
@@ -196,7 +249,7 @@ export function listUnusedOptions(
   options: MfOptionValues,
   data: Ratings,
 ): Unused<keyof MfOptionValues> {
-  const { implicit, solver } = resolveOptions({ options, data });
+  const { implicit, solver } = addDefaults(options, data);
   const confidence = !implicit && msg`without --implicit`;
   if (solver === 'sgd') {
     const reason = msg`without --solver als or ccd`;

@@ -7,14 +7,17 @@ import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { countBytes, mfShape, sides, countUsersOrItems, type MfOptions } from './layout.ts';
-import { resolveSolverConfig, type MfRequest } from './options.ts';
+import {
+  addDefaults,
+  resolveSolverConfig,
+  type MfOptionValues,
+  type MfRequest,
+} from './options.ts';
 import { rowsShape, solveWorkBytes } from './rows/layout.ts';
 import { rowCacheBytes } from './rows/row-cache.ts';
 import { mfRows } from './rows/program.ts';
 import { mfSgd } from './sgd.ts';
 import { sgdPieceBytes, pieceRowBytes } from './shards.ts';
-
-type Options = MfRequest['options'];
 
 /** Bytes of the sorted ratings, of one part of them, and of each worker's memory for sorting and solving. */
 function sortedBytes(data: Ratings, config: ReturnType<typeof resolveSolverConfig>) {
@@ -34,8 +37,8 @@ function sortedBytes(data: Ratings, config: ReturnType<typeof resolveSolverConfi
   return { all: sorted, part: sorted / 2 / grid, room: workBytes + momentBytes };
 }
 
-const resolveConfig = (data: Ratings, options: Options) =>
-  resolveSolverConfig({ data, options } as unknown as MfRequest);
+const resolveConfig = (data: Ratings, options: MfOptionValues) =>
+  resolveSolverConfig({ data, options: addDefaults(options, data) } as unknown as MfRequest);
 
 /** Bytes of the pieces that are distributed over the hosts, and of a host's temporary copies from other hosts. */
 function shardedBytes(setup: Setup<MfOptions>, config: ReturnType<typeof resolveSolverConfig>) {
@@ -53,7 +56,7 @@ function shardedBytes(setup: Setup<MfOptions>, config: ReturnType<typeof resolve
 
 export function estimateMfMemory(
   sizeEstimate: SizeEstimate<Ratings>,
-  modelOptions: Options,
+  modelOptions: MfOptionValues,
 ): number {
   const { data, threads, workers = threads } = sizeEstimate;
   const config = resolveConfig(data, modelOptions);
@@ -80,7 +83,7 @@ export function estimateMfMemory(
 }
 
 /** For `choosePartitions`. An epoch of sgd rotates all item rows. */
-export function chooseMfPartitions(data: Ratings, modelOptions: Options, hosts: number) {
+export function chooseMfPartitions(data: Ratings, modelOptions: MfOptionValues, hosts: number) {
   if (hosts === 1) return undefined;
   const { solver, options } = resolveConfig(data, modelOptions);
   if (solver !== 'sgd') return undefined;
@@ -93,5 +96,5 @@ export function chooseMfPartitions(data: Ratings, modelOptions: Options, hosts: 
   });
 }
 
-export const estimateMfDiskBytes = (data: Ratings, modelOptions: Options): number =>
+export const estimateMfDiskBytes = (data: Ratings, modelOptions: MfOptionValues): number =>
   sortedBytes(data, resolveConfig(data, modelOptions)).all;

@@ -26,6 +26,7 @@ import {
   type OptionValues,
 } from '../../core/options/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
 import { countEntries, resolveLimits, run } from '../../core/train/run.ts';
 import { checkConvergence } from '../factorize/convergence.ts';
 import { lanczosBytes, lanczosProgram } from '../pca/lanczos/program.ts';
@@ -159,20 +160,32 @@ const computeErrorMetric = (loss: NmfFacts['loss'], lossValue: number, squares: 
     ? { divergence: lossValue }
     : { error: relativeError(lossValue, squares) };
 
-type Request = TrainRequest<Samples, OptionValues<typeof options>>;
+type Values = OptionValues<typeof options>;
+type Chosen = { readonly minGain: number };
+type Request<Options = Resolved<Values, Chosen>> = TrainRequest<Samples, Options>;
+
+const resolveStop = (_: Session, request: Request<Values>, resolver: Resolver<Chosen>) =>
+  resolver.applyRule('nmf-stop', 'minGain', () =>
+    request.tolerance === undefined && request.options.betaLoss === 'frobenius' ? defaultGain : 0,
+  );
 
 async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
   const { data, options: modelOptions, seed, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
-  const { nComponents: rank, betaLoss: loss, lambda, l1Ratio, solver } = modelOptions;
+  const {
+    nComponents: rank,
+    betaLoss: loss,
+    lambda,
+    l1Ratio,
+    solver,
+    minGain: leastGain,
+  } = modelOptions;
   if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
   const fresh = from === undefined;
   let first = fresh ? 0 : tensorAddress(from, 'parts');
   if (fresh && modelOptions.init !== 'random')
     first = await initializeNndsvd(session, data, { rank, seed, partitions });
-  const usesDefaultStop = request.tolerance === undefined && loss === 'frobenius';
-  const leastGain = usesDefaultStop ? defaultGain : 0;
   const solverOptions = { rank, loss, solver, first, fresh, batchSize: 0, ...limits, leastGain };
   const result = await factorize(session, data, {
     seed,
@@ -247,7 +260,11 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
   },
   axes: () => ({ tensors: { parts: { column: 1 } } }),
   sampleWeights: { scale: 'given' },
-  train: trainRows,
+  linkedSettings: [
+    ['tol', 'minGain'],
+    ['betaLoss', 'minGain'],
+  ],
+  train: resolveThenTrain(resolveStop, trainRows),
   ...defineCoding({ name: 'part', count: 'rank', tensor: 'parts', solve: computeCodes }),
   async evaluate(session, trained, data) {
     const sums = await sumOverParts(session, data, async (part) => {

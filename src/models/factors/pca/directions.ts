@@ -5,6 +5,7 @@ import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
+import type { Resolver } from '../../core/settings/resolver.ts';
 import { run } from '../../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
 import {
@@ -138,17 +139,18 @@ export function directionBytes(
   return lanczos + estimateBufferBytes(covarianceProgram, estimate, { options, partitions });
 }
 
-/** The requested number of directions, or the default. @throws ERR_CONFIG if it exceeds the number of columns */
-export function resolveDirectionCount(
+/** The rule for --n-components: that of a warm start's model, else `usual`. @throws ERR_CONFIG if it exceeds the columns */
+export async function resolveDirectionCount(
+  resolver: Resolver<{ readonly nComponents: number }>,
   { rows, columns }: Samples,
-  {
-    option,
-    requested,
-    usual,
-  }: { readonly option: string; readonly requested: number | undefined; readonly usual: number },
-): number {
-  if (requested === undefined) return Math.min(usual, columns);
-  if (requested <= columns) return requested;
-  const rule = msg`--${option} must be at most the number of columns, ${columns}`;
-  throw new SystemError('ERR_CONFIG', msg`${rule}, got ${requested} (${rows} rows)`);
+  { saved, usual }: { readonly saved: number | undefined; readonly usual: number },
+): Promise<number> {
+  const count = await resolver.applyRule(
+    'component-count',
+    'nComponents',
+    () => saved ?? Math.min(usual, columns),
+  );
+  if (count < 1 || count <= columns) return count;
+  const rule = msg`--n-components must be at most the number of columns, ${columns}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}, got ${count} (${rows} rows)`);
 }

@@ -12,6 +12,7 @@ import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
+import { resolveThenTrain } from '../../core/settings/resolver.ts';
 import type { SizeEstimate } from '../../core/train/size-estimate.ts';
 import type { StateRules } from '../../store/stored-rules.ts';
 import { chooseFactorPartitions, estimatePartitions } from '../partitions.ts';
@@ -22,7 +23,7 @@ import {
   directionBytes,
   maxComponents,
 } from './directions.ts';
-import { defaultLimits, trainComponents, type PcaFacts } from './train.ts';
+import { defaultLimits, resolveComponents, trainComponents, type PcaFacts } from './train.ts';
 
 export type { PcaFacts };
 export { createDensityScorer, isSingular, raiseCovariance } from './likelihood.ts';
@@ -108,19 +109,12 @@ export const pca = defineModel<'samples', typeof options, PcaFacts>({
   refuseWarmStart: ({ nComponents = 1 }) =>
     nComponents < 1 ? 'the number of components depends on the data' : undefined,
   needs: (estimate, { nComponents = defaultComponents }) => estimateBytes(estimate, nComponents),
-  train: (session, request) =>
-    trainComponents(session, {
-      ...request,
-      options: { ...request.options, defaultComponents, isCentred: true },
-    }),
+  train: resolveThenTrain(resolveComponents(defaultComponents), (session, request) =>
+    trainComponents(session, { ...request, options: { ...request.options, isCentred: true } }),
+  ),
 });
 
-const uncentred = {
-  defaultComponents: svdComponents,
-  whiten: false,
-  standardize: false,
-  isCentred: false,
-};
+const uncentred = { whiten: false, standardize: false, isCentred: false };
 
 export const truncatedSvd = defineModel<'samples', typeof svdOptions, PcaFacts>({
   ...common,
@@ -134,6 +128,7 @@ export const truncatedSvd = defineModel<'samples', typeof svdOptions, PcaFacts>(
   options: svdOptions,
   needsOrigin: 'truncated-svd does not center the columns',
   needs: (estimate, { nComponents = svdComponents }) => estimateBytes(estimate, nComponents),
-  train: (session, request) =>
+  train: resolveThenTrain(resolveComponents(svdComponents), (session, request) =>
     trainComponents(session, { ...request, options: { ...request.options, ...uncentred } }),
+  ),
 });

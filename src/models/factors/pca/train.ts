@@ -7,6 +7,7 @@ import {
   computeMeanAndStdDev,
   warnIfScalesDiffer,
 } from '../../core/parallel/moments.ts';
+import type { Resolver } from '../../core/settings/resolver.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { convergenceFields, resolveLimits } from '../../core/train/run.ts';
 import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
@@ -34,8 +35,8 @@ export type PcaFacts = ColumnFacts &
   };
 
 type Settings = {
-  readonly nComponents: number | undefined;
-  readonly defaultComponents: number;
+  /** A number, or a share of the variance. */
+  readonly nComponents: number;
   readonly whiten: boolean;
   readonly standardize: boolean;
   readonly isCentred: boolean;
@@ -103,6 +104,16 @@ function residualVariance(
   }, 0);
 }
 
+/** `usual`: the default number of components. */
+export const resolveComponents =
+  (usual: number) =>
+  <Options>(
+    _: Session,
+    { data, from }: TrainRequest<Samples, Options, PcaFacts>,
+    resolver: Resolver<Pick<Settings, 'nComponents'>>,
+  ) =>
+    resolveDirectionCount(resolver, data, { saved: from?.facts.components, usual });
+
 export async function trainComponents(
   session: Session,
   request: Request,
@@ -110,13 +121,8 @@ export async function trainComponents(
   const { data, options: modelOptions, seed, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
-  const { nComponents: requested = from?.facts.components, defaultComponents: usual } =
-    modelOptions;
-  const isShare = requested !== undefined && requested < 1;
-  const componentCount = isShare
-    ? 0
-    : resolveDirectionCount(data, { option: 'n-components', requested, usual });
-  if (from !== undefined) checkShape(from, 'components', componentCount, 'n-components');
+  const { nComponents } = modelOptions;
+  if (from !== undefined) checkShape(from, 'components', nComponents, 'n-components');
   const { total, columnVariances, addresses, stats, moments } = await prepareColumns(
     session,
     request,
@@ -135,7 +141,7 @@ export async function trainComponents(
     variances,
   } = await findDirections(session, data, {
     ...search,
-    components: isShare ? requested : componentCount,
+    components: nComponents,
     total: total / biasFactor,
     stats,
   });

@@ -17,7 +17,10 @@ import type { FitResult } from '../../core/train/fit-result.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
 import type { Metrics, OptionSearch } from '../../core/options/options.ts';
 import type { Predictions } from '../../core/predict/predictions.ts';
-import { hasEndedEarly, run } from '../../core/train/run.ts';
+import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
+import { runTrial } from '../../core/settings/trial.ts';
+import type { Score } from '../../core/settings/winner.ts';
+import { run } from '../../core/train/run.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
 import { computeCoherence } from '../shared/coherence.ts';
 import { countTensorNames } from '../shared/disk-counts.ts';
@@ -34,12 +37,15 @@ import { checkTopicSize, ldaState } from '../shared/stored.ts';
 import { fitsOnAllHosts, gatherModel, reportTrainedTopics } from './gather.ts';
 import { resultFields } from './layout.ts';
 import {
+  chooseMinWindow,
+  defaultAlphaSum,
   defaultBeta,
   defaultPasses,
   options,
   resolveLdaOptions,
   type UnresolvedLdaRequest,
   type LdaRequest,
+  type LdaSettings,
 } from './options.ts';
 import { ldaRotation } from './program.ts';
 import { corpusFacts, prepareInference, listSavedTopics, type LdaFacts } from './saved.ts';
@@ -49,31 +55,33 @@ import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 const candidateTopicCounts = [5, 10, 15, 20, 30, 40, 60, 80, 120, 200];
 const minDocumentsPerTopic = 5;
 const minTopics = 2;
-/** Smaller differences in coherence are noise. The smallest topic count within this distance of the best wins. */
-const coherenceTolerance = 0.01;
+/** Each candidate runs this fraction of the passes. */
+const trialPassShare = 0.5;
 
 /**
- * For --n-components auto: tries several numbers of topics, and takes the number whose topics are the most coherent: words of
- * a topic occur together in documents (NPMI, see ../shared/coherence.ts). `trainAndScore` trains `topics` topics and
- * measures them; undefined if the training was asked to end.
+ * For --n-components auto: takes the number whose topics are the most coherent: words of a topic occur together in
+ * documents (NPMI, see ../shared/coherence.ts).
  */
 async function chooseTopicCount(
-  documents: number,
-  trainAndScore: (topics: number) => Promise<number | undefined>,
+  session: Session,
+  { data, passes = defaultPasses }: UnresolvedLdaRequest,
+  withTopics: (topics: number) => LdaRequest,
 ): Promise<OptionSearch> {
-  const limit = Math.max(minTopics, Math.floor(documents / minDocumentsPerTopic));
-  const candidates = [...new Set(candidateTopicCounts.map((topics) => Math.min(topics, limit)))];
-  const values: { value: number; score: number }[] = [];
-  for (const value of candidates) {
-    const score = await trainAndScore(value);
-    if (score === undefined) break;
-    // Coherence is NaN if the topics have no word pairs to score: treat that as the worst value.
-    values.push({ value, score: Number.isNaN(score) ? -1 : score });
-  }
-  const bestScore = Math.max(...values.map(({ score }) => score));
-  const bestValue =
-    values.find(({ score }) => score >= bestScore - coherenceTolerance)?.value ?? minTopics;
-  return { option: 'n-components', metric: 'coherence (NPMI)', values, bestValue };
+  const limit = Math.max(minTopics, Math.floor(data.documents / minDocumentsPerTopic));
+  const { best, scored } = await runTrial<number, Score>(session, {
+    name: 'topic-count',
+    candidates: () => new Set(candidateTopicCounts.map((topics) => Math.min(topics, limit))),
+    async score(own, topics) {
+      const trial = { ...withTopics(topics), passes: Math.ceil(trialPassShare * passes) };
+      const trained = { model: 'lda', ...(await trainTopics(own, trial)) };
+      const { meanNpmi } = await computeCoherence(await prepareInference(own, trained, data));
+      // Coherence is NaN if the topics have no word pairs to score: treat that as the worst value.
+      return { loss: Number.isNaN(meanNpmi) ? 1 : -meanNpmi };
+    },
+    checkpointKey: (index) => ({ name: `topics ${index}`, isInSeries: true }),
+  });
+  const values = scored.map(({ candidate, score }) => ({ value: candidate, score: -score.loss }));
+  return { option: 'n-components', metric: 'coherence (NPMI)', values, bestValue: best!.candidate };
 }
 
 function checkHasTokens({ data }: Pick<LdaRequest, 'data'>): void {
@@ -81,42 +89,61 @@ function checkHasTokens({ data }: Pick<LdaRequest, 'data'>): void {
   throw new SystemError('ERR_DATA', 'the documents have no words');
 }
 
-/** Each trial of --n-components auto runs this fraction of the passes. */
-const trialPassShare = 0.5;
-
-/** Trains a model; with --n-components auto it first finds the number of topics. */
-async function train(
+async function resolveTopics(
   session: Session,
   request: UnresolvedLdaRequest,
-): Promise<FitResult<LdaFacts>> {
-  const { data, options, passes = defaultPasses } = request;
-  const withTopics = (topics: number): LdaRequest => ({
-    ...request,
-    options: { ...options, nComponents: topics },
-  });
-  if (options.nComponents !== 'auto') return trainTopics(session, withTopics(options.nComponents));
-  const { arena } = session.host;
-  const optionSearch = await chooseTopicCount(data.documents, async (topics) => {
-    if (await hasEndedEarly(session)) return undefined;
-    const mark = arena.mark();
-    const trialRequest = { ...withTopics(topics), passes: Math.ceil(trialPassShare * passes) };
-    const { facts, tensors } = await trainTopics(session, trialRequest);
-    const trained = { model: 'lda', facts, tensors };
-    const { meanNpmi } = await computeCoherence(await prepareInference(session, trained, data));
-    arena.release(mark);
-    return meanNpmi;
-  });
-  return { ...(await trainTopics(session, withTopics(optionSearch.bestValue))), optionSearch };
+  resolver: Resolver<LdaSettings>,
+) {
+  const { data, options: values, from } = request;
+  const { fixed } = resolver;
+  const minWindow = await resolver.applyRule('lda-window', 'minWindow', () =>
+    chooseMinWindow(data.words, values.window, session.checkpointer?.hasShortWindows),
+  );
+  if (from !== undefined)
+    await resolver.applyRule(
+      'topic-prior',
+      'keepsSavedAlpha',
+      () => fixed.docTopicPrior === undefined,
+    );
+  const savedBeta = values.optimizeInterval === 0 ? from?.facts.beta : undefined;
+  const topicWordPrior = await resolver.applyRule(
+    'topic-prior',
+    'topicWordPrior',
+    () => savedBeta ?? defaultBeta,
+  );
+  const withTopics = (nComponents: number): LdaRequest => {
+    const { docTopicPrior = defaultAlphaSum / nComponents } = fixed;
+    const chosen = {
+      nComponents,
+      docTopicPrior,
+      topicWordPrior,
+      minWindow,
+      keepsSavedAlpha: false,
+    };
+    return { ...request, options: { ...values, ...chosen } };
+  };
+  const optionSearch =
+    fixed.nComponents === undefined
+      ? await chooseTopicCount(session, request, withTopics)
+      : undefined;
+  const { nComponents = optionSearch!.bestValue } = fixed;
+  if (optionSearch) resolver.acceptTrial('topic-count', { nComponents });
+  await resolver.applyRule('topic-prior', 'docTopicPrior', () => defaultAlphaSum / nComponents);
+  return optionSearch ? { optionSearch } : {};
 }
 
 type TopicsFit = FitResult<LdaFacts> & { readonly tensors: readonly Tensor[] };
 
-async function trainTopics(session: Session, request: LdaRequest): Promise<TopicsFit> {
+async function trainTopics(
+  session: Session,
+  request: LdaRequest,
+  searched: Pick<FitResult, 'optionSearch'> = {},
+): Promise<TopicsFit> {
   checkHasTokens(request);
   checkTopicSize(request.data, request.options.nComponents);
   const { data, seed, audit } = request;
   const { from, partitions = defaultPartitionCount(session.world) } = request;
-  const baseOptions = resolveLdaOptions(request, partitions, session.checkpointer);
+  const baseOptions = resolveLdaOptions(request, partitions);
   const warmStart =
     from && (await loadWarmStartTopics(session, from, { data, topics: baseOptions.topics }));
   const ldaOptions = { ...baseOptions, ...(warmStart && { from: warmStart }) };
@@ -145,6 +172,7 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
     facts: trained.facts,
     tensors: trained.tensors,
     passes: ldaOptions.passes,
+    ...searched,
     evaluate: () =>
       withArenaScope(session.host, async () => {
         const page = toPageRequest(request.options);
@@ -158,20 +186,18 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
   };
 }
 
-/** Adds the counts of a warm start's model. Its α and β stay too, unless the options set or fit them. */
+/** Adds the counts of a warm start's model. Its α stays too, unless the options set or fit it. */
 async function mergeWithSaved(
   session: Session,
   batch: TrainedModel<LdaFacts>,
   { from, options }: LdaRequest,
 ) {
   const { tensors } = await gatherModel(session, batch, isWordTensor);
-  const { alpha, beta, tokens } = from!.facts;
-  const keepsPriors = options.optimizeInterval === 0;
+  const { alpha, tokens } = from!.facts;
   const facts = {
     ...batch.facts,
     tokens: tokens + batch.facts.tokens,
-    ...(keepsPriors && options.docTopicPrior === undefined && { alpha }),
-    ...(keepsPriors && options.topicWordPrior === defaultBeta && { beta }),
+    ...(options.optimizeInterval === 0 && options.keepsSavedAlpha && { alpha }),
   };
   const merged = addSavedCounts(session.host.arena, { from: from!, tensors }, 'word');
   return { ...batch, facts, tensors: merged };
@@ -244,7 +270,11 @@ export const lda = defineModel<'corpus', typeof options, LdaFacts>({
     tol: 'because it runs a fixed number of iterations',
     parallel: 'because words are always rotated between hosts',
   }),
-  train,
+  linkedSettings: [
+    ['window', 'minWindow'],
+    ['docTopicPrior', 'keepsSavedAlpha'],
+  ],
+  train: resolveThenTrain(resolveTopics, trainTopics),
   evaluate,
   predict,
   predictsByRows: countTensorNames('word', 'doc'),

@@ -1,7 +1,15 @@
 // The options of lda, and the program's options that follow from them.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import { choice, integer, number, orAuto, type OptionValues } from '../../core/options/options.ts';
-import type { Checkpointer, TrainRequest } from '../../core/model.ts';
+import {
+  choice,
+  dataDependent,
+  integer,
+  number,
+  orAuto,
+  type OptionValues,
+} from '../../core/options/options.ts';
+import type { TrainRequest } from '../../core/model.ts';
+import type { Resolved } from '../../core/settings/resolver.ts';
 import { pageOptions } from '../shared/report/report.ts';
 import type { LdaOptions, SamplerName } from './layout.ts';
 import type { LdaFacts } from './saved.ts';
@@ -9,7 +17,7 @@ import type { LdaFacts } from './saved.ts';
 export const defaultPasses = 100;
 export const defaultBeta = 0.01;
 /** Σ α without --doc-topic-prior. */
-const defaultAlphaSum = 10;
+export const defaultAlphaSum = 10;
 const maxTopics = 1_000_000;
 /** Approximate bytes per token in a window: its position, its topic, and its share of a document. */
 const windowTokenBytes = 16;
@@ -38,9 +46,12 @@ export const priorOptions = (alphaSum: number) => ({
   }),
 });
 
+const priors = priorOptions(defaultAlphaSum);
+
 export const options = {
   nComponents: orAuto(integer('number of topics', { default: 100, min: 2, max: maxTopics })),
-  ...priorOptions(defaultAlphaSum),
+  ...priors,
+  topicWordPrior: dataDependent(priors.topicWordPrior, `${defaultBeta}`),
   parallel: choice('no effect: words are always rotated between hosts', ['rotation', 'server']),
   sampler: choice(
     'sampler; exact: collapsed Gibbs; mh: Metropolis-Hastings, for documents with many topics',
@@ -69,11 +80,12 @@ export const options = {
   ...pageOptions,
 };
 
-type ResumedState = Pick<Checkpointer, 'hasShortWindows'>;
 type LdaOptionValues = OptionValues<typeof options>;
-/** Options with a known number of topics. */
-type ResolvedValues = Omit<LdaOptionValues, 'nComponents'> & { readonly nComponents: number };
-export type LdaRequest = TrainRequest<Corpus, ResolvedValues, LdaFacts>;
+/** `minWindow`: MiB to which --window grows. `keepsSavedAlpha`: a warm start returns the α of its model. */
+export type LdaSettings = Readonly<
+  Record<'nComponents' | 'docTopicPrior' | 'topicWordPrior' | 'minWindow', number>
+> & { readonly keepsSavedAlpha: boolean };
+export type LdaRequest = TrainRequest<Corpus, Resolved<LdaOptionValues, LdaSettings>, LdaFacts>;
 export type UnresolvedLdaRequest = TrainRequest<Corpus, LdaOptionValues, LdaFacts>;
 
 /**
@@ -94,12 +106,15 @@ function chooseSampler(
   return expectedTopicCount(topics, alpha, tokens / documents) >= minTopicsForMh ? 'mh' : 'exact';
 }
 
-/** Bytes of a window that is worth a visit of all words. */
-function efficientWindowBytes(words: number, { hasShortWindows }: ResumedState): number {
+/** MiB of a window that is worth a visit of all words; 0 if --window asks for a small one. */
+export function chooseMinWindow(words: number, window: number, hasShortWindows = false): number {
+  if (window < defaultWindowMib) return 0;
   const { min, preferred, maxPreferredMib } = tokensPerWord;
-  const tokenBytes = windowTokenBytes * words;
-  const preferredBytes = Math.min(preferred * tokenBytes, maxPreferredMib * 2 ** 20);
-  return Math.max(min * tokenBytes, hasShortWindows === true ? 0 : preferredBytes);
+  const tokenMib = (windowTokenBytes * words) / 2 ** 20;
+  return Math.max(
+    min * tokenMib,
+    hasShortWindows ? 0 : Math.min(preferred * tokenMib, maxPreferredMib),
+  );
 }
 
 /**
@@ -107,28 +122,18 @@ function efficientWindowBytes(words: number, { hasShortWindows }: ResumedState):
  * In each window, every part needs an index with an entry per word. A window is at least twice the size of these
  * indexes: a smaller one would save no memory.
  */
-function chooseWindowCount(
-  { data, options: values }: LdaRequest,
-  partitions: number,
-  resumed: ResumedState,
-): number {
+function chooseWindowCount({ data, options: values }: LdaRequest, partitions: number): number {
   const minBytes = 2 * partitions * (data.words + 1) * 4;
-  const efficientBytes =
-    values.window < defaultWindowMib ? 0 : efficientWindowBytes(data.words, resumed);
-  const bytes = Math.max(values.window * 2 ** 20, minBytes, efficientBytes);
+  const bytes = Math.max(Math.max(values.window, values.minWindow) * 2 ** 20, minBytes);
   const limit = Math.min(maxWindows, Math.ceil(data.documents / partitions));
   return Math.max(1, Math.min(limit, Math.ceil((data.tokens * windowTokenBytes) / bytes)));
 }
 
-export function resolveLdaOptions(
-  request: LdaRequest,
-  partitions: number,
-  resumed: ResumedState = {},
-): LdaOptions {
+export function resolveLdaOptions(request: LdaRequest, partitions: number): LdaOptions {
   const { data, passes = defaultPasses } = request;
   const {
     nComponents: topics,
-    docTopicPrior: alpha = defaultAlphaSum / topics,
+    docTopicPrior: alpha,
     topicWordPrior: beta,
     ...values
   } = request.options;
@@ -139,7 +144,7 @@ export function resolveLdaOptions(
     passes,
     evaluateInterval: values.evaluateInterval,
     optimizeInterval: values.optimizeInterval,
-    windows: chooseWindowCount(request, partitions, resumed),
+    windows: chooseWindowCount(request, partitions),
     sampler: chooseSampler(values.sampler, { topics, alpha }, data),
   };
 }

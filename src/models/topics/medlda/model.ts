@@ -28,6 +28,7 @@ import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import type { Metrics } from '../../core/options/options.ts';
 import type { ClassPredictions } from '../../core/predict/predictions.ts';
 import { corpusFacts, listSavedTopics, prepareInference, type TopicFacts } from '../lda/saved.ts';
+import { resolveThenTrain } from '../../core/settings/resolver.ts';
 import { run } from '../../core/train/run.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
 import { withArenaScope } from '../shared/arena-topics.ts';
@@ -45,6 +46,7 @@ import {
   defaultPasses,
   options,
   resolveMedldaOptions,
+  resolvePrior,
   type MedldaRequest,
   type MedldaFacts,
 } from './options.ts';
@@ -56,8 +58,6 @@ import { lockStepOnly } from '../../core/options/unused.ts';
 import { takeSubset } from '../../core/holdout/subset.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { countGridPartitions } from '../../core/parallel/partition-count.ts';
-
-/** `samples`: number of averaged passes. */
 
 function checkCorpus({ data }: MedldaRequest): void {
   const refuse = (text: Message): never => {
@@ -323,7 +323,7 @@ export const medlda = defineModel<'corpus', typeof options, MedldaFacts>({
     tol: 'because it runs a fixed number of iterations',
     title: page === undefined && msg`without --page`,
   }),
-  train,
+  train: resolveThenTrain(resolvePrior, train),
   evaluate,
   predict,
   predictsByRows: countTensorNames('word', 'doc', 'mean'),

@@ -1,7 +1,8 @@
 // The options of medlda, and the program's options that follow from them.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { integer, number, type OptionValues } from '../../core/options/options.ts';
-import type { TrainRequest } from '../../core/model.ts';
+import type { Session, TrainRequest } from '../../core/model.ts';
+import type { Resolved, Resolver } from '../../core/settings/resolver.ts';
 import { priorOptions } from '../lda/options.ts';
 import { pageOptions } from '../shared/report/report.ts';
 import type { MedldaOptions } from './layout.ts';
@@ -44,13 +45,30 @@ export type MedldaFacts = TopicFacts & {
   readonly sets?: true;
 };
 
-export type MedldaRequest = TrainRequest<Corpus, OptionValues<typeof options>, MedldaFacts>;
+type Values = OptionValues<typeof options>;
+type Chosen = { readonly docTopicPrior: number };
+export type MedldaRequest<Options = Resolved<Values, Chosen>> = TrainRequest<
+  Corpus,
+  Options,
+  MedldaFacts
+>;
+
+export const resolvePrior = (
+  _: Session,
+  request: MedldaRequest<Values>,
+  resolver: Resolver<Chosen>,
+) =>
+  resolver.applyRule(
+    'topic-prior',
+    'docTopicPrior',
+    () => defaultAlphaSum / request.options.nComponents,
+  );
 
 export function resolveMedldaOptions(request: MedldaRequest): Omit<MedldaOptions, 'sets'> {
   const { passes = defaultPasses } = request;
   const {
     nComponents: topics,
-    docTopicPrior: alpha = defaultAlphaSum / topics,
+    docTopicPrior: alpha,
     topicWordPrior: beta,
     cost,
     margin,
