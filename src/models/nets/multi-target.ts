@@ -23,7 +23,7 @@ export const countAllOutputs = (targets: readonly Target[]): number =>
 export async function writeTargets(
   session: Session,
   data: Samples,
-  loss: string,
+  isRobust: boolean,
 ): Promise<MultiTargets> {
   const { arena } = session.host;
   const { i32, f32 } = arena;
@@ -32,7 +32,8 @@ export async function writeTargets(
   const scales = [];
   for (const target of targets) {
     const isNumber = target.labels === 'number';
-    const stats = isNumber && (await computeTargetStats(session, withTarget(data, target), loss));
+    const stats =
+      isNumber && (await computeTargetStats(session, withTarget(data, target), isRobust));
     scales.push(stats || { mean: 0, deviation: 1 });
   }
   const place = arena.allocate(rows * T * 4 + 16);

@@ -204,6 +204,10 @@ export type NetSettings = Readonly<
   readonly initialOutputs: 'random' | 'constant';
   /** The share of a warm start's update that is kept. Default 1. */
   readonly updateShare?: number;
+  /** See `matchSchedule`. Default: true, except for AdaRevision. */
+  readonly matchesSchedule?: boolean;
+  /** Scales numeric targets by their mean and standard deviation, also for Huber's loss. */
+  readonly targetScaling?: 'standard';
 };
 
 const stopSettings = ['epochs', 'keepsBestEpoch', 'initialOutputs', 'updateShare'];

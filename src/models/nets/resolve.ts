@@ -59,18 +59,15 @@ export async function resolveNet(
 ) {
   const { data, options, passes, from } = request;
   const { fixed } = resolver;
-  const isLegacy = session.checkpointer?.hasLegacyDefaults === true;
   const stopsEarly = options.nIterNoChange > 0;
   const isLengthOpen =
-    (passes ?? fixed.epochs) === undefined &&
-    stopsEarly &&
-    options.task !== 'autoencoder' &&
-    !(from && isLegacy);
+    (passes ?? fixed.epochs) === undefined && stopsEarly && options.task !== 'autoencoder';
   const hasTrial = isLengthOpen && needsTrial(request, fixed);
   const heldOut = await resolver.applyRule('network-holdout', 'validationFraction', () =>
     stopsEarly && request.validation === undefined ? chooseHoldoutShare(data) : 0,
   );
-  const trainer = await createTrainer(session, request, { ...design, heldOut });
+  const isRobust = options.loss === 'huber' && fixed.targetScaling !== 'standard';
+  const trainer = await createTrainer(session, request, { ...design, heldOut, isRobust });
   const defaults = chooseRunDefaults(trainer.split, options, trainer);
   const settings: NetSettings = {
     validationFraction: heldOut,
@@ -83,16 +80,16 @@ export async function resolveNet(
     ),
     keepsBestEpoch: await resolver.applyRule('network-holdout', 'keepsBestEpoch', () => stopsEarly),
     initialOutputs: await resolver.applyRule('network-start', 'initialOutputs', () =>
-      hasTrial && from === undefined && !isLegacy ? 'constant' : 'random',
+      hasTrial && from === undefined ? 'constant' : 'random',
     ),
   };
   const planned = await trainer.plan(settings);
   const trial = hasTrial ? await findBestPassCount(session, trainer, planned) : undefined;
   if (trial) {
-    const { epochs, rateFactor } =
-      options.optimizer === 'adarevision' || isLegacy
-        ? { epochs: trial.passes, rateFactor: 1 }
-        : matchSchedule(planned, data, trial.passes);
+    const { matchesSchedule = options.optimizer !== 'adarevision' } = fixed;
+    const { epochs, rateFactor } = matchesSchedule
+      ? matchSchedule(planned, data, trial.passes)
+      : { epochs: trial.passes, rateFactor: 1 };
     const rate = fixed.learningRate === undefined && {
       learningRate: rateFactor * settings.learningRate,
     };
@@ -105,8 +102,8 @@ export async function resolveNet(
   const validated = trial?.validated ?? [
     { options: planned, ...readValidationLoss(session, finalRun!, planned) },
   ];
+  if (await hasEndedEarly(session)) return { trainer, finalRun };
   await resolver.applyRule('network-update', 'updateShare', async () => {
-    if (await hasEndedEarly(session)) return 1;
     const folds = await validateUpdate(session, trainer, validated);
     return chooseUpdateShare(session, request, { folds, option: 'max-iter' });
   });

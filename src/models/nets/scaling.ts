@@ -78,11 +78,9 @@ export async function computeScaling(
   return { means, scales };
 }
 
-/** Mean and standard deviation of the numbers to predict; for Huber's loss, robust estimates of them. */
-export async function computeTargetStats(session: Session, data: Samples, loss: string) {
-  if (loss === 'huber' && session.checkpointer?.hasRawLabels !== true) {
-    return { mean: data.labelMedian ?? 0, deviation: estimateDeviation(data) };
-  }
+/** Mean and standard deviation of the numbers to predict; or robust estimates of them. */
+export async function computeTargetStats(session: Session, data: Samples, isRobust: boolean) {
+  if (isRobust) return { mean: data.labelMedian ?? 0, deviation: estimateDeviation(data) };
   const { blocks, rows, weights } = data;
   const { f32, f64 } = session.host.arena;
   const perHost = await collective(session.world, 'targets', (comm) => {

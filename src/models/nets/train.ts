@@ -146,11 +146,14 @@ function deriveShapeFacts(
   };
 }
 
+/** `heldOut`: the validation fraction. `isRobust`: outliers do not affect the scaling of targets. */
+type TrainerOptions = NetDesign & { readonly heldOut: number; readonly isRobust: boolean };
+
 /** Facts of the model before training. */
 async function createFacts(
   session: Session,
   { data, options, from }: NetRequest,
-  { shape }: NetDesign,
+  { shape, isRobust }: Pick<TrainerOptions, 'shape' | 'isRobust'>,
 ): Promise<NetFacts> {
   const shaped = deriveShapeFacts(data, options, shape);
   const kernels = loadCustomKernels(netFromFacts(shaped), options.kernels, from?.facts);
@@ -160,7 +163,7 @@ async function createFacts(
     const isNumber = options.task === 'regression' && data.targets === undefined;
     return {
       ...facts,
-      ...(isNumber ? await computeTargetStats(session, data, options.loss) : unscaled),
+      ...(isNumber ? await computeTargetStats(session, data, isRobust) : unscaled),
     };
   }
   const saved = from.facts;
@@ -443,11 +446,11 @@ async function computeBaseline(session: Session, data: Samples, { classes, outpu
   return computeClassLogits(session, data, outputs);
 }
 
-/** Prepares what the trials and the final training share. `heldOut`: the validation fraction. */
+/** Prepares what the trials and the final training share. */
 export async function createTrainer(
   session: Session,
   request: NetRequest,
-  { heldOut, ...design }: NetDesign & { readonly heldOut: number },
+  { heldOut, ...design }: TrainerOptions,
 ) {
   const { data, options: modelOptions, seed, audit, policy, from } = request;
   const { host, world } = session;
@@ -457,7 +460,7 @@ export async function createTrainer(
   if ((world.size > 1 || request.partitions !== undefined) && modelOptions.evalMetric !== 'loss')
     throwConfigError(msg`--eval-metric is for one host without --partitions: remove it`);
   const split = selectHoldout(session, request, heldOut);
-  const multiTargets = data.targets && (await writeTargets(session, data, modelOptions.loss));
+  const multiTargets = data.targets && (await writeTargets(session, data, design.isRobust));
   const input = { ...request, ...split, several: multiTargets, hosts: world.size };
   const initialRows = from && createWarmStartRows(host, from, createNet(facts, modelOptions));
   const program = initialRows ? withInitialRows(netTrain, initialRows) : netTrain;

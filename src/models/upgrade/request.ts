@@ -5,15 +5,23 @@ import type { LooseModel, Session, TrainRequest } from '../core/model.ts';
 import { kebabCase, resolveOptions, type OptionTable } from '../core/options/options.ts';
 import type { SettingMap } from '../core/settings/settings.ts';
 import { upgradeElasticNet, upgradeLinear, upgradeMlr, upgradeSvr } from './linear.ts';
+import { upgradeDml, upgradePca } from './factors.ts';
+import { upgradeNet } from './nets.ts';
+import { upgradeLda } from './topics.ts';
 import { listSharedSettings, upgradeRows } from './shared.ts';
 import type { OldCheckpoint, Upgrade, Upgrader } from './upgrade.ts';
 
 /** By the name of the model. */
 const upgraders: Readonly<Record<string, Upgrader<never, never>>> = {
+  cnn: upgradeNet,
+  dml: upgradeDml,
+  dnn: upgradeNet,
   'elastic-net': upgradeElasticNet,
   lasso: upgradeLinear,
+  lda: upgradeLda,
   logistic: upgradeLinear,
   mlr: upgradeMlr,
+  pca: upgradePca,
   svm: upgradeLinear,
   svr: upgradeSvr,
 };

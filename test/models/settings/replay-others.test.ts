@@ -18,7 +18,7 @@ import {
   placeRatings,
   placeSamples,
 } from '../../helpers/models.ts';
-import { findModel } from '../../helpers/registry.ts';
+import { findModel, specsFor } from '../../helpers/registry.ts';
 
 type Place = (arena: Arena) => Dataset;
 
@@ -77,16 +77,18 @@ async function fit(
 
 /** Stored options arrive as if the user had set them. */
 function replay(job: Job, { options }: Settings): Job {
-  const stored = Object.entries(options).map(([name, { value }]) => [kebabCase(name), value]);
+  const stored = Object.entries(options)
+    .map(([name, { value }]) => [kebabCase(name), value] as const)
+    .filter(([key]) => specsFor(job.name).some(({ name }) => name === key));
   return { ...job, options: { ...job.options, ...(Object.fromEntries(stored) as ModelOptions) } };
 }
 
 const small = { 'hidden-layer-sizes': '8' };
 const cases: readonly (readonly [string, Place, ModelOptions, trials: readonly string[]])[] = [
-  ['dnn', placeRows(30), {}, []],
+  ['dnn', placeRows(30), small, []],
   ['dnn', placeRows(120), { ...small, alpha: 0.5 }, ['network-epochs']],
   ['dnn', placeRows(1000), small, []],
-  ['cnn', placeRows(60), {}, ['network-epochs']],
+  ['cnn', placeRows(60), { 'n-iter-no-change': 2 }, ['network-epochs']],
   ['neighbours', placeRows(60), {}, ['neighbours-scaling', 'neighbours-count']],
   ['neighbours', placeWeighted, { standardize: true }, ['neighbours-count']],
   ['dml', placeRows(60), { pairs: 200 }, ['dml-blend']],

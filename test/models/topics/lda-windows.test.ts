@@ -8,6 +8,8 @@ import {
   resolveLdaOptions,
   type LdaRequest,
 } from '../../../src/models/topics/lda/options.ts';
+import { upgradeLda } from '../../../src/models/upgrade/topics.ts';
+import type { Upgrade } from '../../../src/models/upgrade/upgrade.ts';
 import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
@@ -196,9 +198,12 @@ test('lda: reports a spill file that is truncated or deleted during training', a
 });
 
 test('lda: a window has 64 to 256 tokens for each word, unless a small one is asked for', () => {
-  const windowsFor = (words: number, window: number, hasShortWindows = false) => {
+  const windowsFor = (
+    words: number,
+    window: number,
+    minWindow = chooseMinWindow(words, window),
+  ) => {
     const data = { words, tokens: 2 ** 26, documents: 2 ** 20 };
-    const minWindow = chooseMinWindow(words, window, hasShortWindows);
     const asked = { data, options: { 'n-components': 10, sampler: 'exact', window, minWindow } };
     return resolveLdaOptions(asked as unknown as LdaRequest, 8).windows;
   };
@@ -207,8 +212,13 @@ test('lda: a window has 64 to 256 tokens for each word, unless a small one is as
     vocabularies.map((words) => windowsFor(words, 64)),
     [16, 8, 4, 4, 2],
   );
+  const old = { predates: () => true, peek: () => undefined };
+  const upgrade = (words: number) =>
+    upgradeLda({} as never, { data: { words }, options: { window: 64 } } as never, old) as Upgrade;
   assert.equal(
-    vocabularies.map((words) => windowsFor(words, 64, true)),
+    vocabularies.map((words) =>
+      windowsFor(words, 64, upgrade(words).settings!['minWindow'] as number),
+    ),
     [16, 16, 16, 4, 2],
   );
   assert.is(windowsFor(2 ** 18, 32), 32);

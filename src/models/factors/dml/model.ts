@@ -124,11 +124,14 @@ async function preparePairs(
   };
 }
 
+/** `preconditions`: the solver may standardize columns of very different units. */
+type MapSettings = { readonly rank: number; readonly preconditions: boolean };
+
 /** Addresses of the column scales, the principal components, the initial L, and the preconditioner if there is one. */
 async function prepareStart(
   session: Session,
   { data, options, from }: TrainRequest<Samples, { readonly standardize: boolean }>,
-  shape: Readonly<Record<'rank' | 'partitions', number>>,
+  { preconditions, ...shape }: MapSettings & { readonly partitions: number },
 ) {
   const { arena, threads } = session.host;
   const { standardize } = options;
@@ -153,10 +156,7 @@ async function prepareStart(
     initialMap: from === undefined ? axes : tensorAddress(from, 'matrix'),
   };
   const scaled = deviations.map((deviation, j) => deviation * arena.f32[scales / 4 + j]!);
-  const factors =
-    standardize || session.checkpointer?.hasRawColumns === true
-      ? undefined
-      : findPreconditioner(data, scaled);
+  const factors = standardize || !preconditions ? undefined : findPreconditioner(data, scaled);
   if (factors === undefined) return start;
   const preconditioner = allocateFloats(factors);
   if (from !== undefined) return { ...start, preconditioner };
@@ -228,17 +228,19 @@ const maxBlendRows = 5000;
 
 type Values = OptionValues<typeof options>;
 /** `blendWeight`: the weight of L in its blend with the principal components. */
-type Chosen = Readonly<Record<'nComponents' | 'blendWeight', number>>;
+type Chosen = Readonly<Record<'nComponents' | 'blendWeight', number>> &
+  Partial<Pick<MapSettings, 'preconditions'>>;
 type Request<Options = Values> = TrainRequest<Samples, Options, DmlFacts>;
 
 /** Learns L. `blend` mixes it with the principal components, and returns the address of the result. */
-async function learnMap(session: Session, request: Request, rank: number) {
+async function learnMap(session: Session, request: Request, settings: MapSettings) {
+  const { rank } = settings;
   const { data, seed, from } = request;
   const { arena, kernels } = session.host;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
   const { similar, dissimilar, lambda, margin, pairs: count } = request.options;
   const pairs = await preparePairs(session, data, { similar, dissimilar, count, seed });
-  const start = await prepareStart(session, request, { rank, partitions });
+  const start = await prepareStart(session, request, { ...settings, partitions });
   const { scales, axes } = start;
   const common = {
     rank,
@@ -279,7 +281,8 @@ async function resolveMap(session: Session, request: Request, resolver: Resolver
   const counts = { saved: from?.facts.rank, usual: defaultRank };
   const rank = await resolveDirectionCount(resolver, data, counts);
   if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
-  const map = await learnMap(session, request, rank);
+  const { preconditions = true } = resolver.fixed;
+  const map = await learnMap(session, request, { rank, preconditions });
   await resolver.applyRule('dml-pairs', 'blendWeight', () => 1);
   const hasDrawnPairs = data.classes.length > 0 && request.options.similar === undefined;
   if (!hasDrawnPairs || resolver.fixed.blendWeight !== undefined) return map;

@@ -118,6 +118,7 @@ export type MfRequest = TrainRequest<Ratings, Resolved<MfOptionValues, Chosen>, 
 
 export const linkedSettings = [
   ['maxIter', 'epochs'],
+  ['solver', 'epochs', 'relativeLambda'],
   ['lambda', 'relativeLambda'],
   ['shrinkage', 'maxShrinkage'],
   ['learningRate', 'maxHalvings'],

@@ -84,6 +84,8 @@ type DirectionRequest = SearchOptions & {
   /** Total variance of the scaled columns. */
   readonly total: number;
   readonly stats: ColumnStats;
+  /** False: Lanczos iterations for any data. */
+  readonly usesCovariance?: boolean | undefined;
 };
 
 async function runCovariance(session: Session, data: Samples, request: DirectionRequest) {
@@ -106,13 +108,11 @@ async function runCovariance(session: Session, data: Samples, request: Direction
 
 /** Returns the run that has the directions, their variances, the gap, and the number of passes, `count`. */
 export async function findDirections(session: Session, data: Samples, request: DirectionRequest) {
-  const { components, total, stats: _, ...search } = request;
+  const { components, total, stats: _, usesCovariance = true, ...search } = request;
   const { tolerance, passes } = search;
   const isShare = components < 1;
-  // The releases without label scaling had only Lanczos. Their checkpoints resume with it, whichever stage wrote them.
-  const resumesLanczos = session.checkpointer?.hasRawLabels === true;
   if (
-    !resumesLanczos &&
+    usesCovariance &&
     suitsCovariance(data, { components: isShare ? assumedComponents : components, tolerance })
   ) {
     const direct = await runCovariance(session, data, request);

@@ -7,7 +7,14 @@
 // the model's components.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
-import { flag, integer, number, orShare, standardizeFlag } from '../../core/options/options.ts';
+import {
+  flag,
+  integer,
+  number,
+  orShare,
+  standardizeFlag,
+  type OptionValues,
+} from '../../core/options/options.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
@@ -109,8 +116,10 @@ export const pca = defineModel<'samples', typeof options, PcaFacts>({
   refuseWarmStart: ({ nComponents = 1 }) =>
     nComponents < 1 ? 'the number of components depends on the data' : undefined,
   needs: (estimate, { nComponents = defaultComponents }) => estimateBytes(estimate, nComponents),
-  train: resolveThenTrain(resolveComponents(defaultComponents), (session, request) =>
-    trainComponents(session, { ...request, options: { ...request.options, isCentred: true } }),
+  train: resolveThenTrain(
+    resolveComponents<OptionValues<typeof options>>(defaultComponents),
+    (session, request) =>
+      trainComponents(session, { ...request, options: { ...request.options, isCentred: true } }),
   ),
 });
 
@@ -128,7 +137,9 @@ export const truncatedSvd = defineModel<'samples', typeof svdOptions, PcaFacts>(
   options: svdOptions,
   needsOrigin: 'truncated-svd does not center the columns',
   needs: (estimate, { nComponents = svdComponents }) => estimateBytes(estimate, nComponents),
-  train: resolveThenTrain(resolveComponents(svdComponents), (session, request) =>
-    trainComponents(session, { ...request, options: { ...request.options, ...uncentred } }),
+  train: resolveThenTrain(
+    resolveComponents<OptionValues<typeof svdOptions>>(svdComponents),
+    (session, request) =>
+      trainComponents(session, { ...request, options: { ...request.options, ...uncentred } }),
   ),
 });

@@ -40,6 +40,7 @@ type Settings = {
   readonly whiten: boolean;
   readonly standardize: boolean;
   readonly isCentred: boolean;
+  readonly usesCovariance?: boolean;
 };
 type Request = TrainRequest<Samples, Settings, PcaFacts>;
 
@@ -106,8 +107,8 @@ function residualVariance(
 
 /** `usual`: the default number of components. */
 export const resolveComponents =
-  (usual: number) =>
-  <Options>(
+  <Options>(usual: number) =>
+  (
     _: Session,
     { data, from }: TrainRequest<Samples, Options, PcaFacts>,
     resolver: Resolver<Pick<Settings, 'nComponents'>>,
@@ -143,6 +144,7 @@ export async function trainComponents(
     ...search,
     components: nComponents,
     total: total / biasFactor,
+    usesCovariance: modelOptions.usesCovariance,
     stats,
   });
   const components = variances.length;

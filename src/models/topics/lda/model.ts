@@ -64,9 +64,10 @@ const trialPassShare = 0.5;
  */
 async function chooseTopicCount(
   session: Session,
-  { data, passes = defaultPasses }: UnresolvedLdaRequest,
   withTopics: (topics: number) => LdaRequest,
+  tolerance = 0,
 ): Promise<OptionSearch> {
+  const { data, passes = defaultPasses } = withTopics(minTopics);
   const limit = Math.max(minTopics, Math.floor(data.documents / minDocumentsPerTopic));
   const { best, scored } = await runTrial<number, Score>(session, {
     name: 'topic-count',
@@ -81,7 +82,10 @@ async function chooseTopicCount(
     checkpointKey: (index) => ({ name: `topics ${index}`, isInSeries: true }),
   });
   const values = scored.map(({ candidate, score }) => ({ value: candidate, score: -score.loss }));
-  return { option: 'n-components', metric: 'coherence (NPMI)', values, bestValue: best!.candidate };
+  const bestValue = scored.find(
+    ({ score }) => score.loss <= best!.score.loss + tolerance,
+  )!.candidate;
+  return { option: 'n-components', metric: 'coherence (NPMI)', values, bestValue };
 }
 
 function checkHasTokens({ data }: Pick<LdaRequest, 'data'>): void {
@@ -97,7 +101,7 @@ async function resolveTopics(
   const { data, options: values, from } = request;
   const { fixed } = resolver;
   const minWindow = await resolver.applyRule('lda-window', 'minWindow', () =>
-    chooseMinWindow(data.words, values.window, session.checkpointer?.hasShortWindows),
+    chooseMinWindow(data.words, values.window),
   );
   if (from !== undefined)
     await resolver.applyRule(
@@ -113,20 +117,14 @@ async function resolveTopics(
   );
   const withTopics = (nComponents: number): LdaRequest => {
     const { docTopicPrior = defaultAlphaSum / nComponents } = fixed;
-    const chosen = {
-      nComponents,
-      docTopicPrior,
-      topicWordPrior,
-      minWindow,
-      keepsSavedAlpha: false,
-    };
+    const chosen = { nComponents, docTopicPrior, topicWordPrior, minWindow };
     return { ...request, options: { ...values, ...chosen } };
   };
   const optionSearch =
     fixed.nComponents === undefined
-      ? await chooseTopicCount(session, request, withTopics)
+      ? await chooseTopicCount(session, withTopics, fixed.coherenceTolerance)
       : undefined;
-  const { nComponents = optionSearch!.bestValue } = fixed;
+  const nComponents = fixed.nComponents ?? optionSearch!.bestValue;
   if (optionSearch) resolver.acceptTrial('topic-count', { nComponents });
   await resolver.applyRule('topic-prior', 'docTopicPrior', () => defaultAlphaSum / nComponents);
   return optionSearch ? { optionSearch } : {};

@@ -84,7 +84,11 @@ type LdaOptionValues = OptionValues<typeof options>;
 /** `minWindow`: MiB to which --window grows. `keepsSavedAlpha`: a warm start returns the α of its model. */
 export type LdaSettings = Readonly<
   Record<'nComponents' | 'docTopicPrior' | 'topicWordPrior' | 'minWindow', number>
-> & { readonly keepsSavedAlpha: boolean };
+> & {
+  readonly keepsSavedAlpha?: boolean;
+  /** Topic counts with at least this coherence below the best tie with it. */
+  readonly coherenceTolerance?: number;
+};
 export type LdaRequest = TrainRequest<Corpus, Resolved<LdaOptionValues, LdaSettings>, LdaFacts>;
 export type UnresolvedLdaRequest = TrainRequest<Corpus, LdaOptionValues, LdaFacts>;
 
@@ -107,14 +111,11 @@ function chooseSampler(
 }
 
 /** MiB of a window that is worth a visit of all words; 0 if --window asks for a small one. */
-export function chooseMinWindow(words: number, window: number, hasShortWindows = false): number {
+export function chooseMinWindow(words: number, window: number): number {
   if (window < defaultWindowMib) return 0;
   const { min, preferred, maxPreferredMib } = tokensPerWord;
   const tokenMib = (windowTokenBytes * words) / 2 ** 20;
-  return Math.max(
-    min * tokenMib,
-    hasShortWindows ? 0 : Math.min(preferred * tokenMib, maxPreferredMib),
-  );
+  return Math.max(min * tokenMib, Math.min(preferred * tokenMib, maxPreferredMib));
 }
 
 /**

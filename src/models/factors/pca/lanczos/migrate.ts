@@ -4,7 +4,11 @@ import type { Session } from '../../../core/model.ts';
 import { createTallOps, tallWorkBytes } from '../../tall.ts';
 
 /** Its part `basis` had m vectors as f64 columns. After a restart m was 0, and the part `block` had the Ritz vectors. */
-type LegacyState = { readonly pass: number; readonly m: number; readonly projected: Float64Array };
+type SubspaceState = {
+  readonly pass: number;
+  readonly m: number;
+  readonly projected: Float64Array;
+};
 
 /** Undefined if there is nothing to migrate. Only rank 0 has the state, and only it reads the initial vectors. */
 export async function migrateCheckpoint(
@@ -15,7 +19,7 @@ export async function migrateCheckpoint(
   if (saved?.program !== 'subspace' || world.rank > 0) return undefined;
   const { arena, kernels } = host;
   const { state, parts } = await loadSnapshotFiles(saved.kept, saved.files);
-  const { pass, m, projected } = state as LegacyState;
+  const { pass, m, projected } = state as SubspaceState;
   const bytes = parts[m > 0 ? 'basis' : 'block']!;
   const basis = { at: arena.allocate(bytes.length), rowBytes: bytes.length / d };
   arena.u8.set(bytes, basis.at);

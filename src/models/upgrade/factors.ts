@@ -1,0 +1,8 @@
+// The solvers that dml and pca had in earlier releases.
+import type { Upgrader } from './upgrade.ts';
+
+export const upgradeDml: Upgrader<unknown, object> = (_, __, old) =>
+  old.predates('centred') ? { settings: { preconditions: false } } : {};
+
+export const upgradePca: Upgrader<unknown, object> = (_, __, old) =>
+  old.predates('labelScaling') ? { settings: { usesCovariance: false } } : {};
