@@ -86,12 +86,13 @@ export const resolveThenTrain =
     const checkpoint = session.checkpointer?.openSettings?.();
     const own = createResolver<Chosen>(request.options, request.replayed?.options, checkpoint);
     const { resolver } = own;
-    const shared = await resolve(session, request, resolver);
+    const fixed = { ...request.options, ...resolver.fixed };
+    const shared = await resolve(session, { ...request, options: fixed }, resolver);
     // The state of a run fits only the settings that it began with, whatever today's rules and trials choose.
     const chosen = { ...own.chosen, ...(checkpoint?.saved?.isComplete && checkpoint.saved.chosen) };
     checkpoint?.keep({ chosen, isComplete: true });
     const values = Object.entries(chosen).map(([name, { value }]) => [name, value] as const);
-    const options = { ...request.options, ...resolver.fixed, ...Object.fromEntries(values) };
+    const options = { ...fixed, ...Object.fromEntries(values) };
     const resolved = { ...request, options: options as unknown as Resolved<Options, Chosen> };
     const fitResult = await train(session, resolved, shared);
     return { ...fitResult, settings: { options: { ...fitResult.settings?.options, ...chosen } } };

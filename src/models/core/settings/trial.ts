@@ -54,9 +54,10 @@ export async function runTrial<Candidate, Fold extends Score, Total extends Scor
       const score = await runCheckpointedTrial(session, key, (own) =>
         trial.score(own, candidate, fold),
       );
-      arena.release(mark);
       if (score) scores.push(score);
       hasEnded = await hasEndedEarly(session);
+      // A job that is asked to end may save the model of its last fold.
+      if (!hasEnded) arena.release(mark);
     }
     index += 1;
     // A score that was cut short counts only if there is no other.
