@@ -13,7 +13,11 @@ import { loadSamples } from '../../src/data/load-samples.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { copyModelFromHost, copyModelToHost } from '../../src/apps/api/fitted/fitted.ts';
 import { mlr } from '../../src/models/linear/mlr/model.ts';
-import { planSteps } from '../../src/models/linear/solvers/sgd/step-sizes.ts';
+import {
+  getDefaultRate,
+  measureColumns,
+  planSteps,
+} from '../../src/models/linear/solvers/sgd/step-sizes.ts';
 import { computeMoments } from '../../src/models/core/parallel/moments.ts';
 import { buildRowIndex } from '../../src/models/core/parallel/rows.ts';
 import type { Session } from '../../src/models/core/model.ts';
@@ -97,11 +101,13 @@ for (const [kind, textOf] of [
   ['dense', denseText],
 ] as const) {
   test(`mlr: ${kind}: SGD step sizes match those of a single host`, async () => {
-    const options = { lambda: 1e-3, intercept: true, batchSize: 16, learningRate: undefined };
+    const options = { lambda: 1e-3, intercept: true, batchSize: 16, limitsDecay: true };
     for (const rows of all ? [2, 700, 1500] : [700]) {
       const path = put(textOf(rows));
       const readSteps = async ({ session, data }: Opened) => {
-        const { learningRate, steps } = await planSteps(session, data, options);
+        const columns = await measureColumns(session, data);
+        const learningRate = getDefaultRate(columns);
+        const { steps } = await planSteps(session, data, { ...options, ...columns, learningRate });
         const { f32 } = session.host.arena;
         return [learningRate, ...f32.subarray(steps / 4, steps / 4 + 4 * (data.columns + 1))];
       };

@@ -142,7 +142,9 @@ export function collectSettings(
   { settings: chosen, trained: { facts } }: TrainOutcome,
   sources: SettingSources,
 ): Settings {
-  const values = { ...options, maxIter: passes, tol: tolerance, randomState: seed };
+  // Ridge's alpha keeps the unit of its class.
+  const alpha = options['ridge-alpha'] ?? options['alpha'];
+  const values = { ...options, alpha, maxIter: passes, tol: tolerance, randomState: seed };
   const isOption = (name: string) => name !== 'tfIdf' && !columnLists.includes(name as never);
   const { task } = facts;
   const schema = facts.schema ?? ('schema' in data ? data.schema : undefined);

@@ -6,7 +6,7 @@ import { safeRowsPerColumn } from '../../../src/models/linear/shared/default-pen
 import { maxCopiedValues } from '../../../src/models/linear/shared/scaled-rows.ts';
 import { shardedColumns } from '../../../src/models/linear/solvers/primal/solve.ts';
 import { maxClasses } from '../../../src/models/linear/svm/couple.ts';
-import { tuningSizes } from '../../../src/models/linear/svm/kernel/machine.ts';
+import { tuningSizes } from '../../../src/models/linear/svm/kernel/tuning.ts';
 import { drawDense, drawSparse, drawWide } from './problems.ts';
 import { measureLoss, readKernelConstant, type Threshold } from './threshold.ts';
 

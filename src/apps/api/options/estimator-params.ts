@@ -43,6 +43,7 @@ type Params = Readonly<Record<string, unknown>>;
 export type ModelSpec = {
   readonly name: string;
   readonly table: OptionTable;
+  readonly linkedSettings?: readonly (readonly string[])[];
   /** True if the class predicts classes. */
   readonly classifies?: boolean;
   /** Valid options that are not in the table. */
@@ -154,18 +155,25 @@ function dropFixedOptions(
   });
 }
 
-/** Options that give the strength of a linear model's penalty on another scale, and the option that they stand for. */
-const penaltyScales: Readonly<Record<string, string>> = {
-  C: 'lambda',
-  lambdaRatio: 'lambda',
-  alphaRatio: 'alpha',
-};
+/** The options that give the strength of a linear model's penalty, and those that ask for a search over it. */
+const penaltyValues = ['C', 'lambda', 'lambdaRatio', 'alpha', 'alphaRatio'];
+const penaltySearches = ['path', 'cv'];
 
-/** A change replaces an option under all of its names. */
-function mergeParams(params: object, changes: object, toStandardName: (name: string) => string) {
-  const toSetting = (name: string) => penaltyScales[toStandardName(name)] ?? toStandardName(name);
-  const changed = Object.keys(changes).map(toSetting);
-  const keeps = (name: string) => name in changes || !changed.includes(toSetting(name));
+/** A change replaces an option under all of its names. A new penalty replaces a search for one, and the reverse. */
+function mergeParams(
+  params: object,
+  changes: Params,
+  toStandardName: (name: string) => string,
+  { linkedSettings = [] }: ModelSpec,
+) {
+  const replaced = Object.entries(changes).flatMap(([key, value]) => {
+    const name = toStandardName(key);
+    if (!linkedSettings.flat().includes(name)) return name;
+    if (penaltyValues.includes(name))
+      return [...penaltyValues, ...(value === undefined ? [] : penaltySearches)];
+    return penaltySearches.includes(name) && value ? [name, ...penaltyValues] : name;
+  });
+  const keeps = (name: string) => name in changes || !replaced.includes(toStandardName(name));
   return { ...copySavedMark(params), ...filterKeys(params as Params, keeps), ...changes };
 }
 
@@ -231,11 +239,12 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
         ...(isStrict && { className: spec.name, givenKeys: Object.keys(values) }),
       });
     },
-    merge: (params: object, changes: object) => mergeParams(params, changes, toStandardName),
+    merge: (params: object, changes: object) =>
+      mergeParams(params, changes as Params, toStandardName, model),
     /** Drops the saved options of a loaded model that the caller has since set under another name. */
     dropReplaced(params: object): object {
       const changes = findChanges(params as Params);
-      return changes ? mergeParams(params, changes, toStandardName) : params;
+      return changes ? mergeParams(params, changes, toStandardName, model) : params;
     },
     restore(fitted: Fitted): object {
       const saved = readSavedParams(fitted);

@@ -4,6 +4,7 @@ import type { ModelOptions } from '../../../models/core/options/options.ts';
 import { sumGivenWeights } from '../../../models/core/prepare/sample-weights.ts';
 import { getDefaultLambda } from '../../../models/linear/shared/default-penalty.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { warnOnce } from './resolve-options.ts';
 
 /** The kind of regularization. `null` and `'none'` turn it off. */
 export type Penalty = 'l1' | 'l2' | 'elasticnet' | 'none' | null;
@@ -27,8 +28,10 @@ export function resolvePenalty({
   C,
   tol = unregularizedTol,
 }: PenaltyOptions): Omit<PenaltyOptions, 'penalty'> {
-  if (penalty === null || penalty === 'none' || C === Infinity)
-    return { C: unregularizedC, l1Ratio: 0, tol };
+  const isOff = penalty === null || penalty === 'none';
+  if (isOff && (C ?? Infinity) < unregularizedC)
+    warnOnce('penalty: null ignores C', 'UNUSED_OPTION');
+  if (isOff || C === Infinity) return { C: unregularizedC, l1Ratio: 0, tol };
   if (penalty === 'elasticnet' && l1Ratio === undefined)
     throwConfigError("penalty: 'elasticnet' needs l1Ratio, such as 0.5");
   if (penalty === undefined || penalty === 'elasticnet') return {};

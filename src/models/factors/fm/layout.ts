@@ -11,7 +11,7 @@ import { allocateCleared } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import type { FeatureCounts } from '../../core/parallel/feature-counts.ts';
-import { countReplicatedRows, type FmRequest } from './options.ts';
+import { countReplicatedRows, type ResolvedFmRequest } from './options.ts';
 import { countOutputs } from './stored.ts';
 import { RARE_BUCKETS as buckets } from '../../../engine/memory/bindings/models/fm-layout.ts';
 
@@ -35,7 +35,7 @@ export type FmLayout = {
 /** By default, this many features have factors in any case, and beyond them those with `minCount` occurrences. */
 export const factorRule = { features: 2 ** 16, minCount: 32 };
 
-function* chooseMinCount({ host }: Session, columns: number, counts: number): Steps<number> {
+export function* chooseMinCount({ host }: Session, columns: number, counts: number): Steps<number> {
   const { arena, kernels } = host;
   const { features, minCount } = factorRule;
   const histogram = allocateCleared(arena, 4 * (minCount + 1));
@@ -49,7 +49,7 @@ function* chooseMinCount({ host }: Session, columns: number, counts: number): St
 
 export function* planLayout(
   session: Session,
-  { data, options }: FmRequest,
+  { data, options }: ResolvedFmRequest,
   source: Pick<FeatureCounts, 'counts'> & SavedRows,
 ): Steps<FmLayout> {
   const { host } = session;
@@ -59,7 +59,7 @@ export function* planLayout(
   const operands = {
     ...source,
     map,
-    minCount: options.minFactorCount ?? (yield* chooseMinCount(session, columns, source.counts)),
+    minCount: options.minFactorCount,
     rank: options.nComponents,
     outputs: countOutputs(data),
     histogram: next,

@@ -4,7 +4,7 @@
 // features learn only interactions that stand out from it. The second keeps rare features from memorizing their rows.
 // In predictions, the interactions clip outliers beyond the range of the training rows: a product of two would be
 // extrapolated quadratically.
-import type { Axes } from '../../core/warm-start/axes.ts';
+import { findTensor, type Axes } from '../../core/warm-start/axes.ts';
 import { defineModel } from '../../core/define.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
 import type { TrainedModel } from '../../core/model.ts';
@@ -35,8 +35,14 @@ import { countSharedOnes } from '../../../engine/dataset/shared-ones.ts';
 
 export type { FmFacts };
 
-function declareAxes({ facts }: TrainedModel<FmFacts>, options: FmOptions): Axes {
-  const { classes, rank } = facts;
+function declareAxes(from: TrainedModel<FmFacts>, options: FmOptions): Axes {
+  const { classes, rank } = from.facts;
+  const isScaled = findTensor(from, 'scales') !== undefined;
+  if (options.standardize === !isScaled)
+    throwWarmStartError(
+      `the model's features are ${isScaled ? '' : 'not '}standardized`,
+      isScaled ? msg`remove --no-standardize` : msg`remove --standardize`,
+    );
   if (rank !== options.nComponents)
     throwWarmStartError(
       `the model has rank ${rank}, not ${options.nComponents}`,
@@ -103,6 +109,7 @@ export const fm = defineModel<'samples', typeof fmOptions, FmFacts>({
   rebalancing: 'exact',
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options: fmOptions,
+  linkedSettings: [['epochs', 'maxIter', 'validation', 'validationFraction']],
   defaultPasses,
   unused: () => ({ tol: 'because it stops by the validation loss' }),
   takesManyCategories: () => true,

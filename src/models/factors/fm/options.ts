@@ -20,6 +20,7 @@ import {
 } from '../../core/options/options.ts';
 import { countEntries } from '../../core/train/run.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
+import type { Resolved } from '../../core/settings/resolver.ts';
 import { countOutputs, type FmFacts } from './stored.ts';
 
 export const [defaultPasses, defaultLambda] = [30, 1];
@@ -87,6 +88,13 @@ export const fmOptions = {
 export type FmOptions = OptionValues<typeof fmOptions>;
 export type FmRequest = TrainRequest<Samples, FmOptions, FmFacts>;
 
+/** `epochs`: the number that early stopping has chosen, if there are validation rows. */
+export type FmChoices = Readonly<Record<'minFactorCount' | 'validationFraction', number>> & {
+  readonly standardize: boolean;
+  readonly epochs?: number;
+};
+export type ResolvedFmRequest = TrainRequest<Samples, Resolved<FmOptions, FmChoices>, FmFacts>;
+
 /** The columns of the tables of frequent and of rare features. */
 export function describeRows(data: Samples, rank: number) {
   const outputs = countOutputs(data);
@@ -142,10 +150,6 @@ export function countUsefulWorkers(data: Samples, options: FmOptions, threads: n
 export const trainsSerially = (data: Samples, options: FmOptions): boolean =>
   (options.batchSize ?? options.cacheRows) === undefined &&
   countUsefulWorkers(data, options, 2) === 1;
-
-export const chooseHeldOut = ({ data, passes, validation, options }: FmRequest): number =>
-  options.validationFraction ??
-  ((passes ?? validation) === undefined && data.rows >= minFmHoldoutRows ? 0.1 : 0);
 
 /**
  * The rows of the sharded table that a host may need at once. Besides the stale clocks: the current batch, the prefetched one,

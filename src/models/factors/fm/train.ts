@@ -6,7 +6,8 @@ import type { FitResult } from '../../core/train/fit-result.ts';
 import { planHoldout } from '../../core/holdout/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import type { Session, Tensor, FittedFacts } from '../../core/model.ts';
-import { runCheckpointedTrial } from '../../core/train/checkpoint-hooks.ts';
+import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
+import { runTrial } from '../../core/settings/trial.ts';
 import { countEntries, hasEndedEarly, run } from '../../core/train/run.ts';
 import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
@@ -14,14 +15,16 @@ import { createTableReader } from '../../custom/trained-tables.ts';
 import { arrangeRows } from '../../trees/arrange.ts';
 import type { FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import { expandTables } from './expand.ts';
-import { planLayout } from './layout.ts';
+import { chooseMinCount, planLayout } from './layout.ts';
 import { migrateCheckpoint } from './migrate.ts';
 import {
   chooseBatchSize,
-  chooseHeldOut,
   countRowsInFlight,
   defaultPasses,
+  minFmHoldoutRows,
+  type FmChoices,
   type FmRequest,
+  type ResolvedFmRequest,
 } from './options.ts';
 import { chooseParallelism } from './parallelism.ts';
 import { fmProgram, hasStalled, type FmSettings } from './program.ts';
@@ -35,9 +38,9 @@ import {
 import type { FmFacts } from './stored.ts';
 import { findSavedRows, getEarlierShare, getSeenWeight, limitUpdate } from './warm-start.ts';
 
-async function chooseSettings(
+async function planTraining(
   session: Session,
-  request: FmRequest,
+  request: ResolvedFmRequest,
   features: FeatureCounts,
 ): Promise<FmSettings> {
   const { data, options, policy, from } = request;
@@ -116,61 +119,83 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
   };
 }
 
-/** Trains with early stopping, if there are validation rows. */
-async function fit(
+/** What the trial and the final training share. */
+type Plan = { readonly settings: FmSettings; readonly scaling: readonly Tensor[] };
+
+const fit = (
   session: Session,
   request: FmRequest,
-  settings: FmSettings,
-  scaling: readonly Tensor[],
-) {
-  const { data, validation, seed } = request;
-  const train = (rows: Samples, changes: Partial<FmSettings>) =>
-    withScaling(session, rows, scaling, (scaled) =>
-      runEpochs(session, request, scaled, { ...settings, ...changes }),
-    );
-  const heldOut = chooseHeldOut(request);
-  if (heldOut === 0 && validation === undefined) return train(data, {});
+  { settings, scaling }: Plan,
+  rows = request.data,
+) => withScaling(session, rows, scaling, (scaled) => runEpochs(session, request, scaled, settings));
+
+/** Finds the best number of epochs on validation rows. `stopped`: the trial's model, if the job was asked to end. */
+async function chooseEpochs(session: Session, request: ResolvedFmRequest, plan: Plan) {
+  const { data, validation, seed, options } = request;
   const mark = session.host.arena.mark();
   const { partitions } = await chooseParallelism(session, request);
   const joined = await arrangeRows(session, data, {
     partitions,
     validation,
-    heldOut,
+    heldOut: options.validationFraction,
     top: undefined,
   });
   const holdout = await planHoldout(session, joined.data, { ...joined.holdout, seed });
-  let stopped: Awaited<ReturnType<typeof train>> | undefined;
-  const trial = await runCheckpointedTrial(
-    session,
-    { name: 'epochs', isInSeries: true },
-    async () => {
-      const fitted = await train(joined.data, { holdout });
+  let stopped: Awaited<ReturnType<typeof fit>> | undefined;
+  const { best } = await runTrial(session, {
+    name: 'fm-epochs',
+    candidates: () => [{ ...plan, settings: { ...plan.settings, holdout } }],
+    async score(own, candidate) {
+      const fitted = await fit(own, request, candidate, joined.data);
       if (await hasEndedEarly(session)) stopped = fitted;
-      return { bestPasses: fitted.bestPasses, heldOutLoss: fitted.heldOutLoss };
+      const { bestPasses, heldOutLoss } = fitted;
+      return { loss: heldOutLoss ?? 0, bestPasses, heldOutLoss };
     },
-  );
-  if (stopped) return stopped;
-  session.host.arena.release(mark);
-  return { ...(await train(data, { passes: trial.bestPasses })), heldOutLoss: trial.heldOutLoss };
+    checkpointKey: () => ({ name: 'epochs', isInSeries: true }),
+  });
+  if (!stopped) session.host.arena.release(mark);
+  return { ...best!.score, stopped };
 }
 
-export async function trainFm(
-  session: Session,
-  request: FmRequest,
-): Promise<FitResult<FittedFacts<FmFacts>>> {
-  const task = resolveTask(request.data, request.options.task);
-  if (task === 'classification') requireClasses('fm', request.data);
+async function resolveFm(session: Session, request: FmRequest, resolver: Resolver<FmChoices>) {
+  const { data, options, passes, validation } = request;
+  const task = resolveTask(data, options.task);
+  if (task === 'classification') requireClasses('fm', data);
   const { scaling, ...counts } = await prepareFeatures(session, request);
-  const settings = await chooseSettings(session, request, counts);
+  const chosen = {
+    standardize: await resolver.applyRule('fm-scaling', 'standardize', () => scaling.length > 0),
+    minFactorCount: await resolver.applyRule('fm-factors', 'minFactorCount', () =>
+      runCooperatively(chooseMinCount(session, data.columns, counts.counts), session.signal),
+    ),
+    validationFraction: await resolver.applyRule('fm-holdout', 'validationFraction', () =>
+      (passes ?? validation) === undefined && data.rows >= minFmHoldoutRows ? 0.1 : 0,
+    ),
+  };
+  const resolved = { ...request, options: { ...options, ...chosen } };
+  const plan = { task, counts, scaling, settings: await planTraining(session, resolved, counts) };
+  const validates = chosen.validationFraction > 0 || validation !== undefined;
+  if (!validates || resolver.fixed.epochs !== undefined) return { ...plan, trial: undefined };
+  const trial = await chooseEpochs(session, resolved, plan);
+  resolver.acceptTrial('fm-epochs', { epochs: trial.bestPasses });
+  return { ...plan, trial };
+}
+
+async function trainResolved(
+  session: Session,
+  request: ResolvedFmRequest,
+  { task, counts, scaling, settings, trial }: Awaited<ReturnType<typeof resolveFm>>,
+): Promise<FitResult<FittedFacts<FmFacts>>> {
+  const { epochs: passes = settings.passes } = request.options;
   const train = async (changes: Partial<FmSettings>) => {
-    const fitted = await fit(session, request, { ...settings, ...changes }, scaling);
+    const plan = { scaling, settings: { ...settings, passes, ...changes } };
+    const fitted = trial?.stopped ?? (await fit(session, request, plan));
     return { ...fitted, tables: await expandTables(session, request, settings.layout, fitted.run) };
   };
   const first = await train({});
   const newFeatures = limitUpdate(session, request, first.tables);
   const {
     bestPasses: _,
-    heldOutLoss,
+    heldOutLoss = trial?.heldOutLoss,
     tables,
     ...result
   } = newFeatures ? await train(newFeatures) : first;
@@ -188,3 +213,5 @@ export async function trainFm(
     metrics: heldOutLoss === undefined ? {} : { heldOutLoss },
   };
 }
+
+export const trainFm = resolveThenTrain(resolveFm, trainResolved);

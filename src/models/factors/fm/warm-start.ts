@@ -5,7 +5,7 @@ import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
 import { tensorSize } from '../../store/tensors.ts';
 import type { SavedRows } from './layout.ts';
-import { chooseHeldOut, type FmRequest } from './options.ts';
+import type { FmRequest } from './options.ts';
 import type { FmSettings } from './program.ts';
 
 export const getSeenWeight = ({ from }: FmRequest): number =>
@@ -25,7 +25,7 @@ export function findSavedRows({ from }: FmRequest): SavedRows {
 /** 1 if the user has set the epochs, or validation rows decide. */
 function getBatchShare(request: FmRequest): number {
   const isOpen = (request.passes ?? request.validation) === undefined;
-  return isOpen && chooseHeldOut(request) === 0 ? 1 / (1 + getEarlierShare(request)) : 1;
+  return isOpen && !request.options.validationFraction ? 1 / (1 + getEarlierShare(request)) : 1;
 }
 
 /** AdaGrad takes no step from an accumulator of this size. */

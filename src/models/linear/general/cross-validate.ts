@@ -1,13 +1,16 @@
 // Cross-validation of elastic-net with losses other than the squared one. It chooses λ, as a fraction of λmax, by the
 // mean loss on the held-out rows.
+import { sumBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { computeRowLoss, type RegressionLoss } from '../../metrics/losses.ts';
-import type { FitResult, Train } from '../../core/train/fit-result.ts';
+import type { Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import type { OptionValues } from '../../core/options/options.ts';
 import { countWeights } from '../../core/prepare/sample-weights.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
-import { runMutedTrial } from '../../core/holdout/fold-model.ts';
+import { muteSession } from '../../core/holdout/fold-model.ts';
+import { runTrial } from '../../core/settings/trial.ts';
+import type { Score } from '../../core/settings/winner.ts';
 import { checkCanSplit, fitSplit, type SplitResult } from '../shared/fit-split.ts';
 import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
 import type { RegressionFacts } from '../shared/facts.ts';
@@ -19,27 +22,17 @@ type Request = TrainRequest<Samples, Values>;
 /** Default number of λ values. It is small, as every value needs a whole training in every fold. */
 const defaultPathLength = 12;
 
-/** A fraction of λmax, with the mean loss on held-out rows and the standard error of this mean. */
-type CvScore = { readonly ratio: number; readonly error: number; readonly standardError: number };
-
 /** Fractions of λmax: a geometric sequence from 1 down to `pathRatio`. */
 const listLambdaRatios = ({ path, pathRatio }: Values): readonly number[] => {
   const count = path === 0 ? defaultPathLength : Math.max(2, path);
   return Array.from({ length: count }, (_, i) => pathRatio ** (i / (count - 1)));
 };
 
-const singleLambdaOptions = (options: Values, alphaRatio: number): Values => ({
-  ...options,
-  alphaRatio,
-  path: 0,
-  cv: 0,
-});
-
-function summarizeLosses(ratio: number, losses: readonly number[]): CvScore {
-  const error = losses.reduce((sum, loss) => sum + loss, 0) / losses.length;
-  const squares = losses.reduce((sum, loss) => sum + (loss - error) ** 2, 0);
-  const variance = squares / (losses.length - 1);
-  return { ratio, error, standardError: Math.sqrt(variance / losses.length) };
+/** The mean loss of the folds, and the standard error of this mean. */
+function summarizeFolds(folds: readonly Score[]) {
+  const loss = sumBy(folds, (fold) => fold.loss) / folds.length;
+  const variance = sumBy(folds, (fold) => (fold.loss - loss) ** 2) / (folds.length - 1);
+  return { loss, standardError: Math.sqrt(variance / folds.length) };
 }
 
 /** The weighted mean loss of the held-out rows. */
@@ -56,48 +49,41 @@ function averageLoss(
   return sum / total;
 }
 
-export async function trainWithCrossValidation(
+/** The best fraction of λmax, and its score. */
+export async function crossValidate(
   session: Session,
   request: Request,
   {
     loss,
     train,
   }: { readonly loss: RegressionLoss; readonly train: Train<Values, RegressionFacts> },
-): Promise<FitResult<RegressionFacts>> {
+) {
   const { data, options, seed } = request;
   const { cv: folds, oneStandardError } = options;
   checkCanSplit(session, data, msg`--cv with --loss ${options.loss}`);
   const splits = createInnerSplits(session.host.arena, data, { folds, seed });
   const weights = countWeights(session.host.arena, data);
-  const scores: CvScore[] = [];
-  for (const ratio of listLambdaRatios(options)) {
-    const foldInput = {
-      request: { ...request, options: singleLambdaOptions(options, ratio) },
-      train,
-    };
-    const losses: number[] = [];
-    for (const [fold, split] of splits.entries()) {
-      const use = (result: SplitResult) =>
-        averageLoss(loss, result, (i) => weights?.[split.holdout[i]!] ?? 1);
-      const fitFold = (own: Session) => fitSplit(own, foldInput, { split, use });
-      losses.push(await runMutedTrial(session, `λ ${ratio}, fold ${fold}`, fitFold));
-    }
-    scores.push(summarizeLosses(ratio, losses));
-  }
-  const best = scores.reduce((min, score) => (score.error < min.error ? score : min));
-  const maxError = best.error + (oneStandardError ? best.standardError : 0);
-  const chosen = scores.find(({ error }) => error <= maxError) ?? best;
-  const fitResult = await train(session, {
-    ...request,
-    options: singleLambdaOptions(options, chosen.ratio),
+  const { best, scored } = await runTrial(session, {
+    name: 'lambda-path',
+    candidates: () => listLambdaRatios(options),
+    folds: splits.length,
+    score(own, alphaRatio: number, fold): Promise<Score> {
+      const split = splits[fold]!;
+      const single = { ...request, options: { ...options, alphaRatio, path: 0 } };
+      const use = (result: SplitResult) => ({
+        loss: averageLoss(loss, result, (i) => weights?.[split.holdout[i]!] ?? 1),
+      });
+      const muted = { ...muteSession(own), checkpointer: own.checkpointer };
+      return fitSplit(muted, { request: single, train }, { split, use });
+    },
+    combine: summarizeFolds,
   });
-  const { error, standardError } = chosen;
+  const maxLoss = best!.score.loss + (oneStandardError ? best!.score.standardError : 0);
+  const { candidate: ratio, score } = scored.find((each) => each.score.loss <= maxLoss) ?? best!;
   session.say?.(
-    `selected λ = ${formatShort(chosen.ratio)} × λmax, with cross-validation loss ${formatShort(error)}`,
+    `selected λ = ${formatShort(ratio)} × λmax, with cross-validation loss ${formatShort(score.loss)}`,
   );
-  const { path } = fitResult.facts;
-  const scored = path.map((point) => ({ ...point, error, standardError }));
-  return { ...fitResult, facts: { ...fitResult.facts, path: scored } };
+  return { ratio, error: score.loss, standardError: score.standardError };
 }
 
 const formatShort = (value: number) => String(Number(value.toPrecision(3)));

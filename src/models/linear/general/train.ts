@@ -11,14 +11,17 @@
 import { throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { checkTargets } from '../../core/options/regression-loss.ts';
 import type { OptionValues } from '../../core/options/options.ts';
-import type { elasticNetOptions } from '../lasso/options.ts';
+import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
 import { weightOf } from '../../core/prepare/sample-weights.ts';
-import { defaultLambdaRatio } from '../lasso/options.ts';
+import {
+  defaultLambdaRatio,
+  type elasticNetOptions,
+  type LambdaSettings,
+} from '../lasso/options.ts';
 import { safeRowsPerColumn } from '../shared/default-penalty.ts';
 import { encodeLoss, resolveLoss } from './losses.ts';
 import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
@@ -30,7 +33,7 @@ import { solveLinear, splitWeights } from '../solvers/solve.ts';
 import type { RegressionFacts, UnsavedRegressionFacts } from '../shared/facts.ts';
 import { getReplayed } from '../../core/settings/settings.ts';
 
-type Values = OptionValues<typeof elasticNetOptions>;
+type Values = OptionValues<typeof elasticNetOptions> & LambdaSettings;
 type Request = TrainRequest<Samples, Values>;
 
 const defaultTolerance = 1e-6;
@@ -64,10 +67,10 @@ function getDefaultRatio(data: Samples): number {
 async function solve(
   session: Session,
   request: Request,
-  loss: RegressionLoss,
 ): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from, tolerance = defaultTolerance, passes = defaultPasses } = request;
-  const { l1Ratio, alphaRatio = getDefaultRatio(data), fitIntercept: intercept } = options;
+  const { l1Ratio, alphaRatio = 0, fitIntercept: intercept } = options;
+  const loss = resolveLoss(request);
   // With a log link, the coefficients do not grow with the labels.
   const isBalanced =
     loss.kind === 'huber' &&
@@ -100,24 +103,40 @@ async function solve(
   };
 }
 
-/** Trains with a loss other than the squared one. */
-export async function trainGeneralLoss(
+const trainOnce = storeInterceptAsMetadata(addStandardization(solve, () => 1));
+
+/** Returns the score of the chosen λ, if folds have chosen it. */
+async function resolveLambda(
   session: Session,
   request: Request,
-): Promise<FitResult<RegressionFacts>> {
+  resolver: Resolver<LambdaSettings & Pick<Values, 'delta'>>,
+) {
   const { data, options, from } = request;
   checkOptions(options);
   checkTargets(session.host.arena, data, options);
   if (from !== undefined && options.path > 0) session.warn(pathIgnoresWarmStart);
   const loss = resolveLoss(request);
-  const train = addStandardization(
-    (innerSession, innerRequest: Request) => solve(innerSession, innerRequest, loss),
-    () => 1,
-  );
-  const trainOnce = storeInterceptAsMetadata(train);
-  if (options.cv === 0) return trainOnce(session, request);
-  return (await import('./cross-validate.ts')).trainWithCrossValidation(session, request, {
-    loss,
-    train: trainOnce,
-  });
+  if (loss.kind === 'huber') await resolver.applyRule('huber-delta', 'delta', () => loss.delta);
+  if (resolver.fixed.bestAlphaRatio !== undefined || options.alpha !== undefined) return undefined;
+  if (options.cv === 0) {
+    if (options.path === 0)
+      await resolver.applyRule('glm-penalty', 'alphaRatio', () => getDefaultRatio(data));
+    return undefined;
+  }
+  const { crossValidate } = await import('./cross-validate.ts');
+  const { ratio, ...score } = await crossValidate(session, request, { loss, train: trainOnce });
+  resolver.acceptTrial('lambda-path', { bestAlphaRatio: ratio });
+  return score;
 }
+
+/** Trains with a loss other than the squared one. */
+export const trainGeneralLoss = resolveThenTrain(
+  resolveLambda,
+  async (session, request, score): Promise<FitResult<RegressionFacts>> => {
+    const { options } = request;
+    const best = options.bestAlphaRatio && { alphaRatio: options.bestAlphaRatio, path: 0 };
+    const result = await trainOnce(session, { ...request, options: { ...options, ...best } });
+    const path = result.facts.path.map((point) => ({ ...point, ...score }));
+    return { ...result, facts: { ...result.facts, path } };
+  },
+);

@@ -1,5 +1,6 @@
 // Cross-validation. While the path of a fold is solved, the fold's rows have weight 0; their squared errors are the
 // fold's score. All folds share the data's columns, but each fold has its own solver vectors.
+import { isBetter } from '../../core/settings/winner.ts';
 import { viewRecord } from '../../core/solver/buffers.ts';
 import { defineState, type Steps } from '../../core/solver/solver.ts';
 import { writeColumnAddresses } from '../shared/gram.ts';
@@ -84,7 +85,10 @@ export function findBestLambdas(ctx: Driver): { best: number; within: number } {
   const count = ctx.buffers.results[result.count]!;
   const records = Array.from({ length: count }, (_, index) => viewLambdaRecord(ctx, index));
   const errors = records.map((record) => record[lambdaCell.error]!);
-  const best = errors.indexOf(Math.min(...errors));
+  const best = errors.reduce(
+    (at, loss, i) => (isBetter({ loss }, { loss: errors[at]! }) ? i : at),
+    0,
+  );
   const maxError = errors[best]! + records[best]![lambdaCell.standardError]!;
   return { best, within: errors.findIndex((error) => error <= maxError) };
 }

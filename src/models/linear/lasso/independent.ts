@@ -33,7 +33,7 @@ export async function solveScheduled(
   options: LassoOptions,
 ): Promise<LassoSolution> {
   const { alpha, lambda, lambdaRatio, path: values, pathRatio, folds, tolerance } = options;
-  if (folds > 0) {
+  if (folds > 0 || options.pathLength !== undefined) {
     const rule = msg`--updates independent does not support cross-validation, because all folds would share one schedule`;
     throw new SystemError('ERR_CONFIG', msg`${rule}: remove --cv, or use --updates joint`);
   }

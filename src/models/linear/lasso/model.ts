@@ -13,6 +13,7 @@ import { defaultPartitionCount, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { number, type PathPoint, type OptionValues } from '../../core/options/options.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
+import { sumGivenWeights } from '../../core/prepare/sample-weights.ts';
 import { countEntries, run } from '../../core/train/run.ts';
 import { chooseColumnPartitions } from '../shared/columns.ts';
 import { createPenaltyScaler } from '../shared/default-penalty.ts';
@@ -50,9 +51,12 @@ import {
   listUnusedElasticNetOptions,
   applyDefaultFolds,
   defaultLambdaRatio,
+  lambdaNames,
+  type LambdaSettings,
   type LassoValues,
 } from './options.ts';
-import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
+import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
+import { balancePenalties, listLambdas, pathIgnoresWarmStart } from '../shared/lambdas.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
 import {
   estimateDiskColumnBytes,
@@ -78,14 +82,13 @@ function choosePartitionCount(world: World, { data, partitions }: Request): numb
   );
 }
 
-type Kind = 'lasso' | 'elastic-net';
 type Request = TrainRequest<Samples, LassoValues>;
 
 function checkOptions(
-  kind: Kind,
   options: LassoOptions,
-  { data, options: { updates } }: Request,
+  { data, options: { updates, l1Ratio } }: Request,
 ): void {
+  const kind = l1Ratio === undefined ? 'lasso' : 'elastic-net';
   if (data.rows === 0) throw new SystemError('ERR_DATA', `${kind} needs at least 1 row, got 0`);
   const { folds, path, alpha, lambda } = options;
   if (folds === 1 || folds > data.rows) {
@@ -109,7 +112,7 @@ function checkOptions(
 
 /** Constraints exist only in the working-set solver, and so do folds, scaled columns and other schedules of an L1 penalty. */
 function usesNewton(data: Samples, options: LassoOptions, hosts: number): boolean {
-  if (options.nonNegative) return false;
+  if (options.nonNegative || options.pathLength !== undefined) return false;
   const { lambda, folds, standardize, schedule } = options;
   const alpha = lambda === 0 ? 0 : options.alpha;
   const isPlain = alpha === 0 || (folds === 0 && !standardize && schedule === 'dynamic');
@@ -199,7 +202,7 @@ async function solveJointly(
     warnAboutUnits(session, runResult.buffers.scales, { ...request, nonzeros });
   const maxGap = options.tolerance * readCell(result.scale);
   // Without --cv the user has not asked for a path, so the warning would not help.
-  if (request.options.cv > 0) warnIfBestIsLast(session, values, options);
+  if (request.options.cv > 0 && options.folds > 0) warnIfBestIsLast(session, values, options);
   const hasUnconvergedFold = options.folds > 0 && readCell(result.foldGap) > 1;
   if (hasUnconvergedFold) session.warn(msg`not all folds converged: increase --max-iter or --tol`);
   return {
@@ -213,7 +216,7 @@ async function solveJointly(
     gapScale: readCell(result.scale),
     converged:
       !hasUnconvergedFold &&
-      values.length >= Math.max(1, options.path) &&
+      values.length >= Math.max(1, options.pathLength ?? options.path) &&
       values.every((value) => value.gap <= maxGap),
   };
 }
@@ -239,60 +242,96 @@ const maxRefits = 8;
  * than a noisy one. The first training uses the default λ. While the RMSE is small and still falling, the model is
  * retrained with λ scaled by the latest RMSE.
  */
-async function solveScaledLasso(
-  session: Session,
-  request: Request,
-  options: LassoOptions,
-): Promise<LassoSolution> {
+async function solveScaledLasso(session: Session, request: Request): Promise<Solved> {
   const { arena } = session.host;
-  const { data } = request;
+  const initial = await prepareSolver(session, request, request.options);
   const mark = arena.mark();
-  let solved = await solveJointly(session, request, options);
+  let solved = await solve(session, request, initial);
   let previousError = 1;
   for (let i = 1; i < maxRefits; i++) {
-    const { at, intercept, chosen } = solved;
-    const { r2 = 0 } = await evaluateRegression(session, { weights: at, intercept }, data);
+    const { at: weights, intercept } = solved;
+    const { r2 = 0 } = await evaluateRegression(session, { weights, intercept }, request.data);
     // Three digits, because further digits depend on the number of hosts: each host rounds its own sums.
     const error = Number(Math.sqrt(Math.max(0, 1 - r2)).toPrecision(3));
     if (error > maxRelativeError || error > retrainErrorRatio * previousError || error === 0) break;
     arena.release(mark);
-    // Each training starts from 0. With a warm start, on-disk and in-memory rows would give different last bits.
-    const lambda = (chosen.lambda * error) / previousError;
-    solved = await solveJointly(session, request, { ...options, lambda });
+    // Each training starts afresh. From the last one, on-disk and in-memory rows would give different last bits.
+    const lambdaRatio = Number((defaultLambdaRatio * error).toPrecision(3));
+    solved = await solve(session, request, { ...initial, lambdaRatio });
     previousError = error;
   }
   return solved;
 }
 
-async function train(
-  kind: Kind,
-  session: Session,
-  request: Request,
-): Promise<FitResult<RegressionFacts>> {
-  const { data } = request;
-  const { tolerance = defaultTolerance, passes: maxPasses = defaultPasses } = request;
-  const { from } = request;
-  // Also in a warm start: with few rows the usual single λ is far worse than the one that folds choose.
-  const resolved = applyDefaultFolds(request.options, data);
-  const baseOptions = toLassoSolverOptions(resolved, { tolerance, passes: maxPasses });
-  checkOptions(kind, baseOptions, request);
-  if (baseOptions.folds > 0) warnOfCopiesInFolds(session, data);
-  const folds = await planFolds(session, data, { count: baseOptions.folds, seed: request.seed });
-  const options = {
-    ...baseOptions,
+async function prepareSolver(session: Session, request: Request, values: LassoValues) {
+  const { data, from, seed, tolerance = defaultTolerance, passes = defaultPasses } = request;
+  const options = toLassoSolverOptions(values, { tolerance, passes });
+  checkOptions(options, request);
+  if (options.folds > 0) warnOfCopiesInFolds(session, data);
+  const folds = await planFolds(session, data, { count: options.folds, seed });
+  if (from !== undefined && asksForPath(request)) session.warn(pathIgnoresWarmStart);
+  return {
+    ...options,
     folds: folds.count,
     foldTable: folds.table,
-    alpha: await balanceAlpha(session, data, baseOptions),
+    alpha: await balanceAlpha(session, data, options),
     ...(from !== undefined && { from: tensorAddress(from, 'weights') }),
   };
-  const hasPath = request.options.path > 0 || request.options.cv > 0;
-  if (from !== undefined && hasPath) session.warn(pathIgnoresWarmStart);
-  const isIndependent = resolved.updates === 'independent';
-  if (isIndependent) rejectSampleWeights(data);
-  const solveJoint =
-    chooseLambdaMethod(resolved, data) === 'errors' ? solveScaledLasso : solveJointly;
-  const solve = isIndependent ? (await import('./independent.ts')).solveScheduled : solveJoint;
-  const { values, chosen, at, ...solved } = await solve(session, request, options);
+}
+
+const asksForPath = ({ options }: Request) => options.path > 0 || options.cv > 0;
+
+type Solved = LassoSolution & { readonly options: LassoOptions };
+
+async function solve(session: Session, request: Request, options: LassoOptions): Promise<Solved> {
+  if (request.options.updates === 'joint')
+    return { ...(await solveJointly(session, request, options)), options };
+  rejectSampleWeights(request.data);
+  const { solveScheduled } = await import('./independent.ts');
+  return { ...(await solveScheduled(session, request, options)), options };
+}
+
+/**
+ * Chooses λ, and returns the solution for it if that was needed. The folds are solved in the solver's own run, where
+ * they share the columns, and each λ starts from the one before it.
+ */
+async function resolveLambda(
+  session: Session,
+  request: Request,
+  resolver: Resolver<LambdaSettings>,
+) {
+  const { data, options } = request;
+  if (resolver.fixed.bestAlphaRatio !== undefined) return undefined;
+  // Also in a warm start: with few rows the usual single λ is far worse than the one that folds choose.
+  const values = applyDefaultFolds(options, data);
+  let solved: Solved | undefined;
+  if (values.cv > 0) {
+    const startMs = performance.now();
+    solved = await solve(session, request, await prepareSolver(session, request, values));
+    const ratios = listLambdas(solved.options, 1, solved.values.length);
+    const bestAlphaRatio = ratios[solved.values.indexOf(solved.chosen)]!;
+    resolver.acceptTrial('lambda-path', { bestAlphaRatio });
+    const seconds = (performance.now() - startMs) / 1000;
+    session.onTrial?.({ name: 'lambda-path', candidates: ratios.length, seconds });
+  } else if (options.alpha === undefined && options.path === 0) {
+    await resolver.applyRule('scaled-lasso', 'alphaRatio', async () => {
+      if (chooseLambdaMethod(options, data) !== 'errors') return defaultLambdaRatio;
+      solved = await solveScaledLasso(session, request);
+      return solved.options.lambdaRatio;
+    });
+  }
+  return solved;
+}
+
+async function train(
+  session: Session,
+  request: Request,
+  shared: Solved | undefined,
+): Promise<FitResult<RegressionFacts>> {
+  const { data } = request;
+  const { values, chosen, at, options, ...solved } =
+    shared ??
+    (await solve(session, request, await prepareSolver(session, request, request.options)));
   const { lambda, objective, gap, nonzeros } = chosen;
   const { intercept, converged, gapScale, stalled, passes } = solved;
   const { rmse = 0 } = await evaluateRegression(session, { weights: at, intercept }, data);
@@ -301,18 +340,19 @@ async function train(
     passes,
     objective,
     gap,
-    tolerance,
+    tolerance: options.tolerance,
     converged,
     gapScale,
     facts: { intercept, lambda, alpha: options.alpha, nonzeros, path: values },
     tensors: { weights: at },
     metrics: { lambda, nonzeros, trainRmse: rmse, ...solved.metrics },
     ...(stalled !== undefined && { stalled }),
-    // The outcome reports the path only if the user asked for one.
     ...(values.length > 1 &&
-      resolved === request.options && { path: { values, bestIndex: values.indexOf(chosen) } }),
+      asksForPath(request) && { path: { values, bestIndex: values.indexOf(chosen) } }),
   };
 }
+
+const trainSquaredLoss = resolveThenTrain(resolveLambda, train);
 
 const singleHostRanges = (threads: number) => [{ first: 0, last: threads }];
 
@@ -390,6 +430,7 @@ function choosePartitions(
 
 const commonDefinition = {
   ...linearRegressionBase,
+  linkedSettings: [lambdaNames],
   needs: estimateBytes,
   mustNotSpill,
   findSingleHostOption: findSplittingOption,
@@ -420,10 +461,7 @@ export const lasso = defineModel<'samples', typeof lassoOptions, ColumnFacts & R
   ...commonDefinition,
   options: lassoOptions,
   perColumn: {},
-  train: addEstimates(
-    addIntervalSupport((session, request: Request) => train('lasso', session, request)),
-    () => 0,
-  ),
+  train: addEstimates(addIntervalSupport<Request['options']>(trainSquaredLoss), () => 0),
 });
 
 type ElasticNetRequest = TrainRequest<Samples, OptionValues<typeof elasticNetOptions>>;
@@ -434,7 +472,13 @@ async function trainElasticNet(
   request: ElasticNetRequest,
 ): Promise<FitResult<RegressionFacts>> {
   checkExposure(request.options);
-  if (request.options.loss === 'squared_error') return train('elastic-net', session, request);
+  // The class Ridge weighs its alpha against the sum of the errors, not their mean.
+  const ridgeAlpha = request.replayed?.options['ridgeAlpha']?.value;
+  const ridge = ridgeAlpha !== undefined && {
+    alpha: Number(ridgeAlpha) / sumGivenWeights(request.data),
+  };
+  if (request.options.loss === 'squared_error')
+    return trainSquaredLoss(session, { ...request, options: { ...request.options, ...ridge } });
   const { trainGeneralLoss } = await import('../general/train.ts');
   return trainGeneralLoss(session, request);
 }

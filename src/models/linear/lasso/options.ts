@@ -79,7 +79,25 @@ export const elasticNetOptions = {
 };
 
 type ElasticNetValues = OptionValues<typeof elasticNetOptions>;
-export type LassoValues = OptionValues<typeof lassoOptions> & { readonly l1Ratio?: number };
+/** `bestAlphaRatio`: the point of the path that cross-validation has chosen. With it, no folds are trained. */
+export type LambdaSettings = {
+  readonly alphaRatio: number | undefined;
+  readonly bestAlphaRatio?: number;
+};
+export type LassoValues = OptionValues<typeof lassoOptions> &
+  LambdaSettings & { readonly l1Ratio?: number };
+
+/** The settings that decide λ. */
+export const lambdaNames = [
+  'alpha',
+  'alphaRatio',
+  'bestAlphaRatio',
+  'ridgeAlpha',
+  'path',
+  'pathRatio',
+  'cv',
+  'oneStandardError',
+];
 
 /**
  * Returns how λ is chosen. With many rows per column, the training error decides. Otherwise cross-validation
@@ -94,9 +112,10 @@ export function chooseLambdaMethod(
   }: Pick<Samples, 'rows' | 'columns' | 'allColumns'>,
 ): 'options' | 'errors' | 'folds' {
   if (alpha !== undefined || alphaRatio !== undefined || path > 0 || cv > 0) return 'options';
+  if (updates !== 'joint') return 'options';
   if (rows >= minRowsPerColumn * columns) return 'errors';
   const isQuick = rows >= 2 * defaultFolds && rows * columns <= maxAutoCvCells;
-  return isQuick && l1Ratio !== 0 && updates === 'joint' ? 'folds' : 'options';
+  return isQuick && l1Ratio !== 0 ? 'folds' : 'options';
 }
 
 /** Returns the options, with folds if cross-validation chooses λ. */
@@ -114,8 +133,11 @@ export function toLassoSolverOptions(
   options: LassoValues,
   { tolerance, passes }: { tolerance: number; passes: number },
 ): LassoOptions {
-  const { alpha, l1Ratio = 1, alphaRatio = defaultLambdaRatio, path, cv } = options;
-  const values = cv > 0 && path === 0 ? defaultCvPathLength : path;
+  const { alpha, l1Ratio = 1, bestAlphaRatio: best, path, pathRatio, cv } = options;
+  const { alphaRatio = defaultLambdaRatio } = options;
+  const values = path === 0 && (cv > 0 || best) ? defaultCvPathLength : path;
+  // The solution depends in its last bits on the values before it, so the path is walked again.
+  const steps = best && Math.round(((values - 1 || 1) * Math.log(best)) / Math.log(pathRatio));
   return {
     ...options,
     // The solvers use glmnet's symbols: λ is the strength, and α the L1 fraction.
@@ -125,7 +147,8 @@ export function toLassoSolverOptions(
     alpha: l1Ratio,
     lambdaRatio: alphaRatio,
     path: values,
-    folds: cv,
+    ...(best && { pathLength: 1 + (steps || 0) }),
+    folds: best ? 0 : cv,
     intercept: options.fitIntercept,
     slots: options.workingSet,
     tolerance,

@@ -11,7 +11,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { dualityGapTolerance, type OptionValues } from '../../core/options/options.ts';
 import { resolveClassWeights } from '../../core/prepare/class-weights.ts';
 import { applyClassWeights } from '../shared/class-weights.ts';
-import { pathIgnoresWarmStart, type LambdaOptions } from '../shared/lambdas.ts';
+import { pathIgnoresWarmStart } from '../shared/lambdas.ts';
 import { explainLinearClassifier } from '../shared/explain.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import { addStandardization } from '../shared/standardize.ts';
@@ -34,8 +34,9 @@ import {
 import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
-import { createPenaltyScaler, getDefaultC, getDefaultLambda } from '../shared/default-penalty.ts';
-import { addInversePenalty } from '../shared/inverse-penalty.ts';
+import { createPenaltyScaler, getDefaultC } from '../shared/default-penalty.ts';
+import { addInversePenalty, penaltyNames, resolveC } from '../shared/inverse-penalty.ts';
+import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
 import type { ClassifierFacts } from '../shared/facts.ts';
 
 type Values = OptionValues<typeof logisticOptions>;
@@ -45,28 +46,23 @@ const defaultTolerance = 1e-5;
 /** Maximum iterations for one λ. */
 const defaultPasses = 10_000;
 /** The requested λ: a path, a fraction of λmax, or one value. */
-function resolveLambdas(options: Values, data: Samples): LambdaOptions {
-  const { lambda = getDefaultLambda(data), lambdaRatio, path, pathRatio } = options;
-  const isSingle = path === 0 && lambdaRatio === undefined;
-  return {
-    lambda: isSingle ? lambda : undefined,
-    lambdaRatio: lambdaRatio ?? 0,
-    path,
-    pathRatio,
-  };
-}
+const describeLambdas = ({ lambda, lambdaRatio = 0, path, pathRatio }: Values) => ({
+  lambda,
+  lambdaRatio,
+  path,
+  pathRatio,
+});
 
-function checkLambdas(options: Values, data: Samples): void {
+function checkLambdas({ lambda, lambdaRatio, path, l1Ratio }: Values): void {
   const fail = (rule: Message): never => {
     throw new SystemError('ERR_CONFIG', msg`logistic: ${rule}`);
   };
-  const { lambda } = resolveLambdas(options, data);
-  if (options.lambda !== undefined && lambda === undefined) {
+  if (lambda !== undefined && (path > 0 || lambdaRatio !== undefined)) {
     fail(
       msg`--lambda sets a single value, but --path and --lambda-ratio choose their own: remove one of them`,
     );
   }
-  if (lambda === undefined && options.l1Ratio === 0) {
+  if (lambda === undefined && l1Ratio === 0) {
     fail(msg`--l1-ratio 0 has no λmax, because L2 never zeroes all weights: set --lambda`);
   }
 }
@@ -86,7 +82,7 @@ async function solve(session: Session, request: Request): Promise<LinearSolution
     {
       loss,
       alpha: options.l1Ratio,
-      ...resolveLambdas(options, data),
+      ...describeLambdas(options),
       schedule: options.schedule,
       intercept: options.fitIntercept,
       tolerance: request.tolerance ?? defaultTolerance,
@@ -110,7 +106,7 @@ async function trainScheduled(
   request: Request,
 ): Promise<FitResult<ClassifierFacts>> {
   const { data, options, tolerance = defaultTolerance } = request;
-  const penalty = { alpha: options.l1Ratio, ...resolveLambdas(options, data) };
+  const penalty = { alpha: options.l1Ratio, ...describeLambdas(options) };
   const lossOptions = {
     loss: 'logistic',
     classWeights: resolveClassWeights(options, data),
@@ -155,7 +151,7 @@ async function trainScheduled(
 async function train(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
   const { data, options } = request;
   requireTwoClasses('logistic', session, data);
-  checkLambdas(options, data);
+  checkLambdas(options);
   if (request.from !== undefined && options.path > 0) session.warn(pathIgnoresWarmStart);
   if (options.updates === 'independent') {
     rejectSampleWeights(data);
@@ -164,7 +160,7 @@ async function train(session: Session, request: Request): Promise<FitResult<Clas
   const { at, wrong, values, ...solution } = await solve(session, request);
   const tensors = splitWeights(at, data);
   const model = { ...tensors, width: 1, hasIntercept: options.fitIntercept };
-  const { path, lambda } = resolveLambdas(options, data);
+  const { path, lambda } = options;
   const bestIndex = values.length - 1;
   return {
     ...solution,
@@ -203,6 +199,7 @@ export const logistic = defineModel<
   defaultPasses,
   tolerance: dualityGapTolerance(defaultTolerance),
   options: logisticOptions,
+  linkedSettings: [penaltyNames],
   unused: ({ updates, path }) => ({
     ...lockStepOnly,
     ...(updates === 'joint' && unusedIfJoint),
@@ -221,7 +218,11 @@ export const logistic = defineModel<
   axes: linearAxes,
   perColumn: {},
   train: addEstimates(
-    addStandardization(addInversePenalty(train), () => 1),
+    resolveThenTrain(
+      (_, { data }: Request, resolver: Resolver<Pick<Values, 'C'>>) =>
+        resolveC(resolver, getDefaultC(data)),
+      addStandardization(addInversePenalty<Values, ClassifierFacts>(train), () => 1),
+    ),
     ({ classes }, { classWeight, positiveWeight }) =>
       classes.length === 2 && classWeight === 'none' && positiveWeight === 1 ? 1 : undefined,
   ),

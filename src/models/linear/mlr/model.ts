@@ -36,7 +36,12 @@ import {
 } from '../shared/predict.ts';
 import { checkMlrState } from '../stored.ts';
 import { toSoftmaxWeights, toBinaryWeights } from './binary.ts';
-import { planSteps } from '../solvers/sgd/step-sizes.ts';
+import {
+  getDefaultRate,
+  measureColumns,
+  planSteps,
+  type ColumnNorms,
+} from '../solvers/sgd/step-sizes.ts';
 import {
   canDrift,
   hasDelayedSteps,
@@ -50,8 +55,9 @@ import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes, solveLinear, splitWeights } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
-import { createPenaltyScaler, getDefaultC, getDefaultLambda } from '../shared/default-penalty.ts';
-import { addInversePenalty } from '../shared/inverse-penalty.ts';
+import { createPenaltyScaler, getDefaultC } from '../shared/default-penalty.ts';
+import { addInversePenalty, penaltyNames, resolveC } from '../shared/inverse-penalty.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
 import type { ClassifierFacts } from '../shared/facts.ts';
 
 type RawRequest = TrainRequest<Samples, OptionValues<typeof mlrOptions>>;
@@ -151,19 +157,28 @@ function createInitialRows({ host }: Session, from: TrainedModel, data: Samples)
   };
 }
 
-async function trainSgd(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
+type StepSettings = { readonly learningRate: number; readonly limitsDecay: boolean };
+
+/** The step follows the columns as the solver sees them. */
+async function resolveSteps(session: Session, { data }: Request, resolver: Resolver<StepSettings>) {
+  const columns = await measureColumns(session, data);
+  // Too large a rate of the user's should diverge visibly, not give poor weights.
+  await resolver.applyRule('sgd-step', 'limitsDecay', () => !resolver.fixed.learningRate);
+  await resolver.applyRule('sgd-step', 'learningRate', () => getDefaultRate(columns));
+  return columns;
+}
+
+async function trainSgd(
+  session: Session,
+  request: TrainRequest<Samples, Resolved<Values, StepSettings>>,
+  columns: ColumnNorms,
+): Promise<FitResult<ClassifierFacts>> {
   const { data, seed, audit, policy, passes = sgdPasses, from } = request;
   const { lambda, fitIntercept: intercept } = request.options;
   const batchSize = Math.min(request.options.batchSize, data.rows);
-  const { learningRate } = request.options;
   const isDelayed = hasDelayedSteps({ hosts: session.world.size, policy });
-  const steps = await planSteps(session, data, {
-    lambda,
-    intercept,
-    batchSize,
-    learningRate,
-    isDelayed,
-  });
+  const stepOptions = { ...request.options, ...columns, intercept, batchSize, isDelayed };
+  const steps = await planSteps(session, data, stepOptions);
   const options: MlrSgdOptions = { lambda, intercept, batchSize, passes, ...steps };
   const partitions = request.partitions ?? defaultPartitionCount(session.world);
   const onEvent = createProgressAggregator(session, countLocalRows(data), passes);
@@ -217,41 +232,42 @@ async function computeObjective(
 /** For two classes, C is that of the binary model: see binary.ts. */
 const getPenaltyFactor = ({ classes }: Samples) => (classes.length === 2 ? 2 : 1);
 
-const defaultLambda = (data: Samples) => getPenaltyFactor(data) * getDefaultLambda(data);
-
-async function train(
-  session: Session,
-  rawRequest: RawRequest,
-): Promise<FitResult<ClassifierFacts>> {
-  const { data } = rawRequest;
-  const options = {
-    ...rawRequest.options,
-    lambda: rawRequest.options.lambda ?? defaultLambda(data),
-  };
-  const request: Request = { ...rawRequest, options };
+async function train(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
+  const { data, options } = request;
   if (options.l1Ratio && (options.solver === 'sgd' || options.method === 'ascent'))
     throwConfigError(
       msg`L1 regularization needs Newton's method: remove --solver sgd and --method ascent`,
     );
   requireClasses('mlr', data);
   await warnIfNumericLabels(session, 'mlr', data);
-  return (options.solver === 'sgd' ? trainSgd : trainBatch)(session, request);
+  return (options.solver === 'sgd' ? resolveThenTrain(resolveSteps, trainSgd) : trainBatch)(
+    session,
+    request,
+  );
 }
 
 const trainStandardized = addStandardization(
-  addInversePenalty(train, getPenaltyFactor),
+  addInversePenalty<RawRequest['options'], ClassifierFacts>(train, getPenaltyFactor),
   ({ classes }) => classes.length,
   ({ method }) => method === 'ascent',
 );
 
+type Chosen = { readonly C: number | undefined; readonly centersIntercepts: boolean };
+
 /** Adding a number to all intercepts changes no probability. With --C they sum to 0, as in scikit-learn. */
+async function resolvePenalty(_: Session, request: RawRequest, resolver: Resolver<Chosen>) {
+  const hasC = resolver.fixed.C !== undefined;
+  await resolver.applyRule('softmax-intercepts', 'centersIntercepts', () => hasC);
+  await resolveC(resolver, getDefaultC(request.data));
+}
+
 async function trainCentred(
   session: Session,
-  request: RawRequest,
+  request: TrainRequest<Samples, Resolved<RawRequest['options'], Chosen>>,
 ): Promise<FitResult<ClassifierFacts>> {
   const result = await trainStandardized(session, request);
   const { data, options } = request;
-  if (options.C === undefined || !options.fitIntercept) return result;
+  if (!options.centersIntercepts || !options.fitIntercept) return result;
   const at = (result.tensors as InitialWeights).intercept / 4;
   const intercepts = session.host.arena.f32.subarray(at, at + data.classes.length);
   const mean = intercepts.reduce((sum, value) => sum + value) / intercepts.length;
@@ -278,6 +294,10 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
   defaultPasses: `batch ${batchPasses}, sgd ${sgdPasses}`,
   tolerance: dualityGapTolerance(defaultTolerance),
   options: mlrOptions,
+  linkedSettings: [
+    [...penaltyNames, 'centersIntercepts'],
+    ['learningRate', 'limitsDecay'],
+  ],
   unused: ({ solver }) => {
     if (solver === 'sgd') return { method: msg`with --solver sgd`, tol: msg`with --solver sgd` };
     const reason = msg`without --solver sgd`;
@@ -302,7 +322,7 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
   axes: linearAxes,
   perColumn: {},
   sampleWeights: { byClass: true },
-  train: addEstimates(trainCentred, ({ classes }) =>
+  train: addEstimates(resolveThenTrain(resolvePenalty, trainCentred), ({ classes }) =>
     classes.length > 1 ? classes.length : undefined,
   ),
   explain: explainLinearClassifier,

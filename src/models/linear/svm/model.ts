@@ -25,7 +25,9 @@ import { calibrate } from './calibrate.ts';
 import { coupleMachines, estimateCouplingBytes, shouldCouple } from './couple.ts';
 import { explainUncalibrated } from './calibrated.ts';
 import { svmOptions } from './options.ts';
-import { kernelTolerance, trainKernel } from './kernel/machine.ts';
+import { kernelTolerance, trainKernel, type SvmRequest } from './kernel/machine.ts';
+import { resolveKernel } from './kernel/tuning.ts';
+import type { Scaling } from '../../core/parallel/points.ts';
 import { type WeightAddresses, computeLinearAccuracy, locateWeights } from '../shared/predict.ts';
 import { explainSvm, predictSvm } from './predict.ts';
 import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
@@ -36,13 +38,14 @@ import { countOutputs } from '../solvers/problem.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { scoreStride } from './scores.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
-import { createPenaltyScaler, getDefaultC, getDefaultLambda } from '../shared/default-penalty.ts';
-import { addInversePenalty } from '../shared/inverse-penalty.ts';
+import { createPenaltyScaler, getDefaultC } from '../shared/default-penalty.ts';
+import { addInversePenalty, penaltyNames, resolveC } from '../shared/inverse-penalty.ts';
 import {
   estimateInterceptColumnBytes,
   hasInterceptColumn,
   interceptColumnInMemory,
 } from './intercept-column.ts';
+import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
 import type { SvmFacts } from '../shared/facts.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svmOptions>>;
@@ -77,16 +80,10 @@ function describeObjective(options: Request['options']): Objective {
 const countWeightColumns = (data: Samples, options: Request['options']): number =>
   countOutputs(data, describeObjective(options).loss).outputs;
 
-async function train(session: Session, request: Request): Promise<FitResult<SvmFacts>> {
+async function train(session: Session, request: SvmRequest): Promise<FitResult<SvmFacts>> {
   await checkData(session, request);
   const { data, options, from } = request;
-  const {
-    lambda = getDefaultLambda(data),
-    multiClass,
-    fitIntercept: intercept,
-    calibrationFolds: folds,
-  } = options;
-  const loss = resolveLoss(options);
+  const { lambda, loss, multiClass, fitIntercept: intercept, calibrationFolds: folds } = options;
   const isCrammerSinger = multiClass === 'crammer-singer';
   if (isCrammerSinger && loss === 'squared_hinge') {
     const rule = msg`--multi-class crammer-singer has no squared loss`;
@@ -131,23 +128,36 @@ async function train(session: Session, request: Request): Promise<FitResult<SvmF
   return { ...found, facts, tensors: coupled, metrics };
 }
 
-const trainLinear = addStandardization(train, countWeightColumns);
+const trainLinear = addStandardization<SvmRequest['options'], SvmFacts>(train, countWeightColumns);
 
-/** Trains a linear or an RBF machine, as `--kernel` says. */
-function trainSvm(session: Session, request: Request): Promise<FitResult<SvmFacts>> {
+/** Returns the scaling of the columns for an RBF kernel; undefined for a linear machine. */
+async function resolveSvm(
+  session: Session,
+  request: Request,
+  resolver: Resolver<Pick<Request['options'], 'C' | 'gamma' | 'loss'>>,
+) {
   const { data, options } = request;
-  if (options.kernel === 'linear') return trainLinear(session, request);
-  const width = countWeightColumns(data, options);
-  return trainKernel(session, request, {
-    width,
-    train,
-    score: (innerSession, { tensors }, rows) =>
-      computeLinearAccuracy(innerSession, rows, {
-        ...(tensors as WeightAddresses),
-        width,
-        hasIntercept: options.fitIntercept,
-      }),
-  });
+  const loss = await resolver.applyRule('svm-loss', 'loss', () => resolveLoss(options));
+  if (options.kernel === 'linear') return void (await resolveC(resolver, getDefaultC(data)));
+  const shape = { width: countWeightColumns(data, options), hasIntercept: options.fitIntercept };
+  return resolveKernel(
+    session,
+    { ...request, options: { ...options, loss } },
+    {
+      resolver,
+      async measureAccuracy(own, training, rows) {
+        const { tensors } = await train(own, training);
+        return computeLinearAccuracy(own, rows, { ...(tensors as WeightAddresses), ...shape });
+      },
+    },
+  );
+}
+
+function trainSvm(session: Session, request: Request, scaling: Scaling | undefined) {
+  const width = countWeightColumns(request.data, request.options);
+  return addInversePenalty<Request['options'], SvmFacts>(
+    scaling ? (own, inner) => trainKernel(own, inner, { scaling, width, train }) : trainLinear,
+  )(session, request);
 }
 
 export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFacts>({
@@ -207,7 +217,8 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
     kernel === 'rbf' ? undefined : getDefaultC(data),
   ),
   perColumn: { keepsAll: ({ kernel }) => kernel !== 'linear' },
-  train: addInversePenalty(trainSvm),
+  linkedSettings: [penaltyNames],
+  train: resolveThenTrain(resolveSvm, trainSvm),
   explain: explainSvm,
   noProbabilities: explainUncalibrated,
   predict: predictSvm,

@@ -32,41 +32,52 @@ import type { Loss } from '../solvers/problem.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
-import { createPenaltyScaler, getDefaultC, getDefaultLambda } from '../shared/default-penalty.ts';
-import { addInversePenalty } from '../shared/inverse-penalty.ts';
+import { createPenaltyScaler, getDefaultC } from '../shared/default-penalty.ts';
+import { addInversePenalty, penaltyNames, resolveC } from '../shared/inverse-penalty.ts';
 import {
   estimateInterceptColumnBytes,
   hasInterceptColumn,
   interceptColumnInMemory,
 } from './intercept-column.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
 import type { RegressionFacts, UnsavedRegressionFacts } from '../shared/facts.ts';
 
-type Request = TrainRequest<Samples, OptionValues<typeof svrOptions>>;
+type Values = OptionValues<typeof svrOptions>;
+type Chosen = Pick<Values, 'C'> & {
+  readonly loss: NonNullable<Values['loss']>;
+  readonly epsilon: number;
+};
+type Request = TrainRequest<Samples, Resolved<Values, Chosen> & { readonly lambda: number }>;
 
 /** Default ε of the hinge loss as a fraction of the labels' robust deviation. */
 const epsilonFraction = 0.1;
 
 /** By default errors are squared, which predicts the mean. With a given ε, errors up to ε cost nothing. */
-const isSquared = ({ loss, epsilon }: Pick<Request['options'], 'loss' | 'epsilon'>): boolean =>
+const isSquared = ({ loss, epsilon }: Partial<Pick<Values, 'loss' | 'epsilon'>>): boolean =>
   loss === undefined ? epsilon === undefined : loss === 'squared_epsilon_insensitive';
 
-const describeLoss = (options: Request['options'], parameter = options.epsilon ?? 0): Loss => ({
+const describeLoss = (options: Values): Loss => ({
   kind: isSquared(options) ? 'squared-epsilon-insensitive' : 'epsilon-insensitive',
-  parameter,
+  parameter: options.epsilon ?? 0,
 });
 
-/** λ and ε. Their defaults follow the labels' scale, so that the model does not depend on the labels' unit. */
-function resolveLambdaEpsilon({ data, options }: Request) {
-  const { lambda, epsilon } = options;
-  if (isSquared(options)) {
-    return { lambda: lambda ?? getDefaultLambda(data), epsilon: epsilon ?? 0 };
-  }
-  if (lambda !== undefined && epsilon !== undefined) return { lambda, epsilon };
-  const stdDev = estimateDeviation(data);
-  return {
-    lambda: lambda ?? getDefaultLambda(data) / stdDev,
-    epsilon: epsilon ?? epsilonFraction * stdDev,
-  };
+/** The defaults of the hinge loss follow the labels' scale, so that the model does not depend on their unit. */
+const findDefaultC = (data: Samples, options: Parameters<typeof isSquared>[0]) =>
+  getDefaultC(data) * (isSquared(options) ? 1 : estimateDeviation(data));
+
+async function resolveSvr(
+  _: Session,
+  { data }: TrainRequest<Samples, Values>,
+  resolver: Resolver<Chosen>,
+) {
+  const squared = isSquared(resolver.fixed);
+  await resolver.applyRule('svr-loss', 'loss', () =>
+    squared ? 'squared_epsilon_insensitive' : 'epsilon_insensitive',
+  );
+  await resolver.applyRule('svr-epsilon', 'epsilon', () =>
+    squared ? 0 : epsilonFraction * estimateDeviation(data),
+  );
+  await resolveC(resolver, findDefaultC(data, resolver.fixed));
 }
 
 async function solve(
@@ -74,14 +85,14 @@ async function solve(
   request: Request,
 ): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from } = request;
-  const { lambda, epsilon } = resolveLambdaEpsilon(request);
+  const { lambda, epsilon } = options;
   const { tolerance = defaultTolerance } = request;
   const gapScale = isSquared(options) ? 1 : await computeInlierFraction(session, data);
   const { fit: found, tensors } = await solveMargin(
     session,
     { ...request, tolerance: tolerance * gapScale },
     {
-      loss: describeLoss(options, epsilon),
+      loss: describeLoss(options),
       lambda,
       intercept: options.fitIntercept,
       interceptScaling: options.interceptScaling,
@@ -134,11 +145,14 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
   perColumn: {},
   columnJudge: 'self',
   predictsMedian: (options) => !isSquared(resolveOptions(svrOptions, options)),
-  scalePenalty: createPenaltyScaler(
-    'C',
-    (data, options) =>
-      getDefaultC(data) *
-      (isSquared(resolveOptions(svrOptions, options)) ? 1 : estimateDeviation(data)),
+  linkedSettings: [penaltyNames],
+  scalePenalty: createPenaltyScaler('C', (data, options) =>
+    findDefaultC(data, resolveOptions(svrOptions, options)),
   ),
-  train: addIntervalSupport(addInversePenalty(train)),
+  train: addIntervalSupport(
+    resolveThenTrain(
+      resolveSvr,
+      addInversePenalty<Resolved<Values, Chosen>, RegressionFacts>(train),
+    ),
+  ),
 });

@@ -14,8 +14,9 @@ export type StepOptions = {
   readonly lambda: number;
   readonly intercept: boolean;
   readonly batchSize: number;
-  /** If undefined, it is derived from the data. */
-  readonly learningRate: number | undefined;
+  readonly learningRate: number;
+  /** Keeps the decay of a step below `maxDecay`. */
+  readonly limitsDecay: boolean;
   /** True if nearly all of a step is computed without the step before it. */
   readonly isDelayed?: boolean;
 };
@@ -113,8 +114,7 @@ async function forEachColumn(columns: number, visit: (column: number) => void): 
 /** Relative step size of each column, given a learning rate that suits rows whose mean ‖x‖² is `norm`. */
 async function planStepLengths(
   data: Samples,
-  moments: ColumnMoments,
-  { lambda, intercept, isDelayed, rate, norm }: StepOptions & { rate: number; norm: number },
+  { lambda, intercept, isDelayed, learningRate: rate, moments, norm }: StepOptions & ColumnNorms,
 ): Promise<(column: number) => { length: number; mean: number }> {
   const { rows, columns } = data;
   const getScale = (column: number) => computeColumnScale(moments, column, rows, intercept);
@@ -172,24 +172,31 @@ async function estimateTraffic(
   return traffic;
 }
 
+/** `norm`: the mean ‖x‖² of the rows. */
+export type ColumnNorms = { readonly moments: ColumnMoments; readonly norm: number };
+
+export async function measureColumns(session: Session, data: Samples): Promise<ColumnNorms> {
+  const moments = await computeMoments(session, data);
+  let squares = 0;
+  await forEachColumn(data.columns, (column) => (squares += moments.squares(column)));
+  return { moments, norm: squares > 0 ? squares / data.rows : 1 };
+}
+
+export const getDefaultRate = ({ norm }: ColumnNorms): number => normalRate / norm;
+
 /** Returns the initial learning rate, and the address of the per-column steps in the host's memory. */
 export async function planSteps(
   session: Session,
   data: Samples,
-  options: StepOptions,
+  options: StepOptions & ColumnNorms,
 ): Promise<{
   readonly learningRate: number;
   readonly steps: number;
   readonly traffic?: RowTraffic;
 }> {
-  const { lambda, batchSize, intercept } = options;
+  const { lambda, batchSize, intercept, learningRate, moments } = options;
   const { rows: n, columns } = data;
-  const moments = await computeMoments(session, data);
-  let squares = 0;
-  await forEachColumn(columns, (column) => (squares += moments.squares(column)));
-  const norm = squares > 0 ? squares / n : 1;
-  const learningRate = options.learningRate ?? normalRate / norm;
-  const getLength = await planStepLengths(data, moments, { ...options, rate: learningRate, norm });
+  const getLength = await planStepLengths(data, options);
   const { rows } = mlrShape(data, intercept);
   const steps = session.host.arena.allocate(rows * stepBytes);
   const { f32 } = session.host.arena;
@@ -199,9 +206,7 @@ export async function planSteps(
     const density = data.storage === 'csr' ? moments.count(column) / n : 1;
     const fullDecay =
       column < columns ? lambda / (batchHitProbability(density, Math.min(batchSize, n)) || 1) : 0;
-    // With a user's rate, the decay is barely capped: too large a rate should diverge visibly, not give poor weights.
-    const decayLimit =
-      options.learningRate === undefined ? maxDecay / (learningRate * length || 1) : 1e3;
+    const decayLimit = options.limitsDecay ? maxDecay / (learningRate * length || 1) : 1e3;
     const decay = Math.min(fullDecay, decayLimit);
     f32.set([length, length * decay, mean, 0], (steps + column * stepBytes) / 4);
   });

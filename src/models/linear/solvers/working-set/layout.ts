@@ -16,6 +16,8 @@ import { gramSumsBytes } from '../../../../engine/memory/bindings/linear/gram.ts
 export type LassoOptions = LambdaOptions & {
   /** Fraction of the L1 penalty: 1 is the lasso, 0 ridge regression. */
   readonly alpha: number;
+  /** The number of λ values to solve, if the path ends early or late. */
+  readonly pathLength?: number;
   /** Folds of cross-validation; 0: none. */
   readonly folds: number;
   /** See `Folds.table`. */
@@ -78,8 +80,8 @@ export const result = {
 export const resultCells = 8;
 
 /** Maximum number of λ values. If cross-validation picks the last λ, the path is extended to twice its length. */
-const maxLambdaCount = ({ folds, path }: Pick<LassoOptions, 'folds' | 'path'>) =>
-  Math.max(1, folds > 0 ? 2 * path : path);
+const maxLambdaCount = ({ folds, path, pathLength = path }: LassoOptions) =>
+  Math.max(1, folds > 0 ? 2 * path : pathLength);
 
 /** One λ's results, indexed by `lambdaCell`. */
 export const viewLambdaRecord = ({ buffers }: Driver, index: number): Float64Array =>

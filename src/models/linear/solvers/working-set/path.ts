@@ -101,7 +101,7 @@ function* begin(solver: SolverState, lambdaMax: number): Steps<State> {
   results.fill(0, 0, resultCells);
   results[result.scale] = solver.scale;
   results[result.columns] = solver.varyingColumns;
-  const count = setLambdas(ctx, listLambdas(ctx.options, lambdaMax));
+  const count = setLambdas(ctx, listLambdas(ctx.options, lambdaMax, ctx.options.pathLength));
   const from = findWarmStart(ctx.options);
   if (from !== undefined) yield* loadWarmStart(solver, from);
   const next = folds > 0 ? -1 : 0;

@@ -3,9 +3,7 @@
 //
 //   z(x) = Σ_j β_j exp(−γ ‖s (x − c) − l_j‖²) + b        l: `landmarks` rows of the training data; s, c: scales, centres
 //
-// γ and λ are tuned on held-out rows, unless they are given.
-import { throwConfigError } from '../../../../base/errors.ts';
-import { msg } from '../../../../base/message.ts';
+// γ and C are tuned on held-out rows, unless they are given (tuning.ts).
 import { createPrng } from '../../../../base/prng.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { sliceSamples } from '../../../../engine/dataset/rows/slice.ts';
@@ -15,43 +13,26 @@ import type { FitResult } from '../../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest, ColumnFacts } from '../../../core/model.ts';
 import type { OptionValues } from '../../../core/options/options.ts';
 import { runLocal } from '../../../core/train/run.ts';
-import { countEffectiveRows, weightOf } from '../../../core/prepare/sample-weights.ts';
-import { computeMeanAndStdDev, computeScales } from '../../../core/parallel/moments.ts';
+import { computeMeanAndStdDev } from '../../../core/parallel/moments.ts';
 import { appendPointsProgram, type Scaling } from '../../../core/parallel/points.ts';
-import { pickSampleRows } from '../../../core/holdout/row-sample.ts';
-import { getResamplingWeights, resampleSamples } from '../../../resample.ts';
+import { getResamplingWeights } from '../../../resample.ts';
 import { takeSamples } from '../../../core/holdout/subset.ts';
 import type { svmOptions } from '../options.ts';
 import { rbfRows, rbfStride, whitenPoints, type Points } from './program.ts';
-import { createInnerSplits } from '../../../core/holdout/inner-splits.ts';
 import { callKernel, toAddresses } from '../../../core/solver/buffers.ts';
 import type { SvmFacts, KernelFacts } from '../../shared/facts.ts';
 
 type Values = OptionValues<typeof svmOptions>;
-export type SvmRequest = TrainRequest<Samples, Values>;
+export type SvmRequest = TrainRequest<Samples, Values & { readonly lambda: number }>;
 type TrainLinear = (session: Session, request: SvmRequest) => Promise<FitResult<SvmFacts>>;
 
 export const isKernelModel = (trained: TrainedModel): trained is TrainedModel<KernelFacts> =>
   trained.facts.kernel === 'rbf';
 
-/** Number of rows and of landmarks used for tuning γ and λ. */
-export const tuningSizes = { rows: 2000, landmarks: 200 } as const;
-/** The tuning grid: γ times the rows' total variance, and λ as a fraction of its default. */
-const tuningGrid = { widths: [0.3, 1, 3, 9], penalties: [1, 0.1] } as const;
-/** Gap tolerances: for tuning, and the default for the final training. Tighter ones hardly change held-out scores. */
-const tuningTolerance = 0.05;
+/** The default gap. A tighter one hardly changes held-out scores. */
 export const kernelTolerance = 0.01;
 /** Rows per prediction batch: their kernel values must fit in memory. */
 const batchRows = 1 << 15;
-
-/** Mean squared distance of the scaled rows from their centre. */
-function computeVariance(
-  { host }: Session,
-  { points, count }: Omit<Points, 'gamma'>,
-  columns: number,
-) {
-  return host.kernels.f32_sum_squares(count * columns, points) / Math.max(1, count) || 1;
-}
 
 /** Puts `count` rows first, drawn without replacement, and by their weights (Efraimidis and Spirakis 2006). */
 function drawRows(
@@ -71,7 +52,7 @@ function drawRows(
   return order;
 }
 
-async function drawLandmarks(
+export async function drawLandmarks(
   session: Session,
   data: Samples,
   {
@@ -93,14 +74,18 @@ async function drawLandmarks(
 
 type WhitenedPoints = Points & Readonly<Record<'norms' | 'panels' | 'turned' | 'inverse', number>>;
 
-async function whiten(session: Session, data: Samples, points: Points): Promise<WhitenedPoints> {
+export async function whiten(
+  session: Session,
+  data: Samples,
+  points: Points,
+): Promise<WhitenedPoints> {
   const run = await runLocal(session, whitenPoints, { data, options: points });
   const { norms, panels, turned, turnedPanels } = toAddresses(run.buffers);
   return { ...points, norms, panels, inverse: turned, turned: turnedPanels };
 }
 
 /** Converts the rows to samples of RBF similarities, with one column per landmark. */
-async function computeRbfFeatures(
+export async function computeRbfFeatures(
   session: Session,
   data: Samples,
   points: Omit<WhitenedPoints, 'inverse'>,
@@ -118,11 +103,12 @@ async function computeRbfFeatures(
   return { ...base, ...shape, columnNames: [], blocks };
 }
 
-/** Accuracy of a linear machine on the kernel values in `data`. */
-type Score = (session: Session, fitResult: FitResult, data: Samples) => Promise<number>;
-
 /** As in scikit-learn: `auto` is 1 / columns, and `scale` also divides by the variance of all cells. */
-async function resolveGamma(session: Session, { data, options }: SvmRequest, { scales }: Scaling) {
+export async function resolveGamma(
+  session: Session,
+  { data, options }: TrainRequest<Samples, Values>,
+  { scales }: Scaling,
+) {
   const { gamma, standardize } = options;
   if (gamma !== 'scale') return gamma === 'auto' ? 1 / data.columns : gamma;
   const { means, deviations } = await computeMeanAndStdDev(session, data);
@@ -135,71 +121,6 @@ async function resolveGamma(session: Session, { data, options }: SvmRequest, { s
     0,
   );
   return 1 / (squares || 1);
-}
-
-type Hyperparameters = { readonly gamma: number; readonly lambda: number };
-
-/** Tunes γ and λ on a sample of the rows. */
-async function tuneHyperparameters(
-  session: Session,
-  request: SvmRequest,
-  { scaling, train, score }: { readonly scaling: Scaling; train: TrainLinear; score: Score },
-): Promise<Hyperparameters> {
-  const { data: allData, options, seed } = request;
-  const { arena } = session.host;
-  const { lambda = 1 / weightOf(allData) } = options;
-  const gamma = await resolveGamma(session, request, scaling);
-  if (gamma !== undefined && options.lambda !== undefined) return { gamma, lambda };
-  const mark = arena.mark();
-  const count = Math.min(allData.rows, tuningSizes.rows);
-  const sampleRows = pickSampleRows(arena, allData, count);
-  const data = takeSamples(arena, allData, sampleRows);
-  const { train: trainRows, holdout } = createInnerSplits(arena, data, { share: 0.25, seed })[0]!;
-  const [trainData, holdoutData] = [trainRows, holdout].map((rows) =>
-    takeSamples(arena, data, rows),
-  ) as [Samples, Samples];
-  const points = await drawLandmarks(session, trainData, {
-    scaling,
-    seed,
-    maxCount: tuningSizes.landmarks,
-  });
-  // Rows that stand for the weighted ones: for the variance, and for the scores.
-  const [typical, scored] = [
-    resampleSamples(arena, trainData, tuningSizes.rows),
-    resampleSamples(arena, holdoutData, tuningSizes.rows),
-  ];
-  const variancePoints =
-    typical === trainData
-      ? points
-      : await drawLandmarks(session, typical, { scaling, seed, maxCount: tuningSizes.rows });
-  const variance = computeVariance(session, variancePoints, data.columns);
-  const widths = gamma === undefined ? tuningGrid.widths.map((width) => width / variance) : [gamma];
-  const penaltyFactors = options.lambda === undefined ? tuningGrid.penalties : [1];
-  let best = { gamma: widths[0]!, lambda, right: -1 };
-  for (const width of widths) {
-    const whitened = await whiten(session, trainData, { ...points, gamma: width });
-    const [rbfFeatures, holdoutFeatures] = [
-      await computeRbfFeatures(session, trainData, whitened),
-      await computeRbfFeatures(session, scored, whitened),
-    ];
-    for (const factor of penaltyFactors) {
-      // Scale λ so that n λ is the same as in the training on all rows.
-      const penalty =
-        (factor * lambda * countEffectiveRows(allData)) / countEffectiveRows(trainData);
-      const plain = { ...options, lambda: penalty, calibrationFolds: 0 };
-      const fitResult = await train(session, {
-        ...request,
-        data: rbfFeatures,
-        options: plain,
-        tolerance: tuningTolerance,
-      });
-      const accuracy = await score(session, fitResult, holdoutFeatures);
-      if (accuracy > best.right) best = { gamma: width, lambda: factor * lambda, right: accuracy };
-    }
-  }
-  const { right: _, ...chosen } = best;
-  arena.release(mark);
-  return chosen;
 }
 
 /** Converts the weights w of the whitened features φ to weights of the kernel values: β = L⁻ᵀ w. */
@@ -232,25 +153,21 @@ function unwhitenWeights(
   return at;
 }
 
-/** Trains a machine with a kernel; `train` and `score` are the functions of the linear machine. */
+/** Trains a machine with a kernel; `train` is that of the linear machine. */
 export async function trainKernel(
   session: Session,
   request: SvmRequest,
-  linear: { readonly width: number; train: TrainLinear; score: Score },
+  linear: { readonly width: number; readonly scaling: Scaling; train: TrainLinear },
 ): Promise<FitResult<SvmFacts>> {
   const { data, options, seed } = request;
-  if (session.world.size > 1)
-    throwConfigError(msg`--kernel rbf does not support distributed training: use one host`);
-  const [scales, centres] = await computeScales(session, data, options.standardize);
-  const scaling = { centres, scales };
-  const { gamma, lambda } = await tuneHyperparameters(session, request, { ...linear, scaling });
+  const { scaling } = linear;
+  const gamma = (await resolveGamma(session, request, scaling))!;
   const drawn = await drawLandmarks(session, data, { scaling, seed, maxCount: options.landmarks });
   const whitened = await whiten(session, data, { ...drawn, gamma });
   const rbfFeatures = await computeRbfFeatures(session, data, whitened);
   const fitResult = await linear.train(session, {
     ...request,
     data: rbfFeatures,
-    options: { ...options, lambda },
     tolerance: request.tolerance ?? kernelTolerance,
   });
   const tensors = fitResult.tensors as Readonly<Record<string, number>>;
@@ -262,7 +179,8 @@ export async function trainKernel(
       ...tensors,
       weights: unwhitenWeights(session, whitened, tensors['weights']!, linear.width),
       landmarks: drawn.points,
-      ...scaling,
+      centres: scaling.centres,
+      scales: scaling.scales,
     },
   };
 }

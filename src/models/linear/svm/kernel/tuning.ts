@@ -1,0 +1,99 @@
+// Tunes γ and C of svm --kernel rbf by the error rate on a quarter of a sample of the rows.
+import { throwConfigError } from '../../../../base/errors.ts';
+import { msg } from '../../../../base/message.ts';
+import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import { createInnerSplits } from '../../../core/holdout/inner-splits.ts';
+import { pickSampleRows } from '../../../core/holdout/row-sample.ts';
+import { takeSamples } from '../../../core/holdout/subset.ts';
+import type { Session, TrainRequest } from '../../../core/model.ts';
+import type { OptionValues } from '../../../core/options/options.ts';
+import { computeScales } from '../../../core/parallel/moments.ts';
+import type { Scaling } from '../../../core/parallel/points.ts';
+import type { Resolver } from '../../../core/settings/resolver.ts';
+import { runTrial } from '../../../core/settings/trial.ts';
+import { resampleSamples } from '../../../resample.ts';
+import { getDefaultC } from '../../shared/default-penalty.ts';
+import { invertPenalty } from '../../shared/inverse-penalty.ts';
+import type { svmOptions } from '../options.ts';
+import {
+  computeRbfFeatures,
+  drawLandmarks,
+  resolveGamma,
+  whiten,
+  type SvmRequest,
+} from './machine.ts';
+
+type Request = TrainRequest<Samples, OptionValues<typeof svmOptions>>;
+
+/** Number of rows and of landmarks in the trial. */
+export const tuningSizes = { rows: 2000, landmarks: 200 } as const;
+/** The candidates: γ times the rows' total variance, and C as a multiple of its default. */
+const grid = { widths: [0.3, 1, 3, 9], factors: [1, 10] } as const;
+/** A tighter gap hardly changes held-out scores. */
+const tolerance = 0.05;
+
+/** The rows and landmarks of the trial, and the mean squared distance of the scaled rows from their centre. */
+async function splitSample(session: Session, { data, seed }: Request, scaling: Scaling) {
+  const { arena, kernels } = session.host;
+  const count = Math.min(data.rows, tuningSizes.rows);
+  const sample = takeSamples(arena, data, pickSampleRows(arena, data, count));
+  const split = createInnerSplits(arena, sample, { share: 0.25, seed })[0]!;
+  const train = takeSamples(arena, sample, split.train);
+  const draw = (rows: Samples, maxCount: number) =>
+    drawLandmarks(session, rows, { scaling, seed, maxCount });
+  const landmarks = await draw(train, tuningSizes.landmarks);
+  // Rows that stand for the weighted ones: for the variance, and for the scores.
+  const typical = resampleSamples(arena, train, tuningSizes.rows);
+  const holdout = resampleSamples(
+    arena,
+    takeSamples(arena, sample, split.holdout),
+    tuningSizes.rows,
+  );
+  const drawn = typical === train ? landmarks : await draw(typical, tuningSizes.rows);
+  const squares = kernels.f32_sum_squares(drawn.count * data.columns, drawn.points);
+  return { train, holdout, landmarks, variance: squares / Math.max(1, drawn.count) || 1 };
+}
+
+type Tuner = {
+  readonly resolver: Resolver<Pick<Request['options'], 'C' | 'gamma'>>;
+  /** Trains a linear machine, and scores it on `rows`. */
+  measureAccuracy(session: Session, training: SvmRequest, rows: Samples): Promise<number>;
+};
+
+/** Chooses those of γ and C that are open. Returns the scaling of the columns. */
+export async function resolveKernel(session: Session, request: Request, tuner: Tuner) {
+  const { data, options } = request;
+  if (session.world.size > 1)
+    throwConfigError(msg`--kernel rbf does not support distributed training: use one host`);
+  const [scales, centres] = await computeScales(session, data, options.standardize);
+  const scaling = { centres, scales };
+  const fixedC = options.C ?? (options.lambda && invertPenalty(data, options.lambda));
+  if (options.gamma !== undefined && fixedC !== undefined) return scaling;
+  const { arena } = session.host;
+  const mark = arena.mark();
+  const fixedGamma = await resolveGamma(session, request, scaling);
+  const { train, holdout, landmarks, variance } = await splitSample(session, request, scaling);
+  const gammas = fixedGamma ? [fixedGamma] : grid.widths.map((width) => width / variance);
+  const Cs = fixedC ? [fixedC] : grid.factors.map((factor) => factor * getDefaultC(data));
+  const { best } = await runTrial(session, {
+    name: 'rbf-grid',
+    async *candidates() {
+      for (const gamma of gammas) {
+        const whitened = await whiten(session, train, { ...landmarks, gamma });
+        const features = await computeRbfFeatures(session, train, whitened);
+        const scored = await computeRbfFeatures(session, holdout, whitened);
+        for (const C of Cs) yield { gamma, C, features, scored };
+      }
+    },
+    async score(own, { C, features, scored }) {
+      const plain = { ...options, lambda: invertPenalty(train, C), calibrationFolds: 0 };
+      const training = { ...request, data: features, options: plain, tolerance };
+      return { loss: 1 - (await tuner.measureAccuracy(own, training, scored)) };
+    },
+    checkpointKey: (index) => ({ name: `rbf ${index}`, isInSeries: true }),
+  });
+  arena.release(mark);
+  const { gamma, C } = best!.candidate;
+  tuner.resolver.acceptTrial('rbf-grid', { ...(!fixedGamma && { gamma }), ...(!fixedC && { C }) });
+  return scaling;
+}
