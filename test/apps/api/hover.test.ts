@@ -31,4 +31,24 @@ test('hover: a class and its fit show a short signature, a sentence and an examp
   }
 });
 
+/** Options of `train`, and what the package's declarations say about them. */
+const trainOptions = {
+  '§out: ""': /Folder to save the model in\. Default: not saved/,
+  '§fallbackOut: ""': /if `out` cannot be written/,
+  '§delimiter: ";"': /Column delimiter/,
+  '§label: 1': /by name or 0-based index/,
+  '§target: 1': /Alias of `label`/,
+  '§maxIter: 1': /Maximum number of epochs/,
+  '§maxRestarts: 1': /Default: 0, unless `checkpoint`/,
+  'search: { space: {}, §cv: 2 }': /folds of the search/,
+};
+
+test("hover: an option of train shows its table's help, or else its doc comment", async () => {
+  const entry = JSON.stringify(join(packageFolder, 'build/types/package/index.mjs'));
+  const lines = Object.keys(trainOptions).join(',\n');
+  const call = `import { train } from ${entry};\nawait train({ model: '', data: '',\n${lines} });`;
+  const hovers = await withFolder((folder) => readHovers(folder, call));
+  Object.values(trainOptions).forEach((text, at) => assert.match(hovers[at]!, text, hovers[at]));
+});
+
 test.run();
