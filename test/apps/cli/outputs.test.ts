@@ -49,7 +49,8 @@ async function assertRefused(line: string, message = /would overwrite|overlaps t
 const collisions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   train: {
     'out fallback-out checkpoint record spill log profile page': 'lda F',
-    'test vocabulary stop-words warm-start secret token-file': 'lda a.csv --page F --dashboard',
+    'test vocabulary stop-words warm-start settings secret token-file':
+      'lda a.csv --page F --dashboard',
     'validation kernels': 'dnn a.csv --log F',
     'similar dissimilar': 'dml a.csv --log F',
     centers: 'kmeans a.csv --log F',
@@ -169,6 +170,7 @@ test(
     write('t/part-0.csv');
     await run('train logistic a.csv --out m');
     await run('train logistic a.csv --warm-start m --out m');
+    await run('train logistic a.csv --settings m --out m');
     await run('train dnn a.csv --max-iter 1 --out net');
     for (let i = 0; i < 2; i++) {
       await train({
