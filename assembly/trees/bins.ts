@@ -176,7 +176,7 @@ function findRankedValue(rank: i32, pairs: usize): f64 {
  * of this sum. A value's weight is its count, scaled up in the tails as far as the values there lie apart. So outliers
  * get their own bins, but the last few timestamps do not: all later rows would share their noise.
  */
-function weightTails(n: i32, total: i32, maxBins: i32, ignoresGaps: i32, pairs: usize): f64 {
+function weightTails(n: i32, total: i32, maxBins: i32, pairs: usize): f64 {
   const meanBinRows = <f64>total / maxBins, minRows = 1 + <f64>max(0, TAIL_ROWS - total) / TAIL_ROWS_STEP;
   const span = TAIL_SPAN * (findRankedValue(total - 1 - (total >> 2), pairs) - findRankedValue(total >> 2, pairs));
   let sum: f64 = 0, before = 0;
@@ -184,8 +184,7 @@ function weightTails(n: i32, total: i32, maxBins: i32, ignoresGaps: i32, pairs: 
     const count = load<i32>(pairs, 4), after = total - before - count;
     const binRows = minRows + GROWTH * <f64>min(before, after);
     let factor = binRows < meanBinRows ? meanBinRows / binRows : 1;
-    if (ignoresGaps) factor = total > TAIL_ROWS ? factor : 1;
-    else if (factor > 1) {
+    if (factor > 1) {
       const gap = abs(<f64>load<f32>(before < after ? pairs + 8 : pairs - 8) - <f64>load<f32>(pairs));
       const limit = gap / span * <f64>total / <f64>count;
       if (limit < factor) factor = limit;
@@ -207,16 +206,15 @@ function cutsWorkBytes(count: i32): usize {
  * Computes the cuts of a column with `count` values, which omit all its `zeros` or none. Returns the number of bins, at most
  * `most` ≤ 255, or 1 if there is nothing to split. A column with one distinct value and missing ones gets 2 bins; the
  * second stays empty. `values` is overwritten.
- * ignoresGaps: refines both tails above TAIL_ROWS rows whatever their values, as checkpoints of earlier versions need.
  */
-export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, ignoresGaps: i32, cuts: usize, work: usize): i32 {
+export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cuts: usize, work: usize): i32 {
   const pairs = work + 8192 + (<usize>count << 2), n = countValues(count, values, zeros, work, pairs);
   for (let i: usize = 0; i < 1024; i += 16) v128.store(cuts + i, f32x4.splat(f32.POSITIVE_INFINITY));
   let total = 0;
   for (let i = 0; i < n; i++) total += load<i32>(pairs + (<usize>i << 3), 4);
   if (n == 0) return 1;
   if (n == 1) return total < count + zeros ? 2 : 1;
-  let rest = weightTails(n, total, most, ignoresGaps, pairs), binWeight: f64 = 0, bins = most, cut = cuts;
+  let rest = weightTails(n, total, most, pairs), binWeight: f64 = 0, bins = most, cut = cuts;
   for (let i = 0; i < n - 1; i++) {
     const pair = pairs + (<usize>i << 3);
     binWeight += <f64>load<f32>(pair, 4);

@@ -169,7 +169,7 @@ function scanCells(job: ForestJob, column: i32, minCode: i32, last: i32, missing
 /**
  * Ranks categories by their labels over the first m rows, whose bins are in `codes`: by the share of the most frequent
  * class, or by the mean. For two classes, and for numbers, the best subset is then a range of ranks (Fisher 1958).
- * With more classes, one share leaves most categories tied. So unless `classSeed` is 0, it draws a random score for each
+ * With more classes, one share leaves most categories tied. So `classSeed` draws a random score for each
  * class, and the mean score decides: categories with similar classes become neighbours. ranks: 256 bytes.
  */
 export function rankCategories(job: ForestJob, m: i32, classSeed: u32, ranks: usize): void {
@@ -179,7 +179,7 @@ export function rankCategories(job: ForestJob, m: i32, classSeed: u32, ranks: us
   for (let i: usize = 0; i < <usize>m; i++) {
     const cell = cells + (<usize>load<u8>(codes + i) << 4), w = <f64>load<f32>(weights + (i << 2));
     const label = load<i32>(targets + (i << 2));
-    const y = K == 0 ? <f64>reinterpret<f32>(label) : K > 2 && classSeed != 0 ? <f64>mix(classSeed, label) : <f64>i32(label == top);
+    const y = K == 0 ? <f64>reinterpret<f32>(label) : K > 2 ? <f64>mix(classSeed, label) : <f64>i32(label == top);
     store<f64>(cell, load<f64>(cell) + w * y);
     store<f64>(cell, load<f64>(cell, 8) + w, 8);
   }

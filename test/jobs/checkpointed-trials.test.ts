@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { trainJob } from '../../src/jobs/train/train.ts';
-import { maxTrialRows } from '../../src/models/trees/forest/tuning.ts';
+import { maxTrialRows } from '../../src/models/trees/forest/resolve.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainable } from '../helpers/registry.ts';
 import { makeHost } from '../helpers/threadless.ts';

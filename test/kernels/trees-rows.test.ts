@@ -150,7 +150,6 @@ onEveryBuild(
         lab.output(values),
         zeros,
         255,
-        0,
         cuts,
         work,
       );

@@ -34,7 +34,6 @@ onEveryBuild(
           lab.output(values),
           zeros,
           most,
-          0,
           cuts,
           work,
         );
@@ -72,30 +71,21 @@ onEveryBuild(
   'many rows: outliers have bins of their own, and evenly spaced values do not',
   (lab) => {
     const rows = 20_000;
-    const measureBins = (toValue: (share: number) => number, ignoresGaps: number) => {
+    const measureBins = (toValue: (share: number) => number) => {
       const column = Float32Array.from({ length: rows }, (_, i) =>
         toValue((((i * 7919) % rows) + 0.5) / rows),
       );
       const [cuts, work] = [lab.output(1024), lab.output(12 * (rows + 1) + 8192)];
-      const bins = lab.kernels.trees_cuts(
-        rows,
-        lab.output(column),
-        0,
-        255,
-        ignoresGaps,
-        cuts,
-        work,
-      );
+      const bins = lab.kernels.trees_cuts(rows, lab.output(column), 0, 255, cuts, work);
       assert.ok(bins > 250, `${bins} bins`);
       const ends = Array.from(lab.f32(cuts, bins), (cut) => column.filter((x) => x <= cut).length);
       return ends.map((end, i) => end - (ends[i - 1] ?? 0));
     };
-    for (const sizes of [measureBins((p) => Math.log(p / (1 - p)), 0), measureBins((p) => p, 1)]) {
-      for (const own of [sizes, sizes.toReversed()])
-        assert.ok(own[0]! <= 2 && own[5]! <= 10, `bins at an end: ${own.slice(0, 20).join()}`);
-      assert.ok(Math.max(...sizes) < (1.25 * rows) / 255, 'other bins are hardly larger for it');
-    }
-    assert.is(Math.min(...measureBins((p) => p, 0)), Math.floor(rows / 255));
+    const sizes = measureBins((p) => Math.log(p / (1 - p)));
+    for (const own of [sizes, sizes.toReversed()])
+      assert.ok(own[0]! <= 2 && own[5]! <= 10, `bins at an end: ${own.slice(0, 20).join()}`);
+    assert.ok(Math.max(...sizes) < (1.25 * rows) / 255, 'other bins are hardly larger for it');
+    assert.is(Math.min(...measureBins((p) => p)), Math.floor(rows / 255));
   },
 );
 

@@ -172,8 +172,8 @@ test('data-dependent options are reported when they have no effect', async () =>
   assert.equal(await collectWarnings('mf', ratings, ['group']), [
     'mf ignores --group because it trains on ratings',
   ]);
-  // Trial runs stop early, and have faded out at twice their limit.
-  const [small, large] = [60, 2 * largeRows].map((length) => Array.from({ length }, lines.class));
+  // Trial runs stop early, and end at a limit.
+  const [small, large] = [60, largeRows].map((length) => Array.from({ length }, lines.class));
   assert.equal(await collectWarnings('boosting', small!, ['early-stopping-rounds']), []);
   assert.equal(await collectWarnings('boosting', large!, ['early-stopping-rounds']), [
     'boosting ignores --early-stopping-rounds without --validation-fraction',

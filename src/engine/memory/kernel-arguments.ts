@@ -229,7 +229,7 @@ export const kernelArguments = {
   topics_word_totals: ['words', 'starts', 'count', 'out'],
   topics_overlap: ['plan', 'slots', 'slot', 'work', 'sums', 'products'],
   topics_tokens: ['nonzeros', 'words', 'room', 'index', 'count', 'out'],
-  trees_cuts: ['count', 'values', 'zeros', 'most', 'ignoresGaps', 'cuts', 'work'],
+  trees_cuts: ['count', 'values', 'zeros', 'most', 'cuts', 'work'],
   trees_transpose: ['count', 'd', 'n', 'first', 'width', 'bins', 'to'],
   trees_weights: ['count', 'labels', 'classes', 'weights'],
   trees_inputs: ['count', 'nodes', 'd', 'columns'],

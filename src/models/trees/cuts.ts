@@ -35,8 +35,6 @@ export type CutOptions = {
   readonly resampled?: Resampled | undefined;
   /** The columns that hold points in time. */
   readonly timeColumns?: readonly number[];
-  /** See trees_cuts. */
-  readonly ignoresGaps?: boolean;
 };
 
 type Context = Omit<PushContext<CutOptions, unknown>, 'buffer'> &
@@ -275,7 +273,6 @@ function cutColumns(ctx: Context): void {
   const sample = countSample(ctx);
   const binsMax = maxBins({ columns, rows: options.resampled?.repeated ?? options.trainingRows });
   const categories = new Map(options.categories);
-  const ignoresGaps = Number(options.ignoresGaps === true);
   totals.forEach((count, i) => {
     ctx.poll();
     let to = values;
@@ -286,15 +283,7 @@ function cutColumns(ctx: Context): void {
       to += bytes;
     }
     const cuts = viewRecord(ctx.buffers.cuts, first + i, cutCells);
-    let bins = kernels.trees_cuts(
-      count,
-      values,
-      sample - count,
-      binsMax,
-      ignoresGaps,
-      cuts.byteOffset,
-      work,
-    );
+    let bins = kernels.trees_cuts(count, values, sample - count, binsMax, cuts.byteOffset, work);
     if (options.timeColumns?.includes(first + i)) bins = widenLastBin(cuts, bins);
     const codes = categories.get(first + i);
     kinds[first + i] = codes === undefined ? bins : -Math.max(codes, bins);

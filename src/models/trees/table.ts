@@ -138,9 +138,7 @@ export async function buildBinnedTable(
     width,
     levels,
     sparse: choices.every(Boolean),
-    ...(session.checkpointer?.hasLegacyTrees === true
-      ? { ignoresGaps: true }
-      : { timeColumns: features.filter(isTime).map(({ to }) => to) }),
+    timeColumns: features.filter(isTime).map(({ to }) => to),
     trainingRows: heldFrom ?? data.rows,
     // The bins of a column with more categories are rewritten by target-encoding/encoder.ts.
     categories: features.flatMap((feature) =>

@@ -9,6 +9,7 @@ import { upgradeDml, upgradePca } from './factors.ts';
 import { upgradeNet } from './nets.ts';
 import { upgradeLda } from './topics.ts';
 import { listSharedSettings, upgradeRows } from './shared.ts';
+import { upgradeBoosting, upgradeForest } from './trees.ts';
 import type { OldCheckpoint, Upgrade, Upgrader } from './upgrade.ts';
 
 /** By the name of the model. */
@@ -24,6 +25,8 @@ const upgraders: Readonly<Record<string, Upgrader<never, never>>> = {
   pca: upgradePca,
   svm: upgradeLinear,
   svr: upgradeSvr,
+  boosting: upgradeBoosting,
+  'random-forest': upgradeForest,
 };
 
 type Request = TrainRequest<Dataset>;
@@ -46,8 +49,13 @@ export async function upgradeRequest(
   old: OldCheckpoint,
 ): Promise<Request> {
   const options = resolveOptions(model.table ?? {}, request.options);
+  const targetCount = (request.data.kind === 'samples' && request.data.targets?.length) || 1;
   const upgrade = async (data: Dataset): Promise<Upgrade> =>
-    (await upgraders[model.name]?.(session, { ...request, data, options } as never, old)) ?? {};
+    (await upgraders[model.name]?.(
+      session,
+      { ...request, data, options, targetCount } as never,
+      old,
+    )) ?? {};
   const [data, { replayed }] = [upgradeRows(request, old), request];
   const whole = await upgrade(data);
   const targets = { ...replayed?.targets };

@@ -44,6 +44,6 @@ export type Upgrade = {
  */
 export type Upgrader<Data, Options> = (
   session: Session,
-  request: TrainRequest<Data, Options>,
+  request: TrainRequest<Data, Options> & { readonly targetCount: number },
   old: OldCheckpoint,
 ) => Upgrade | Promise<Upgrade>;

@@ -18,8 +18,8 @@ function drawRows(rows: number, { seed = 0, level = 0, noise = 1 } = {}) {
   return { X, y: X.map(([a, b]) => level + 2 * a - b + noise * normal()) };
 }
 
-test('earlyStoppingRounds stops near the best round, on both sides of the sizes at which trials fade', async () => {
-  for (const rows of [0.9 * smallRows, 1.3 * smallRows, 2.1 * smallRows, 2.1 * largeRows]) {
+test('earlyStoppingRounds stops near the best round, on both sides of the sizes at which trials change', async () => {
+  for (const rows of [0.9 * smallRows, 1.3 * smallRows, 2.1 * smallRows, 1.05 * largeRows]) {
     const { X, y } = drawRows(rows, { noise: 10 });
     const limit = rows < largeRows && { nEstimators: 400 };
     const options = { ...limit, earlyStoppingRounds: 3, learningRate: 0.5, maxDepth: 4, threads };
@@ -40,11 +40,26 @@ test('a warm start of boosting follows a shift of the target, although its first
   }
 });
 
-test('boosting still ends at once if neither a split nor a leaf lowers the loss', async () => {
-  const { y } = drawRows(200);
-  const X = y.map(() => [1]);
-  const model = await new P.GradientBoostingRegressor({ nEstimators: 50, threads }).fit(X, y);
-  assert.is(model.nEstimators, 1);
+test('if neither a split nor a leaf lowers the loss, only early stopping ends boosting', async () => {
+  const { y: noisy } = drawRows(200);
+  const X = noisy.map(() => [1]);
+  for (const y of [noisy, noisy.map(() => 3)]) {
+    const fit = (options) => new P.GradientBoostingRegressor({ threads, ...options }).fit(X, y);
+    const [exact, stopped] = [await fit({ nEstimators: 50 }), await fit({})];
+    assert.equal([exact.nEstimators, stopped.nEstimators], [50, 1]);
+    assert.ok(Math.abs(exact.predictOne([1]) - stopped.predictOne([1])) < 0.01);
+  }
+});
+
+test('boosting warns if its default depth caps maxLeaves', async () => {
+  const { X, y } = drawRows(200);
+  const countWarnings = async (options) => {
+    const estimator = new P.GradientBoostingRegressor({ nEstimators: 2, threads, ...options });
+    return (await captureWarnings(() => estimator.fit(X, y))).length;
+  };
+  assert.is(await countWarnings({ maxLeaves: 65 }), 1);
+  assert.is(await countWarnings({ maxLeaves: 64 }), 0);
+  assert.is(await countWarnings({ maxLeaves: 65, maxDepth: 7 }), 0);
 });
 
 const { X, y } = drawRows(120);

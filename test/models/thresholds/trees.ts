@@ -7,7 +7,7 @@ import {
   maxTrialCells,
   smallRows,
 } from '../../../src/models/trees/boosting/options.ts';
-import { maxTrialRows, tuningMinTrees } from '../../../src/models/trees/forest/tuning.ts';
+import { maxTrialRows, tuningMinTrees } from '../../../src/models/trees/forest/resolve.ts';
 import { maxBlocks } from '../../../src/models/trees/target-encoding/blocks.ts';
 import { dimensionLimits } from '../../../src/models/trees/target-encoding/responses.ts';
 import { drawDense, drawStores, type StoreTarget } from './problems.ts';
@@ -80,8 +80,8 @@ export const treeThresholds: readonly Threshold[] = [
         drawStores({ stores, rowsEach: 8 }, storeTargets['an effect beside a stronger one']),
       ),
   },
-  ...[smallRows, 2 * smallRows, largeRows, 2 * largeRows].map((limit) => ({
-    name: `boosting, ${limit} rows: trials begin or finish fading out`,
+  ...[smallRows, largeRows].map((limit) => ({
+    name: `boosting, ${limit} rows: trials get cheaper, or end`,
     limit,
     tolerance: 0.015,
     isLong: limit > smallRows,
@@ -94,12 +94,13 @@ export const treeThresholds: readonly Threshold[] = [
     measure: (rows: number) =>
       measureLoss('boosting --trees 300', 'logLoss', drawDense({ rows, testRows: 4000 })),
   })),
-  ...[maxTrialCells, 2 * maxTrialCells].map((cells) => ({
-    name: `boosting, ${cells} cells: trials of other shapes begin or finish fading out`,
-    limit: cells / 125,
+  {
+    name: 'boosting, cells: trials of finer shapes, or none',
+    limit: maxTrialCells / 250,
     isLong: true,
-    measure: (rows: number) => measureLoss('boosting', 'rmse', drawNumbers(rows, 125)),
-  })),
+    measure: (rows) =>
+      measureLoss('boosting', 'logLoss', drawDense({ rows, testRows: 4000, columns: 125 })),
+  },
   {
     name: 'boosting, classes: the minimum leaf weight reaches its lowest',
     limit: defaultMinLeaf.classes,

@@ -147,7 +147,7 @@ test('on a small table, the number of trees is tuned, then refitted on all rows'
   const trees = found.summary.passes;
   assert.ok(trees < 60, `${trees} turns`);
   // With this much noise, the coarse trees validate best.
-  const coarse = { depth: 5, leaves: 16, minLeaf: 20 };
+  const coarse = { depth: 4, minLeaf: 20 };
   const plain = { threads: 1, trees, earlyStopping: 'no', ...coarse } as const;
   const same = await new BoostingRegressor(plain).fit(rows, 'y');
   assert.equal(await found.predict(rows), await same.predict(rows));

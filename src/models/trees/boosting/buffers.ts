@@ -33,12 +33,12 @@ export function createStopMetric({ data, options }: Pick<Setup<BoostOptions>, 'd
 }
 
 /** Largest possible numbers of trees, nodes and words. */
-function maxTreeCounts({ turns, outputs, leaves, first }: BoostOptions): TreeCounts {
-  const trees = turns * outputs;
+function maxTreeCounts({ turns, outputs, leaves, first, resumed }: BoostOptions): TreeCounts {
+  const [trees, earlier] = [turns * outputs, resumed ?? first];
   return {
-    trees: trees + (first?.trees ?? 0),
-    nodes: trees * 2 * leaves + (first?.nodes ?? 0),
-    words: trees * 8 * leaves + (first?.words ?? 0),
+    trees: trees + (earlier?.trees ?? 0),
+    nodes: trees * 2 * leaves + (earlier?.nodes ?? 0),
+    words: trees * 8 * leaves + (earlier?.words ?? 0),
   };
 }
 

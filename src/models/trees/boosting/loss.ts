@@ -1,4 +1,4 @@
-// Losses of boosting, chosen by options and labels, and the conversion of scores to predictions.
+// Losses of boosting, and the conversion of scores to predictions.
 import { collective } from '../../../base/collective.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
@@ -16,7 +16,7 @@ import {
 import type { OptionValues } from '../../core/options/options.ts';
 import type { BinnedRows } from '../bins.ts';
 import type { TreesMetadata } from '../stored.ts';
-import { computeMoments, gatherLabelSample, resampleLabels } from './labels.ts';
+import { gatherLabelSample, resampleLabels } from './labels.ts';
 
 /** The kernels' codes for the losses. Formulas: assembly/trees/gradients.ts, and assembly/trees/rank.ts for ranking. */
 export const lossCode = {
@@ -40,7 +40,7 @@ export type Loss = {
   readonly start?: number;
   /** For quantiles: the range outside of which labels count as outliers. */
   readonly usual?: readonly [least: number, most: number];
-  /** Mean hessian per row (squared error has 1). Set only if this loss automatically replaces squared error. */
+  /** Mean hessian per row (squared error has 1). Set only if a rule has replaced squared error by this loss. */
   readonly curvature?: number;
   /** Size of a typical row's gain, if it depends on the unit of the labels. */
   readonly unit?: number;
@@ -66,15 +66,13 @@ export function quantileLoss(labels: Int32Array | Float32Array, quantile: number
 
 type LossOptions = {
   readonly task: string;
-  /** If undefined, the loss is chosen from the labels. */
   readonly loss: OptionValues<typeof lossOptions>['loss'] | undefined;
   readonly power: number;
   readonly delta: number | undefined;
   readonly quantile: number | undefined;
   readonly exposure: string | undefined;
   readonly monotoneConstraints: object | undefined;
-  /** In a warm start, the link function of the earlier model. */
-  readonly link?: TreesMetadata['link'] | undefined;
+  readonly hessianUnit?: number | undefined;
 };
 
 /** The regression loss that the options ask for: --quantile implies the quantile loss. */
@@ -104,33 +102,18 @@ export function checkLoss(options: LossOptions): void {
   );
 }
 
-/** Kurtosis threshold for heavy tails (an exponential distribution has 9). Above it, a few labels dominate the loss. */
-const heavyTailKurtosis = 9;
-
-/**
- * The default regression loss: squared error, or Tweedie for heavy-tailed labels that are never negative. With such
- * labels the error usually grows with the mean. The Tweedie loss allows for that, and still predicts the mean.
- * In a warm start the earlier model's `link` decides instead of the tails.
- */
-function chooseDefaultLoss(
-  { mean, kurtosis, hasNegative }: Awaited<ReturnType<typeof computeMoments>>,
-  link: TreesMetadata['link'] | undefined,
-): Loss {
-  const power = 1.5;
-  const isHeavy = link === undefined ? kurtosis > heavyTailKurtosis : link === 'exp';
-  if (!isHeavy || hasNegative) return { kind: 'squared', shape: 0 };
-  return { kind: 'tweedie', shape: power, curvature: mean ** (2 - power) };
-}
+/** The Tweedie power for skewed targets, if no loss is named. */
+export const skewedPower = 1.5;
 
 /** All hosts must call this. @throws ERR_DATA for labels that the loss cannot learn from */
-export async function chooseLoss(
+export async function createLoss(
   session: Session,
   data: Samples,
   options: LossOptions,
   binned: BinnedRows,
 ): Promise<Loss> {
-  const { task, power, delta, quantile = 0.5 } = options;
-  const { length } = data.classes;
+  const { task, power, delta, quantile = 0.5, hessianUnit } = options;
+  const [{ length }, { labelScale = 1 }] = [data.classes, data];
   if (task === 'ranking') return { kind: 'rank', shape: 0 };
   if (length > 0) return { kind: length > 2 ? 'softmax' : 'logistic', shape: 0 };
   const loss = resolveLossName(options);
@@ -138,33 +121,28 @@ export async function chooseLoss(
   await collective(world, 'targets', () =>
     Promise.resolve(checkTargets(host.arena, data, { loss })),
   );
-  const resample = () => resampleLabels(session, data, binned);
+  const createTweedie = (shape: number): Loss => {
+    return { kind: 'tweedie', shape, ...(shape < 2 && { unit: labelScale ** (2 - shape) }) };
+  };
   switch (loss) {
     case 'squared_error':
-      // A log link would apply to the labels minus their offset.
-      return options.loss === undefined && data.labelOffset === undefined
-        ? chooseDefaultLoss(await computeMoments(world, await resample()), options.link)
-        : { kind: 'squared', shape: 0 };
-    case 'quantile':
-      return quantileLoss(await gatherLabelSample(world, await resample()), quantile);
-    case 'huber':
-      return { kind: 'huber', shape: delta ?? data.labelScale!, start: data.labelMedian! };
+      return { kind: 'squared', shape: 0, unit: labelScale ** 2 };
+    case 'quantile': {
+      const labels = await resampleLabels(session, data, binned);
+      return quantileLoss(await gatherLabelSample(world, labels), quantile);
+    }
+    case 'huber': {
+      const unit = Math.min(delta!, labelScale) ** 2;
+      return { kind: 'huber', shape: delta!, start: data.labelMedian!, unit };
+    }
     case 'poisson':
-      return { kind: 'tweedie', shape: 1 };
+      return createTweedie(1);
     case 'gamma':
-      return { kind: 'tweedie', shape: 2 };
+      return createTweedie(2);
     case 'tweedie':
-      return { kind: 'tweedie', shape: power };
+      if (hessianUnit === undefined) return createTweedie(power);
+      return { kind: 'tweedie', shape: skewedPower, curvature: hessianUnit, unit: hessianUnit };
   }
-}
-
-/** Adds the loss's `unit`, for labels of the given scale. */
-export function addLossUnit(loss: Loss, { labelScale = 1 }: Samples): Loss {
-  const { kind, shape, curvature } = loss;
-  if (kind === 'squared') return { ...loss, unit: labelScale ** 2 };
-  if (kind === 'huber') return { ...loss, unit: Math.min(shape, labelScale) ** 2 };
-  const hasUnit = kind === 'tweedie' && shape < 2;
-  return hasUnit ? { ...loss, unit: curvature ?? labelScale ** (2 - shape) } : loss;
 }
 
 /**

@@ -13,23 +13,19 @@ import { defineModel } from '../../core/define.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
-import type { Session, ColumnFacts } from '../../core/model.ts';
-import { addSeenWeight } from '../../core/warm-start/evidence.ts';
+import type { ColumnFacts } from '../../core/model.ts';
+import { resolveThenTrain } from '../../core/settings/resolver.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { remapTrees } from '../remap.ts';
 import { validateStoredTrees, type TreesMetadata } from '../stored.ts';
 import { treeWeights } from '../table.ts';
-import { trainIntervalBounds } from './interval-bounds.ts';
 import { resolveLossName } from './loss.ts';
 import { estimateBoostingBytes } from './memory.ts';
-import { options } from './options.ts';
-import { prepareBoosting } from './prepare.ts';
-import { chooseShape } from './shape.ts';
-import { createTrainer } from './trainer.ts';
-import { resolveEarlyStopping, tunesRounds } from './trials.ts';
-import { tuneTrees } from './tune.ts';
-import { limitAddedRounds } from './warm-start.ts';
+import { depths, options } from './options.ts';
+import { limitTreeSize } from './prepare.ts';
+import { chooseDepth, resolveBoosting, usesEarlyStopping } from './resolve.ts';
+import { trainBoosting } from './train.ts';
 import { estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
@@ -64,10 +60,18 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   },
   groupBy: ({ task, group = 'qid' }) => (task === 'ranking' ? String(group) : undefined),
   options,
+  linkedSettings: [
+    ['nEstimators', 'rounds', 'updateShare', 'earlyStopping', 'earlyStoppingRounds'],
+    ['loss', 'hessianUnit', 'quantile', 'power', 'delta'],
+    ['maxDepth', 'maxLeaves'],
+  ],
   defaultPasses: 'same as --n-estimators',
   unused: (userOptions, data) => {
     const { task, validationFraction, validation, loss, interval } = userOptions;
     const hasHoldout = validationFraction > 0 || validation !== undefined;
+    const stops = usesEarlyStopping(userOptions, data, hasHoldout);
+    const isPatient = userOptions.earlyStoppingRounds !== 0;
+    const mostLeaves = 2 ** depths.usual;
     const notRanking = task !== 'ranking' && msg`without --task ranking`;
     const hasClasses = task === 'auto' || task === 'classification';
     const notClasses = !hasClasses && msg`with --task ${task}`;
@@ -77,15 +81,21 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
       top: notRanking,
       classWeight: notClasses,
       scalePosWeight: notClasses,
+      maxLeaves:
+        userOptions.maxDepth === undefined &&
+        userOptions.maxLeaves > mostLeaves &&
+        msg`above ${mostLeaves} without a larger --max-depth`,
+      earlyStopping:
+        userOptions.earlyStopping === true &&
+        !stops &&
+        (isPatient ? msg`without --validation-fraction` : msg`with --early-stopping-rounds 0`),
       earlyStoppingRounds:
-        userOptions.earlyStoppingRounds !== 0 &&
+        isPatient &&
         !hasHoldout &&
         interval === undefined &&
-        !tunesRounds(userOptions, data) &&
+        !stops &&
         msg`without --validation-fraction`,
-
-      evalMetric:
-        resolveEarlyStopping(userOptions) === false && !hasHoldout && 'without a validation set',
+      evalMetric: !stops && !hasHoldout && 'without a validation set',
       power: loss !== 'tweedie' && msg`without --loss tweedie`,
       delta: loss !== 'huber' && msg`without --loss huber`,
     };
@@ -97,49 +107,17 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
     return task === 'ranking' ? msg`--task ranking keeps rows` : undefined;
   },
   countPartitions: countRowPartitions,
-  choosePartitions: (data, given, hosts) =>
-    preferSingleHost(
-      data,
-      hosts,
-      estimateRoundCost(data, countCells(data), chooseShape(data, given)),
-    ),
+  choosePartitions(data, given, hosts) {
+    const { maxDepth = chooseDepth(given, data), maxLeaves } = given;
+    const shape = limitTreeSize(maxDepth, maxLeaves, data.rows);
+    return preferSingleHost(data, hosts, estimateRoundCost(data, countCells(data), shape));
+  },
   needs: estimateBoostingBytes,
   state: validateStoredTrees,
   // The trees of the classes alternate, so their number is fixed.
   axes: () => ({ remap: remapTrees, fixedClasses: true, sharedParameters: 'added trees' }),
   sampleWeights: treeWeights,
-  train: withFeatureStats(async (session, request) => {
-    const { seed } = request;
-    const { given, data, facts, encoder, own, trials } = await prepareBoosting(session, request);
-    const trainerFor = (trialSession: Session) =>
-      createTrainer(trialSession, { ...request, data }, encoder);
-    const grow = trainerFor(session);
-    const best = trials && (await tuneTrees(session, trainerFor, { usual: own, ...trials }));
-    const chosen = best ? limitAddedRounds(session, request, best) : own;
-    const { run, passes: rounds, ...fitted } = await grow(chosen, best && 'trainLoss');
-    const objective = best?.objective ?? fitted.objective;
-    const trained = { ...facts, ...fitted.facts, ...addSeenWeight(request) };
-    const summary = { run, objective, passes: rounds };
-    const { interval: percent } = given;
-    if (percent === undefined) return { ...summary, facts: trained, tensors: fitted.tensors };
-    const { interval, tensors } = await trainIntervalBounds(session, {
-      data,
-      options: own,
-      percent,
-      seed,
-      grow,
-      toModel: (end) => ({
-        model: 'boosting',
-        facts: { ...trained, ...end.facts, link: 'sum' },
-        tensors: end.tensors,
-      }),
-    });
-    return {
-      ...summary,
-      facts: { ...trained, interval },
-      tensors: [...fitted.tensors, ...tensors],
-    };
-  }),
+  train: withFeatureStats(resolveThenTrain(resolveBoosting, trainBoosting)),
   predict: predictTrees,
   async explain(...args) {
     return (await import('../explain/explain.ts')).explainTrees(...args);

@@ -19,26 +19,24 @@ import {
 import { intervalOption, lossOptions } from '../../core/options/regression-loss.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { maxFeaturesOption } from '../feature-count.ts';
+import type { EncodingSettings } from '../target-encoding/statistics.ts';
 
 /**
- * Tables with at most this many rows are easily overfitted. For them, up to three trial trainings on part of the rows
- * first choose the number and shape of the trees.
+ * Tables with at most this many rows are easily overfitted. They get smaller trees, and more thorough trials.
  */
 export const smallRows = 10_000;
-/** Up to this many rows, a trial still chooses the default number of rounds. Both limits fade out up to twice their size. */
-export const largeRows = 100_000;
+/** Below this many rows, a trial still chooses the default number of rounds. */
+export const largeRows = 200_000;
 /** `usual`: default number of rounds. `found`: maximum number of rounds when a trial training chooses it. */
 export const rounds = { usual: 200, found: 500 };
-/** Default shape of trees. Regression trees use all columns: a sample would often lack the decisive column. */
-export const defaultShape = { depth: 6, columnSample: 1 };
-/** Depth for small tables, tuned on half of the public data sets in bench/peers/scripts/tables.R. */
-export const smallDepth = 5;
+/** Default depths; `small` was tuned on half of the data sets in bench/peers/scripts/tables.R. Trials try `deep` and `coarse`. */
+export const depths = { usual: 6, small: 5, deep: 8, coarse: 4 };
 /** Columns sampled per tree for classification on small tables. `least` and `most` bound their share of all columns. */
 export const columnSampling = { columns: 6, least: 0.2, most: 0.6 };
-/** A second depth to try. Shapes are tried only if rows × columns × classes ≤ `maxTrialCells`, so trials take seconds. */
-export const [trialDepth, maxTrialCells] = [8, 500_000];
-/** Coarser trees to try for regression. */
-export const coarseShape = { leaves: 16, rowsPerLeaf: 20 };
+/** Deeper trees and all columns are tried only up to this many rows × columns × classes, so that trials take seconds. */
+export const maxTrialCells = 500_000;
+/** The minimum leaf of the coarse trees that regression tries. */
+export const coarseRowsPerLeaf = 20;
 /**
  * Default minimum weight of a leaf. It is lower with many classes: a row weighs 2p (1 − p), and the class probability
  * p is then small, so leaves of a few rows would never reach the usual minimum.
@@ -120,9 +118,7 @@ export const options = {
     integer('maximum tree depth', {
       min: 1,
       max: depthLimit,
-      defaultText:
-        `${defaultShape.depth}; on small data sets ${smallDepth} to ${trialDepth}, ` +
-        'whichever validates better',
+      defaultText: `${depths.usual}; ${depths.small} on small data sets; ${depths.coarse} or ${depths.deep} if that validates better`,
     }),
     { none: depthLimit, 0: depthLimit },
   ),
@@ -142,8 +138,8 @@ export const options = {
   ),
   minChildWeight: number('minimum sum of Hessians in a leaf; 1 per row for squared loss', {
     above: 0,
-    max: 1e9,
-    defaultText: `${defaultMinLeaf.usual}, falling to ${defaultMinLeaf.ofMany} from ${defaultMinLeaf.classes / 2} to ${defaultMinLeaf.classes} classes; for regression ${coarseShape.rowsPerLeaf} if that validates better; with --loss poisson or tweedie that of a typical row`,
+    max: 1e30,
+    defaultText: `${defaultMinLeaf.usual}, falling to ${defaultMinLeaf.ofMany} from ${defaultMinLeaf.classes / 2} to ${defaultMinLeaf.classes} classes; for regression ${coarseRowsPerLeaf} if that validates better; with --loss poisson or tweedie that of a typical row`,
   }),
   minSamplesLeaf: integer('minimum number of rows in a leaf, whatever their weights', {
     min: 1,
@@ -152,7 +148,7 @@ export const options = {
   regLambda: withAliases(
     number('L2 regularization of leaf values', {
       min: 0,
-      max: 1e9,
+      max: 1e30,
       defaultText: '1; with --loss poisson or tweedie the Hessian of a typical row',
     }),
     { l2Regularization: {} },
@@ -166,7 +162,7 @@ export const options = {
     above: 0,
     max: 1,
     defaultText:
-      `${defaultShape.columnSample}; for classification on small data sets without ` +
+      '1; for classification on small data sets without ' +
       `--max-depth, about ${columnSampling.columns} features (a fraction of ` +
       `${columnSampling.least} to ${columnSampling.most}), or all if that validates better`,
   }),
@@ -242,3 +238,29 @@ export const options = {
 };
 
 export type Options = Omit<OptionValues<typeof options>, 'task'> & { readonly task: string };
+
+/** The settings that rules and trials choose. */
+export type BoostSettings = EncodingSettings &
+  Pick<Options, 'loss' | 'delta'> &
+  Readonly<Record<ChosenNumber, number>> & {
+    readonly earlyStopping: boolean;
+    /** The rounds that early stopping has chosen, up to `nEstimators`. */
+    readonly rounds?: number;
+    /** The share of what those rounds would fit that a warm start keeps. */
+    readonly updateShare?: number;
+    /** The Hessian of a typical row, if a rule has chosen the Tweedie loss. `minChildWeight` and `regLambda` then count rows. */
+    readonly hessianUnit?: number;
+    /** The run numbers of a checkpoint that lie between the trial and the training. */
+    readonly skippedRuns?: number;
+  };
+
+type ChosenNumber =
+  | 'nEstimators'
+  | 'earlyStoppingRounds'
+  | 'maxDepth'
+  | 'colsampleBytree'
+  | 'minChildWeight'
+  | 'regLambda';
+
+/** Options that describe the trees completely. */
+export type TreeOptions = Options & Pick<BoostSettings, ChosenNumber>;

@@ -144,7 +144,7 @@ function estimateNoise({ options }: Ctx, { loss, weight }: State): number {
       return deviance;
     case 'huber':
       // No gradient exceeds δ, however wild its label.
-      return unit === undefined ? deviance : Math.min(deviance, shape ** 2);
+      return Math.min(deviance, shape ** 2);
     case 'tweedie':
       return unit === undefined ? 1 : deviance;
     case 'softmax':
@@ -208,7 +208,7 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const { turn, offset } = state;
   yield* measureGradients(ctx, state);
   const scales = computeScales(ctx.options, state);
-  const isLast = turn === turns || (turn > 0 && ctx.ending);
+  const isLast = turn >= turns || (turn > 0 && ctx.ending);
   const plan = ctx.options.withBlocks && (state.blocks ?? firstBlockPlan);
   const hasBlocks = plan?.round === turn;
   const round = { turn, offset, scales, hasBlocks, noise: estimateNoise(ctx, state) };
@@ -217,7 +217,7 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const lossToBeat = state.loss - rate * round.noise;
   const isStalled = () => !state.grows && !(state.loss < lossToBeat);
   const stops = () =>
-    isLast || isStalled() || (held > 0 && patience > 0 && turn - state.best.turn >= patience);
+    isLast || (patience > 0 && (isStalled() || (held > 0 && turn - state.best.turn >= patience)));
   // The trees share the clock of the gradients, unless the evaluation of the round must come first.
   const needsExtremes = loss.kind === 'quantile' || ctx.options.leafRows !== undefined;
   const grows = !stops() && !stopsByMetric(ctx.options) && !needsExtremes && !growsLocally(ctx);

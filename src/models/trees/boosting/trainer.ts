@@ -1,9 +1,10 @@
 // Runs the boosting program once, and collects its trees.
+import { collective } from '../../../base/collective.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { run } from '../../core/train/run.ts';
-import { treeTensors } from '../stored.ts';
+import { treeTensors, type TreeCounts } from '../stored.ts';
 import type { TargetEncoder } from '../target-encoding/encoder.ts';
 import { addBlockOptions } from './block-rounds.ts';
 import { boostGrow } from './program.ts';
@@ -25,6 +26,13 @@ const renameObjective =
     session.onEvent({ ...event, values: { ...others, [name]: objective } }, thread);
   };
 
+/** The size of the trees that the next run resumes from. Only rank 0 has the state. */
+async function countResumedTrees({ checkpointer, world }: Session) {
+  if (checkpointer?.next?.program !== boostGrow.name) return undefined;
+  const state = checkpointer.next.kept.state as { readonly forest: TreeCounts } | null;
+  return (await collective(world, 'resumed trees', (comm) => comm.allGather(state?.forest)))[0];
+}
+
 /** Returns a function that runs boosting with given options. `loss` renames the objective in progress reports. */
 export const createTrainer =
   (
@@ -44,6 +52,7 @@ export const createTrainer =
     const options = {
       ...unscaled,
       ...holdout,
+      resumed: await countResumedTrees(session),
       minLeaf: curvature * minLeaf,
       lambda: curvature * lambda,
     };

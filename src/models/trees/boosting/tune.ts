@@ -1,101 +1,116 @@
-// Runs the trials that trials.ts has planned, and picks the number and shape of trees with the lowest validation loss.
+// The trial of boosting: chooses the number and shape of the trees by early stopping on part of the rows. Large tables gain
+// little from it and pay most, so they take fewer and larger steps.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
+  countTrialFolds,
   findBestStep,
   readLoss,
   trialShare,
   type ValidationCurve,
 } from '../../core/holdout/trial-folds.ts';
 import type { Session } from '../../core/model.ts';
-import { runCheckpointedTrial } from '../../core/train/checkpoint-hooks.ts';
-import type { Validation } from '../../core/warm-start/evidence.ts';
-import { interpolate } from './shape.ts';
-import type { createTrainer } from './trainer.ts';
-import type { TrialPlan } from './trials.ts';
-import type { BoostOptions } from './worker-group.ts';
+import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
+import { runTrial } from '../../core/settings/trial.ts';
+import { chooseUpdateShare, type Validation } from '../../core/warm-start/evidence.ts';
+import { limitsHessians } from './leaf-rows.ts';
+import type { Loss } from './loss.ts';
+import { coarseRowsPerLeaf, depths, maxTrialCells, smallRows } from './options.ts';
+import type { BoostSettings, Options, TreeOptions } from './options.ts';
+import { configureTrees, type BoostRequest, type BoostTable } from './prepare.ts';
+import { createTrainer } from './trainer.ts';
 
-type TrainerFor = (session: Session) => ReturnType<typeof createTrainer>;
+/** The learning rate up to which the trials of a large table are sped up, and the largest speedup. */
+const [maxTrialRate, maxSpeedup] = [0.3, 3];
+/** A trial overfits if its best round is within this share of the maximum. */
+const overfitShare = 0.95;
+
+type Shape = Partial<Pick<TreeOptions, 'maxDepth' | 'colsampleBytree' | 'minChildWeight'>>;
 
 /** The best number of rounds, and their validation loss. */
 type Outcome = {
   readonly passes: number;
-  readonly objective: number;
-  readonly folds: readonly Validation[];
+  readonly loss: number;
+  readonly validations: readonly Validation[];
+};
+type FoldOutcome = Outcome & { readonly curve: ValidationCurve };
+
+/** `options`: those that are open are undefined. `usual`: with the values of the rules. */
+type Tuning = {
+  readonly table: BoostTable;
+  readonly loss: Loss;
+  readonly options: Options;
+  readonly usual: TreeOptions;
 };
 
-/** Validates options on `folds` folds. `index`: of the trial. */
-async function validate(
-  session: Session,
-  trainerFor: TrainerFor,
-  {
-    options,
-    folds,
-    index,
-  }: Readonly<Record<'folds' | 'index', number>> & { readonly options: BoostOptions },
-): Promise<Outcome> {
-  const { arena } = session.host;
-  const train = (fold: number | undefined) => {
-    const name = fold === undefined ? `shape ${index}` : `shape ${index} fold ${fold}`;
-    return runCheckpointedTrial(
-      session,
-      { name, isInSeries: index === 0 && !fold },
-      async (own) => {
-        const mark = arena.mark();
-        const grow = trainerFor(own);
-        const { passes, objective, validation, curve } = await grow(
-          { ...options, fold },
-          'heldOutLoss',
-        );
-        arena.release(mark);
-        return { passes, objective, folds: [validation], curve };
-      },
-    );
-  };
-  if (folds === 1) return train(undefined);
-  const curves: ValidationCurve[] = [];
-  for (let fold = 0; fold < folds; fold++) curves.push((await train(fold)).curve);
-  const { steps, loss } = findBestStep(curves);
-  const validations = curves.map((curve) => {
-    return { before: readLoss(curve, 0), after: readLoss(curve, steps), rows: curve.rows };
-  });
-  return { passes: steps, objective: loss, folds: validations };
+/** An `--eval-metric` asks for thorough trials at any size. */
+export const isTunedThoroughly = ({ evalMetric }: Options, data: Samples): boolean =>
+  evalMetric !== 'loss' || countEffectiveRows(data) <= smallRows;
+
+/** All columns, if the usual trees sample them. Then deeper trees if the best so far underfit, or else coarse ones for a noisy target. */
+function* proposeChanges({ table: { data }, options, usual }: Tuning, overfits: () => boolean) {
+  const cells = data.rows * data.columns * Math.max(1, data.classes.length);
+  const isCheap = isTunedThoroughly(options, data) && cells <= maxTrialCells;
+  if (isCheap && options.colsampleBytree === undefined && usual.colsampleBytree < 1)
+    yield { colsampleBytree: 1 };
+  if (options.maxDepth !== undefined || options.maxLeaves > 0) return;
+  const isLeafOpen = options.minChildWeight === undefined && !limitsHessians(data, options);
+  if (!overfits()) {
+    if (isCheap) yield { maxDepth: depths.deep };
+  } else if (options.task === 'regression' && isLeafOpen)
+    yield { maxDepth: depths.coarse, minChildWeight: coarseRowsPerLeaf * usual.minChildWeight };
 }
 
-/** A trial overfits if its best round is within this share of the maximum. */
-const overfitShare = 0.95;
-/** Coarse trees win a near tie: they hold up better on later rows and new groups, which a random holdout lacks. */
-const coarseTolerance = 0.005;
+function averageCurves(folds: readonly FoldOutcome[]): Outcome {
+  const { steps, loss } = findBestStep(folds.map(({ curve }) => curve));
+  const validations = folds.map(({ curve }) => {
+    return { before: readLoss(curve, 0), after: readLoss(curve, steps), rows: curve.rows };
+  });
+  return { passes: steps, loss, validations };
+}
 
-export async function tuneTrees(
-  session: Session,
-  trainerFor: TrainerFor,
-  plan: TrialPlan & { readonly usual: BoostOptions },
-): Promise<Outcome & { readonly options: BoostOptions }> {
-  const { usual, alternatives, coarse, speedup, fade, folds } = plan;
-  const { turns, patience, rate } = usual;
-  let index = 0;
-  const runTrial = async (candidate: BoostOptions) => {
-    const options = {
-      ...candidate,
-      turns: Math.ceil(turns / speedup),
-      patience: Math.ceil(patience / Math.sqrt(speedup)),
-      rate: rate * speedup,
-      held: trialShare,
-    };
-    const outcome = await validate(session, trainerFor, { options, folds, index: index++ });
-    const chosen = interpolate(Math.min(turns, outcome.passes * speedup), turns, fade);
-    return { ...outcome, options: { ...candidate, turns: Math.round(chosen) } };
+/** Returns the settings that win, and their validation loss. */
+export async function tuneTrees(session: Session, request: BoostRequest, tuning: Tuning) {
+  const { table, loss, options, usual } = tuning;
+  const { turns, patience, rate, stopBy } = configureTrees(table, loss, usual);
+  const folds = stopBy === undefined ? countTrialFolds(session, table.data) : 1;
+  // A round of the trial stands for this many rounds, and has that multiple of the learning rate.
+  const speedup = isTunedThoroughly(options, table.data)
+    ? 1
+    : Math.max(1, Math.min(maxSpeedup, maxTrialRate / rate));
+  const limits = {
+    turns: Math.ceil(turns / speedup),
+    patience: Math.ceil(patience / Math.sqrt(speedup)),
+    rate: rate * speedup,
+    held: trialShare,
   };
-  const first = await runTrial(usual);
-  let best = first;
-  const triesCoarse =
-    coarse !== undefined && (alternatives.length > 0 || first.options.turns < overfitShare * turns);
-  for (const change of triesCoarse ? [...alternatives, coarse] : alternatives) {
-    const trial = await runTrial({ ...best.options, ...change });
-    const tolerance = change === coarse ? coarseTolerance : 0;
-    if (trial.objective < (1 + tolerance) * best.objective) best = trial;
-  }
-  // Checkpoints are looked up by run number. Skip one number, so that a checkpoint with trees of the usual shape is
-  // never resumed with a different shape.
-  if (best !== first) session.checkpointer?.begin('');
-  return best;
+  const countRounds = ({ passes }: Outcome) => Math.round(Math.min(turns, passes * speedup));
+  const { best } = await runTrial<Shape, FoldOutcome, Outcome>(session, {
+    name: 'boosting-trees',
+    *candidates(standings) {
+      yield {};
+      const overfits = () => countRounds(standings.best!.score) < overfitShare * turns;
+      for (const change of proposeChanges(tuning, overfits))
+        yield { ...standings.best!.candidate, ...change };
+    },
+    folds,
+    async score(own, shape, fold) {
+      const trees = { ...configureTrees(table, loss, { ...usual, ...shape }), ...limits };
+      const grow = createTrainer(own, { ...request, data: table.data }, table.encoder);
+      const fitted = await grow({ ...trees, fold: folds > 1 ? fold : undefined }, 'heldOutLoss');
+      const { passes, objective, validation, curve } = fitted;
+      return { passes, loss: objective, validations: [validation], curve };
+    },
+    combine: averageCurves,
+    checkpointKey: (index, fold) => ({
+      name: `trees ${index} fold ${fold}`,
+      isInSeries: index === 0 && fold === 0,
+    }),
+  });
+  const { candidate, score } = best!;
+  const rounds = countRounds(score);
+  const isLimited = request.from !== undefined && options.nEstimators === undefined && rounds > 0;
+  const evidence = { folds: score.validations, option: 'n-estimators' } as const;
+  const share = isLimited && { updateShare: chooseUpdateShare(session, request, evidence) };
+  const winner: Partial<BoostSettings> = { ...candidate, rounds, ...share };
+  return { winner, objective: score.loss };
 }

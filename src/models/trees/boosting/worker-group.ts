@@ -4,6 +4,7 @@ import type { Setup } from '../../../engine/program/program.ts';
 import type { MergeableName } from '../../metrics/mergeable.ts';
 import type { BinnedRows, SparseBins } from '../bins.ts';
 import type { Groups } from '../groups.ts';
+import type { TreeCounts } from '../stored.ts';
 import type { WarmStartTrees } from '../table.ts';
 import { histogramBytes, type HistogramLayout } from './layout.ts';
 import type { LeafRows } from './leaf-rows.ts';
@@ -24,7 +25,7 @@ export type BoostOptions = BinnedRows &
     readonly wide: Readonly<Record<'rows' | 'maxWeight', number>> | undefined;
     /** For the loss `rank`: the groups within which rows are ranked. */
     readonly groups: Groups | undefined;
-    /** Maximum number of rounds. `patience`: maximum number of rounds without an improvement on held-out rows. */
+    /** Maximum number of rounds. `patience`: of rounds without an improvement on held-out rows; 0: all rounds are run. */
     readonly turns: number;
     readonly patience: number;
     readonly depth: number;
@@ -61,6 +62,8 @@ export type BoostOptions = BinnedRows &
     readonly exposure: number;
     /** Trees of a warm start's model; they are kept unchanged. */
     readonly first: WarmStartTrees | undefined;
+    /** The trees of the checkpoint that the run resumes. They may have been grown with other limits. */
+    readonly resumed?: TreeCounts | undefined;
     /** The options that differ in rounds with category blocks: block-rounds.ts. */
     readonly withBlocks?: Partial<BoostOptions>;
     /** In those rounds: the bins of the blocks, whose columns follow the features. */

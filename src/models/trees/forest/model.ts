@@ -18,6 +18,7 @@ import { defineModel } from '../../core/define.ts';
 import type { Model, Session, TrainRequest } from '../../core/model.ts';
 import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
+import { resolveThenTrain } from '../../core/settings/resolver.ts';
 import type { SizeEstimate } from '../../core/train/size-estimate.ts';
 import { binnedBytes } from '../bins.ts';
 import { predictTrees } from '../predict.ts';
@@ -35,6 +36,7 @@ import {
   randomForestOptions,
   type ForestOptions,
 } from './options.ts';
+import { resolveForest } from './resolve.ts';
 import { trainForest, type ForestFacts } from './train.ts';
 
 export { extractTree } from './single-tree.ts';
@@ -42,7 +44,10 @@ export { extractTree } from './single-tree.ts';
 /** Trains with the model's own options, completed by `complete`. */
 const createTraining = <Values>(complete: (options: Values) => ForestOptions) =>
   withFeatureStats((session: Session, request: TrainRequest<Samples, Values, ForestFacts>) =>
-    trainForest(session, { ...request, options: complete(request.options) }),
+    resolveThenTrain(resolveForest, trainForest)(session, {
+      ...request,
+      options: complete(request.options),
+    }),
   );
 
 const explain: NonNullable<Model<Samples, ForestFacts>['explain']> = async (...args) =>
@@ -124,7 +129,6 @@ export const extraTrees = defineModel<'samples', typeof extraTreesOptions, Fores
     ...options,
     model: 'extra-trees',
     splitter: 'random',
-    regressionFeatures: 'all',
   })),
 });
 

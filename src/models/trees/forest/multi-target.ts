@@ -39,15 +39,10 @@ async function computeMeans({ host, world }: Session, data: Samples, targets: re
 }
 
 /** Writes the targets of all hosts' rows, interleaved by row. Numbers are scaled, so that units do not decide splits. */
-export async function writeTargets(session: Session, data: Samples, targets: readonly Target[]) {
-  const {
-    host: { arena },
-    checkpointer,
-  } = session;
+export async function writeTargets(session: Session, data: Samples, isScaled = true) {
+  const [{ arena }, { targets = [] }] = [session.host, data];
   const rows = countLocalRows(data);
-  const scales = targets.map(({ scaling }) =>
-    checkpointer?.hasRawLabels ? 1 : (scaling?.labelScale ?? 1),
-  );
+  const scales = targets.map(({ scaling }) => (isScaled ? (scaling?.labelScale ?? 1) : 1));
   const areNumbers = inferCommonTask(targets) === 'regression';
   const T = targets.length;
   const address = arena.allocate(rows * T * 4 + 16);

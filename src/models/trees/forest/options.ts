@@ -17,6 +17,7 @@ import { lockStepUnusedOptions, type Unused } from '../../core/options/unused.ts
 import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { allWords, maxFeaturesOption } from '../feature-count.ts';
+import type { EncodingSettings } from '../target-encoding/statistics.ts';
 
 const treeCountOption = {
   nEstimators: integer('number of trees: more are slower, but do not overfit', {
@@ -119,12 +120,18 @@ export const decisionTreeOptions = {
 };
 
 /** The options of any of the three, completed by its fixed settings. */
-export type ForestOptions = OptionValues<typeof randomForestOptions> &
+export type ForestOptions = EncodingSettings &
+  OptionValues<typeof randomForestOptions> &
   Pick<OptionValues<typeof decisionTreeOptions>, 'splitter'> & {
     readonly model: string;
-    /** The default of `maxFeatures` for regression, if it is not tuned. */
-    readonly regressionFeatures?: 'all';
+    /** False: several numeric targets count in their own units. */
+    readonly scaleTargets?: boolean;
   };
+
+/** The settings that rules and trials choose. Without a bootstrap, leaves have no minimum by default. */
+export type TreeShape = Pick<ForestOptions, 'minSamplesLeaf'> & {
+  readonly maxFeatures: NonNullable<ForestOptions['maxFeatures']>;
+};
 
 /** Intervals come from out-of-bag rows. */
 export const isBootstrapped = ({

@@ -62,8 +62,6 @@ export type GrowOptions = Sampling & {
   readonly tries: number;
   /** True if splits may be sets of categories. */
   readonly hasSets: boolean;
-  /** For checkpoints of earlier versions: see rankCategories in assembly/trees/split.ts. */
-  readonly ranksByTopClass?: true;
   /** Columns that splits choose from. */
   readonly columns: readonly number[];
   readonly first: WarmStartTrees | undefined;
@@ -76,7 +74,7 @@ export type GrowOptions = Sampling & {
   readonly several: MultiTarget | undefined;
 };
 
-type Sizing = Pick<Setup<Omit<GrowOptions, 'room'>>, 'data' | 'options'>;
+type Sizing = Pick<Setup<Omit<GrowOptions, 'room' | 'tries' | 'minLeaf'>>, 'data' | 'options'>;
 
 /** `classes`: number of classes over all targets. `outputs`: length of a leaf's list of numbers or class shares. */
 function countOutputs({ data, options }: Sizing) {
@@ -309,7 +307,7 @@ function growTree(ctx: Worker, grower: Grower, tree: number): TreeSize {
   const { prng, counts } = openSample(ctx, grower, tree);
   // Restores the order of the columns, which the previous tree has shuffled: a tree must depend on its number alone.
   arena.copy(job.get('order'), grower.columns, 4 * options.columns.length);
-  kernels.forest_begin(job.at, counts, options.ranksByTopClass ? 0 : prng.uint32());
+  kernels.forest_begin(job.at, counts, prng.uint32());
   for (;;) {
     const open = kernels.forest_grow(job.at, cellBudget);
     grown = { nodes: job.get('nodeCount'), words: job.get('wordCount') };

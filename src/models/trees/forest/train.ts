@@ -1,4 +1,4 @@
-// Trains a forest (model.ts): bins the rows, grows the trees, and tunes the defaults that out-of-bag rows decide.
+// Trains a forest (model.ts): bins the rows, and grows the trees. resolve.ts chooses their shape.
 import { toOptionText } from '../../../base/option-text.ts';
 import { collective } from '../../../base/collective.ts';
 import { SystemError, throwConfigError } from '../../../base/errors.ts';
@@ -15,7 +15,7 @@ import type {
   ColumnFacts,
   TargetsFacts,
 } from '../../core/model.ts';
-import { hasEndedEarly, run } from '../../core/train/run.ts';
+import { run } from '../../core/train/run.ts';
 import { countSplitFeatures } from '../feature-count.ts';
 import { checkInterval, checkTargets } from '../../core/options/regression-loss.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
@@ -39,14 +39,13 @@ import {
   type OutOfBag,
   type TargetForest,
 } from './out-of-bag.ts';
-import { losesToBaseline, tuneShape, tuningMinTrees } from './tuning.ts';
 import { agreeOnBudget, usesSparseRows } from './memory.ts';
 import { replicateBins } from '#node/models/trees/forest/replicate';
 import { gatherSamples } from '#node/models/trees/forest/gather-samples';
 import { addIntervals } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/save/targets.ts';
-import { countDraws, isBootstrapped, type ForestOptions } from './options.ts';
+import { countDraws, isBootstrapped, type ForestOptions, type TreeShape } from './options.ts';
 import { planGroupBags } from './group-bags.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 
@@ -57,7 +56,7 @@ export type ForestFacts = ColumnFacts &
     readonly samplingHash?: number;
   };
 
-type Request = TrainRequest<Samples, ForestOptions, ForestFacts>;
+export type ForestRequest = TrainRequest<Samples, ForestOptions, ForestFacts>;
 
 /** Metadata of the trees that predict the label of `data`. */
 const targetMetadata = (data: Samples) => ({
@@ -74,7 +73,7 @@ const createTrainer =
       seed,
       partitions = defaultPartitionCount(session.world),
       options: { model: name },
-    }: Request,
+    }: ForestRequest,
     {
       facts,
       encoded,
@@ -121,6 +120,7 @@ const createTrainer =
     });
     return {
       run: result,
+      options,
       grown,
       trees,
       nodes,
@@ -140,11 +140,8 @@ function countTrees(
   return before;
 }
 
-/** The minimum size of a leaf, in draws. With weights above 1, the option is a sum of weights as they were given. */
-function countLeafDraws(data: Samples, minLeaf: number | undefined, isNumber: boolean): number {
-  if (minLeaf === undefined) return isNumber ? 5 : 1;
-  return minLeaf / Math.max(1, sumGivenWeights(data) / data.rows);
-}
+/** The weight that a drawn row stands for. With weights above 1, `--min-samples-leaf` is a sum of weights as they were given. */
+export const weighDraw = (data: Samples): number => Math.max(1, sumGivenWeights(data) / data.rows);
 
 /** The minimum weight of a leaf without a bootstrap. By default any row suffices: half the lightest allows for rounding. */
 function weighLeafRows(
@@ -158,19 +155,10 @@ function weighLeafRows(
   return all.reduce((min, weight) => (weight > 0 && weight < min ? weight : min), 1) / 2;
 }
 
-function describeSplits(
-  options: ForestOptions,
-  {
-    rows,
-    columns,
-    isNumber,
-  }: Readonly<Record<'rows' | 'columns', number>> & { readonly isNumber: boolean },
-) {
-  const forRegression = options.regressionFeatures ?? Math.max(1, Math.round(columns / 3));
-  const { maxFeatures = isNumber ? forRegression : 'sqrt', minSamplesSplit: minSplit } = options;
+function describeSplits(options: ForestOptions, rows: number, isNumber: boolean) {
+  const { minSamplesSplit: minSplit } = options;
   return {
     depth: options.maxDepth,
-    tries: countSplitFeatures(maxFeatures, columns),
     minWeightFraction: options.minWeightFractionLeaf,
     minSplit: minSplit !== undefined && minSplit < 1 ? Math.ceil(minSplit * rows) : minSplit,
     maxLeaves: options.maxLeafNodes,
@@ -182,7 +170,7 @@ function describeSplits(
 }
 
 /** Bins this host's rows. `draws`: how rows with weights or groups are drawn. */
-async function buildForestTable(session: Session, { data, options, seed, from }: Request) {
+async function buildForestTable(session: Session, { data, options, seed, from }: ForestRequest) {
   const { arena } = session.host;
   const isDrawn = isBootstrapped(options);
   const counts = isDrawn ? countWeights(arena, data) : undefined;
@@ -200,7 +188,8 @@ async function buildForestTable(session: Session, { data, options, seed, from }:
     // Rows that are drawn by their weights must not count by them as well.
     ...(isDrawn && { weigh: (local) => local.map((weight) => Number(weight > 0)) }),
   });
-  const encoder = createTargetEncoder(session, data, { binned, width: 1, seed, from });
+  const style = options.targetBins ?? 'alone';
+  const encoder = createTargetEncoder(session, data, { binned, width: 1, seed, from, style });
   const encoded = await encoder?.encode({ held: 0, heldFrom: undefined });
   return { local: { ...binned, ...draws }, columns, encoded };
 }
@@ -208,7 +197,7 @@ async function buildForestTable(session: Session, { data, options, seed, from }:
 /** Gathers the rows of all hosts, unless they stay sharded, and compares them with those of a warm start's model. */
 async function shareRows(
   session: Session,
-  { data, options, seed, from }: Request,
+  { data, options, seed, from }: ForestRequest,
   { local, isSharded }: { readonly local: Sampling; readonly isSharded: boolean },
 ) {
   const rows = isSharded ? local : { ...local, ...(await replicateBins(session, data, local)) };
@@ -223,11 +212,11 @@ async function shareRows(
   return { binned: rows, samplingHash: hashes[0]!, hasSameRows };
 }
 
-/** Checks the request and bins its rows. Returns the options for growing the trees, and a function that grows them. */
-async function prepareForest(session: Session, request: Request) {
+/** Checks the request and bins its rows. Returns the options that all shapes share, and a function that grows a forest. */
+export async function prepareForest(session: Session, request: ForestRequest) {
   const { data, options: userOptions, from, passes = Infinity } = request;
   const { targets } = data;
-  const several = targets && (await writeTargets(session, data, targets));
+  const several = targets && (await writeTargets(session, data, userOptions.scaleTargets));
   const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
   for (const target of targets ?? [undefined]) {
     const targetData = target === undefined ? data : withTarget(data, target);
@@ -254,63 +243,45 @@ async function prepareForest(session: Session, request: Request) {
     ...encoded?.facts,
     ...(hasSameRows && { samplingHash }),
   } as const;
-  const unsized: Omit<GrowOptions, 'room'> = {
+  const unsized: Omit<GrowOptions, 'room' | 'tries' | 'minLeaf'> = {
     ...binned,
     columns,
-    ...describeSplits(userOptions, { rows: data.rows, columns: columns.length, isNumber }),
+    ...describeSplits(userOptions, data.rows, isNumber),
     first,
     hasSameRows,
     hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
-    ...(session.checkpointer?.hasLegacyTrees === true && { ranksByTopClass: true }),
-    minLeaf: isBootstrapped(userOptions)
-      ? countLeafDraws(data, userOptions.minSamplesLeaf, isNumber)
-      : weighLeafRows(session, data, { ...binned, ...userOptions }),
     several,
     trees: countTrees(session, { before, trees: userOptions.nEstimators, passes }),
   };
   const rows = isSharded ? Math.max(countLocalRows(data), local.draws) : data.rows;
   const limit = { ...largestForest({ data, options: unsized }), reservedBytes: sampleBytes ?? 0 };
   const room = await agreeOnBudget(session, { ...data, rows }, limit);
-  const trainerFor = (trialSession: Session) =>
-    createTrainer(trialSession, request, { facts, encoded, isSharded });
-  return { options: { ...unsized, room }, trainerFor, isNumber };
+  const grow = (own: Session, shape: TreeShape, limits?: Partial<GrowOptions>) =>
+    createTrainer(own, request, { facts, encoded, isSharded })({
+      ...unsized,
+      room,
+      tries: countSplitFeatures(shape.maxFeatures, columns.length),
+      minLeaf: isBootstrapped(userOptions)
+        ? shape.minSamplesLeaf! / weighDraw(data)
+        : weighLeafRows(session, data, { ...binned, ...shape }),
+      ...limits,
+    });
+  return { data, options: unsized, grow, isNumber };
 }
 
-/** The factor by which the leaves grow while a forest loses to the baseline. */
-const leafGrowth = 4;
+export type ForestGrower = Awaited<ReturnType<typeof prepareForest>>;
 
-/** Grows the forest, with the defaults that its out-of-bag error decides. `outOfBag`: absent if that was not needed. */
-async function growForest(session: Session, request: Request) {
-  const { data, options: requested, from } = request;
-  const { options: usual, trainerFor, isNumber } = await prepareForest(session, request);
-  const isTuned =
-    requested.splitter === 'best' &&
-    usual.draws > 0 &&
-    usual.trees > tuningMinTrees &&
-    from === undefined;
-  const isOpen = {
-    minLeaf: requested.minSamplesLeaf === undefined,
-    tries: requested.maxFeatures === undefined,
-  };
-  const tuning = { isOpen, options: usual, rows: data.rows };
-  const shape = isTuned && isNumber ? await tuneShape(session, trainerFor, tuning) : {};
-  const options = { ...usual, ...shape };
-  const canGrowLeaves =
-    isTuned && isOpen.minLeaf && requested.classWeight === 'none' && data.targets === undefined;
-  const mark = session.host.arena.mark();
-  for (let { minLeaf } = options; ; minLeaf *= leafGrowth) {
-    const forest = { ...(await trainerFor(session)({ ...options, minLeaf })), options };
-    const isLast = !canGrowLeaves || 2 * leafGrowth * minLeaf > data.rows;
-    if (isLast || (await hasEndedEarly(session))) return { ...forest, outOfBag: undefined };
-    const outOfBag = await evaluateAllOutOfBag(session, forest.grown, forest.bags);
-    if (!(await losesToBaseline(session, data, outOfBag))) return { ...forest, outOfBag };
-    session.host.arena.release(mark);
-  }
-}
+/** `forest` and its `outOfBag` scores: present if a rule has already grown it with these settings. */
+type SharedWork = {
+  readonly grower: ForestGrower;
+  readonly forest?: Awaited<ReturnType<ForestGrower['grow']>>;
+  readonly outOfBag?: OutOfBag | undefined;
+};
 
 export async function trainForest(
   session: Session,
-  request: Request,
+  request: ForestRequest & { readonly options: TreeShape },
+  known: SharedWork,
 ): Promise<FitResult<TreesMetadata | TargetsFacts>> {
   const {
     data,
@@ -319,7 +290,8 @@ export async function trainForest(
     seed,
     from,
   } = request;
-  const { run, grown, trees, nodes, bags, options, ...known } = await growForest(session, request);
+  const { run, grown, trees, nodes, words, bags, options } =
+    known.forest ?? (await known.grower.grow(session, request.options));
   const models: TrainedModel<TreesMetadata>[] = [];
   for (const { trained, ...rows } of grown) {
     const forest = { ...rows, nodes, bags, seed, options };
@@ -344,7 +316,7 @@ export async function trainForest(
     async evaluate() {
       if (options.draws === 0) {
         // A leaf with several classes has words. If there is none, each tree predicts the rows that it has seen.
-        const isPure = data.classes.length > 0 && !targets && trees > 0 && known.words === 0;
+        const isPure = data.classes.length > 0 && !targets && trees > 0 && words === 0;
         // Rounding can hide a class with a tiny weight from a tree, but its rows count fully in the error.
         const hasSeenAll = from === undefined && classWeight === 'none';
         if (isPure && hasSeenAll) return { objective: 0, metrics: { trainAccuracy: 1 } };
@@ -368,7 +340,7 @@ function checkSingleTarget({ classWeight, criterion }: ForestOptions, isNumber: 
 }
 
 /** All hosts must call this. @throws ERR_DATA for a negative target, ERR_CONFIG if a warm start's model has shifted them */
-async function checkCounts({ host, world }: Session, { data }: Request): Promise<void> {
+async function checkCounts({ host, world }: Session, { data }: ForestRequest): Promise<void> {
   if (data.labelOffset !== undefined)
     throwConfigError(
       msg`--criterion poisson cannot continue this model, whose targets are far from 0: remove it`,

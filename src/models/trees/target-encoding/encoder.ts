@@ -21,7 +21,7 @@ import { countCategoryRows, fitEncodings, runTasks } from './fit.ts';
 import type { Column } from './program.ts';
 import { describeResponses, storeResponses, type ResponseOptions } from './responses.ts';
 import type { TrainingBins } from './rows.ts';
-import { areBinsOrdered, foldCount } from './statistics.ts';
+import { areBinsOrdered, foldCount, type BinStyle } from './statistics.ts';
 import { attachEncodings, viewEncodings } from './tensor.ts';
 import { encodeHoldout, planFolds, type Holdout } from '../../core/holdout/inner-splits.ts';
 import type { TreesMetadata } from '../stored.ts';
@@ -29,8 +29,7 @@ import type { TreesMetadata } from '../stored.ts';
 type EncoderOptions = BinnedTable &
   ResponseOptions & {
     readonly seed: number;
-    /** True to keep the categories' identity too: blocks.ts. */
-    readonly hasBlocks?: boolean;
+    readonly style: BinStyle;
     /** The model of a warm start. Its trees keep their encodings. */
     readonly from: TrainedModel<TreesMetadata> | undefined;
     /** The rows of a group stay in one fold. */
@@ -131,13 +130,11 @@ export function createTargetEncoder(
   data: Samples,
   options: EncoderOptions,
 ): TargetEncoder | undefined {
-  const [{ arena }, { binned, width }] = [session.host, options];
+  const [{ arena }, { binned, width, style }] = [session.host, options];
   const columns = listColumns(data);
   if (columns.length === 0) return undefined;
-  const isLegacy = session.checkpointer?.hasLegacyTrees === true;
   const categories = Math.max(...columns.map(({ count }) => count));
-  const shape = describeResponses(data, { categories, isLegacy });
-  const style = isLegacy ? 'legacy' : options.hasBlocks === true ? 'blocks' : 'alone';
+  const shape = describeResponses(data, { categories, isCompact: style === 'compact' });
   for (const column of columns)
     declareColumn(arena, binned, column.column, areBinsOrdered(shape, column, style));
   const rowCount = countLocalRows(data);

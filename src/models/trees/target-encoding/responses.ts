@@ -16,7 +16,7 @@ type AddTerm = (dimension: number, term: number) => void;
 
 /** The number of classes and targets, and of the statistics that represent them. */
 export type ResponseShape = Readonly<Record<'outputs' | 'dimensions', number>> & {
-  readonly isLegacy: boolean;
+  readonly isCompact: boolean;
 };
 
 /** The responses of this host's rows. `at` and `weights` are addresses of an f64 for each row. */
@@ -64,7 +64,7 @@ function readLabelColumn(
  * Returns a function that adds an output's value to the statistics. The first outputs have an axis each.
  * The others get random directions, which are almost orthogonal, so no two outputs are confused.
  */
-function createProjection(outputs: number, dimensions: number, isLegacy: boolean) {
+function createProjection(outputs: number, dimensions: number, isCompact: boolean) {
   const prng = createPrng(0);
   const directions = Float64Array.from(
     { length: (outputs - dimensions) * dimensions },
@@ -72,7 +72,7 @@ function createProjection(outputs: number, dimensions: number, isLegacy: boolean
   );
   return (output: number, value: number, add: AddTerm): void => {
     const from = (output - dimensions) * dimensions;
-    if (from < 0 || isLegacy) add(output % dimensions, value);
+    if (from < 0 || isCompact) add(output % dimensions, value);
     else for (let k = 0; k < dimensions; k++) add(k, value * directions[from + k]!);
   };
 }
@@ -87,17 +87,17 @@ export function storeNumbers(arena: Arena, values: ArrayLike<number>): number {
 /** Of two classes, the indicator of the second says everything. */
 const countOutputs = (classes: number) => (classes > 2 ? classes : 1);
 
-/** `categories`: the most that a column has. `isLegacy`: for a checkpoint in which outputs share 16 statistics. */
+/** `categories`: the most that a column has. `isCompact`: outputs share the fewest statistics, without a projection. */
 export function describeResponses(
   data: Samples,
-  { categories, isLegacy }: { readonly categories: number; readonly isLegacy: boolean },
+  { categories, isCompact }: { readonly categories: number; readonly isCompact: boolean },
 ): ResponseShape {
   const outputs = sumBy(
     (data.targets ?? [data]).map(({ classes }) => countOutputs(classes.length)),
   );
   const { min, max, total } = dimensionLimits;
-  const fitting = isLegacy ? min : Math.max(min, Math.floor(total / categories));
-  return { outputs, dimensions: Math.min(outputs, max, fitting), isLegacy };
+  const fitting = isCompact ? min : Math.max(min, Math.floor(total / categories));
+  return { outputs, dimensions: Math.min(outputs, max, fitting), isCompact };
 }
 
 export function storeResponses(
@@ -125,9 +125,9 @@ export function storeResponses(
 /** Returns a function that passes the terms of a row's response, times `factor`, to `add`. */
 export function createResponseReader(
   { f64 }: Arena,
-  { outputs, dimensions, columns, isLegacy }: Responses,
+  { outputs, dimensions, columns, isCompact }: Responses,
 ) {
-  const project = createProjection(outputs, dimensions, isLegacy);
+  const project = createProjection(outputs, dimensions, isCompact);
   return (row: number, factor: number, add: AddTerm): void => {
     for (const { at, classes, scale, firstOutput } of columns) {
       const value = f64[at / 8 + row]!;

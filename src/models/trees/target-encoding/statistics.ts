@@ -93,10 +93,13 @@ const [minClusters, frequentRows, frequentShare] = [32, 50, 1 / 1000];
 const clustersPerOutput = 1.5;
 
 /**
- * `blocks`: the trees also have category blocks. `alone`: they have only these bins. `legacy`: the bins of a checkpoint
- * of an earlier version.
+ * `blocks`: the trees also have category blocks. `alone`: they have only these bins. `compact`: likewise, from
+ * at most 16 statistics, and with a fixed number of bins.
  */
-export type BinStyle = 'blocks' | 'alone' | 'legacy';
+export type BinStyle = 'blocks' | 'alone' | 'compact';
+
+/** Replaces the model's own style. */
+export type EncodingSettings = { readonly targetBins?: BinStyle };
 
 /**
  * The most bins for a single statistic: one for each category that does not fit a byte. So the statistic takes over
@@ -116,7 +119,7 @@ export type Fit = Prior & { readonly responses: ResponseShape; readonly style: B
 /** The number of bins that the statistics are quantized to. */
 function countSharedBins(sums: Float64Array, fit: Fit, column: Categories): number {
   const { dimensions, outputs } = fit.responses;
-  if (fit.style === 'legacy') return dimensions === 1 ? MAX_CODES : minClusters;
+  if (fit.style === 'compact') return dimensions === 1 ? MAX_CODES : minClusters;
   if (dimensions > 1)
     return Math.min(MAX_CODES, Math.max(minClusters, Math.ceil(clustersPerOutput * outputs)));
   if (fit.style === 'alone') return countOverflow(column);
@@ -171,7 +174,7 @@ export function fitOwnedBins(rows: Fit, column: ColumnSums): Uint8Array {
     ? []
     : selectFrequent(weights, rows, MAX_CODES - shared);
   for (const code of frequent) weights[code] = 0;
-  const refines = dimensions > 1 && rows.style !== 'legacy';
+  const refines = dimensions > 1 && rows.style !== 'compact';
   const quantizer = fitQuantizer({ values, weights, dimensions }, shared, refines);
   const totals = sums.subarray(first * size, first * size + byFold.length / foldCount);
   const ownedBins = new Uint8Array((totals.length / size) * (foldCount + 1));

@@ -1,0 +1,154 @@
+// The rules of boosting (docs/reference/rules.md). They choose the settings that the trial in tune.ts starts from.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session } from '../../core/model.ts';
+import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
+import type { Resolver } from '../../core/settings/resolver.ts';
+import { computeMoments, resampleLabels } from './labels.ts';
+import { limitsHessians } from './leaf-rows.ts';
+import { getRowCurvature, skewedPower } from './loss.ts';
+import {
+  columnSampling,
+  defaultMinLeaf,
+  defaultPatience,
+  depths,
+  largeRows,
+  rounds,
+  smallRows,
+  type BoostSettings,
+  type Options,
+} from './options.ts';
+import { checkOptions, prepareBoosting, resolveLoss } from './prepare.ts';
+import type { BoostRequest, BoostTable } from './prepare.ts';
+import { isTunedThoroughly, tuneTrees } from './tune.ts';
+
+type BoostResolver = Resolver<BoostSettings>;
+
+/**
+ * An explicit patience asks for early stopping at any size. Without one, an explicit number of rounds is exact, unless rows
+ * are held out. `auto` runs a trial, except on large data; with explicit rounds, only on small data.
+ */
+export function usesEarlyStopping(options: Options, data: Samples, hasHoldout: boolean): boolean {
+  const { earlyStopping, nEstimators, earlyStoppingRounds, validationFraction } = options;
+  if (earlyStoppingRounds === 0 || (options.task === 'ranking' && !hasHoldout)) return false;
+  if (typeof earlyStopping === 'boolean') return earlyStopping;
+  if (earlyStopping === undefined) {
+    if (earlyStoppingRounds !== undefined) return true;
+    if (nEstimators !== undefined && validationFraction === 0) return false;
+  }
+  const limit = nEstimators === undefined ? largeRows : 1.5 * smallRows;
+  return hasHoldout || options.evalMetric !== 'loss' || countEffectiveRows(data) < limit;
+}
+
+/** Returns the settings, and whether a trial chooses the number of rounds. */
+async function resolveRounds(request: BoostRequest, options: Options, resolver: BoostResolver) {
+  const { data, validation, passes = Infinity } = request;
+  const hasHoldout = options.validationFraction > 0 || validation !== undefined;
+  const stops = usesEarlyStopping(options, data, hasHoldout);
+  const tunes = stops && !hasHoldout;
+  await resolver.applyRule('boosting-early-stopping', 'earlyStopping', () => stops);
+  // The bounds of an interval hold out rows of their own.
+  const earlyStoppingRounds = await resolver.applyRule(
+    'boosting-early-stopping',
+    'earlyStoppingRounds',
+    () => (stops || (options.interval !== undefined && !hasHoldout) ? defaultPatience : 0),
+  );
+  const nEstimators = await resolver.applyRule('boosting-rounds', 'nEstimators', () =>
+    tunes && isTunedThoroughly(options, data) ? rounds.found : rounds.usual,
+  );
+  const canStop = Math.min(nEstimators, passes) > earlyStoppingRounds;
+  const hasTrial = tunes && canStop && resolver.fixed.rounds === undefined;
+  return { hasTrial, nEstimators, earlyStoppingRounds };
+}
+
+export const chooseDepth = ({ task, maxLeaves }: Options, data: Samples): number =>
+  task !== 'ranking' && maxLeaves === 0 && countEffectiveRows(data) <= smallRows
+    ? depths.small
+    : depths.usual;
+
+/** Regression trees use all columns: a sample would often lack the decisive one. Sampling by node replaces sampling by tree. */
+function chooseColumnShare(options: Options, data: Samples): number {
+  const { task, maxDepth, maxFeatures } = options;
+  const isSmall = maxDepth === undefined && chooseDepth(options, data) === depths.small;
+  if (task !== 'classification' || !isSmall || maxFeatures !== undefined) return 1;
+  const { columns, least, most } = columnSampling;
+  return Math.min(most, Math.max(least, columns / data.columns));
+}
+
+/** Kurtosis threshold for heavy tails (an exponential distribution has 9). Above it, a few labels dominate the loss. */
+const heavyTailKurtosis = 9;
+
+/**
+ * The default regression loss: squared error, or Tweedie for heavy-tailed labels that are never negative. With such
+ * labels the error usually grows with the mean. The Tweedie loss allows for that, and still predicts the mean.
+ */
+async function chooseLoss(
+  session: Session,
+  { data, binned, from }: BoostTable,
+  options: Options,
+): Promise<Pick<BoostSettings, 'loss' | 'hessianUnit'>> {
+  if (options.quantile !== undefined) return { loss: 'quantile' };
+  // A log link would apply to the labels minus their offset.
+  if (limitsHessians(data, options) || data.labelOffset !== undefined)
+    return { loss: 'squared_error' };
+  const labels = await resampleLabels(session, data, binned);
+  const { mean, kurtosis, hasNegative } = await computeMoments(session.world, labels);
+  // In a warm start the earlier model decides. A loss that the user named for it must be named again.
+  const isHeavy = from
+    ? from.facts.link === 'exp' && !from.facts.loss
+    : kurtosis > heavyTailKurtosis;
+  if (!isHeavy || hasNegative) return { loss: 'squared_error' };
+  return { loss: 'tweedie', hessianUnit: mean ** (2 - skewedPower) };
+}
+
+/** The loss, and the limits of the leaves, which are in the unit of its Hessians. */
+async function resolveObjective(
+  session: Session,
+  table: BoostTable,
+  { options, resolver }: { readonly options: Options; readonly resolver: BoostResolver },
+) {
+  const { classes, weights, labelScale } = table.data;
+  const isOpen = options.task === 'regression' && options.loss === undefined;
+  const chosen = isOpen ? await chooseLoss(session, table, options) : undefined;
+  for (const name of Object.keys(chosen ?? {}) as ('loss' | 'hessianUnit')[])
+    await resolver.applyRule('boosting-loss', name, () => chosen![name]);
+  const huber = options.loss === 'huber' && {
+    delta: await resolver.applyRule('boosting-delta', 'delta', () => labelScale),
+  };
+  const loss = await resolveLoss(session, table, { ...options, ...chosen, ...huber });
+  const row = getRowCurvature(loss);
+  const { usual, ofMany, classes: many } = defaultMinLeaf;
+  const share = Math.min(1, Math.max(0, (2 * classes.length) / many - 1));
+  const minLeaf = ((1 - share) * usual + share * ofMany) * row * (weights?.unit ?? 1);
+  return {
+    loss,
+    minChildWeight: await resolver.applyRule('boosting-leaf', 'minChildWeight', () => minLeaf),
+    regLambda: await resolver.applyRule('boosting-leaf', 'regLambda', () => row),
+  };
+}
+
+/** Returns the binned rows and the loss; after a trial also its validation loss. */
+export async function resolveBoosting(
+  session: Session,
+  request: BoostRequest,
+  resolver: BoostResolver,
+) {
+  const { data } = request;
+  const options = checkOptions({ ...request.options, ...resolver.fixed }, data);
+  const { hasTrial, ...limits } = await resolveRounds(request, options, resolver);
+  const shape = {
+    maxDepth: await resolver.applyRule('boosting-depth', 'maxDepth', () =>
+      chooseDepth(options, data),
+    ),
+    colsampleBytree: await resolver.applyRule('boosting-columns', 'colsampleBytree', () =>
+      chooseColumnShare(options, data),
+    ),
+  };
+  const table = await prepareBoosting(session, request, { ...options, ...limits, ...shape });
+  const { loss, ...leaves } = await resolveObjective(session, table, { options, resolver });
+  if (!hasTrial) return { table, loss };
+  const usual = { ...options, ...limits, ...shape, ...leaves };
+  const { winner, objective } = await tuneTrees(session, request, { table, loss, options, usual });
+  resolver.acceptTrial('boosting-trees', winner);
+  for (let run = 0; run < (resolver.fixed.skippedRuns ?? 0); run++) session.checkpointer?.begin('');
+  return { table, loss, objective };
+}

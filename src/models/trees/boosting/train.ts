@@ -1,0 +1,70 @@
+// Trains boosting (model.ts) with the settings that resolve.ts has chosen.
+import type { Session } from '../../core/model.ts';
+import { addSeenWeight } from '../../core/warm-start/evidence.ts';
+import { trainIntervalBounds } from './interval-bounds.ts';
+import { inferLink, lossMetadata, type Loss } from './loss.ts';
+import type { BoostSettings } from './options.ts';
+import { configureTrees, type BoostRequest, type BoostTable } from './prepare.ts';
+import { createTrainer } from './trainer.ts';
+import type { BoostOptions } from './worker-group.ts';
+
+/** The rounds of the final run. A warm start fits `updateShare` of what all would: t rounds at the rate η fit 1 − (1 − η)^t. */
+function limitRounds(
+  { turns: most, rate, first }: BoostOptions,
+  { rounds = most, updateShare = 1 }: BoostSettings,
+) {
+  const all = Math.min(most, Math.max(first ? 0 : 1, rounds));
+  if (first === undefined || updateShare === 1) return { turns: all };
+  const left = 1 - updateShare * (1 - (1 - rate) ** all);
+  if (left === 1) return { turns: 0 };
+  const turns = Math.max(1, Math.ceil(Math.log(left) / Math.log(1 - rate)));
+  return { turns, rate: 1 - left ** (1 / turns) };
+}
+
+/** `objective`: the validation loss of a trial. */
+export async function trainBoosting(
+  session: Session,
+  request: BoostRequest & { readonly options: BoostSettings },
+  shared: { readonly table: BoostTable; readonly loss: Loss; readonly objective?: number },
+) {
+  const [{ options, seed }, { table, loss }] = [request, shared];
+  const { data, task } = table;
+  const trees = configureTrees(table, loss, { ...options, task });
+  const grow = createTrainer(session, { ...request, data }, table.encoder);
+  const patience = trees.held > 0 || options.earlyStopping ? trees.patience : 0;
+  const { run, passes, ...fitted } = await grow(
+    { ...trees, ...limitRounds(trees, options), patience },
+    shared.objective === undefined ? undefined : 'trainLoss',
+  );
+  const facts = {
+    task,
+    classes: data.classes,
+    features: data.columns,
+    outputs: trees.outputs,
+    link: inferLink(loss),
+    ...lossMetadata(loss),
+    ...(task === 'ranking' && { group: options.group ?? 'qid', top: options.top }),
+    ...fitted.facts,
+    ...addSeenWeight(request),
+  };
+  // On a validation set, the training is its own trial of the number of rounds.
+  const isOwnTrial = trees.held > 0 && patience > 0 && options.rounds === undefined;
+  const rounds = { value: passes, source: 'trial', by: 'boosting-trees' } as const;
+  const objective = shared.objective ?? fitted.objective;
+  const summary = { run, objective, passes, settings: { options: isOwnTrial ? { rounds } : {} } };
+  const { interval: percent } = options;
+  if (percent === undefined) return { ...summary, facts, tensors: fitted.tensors };
+  const { interval, tensors } = await trainIntervalBounds(session, {
+    data,
+    options: trees,
+    percent,
+    seed,
+    grow,
+    toModel: (end) => ({
+      model: 'boosting',
+      facts: { ...facts, ...end.facts, link: 'sum' },
+      tensors: end.tensors,
+    }),
+  });
+  return { ...summary, facts: { ...facts, interval }, tensors: [...fitted.tensors, ...tensors] };
+}

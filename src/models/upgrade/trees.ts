@@ -1,0 +1,57 @@
+// Old checkpoints of boosting and forests. Their trees stay as they are, and the next ones are grown on today's bins, as in
+// a warm start. Only the target encodings must be those that the old trees split on.
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { countEffectiveRows } from '../core/prepare/sample-weights.ts';
+import { hasLogLink } from '../core/options/regression-loss.ts';
+import { defaultMinLeaf, rounds, smallRows, type Options } from '../trees/boosting/options.ts';
+import { usesEarlyStopping } from '../trees/boosting/resolve.ts';
+import type { OldCheckpoint, Upgrader } from './upgrade.ts';
+
+const keepEncodings = (old: OldCheckpoint) =>
+  old.predates('gradualTrees') ? { targetBins: 'compact' } : {};
+
+export const upgradeForest: Upgrader<Samples, unknown> = (_, { data }, old) => ({
+  settings: {
+    ...keepEncodings(old),
+    ...(old.predates('labelScaling') && data.targets && { scaleTargets: false }),
+  },
+});
+
+/**
+ * If its trial chose another shape than the usual one, a training skipped a run number. Today's trial may choose otherwise. So
+ * where further targets or an interval follow, their states cannot be told apart, and all but the first trial start over.
+ */
+function countSkippedRuns(
+  request: Parameters<typeof upgradeBoosting>[1],
+  old: OldCheckpoint,
+): number | undefined {
+  const { data, options, targetCount } = request;
+  if (!old.predates('storedSettings') || !usesEarlyStopping(options, data, false)) return undefined;
+  const runsPerTarget = 5;
+  if (targetCount > 1 || options.interval !== undefined) return runsPerTarget * targetCount;
+  return old.peek(2) && 1;
+}
+
+export const upgradeBoosting: Upgrader<Samples, Options> = (_, request, old) => {
+  const { data, options, from } = request;
+  const isEarly = old.predates('gradualTrees');
+  const wasThorough = options.evalMetric !== 'loss' || options.earlyStopping === true;
+  const hadNoTrial =
+    (from !== undefined && old.predates('validatedDefaults')) ||
+    (isEarly && !wasThorough && countEffectiveRows(data) > smallRows);
+  const hasRawLabels = old.predates('labelScaling');
+  // A fixed minimum also keeps the trial from coarse trees, which came later.
+  const hasUsualLeaves =
+    isEarly &&
+    data.classes.length < defaultMinLeaf.classes &&
+    (hasRawLabels || !hasLogLink(options.loss));
+  return {
+    settings: {
+      ...keepEncodings(old),
+      skippedRuns: countSkippedRuns(request, old),
+      ...(hadNoTrial && { rounds: options.nEstimators ?? rounds.usual }),
+      ...(hasUsualLeaves && { minChildWeight: data.weights?.unit ?? 1 }),
+      ...(hasRawLabels && { regLambda: 1 }),
+    },
+  };
+};
