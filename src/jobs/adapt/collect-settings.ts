@@ -129,10 +129,10 @@ function describeInput(data: Dataset, sources: SettingSources, replayed: Setting
     positive: 'wanted' in data ? data.wanted : undefined,
     ...Object.fromEntries(names.map((name) => [name, input[name]])),
   };
-  const rules: Readonly<Record<string, string>> = { label: 'label', positive: 'positive-class' };
   const described = describeValues(values, sources, (name) => {
     if (name in replayed) return { source: 'replay' };
-    return name in rules ? { source: 'rule', by: rules[name]! } : { source: 'user' };
+    if (name === 'label') return { source: 'rule', by: 'label' };
+    return name === 'positive' ? { source: 'rule', by: 'positive-class' } : { source: 'user' };
   });
   return { ...described, ...(adapted['tfIdf'] && { tfIdf: adapted['tfIdf'] }) };
 }

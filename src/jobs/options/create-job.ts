@@ -98,13 +98,13 @@ function createModelFields(values: TrainValues, { model, specs, options, search 
     specs?.some((spec) => spec.name === name),
   );
   const given = { ...options, ...Object.fromEntries(declared) };
-  const { table, imageSize, ratings, texts, group } = values;
+  const { table, imageSize, ratings, texts, group, randomState } = values;
   const run = Object.fromEntries(runSettings.map((key) => [key, values[key]]));
   const listFlags = (keyed: object) => Object.keys(omitUndefined(keyed)).map(kebabCase);
   const names = [
     ...listFlags(run),
     ...Object.keys(omitUndefined({ ...given, ...searched })),
-    ...listFlags({ ...table, imageSize, ...ratings, ...texts, group }),
+    ...listFlags({ ...table, imageSize, ...ratings, ...texts, group, randomState }),
   ];
   const isBuiltIn = specs !== undefined && !isProgramPath(model);
   return {

@@ -29,9 +29,8 @@ export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
 
 /** The options that the user has set, by their names in programs. The job must not have replayed settings yet. */
 export function listUserNames(job: TrainJob): readonly string[] {
-  const { typed = Object.keys(job.options), passes: maxIter, tolerance: tol, seed } = job;
-  const others = { ...flattenInput(job), maxIter, tol, ...(seed !== 1 && { randomState: seed }) };
-  const names = Object.entries(others).flatMap(([name, value]) =>
+  const { typed = Object.keys(job.options) } = job;
+  const names = Object.entries(flattenInput(job)).flatMap(([name, value]) =>
     value === undefined ? [] : name,
   );
   return [...typed.map(camelCase), ...names];

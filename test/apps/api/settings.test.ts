@@ -1,4 +1,6 @@
 // A model shows its settings with their sources, and `settings` trains another one with them.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
@@ -58,6 +60,39 @@ test('replayed settings keep more categories than a batch would get', async () =
   const replayed = await fit((i) => `k${i}`, { settings: await fit((i) => `k${i % 4}`) });
   assert.is(replayed.coef.length, 1 + 1500);
 });
+
+const toCsv = (rows: readonly object[]) =>
+  [Object.keys(rows[0]!), ...rows.map(Object.values)].map((cells) => cells.join()).join('\n');
+
+test('replayed settings keep the task, the label and the positive class', () =>
+  withFolder(async (folder) => {
+    const train = (name: string, counts: readonly number[], more = {}) => {
+      const labels = counts.flatMap((count, label) => Array<number>(count).fill(label));
+      const data = join(folder, `${name}.csv`);
+      writeFileSync(data, toCsv(labels.map((y, i) => ({ x: y + (i % 5) / 4, y }))));
+      const out = join(folder, name);
+      return P.train({
+        model: 'boosting',
+        data,
+        out,
+        threads,
+        options: { nEstimators: 3 },
+        ...more,
+      });
+    };
+    const [classes, numbers] = [5, 4].map((rarest) => [500, 300, 100, 20, rarest]);
+    const first = await train('first', classes!, { randomState: 5 });
+    assert.equal(first.settings!.options['task'], {
+      value: 'classification',
+      source: 'rule',
+      by: 'task',
+    });
+    assert.is((await train('fresh', numbers!)).settings!.options['task']!.value, 'regression');
+    const { settings } = await train('replayed', numbers!, { settings: first.out, randomState: 1 });
+    assert.equal(settings!.options['randomState'], { value: 1, source: 'user' });
+    assert.equal(settings!.options['task'], { value: 'classification', source: 'replay' });
+    assert.equal(settings!.input!['label'], { value: 'y', source: 'replay' });
+  }));
 
 test('each setting names its source, and a loaded model has the same settings', () =>
   withFolder(async (folder) => {

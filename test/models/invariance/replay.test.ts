@@ -24,9 +24,11 @@ const listValues = (settings: Settings) =>
   Object.fromEntries(listSettings(settings).map(({ name, value }) => [name, value]));
 
 async function replay({ variant, directory, result }: Fit, rows: readonly Row[]) {
-  const job = parseTrainJob(`${variant.model.name} ${writeRows(variant, rows)}`);
+  const job = parseTrainJob(
+    `${variant.model.name} ${writeRows(variant, rows)} --settings ${directory}`,
+  );
   const site = { threads: [1], makeHost };
-  const done = await trainOnSite({ ...job, settings: directory }, site, () => ({}));
+  const done = await trainOnSite(job, site, () => ({}));
   assert.equal(done.trials, []);
   assert.equal(
     listSettings(done.settings!).filter(({ source }) => source !== 'replay'),
