@@ -21,7 +21,8 @@ import {
   type Schema,
   type WordsColumn,
 } from '../../engine/dataset/schema.ts';
-import { countColumnWords, hasDigitWord } from './vocabularies.ts';
+import { hasDigitWord } from './tags.ts';
+import { countColumnWords } from './vocabularies.ts';
 
 /** True for a column of categories. The categories of a date part are complete from the start. */
 const isCategorical = (feature: FeatureColumn) =>

@@ -78,3 +78,7 @@ export function inferTags(
     }),
   };
 }
+
+/** True if a vocabulary holds integer tags. In texts, a single digit is too short to be a word. */
+export const hasDigitWord = (words: readonly string[]): boolean =>
+  words.some((word) => /^\d$/.test(word));

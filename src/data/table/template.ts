@@ -11,8 +11,7 @@ import { inferChoices, needsTexts } from './derived-features.ts';
 import { listCategories } from './infer-column.ts';
 import { matchSchema } from './match.ts';
 import { adaptFeatureToFile } from './saved-formats.ts';
-import { inferTags } from './tags.ts';
-import { hasDigitWord } from './vocabularies.ts';
+import { hasDigitWord, inferTags } from './tags.ts';
 
 /** The schema whose types a training set takes; undefined if they are inferred, or the rows are for a trained model. */
 export const findTemplate = ({ like, template }: Pick<SamplesOptions, 'like' | 'template'>) =>

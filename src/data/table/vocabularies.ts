@@ -14,14 +14,11 @@ import type { InferredTable } from './infer-types.ts';
 import type { WordMapping } from './field-mapping.ts';
 import { createTablePlans, asCsvShape } from './profile.ts';
 import type { Vocabulary } from '../../engine/dataset/schema.ts';
+import { hasDigitWord } from './tags.ts';
 
 /** Inverse document frequency, ln((1 + rows) / documents), to six digits. It is near 0 for a word in every row. */
 const computeIdf = (documents: number, rows: number) =>
   Number(Math.log((1 + rows) / documents).toPrecision(6));
-
-/** True if a vocabulary holds integer tags. In texts, a single digit is too short to be a word. */
-export const hasDigitWord = (words: readonly string[]): boolean =>
-  words.some((word) => /^\d$/.test(word));
 
 /** The word table of a known vocabulary. */
 export async function createKnownLexicon(

@@ -191,7 +191,7 @@ for (const [line, expected] of valid) {
 test('a train job records explicit options, even if they equal the defaults', () => {
   const parseTyped = (line: string) => (job(line).job as TrainJob).typed;
   const line = 'train mlr a --solver sgd --consistency essp --tol 0.1 --random-state 1 --threads 2';
-  assert.equal(parseTyped(line), ['consistency', 'tol', 'solver']);
+  assert.equal(parseTyped(line), ['consistency', 'tol', 'solver', 'random-state']);
   assert.equal(parseTyped('train mlr a'), []);
   assert.equal(parseTyped('train mf a --user u --text-column t'), ['user', 'text-column']);
 });
