@@ -133,7 +133,7 @@ export async function resolveBoosting(
   resolver: BoostResolver,
 ) {
   const { data } = request;
-  const options = checkOptions({ ...request.options, ...resolver.fixed }, data);
+  const options = checkOptions(request.options, data);
   const { hasTrial, ...limits } = await resolveRounds(request, options, resolver);
   const shape = {
     maxDepth: await resolver.applyRule('boosting-depth', 'maxDepth', () =>

@@ -79,7 +79,7 @@ export async function resolveForest(
   resolver: Resolver<TreeShape>,
 ) {
   const [{ data, options, from }, { fixed }] = [request, resolver];
-  const grower = await prepareForest(session, { ...request, options: { ...options, ...fixed } });
+  const grower = await prepareForest(session, request);
   const [{ isNumber }, { columns, draws, trees }] = [grower, grower.options];
   const isRandom = options.splitter === 'random';
   const third = Math.max(1, Math.round(columns.length / 3));

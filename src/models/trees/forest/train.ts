@@ -64,70 +64,45 @@ const targetMetadata = (data: Samples) => ({
   outputs: Math.max(data.classes.length, 1),
 });
 
-/** Returns a function that grows a forest with the given options. */
-const createTrainer =
-  <Facts extends Omit<TreesMetadata, 'classes' | 'outputs' | 'trees'>>(
-    session: Session,
-    {
-      data,
-      seed,
-      partitions = defaultPartitionCount(session.world),
-      options: { model: name },
-    }: ForestRequest,
-    {
-      facts,
-      encoded,
-      isSharded,
-    }: {
-      readonly facts: Facts;
-      readonly isSharded: boolean;
-      readonly encoded: EncodedColumns | undefined;
-    },
-  ) =>
-  async (options: GrowOptions) => {
-    const treeNs = 10 * options.tries * data.rows * Math.log2(data.rows + 1);
-    const stepNs = (treeNs * options.trees) / partitions;
-    const gathered = isSharded ? await gatherSamples(session, data, { options, seed }) : undefined;
-    const result = await run(session, forestGrow, {
-      data,
-      seed,
-      partitions,
-      options: { ...options, gathered },
-      stepNs,
-    });
-    const [trees = 0, nodes = 0, words = 0] = result.buffers.results;
-    const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
-    const encodings = encoded?.redirectSplits(tensors) ?? [];
-    const { several } = options;
-    const tensorsByTarget = several
-      ? separateTrees(session.host.arena, tensors, several)
-      : [tensors];
-    const grown = tensorsByTarget.map((trained, t): TargetForest => {
-      const target = data.targets?.[t];
-      const rows = target === undefined ? data : withTarget(data, target);
-      const metadata = { ...facts, ...targetMetadata(rows), trees };
-      const model = {
-        model: name,
-        facts: metadata,
-        tensors: [...trained, ...encodings],
-      };
-      return {
-        data: rows,
-        trained: model,
-        trainingBins: encoded?.trainingBins,
-        hasLocalBags: isSharded,
-      };
-    });
-    return {
-      run: result,
-      options,
-      grown,
-      trees,
-      nodes,
-      words,
-      bags: gathered?.bags ?? result.buffers.bags.byteOffset,
+/** What all forests of a training share besides their options. */
+type ForestTable = {
+  readonly facts: Omit<TreesMetadata, 'classes' | 'outputs' | 'trees'>;
+  readonly isSharded: boolean;
+  readonly encoded: EncodedColumns | undefined;
+};
+
+async function growForest(
+  session: Session,
+  request: ForestRequest & ForestTable,
+  options: GrowOptions,
+) {
+  const { data, seed, facts, encoded, isSharded } = request;
+  const { partitions = defaultPartitionCount(session.world) } = request;
+  const treeNs = 10 * options.tries * data.rows * Math.log2(data.rows + 1);
+  const stepNs = (treeNs * options.trees) / partitions;
+  const gathered = isSharded ? await gatherSamples(session, data, { options, seed }) : undefined;
+  const own = { ...options, gathered };
+  const result = await run(session, forestGrow, { data, seed, partitions, options: own, stepNs });
+  const [trees = 0, nodes = 0, words = 0] = result.buffers.results;
+  const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
+  const encodings = encoded?.redirectSplits(tensors) ?? [];
+  const { several } = options;
+  const tensorsByTarget = several ? separateTrees(session.host.arena, tensors, several) : [tensors];
+  const grown = tensorsByTarget.map((trained, t): TargetForest => {
+    const target = data.targets?.[t];
+    const rows = target === undefined ? data : withTarget(data, target);
+    const metadata = { ...facts, ...targetMetadata(rows), trees };
+    const model = {
+      model: request.options.model,
+      facts: metadata,
+      tensors: [...trained, ...encodings],
     };
-  };
+    const { trainingBins } = encoded ?? {};
+    return { data: rows, trained: model, trainingBins, hasLocalBags: isSharded };
+  });
+  const bags = gathered?.bags ?? result.buffers.bags.byteOffset;
+  return { run: result, options, grown, trees, nodes, words, bags };
+}
 
 /** The number of trees after the training. `--n-estimators` includes those of a warm start's model, `before`. */
 function countTrees(
@@ -256,8 +231,9 @@ export async function prepareForest(session: Session, request: ForestRequest) {
   const rows = isSharded ? Math.max(countLocalRows(data), local.draws) : data.rows;
   const limit = { ...largestForest({ data, options: unsized }), reservedBytes: sampleBytes ?? 0 };
   const room = await agreeOnBudget(session, { ...data, rows }, limit);
+  const table = { ...request, facts, encoded, isSharded };
   const grow = (own: Session, shape: TreeShape, limits?: Partial<GrowOptions>) =>
-    createTrainer(own, request, { facts, encoded, isSharded })({
+    growForest(own, table, {
       ...unsized,
       room,
       tries: countSplitFeatures(shape.maxFeatures, columns.length),
@@ -274,7 +250,7 @@ export type ForestGrower = Awaited<ReturnType<typeof prepareForest>>;
 /** `forest` and its `outOfBag` scores: present if a rule has already grown it with these settings. */
 type SharedWork = {
   readonly grower: ForestGrower;
-  readonly forest?: Awaited<ReturnType<ForestGrower['grow']>>;
+  readonly forest?: Awaited<ReturnType<typeof growForest>>;
   readonly outOfBag?: OutOfBag | undefined;
 };
 
