@@ -40,6 +40,7 @@ const pinnedCells = [
   'nmf unsupervised table --beta-loss kullback-leibler: warm start with fewer categories',
   'nmf unsupervised table --beta-loss kullback-leibler: warm start with more categories',
   'svm multiclass mixed: warm start with fewer classes',
+  'svm multiclass table: replayed default settings give the same model',
 ];
 
 /** A number in [0, 1) that depends on the name alone, so that a new cell does not change the sample of the others. */

@@ -90,6 +90,7 @@ export async function fitScoreMap(
     tolerance: undefined,
     data: scoresAsSamples(data, scores, weights),
     options: { lambda },
+    replayed: undefined,
   });
   const map = arena.allocate((width + 1) * width * 4);
   const copy = (name: string, rows: number, to: number) => {
