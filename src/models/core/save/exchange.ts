@@ -1,6 +1,7 @@
-// Exchanges a tensor's rows between hosts: for saving a model, or when every host needs the whole model.
+// Exchanges a tensor's rows between hosts: for saving a model, or for predicting with it.
 import { freeBuffer } from '../../../base/free.ts';
-import type { Range } from '../../../base/ranges.ts';
+import { lowerBound, upTo } from '../../../base/lists.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
 import { singleHostComm } from '../../../base/collective.ts';
 import { tensorBytes, tensorSize } from '../../store/tensors.ts';
 import type { Session, Tensor, TrainedModel, AnyFacts } from '../model.ts';
@@ -75,6 +76,64 @@ export async function exchangeSlices(
   received.forEach(freeBuffer);
   return merged;
 }
+
+/**
+ * A tensor with only the ascending `rows` of a sharded one. No host knows where a row is, so each first collects a range of
+ * the rows, and then answers the requests for it.
+ */
+async function copyRows(
+  group: HostGroup,
+  from: Tensor,
+  rows: Int32Array,
+  hosts: number,
+): Promise<Tensor> {
+  const { arena, rank, comm } = group;
+  const { rows: count, rowBytes } = tensorSize(from);
+  const at = arena.allocate(rows.length * rowBytes);
+  const batches = Math.ceil([...iterateWindows(from)].length / hosts);
+  let end = at;
+  for (const batch of upTo(batches)) {
+    const ranges = upTo(hosts).map((host) =>
+      splitRange(count, batches * hosts, batch * hosts + host),
+    );
+    const slice = await exchangeSlices(
+      group,
+      ranges.map((range) => ({ tensor: from, rows: range })),
+    );
+    const requests = await comm.allToAll(
+      ranges.map(
+        ({ first, last }) =>
+          new Uint8Array(rows.slice(lowerBound(rows, first), lowerBound(rows, last)).buffer),
+      ),
+    );
+    const replies = requests.map((request) => {
+      const list = new Int32Array(new Uint8Array(request).buffer);
+      const reply = new Uint8Array(list.length * rowBytes);
+      list.forEach((row, i) => {
+        const start = (row - ranges[rank]!.first) * rowBytes;
+        reply.set(slice.subarray(start, start + rowBytes), i * rowBytes);
+      });
+      return reply;
+    });
+    for (const bytes of await comm.allToAll(replies))
+      arena.u8.set(bytes, (end += bytes.length) - bytes.length);
+  }
+  const { own: _, lay: __, isScattered: ___, ...tensor } = from;
+  return { ...tensor, shape: from.shape.with(0, rows.length), at };
+}
+
+/** Gives each host a copy of the `rows` that it lists, ascending, of sharded tensors. All hosts must call it. */
+export const fetchTensorRows = (
+  { host, world }: Session,
+  tensors: readonly Tensor[],
+  rows: readonly number[],
+): Promise<readonly Tensor[]> =>
+  withHostGroup(host.arena, world, async (group) => {
+    const copies: Tensor[] = [];
+    for (const tensor of tensors)
+      copies.push(await copyRows(group, tensor, Int32Array.from(rows), world.size));
+    return copies;
+  });
 
 async function copyToAll({ arena, comm }: HostGroup, from: Tensor): Promise<Tensor> {
   const { own: _, lay: __, isScattered: ___, ...tensor } = from;

@@ -9,7 +9,7 @@ import { runLocal } from '../../core/train/run.ts';
 import { partitionSums, viewSums, addPartitionSums } from '../../core/solver/buffers.ts';
 import { defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { loadItemCounts } from './counts.ts';
-import { gatherFromShards } from './gather.ts';
+import { gatherFromShards, packUserRows } from './gather.ts';
 import { getRatings } from './layout.ts';
 import {
   getMfFacts,
@@ -145,7 +145,7 @@ export async function evaluateRanking(
   const options: MfRankOptions = {
     k: Math.min(k, facts.items),
     rowBytes: packedRowBytes(factors),
-    userRows: packRows(session, trained, 'user', { factors, only: users }),
+    userRows: await packUserRows(session, trained, { factors, only: users }),
     itemRows: packRows(session, trained, 'item', { factors }),
     itemsByPopularity: allocateIntegers(arena, await listPopularItems(session, trained, seen)),
     listEnds: allocateIntegers(

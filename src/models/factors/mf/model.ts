@@ -19,7 +19,7 @@ import { run, runLocal, type TypedRun } from '../../core/train/run.ts';
 import { auditMetrics, type Session, type TrainedModel } from '../../core/model.ts';
 import { choiceRank } from './choice-sizes.ts';
 import { packCounts, packRatedUsers } from './counts.ts';
-import { gatherFromShards } from './gather.ts';
+import { gatherFromShards, hasShardedUsers, packUserRows } from './gather.ts';
 import { loadWarmStartRows } from './initial-rows.ts';
 import { chooseBlocks, readResult, type Side } from './layout.ts';
 import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
@@ -219,7 +219,7 @@ async function train(session: Session, request: MfRequest): Promise<FitResult<Mf
  * Runs mf-predict over `data`. `storePredictions`: stores predictions, clipped to the range of the training ratings; otherwise it
  * measures the errors of unclipped predictions.
  */
-function runPredict(
+async function runPredict(
   session: Session,
   trained: TrainedModel<MfFacts>,
   data: Ratings,
@@ -228,14 +228,18 @@ function runPredict(
   const facts = getMfFacts(trained);
   const [low, high] = storePredictions ? [facts.minimum, facts.maximum] : [-Infinity, Infinity];
   const factors = ratingFactors(trained);
-  const pack = (side: Side) => {
+  const pack = async (side: Side) => {
     const isOnDisk = trained.tensors.some(({ name, files }) => name === `${side}s` && files);
-    const subset = isOnDisk
-      ? findUsedRows(session, data, { side, count: facts[`${side}s`] })
-      : { indexByRow: 0 };
-    return [packRows(session, trained, side, { factors, ...subset }), subset.indexByRow] as const;
+    if (!isOnDisk && !(side === 'user' && hasShardedUsers(session, trained)))
+      return [packRows(session, trained, side, { factors }), 0] as const;
+    const { only, indexByRow } = findUsedRows(session, data, { side, count: facts[`${side}s`] });
+    const at =
+      side === 'user'
+        ? await packUserRows(session, trained, { factors, only })
+        : packRows(session, trained, side, { factors, only });
+    return [at, indexByRow] as const;
   };
-  const [[users, userRows], [items, itemRows]] = [pack('user'), pack('item')];
+  const [[users, userRows], [items, itemRows]] = [await pack('user'), await pack('item')];
   const scorer = {
     users,
     items,
@@ -299,14 +303,12 @@ export const mf = defineModel<'ratings', typeof options, MfFacts>({
   // Training evaluates the test ratings itself.
   test: false,
   evaluate,
-  // Any host may have held-out ratings of any user and item.
+  // A ranking scores all items. Of the users, each evaluation fetches those that it needs.
   fetchShards: async (session, trained) =>
     session.world.size === 1
       ? trained
-      : (await import('../../core/save/exchange.ts')).replicateTensors(
-          session,
-          trained,
-          () => true,
+      : (await import('../../core/save/exchange.ts')).replicateTensors(session, trained, (name) =>
+          name.startsWith('item'),
         ),
   predict,
   predictsByRows: true,
