@@ -9,7 +9,7 @@
 //   --options="…"   further options of `train`
 import { parseArgs } from 'node:util';
 import { stopCompilers } from '../test/helpers/garbage.ts';
-import { growthJobs, measureGrowthJob } from '../test/helpers/growth-jobs.ts';
+import { growthJobs, holdoutJobs, measureGrowthJob } from '../test/helpers/growth-jobs.ts';
 import { computeImbalance, phases, type HostCounts } from '../test/helpers/host-traffic.ts';
 import { digits, reportFailure, smoke, table } from './bench.ts';
 
@@ -81,7 +81,8 @@ function printSources(name: string, { size, sources }: HostCounts): void {
 
 for (const name of values.jobs.split(',')) {
   await reportFailure(name, async () => {
-    if (!(name in growthJobs)) throw new Error(`the jobs are ${Object.keys(growthJobs).join()}`);
+    const names = Object.keys({ ...growthJobs, ...holdoutJobs });
+    if (!names.includes(name)) throw new Error(`the jobs are ${names.join()}`);
     const sizes = values.hosts.split(',').map(Number);
     // Otherwise the first heap and time would include loading and compiling the code.
     await measureGrowthJob(name, { ...setup, hosts: sizes[0]! });

@@ -8,7 +8,7 @@ import { msg, type Message } from '../base/message.ts';
 import { readFirstBytes } from '../base/files/bytes.ts';
 import { readImageList, type ListedImage } from '#node/data/images/table';
 import { probeFiles, requireFormat } from './load/files.ts';
-import { withSession, type LoadHost, type Session } from './load/session.ts';
+import { gatherShards, withSession, type LoadHost, type Session } from './load/session.ts';
 import { textColumn } from './convert/splits.ts';
 import {
   sourceColumnName,
@@ -169,8 +169,13 @@ const loaders = {
 const loadImages = async (...args: Parameters<typeof import('./images/load.ts').loadImages>) =>
   (await import('#node-lazy/data/images/load')).loadImages(...args);
 
-function warnOfMissingGroups(samples: LoadedSamples, { group }: SamplesOptions): LoadedSamples {
-  const count = samples.groups?.filter((id) => id < 0).length ?? 0;
+async function warnOfMissingGroups(
+  session: Session,
+  samples: LoadedSamples,
+  { group }: SamplesOptions,
+): Promise<LoadedSamples> {
+  if (samples.groups === undefined) return samples;
+  const count = sumBy(await gatherShards(session, samples.groups.filter((id) => id < 0).length));
   if (count === 0) return samples;
   const warning = `${group} is empty in ${count} of ${samples.rows} rows: each of them is a group of its own`;
   return { ...samples, warnings: [...samples.warnings, warning] };
@@ -183,7 +188,11 @@ export async function loadSamplesInSession(
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
   const { like, extend, labels, rowColumns = {} } = options;
-  let read = warnOfMissingGroups(await readSamples(session, paths, options), options);
+  let read = await warnOfMissingGroups(
+    session,
+    await readSamples(session, paths, options),
+    options,
+  );
   await checkLoadedRows(
     session,
     paths[0]!,

@@ -72,6 +72,8 @@ function placeSamples(arena: Arena, shape: Pick<Samples, 'rows' | 'storage'>, ra
       sum: 1,
     },
     targets: [{ ...target, place: place(Int32Array.from(all, (row) => 3 * row)) }],
+    groups: Int32Array.from(all, (row) => -row - 1),
+    times: Float32Array.from(all, (row) => row / 2),
   } satisfies Samples;
 }
 
@@ -90,7 +92,8 @@ function assertRows(
       arena.i32[data.targets![0]!.place / 4 + i],
     ];
     const expected = [...createCells(row), Math.fround(row + 0.1), row + 0.1, 2 * row, 3 * row];
-    const actual = [...x, y, labels[i++], weight, target];
+    expected.push(-row - 1, row / 2);
+    const actual = [...x, y, labels[i], weight, target, data.groups![i], data.times![i++]];
     if (actual.some((value, at) => value !== expected[at])) assert.equal(actual, expected);
   }
   assert.is(i, range.last - range.first);

@@ -68,6 +68,15 @@ const formats = {
       return [price, spell(below(100)), spell(below(20)), Number(price + below(50) > 70)].join();
     },
   },
+  /** Every host adds new patients and days. Some patients have rows on two hosts. */
+  visits: {
+    suffix: 'csv',
+    header: 'patient,day,age,label',
+    formatRow({ below }, row) {
+      const age = below(100);
+      return [(row >> 3) + below(32), row >> 2, age, Number(age + below(50) > 70)].join();
+    },
+  },
   /** Every host adds new users. A row is four ratings. */
   ratings: {
     suffix: 'csv',
@@ -125,6 +134,13 @@ export const growthJobs: Readonly<Record<string, string>> = {
   cnn: 'cnn classes --layers mean --max-iter 1',
 };
 
+/** Like `growthJobs`, but without a test file. */
+export const holdoutJobs: Readonly<Record<string, string>> = {
+  'holdout-groups': 'naive-bayes visits --columns age,day --group patient --cross-validate 2',
+  'holdout-times': 'naive-bayes visits --columns age,day --time day',
+  'holdout-both': 'naive-bayes visits --columns age,day --group patient --time day',
+};
+
 /** Simulating these takes time in proportion to rows × hosts, so they get an eighth of the rows. */
 const slowJobs = ['dml', 'extra-trees', 'mlr-sgd', 'mlr-sparse', 'mlr-ssp', 'dnn', 'cnn'];
 
@@ -153,6 +169,8 @@ export type GrowthSetup = MeasuredCluster & {
   readonly rows?: number | undefined;
   /** How often each row is repeated. Default: 1. */
   readonly copies?: number;
+  /** The job holds out rows instead of reading a test file. Default: for `holdoutJobs`. */
+  readonly holdsOut?: boolean;
   /** Further options of `train`. They override those of the job. */
   readonly options?: string;
 };
@@ -161,19 +179,20 @@ export type GrowthSetup = MeasuredCluster & {
 export const measureGrowthJob = (name: string, setup: GrowthSetup) =>
   withFolder(async (folder) => {
     const { hosts, workers = 1, rows = countJobRows(name), copies = 1, options = '' } = setup;
-    const [model, kind, ...words] = growthJobs[name]!.split(' ');
+    const [model, kind, ...words] = (growthJobs[name] ?? holdoutJobs[name]!).split(' ');
     const format = formats[kind as keyof typeof formats];
     const isLoader = name.startsWith('loader');
     const write = (set: string, parts: number, share: number, seed: number) =>
       writeParts(join(folder, set), format, { parts, rows: (share * hosts) / parts, seed, copies });
     // Probing many parts would take most of the time of the other jobs.
     const data = write('rows', isLoader ? partsPerHost * hosts : 1, rows, 1);
-    const test = write('held', isLoader ? hosts : 1, rows / 4, 2);
-    const files = `${data} --test ${test} --out ${join(folder, 'model')}`;
+    const { holdsOut = name in holdoutJobs } = setup;
+    const test = holdsOut ? '' : `--test ${write('held', isLoader ? hosts : 1, rows / 4, 2)} `;
+    const files = `${data} ${test}--out ${join(folder, 'model')}`;
     const kept = words.filter((_, i) => !options.split(' ').includes(words[i - (i % 2)]!));
     const job = parseTrainJob(
       `${model} ${files} ${kept.join(' ')} --partitions ${hosts * workers} ${options}`,
-      { holdsOut: name === 'holdout' },
+      { holdsOut: holdsOut || name === 'holdout' },
     );
     const { chunkBytes } = limits;
     // Small chunks give each host several parse tasks, as large files do.

@@ -58,6 +58,11 @@ check(test, `neighbours @rows.csv ${sick} --n-neighbors 5 --test 20% --cost fn=2
 checkRounded(longTest, `gaussian-mixture @rows.csv ${weighted} --n-components 2 --test 20%`);
 checkRounded(test, 'mf @ratings.csv --n-components 2 --max-iter 2 --cross-validate 2');
 checkRounded(test, 'medlda @texts.tsv --n-components 2 --max-iter 2 --test 20%');
+// The rows are shuffled across the hosts, and then held out by their groups.
+check(
+  test,
+  `fm @rows.csv ${sick} --group patient --validation-fraction 0.3 --max-iter 2 --partitions 6 --test 20%`,
+);
 check(longTest, `logistic @rows.csv ${sick} --cost fn=10,fp=1`);
 check(longTest, 'mlr @rows.csv --columns a,b --label kind --test 20%');
 check(longTest, `svm @rows.csv ${sick} --test 20%`);

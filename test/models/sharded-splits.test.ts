@@ -4,11 +4,19 @@ import * as assert from 'uvu/assert';
 import { concatArrays } from '../../src/base/concat.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { createPrng, skipDraws } from '../../src/base/prng.ts';
-import { runToCompletion } from '../../src/base/steps.ts';
+import { runToCompletion, type Steps } from '../../src/base/steps.ts';
 import { reduceOverHosts } from '../../src/models/core/evaluate/evaluate-hosts.ts';
-import { findShardedPositions } from '../../src/models/core/holdout/sharded-order.ts';
+import { runOnHosts } from '../../src/models/core/parallel/host-peers.ts';
 import { chooseThreshold } from '../../src/models/metrics/operating-point.ts';
-import { drawKeys, findPositions } from '../../src/models/splits/row-order.ts';
+import { findShard, type RowAttributes, type Split } from '../../src/models/splits/attributes.ts';
+import { findPositions } from '../../src/models/splits/row-order.ts';
+import {
+  assignFolds,
+  createCrossValidationSplits,
+  createFeasibleSplits,
+  createHoldoutSplit,
+  markHoldout,
+} from '../../src/models/splits/splitter.ts';
 import { fakeWorlds } from '../helpers/worlds.ts';
 
 test('skipDraws: continues where drawing would have', () => {
@@ -44,27 +52,87 @@ const labellings: Readonly<
     Float32Array.from(upTo(rows), (row) => row % (rows / 2 + 1)),
 };
 
+type Table = { readonly rows: number } & Partial<{
+  labels: Int32Array | Float32Array | undefined;
+  groups: Int32Array | undefined;
+  times: Float32Array | undefined;
+}>;
+
+/** Asserts that hosts get the values for their rows that one host gets, or its error. */
+async function checkRowValues(
+  { rows, labels, groups, times }: Table,
+  hosts: number,
+  compute: (attributes: RowAttributes) => Steps<Int32Array>,
+) {
+  const ranges = drawRanges(rows, hosts, rows);
+  const describe = (error: Error) => error.message;
+  const found = await Promise.all(
+    fakeWorlds(hosts).map((world) => {
+      const own = ranges[world.rank]!;
+      const range = [own.first, own.last] as const;
+      const lists = {
+        labels: labels?.slice(...range),
+        groups: groups?.slice(...range),
+        times: times?.slice(...range),
+      };
+      return runOnHosts(world, (peers) => compute({ rows, ...lists, shard: { peers, own } }));
+    }),
+  ).then((parts) => concatArrays(parts, Int32Array), describe);
+  const expected = await Promise.resolve({ rows, labels, groups, times })
+    .then((all) => runToCompletion(compute(all)))
+    .catch(describe);
+  assert.equal(found, expected, `${rows} rows on ${hosts} hosts`);
+}
+
+const sizes = [
+  [2, 3],
+  [12, 4],
+  [40, 2],
+  [600, 7],
+] as const;
+
+/** For each of this host's rows: two bits for each split, which say whether it trains on the row or holds it out. */
+const markSplits = (create: (attributes: RowAttributes) => Steps<readonly Split[] | Split>) =>
+  function* (attributes: RowAttributes) {
+    const { first, last } = findShard(attributes).own;
+    const marks = new Int32Array(last - first);
+    for (const [i, { train, holdout }] of [yield* create(attributes)].flat().entries()) {
+      for (const row of train) marks[row]! += 4 ** i;
+      for (const row of holdout) marks[row]! += 2 * 4 ** i;
+    }
+    return marks;
+  };
+
+const splitters: readonly ((attributes: RowAttributes) => Steps<Int32Array>)[] = [
+  (rows) => assignFolds(rows, { folds: 3, seed: 1 }),
+  (rows) => markHoldout(rows, { share: 0.3, seed: 2 }),
+  // No group is small enough.
+  (rows) => markHoldout(rows, { share: 1e-4, seed: 3 }),
+  markSplits((rows) => createHoldoutSplit(rows, { share: 0.2, seed: 4, gap: 9 })),
+  markSplits((rows) => createCrossValidationSplits(rows, { folds: 3, seed: 5 })),
+  markSplits((rows) => createFeasibleSplits(rows, { folds: 5, seed: 6 })),
+];
+
 for (const [name, drawLabels] of Object.entries(labellings)) {
   test(`sharded rows have the positions of one host (${name})`, async () => {
-    for (const [rows, hosts] of [
-      [2, 3],
-      [40, 2],
-      [600, 7],
-    ] as const) {
-      const [seed, labels] = [rows, drawLabels(rows, createPrng(rows).below)];
-      const ranges = drawRanges(rows, hosts, seed);
-      const parts = await Promise.all(
-        fakeWorlds(hosts).map((world) => {
-          const own = ranges[world.rank]!;
-          return findShardedPositions(
-            world,
-            { own, rows, labels: labels?.slice(own.first, own.last) },
-            seed,
-          );
-        }),
+    for (const [rows, hosts] of sizes) {
+      const labels = drawLabels(rows, createPrng(rows).below);
+      await checkRowValues({ rows, labels }, hosts, (table) => findPositions(table, rows));
+    }
+  });
+
+  test(`sharded groups and times are split as on one host, or refused alike (${name})`, async () => {
+    for (const [rows, hosts] of sizes) {
+      const { below } = createPrng(rows, name.length);
+      const labels = drawLabels(rows, below);
+      const groups = Int32Array.from(upTo(rows), (row) => below(1 + below(rows >> 1)) || -1 - row);
+      const times = Float32Array.from(
+        upTo(rows),
+        () => [NaN, 0, -0][below(20)] ?? below(rows >> 2),
       );
-      const keys = drawKeys(seed, { first: 0, last: rows });
-      assert.equal(concatArrays(parts, Int32Array), findPositions({ keys, labels }, rows));
+      for (const dependence of [{ groups }, { times }, { groups, times }])
+        for (const split of splitters)
+          await checkRowValues({ rows, labels, ...dependence }, hosts, split);
     }
   });
 }

@@ -5,24 +5,29 @@ import { countTrialFolds, findBestStep } from '../../src/models/core/holdout/tri
 import { chooseUpdateShare } from '../../src/models/core/warm-start/evidence.ts';
 
 const countFolds = (data, session = {}) =>
-  countTrialFolds(session as never, { kind: 'samples', storage: 'f32', columns: 10, ...data });
+  countTrialFolds({ world: { size: 1 }, ...session } as never, {
+    kind: 'samples',
+    storage: 'f32',
+    columns: 10,
+    ...data,
+  });
 
-test('folds are added until 200 rows are validated', () => {
+test('folds are added until 200 rows are validated', async () => {
   const counts = [4, 5, 249, 250, 499, 500, 999, 1000].map((rows) => countFolds({ rows }));
-  assert.equal(counts, [1, 5, 5, 4, 3, 2, 2, 1]);
+  assert.equal(await Promise.all(counts), [1, 5, 5, 4, 3, 2, 2, 1]);
 });
 
-test('a very wide table has fewer folds', () => {
+test('a very wide table has fewer folds', async () => {
   const counts = [4000, 5000, 10_000, 20_000].map((columns) => countFolds({ rows: 100, columns }));
-  assert.equal(counts, [5, 4, 2, 1]);
+  assert.equal(await Promise.all(counts), [5, 4, 2, 1]);
 });
 
-test('times, few groups and checkpoints of 1.0.0 have one holdout', () => {
+test('times, few groups and checkpoints of 1.0.0 have one holdout', async () => {
   const column = (count) => Int32Array.from({ length: 100 }, (_, i) => i % count);
-  assert.is(countFolds({ rows: 100, groups: column(5) }), 5);
-  assert.is(countFolds({ rows: 100, groups: column(4) }), 1);
-  assert.is(countFolds({ rows: 100, times: Float64Array.from(column(50)) }), 1);
-  assert.is(countFolds({ rows: 100 }, { checkpointer: { hasLegacyDefaults: true } }), 1);
+  assert.is(await countFolds({ rows: 100, groups: column(5) }), 5);
+  assert.is(await countFolds({ rows: 100, groups: column(4) }), 1);
+  assert.is(await countFolds({ rows: 100, times: Float64Array.from(column(50)) }), 1);
+  assert.is(await countFolds({ rows: 100 }, { checkpointer: { hasLegacyDefaults: true } }), 1);
 });
 
 test('the best step has the lowest loss over the rows of all folds', () => {

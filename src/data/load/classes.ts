@@ -1,6 +1,5 @@
 // Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
 // order, so each block's numbers are remapped.
-import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { findCategory, indexCategories, joinTags, parseBoolean } from '../cells/categories.ts';
 import { isMissingLabel } from '../missing.ts';
@@ -223,49 +222,8 @@ function indexClasses(labels: readonly string[], ignoreCase: boolean) {
   };
 }
 
-/** The names or the groups of the rows of all hosts, one per line. */
-export async function gatherRowTexts(
-  session: Session,
-  { pieces }: Pick<ParsedFiles, 'pieces'>,
-  field: 'names' | 'groups',
-) {
-  const own = pieces.flatMap(({ rows, [field]: lines }) => (rows === 0 ? [] : { rows, lines }));
+/** The names of the rows of all hosts, one per line. */
+export async function gatherRowNames(session: Session, { pieces }: Pick<ParsedFiles, 'pieces'>) {
+  const own = pieces.flatMap(({ rows, names: lines }) => (rows === 0 ? [] : { rows, lines }));
   return (await gatherShards(session, own)).flat();
-}
-
-/**
- * Returns each row's group, numbered in order of appearance.
- * @throws ERR_DATA with the text `missingMessage` if a row of a ranking has no group
- */
-export async function assignGroupIds(
-  session: Session,
-  parsed: ParsedFiles,
-  {
-    groupRole,
-    missingMessage,
-  }: Pick<SamplesOptions, 'groupRole'> & { readonly missingMessage: string },
-): Promise<Int32Array> {
-  const numbers = new Map<string, number>();
-  const groups = new Int32Array(parsed.rows);
-  const maybeYield = createYielder();
-  let row = 0;
-  for (const { lines: names, rows: count } of await gatherRowTexts(session, parsed, 'groups')) {
-    for (const name of names.split('\n')) {
-      if (groupRole === 'number' || (groupRole === 'split' && name === '')) {
-        groups[row] = name === '' ? -1 - row : Number(name);
-        row += 1;
-        continue;
-      }
-      const number = numbers.get(name) ?? numbers.size;
-      if (name === '')
-        throw new SystemError(
-          'ERR_DATA',
-          `${missingMessage} in row ${row + 1}: every row needs a group`,
-        );
-      if (number === numbers.size) numbers.set(name, number);
-      groups[row++] = number;
-    }
-    await maybeYield(count);
-  }
-  return groups;
 }

@@ -55,7 +55,7 @@ export type SamplesOptions = LoadOptions &
     readonly imageSize?: { readonly width: number; readonly height: number } | undefined;
     /** CSV: whether a column that names the rows is kept as their ids. */
     readonly ids?: boolean | undefined;
-    /** The column that names each row's group (`qid` in libsvm). Every host gets the groups of all rows. */
+    /** The column that names each row's group (`qid` in libsvm). */
     readonly group?: string | undefined;
     /**
      * By default groups are the queries of a ranking, and every row needs one. 'split': they only keep rows together,

@@ -1,8 +1,9 @@
-// The parts of a load that only several hosts need: the owners of files, and the blocks at the ends of a share.
+// The parts of a load that only several hosts need: the owners of files and of names, and the blocks at the ends of a share.
 import { deserialize, serialize } from 'node:v8';
 import { hostPartitions, numberWorkers } from '../../base/assignment.ts';
 import { SystemError } from '../../base/errors.ts';
 import { groupBy, sumBy } from '../../base/lists.ts';
+import { mix } from '../../base/mix.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { ParsedBlock, ParseTask } from '../tasks.ts';
 import type { LocatedBlock, ParsedFiles } from './files.ts';
@@ -35,6 +36,51 @@ export function exchangeValues<T>({ comm }: Session, values: readonly T[]): Prom
   // Copy first: deserialized arrays would otherwise be views into a buffer that the hosts share.
   const decode = (bytes: Uint8Array) => deserialize(new Uint8Array(bytes)) as T;
   return comm.allToAll(values.map((value) => serialize(value))).then((all) => all.map(decode));
+}
+
+function hashText(text: string): number {
+  let hash = 0;
+  for (let i = 0; i < text.length; i++) hash = mix(hash, text.charCodeAt(i));
+  return hash;
+}
+
+/**
+ * Numbers the distinct `names` of all hosts in order of their first appearance. A hash chooses the owner of a name, which
+ * tells the lowest rank that has it to number it, and passes the number on to the others. All hosts must call this.
+ */
+export async function numberSharedNames(
+  session: Session,
+  names: readonly string[],
+): Promise<Int32Array> {
+  const { world, comm } = session;
+  const byOwner = world.threads.map((): number[] => []);
+  names.forEach((name, i) => byOwner[hashText(name) % world.size]!.push(i));
+  const pick = <T>(values: ArrayLike<T>) => byOwner.map((list) => list.map((i) => values[i]!));
+  const numbers = new Int32Array(names.length);
+  const store = (replies: readonly (readonly number[])[]) =>
+    byOwner.forEach((list, owner) => list.forEach((i, at) => (numbers[i] = replies[owner]![at]!)));
+  const received = await exchangeValues(session, pick(names));
+  const owned = new Map<string, number>();
+  const claim = (name: string) => Number(owned.size < owned.set(name, 0).size);
+  store(
+    await exchangeValues(
+      session,
+      received.map((list) => list.map(claim)),
+    ),
+  );
+  const counts = await comm.allGather(numbers.reduce((sum, isFirst) => sum + isFirst, 0));
+  let next = sumBy(counts.slice(0, world.rank));
+  const proposals = await exchangeValues(
+    session,
+    pick(numbers.map((isFirst) => (isFirst ? next++ : -1))),
+  );
+  const settle = (name: string, number: number) =>
+    (number < 0 ? owned : owned.set(name, number)).get(name)!;
+  const settled = received.map((list, host) =>
+    list.map((name, i) => settle(name, proposals[host]![i]!)),
+  );
+  store(await exchangeValues(session, settled));
+  return numbers;
 }
 
 /** How to parse a block again. `first`: the number of its first row. */

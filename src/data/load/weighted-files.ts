@@ -10,7 +10,7 @@ import { keepRows } from './drop-rows.ts';
 import { checkWeights, describeWeights, takeRowColumns, takeTestWeights } from './row-columns.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { gatherShards, type Session } from './session.ts';
-import { selectLocalRows } from './shares.ts';
+import { localRowRange, selectLocalRows } from './shares.ts';
 import { hasColumn } from '../table/find-columns.ts';
 
 type SampleLoader = (
@@ -65,10 +65,12 @@ async function loadPositive(session: Session, { load, probes, options }: Weighte
     rows,
     fixedClasses: options.like !== undefined,
   });
-  return {
-    data: { ...data, ...remaining, ...selectLocalRows(session, remaining.blocks, remaining) },
-    warnings,
+  const { first, last } = localRowRange(session, remaining.rows);
+  const local = {
+    ...selectLocalRows(session, remaining.blocks, remaining),
+    ...(remaining.groups && { groups: remaining.groups.slice(first, last) }),
   };
+  return { data: { ...data, ...remaining, ...local }, warnings };
 }
 
 async function loadWeighted(session: Session, files: WeightedLoad) {

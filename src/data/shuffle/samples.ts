@@ -1,7 +1,7 @@
 // Shuffles samples across all hosts, so that every range of rows is a random sample of the data, whatever the order of
 // the file. Each host keeps its number of rows.
 //
-//   labels, weights, offsets   copied
+//   labels, weights, groups    copied, like all other row values
 //   dense rows                 swapped in place, in memory or in the spill file, and swapped back afterwards
 //   sparse rows in memory      likewise, although their lengths differ (entries.ts)
 //   spilled sparse rows        copied to the end of the spill file
@@ -16,7 +16,6 @@ import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
 import { planEntries } from './entries.ts';
 import { moveRows, viewByBlock, type RowArray, type Transfer } from './exchange.ts';
 import { createRowPermutation } from './permutation.ts';
-import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
 import { hasSharedOnes } from '../../engine/dataset/shared-ones.ts';
 
 type Shuffle = {
@@ -54,7 +53,7 @@ const viewBlocks = (data: Samples, locate: (block: SampleBlock, row: number) => 
     if (bytes > 0) spans.push({ place, bytes });
   });
 
-/** Copies the labels, weights and offsets in shuffled order. `others` travel with them. */
+/** Copies the labels and the other row values in shuffled order. `others` travel with them. */
 async function shuffleRowValues(shuffle: Shuffle, others: readonly Transfer[]): Promise<Samples> {
   const { arena, data } = shuffle;
   const transfers = [...others];
@@ -80,22 +79,32 @@ async function shuffleRowValues(shuffle: Shuffle, others: readonly Transfer[]): 
   const labels = viewBlocks(data, ({ target }, row) => target + row * 4);
   // These name rows, which happens outside of a training.
   const { ids: _, rowNumbers: __, ...rest } = data;
-  const { findSource } = createRowPermutation(data.rows, shuffle.seed);
-  const sources = Int32Array.from(data.groups ?? data.times ?? [], (_value, row) =>
-    findSource(row),
-  );
   const { weights, offsets, targets } = data;
   const shuffled: Samples = {
     ...rest,
-    ...takeGroupsAndTimes(data, sources),
     shuffleSeed: shuffle.seed,
     blocks: withLabelsAt(data.blocks, addCopy(labels, 4), copyExact(data)),
     ...(weights && { weights: { ...weights, at: copyFlat(weights.at, 8) } }),
     ...(offsets !== undefined && { offsets: copyFlat(offsets, 8) }),
     ...(targets && { targets: targets.map(copyTarget) }),
   };
+  // Groups and times are outside the shared memory, through which all transfers go.
+  const mark = arena.mark();
+  const stage = (values: Int32Array | Float32Array | undefined) => {
+    if (values === undefined) return undefined;
+    const at = arena.allocate(values.byteLength + 16);
+    (values instanceof Int32Array ? arena.i32 : arena.f32).set(values, at / 4);
+    transfers.push({ source: viewFlat(data, at, 4), destination: viewFlat(data, at, 4) });
+    return [at / 4, at / 4 + values.length] as const;
+  };
+  const [groups, times] = [stage(data.groups), stage(data.times)];
   await transferRows(shuffle, transfers);
-  return shuffled;
+  const staged = {
+    ...(groups && { groups: arena.i32.slice(...groups) }),
+    ...(times && { times: arena.f32.slice(...times) }),
+  };
+  arena.release(mark);
+  return { ...shuffled, ...staged };
 }
 
 /** Shuffled rows. `restore` puts the original ones back. */

@@ -7,15 +7,11 @@
 //
 // A table of plain numbers takes a single pass with a faster kernel; plain.ts infers its columns from the first lines.
 import { SystemError } from '../../base/errors.ts';
-import { parseFiles, type ParsedFiles } from '../load/files.ts';
+import { parseFiles } from '../load/files.ts';
 import type { FilePlan } from '../load/parse-tasks.ts';
 import type { Session } from '../load/session.ts';
-import {
-  assignGroupIds,
-  assignClasses,
-  gatherRowTexts,
-  pickUnknownClasses,
-} from '../load/classes.ts';
+import { assignClasses, gatherRowNames, pickUnknownClasses } from '../load/classes.ts';
+import { assignGroupIds } from '../load/group-ids.ts';
 import { selectLocalRows, completeShare, type ParsedShare } from '../load/shares.ts';
 import { planSampleStorage } from '../load/size-preview.ts';
 import {
@@ -222,11 +218,11 @@ async function labelRows(
 /** Collects the id and the group of each row, if the table has such columns. */
 async function collectRowNames(
   session: Session,
-  { parsed, probe }: { readonly parsed: ParsedFiles; readonly probe: Probe },
+  { parsed, probe }: { readonly parsed: ParsedShare; readonly probe: Probe },
   { id = -1 }: FieldMapping,
   { group, groupRole }: SamplesOptions,
 ) {
-  const parts = id >= 0 ? await gatherRowTexts(session, parsed, 'names') : [];
+  const parts = id >= 0 ? await gatherRowNames(session, parsed) : [];
   const missingMessage = `${probe.path}: ${group} is empty`;
   return {
     ...(id >= 0 && { ids: { column: asCsvShape(probe).names[id] ?? 'id', parts } }),

@@ -198,9 +198,9 @@ export type Samples = LabelScaling & {
     /** True if every output format of predictions includes the names. */
     readonly always?: true;
   };
-  /** Group of each row of all hosts: the query of a ranking, or rows that splits keep together. */
+  /** Group of each of this host's rows: the query of a ranking, or rows that splits keep together. */
   readonly groups?: Int32Array;
-  /** Time of each row of all hosts, in any unit, for splits into past and future. */
+  /** Time of each of this host's rows, in any unit, for splits into past and future. */
   readonly times?: Float32Array;
   /**
    * Weights of this host's rows, f64 at `at`; absent if all rows weigh the same. They are loaded as numbers of rows

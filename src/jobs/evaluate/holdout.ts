@@ -38,6 +38,7 @@ import { evaluateFolds, type FoldPredictions } from './fold-predictions.ts';
 import type { HoldoutSpec, HoldoutResult } from './holdout-types.ts';
 import { readTrueLabels } from '../../models/core/prepare/read-labels.ts';
 import {
+  countUnits,
   createCrossValidationSplits,
   createHoldoutSplit,
   createFeasibleSplits,
@@ -58,27 +59,30 @@ type HoldoutTrial = {
 /** Default fraction of rows to hold out. It is enough unless the data set is small. */
 const defaultShare = 0.2;
 
-function chooseSplitSize(
-  { rows, groups, times }: RowAttributes,
+function* chooseSplitSize(
+  attributes: RowAttributes,
   { share, folds }: HoldoutSpec,
-): { folds: number } | { share: number } {
+): Steps<{ folds: number } | { share: number }> {
   if (folds !== undefined) return { folds };
-  const foldCount = Math.min(5, groups ? new Set(groups).size : 5);
+  const { rows, groups, times } = attributes;
   // A fifth of a small data set is too little, so cross-validation tests every row.
-  const isSmall = rows < limits.crossValidationRows && times === undefined && foldCount > 1;
-  return share === undefined && isSmall ? { folds: foldCount } : { share: share ?? defaultShare };
+  if (share === undefined && rows < limits.crossValidationRows && times === undefined) {
+    const foldCount = Math.min(5, groups ? yield* countUnits(attributes) : 5);
+    if (foldCount > 1) return { folds: foldCount };
+  }
+  return { share: share ?? defaultShare };
 }
 
-function createSplits(
+function* createSplits(
   attributes: RowAttributes,
   spec: HoldoutSpec,
   seed: number,
-): readonly Split[] {
-  const options = { ...chooseSplitSize(attributes, spec), gap: spec.gap, seed };
-  if (spec.isTuning) return createFeasibleSplits(attributes, options);
+): Steps<readonly Split[]> {
+  const options = { ...(yield* chooseSplitSize(attributes, spec)), gap: spec.gap, seed };
+  if (spec.isTuning) return yield* createFeasibleSplits(attributes, options);
   return 'folds' in options
-    ? createCrossValidationSplits(attributes, options)
-    : [createHoldoutSplit(attributes, options)];
+    ? yield* createCrossValidationSplits(attributes, options)
+    : [yield* createHoldoutSplit(attributes, options)];
 }
 
 /** Baseline RMSE for ratings: always predicts the mean training rating. */
@@ -118,10 +122,7 @@ export async function measureHoldout<Data extends Dataset>(
   const { split: divide, take } = await openDivision(session, trial, (data) =>
     createDivision(arena, data),
   );
-  const splits = await divide(
-    (rows) => createSplits(rows, { share: defaultShare, ...how }, seed),
-    seed,
-  );
+  const splits = await divide((rows) => createSplits(rows, { share: defaultShare, ...how }, seed));
   const scoring = { ...withGivenPartitions(session, request), checkpointer: undefined };
   const scores: Metrics[] = [];
   let report: Report | undefined;
@@ -222,10 +223,7 @@ export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, '
   const { isCoarse, split: divide, take } = await divideRows(session, trial);
   // Spilled data gets a single split by default. It is split by pieces, so it looks small, but it has many rows.
   const spec = isCoarse ? { share: defaultShare, ...how } : how;
-  const splits = await divide(
-    (rows) => createSplits({ ...rows, ...trial.attributes }, spec, seed),
-    seed,
-  );
+  const splits = await divide((rows) => createSplits({ ...rows, ...trial.attributes }, spec, seed));
   const sharded =
     session.world.size > 1 && (await import('#node-lazy/jobs/evaluate/sharded-folds'));
   const folds: (readonly FoldPredictions[])[] = [];

@@ -5,7 +5,6 @@ import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import type { Session } from '../../models/core/model.ts';
-import { concatHosts } from '../../models/core/parallel/host-scan.ts';
 import { localSamples } from '../../models/core/parallel/rows.ts';
 
 /** The index of a feature with dates or numbers, or the error that says why `name` is none. */
@@ -22,12 +21,12 @@ function findTimeColumn(data: Dataset, name: string): number | SystemError {
   return new SystemError('ERR_CONFIG', msg`${rule}, got "${name}"\n${hint}`);
 }
 
-/** Adds the times of the rows of all hosts, which must all call this. @throws ERR_CONFIG if they are required; else warns */
-export async function addTimes<Data extends Dataset>(
-  { host, world, warn }: Pick<Session, 'host' | 'world' | 'warn'>,
+/** Adds the times of this host's rows. @throws ERR_CONFIG if they are required; else warns */
+export function addTimes<Data extends Dataset>(
+  { host, warn }: Pick<Session, 'host' | 'warn'>,
   data: Data,
   { name, isRequired }: { readonly name: string | undefined; readonly isRequired: boolean },
-): Promise<Data> {
+): Data {
   if (name === undefined) return data;
   const column = findTimeColumn(data, name);
   if (typeof column !== 'number') {
@@ -39,6 +38,5 @@ export async function addTimes<Data extends Dataset>(
   const times = new Float32Array(local.rows);
   for (const [first, part] of iterateParts(host, local))
     times.set(readColumn(host.arena, part, column), first);
-  // A model that needs all rows has them on every host.
-  return { ...data, times: (await concatHosts(world, times)).slice(0, (data as Samples).rows) };
+  return { ...data, times };
 }

@@ -86,7 +86,7 @@ function addJobTimes(host: JobHost, data: Dataset, { job, hooks, world }: ReadRe
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
   // Releases ran on several hosts despite a wrong --time, but never with held-out rows.
   const isRequired = world.size === 1 || job.heldBack?.asked === true;
-  return addTimes({ host, world, warn }, data, { name: job.apart?.time, isRequired });
+  return addTimes({ host, warn }, data, { name: job.apart?.time, isRequired });
 }
 
 /** The data of a training, and its test data with the same classes and columns. */
@@ -151,5 +151,5 @@ export async function readTrainingData(
     { arena, world },
     job.wish?.label ?? readSavedPositiveClass(from),
   );
-  return { ...datasets, data: await addJobTimes(host, labelled, request) };
+  return { ...datasets, data: addJobTimes(host, labelled, request) };
 }

@@ -2,6 +2,7 @@
 //
 //   every host   reads all the data once, and runs the trials that rank 0 hands it
 //   rank 0       trains the best candidate on all rows, as a single host would
+import { runToCompletion } from '../../base/steps.ts';
 import { downgradeName } from '../../base/compat/options.ts';
 import { upgradeRunName } from '../../base/compat/options.ts';
 import { collective } from '../../base/collective.ts';
@@ -98,9 +99,12 @@ function createFolds({ host, data, job }: LoadedTraining, folds: number): readon
   const { facts } = divideData(host.arena, data);
   const { seed, heldBack } = job;
   const { share, gap } = heldBack ?? {};
-  if (share === undefined) return createCrossValidationSplits(facts, { folds, gap, seed });
-  const { train: rows } = createHoldoutSplit(facts, { share, gap, seed });
-  const splits = createCrossValidationSplits(selectAttributes(facts, rows), { folds, gap, seed });
+  if (share === undefined)
+    return runToCompletion(createCrossValidationSplits(facts, { folds, gap, seed }));
+  const { train: rows } = runToCompletion(createHoldoutSplit(facts, { share, gap, seed }));
+  const splits = runToCompletion(
+    createCrossValidationSplits(selectAttributes(facts, rows), { folds, gap, seed }),
+  );
   return splits.map(({ train, holdout }) => {
     return { train: train.map((i) => rows[i]!), holdout: holdout.map((i) => rows[i]!) };
   });

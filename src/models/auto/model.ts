@@ -10,6 +10,7 @@
 // rows of the final training. If the budget suffices for everything, the same seed gives the same model.
 //
 // On several hosts every trial runs on all of them, and they follow the clock of the slowest.
+import { runToCompletion } from '../../base/steps.ts';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -148,7 +149,9 @@ async function runTrials(search: Search, entries: readonly Entry[]) {
   const { data, seed } = request;
   const { rows } = data;
   const { sample, facts } = await drawSample(session, request, sampleRows);
-  const { train, holdout: test } = createFeasibleSplits(facts, { share: 0.2, seed })[0]!;
+  const { train, holdout: test } = runToCompletion(
+    createFeasibleSplits(facts, { share: 0.2, seed }),
+  )[0]!;
   const [largeSample, testSample] = [train, test].map((indices) =>
     indices.map((i) => sample[i]!),
   ) as [Int32Array, Int32Array];
@@ -276,7 +279,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     request,
     by: resolveMetricKey('scoring', by, { task }),
     metricLabel: by.replaceAll('-', ' '),
-    firstFolds: Math.min(folds, countTrialFolds(session, data)),
+    firstFolds: Math.min(folds, await countTrialFolds(session, data)),
     clock,
     log: (text) => session.say?.(text, { transient: true }),
   };
@@ -290,7 +293,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     await compare(
       search,
       entries,
-      await split((rows) => createFeasibleSplits(rows, { folds, seed }), seed),
+      await split((rows) => createFeasibleSplits(rows, { folds, seed })),
     );
   }
   const best = pickBest(entries, search);

@@ -11,7 +11,7 @@ import type { Session, TrainRequest } from '../core/model.ts';
 import { concatHosts } from '../core/parallel/host-scan.ts';
 import { localSamples } from '../core/parallel/rows.ts';
 import { readLabels } from '../core/prepare/read-labels.ts';
-import { selectAttributes, type RowAttributes, type Split } from '../splits/attributes.ts';
+import { findShard, type RowAttributes, type Split } from '../splits/attributes.ts';
 import { assignFolds, splitAt } from '../splits/splitter.ts';
 
 export const divideRows = (session: Session, training: DividedTraining<Samples>) =>
@@ -61,17 +61,25 @@ export async function drawSample(
     facts: { rows },
     take: () => data,
   }));
-  const [{ holdout: own }] = (await split((units) => {
-    const count = units.positions?.length ?? rows;
-    return [splitAt(folds > 1 ? assignFolds(units, { folds, seed }) : new Int32Array(count), 0)];
-  }, seed)) as [Split];
+  const [{ holdout: own }] = (await split(function* (units) {
+    const { first, last } = findShard(units).own;
+    const parts =
+      folds > 1 ? yield* assignFolds(units, { folds, seed }) : new Int32Array(last - first);
+    return [splitAt(parts, 0)];
+  })) as [Split];
   const sample = await gatherRowNumbers(session, data, own);
-  const all = readLabels(host.arena, data);
-  const labels = await concatHosts(
-    world,
-    Float64Array.from(own, (row) => all[row]!),
-  );
-  return { sample, facts: { ...selectAttributes({ rows, groups, times }, sample), labels } };
+  const gather = (values: ArrayLike<number>) =>
+    concatHosts(
+      world,
+      Float64Array.from(own, (row) => values[row]!),
+    );
+  const facts = {
+    rows: sample.length,
+    labels: await gather(readLabels(host.arena, data)),
+    groups: groups && new Int32Array(await gather(groups)),
+    times: times && (await gather(times)),
+  };
+  return { sample, facts };
 }
 
 /** This host's part of a sample of `count` rows. */

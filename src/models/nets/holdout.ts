@@ -16,11 +16,12 @@ export function splitHoldout(
 ): number {
   const { rows, shuffleSeed } = ctx.data as Samples;
   const { first, last } = workerGroup.rows;
-  const rule = encodeHoldout(ctx.options, ctx.seed);
   // A mask is in the order of the shuffled rows.
   if (shuffleSeed === undefined || ctx.options.heldMask !== undefined) {
-    return ctx.kernels.net_hold_out(last - first, first, rule.seed | 0, rule.held, from, to);
+    const { seed, held } = encodeHoldout(ctx.options, ctx.seed, first);
+    return ctx.kernels.net_hold_out(last - first, 0, seed | 0, held, from, to);
   }
+  const rule = encodeHoldout(ctx.options, ctx.seed, 0);
   const { findSource } = createRowPermutation(rows, shuffleSeed);
   const { i32 } = ctx.arena;
   let [front, back] = [0, last - first];

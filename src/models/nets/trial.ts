@@ -59,7 +59,7 @@ export function matchSchedule(options: NetOptions, data: Samples, passes: number
 /** The best number of passes, and each fold's options, loss and number of validation rows. */
 export async function findBestPassCount(session: Session, trainer: Trainer, options: NetOptions) {
   const isCostly = trainer.shape.image !== undefined || options.stopBy !== undefined;
-  const folds = isCostly ? 1 : countTrialFolds(session, trainer.split.data);
+  const folds = isCostly ? 1 : await countTrialFolds(session, trainer.split.data);
   const foldOptions = upTo(folds).map((fold): NetOptions => {
     return { ...options, held: trialShare, isRehearsal: true, ...(folds > 1 && { fold }) };
   });

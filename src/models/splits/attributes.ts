@@ -1,4 +1,9 @@
 // What the splitter knows about rows, and what it returns.
+import type { Range } from '../../base/ranges.ts';
+import { singleHostPeers, type Peers } from './peers.ts';
+
+/** The hosts that share the rows, and the rows of this one. */
+export type RowShard = { readonly peers: Peers; readonly own: Range };
 
 /** Attributes of the rows besides their features. */
 export type RowAttributes = {
@@ -8,12 +13,12 @@ export type RowAttributes = {
   /** Group id of each row. The ids need not be consecutive. */
   readonly groups?: Int32Array | undefined;
   readonly times?: ArrayLike<number> | undefined;
-  /**
-   * For independent rows of which this host has only some: their positions in the order of row-order.ts, in place of
-   * labels and seed. Splits then list only these rows.
-   */
-  readonly positions?: Int32Array | undefined;
+  /** Set if this host has only some of the `rows`. Labels, which are then numbers, groups, times and splits list only these. */
+  readonly shard?: RowShard | undefined;
 };
+
+export const findShard = ({ rows, shard }: RowAttributes): RowShard =>
+  shard ?? { peers: singleHostPeers, own: { first: 0, last: rows } };
 
 /** Row indices, ascending. */
 export type Split = { readonly train: Int32Array; readonly holdout: Int32Array };

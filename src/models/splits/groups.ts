@@ -1,96 +1,182 @@
 // Assigns whole groups of rows to folds, or to a holdout. Both keep the class proportions as far as the groups allow, and
-// neither depends on the order of the rows.
-import { groupBy, sumBy } from '../../base/lists.ts';
+// neither depends on the order of the rows, or on their hosts:
+//
+//   totals of each group ─▶ merged on its owner ─▶ sorted over the hosts ─▶ greedy choice, host by host ─▶ back to the rows
+import { groupBy, incrementCount, sumBy } from '../../base/lists.ts';
 import { mix } from '../../base/mix.ts';
-import { listStrata, type RowAttributes } from './attributes.ts';
+import type { Steps } from '../../base/steps.ts';
+import { areClasses, findShard, listStrata, type RowAttributes } from './attributes.ts';
+import { countDistinct, lookUp, mergeOnOwners, numberItems, sortOverHosts } from './peers.ts';
+import type { Peers } from './peers.ts';
 
-export type Group = {
+type Group = {
   readonly id: number;
-  /** Uniform in [0, 1), from the seed and the id. */
-  readonly draw: number;
   rows: number;
   /** The earliest time of its rows. */
   start: number;
-  /** For each class in the group: its index, its rows in the group, and its rows in all groups. */
-  readonly classes: { readonly index: number; rows: number; readonly total: number }[];
+  /** For each class in the group, ascending: its index, and its rows in the group. */
+  classes: [index: number, rows: number][];
 };
 
-/** The groups in random order. */
-export function listGroups({ groups, labels, times }: RowAttributes, seed: number): Group[] {
+export type GroupTotals = {
+  readonly peers: Peers;
+  /** The groups that this host owns, and the number of all. */
+  readonly owned: readonly Group[];
+  readonly count: number;
+  /** By class: its rows in all groups. */
+  readonly classRows: readonly number[];
+  /** The group of each of this host's rows. */
+  readonly ids: Int32Array;
+};
+
+/** This host's rows of each class that it has, and the rows of all hosts by class. */
+function* listClasses(attributes: RowAttributes) {
+  const { peers } = findShard(attributes);
+  const order = attributes.groups!.map((_, row) => row);
+  if (peers.hosts === 1) {
+    const strata = listStrata(attributes.labels, order);
+    return { strata: [...strata.entries()], classRows: strata.map(({ length }) => length) };
+  }
+  const given = attributes.labels as (ArrayLike<number> & Iterable<number>) | undefined;
+  const isStratified =
+    given &&
+    areClasses(yield* countDistinct(peers, given), sumBy(yield* peers.gather(given.length)));
+  const own = groupBy(order, (row) => (isStratified ? given[row]! : 0));
+  const counts = new Map(Array.from(own, ([label, { length }]) => [label, length]));
+  const owned = yield* mergeOnOwners(peers, counts, (a, b) => a + b);
+  const all = (yield* peers.gather([...owned])).flat();
+  all.sort(([a], [b]) => (`${a}` < `${b}` ? -1 : 1));
+  const strata = all.map(([label], index) => [index, own.get(label) ?? []] as const);
+  return { strata, classRows: all.map(([, rows]) => rows) };
+}
+
+function mergeGroups(a: Group, b: Group): Group {
+  const classes = new Map(a.classes);
+  for (const [index, rows] of b.classes) incrementCount(classes, index, rows);
+  return {
+    id: a.id,
+    rows: a.rows + b.rows,
+    start: Math.min(a.start, b.start),
+    classes: [...classes].sort(([x], [y]) => x - y),
+  };
+}
+
+export function* sumGroups(attributes: RowAttributes): Steps<GroupTotals> {
+  const [{ peers }, { times }, ids] = [findShard(attributes), attributes, attributes.groups!];
+  const { strata, classRows } = yield* listClasses(attributes);
   const byId = new Map<number, Group>();
-  for (const [index, rows] of listStrata(
-    labels,
-    groups!.map((_, row) => row),
-  ).entries()) {
+  for (const [index, rows] of strata) {
     for (const row of rows) {
-      const id = groups![row]!;
+      const id = ids[row]!;
       let group = byId.get(id);
-      if (group === undefined) {
-        group = { id, draw: mix(seed, id) / 2 ** 32, rows: 0, start: Infinity, classes: [] };
-        byId.set(id, group);
-      }
-      if (group.classes.at(-1)?.index !== index)
-        group.classes.push({ index, rows: 0, total: rows.length });
-      group.classes.at(-1)!.rows += 1;
+      if (group === undefined)
+        byId.set(id, (group = { id, rows: 0, start: Infinity, classes: [] }));
+      if (group.classes.at(-1)?.[0] !== index) group.classes.push([index, 0]);
+      group.classes.at(-1)![1] += 1;
       group.rows += 1;
       if (times && times[row]! < group.start) group.start = times[row]!;
     }
   }
-  return [...byId.values()].sort((a, b) => a.draw - b.draw);
+  const owned = [...(yield* mergeOnOwners(peers, byId, mergeGroups)).values()];
+  return { peers, owned, count: sumBy(yield* peers.gather(owned.length)), classRows, ids };
 }
 
+/** Uniform in [0, 1). No two groups have the same. */
+const draw = (seed: number, { id }: Pick<Group, 'id'>) => mix(seed, id) / 2 ** 32;
+
 /**
- * The fold of each group, by id. Large groups go first, each to the fold where it adds least to the χ² distance from
- * equal sizes and equal class counts. The sizes are jittered for that order, so that the seed matters.
+ * The fold of each row. Large groups go first, each to the fold where it adds least to the χ² distance from equal sizes
+ * and equal class counts. The sizes are jittered for that order, so that the seed matters.
  */
-export function balanceGroups(groups: readonly Group[], folds: number): Map<number, number> {
-  const total = sumBy(groups, ({ rows }) => rows);
-  const sizes = new Float64Array(folds);
-  const classSizes: Float64Array[] = [];
+export function* balanceGroups(
+  { peers, owned, classRows, ids }: GroupTotals,
+  { folds, seed }: Readonly<Record<'folds' | 'seed', number>>,
+): Steps<Int32Array> {
+  const total = sumBy(classRows);
+  const order = yield* sortOverHosts(peers, owned, [
+    (group) => -group.rows * (1 + draw(seed, group)),
+    (group) => draw(seed, group),
+  ]);
   const foldById = new Map<number, number>();
-  const priority = ({ rows, draw }: Group) => rows * (1 + draw);
-  for (const { id, rows, classes } of groups.toSorted((a, b) => priority(b) - priority(a))) {
-    for (const { index } of classes) classSizes[index] ??= new Float64Array(folds);
-    let [best, minCost] = [0, Infinity];
-    for (let fold = 0; fold < folds; fold++) {
-      let cost = (rows * sizes[fold]!) / total;
-      for (const part of classes) cost += (part.rows * classSizes[part.index]![fold]!) / part.total;
-      if (cost < minCost) [best, minCost] = [fold, cost];
+  const empty = [new Float64Array(folds), new Float64Array(classRows.length * folds)] as const;
+  yield* peers.passAlong(empty, ([sizes, classSizes]) => {
+    for (const { id, rows, classes } of order) {
+      let [best, minCost] = [0, Infinity];
+      for (let fold = 0; fold < folds; fold++) {
+        let cost = (rows * sizes[fold]!) / total;
+        for (const [k, count] of classes)
+          cost += (count * classSizes[k * folds + fold]!) / classRows[k]!;
+        if (cost < minCost) [best, minCost] = [fold, cost];
+      }
+      foldById.set(id, best);
+      sizes[best]! += rows;
+      for (const [k, count] of classes) classSizes[k * folds + best]! += count;
     }
-    foldById.set(id, best);
-    sizes[best]! += rows;
-    for (const part of classes) classSizes[part.index]![best]! += part.rows;
-  }
-  return foldById;
-}
-
-/** Reorders groups so that every prefix is a stratified sample. A group's stratum is the class of which it has the largest share. */
-function interleaveClasses(groups: readonly Group[]): Group[] {
-  const strata = groupBy(groups, ({ classes }) => {
-    return classes.reduce((a, b) => (b.rows / b.total > a.rows / a.total ? b : a)).index;
   });
-  // The low bits of a draw are independent of the group's rank.
-  const offset = ([first]: Group[]) => (first!.draw * 2 ** 16) % 1;
-  return [...strata.values()]
-    .flatMap((members) =>
-      members.map((group, i) => ({ group, position: (i + offset(members)) / members.length })),
-    )
-    .sort((a, b) => a.position - b.position)
-    .map(({ group }) => group);
+  const own = yield* lookUp(peers, foldById, ids);
+  return ids.map((id) => own.get(id)!);
 }
 
 /**
- * The ids of groups with about `share` of the rows; with times, those that start last. A group is taken if that brings the
- * holdout closer to its size. Of two or more groups, each side gets at least one.
+ * Gives the groups positions such that every prefix is a stratified sample. A group's stratum is the class of which it has
+ * the largest share. `lead`: the lowest draw of its stratum.
  */
-export function drawGroups(groups: readonly Group[], share: number): Set<number> {
-  const order = interleaveClasses(groups).sort((a, b) => b.start - a.start || 0);
-  const held = new Set<number>();
-  let missing = share * sumBy(groups, ({ rows }) => rows);
-  for (const { id, rows } of order) {
-    if (rows >= 2 * missing || held.size === groups.length - 1) continue;
-    held.add(id);
-    missing -= rows;
+function* interleaveClasses({ peers, owned, classRows }: GroupTotals, seed: number) {
+  const share = ([k, rows]: Group['classes'][number]) => rows / classRows[k]!;
+  const listed = owned.map(({ id, rows, start, classes }) => {
+    return { id, rows, start, stratum: classes.reduce((a, b) => (share(b) > share(a) ? b : a))[0] };
+  });
+  const sorted = yield* sortOverHosts(peers, listed, [
+    ({ stratum }) => stratum,
+    (group) => draw(seed, group),
+  ]);
+  const own = groupBy(sorted, ({ stratum }) => stratum);
+  const runs = Array.from(own, ([stratum, members]) => {
+    return { stratum, rank: peers.rank, count: members.length, lead: draw(seed, members[0]!) };
+  });
+  const byStratum = groupBy((yield* peers.gather(runs)).flat(), ({ stratum }) => stratum);
+  return [...own].flatMap(([stratum, members]) => {
+    const all = byStratum.get(stratum)!;
+    const { lead } = all[0]!;
+    const before = sumBy(all, ({ rank, count }) => (rank < peers.rank ? count : 0));
+    // The low bits of a draw are independent of the group's rank.
+    const [offset, size] = [(lead * 2 ** 16) % 1, sumBy(all, ({ count }) => count)];
+    return members.map(({ id, rows, start }, i) => {
+      return { id, rows, start, lead, position: (before + i + offset) / size };
+    });
+  });
+}
+
+/**
+ * 1 for the rows of groups with about `share` of all rows; with times, those that start last. A group is taken if that
+ * brings the holdout closer to its size. Of two or more groups, each side gets at least one.
+ */
+export function* drawGroups(
+  totals: GroupTotals,
+  { share, seed }: Readonly<Record<'share' | 'seed', number>>,
+): Steps<Int32Array> {
+  const { peers, count, classRows, ids } = totals;
+  const order = yield* sortOverHosts(peers, yield* interleaveClasses(totals, seed), [
+    ({ start }) => -start,
+    ({ position }) => position,
+    ({ lead }) => lead,
+  ]);
+  const held = new Map<number, number>();
+  yield* peers.passAlong({ missing: share * sumBy(classRows), taken: 0 }, (state) => {
+    for (const { id, rows } of order) {
+      if (rows >= 2 * state.missing || state.taken === count - 1) continue;
+      held.set(id, 1);
+      state.taken += 1;
+      state.missing -= rows;
+    }
+  });
+  if ((yield* numberItems(peers, held.size)).total === 0) {
+    const pickSmallest = (groups: typeof order) =>
+      groups.reduce((a, b) => (b.rows < a.rows ? b : a));
+    const candidates = yield* peers.gather(order.length > 0 ? [pickSmallest(order)] : []);
+    const smallest = pickSmallest(candidates.flat());
+    return ids.map((id) => Number(id === smallest.id));
   }
-  return held.size > 0 ? held : held.add(order.reduce((a, b) => (b.rows < a.rows ? b : a)).id);
+  const own = yield* lookUp(peers, held, ids);
+  return ids.map((id) => own.get(id) ?? 0);
 }

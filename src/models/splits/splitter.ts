@@ -1,13 +1,15 @@
 // The splitter: every holdout and every cross-validation, of the library and of the command line. Classes keep their
 // proportions, and the rows of a group stay on one side. With times, models learn from the past and are tested on the
-// future. Models that hold out rows during training reach it through core/holdout/inner-splits.ts. Pure.
+// future. Models that hold out rows during training reach it through core/holdout/inner-splits.ts. Its functions are steps,
+// which several hosts can take together (peers.ts). Pure.
 import { SystemError } from '../../base/errors.ts';
 import { lowerBound, upTo } from '../../base/lists.ts';
-import { listStrata, type RowAttributes, type Split } from './attributes.ts';
-import { balanceGroups, drawGroups, listGroups } from './groups.ts';
-import { drawKeys, findPositions } from './row-order.ts';
+import type { Steps } from '../../base/steps.ts';
+import { findShard, listStrata, type RowAttributes, type Split } from './attributes.ts';
+import { balanceGroups, drawGroups, sumGroups } from './groups.ts';
+import { countDistinct } from './peers.ts';
+import { findPositions } from './row-order.ts';
 import { countDistinctTimes, cutPeriods, splitByTime } from './times.ts';
-import { attempt } from '../../base/attempt.ts';
 
 type SplitOptions = {
   readonly seed: number;
@@ -23,16 +25,6 @@ function checkFolds(folds: number, max: number, unit: string): void {
   if (Number.isInteger(folds) && folds >= 2 && folds <= max) return;
   const rule = `the number of folds must be an integer from 2 to ${max}, the number of ${unit}`;
   throw new SystemError('ERR_CONFIG', `${rule}, got ${folds}`);
-}
-
-/** Deals out the rows class by class, shuffled within each. `deal` maps a position in that order to a part. */
-function dealRows(
-  { rows, labels, positions }: RowAttributes,
-  seed: number,
-  deal: (position: number) => number,
-): Int32Array {
-  const keys = () => drawKeys(seed, { first: 0, last: rows });
-  return (positions ?? findPositions({ keys: keys(), labels }, rows)).map(deal);
 }
 
 /** Cuts the rows of each class into consecutive folds, whose sizes are those of dealing them out. */
@@ -53,57 +45,56 @@ function cutStrata({ rows, labels }: RowAttributes, folds: number): Int32Array {
 const listLevels = (count: number) => upTo(count - 1).map((part) => (part + 1) / count);
 
 /** The period of each row. A row without a time is in the first. */
-function assignPeriods(times: ArrayLike<number>, levels: readonly number[]): Int32Array {
-  const ends = cutPeriods(times, levels);
-  return Int32Array.from(times, (time) => lowerBound(ends, time));
+function* assignPeriods(attributes: RowAttributes, levels: readonly number[]): Steps<Int32Array> {
+  const ends = yield* cutPeriods(attributes, levels);
+  return Int32Array.from(attributes.times!, (time) => lowerBound(ends, time));
 }
 
 /** The number of units that `assignFolds` and `markHoldout` do not divide: groups, else distinct times, else rows. */
-export function countUnits({ rows, groups, times }: RowAttributes): number {
-  if (groups !== undefined) return new Set(groups).size;
-  return times === undefined ? rows : countDistinctTimes(times);
+export function* countUnits(attributes: RowAttributes): Steps<number> {
+  const { rows, groups, times } = attributes;
+  if (groups !== undefined) return yield* countDistinct(findShard(attributes).peers, groups);
+  return times === undefined ? rows : yield* countDistinctTimes(attributes);
 }
 
 /** The fold of each row. A fold is a set of groups, else a period. @throws ERR_CONFIG for more folds than units */
-export function assignFolds(
+export function* assignFolds(
   attributes: RowAttributes,
   { folds, seed, shuffle }: FoldOptions,
-): Int32Array {
+): Steps<Int32Array> {
   const { rows, groups, times } = attributes;
   if (groups !== undefined) {
-    const list = listGroups(attributes, seed);
-    checkFolds(folds, list.length, 'groups');
-    const foldById = balanceGroups(list, folds);
-    return groups.map((id) => foldById.get(id)!);
+    const totals = yield* sumGroups(attributes);
+    checkFolds(folds, totals.count, 'groups');
+    return yield* balanceGroups(totals, { folds, seed });
   }
   checkFolds(folds, rows, 'rows');
-  if (times !== undefined) return assignPeriods(times, listLevels(folds));
+  if (times !== undefined) return yield* assignPeriods(attributes, listLevels(folds));
   if (shuffle === false) return cutStrata(attributes, folds);
-  return dealRows(attributes, seed, (position) => position % folds);
+  return (yield* findPositions(attributes, seed)).map((position) => position % folds);
 }
 
 /** 1 for about `share` of the rows, and 0 for the others. @throws ERR_CONFIG for fewer than two units */
-export function markHoldout(
+export function* markHoldout(
   attributes: RowAttributes,
   { share, seed, shuffle }: HoldoutOptions,
-): Int32Array {
+): Steps<Int32Array> {
   const { rows, groups, times } = attributes;
   if (groups !== undefined) {
-    const list = listGroups(attributes, seed);
-    if (list.length < 2) {
+    const totals = yield* sumGroups(attributes);
+    if (totals.count < 2) {
       const rule = 'a group split needs at least two groups';
-      throw new SystemError('ERR_CONFIG', `${rule}, got ${list.length}`);
+      throw new SystemError('ERR_CONFIG', `${rule}, got ${totals.count}`);
     }
-    const held = drawGroups(list, share);
-    return groups.map((id) => Number(held.has(id)));
+    return yield* drawGroups(totals, { share, seed });
   }
   checkFolds(2, rows, 'rows');
-  if (times !== undefined) return assignPeriods(times, [1 - share]);
+  if (times !== undefined) return yield* assignPeriods(attributes, [1 - share]);
   if (shuffle === false) {
     // The tolerance keeps a share of k / rows at exactly k rows.
     return new Int32Array(rows).fill(1, Math.max(1, rows - Math.ceil(share * rows * (1 - 1e-12))));
   }
-  return dealRows(attributes, seed, (position) => Number(position % (1 / share) < 1));
+  return (yield* findPositions(attributes, seed)).map((at) => Number(at % (1 / share) < 1));
 }
 
 /** Holds out the rows of one part, and trains on the others. */
@@ -119,61 +110,69 @@ export function splitAt(parts: Int32Array, held: number): Split {
 }
 
 /** Tests each period after the first, by a model that is trained on the earlier ones. */
-function splitForward(
+function* splitForward(
   attributes: RowAttributes,
   levels: readonly number[],
   { seed, gap = 0 }: SplitOptions,
-): Split[] {
-  return cutPeriods(attributes.times!, levels).map((trainEnd, part, ends) => {
-    return splitByTime(attributes, {
-      trainEnd,
-      testEnd: ends[part + 1] ?? Infinity,
-      gap,
-      part,
-      seed,
-    });
-  });
+): Steps<Split[]> {
+  const ends = yield* cutPeriods(attributes, levels);
+  const splits: Split[] = [];
+  for (const [part, trainEnd] of ends.entries()) {
+    const testEnd = ends[part + 1] ?? Infinity;
+    splits.push(yield* splitByTime(attributes, { trainEnd, testEnd, gap, part, seed }));
+  }
+  return splits;
 }
 
 /** Cross-validation: every row is tested once, except for the first period of rows with times. @throws ERR_CONFIG */
-export function createCrossValidationSplits(
+export function* createCrossValidationSplits(
   attributes: RowAttributes,
   options: FoldOptions,
-): readonly Split[] {
+): Steps<readonly Split[]> {
   const { folds } = options;
   if (attributes.times !== undefined) {
     checkFolds(folds, attributes.rows - 1, 'rows minus one');
-    return splitForward(attributes, listLevels(folds + 1), options);
+    return yield* splitForward(attributes, listLevels(folds + 1), options);
   }
-  const parts = assignFolds(attributes, options);
+  const parts = yield* assignFolds(attributes, options);
   return upTo(folds).map((fold) => splitAt(parts, fold));
 }
 
 /** Holds out a share of the rows for testing; the latest ones if rows have times. @throws ERR_CONFIG */
-export function createHoldoutSplit(attributes: RowAttributes, options: HoldoutOptions): Split {
+export function* createHoldoutSplit(
+  attributes: RowAttributes,
+  options: HoldoutOptions,
+): Steps<Split> {
   return attributes.times === undefined
-    ? splitAt(markHoldout(attributes, options), 1)
-    : splitForward(attributes, [1 - options.share], options)[0]!;
+    ? splitAt(yield* markHoldout(attributes, options), 1)
+    : (yield* splitForward(attributes, [1 - options.share], options))[0]!;
 }
 
 /**
  * Splits for a comparison of models that the user has not asked for, and that must not fail. With few groups or times
  * there are fewer folds, and the rows are split without what cannot divide them.
  */
-export function createFeasibleSplits(
+export function* createFeasibleSplits(
   attributes: RowAttributes,
   options: FoldOptions | HoldoutOptions,
-): readonly Split[] {
-  const split = (rules: RowAttributes) => {
-    if ('share' in options) return [createHoldoutSplit(rules, options)];
-    const max = rules.times ? countDistinctTimes(rules.times) - 1 : countUnits(rules);
-    return createCrossValidationSplits(rules, { ...options, folds: Math.min(options.folds, max) });
-  };
-  const { rows, labels, groups, times } = attributes;
-  return (
-    attempt(() => split(attributes)) ??
-    attempt(() => groups && split({ rows, labels, groups })) ??
-    attempt(() => split({ rows, labels, times })) ??
-    split({ rows, labels })
-  );
+): Steps<readonly Split[]> {
+  function* split(rules: RowAttributes): Steps<readonly Split[]> {
+    if ('share' in options) return [yield* createHoldoutSplit(rules, options)];
+    const max = rules.times ? (yield* countDistinctTimes(rules)) - 1 : yield* countUnits(rules);
+    const folds = Math.min(options.folds, max);
+    return yield* createCrossValidationSplits(rules, { ...options, folds });
+  }
+  const { groups, times, ...independent } = attributes;
+  for (const dependence of [
+    groups && times && { groups, times },
+    groups && { groups },
+    times && { times },
+  ]) {
+    try {
+      if (dependence) return yield* split({ ...independent, ...dependence });
+    } catch (error) {
+      if (!(error instanceof SystemError && error.code === 'ERR_CONFIG')) throw error;
+    }
+  }
+  return yield* split(independent);
 }

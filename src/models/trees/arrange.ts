@@ -4,12 +4,11 @@ import { collective } from '../../base/collective.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import { hostPartitionRange } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { joinValidation, keepKnownLabels } from '../core/holdout/holdout.ts';
+import { findGroupLimit, joinValidation, keepKnownLabels } from '../core/holdout/holdout.ts';
 import type { Session } from '../core/model.ts';
 import { countLocalRows, partitionRows } from '../core/parallel/rows.ts';
-import { findGroupFrom, sortByGroup, storeGroups } from './groups.ts';
+import { sortByGroup, storeGroups } from './groups.ts';
 import { redistributeRows } from '../core/parallel/redistribute.ts';
-import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
 
 /** The validation rows whose label the training data has, numbered across the hosts. */
 async function selectValidationRows({ host, world }: Session, rows: Samples): Promise<Samples> {
@@ -26,12 +25,15 @@ async function selectValidationRows({ host, world }: Session, rows: Samples): Pr
   };
 }
 
-/** The groups and times of the training rows at their new `positions`. Queries without times are split by their first rows. */
-function moveAttributes(train: Samples, positions: Int32Array | undefined) {
-  if (positions !== undefined && train.times === undefined) return {};
-  const sources = new Int32Array((train.groups ?? train.times)?.length ?? 0);
-  for (let row = 0; row < sources.length; row++) sources[positions?.[row] ?? row] = row;
-  return takeGroupsAndTimes(train, sources);
+/** Leaves the groups and times of the first `rows` rows of all hosts. */
+function trimAttributes({ groups, times, ...data }: Samples, rows: number): Samples {
+  if (rows === 0) return data;
+  const end = Math.max(0, rows - data.first);
+  return {
+    ...data,
+    ...(groups && { groups: groups.subarray(0, end) }),
+    ...(times && { times: times.subarray(0, end) }),
+  };
 }
 
 type Arrangement = {
@@ -56,33 +58,32 @@ export async function arrangeRows(
     world,
   } = session;
   const validation = given && (await selectValidationRows(session, given));
-  const { data, ...holdout } = await collective(world, 'holdout', () =>
-    Promise.resolve(joinValidation(arena, train, { validation, heldOut })),
-  );
-  const sorted = top === undefined ? undefined : await sortByGroup(session, data);
-  const bounds = upTo(partitions + 1).map((partition) => {
-    const row = partitionRows(data.rows, partitions, partition).first;
-    return sorted ? sorted.starts[findGroupFrom(sorted.starts, row)]! : row;
+  const { data, ...holdout } = await collective(world, 'holdout', async (comm) => {
+    const limits = validation?.groups && (await comm.allGather(findGroupLimit(train)));
+    return joinValidation(arena, train, {
+      validation,
+      heldOut,
+      groupLimit: limits && Math.max(...limits),
+    });
   });
+  const cuts = upTo(partitions + 1).map((p) => partitionRows(data.rows, partitions, p).first);
+  const sorted = top === undefined ? undefined : await sortByGroup(session, data, cuts);
+  const bounds = sorted?.bounds ?? cuts;
   if (sorted === undefined && (validation === undefined || world.size === 1)) {
     return { data, holdout, bounds, groups: undefined };
   }
   const trainRows = countLocalRows(train);
   const positions = new Float64Array(countLocalRows(data)).map((_, i) => {
     const row = i < trainRows ? train.first + i : train.rows + validation!.first + i - trainRows;
-    return sorted?.positions[row] ?? row;
+    return sorted?.positions[i] ?? row;
   });
   const shards = upTo(world.size).map((rank) => {
     const { first, last } = hostPartitionRange(world, partitions, rank);
     return { first: bounds[first]!, last: bounds[last]! };
   });
-  return {
-    data: {
-      ...(await redistributeRows(session, data, { positions, shards })),
-      ...moveAttributes(train, sorted?.positions),
-    },
-    holdout,
-    bounds,
-    groups: sorted && storeGroups(arena, sorted.starts, { rows: shards[world.rank]!, top: top! }),
-  };
+  const moved = await redistributeRows(session, data, { positions, shards });
+  // Queries without times are split by their first rows.
+  const attributedRows = sorted && train.times === undefined ? 0 : train.rows;
+  const groups = sorted && storeGroups(arena, moved, top!);
+  return { data: trimAttributes(moved, attributedRows), holdout, bounds, groups };
 }

@@ -1,12 +1,16 @@
 // Groups of rows for ranking, such as the results of one query. A group's rows are contiguous and belong to one worker.
-import { collective } from '../../base/collective.ts';
+import { collective, type Communicator } from '../../base/collective.ts';
+import { concatArrays } from '../../base/concat.ts';
 import { SystemError } from '../../base/errors.ts';
-import type { Range } from '../../base/ranges.ts';
+import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
+import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
+import { filterRows } from '../splits/attributes.ts';
+import { findGroupLimit } from '../core/holdout/holdout.ts';
 import type { Session } from '../core/model.ts';
 import { partitionRows } from '../core/parallel/rows.ts';
-import { lowerBound } from '../../base/lists.ts';
+import { lowerBound, sumBy } from '../../base/lists.ts';
 import { shiftSeed } from '../../base/mix.ts';
 import { rankWorkBytes } from '../../engine/memory/bindings/trees/rank.ts';
 
@@ -36,42 +40,88 @@ function checkGrades(arena: Arena, { blocks }: Samples): void {
   }
 }
 
+/** The distinct `ids`, ascending, with their numbers of rows. `indices`: the place of each row's id among them. */
+function countGroupRows(groups: Int32Array) {
+  const dropRepeats = (list: Int32Array) =>
+    filterRows(list.length, (i) => list[i] !== list[i - 1]).map((i) => list[i]!);
+  // The rows of a group mostly follow each other.
+  const ids = dropRepeats(dropRepeats(groups).sort());
+  const [sizes, indices] = [new Int32Array(ids.length), new Int32Array(groups.length)];
+  for (let row = 0, index = 0; row < groups.length; row++) {
+    if (ids[index] !== groups[row]) index = lowerBound(ids, groups[row]!);
+    sizes[(indices[row] = index)]! += 1;
+  }
+  return { ids, sizes, indices };
+}
+
+/** Sends each host its array, and returns one from each. */
+async function exchangeIntegers(comm: Communicator, arrays: readonly Int32Array[]) {
+  const received = await comm.allToAll(arrays.map((array) => new Uint8Array(array.slice().buffer)));
+  // A copy is aligned.
+  return received.map((bytes) => new Int32Array(new Uint8Array(bytes).buffer));
+}
+
 /**
- * Sorts the rows of all hosts by group; rows of a group keep their order. Returns the first position of each group,
- * followed by the number of rows, and the position of each row. All hosts must call this. @throws ERR_CONFIG, ERR_DATA
+ * Sorts the rows of all hosts by group; rows of a group keep their order. Each host counts the rows of a range of the ids.
+ * Returns the position of each of this host's rows, and for each of `cuts` the first position from there on at which a group
+ * begins, or else the number of rows. All hosts must call this. @throws ERR_CONFIG, ERR_DATA
  */
-export async function sortByGroup({ host, world }: Session, data: Samples) {
+export async function sortByGroup(
+  { host, world }: Session,
+  data: Samples,
+  cuts: readonly number[],
+) {
   const { groups } = data;
   if (groups === undefined) {
     const rule = 'ranking needs the query group of each row: a named column';
     throw new SystemError('ERR_CONFIG', `${rule}, or qid: entries of libsvm`);
   }
-  await collective(world, 'grades', () => Promise.resolve(checkGrades(host.arena, data)));
-  const count = groups.reduce((max, group) => Math.max(max, group + 1), 0);
-  const starts = new Int32Array(count + 1);
-  for (const group of groups) starts[group + 1]! += 1;
-  for (let group = 0; group < count; group++) starts[group + 1]! += starts[group]!;
-  const next = starts.slice();
-  return { starts, positions: groups.map((group) => next[group]!++) };
+  return collective(world, 'groups', async (comm) => {
+    checkGrades(host.arena, data);
+    const { ids, sizes, indices } = countGroupRows(groups);
+    const count = Math.max(...(await comm.allGather(findGroupLimit(data))));
+    const owners = world.threads.map((_, rank) => splitRange(count, world.size, rank));
+    const sendToOwners = (values: Int32Array) =>
+      exchangeIntegers(
+        comm,
+        owners.map(({ first, last }) =>
+          values.subarray(lowerBound(ids, first), lowerBound(ids, last)),
+        ),
+      );
+    const [listed, counted] = [await sendToOwners(ids), await sendToOwners(sizes)];
+    const { first, last } = owners[world.rank]!;
+    const starts = new Int32Array(last - first + 1);
+    listed.forEach((list, from) =>
+      list.forEach((id, i) => (starts[id - first + 1]! += counted[from]![i]!)),
+    );
+    const totals = await comm.allGather(starts.reduce((sum, size) => sum + size, 0));
+    starts[0] = sumBy(totals.slice(0, world.rank));
+    for (let i = 1; i < starts.length; i++) starts[i]! += starts[i - 1]!;
+    const isOwn = (cut: number) => starts[0]! < cut && cut <= starts.at(-1)!;
+    const found = await comm.allGather(
+      cuts.filter(isOwn).map((cut) => starts[lowerBound(starts, cut)]!),
+    );
+    const replies = listed.map((list, from) =>
+      list.map((id, i) => (starts[id - first]! += counted[from]![i]!) - counted[from]![i]!),
+    );
+    const next = concatArrays(await exchangeIntegers(comm, replies), Int32Array);
+    const bounds = [...cuts.filter((cut) => cut === 0), ...found.flat()];
+    return { bounds, positions: indices.map((index) => next[index]!++) };
+  });
 }
 
 /** The first group that begins at `row` or after it. `starts` ends with the number of rows. */
-export function findGroupFrom(starts: Int32Array, row: number): number {
+function findGroupFrom(starts: Int32Array, row: number): number {
   return Math.min(lowerBound(starts, row), starts.length - 1);
 }
 
-/** Stores the groups of a host that has `rows` of the sorted rows. */
-export function storeGroups(
-  arena: Arena,
-  starts: Int32Array,
-  { rows, top }: { readonly rows: Range; readonly top: number },
-): Groups {
-  const [first, last] = [findGroupFrom(starts, rows.first), findGroupFrom(starts, rows.last)];
-  const local = starts.subarray(first, last + 1).map((row) => row - rows.first);
-  const at = arena.allocate(local.byteLength);
-  arena.i32.set(local, at / 4);
-  const most = local.reduce((max, row, i) => Math.max(max, row - (local[i - 1] ?? row)), 0);
-  return { starts: at, count: last - first, most, top, ties: shiftSeed(1, rows.first) };
+/** Stores the groups of a host whose rows are sorted by them. */
+export function storeGroups(arena: Arena, { groups, first }: Samples, top: number): Groups {
+  const ids = groups!;
+  const starts = filterRows(ids.length + 1, (row) => row === 0 || ids[row] !== ids[row - 1]);
+  const most = starts.reduce((max, row, i) => Math.max(max, row - (starts[i - 1] ?? row)), 0);
+  const count = starts.length - 1;
+  return { starts: allocateIntegers(arena, starts), count, most, top, ties: shiftSeed(1, first) };
 }
 
 /** The groups that begin among the rows of a partition. */

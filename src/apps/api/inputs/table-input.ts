@@ -136,7 +136,7 @@ export async function loadCollected(
   };
   const read = await loadTable(session.host, table, loadOptions);
   const classes = options.labels === 'class' ? restoreClassTypes(read.classes, distinct ?? []) : [];
-  const data = await addTimes(session, read, { name: time, isRequired: true });
+  const data = addTimes(session, read, { name: time, isRequired: true });
   const loaded = { data, read, classes, ...(options.several && { labelsByTarget: labels }) };
   if (!hasRowValues(values)) return loaded;
   const kept =

@@ -1,4 +1,5 @@
 // The folds of cross-validations and searches. The rows of each fold carry their weights, groups and times (row-values.ts).
+import { runToCompletion } from '../../../base/steps.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { lookUpColumn } from '../../../data/cells/records.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
@@ -155,10 +156,12 @@ function createSplits(
   const isIgnored = typeof cv === 'object';
   if (isIgnored)
     warnOnce('cv is ignored: it must be a number of folds, a splitter, or [train, test] pairs');
-  return createCrossValidationSplits(attributes, {
-    ...toSplitterOptions(options, attributes),
-    folds: isIgnored ? 5 : cv,
-  });
+  return runToCompletion(
+    createCrossValidationSplits(attributes, {
+      ...toSplitterOptions(options, attributes),
+      folds: isIgnored ? 5 : cv,
+    }),
+  );
 }
 
 /** The rows and labels of one side of a split. */

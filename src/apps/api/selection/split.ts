@@ -1,4 +1,5 @@
 // Splits rows into a training set and a test set, by the rules of the command line's `--test 20%`.
+import { runToCompletion } from '../../../base/steps.ts';
 import { configError } from '../../../base/errors.ts';
 import type { Matrix, Numbers, SparseMatrix } from '../inputs/matrix.ts';
 import { toNamedTuple } from '../named-tuple.ts';
@@ -107,9 +108,11 @@ export function trainTestSplit(
   const labels =
     stratify === false || stratify === null ? undefined : readValues(X, stratify, 'stratify');
   const values = readRowValues(X, { ...options, sampleWeight: undefined });
-  const split = createHoldoutSplit(
-    { rows, labels, ...values },
-    { ...toSplitterOptions(options, values), share },
+  const split = runToCompletion(
+    createHoldoutSplit(
+      { rows, labels, ...values },
+      { ...toSplitterOptions(options, values), share },
+    ),
   );
   const train = selectRows(X, y as never, split.train);
   const test = selectRows(X, y as never, split.holdout);

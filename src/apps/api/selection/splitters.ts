@@ -1,4 +1,5 @@
 // scikit-learn's splitter classes, as front ends of src/models/splits.
+import { runToCompletion } from '../../../base/steps.ts';
 import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { isList } from '../../../data/cells/values.ts';
@@ -147,13 +148,15 @@ const defineKFold = (name: string, { isStratified = false, isGrouped = false } =
   defineSplitter<KFoldOptions>(
     { name, isGrouped, keys: { shuffle: 'boolean', randomState: 'number' } },
     (input, { shuffle = false, randomState }) =>
-      createCrossValidationSplits(
-        {
-          rows: countRows(input.X),
-          groups: input.groups,
-          labels: isStratified ? readClasses(name, input) : undefined,
-        },
-        { folds: input.folds, shuffle, seed: randomState ?? 1 },
+      runToCompletion(
+        createCrossValidationSplits(
+          {
+            rows: countRows(input.X),
+            groups: input.groups,
+            labels: isStratified ? readClasses(name, input) : undefined,
+          },
+          { folds: input.folds, shuffle, seed: randomState ?? 1 },
+        ),
       ),
   );
 
@@ -208,13 +211,15 @@ export const TimeSeriesSplit: SplitterClass<TimeSeriesSplitOptions> =
       const attributes = { rows, times: upTo(rows) };
       return upTo(folds).map((part) => {
         const trainEnd = rows - 1 - (folds - part) * size;
-        const { train, holdout } = splitByTime(attributes, {
-          trainEnd,
-          testEnd: trainEnd + size,
-          gap,
-          part,
-          seed: 1,
-        });
+        const { train, holdout } = runToCompletion(
+          splitByTime(attributes, {
+            trainEnd,
+            testEnd: trainEnd + size,
+            gap,
+            part,
+            seed: 1,
+          }),
+        );
         return { train: train.slice(-(maxTrainSize ?? rows)), holdout };
       });
     },
@@ -253,13 +258,15 @@ const defineShuffleSplit = (name: string, { isStratified = false } = {}) =>
         throw configError('testSize and trainSize must not exceed all rows', [testSize, trainSize]);
       return upTo(input.folds).map((split) => {
         const seed = mix(randomState ?? 1, split);
-        const { train, holdout } = createHoldoutSplit({ rows, labels }, { share, seed });
+        const { train, holdout } = runToCompletion(
+          createHoldoutSplit({ rows, labels }, { share, seed }),
+        );
         if (kept === 1) return { train, holdout };
         const rest = {
           rows: train.length,
           labels: labels && Array.from(train, (row) => labels[row]!),
         };
-        const sample = createHoldoutSplit(rest, { share: kept, seed }).holdout;
+        const sample = runToCompletion(createHoldoutSplit(rest, { share: kept, seed })).holdout;
         return { train: sample.map((i) => train[i]!), holdout };
       });
     },

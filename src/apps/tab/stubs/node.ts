@@ -47,7 +47,7 @@ export const { copyDeclared, createCopyPass } =
 export const { routeRatings, updateRatings } =
   stubModule<typeof import('../../../data/parse/route-ratings.ts')>();
 export const { gatherTopValues } = stubModule<typeof import('../../../data/load/top-values.ts')>();
-export const { exchangeValues, fetchBlocks } =
+export const { exchangeValues, fetchBlocks, numberSharedNames } =
   stubModule<typeof import('../../../data/load/shared-tasks.ts')>();
 export const { createFileBlockSource, createBlockCopier } =
   stubModule<typeof import('../../../engine/dataset/rows/file-blocks.ts')>();

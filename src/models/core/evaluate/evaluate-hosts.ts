@@ -140,8 +140,7 @@ export async function resampleOverHosts(
   const counts = await collective(world, 'weights', (comm) => comm.allGather(weights.length));
   if (counts.every((count) => count === data.rows)) return resampleSamples(arena, data, maxRows);
   const { rows, first, count } = await resampleShards(world, weights, () => maxRows);
-  const { groups: _groups, times: _times, ...own } = data;
-  const drawn = { ...takeUnweighted(arena, own, rows), first, rows: count };
+  const drawn = { ...takeUnweighted(arena, data, rows), first, rows: count };
   const indices = rows.map((_, i) => i);
   return takeShardedSubset(session, drawn, { indices, partitions: defaultPartitionCount(world) });
 }

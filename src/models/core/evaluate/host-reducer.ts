@@ -1,18 +1,16 @@
 // The reducer of metrics on several hosts. It sorts by a sample sort, so each host receives about its share of the rows:
 //
 //   all-gather samples ─▶ splitters ─▶ all-to-all of the buckets ─▶ all-gather their weights ─▶ sort locally
-import { deserialize, serialize } from 'node:v8';
 import type { Communicator } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import { lowerBound, sumBy, upTo } from '../../../base/lists.ts';
-import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { forEachRange, type Steps } from '../../../base/steps.ts';
+import { forEachRange } from '../../../base/steps.ts';
 import type { World } from '../../../base/world.ts';
 import { addExactly, mergeSums, roundSum, type ExactSum } from '../../../base/exact-sum.ts';
 import type { Reducer } from '../../metrics/reducer.ts';
 import { sortScores, type ScoreList, type SortedScores } from '../../metrics/sorted-scores.ts';
-
-type Peers = Omit<Reducer, 'sort'> & { readonly rank: number };
+import type { Peers } from '../../splits/peers.ts';
+import { createHostPeers } from '../parallel/host-peers.ts';
 
 /** Scores that each host samples. Buckets then deviate from their mean size by about a sixth. */
 const samplesPerHost = 32;
@@ -94,33 +92,8 @@ function* sortOverHosts(
 }
 
 /** Steps that use `reducer` must be run by `run`, which waits for the other hosts in between. */
-export function createHostReducer({ rank, size: hosts }: World, comm: Communicator) {
-  let pending: Promise<unknown> | undefined;
-  function* receive<T>(messages: Promise<readonly Uint8Array[]>): Steps<readonly T[]> {
-    let values: readonly T[] = [];
-    pending = messages.then((all) => (values = all.map((bytes) => deserialize(bytes) as T)));
-    yield;
-    return values;
-  }
-  const peers: Peers = {
-    hosts,
-    rank,
-    gather: (value) => receive(comm.gather(serialize(value))),
-    allToAll: (values) => receive(comm.allToAll(values.map((value) => serialize(value)))),
-  };
+export function createHostReducer(world: World, comm: Communicator) {
+  const { peers, run } = createHostPeers(world, comm);
   const reducer: Reducer = { ...peers, sort: (groups) => sortOverHosts(peers, groups) };
-  function* runUntilBlocked<T>(steps: Steps<T>): Steps<IteratorResult<void, T>> {
-    for (pending = undefined; ; yield) {
-      const step = steps.next();
-      if (step.done === true || pending !== undefined) return step;
-    }
-  }
-  async function run<T>(steps: Steps<T>): Promise<T> {
-    for (;;) {
-      const step = await runCooperatively(runUntilBlocked(steps), undefined);
-      if (step.done === true) return step.value;
-      await pending;
-    }
-  }
   return { reducer, run };
 }

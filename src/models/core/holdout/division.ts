@@ -1,20 +1,19 @@
 // Divides loaded data into folds on any number of hosts. The splitter decides which rows go where, and the parts are data
 // sets like those of the loader: every host has the rows of its partitions.
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
 import type { LooseModel, Session, TrainRequest } from '../model.ts';
 import { countSharePartitions } from '../parallel/partition-count.ts';
 import type { SplitUnits } from './subset.ts';
 
+export type CreateSplits = (attributes: RowAttributes) => Steps<readonly Split[]>;
+
 /** All hosts must call its functions. Indices count the units of this host. */
 export type Division<Data> = {
   /** True if rows are split in ranges, because some are on disk. */
   readonly isCoarse: boolean;
-  /** `create` must use the splitter with this `seed`. */
-  split(
-    create: (attributes: RowAttributes) => readonly Split[],
-    seed: number,
-  ): Promise<readonly Split[]>;
+  split(create: CreateSplits): Promise<readonly Split[]>;
   take(indices: ArrayLike<number>): Promise<Data>;
 };
 
@@ -35,7 +34,7 @@ export async function openDivision<Data extends Dataset>(
     const { facts, take } = listUnits(data);
     return {
       isCoarse: data.spill !== undefined,
-      split: (create) => Promise.resolve(create(facts)),
+      split: (create) => Promise.resolve(runToCompletion(create(facts))),
       take: (indices) => Promise.resolve(take(indices)),
     };
   }

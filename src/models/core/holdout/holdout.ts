@@ -92,11 +92,13 @@ function joinOffsets(arena: Arena, data: Samples, validation: Samples): Pick<Sam
   return { offsets: allocateRowValues(arena, all) };
 }
 
-/** Concatenates the group ids of training and validation rows. Validation ids are offset to stay distinct. */
-function joinGroups({ groups: train }: Samples, { groups: more }: Samples): Int32Array | undefined {
-  if (train === undefined || more === undefined) return undefined;
-  const count = train.reduce((max, group) => Math.max(max, group + 1), 0);
-  return concatArrays([train, more.map((group) => count + group)], Int32Array);
+/** A number above all ids of this host's groups. */
+export const findGroupLimit = ({ groups }: Samples): number =>
+  groups?.reduce((max, group) => Math.max(max, group + 1), 0) ?? 0;
+
+/** Concatenates the group ids of training and validation rows. Validation ids start at `limit`, to stay distinct. */
+function joinGroups({ groups: train }: Samples, { groups: more }: Samples, limit: number) {
+  return train && more && concatArrays([train, more.map((group) => limit + group)], Int32Array);
 }
 
 /**
@@ -110,7 +112,13 @@ export function joinValidation(
   {
     validation,
     heldOut = 0,
-  }: { readonly validation?: Samples | undefined; readonly heldOut?: number | undefined },
+    groupLimit,
+  }: {
+    readonly validation?: Samples | undefined;
+    readonly heldOut?: number | undefined;
+    /** `findGroupLimit` of all hosts. */
+    readonly groupLimit?: number | undefined;
+  },
 ): { readonly data: Samples } & Holdout {
   if (validation === undefined) return { data, held: heldOut, heldFrom: undefined };
   if (heldOut > 0) {
@@ -124,7 +132,7 @@ export function joinValidation(
       msg`--validation: none of its labels occur in the training set`,
     );
   }
-  const groups = joinGroups(data, labelled);
+  const groups = joinGroups(data, labelled, groupLimit ?? findGroupLimit(data));
   const rows = data.rows + labelled.rows;
   checkRowLimit('training and validation sets', rows);
   const both: Samples = {

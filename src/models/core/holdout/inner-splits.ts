@@ -2,27 +2,53 @@
 // choice of hyperparameters. Unlike an evaluation, they use every row, and they never refuse: with few groups there are
 // fewer folds. The splitter (../splits) assigns rows with groups or times, the same on all hosts.
 //
-// Solvers that mask rows in place get the assignment as a table in the shared memory. Independent rows need no table:
-// a hash of the row number decides, so nothing grows with the rows of other hosts. Checkpoints depend on these hashes.
+// Solvers that mask rows in place get the assignment of their host's rows as a table in the shared memory. Independent rows
+// need no table: a hash of the row number decides. Checkpoints depend on these hashes.
 import { upTo } from '../../../base/lists.ts';
 import { mix, shiftSeed } from '../../../base/mix.ts';
 import type { Range } from '../../../base/ranges.ts';
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
+import { numberItems, singleHostPeers, type Peers } from '../../splits/peers.ts';
 import { assignFolds, countUnits, markHoldout, splitAt } from '../../splits/splitter.ts';
 import type { Session } from '../model.ts';
-import { concatHosts } from '../parallel/host-scan.ts';
+import { countLocalRows } from '../parallel/rows.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 
+const hasDependence = ({ groups, times }: Samples) => (groups ?? times) !== undefined;
+
 /** The groups and times to split by, and their number of units. Undefined if the rows are split one by one. */
-export function findDependence({ groups, times }: Samples) {
-  if ((groups ?? times) === undefined) return undefined;
+function* readDependence(peers: Peers, data: Samples) {
+  if (!hasDependence(data)) return undefined;
+  const { groups, times } = data;
   // Appended validation rows may have neither.
-  const attributes: RowAttributes = { rows: (groups ?? times)!.length, groups, times };
-  const units = countUnits(attributes);
+  const { length } = (groups ?? times)!;
+  const { first, total: rows } = yield* numberItems(peers, length);
+  const shard = { peers, own: { first, last: first + length } };
+  const attributes: RowAttributes = { rows, groups, times, shard };
+  const units = yield* countUnits(attributes);
   return units < 2 ? undefined : { ...attributes, units };
 }
+
+/** `readDependence` of data that is not sharded. */
+export const findDependence = (data: Samples) =>
+  runToCompletion(readDependence(singleHostPeers, data));
+
+async function runSplitter<T>({ world }: Session, steps: (peers: Peers) => Steps<T>): Promise<T> {
+  if (world.size === 1) return runToCompletion(steps(singleHostPeers));
+  return (await import('#node-lazy/models/core/parallel/host-peers')).runOnHosts(world, steps);
+}
+
+/** The groups or times that inner splits follow; undefined if they follow none. All hosts must call this. */
+export async function countDependentUnits(session: Session, data: Samples) {
+  if (!hasDependence(data)) return undefined;
+  return (await runSplitter(session, (peers) => readDependence(peers, data)))?.units;
+}
+
+const readClasses = (arena: Arena, data: Samples) =>
+  data.classes.length > 0 ? readLabels(arena, data) : undefined;
 
 /** Splits rows of one host into `folds` folds, or once by `share`. */
 export function createInnerSplits(
@@ -30,27 +56,31 @@ export function createInnerSplits(
   data: Samples,
   options: { readonly seed: number } & ({ readonly folds: number } | { readonly share: number }),
 ): readonly Split[] {
-  const labels = data.classes.length > 0 ? readLabels(arena, data) : undefined;
-  const attributes = { rows: data.rows, labels, ...findDependence(data) };
-  if ('share' in options) return [splitAt(markHoldout(attributes, options), 1)];
+  const attributes = { rows: data.rows, labels: readClasses(arena, data), ...findDependence(data) };
+  if ('share' in options) return [splitAt(runToCompletion(markHoldout(attributes, options)), 1)];
   const folds = Math.min(options.folds, attributes.units ?? Infinity);
-  const parts = assignFolds(attributes, { ...options, folds });
+  const parts = runToCompletion(assignFolds(attributes, { ...options, folds }));
   return upTo(folds).map((fold) => splitAt(parts, fold));
 }
 
-const gatherClasses = async ({ host, world }: Session, data: Samples) =>
-  data.classes.length > 0 ? concatHosts(world, readLabels(host.arena, data)) : undefined;
-
-/** `findDependence`, with the classes of all hosts. */
-async function gatherDependence(session: Session, data: Samples) {
-  const attributes = findDependence(data);
-  if (attributes?.groups === undefined) return attributes;
-  return { ...attributes, labels: await gatherClasses(session, data) };
+/** Runs `split` on the groups or times of all hosts, which must all call this. Undefined for independent rows. */
+async function splitDependentRows<T>(
+  session: Session,
+  data: Samples,
+  split: (attributes: RowAttributes & { readonly units: number }) => Steps<T>,
+): Promise<T | undefined> {
+  if (!hasDependence(data)) return undefined;
+  return runSplitter(session, function* (peers) {
+    const attributes = yield* readDependence(peers, data);
+    // Periods are not stratified.
+    const labels = attributes?.groups && readClasses(session.host.arena, data);
+    return attributes && (yield* split({ ...attributes, labels }));
+  });
 }
 
 export type Folds = {
   readonly count: number;
-  /** Address of the fold of each row of the data set, as i32. Absent for independent rows. */
+  /** The folds of this host's rows, as i32: the address that row 0 of the data set would have. Absent for independent rows. */
   readonly table?: number | undefined;
 };
 
@@ -60,13 +90,16 @@ export async function planFolds(
   data: Samples,
   { count, seed }: Readonly<Record<'count' | 'seed', number>>,
 ): Promise<Folds> {
-  const attributes = count > 0 ? await gatherDependence(session, data) : undefined;
-  if (attributes === undefined) return { count };
+  if (count <= 0) return { count };
   const { arena } = session.host;
-  const folds = Math.min(count, attributes.units);
-  const table = arena.allocate(4 * data.rows);
-  arena.i32.set(assignFolds(attributes, { folds, seed }), table / 4);
-  return { count: folds, table };
+  const planned = await splitDependentRows(session, data, function* (attributes) {
+    const folds = Math.min(count, attributes.units);
+    const parts = yield* assignFolds(attributes, { folds, seed });
+    const at = arena.allocate(4 * countLocalRows(data));
+    arena.i32.set(parts, at / 4);
+    return { count: folds, table: at - 4 * data.first };
+  });
+  return planned ?? { count };
 }
 
 /** Writes an f64 for each of `rows` to `mask`: 0 if the row is in fold `index`, else 1. Returns their sum. */
@@ -100,7 +133,7 @@ export type Holdout = {
   readonly held: number;
   /** Index of the first appended validation row. Undefined if the held-out rows are drawn from the data. */
   readonly heldFrom: number | undefined;
-  /** Address of a byte for each row of the data set, which is 1 if the row is held out. Absent for independent rows. */
+  /** Like `Folds.table`, with a byte that is 1 if the row is held out. */
   readonly heldMask?: number | undefined;
   /** Holds out this one of 1 / `held` folds. */
   readonly fold?: number | undefined;
@@ -114,18 +147,24 @@ export async function planHoldout(
 ): Promise<Holdout> {
   const { arena } = session.host;
   const withMask = (marks: Int32Array) => {
-    const heldMask = arena.allocate(data.rows + 16);
-    arena.u8.set(marks, heldMask);
-    return { held, heldFrom, heldMask };
+    const at = arena.allocate(countLocalRows(data) + 16);
+    arena.u8.set(marks, at);
+    return { held, heldFrom, heldMask: at - data.first };
   };
   if (fold !== undefined) {
-    const labels = await gatherClasses(session, data);
-    const attributes = { rows: data.rows, ...findDependence(data), labels };
-    const folds = assignFolds(attributes, { folds: Math.round(1 / held), seed });
+    const folds = await runSplitter(session, function* (peers) {
+      const shard = { peers, own: { first: data.first, last: data.first + countLocalRows(data) } };
+      const attributes = { rows: data.rows, shard, ...(yield* readDependence(peers, data)) };
+      const labels = readClasses(arena, data);
+      return yield* assignFolds({ ...attributes, labels }, { folds: Math.round(1 / held), seed });
+    });
     return withMask(folds.map((index) => Number(index === fold)));
   }
-  const attributes = held > 0 && heldFrom === undefined && (await gatherDependence(session, data));
-  return attributes ? withMask(markHoldout(attributes, { share: held, seed })) : { held, heldFrom };
+  const marks =
+    held > 0 &&
+    heldFrom === undefined &&
+    (await splitDependentRows(session, data, (rows) => markHoldout(rows, { share: held, seed })));
+  return marks ? withMask(marks) : { held, heldFrom };
 }
 
 const hashRange = 2 ** 32;
@@ -133,11 +172,11 @@ const hashRange = 2 ** 32;
 /** A holdout as the arguments of `isHeldOut` in assembly/math.ts. */
 export type HoldoutRule = Readonly<Record<'seed' | 'held', number>>;
 
-/** The rule for rows that are counted from row `first` of the data set. */
+/** The rule for rows that are counted from row `first` of the data set. With a mask, this host must have that row. */
 export function encodeHoldout(
   { held, heldFrom, heldMask }: Holdout,
   runSeed: number,
-  first = 0,
+  first: number,
 ): HoldoutRule {
   const seed = shiftSeed(runSeed, first);
   if (heldMask !== undefined) return { seed, held: -(heldMask + first) };

@@ -1,20 +1,18 @@
 // Splits data that is sharded over several hosts. A host lists only its own rows of each split.
 //
-//   independent rows   the splitter deals them out by their positions, which a sample sort finds (sharded-order.ts)
-//   groups, times      every host has those of all rows, runs the splitter on them, and keeps its range
+//   rows in memory     the hosts run the splitter together, each on its own rows (splits/peers.ts)
 //   rows on disk       the splitter deals out the segments that a single host cuts its blocks into
 import { collective } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import { sumBy } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
+import { runToCompletion } from '../../../base/steps.ts';
 import type { World } from '../../../base/world.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
 import type { Session } from '../model.ts';
-import { concatHosts } from '../parallel/host-scan.ts';
-import { selectRowRange } from '../parallel/rows.ts';
-import type { Division } from './division.ts';
-import { findShardedPositions, type ShardedRows } from './sharded-order.ts';
+import { runOnHosts } from '../parallel/host-peers.ts';
+import type { CreateSplits, Division } from './division.ts';
 import { takeShardedSubset } from './sharded-subset.ts';
 import { listSegmentRanges } from './subset.ts';
 
@@ -30,11 +28,6 @@ function findOwnRange({ rank }: World, data: Dataset): Range {
       : sumBy(data.blocks, ({ documents }) => documents);
   return { first: data.first, last: data.first + count };
 }
-
-const mapSplits = (splits: readonly Split[], convert: (indices: Int32Array) => Int32Array) =>
-  splits.map(({ train, holdout }) => ({ train: convert(train), holdout: convert(holdout) }));
-
-type CreateSplits = (attributes: RowAttributes) => readonly Split[];
 
 /** The rows of each block that a single host would have; undefined if all rows are in memory. */
 async function gatherSpilledBlocks(world: World, data: Dataset): Promise<number[] | undefined> {
@@ -63,26 +56,11 @@ function splitSegments(
     const length = Math.max(0, Math.min(last, own.last) - start);
     return new Int32Array(length).map((_, i) => start - own.first + i);
   };
-  return mapSplits(create({ rows: segments.length }), (indices) =>
-    concatArrays(Array.from(indices, listOwnRows), Int32Array),
-  );
-}
-
-/** `attributes`: with the labels of this host's rows only. */
-async function splitRows(
-  world: World,
-  attributes: RowAttributes,
-  { own, create, seed }: { own: Range; create: CreateSplits; seed: number },
-): Promise<readonly Split[]> {
-  const { rows, groups, times } = attributes;
-  const labels = attributes.labels as ShardedRows['labels'];
-  if ((groups ?? times) === undefined) {
-    const positions = await findShardedPositions(world, { own, rows, labels }, seed);
-    return create({ rows, positions });
-  }
-  // Periods are not stratified.
-  const all = { ...attributes, labels: groups && labels && (await concatHosts(world, labels)) };
-  return mapSplits(create(all), (indices) => selectRowRange(indices, own));
+  const toRows = (indices: Int32Array) =>
+    concatArrays(Array.from(indices, listOwnRows), Int32Array);
+  return runToCompletion(create({ rows: segments.length })).map(({ train, holdout }) => {
+    return { train: toRows(train), holdout: toRows(holdout) };
+  });
 }
 
 /** All hosts must call this. */
@@ -97,10 +75,10 @@ export async function divideShards<Data extends Dataset>(
   const blockRows = await gatherSpilledBlocks(world, all);
   return {
     isCoarse: blockRows !== undefined,
-    split: async (create, seed) =>
+    split: async (create) =>
       blockRows
         ? splitSegments(blockRows, own, create)
-        : splitRows(world, readAttributes(), { own, create, seed }),
+        : runOnHosts(world, (peers) => create({ ...readAttributes(), shard: { peers, own } })),
     take: (indices) => takeShardedSubset(session, all, { indices, partitions }) as Promise<Data>,
   };
 }

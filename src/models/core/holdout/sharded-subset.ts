@@ -13,9 +13,8 @@ import {
   type Ratings,
   type Samples,
 } from '../../../engine/dataset/dataset.ts';
-import { takeGroupsAndTimes } from '../../../engine/dataset/rows/row-values.ts';
 import type { Session } from '../model.ts';
-import { concatHosts, sumInOrder } from '../parallel/host-scan.ts';
+import { sumInOrder } from '../parallel/host-scan.ts';
 import { redistributeRows } from '../parallel/redistribute.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import { takeSubset } from './subset.ts';
@@ -48,10 +47,6 @@ async function takeRows(
   const moved = await redistributeRows(session, data, { positions, shards, copies: true });
   const ownEntries = sumBy(moved.blocks, (block) => block.nonzeros);
   const subset = { ...moved, rows, nonzeros: sumBy(await gatherCounts(world, ownEntries)) };
-  if ((data.groups ?? data.times) !== undefined) {
-    const sources = Int32Array.from(indices, (row) => data.first + row);
-    Object.assign(subset, takeGroupsAndTimes(data, await concatHosts(world, sources)));
-  }
   const { weights } = moved;
   if (weights === undefined) return subset;
   const at = weights.at / 8;

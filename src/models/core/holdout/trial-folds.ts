@@ -4,7 +4,7 @@ import { sumBy, upTo } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../model.ts';
 import { countEntries } from '../train/run.ts';
-import { findDependence } from './inner-splits.ts';
+import { countDependentUnits } from './inner-splits.ts';
 
 const maxFolds = 5;
 /** The share of the rows that a trial holds out. */
@@ -17,13 +17,12 @@ const maxFoldValues = 2e6;
 /** The mean loss of a fold's rows after 0, 1, 2, … steps; NaN where it is unknown. */
 export type ValidationCurve = { readonly losses: readonly number[]; readonly rows: number };
 
-/** The number of folds to validate on. With times, only the last period is a fair test. */
-export function countTrialFolds({ checkpointer }: Session, data: Samples): number {
-  const units = findDependence(data)?.units ?? data.rows;
-  const isSingle =
-    (data.spill ?? data.times) !== undefined || checkpointer?.hasLegacyDefaults === true;
-  if (isSingle || units < maxFolds) return 1;
+/** The number of folds to validate on. With times, only the last period is a fair test. All hosts must call this. */
+export async function countTrialFolds(session: Session, data: Samples): Promise<number> {
   const needed = Math.ceil(minValidationRows / (trialShare * data.rows));
+  if (needed === 1 || data.times || session.checkpointer?.hasLegacyDefaults === true) return 1;
+  const units = (await countDependentUnits(session, data)) ?? data.rows;
+  if (data.spill !== undefined || units < maxFolds) return 1;
   return Math.min(maxFolds, needed, Math.ceil(maxFoldValues / (countEntries(data) || 1)));
 }
 

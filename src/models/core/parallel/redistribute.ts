@@ -162,12 +162,15 @@ function selectBlocks(
   return runs.flatMap((run) => sliceSamples(arena, data, run));
 }
 
-/** The weights, offsets and targets of this host's rows. */
+/** The weights, offsets, targets, groups and times of this host's rows. */
 function listRowValues(arena: Arena, data: Samples): readonly Float64Array[] {
   const { i32, f64 } = arena;
   const rows = countLocalRows(data);
   const view = (at: number | undefined) =>
     at === undefined ? [] : [f64.subarray(at / 8, at / 8 + rows)];
+  // Appended validation rows may have no group or time.
+  const pad = (values: ArrayLike<number> | undefined) =>
+    values ? [new Float64Array(rows).map((_, row) => values[row] ?? 0)] : [];
   // Hosts must send the same arrays, but only some may have labels that need f64.
   const listTarget = (target: Target) => [
     Float64Array.from(i32.subarray(target.place / 4, target.place / 4 + rows)),
@@ -177,13 +180,15 @@ function listRowValues(arena: Arena, data: Samples): readonly Float64Array[] {
     ...view(data.weights?.at),
     ...view(data.offsets),
     ...(data.targets ?? []).flatMap(listTarget),
+    ...pad(data.groups),
+    ...pad(data.times),
   ];
 }
 
 /** The inverse of `listRowValues`. */
 function storeRowValues(
   arena: Arena,
-  { weights, offsets, targets }: Samples,
+  { weights, offsets, targets, groups, times }: Samples,
   values: Float64Array[],
 ): Partial<Samples> {
   const storeNext = () => allocateRowValues(arena, values.shift()!);
@@ -196,6 +201,8 @@ function storeRowValues(
     ...(weights && { weights: { ...weights, at: storeNext() } }),
     ...(offsets !== undefined && { offsets: storeNext() }),
     ...(targets && { targets: targets.map(storeTarget) }),
+    ...(groups && { groups: new Int32Array(values.shift()!) }),
+    ...(times && { times: new Float32Array(values.shift()!) }),
   };
 }
 
@@ -208,7 +215,7 @@ type RowOrder = {
   readonly copies?: boolean;
 };
 
-/** Reorders rows. The result has the totals of `data`, and no groups or times. All hosts must call this. */
+/** Reorders rows. The result has the totals of `data`. All hosts must call this. */
 export function redistributeRows(
   { host: { arena }, world }: Session,
   data: Samples,

@@ -24,12 +24,11 @@ export function localSamples(data: Samples): Samples {
   return { ...data, rows: countLocalRows(data), first: 0 };
 }
 
-/** Of ascending row numbers, those in `range`, counted from its start. */
-export const selectRowRange = (rows: Int32Array, { first, last }: Range): Int32Array =>
-  rows.subarray(lowerBound(rows, first), lowerBound(rows, last)).map((row) => row - first);
-
-export const selectLocalRows = (data: Samples, rows: Int32Array): Int32Array =>
-  selectRowRange(rows, { first: data.first, last: data.first + countLocalRows(data) });
+/** Of ascending row numbers, those of this host, counted from its first. */
+export function selectLocalRows(data: Samples, rows: Int32Array): Int32Array {
+  const [first, last] = [data.first, data.first + countLocalRows(data)];
+  return rows.subarray(lowerBound(rows, first), lowerBound(rows, last)).map((row) => row - first);
+}
 
 /** Builds the row index of rows [first, last) of the data set, in newly allocated memory. */
 export function buildRowIndex(

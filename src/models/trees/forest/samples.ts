@@ -118,13 +118,18 @@ async function createRowScanner(
   return (visit: (row: OutOfBagRow) => void) =>
     forEachTreeSum(session, indexed, resampled, (localRow, leafIndices) => {
       const row = data.first + localRow;
-      const source = bagged.data.first + (sources?.[localRow] ?? localRow);
+      const source = sources?.[localRow] ?? localRow;
       const leaves: OutOfBagRow['leaves'][number][] = [];
       leafIndices.forEach((leaf, tree) => {
         const isInBag = ((arena.u8[bags + tree * bytes + (row >> 3)]! >> (row & 7)) & 1) === 1;
         if (!isInBag) leaves.push({ tree, node: starts[2 * tree]! + leaf });
       });
-      visit({ row, label: labels[localRow]!, unit: groups?.[source] ?? source, leaves });
+      visit({
+        row,
+        label: labels[localRow]!,
+        unit: groups?.[source] ?? bagged.data.first + source,
+        leaves,
+      });
     });
 }
 

@@ -1,0 +1,54 @@
+// Connects pure steps, those of the splitter and of metrics, to the other hosts.
+import { deserialize, serialize } from 'node:v8';
+import { collective, passAlong, type Communicator } from '../../../base/collective.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import type { Steps } from '../../../base/steps.ts';
+import type { World } from '../../../base/world.ts';
+import type { Peers } from '../../splits/peers.ts';
+
+/** Steps that use `peers` must be run by `run`, which waits for the other hosts in between. */
+export function createHostPeers(world: World, comm: Communicator) {
+  let pending: Promise<unknown> | undefined;
+  function* receive<T>(messages: Promise<readonly Uint8Array[]>): Steps<readonly T[]> {
+    let values: readonly T[] = [];
+    pending = messages.then((all) => (values = all.map((bytes) => deserialize(bytes) as T)));
+    yield;
+    return values;
+  }
+  const peers: Peers = {
+    hosts: world.size,
+    rank: world.rank,
+    gather: (value) => receive(comm.gather(serialize(value))),
+    allToAll: (values) => receive(comm.allToAll(values.map((value) => serialize(value)))),
+    *passAlong<T>(initial: T, update: (state: T) => void) {
+      pending = passAlong(world, (received) => {
+        // The state is changed in place, and hosts of one process may share a message.
+        const state = received ? (deserialize(new Uint8Array(received)) as T) : initial;
+        update(state);
+        return serialize(state);
+      });
+      yield;
+    },
+  };
+  function* runUntilBlocked<T>(steps: Steps<T>): Steps<IteratorResult<void, T>> {
+    for (pending = undefined; ; yield) {
+      const step = steps.next();
+      if (step.done === true || pending !== undefined) return step;
+    }
+  }
+  async function run<T>(steps: Steps<T>): Promise<T> {
+    for (;;) {
+      const step = await runCooperatively(runUntilBlocked(steps), undefined);
+      if (step.done === true) return step.value;
+      await pending;
+    }
+  }
+  return { peers, run };
+}
+
+/** All hosts must call this. */
+export const runOnHosts = <T>(world: World, steps: (peers: Peers) => Steps<T>): Promise<T> =>
+  collective(world, 'split', (comm) => {
+    const { peers, run } = createHostPeers(world, comm);
+    return run(steps(peers));
+  });

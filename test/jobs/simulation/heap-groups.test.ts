@@ -1,0 +1,10 @@
+// The heap of a host's loader on more hosts, with --group and --time. Other jobs in the process would disturb it.
+import { test } from 'uvu';
+import { assertBoundedHeap } from '../../helpers/loader-heap.ts';
+import { longTest } from '../../helpers/long.ts';
+
+longTest("loader's heap: it does not grow with the groups and times of other hosts", () =>
+  assertBoundedHeap('holdout-both', { rows: 4096 }),
+);
+
+test.run();
