@@ -357,6 +357,9 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   'lda doc-topic-prior': [
     { file: 'texts', stated: 5, other: 0.1, passes: 5, beside: { 'n-components': 2 } },
   ],
+  'lda topic-word-prior': [
+    { file: 'texts', stated: 0.01, other: 0.5, passes: 5, beside: { 'n-components': 2 } },
+  ],
   'medlda doc-topic-prior': [
     { file: 'texts', stated: 3.2, other: 0.1, passes: 5, beside: { 'n-components': 2 } },
   ],

@@ -38,7 +38,9 @@ function warnOfInput<Read extends WithData>(
 ): void {
   // TypeScript cannot know that the data has the kind that the model reads.
   const usage = { typed: given, options, data: read.data as Samples, ...request.policy };
-  listUnusedWarnings(model, usage).forEach((text) => warnOfUnused(text));
+  listUnusedWarnings(model, { ...usage, saved: request.from?.options }).forEach((text) =>
+    warnOfUnused(text),
+  );
   if (session.world.size > 1) return;
   findLeakageWarnings(session.host.arena, read.data).forEach((text) => session.warn(text));
 }

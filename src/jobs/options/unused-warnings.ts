@@ -48,6 +48,8 @@ type UnusedCheck<Data> = {
   readonly typed: readonly string[];
   readonly options: ModelOptions;
   readonly consistency: string;
+  /** In a warm start: the options of the saved model. */
+  readonly saved?: Readonly<Record<string, unknown>> | undefined;
 };
 
 type Model<Data> = {
@@ -55,6 +57,7 @@ type Model<Data> = {
   readonly input: Dataset['kind'];
   /** The model reads its files itself. */
   readonly readsFiles?: boolean;
+  readonly initialOptions?: readonly string[];
   unused?(options: ModelOptions, data: Data): Unused<string>;
 };
 
@@ -89,11 +92,13 @@ export function listUnusedForSavedModel(
 /** Warnings about options that have no effect in a training. */
 export function listUnusedWarnings<Data extends Dataset>(
   model: Model<Data>,
-  { data, typed, options, consistency }: UnusedCheck<Data>,
+  { data, typed, options, consistency, saved }: UnusedCheck<Data>,
 ): Message[] {
-  const unused = {
+  const changed = model.initialOptions?.filter((name) => saved && saved[name] !== options[name]);
+  const unused: Unused<string> = {
     ...(model.readsFiles !== true && unusedForOtherData(model.input)),
     ...model.unused?.(options, data),
+    ...Object.fromEntries((changed ?? []).map((name) => [name, 'in a warm start'])),
   };
   const ignored = typed.flatMap((name) => {
     const why = unused[name];

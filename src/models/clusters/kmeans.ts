@@ -294,6 +294,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     stored.floats('centres', [stored.count('clusters', 1), stored.count('features', 1)]);
     stored.floats('scales', [stored.count('features', 1)]);
   },
+  initialOptions: ['standardize', 'init', 'n-init'],
   axes: () => ({
     tensors: { centres: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
   }),

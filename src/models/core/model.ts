@@ -34,6 +34,8 @@ export type Model<Data extends Dataset, Facts extends AnyFacts = AnyFacts> = Des
      * user sets one of a group, a replay takes none of it.
      */
     readonly linkedSettings?: readonly (readonly string[])[];
+    /** Options that a warm start cannot change, by their command-line names. */
+    readonly initialOptions?: readonly string[];
     /** Options that have no effect with these options and this data. Maps command-line names to reasons. */
     unused?(options: ModelOptions, data: Data): Unused<string>;
     /** Validates a saved model's facts and tensors. Used if its card has no checksum. */

@@ -240,6 +240,7 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
     stored.floats('means', [weights.length, d]);
     stored.floats('factors', [weights.length, cells]);
   },
+  initialOptions: ['init-params', 'n-init'],
   axes: () => ({ fixedColumns: true }),
   train: withFeatureStats(train),
   async clusters(session, trained, { data, most: maxClusters }) {

@@ -190,6 +190,7 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
   unused: () => singlePassOptions('because it only stores the training rows'),
   needs: neighboursBytes,
   state: checkState,
+  initialOptions: ['standardize'],
   axes: declarePointAxes,
   sampleWeights: { scale: 'counts' },
   linkedSettings: [

@@ -42,6 +42,7 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
     checkPoints(stored);
     stored.count('neighbours', 1);
   },
+  initialOptions: ['standardize'],
   axes: declarePointAxes,
   async train(session, { data, options: values, from }) {
     const { run, facts, tensors } = await storePoints(session, data, { ...values, from });

@@ -115,6 +115,7 @@ export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
   },
   findSingleHostOption: findEarlyStoppingOption,
   state: netState,
+  initialOptions: ['standardize'],
   axes: netAxes,
   sampleWeights: { byClass: true },
   linkedSettings,

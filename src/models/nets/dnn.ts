@@ -118,6 +118,7 @@ export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   },
   findSingleHostOption: findEarlyStoppingOption,
   state: netState,
+  initialOptions: ['standardize'],
   axes: netAxes,
   sampleWeights: { byClass: true },
   linkedSettings: [...linkedSettings, ['alpha', 'weightDecay', 'alphaBatchSize']],

@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Kmeans, Lasso, Lda, load, Logistic, Mf, Mlr } from '../../../src/index.ts';
+import { close, KMeans, Kmeans, Lasso, Lda, load, Logistic, Mf, Mlr } from '../../../src/index.ts';
 import type { AnyLabel, ClassificationModel, LassoModel } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
 
 const prng = createPrng(4);
 const rows = Array.from({ length: 300 }, () => {
@@ -21,6 +22,16 @@ const rows = Array.from({ length: 300 }, () => {
   };
 });
 const options = { threads: 2 };
+
+test('a warm start warns of the options that it cannot change, unless they are the saved ones', async () => {
+  const first = new KMeans({ ...options, nClusters: 3, standardize: false, nInit: 2 });
+  const warmStart = await first.fit(rows);
+  const update = (changes: object) =>
+    captureWarnings(() => first.clone({ warmStart, ...changes }).fit(rows));
+  assert.equal(await update({}), []);
+  const warnings = await update({ standardize: true, nInit: 3 });
+  assert.match(warnings.join(), /ignores .*standardize.* and .*nInit.* in a warm start/);
+});
 
 test('every estimator can warm-start from a model of its own type', async () => {
   type First = ClassificationModel<AnyLabel> | LassoModel;

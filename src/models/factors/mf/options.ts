@@ -172,7 +172,7 @@ export async function resolveMf(
   { data, options: values, from, passes }: TrainRequest<Ratings, MfOptionValues, MfFacts>,
   resolver: Resolver<Chosen>,
 ): Promise<void> {
-  const defaults = addDefaults({ ...values, ...resolver.fixed }, data);
+  const defaults = addDefaults(values, data);
   const rank = from ? getMfFacts(from).rank : defaults.nComponents;
   await resolver.applyRule('mf-feedback', 'implicit', () => defaults.implicit);
   await resolver.applyRule('mf-feedback', 'solver', () => defaults.solver);

@@ -258,6 +258,7 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
     stored.numbers('shares');
     stored.floats('parts', [rank, features]);
   },
+  initialOptions: ['init'],
   axes: () => ({ tensors: { parts: { column: 1 } } }),
   sampleWeights: { scale: 'given' },
   linkedSettings: [
