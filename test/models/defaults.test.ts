@@ -71,7 +71,7 @@ const files = {
     'letters',
     draw(1000, 3).map((row) => [...row, 'abcdefghij'[Math.floor(10 * row[0]!)]!]),
   ),
-  // The defaults for small data have faded out at twice their limit.
+  // Beyond the defaults for small data.
   large: put(
     'large',
     draw(2 * smallRows, 3).map((row) => [...row, classLabel(row)]),
