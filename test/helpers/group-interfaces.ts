@@ -201,6 +201,7 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
     'src/models/linear/general/train.ts',
     'src/models/linear/svm/svr.ts',
     'src/models/nets/scaling.ts',
+    'src/models/upgrade/linear.ts',
   ],
   'src/data/load/row-columns.ts': [
     'src/apps/api/inputs/apply-row-values.ts',

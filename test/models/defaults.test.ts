@@ -285,12 +285,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     },
   ],
   'svr epsilon': [
-    {
-      file: 'number',
-      stated: robustDeviation(numbers) / 10,
-      other: 0.5,
-      beside: { loss: 'epsilon_insensitive' },
-    },
+    { file: 'number', stated: 0, other: 0.5, beside: { loss: 'epsilon_insensitive' } },
     { file: 'number', stated: 0, other: 0.5, beside: { loss: 'squared_epsilon_insensitive' } },
   ],
   'dnn hidden-layer-sizes': [

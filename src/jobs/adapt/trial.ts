@@ -30,7 +30,7 @@ const minRows = 20;
 /** A table that is too large for folds has this share held out. */
 const share = 0.2;
 /** Loose stopping rules: predictions settle long before the objective converges. */
-const looseStopping = { tolerance: 1e-3, passes: undefined };
+const quickTraining = { tolerance: 1e-3, passes: undefined, isTrial: true } as const;
 
 /** True for a new training on a labelled table in memory, unless it replays settings. */
 export const suitsTrial = (
@@ -119,16 +119,20 @@ export function createScorer(
   const { arena } = session.host;
   const count = rows.length;
   const split = count < limits.crossValidationRows ? { folds } : { share };
+  const trainingRows = count * (split.folds ? 1 - 1 / folds : 1 - share);
   const { from: _, validation: __, ...request } = context.request;
   return async (data, given) => {
     const mark = arena.mark();
     const { interval: _interval, validation: _validation, ...options } = given;
+    // A candidate's C is meant for all rows, so a fold keeps its penalty per row.
+    if (typeof options['C'] === 'number' && !context.typed.includes('C'))
+      Object.assign(options, { C: (options['C'] * data.rows) / trainingRows });
     const derived = { ...options, ...classRules?.deriveOptions?.(data, options) };
     const sample = count < data.rows ? takeSamples(arena, data, rows) : data;
     const parts = await unlessRefused(
       predictFolds(session, {
         model: context.model as unknown as Model<Samples>,
-        request: { ...request, ...looseStopping, options: derived, data: sample },
+        request: { ...request, ...quickTraining, options: derived, data: sample },
         how: { asked: false, isTuning: true, ...split },
       }),
     );

@@ -1,5 +1,7 @@
 // The defaults that linear models had in earlier releases.
 import type { Samples } from '../../engine/dataset/dataset.ts';
+import { estimateDeviation } from '../../data/label-scaling.ts';
+import { measureLabelScale } from '../core/prepare/label-scaling.ts';
 import { weightOf } from '../core/prepare/sample-weights.ts';
 import { defaultLambdaRatio } from '../linear/lasso/options.ts';
 import { computeLabelStdDev } from '../linear/shared/regression.ts';
@@ -33,12 +35,17 @@ export const upgradeElasticNet: LinearUpgrader = (_, { options: { loss, alpha } 
   };
 };
 
-/** λ and ε of the hinge loss followed the labels' standard deviation. */
-export const upgradeSvr: LinearUpgrader = async (session, { data, options }, old) => {
+/** The hinge loss had a default ε. At first, it and λ followed the labels' standard deviation. */
+export const upgradeSvr: LinearUpgrader = async (session, request, old) => {
+  const { data, options } = request;
   const { loss, epsilon } = options;
   const isHinge = loss === undefined ? epsilon !== undefined : loss === 'epsilon_insensitive';
   const settings = describeColumns(old);
-  if (!isHinge || !old.predates('labelScaling')) return { settings };
+  if (!isHinge || !old.predates('storedSettings')) return { settings };
+  if (!old.predates('labelScaling')) {
+    const scale = await measureLabelScale(session, { ...request, options: {} });
+    return { settings: { ...settings, epsilon: 0.1 * estimateDeviation(scale) } };
+  }
   const stdDev = (await computeLabelStdDev(session, data, { intercept: true })) || 1;
   return { settings: { ...settings, lambda: 1 / weightOf(data) / stdDev, epsilon: 0.1 * stdDev } };
 };

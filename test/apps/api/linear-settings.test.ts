@@ -36,7 +36,7 @@ const cases: readonly (readonly [unknown, object, Rows, string, string])[] = [
   [P.Mlr, { solver: 'sgd', lambda: 3 }, three, 'learningRate', 'sgd-step'],
   [P.SVC, {}, toClasses(tall), 'gamma', 'rbf-grid'],
   [P.SVC, { gamma: 'auto' }, toClasses(tall), 'C', 'rbf-grid'],
-  [P.Svr, { loss: 'epsilon_insensitive' }, tall, 'epsilon', 'svr-epsilon'],
+  [P.Svr, { loss: 'epsilon_insensitive' }, tall, 'C', 'default-c'],
   [P.Ridge, {}, wide, 'alpha', 'penalty'],
   [P.Lasso, {}, wide, 'bestAlphaRatio', 'lambda-path'],
   [P.Lasso, { cv: 5, path: 8, pathRatio: 0.3 }, exact, 'bestAlphaRatio', 'lambda-path'],

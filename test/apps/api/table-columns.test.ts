@@ -46,6 +46,8 @@ test('several hosts make the same choices as one', () =>
     const two = await trainOnSite(job, { threads: [1, 1] }, () => ({}));
     assert.is(one.training!.columns, 2);
     assert.is(two.modelHash, one.modelHash);
+    assert.equal(two.settings!.columns, one.settings!.columns);
+    assert.ok(one.settings!.columns!.some(({ by }) => by === 'columns'));
   }));
 
 test('a trial takes the class weights of the command line', () =>

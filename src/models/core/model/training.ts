@@ -116,6 +116,8 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   readonly tolerance: number | undefined;
   readonly seed: number;
   readonly audit: boolean;
+  /** Only the model's predictions are needed. */
+  readonly isTrial?: true;
   /** The model for a warm start. It is of the same kind, and every host has its tensors. */
   readonly from?: TrainedModel<Facts> & { readonly options?: Readonly<Record<string, unknown>> };
   /** The settings of another model, which this training takes in place of its rules and trials. */

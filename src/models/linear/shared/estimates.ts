@@ -146,7 +146,8 @@ export function addEstimates<Values, Facts extends LinearFacts>(
   return async (session, request) => {
     const { data, options } = request;
     const [classWidth, step] = [width(data, options), chooseSampleStep(data)];
-    if (classWidth === undefined || step === undefined) return train(session, request);
+    if (classWidth === undefined || step === undefined || request.isTrial)
+      return train(session, request);
     const sample = await sampleRows(session, data, step);
     const fitResult = await train(session, request);
     const model = createLinearModel(session, fitResult, classWidth);

@@ -96,7 +96,7 @@ export const svrOptions = {
   epsilon: number('width of the ε-insensitive zone: smaller errors have no loss', {
     min: 0,
     max: 1e30,
-    defaultText: '0; with --loss epsilon_insensitive a tenth of the robust deviation of the labels',
+    defaultText: '0',
   }),
   fitIntercept,
   interceptScaling,

@@ -39,18 +39,12 @@ import {
   hasInterceptColumn,
   interceptColumnInMemory,
 } from './intercept-column.ts';
-import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
+import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
 import type { RegressionFacts, UnsavedRegressionFacts } from '../shared/facts.ts';
 
 type Values = OptionValues<typeof svrOptions>;
-type Chosen = Pick<Values, 'C'> & {
-  readonly loss: NonNullable<Values['loss']>;
-  readonly epsilon: number;
-};
-type Request = TrainRequest<Samples, Resolved<Values, Chosen> & { readonly lambda: number }>;
-
-/** Default ε of the hinge loss as a fraction of the labels' robust deviation. */
-const epsilonFraction = 0.1;
+type Chosen = Pick<Values, 'C' | 'loss'>;
+type Request = TrainRequest<Samples, Values & { readonly lambda: number }>;
 
 /** By default errors are squared, which predicts the mean. With a given ε, errors up to ε cost nothing. */
 const isSquared = ({ loss, epsilon }: Partial<Pick<Values, 'loss' | 'epsilon'>>): boolean =>
@@ -61,7 +55,7 @@ const describeLoss = (options: Values): Loss => ({
   parameter: options.epsilon ?? 0,
 });
 
-/** The defaults of the hinge loss follow the labels' scale, so that the model does not depend on their unit. */
+/** The default of the hinge loss follows the labels' scale, so that the model does not depend on their unit. */
 const findDefaultC = (data: Samples, options: Parameters<typeof isSquared>[0]) =>
   getDefaultC(data) * (isSquared(options) ? 1 : estimateDeviation(data));
 
@@ -70,12 +64,8 @@ async function resolveSvr(
   { data }: TrainRequest<Samples, Values>,
   resolver: Resolver<Chosen>,
 ) {
-  const squared = isSquared(resolver.fixed);
   await resolver.applyRule('svr-loss', 'loss', () =>
-    squared ? 'squared_epsilon_insensitive' : 'epsilon_insensitive',
-  );
-  await resolver.applyRule('svr-epsilon', 'epsilon', () =>
-    squared ? 0 : epsilonFraction * estimateDeviation(data),
+    isSquared(resolver.fixed) ? 'squared_epsilon_insensitive' : 'epsilon_insensitive',
   );
   await resolveC(resolver, findDefaultC(data, resolver.fixed));
 }
@@ -85,7 +75,7 @@ async function solve(
   request: Request,
 ): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from } = request;
-  const { lambda, epsilon } = options;
+  const { lambda, epsilon = 0 } = options;
   const { tolerance = defaultTolerance } = request;
   const gapScale = isSquared(options) ? 1 : await computeInlierFraction(session, data);
   const { fit: found, tensors } = await solveMargin(
@@ -150,9 +140,6 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
     findDefaultC(data, resolveOptions(svrOptions, options)),
   ),
   train: addIntervalSupport(
-    resolveThenTrain(
-      resolveSvr,
-      addInversePenalty<Resolved<Values, Chosen>, RegressionFacts>(train),
-    ),
+    resolveThenTrain(resolveSvr, addInversePenalty<Values, RegressionFacts>(train)),
   ),
 });
