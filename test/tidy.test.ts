@@ -271,6 +271,21 @@ for (const [name, pattern, instead, excepted] of banned) {
   });
 }
 
+test('tidy: only the upgrade of a checkpoint knows its age', () => {
+  // `legacyTypes` belongs to saved models, too. Migrations read the states of removed solvers.
+  const isExempt = /\/upgrade[./]|\/migrat|^src\/data\/(remote|convert)\/|\/dwarf\.ts$/;
+  const flag =
+    /\w*legacy(?!Types)\w*|\bpredates\b|\bhas(?:Raw(?:Labels|Columns)|AllColumns|ShortWindows)\b/i;
+  const problems = under('src/engine', 'src/data', 'src/models', 'src/jobs')
+    .filter(({ path }) => path.endsWith('.ts') && !isExempt.test(path))
+    .flatMap((file) => {
+      const imported = listImports(file).find(({ to }) => to.startsWith('src/models/upgrade/'));
+      const found = flag.exec(file.code)?.[0] ?? imported?.to;
+      return found ? [`${file.path} uses ${found}: use a setting (src/models/upgrade)`] : [];
+    });
+  none(problems);
+});
+
 test('tidy: there are no compiler suppressions and no focused or skipped tests', () => {
   const problems: string[] = [];
   for (const { path, text, code } of [...under('src', 'actors', 'test', 'bench', 'examples')]) {

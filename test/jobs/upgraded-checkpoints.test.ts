@@ -70,6 +70,16 @@ for (const [fixture, line] of [
     }));
 }
 
+test('boosting keeps the winners of the trials of 1.1.0, and ends at the model of that release', () =>
+  withFolder(async (folder) => {
+    const directory = join(folder, 'state');
+    cpSync('../releases/8dc7f93e/checkpoints/boosting-targets', directory, { recursive: true });
+    const done = await resume('boosting numbers.csv --label b,y --consistency bsp', directory);
+    assert.is(done.said.split('resuming').length - 1, 2);
+    assert.equal(done.trials ?? [], []);
+    assert.is(done.modelHash.slice(0, 8), '9419d11f');
+  }));
+
 test('a new checkpoint needs no upgrade, and keeps what rules and trials had chosen', () =>
   withFolder(async (folder) => {
     const line = 'kmeans classes.csv --n-clusters auto --tolerance 0';

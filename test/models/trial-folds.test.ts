@@ -4,12 +4,10 @@ import * as assert from 'uvu/assert';
 import { countTrialFolds, findBestStep } from '../../src/models/core/holdout/trial-folds.ts';
 import { chooseUpdateShare } from '../../src/models/core/warm-start/evidence.ts';
 
-const countFolds = (data, session = {}) =>
-  countTrialFolds({ world: { size: 1 }, ...session } as never, {
-    kind: 'samples',
-    storage: 'f32',
-    columns: 10,
-    ...data,
+const countFolds = (data, request = {}) =>
+  countTrialFolds({ world: { size: 1 } } as never, {
+    data: { kind: 'samples', storage: 'f32', columns: 10, ...data },
+    ...request,
   });
 
 test('folds are added until 200 rows are validated', async () => {
@@ -27,7 +25,13 @@ test('times, few groups and checkpoints of 1.0.0 have one holdout', async () => 
   assert.is(await countFolds({ rows: 100, groups: column(5) }), 5);
   assert.is(await countFolds({ rows: 100, groups: column(4) }), 1);
   assert.is(await countFolds({ rows: 100, times: Float64Array.from(column(50)) }), 1);
-  assert.is(await countFolds({ rows: 100 }, { checkpointer: { hasLegacyDefaults: true } }), 1);
+  assert.is(
+    await countFolds(
+      { rows: 100 },
+      { replayed: { options: { crossValidates: { value: false } } } },
+    ),
+    1,
+  );
 });
 
 test('the best step has the lowest loss over the rows of all folds', () => {

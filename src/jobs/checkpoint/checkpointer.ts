@@ -8,20 +8,6 @@ import type { SavedState, StateHeader, TrialResults } from './files.ts';
 /** The description of a saved state that is sent to every host. `parts`: the names of its parts. */
 export type SharedState = Omit<SavedState, 'identity'> & { readonly parts: readonly string[] };
 
-/** Properties of the state that the job resumes from. */
-function describeResumedState([state]: readonly SharedState[]) {
-  const lacks = (mark: string) =>
-    state !== undefined && (state as Readonly<Record<string, unknown>>)[mark] !== true;
-  return {
-    hosts: state?.kept.hosts,
-    hasRawColumns: lacks('centred'),
-    hasRawLabels: lacks('labelScaling'),
-    hasShortWindows: lacks('longWindows'),
-    hasLegacyTrees: lacks('gradualTrees'),
-    hasLegacyDefaults: lacks('validatedDefaults'),
-  };
-}
-
 type Ports = {
   readonly everyMs: number;
   nowMs(): number;
@@ -78,8 +64,7 @@ function openSeries({ trial, firstRun }: Series, job: Job): Checkpointer {
   let [runs, resolutions] = [firstRun, 0];
   const checkpointer: Checkpointer = {
     everyMs,
-    // Earlier versions saved no trials, so their behaviour concerns only the training.
-    ...(trial === undefined ? describeResumedState(states) : { hosts: states[0]?.kept.hosts }),
+    hosts: states[0]?.kept.hosts,
     get next() {
       return findState(runs);
     },
@@ -139,8 +124,20 @@ function openSeries({ trial, firstRun }: Series, job: Job): Checkpointer {
   return checkpointer;
 }
 
+const mergeTrials = (states: readonly SharedState[]): TrialResults =>
+  Object.fromEntries(states.flatMap((state) => Object.entries(state.trials ?? {})));
+
+/** Those of the training itself, by run. */
+export const listFinishedTrials = (states: readonly SharedState[]) =>
+  Object.entries(mergeTrials(states))
+    .flatMap(([key, { result }]) => {
+      const [, run, name] = /^\/(\d+) ([^/]*)$/.exec(key) ?? [];
+      return name === undefined ? [] : [{ run: Number(run), name, result: decodeResult(result) }];
+    })
+    .sort((a, b) => a.run - b.run);
+
 export function createCheckpointer(states: readonly SharedState[], ports: Ports): Checkpointer {
-  const trials = Object.fromEntries(states.flatMap((state) => Object.entries(state.trials ?? {})));
+  const trials = mergeTrials(states);
   const byAge = states.toSorted((a, b) => a.written.localeCompare(b.written));
   const settings = byAge.at(-1)?.settings ?? {};
   const progress = { trials, settings, savedMs: ports.nowMs(), isTrialOpen: false };

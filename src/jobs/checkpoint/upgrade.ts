@@ -1,5 +1,5 @@
 // The one place where a checkpoint of an earlier release is told from a current one. It becomes loader options, and settings
-// or a warm start (src/models/upgrade). The rest of the job knows nothing of its age.
+// (src/models/upgrade). The rest of the job knows nothing of its age.
 //
 // A state has a mark for each change that its release had. The states of an upgraded training lack the same marks as the
 // one that it resumed, so they get the same upgrade.
@@ -8,7 +8,7 @@ import type { Checkpointer, Session, TrainRequest } from '../../models/core/mode
 import { trainingChanges } from '../../models/upgrade/upgrade.ts';
 import type { ReadingRules, TrainJob } from '../job.ts';
 import type { Trainable } from '../read/training-data.ts';
-import type { SharedState } from './checkpointer.ts';
+import { listFinishedTrials, type SharedState } from './checkpointer.ts';
 
 /** The changes to the reading of data, oldest first, by the keys that mark them in an identity. */
 const readingChanges = [
@@ -78,14 +78,9 @@ export function upgradeCheckpoint(
     async upgradeRequest(session: Session, training: Training, checkpointer: Checkpointer) {
       if (missed.length === 0) return training.request;
       const { upgradeRequest } = await import('../../models/upgrade/request.ts');
-      const old = { predates, peek: (run: number) => checkpointer.peek?.(run) };
-      const request = await upgradeRequest({ ...session, checkpointer: undefined }, training, old);
-      if (request.from === training.request.from) return request;
-      // The runs of a warm start are numbered after those of the old states.
-      const runs = states.filter(({ trial, settings }) => (trial ?? settings) === undefined);
-      old.peek(runs.at(-1)?.run ?? 0)?.announce();
-      for (let run = 0; run <= (runs.at(-1)?.run ?? -1); run++) checkpointer.begin('upgrade');
-      return request;
+      const peek = (run: number) => checkpointer.peek?.(run);
+      const old = { predates, peek, trials: listFinishedTrials(states) };
+      return upgradeRequest({ ...session, checkpointer: undefined }, training, old);
     },
   };
 }

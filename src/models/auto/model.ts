@@ -279,7 +279,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     request,
     by: resolveMetricKey('scoring', by, { task }),
     metricLabel: by.replaceAll('-', ' '),
-    firstFolds: Math.min(folds, await countTrialFolds(session, data)),
+    firstFolds: Math.min(folds, await countTrialFolds(session, { data })),
     clock,
     log: (text) => session.say?.(text, { transient: true }),
   };

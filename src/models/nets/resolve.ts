@@ -84,7 +84,9 @@ export async function resolveNet(
     ),
   };
   const planned = await trainer.plan(settings);
-  const trial = hasTrial ? await findBestPassCount(session, trainer, planned) : undefined;
+  const trial = hasTrial
+    ? await findBestPassCount(session, trainer, { ...request, options: planned })
+    : undefined;
   if (trial) {
     const { matchesSchedule = options.optimizer !== 'adarevision' } = fixed;
     const { epochs, rateFactor } = matchesSchedule

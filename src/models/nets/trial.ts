@@ -9,7 +9,7 @@ import {
   trialShare,
   type ValidationCurve,
 } from '../core/holdout/trial-folds.ts';
-import type { Session } from '../core/model.ts';
+import type { Session, TrainRequest } from '../core/model.ts';
 import { runTrial } from '../core/settings/trial.ts';
 import { countPasses, createLossReader } from './best-pass.ts';
 import { learningRateAt } from './optimizer.ts';
@@ -57,9 +57,15 @@ export function matchSchedule(options: NetOptions, data: Samples, passes: number
 }
 
 /** The best number of passes, and each fold's options, loss and number of validation rows. */
-export async function findBestPassCount(session: Session, trainer: Trainer, options: NetOptions) {
+export async function findBestPassCount(
+  session: Session,
+  trainer: Trainer,
+  { options, replayed }: Pick<TrainRequest<Samples, NetOptions>, 'options' | 'replayed'>,
+) {
   const isCostly = trainer.shape.image !== undefined || options.stopBy !== undefined;
-  const folds = isCostly ? 1 : await countTrialFolds(session, trainer.split.data);
+  const folds = isCostly
+    ? 1
+    : await countTrialFolds(session, { data: trainer.split.data, replayed });
   const foldOptions = upTo(folds).map((fold): NetOptions => {
     return { ...options, held: trialShare, isRehearsal: true, ...(folds > 1 && { fold }) };
   });

@@ -7,6 +7,7 @@ export const upgradeNet: Upgrader<Samples, object> = (_, { data, from }, old) =>
   settings: {
     ...(old.predates('labelScaling') && { targetScaling: 'standard' }),
     ...(old.predates('validatedDefaults') && {
+      crossValidates: false,
       initialOutputs: 'random',
       matchesSchedule: false,
       ...(from && { updateShare: 1, validationFraction: data.rows < 1000 ? 0 : undefined }),

@@ -30,7 +30,7 @@ const upgraders: Readonly<Record<string, Upgrader<never, never>>> = {
 };
 
 type Request = TrainRequest<Dataset>;
-type UpgradedModel = Pick<LooseModel, 'name' | 'options'> & { readonly table?: OptionTable };
+type UpgradedModel = Pick<LooseModel, 'name'> & { readonly table?: OptionTable };
 
 /** The settings that the options of the training leave open. */
 const toSettingMap = ({ options }: Request, settings: Upgrade['settings'] = {}): SettingMap =>
@@ -50,18 +50,18 @@ export async function upgradeRequest(
 ): Promise<Request> {
   const options = resolveOptions(model.table ?? {}, request.options);
   const targetCount = (request.data.kind === 'samples' && request.data.targets?.length) || 1;
-  const upgrade = async (data: Dataset): Promise<Upgrade> =>
+  const upgrade = async (data: Dataset, targetIndex = 0): Promise<Upgrade> =>
     (await upgraders[model.name]?.(
       session,
-      { ...request, data, options, targetCount } as never,
+      { ...request, data, options, targetIndex, targetCount } as never,
       old,
     )) ?? {};
   const [data, { replayed }] = [upgradeRows(request, old), request];
   const whole = await upgrade(data);
   const targets = { ...replayed?.targets };
   if (data.kind === 'samples') {
-    for (const target of data.targets ?? []) {
-      const own = toSettingMap(request, (await upgrade(withTarget(data, target))).settings);
+    for (const [index, target] of (data.targets ?? []).entries()) {
+      const own = toSettingMap(request, (await upgrade(withTarget(data, target), index)).settings);
       targets[target.name] = { ...own, ...targets[target.name] };
     }
   }
@@ -69,15 +69,9 @@ export async function upgradeRequest(
   const isEmpty = [settings, ...Object.values(targets)].every(
     (each) => Object.keys(each).length === 0,
   );
-  const open = Object.entries(settings)
-    .map(([name, { value }]) => [kebabCase(name), value] as const)
-    .filter(([name]) => request.options[name] === undefined && Object.keys(targets).length === 0)
-    .filter(([name]) => model.options.some((option) => option.name === name));
   return {
     ...request,
     data,
-    ...(whole.from && { from: whole.from }),
-    options: { ...request.options, ...Object.fromEntries(open) } as Request['options'],
     replayed: isEmpty
       ? replayed
       : { ...replayed, options: { ...settings, ...replayed?.options }, targets },

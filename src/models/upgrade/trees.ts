@@ -2,9 +2,11 @@
 // a warm start. Only the target encodings must be those that the old trees split on.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { countEffectiveRows } from '../core/prepare/sample-weights.ts';
+import type { Session } from '../core/model.ts';
 import { hasLogLink } from '../core/options/regression-loss.ts';
 import { defaultMinLeaf, rounds, smallRows, type Options } from '../trees/boosting/options.ts';
 import { usesEarlyStopping } from '../trees/boosting/resolve.ts';
+import { chooseUsualShape, readTrialWinner } from './boosting-shape.ts';
 import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 
 const keepEncodings = (old: OldCheckpoint) =>
@@ -18,8 +20,8 @@ export const upgradeForest: Upgrader<Samples, unknown> = (_, { data }, old) => (
 });
 
 /**
- * If its trial chose another shape than the usual one, a training skipped a run number. Today's trial may choose otherwise. So
- * where further targets or an interval follow, their states cannot be told apart, and all but the first trial start over.
+ * If its trial chose another shape than the usual one, a training skipped a run number. Today's trial may choose otherwise. A
+ * state of 1.0.0 has no results of trials: where further targets or an interval follow, all but the first trial start over.
  */
 function countSkippedRuns(
   request: Parameters<typeof upgradeBoosting>[1],
@@ -27,12 +29,27 @@ function countSkippedRuns(
 ): number | undefined {
   const { data, options, targetCount } = request;
   if (!old.predates('storedSettings') || !usesEarlyStopping(options, data, false)) return undefined;
+  const hasResults = old.trials.some(({ name }) => name.startsWith('shape '));
+  if (hasResults && request.from === undefined) return undefined;
   const runsPerTarget = 5;
   if (targetCount > 1 || options.interval !== undefined) return runsPerTarget * targetCount;
   return old.peek(2) && 1;
 }
 
-export const upgradeBoosting: Upgrader<Samples, Options> = (_, request, old) => {
+/** The trees of a training whose trial has finished, or that had none. */
+async function keepShape(
+  session: Session,
+  request: Parameters<typeof upgradeBoosting>[1],
+  old: OldCheckpoint,
+) {
+  const { data, options, validation, from } = request;
+  if (old.predates('gradualTrees') || !old.predates('storedSettings') || data.targets) return {};
+  const hasHoldout = options.validationFraction > 0 || validation !== undefined;
+  if (hasHoldout || !usesEarlyStopping(options, data, false)) return chooseUsualShape(request);
+  return from === undefined ? readTrialWinner(session, request, old) : {};
+}
+
+export const upgradeBoosting: Upgrader<Samples, Options> = async (session, request, old) => {
   const { data, options, from } = request;
   const isEarly = old.predates('gradualTrees');
   const wasThorough = options.evalMetric !== 'loss' || options.earlyStopping === true;
@@ -49,6 +66,8 @@ export const upgradeBoosting: Upgrader<Samples, Options> = (_, request, old) => 
     settings: {
       ...keepEncodings(old),
       skippedRuns: countSkippedRuns(request, old),
+      ...(await keepShape(session, request, old)),
+      ...(old.predates('validatedDefaults') && { crossValidates: false }),
       ...(hadNoTrial && { rounds: options.nEstimators ?? rounds.usual }),
       ...(hasUsualLeaves && { minChildWeight: data.weights?.unit ?? 1 }),
       ...(hasRawLabels && { regLambda: 1 }),

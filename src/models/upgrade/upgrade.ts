@@ -1,6 +1,6 @@
 // What a model family needs to know of an old checkpoint, and what it makes of it. Only the files of this folder know how
 // earlier releases trained. src/jobs/checkpoint/upgrade.ts calls them before a training resumes.
-import type { SavedRun, Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import type { SavedRun, Session, TrainRequest } from '../core/model.ts';
 import type { Setting } from '../core/settings/settings.ts';
 
 /** The changes to training, oldest first, by the keys that mark them in a state. */
@@ -29,13 +29,17 @@ export type OldCheckpoint = {
   predates(change: (typeof trainingChanges)[number] | RowChange): boolean;
   /** The state of the training's n-th run, if it has one. */
   peek(run: number): SavedRun | undefined;
+  /** Its finished trials, in order, each with the number of the run that was next when it began. */
+  readonly trials: readonly {
+    readonly run: number;
+    readonly name: string;
+    readonly result: unknown;
+  }[];
 };
 
 export type Upgrade = {
   /** They replace rules and trials, as in a replay. An option that the user has set wins. */
   readonly settings?: Readonly<Record<string, Setting['value'] | undefined>>;
-  /** A warm start. No run then resumes from an old state. The states stay, so a later resumption gets the same upgrade. */
-  readonly from?: TrainedModel;
 };
 
 /**
@@ -44,6 +48,6 @@ export type Upgrade = {
  */
 export type Upgrader<Data, Options> = (
   session: Session,
-  request: TrainRequest<Data, Options> & { readonly targetCount: number },
+  request: TrainRequest<Data, Options> & Readonly<Record<'targetIndex' | 'targetCount', number>>,
   old: OldCheckpoint,
 ) => Upgrade | Promise<Upgrade>;

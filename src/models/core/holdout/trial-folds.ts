@@ -2,7 +2,8 @@
 // folds, and their validation curves are averaged.
 import { sumBy, upTo } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Session } from '../model.ts';
+import type { Session, TrainRequest } from '../model.ts';
+import { getReplayed } from '../settings/settings.ts';
 import { countEntries } from '../train/run.ts';
 import { countDependentUnits } from './inner-splits.ts';
 
@@ -18,9 +19,12 @@ const maxFoldValues = 2e6;
 export type ValidationCurve = { readonly losses: readonly number[]; readonly rows: number };
 
 /** The number of folds to validate on. With times, only the last period is a fair test. All hosts must call this. */
-export async function countTrialFolds(session: Session, data: Samples): Promise<number> {
+export async function countTrialFolds(
+  session: Session,
+  { data, ...request }: Pick<TrainRequest<Samples>, 'data' | 'replayed'>,
+): Promise<number> {
   const needed = Math.ceil(minValidationRows / (trialShare * data.rows));
-  if (needed === 1 || data.times || session.checkpointer?.hasLegacyDefaults === true) return 1;
+  if (needed === 1 || data.times || getReplayed(request, 'crossValidates') === false) return 1;
   const units = (await countDependentUnits(session, data)) ?? data.rows;
   if (data.spill !== undefined || units < maxFolds) return 1;
   return Math.min(maxFolds, needed, Math.ceil(maxFoldValues / (countEntries(data) || 1)));

@@ -49,16 +49,6 @@ export type Checkpointer = {
         readonly kept: Pick<Snapshot, 'state' | 'partitions'>;
       }
     | undefined;
-  /** True if the state is of a solver that neither centred nor preconditioned its columns. */
-  readonly hasRawColumns?: boolean | undefined;
-  /** True if the state is of a version without label scaling: it goes on without an offset, and with its defaults. */
-  readonly hasRawLabels?: boolean | undefined;
-  /** True if the state is of a version in which the windows of lda had 64 tokens for each word. It keeps them. */
-  readonly hasShortWindows?: boolean | undefined;
-  /** True if the state is of a version whose trees had other bins, encodings and defaults. It keeps them. */
-  readonly hasLegacyTrees?: boolean | undefined;
-  /** True if the state is of a version with other default penalties, and without trials in warm starts. */
-  readonly hasLegacyDefaults?: boolean | undefined;
   /** Returns a function that undoes all later calls of `begin`, for a training that starts over. */
   mark?(): () => void;
   /** For migrations: the state of the next run (0) or a later one, whatever its program is. */

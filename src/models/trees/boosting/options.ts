@@ -250,7 +250,9 @@ export type BoostSettings = EncodingSettings &
     readonly updateShare?: number;
     /** The Hessian of a typical row, if a rule has chosen the Tweedie loss. `minChildWeight` and `regLambda` then count rows. */
     readonly hessianUnit?: number;
-    /** The run numbers of a checkpoint that lie between the trial and the training. */
+    /** The most leaves of a tree, if the user has set neither `maxDepth` nor `maxLeaves`. */
+    readonly leafLimit?: number;
+    /** The run numbers of a checkpoint that lie unused before the training. */
     readonly skippedRuns?: number;
   };
 
@@ -263,4 +265,4 @@ type ChosenNumber =
   | 'regLambda';
 
 /** Options that describe the trees completely. */
-export type TreeOptions = Options & Pick<BoostSettings, ChosenNumber>;
+export type TreeOptions = Options & Pick<BoostSettings, ChosenNumber | 'leafLimit'>;

@@ -122,7 +122,7 @@ export function configureTrees(table: BoostTable, loss: Loss, settings: TreeOpti
   return {
     ...table.fixed,
     loss,
-    ...limitTreeSize(maxDepth, maxLeaves, table.trainingRows),
+    ...limitTreeSize(maxDepth, maxLeaves || (settings.leafLimit ?? 0), table.trainingRows),
     ...planLeafLimits(data, settings),
     columnSample: settings.colsampleBytree,
     patience: settings.earlyStoppingRounds,

@@ -145,10 +145,11 @@ export async function resolveBoosting(
   };
   const table = await prepareBoosting(session, request, { ...options, ...limits, ...shape });
   const { loss, ...leaves } = await resolveObjective(session, table, { options, resolver });
-  if (!hasTrial) return { table, loss };
   const usual = { ...options, ...limits, ...shape, ...leaves };
-  const { winner, objective } = await tuneTrees(session, request, { table, loss, options, usual });
-  resolver.acceptTrial('boosting-trees', winner);
+  const tuned = hasTrial
+    ? await tuneTrees(session, request, { table, loss, options, usual })
+    : undefined;
+  if (tuned) resolver.acceptTrial('boosting-trees', tuned.winner);
   for (let run = 0; run < (resolver.fixed.skippedRuns ?? 0); run++) session.checkpointer?.begin('');
-  return { table, loss, objective };
+  return { table, loss, ...(tuned && { objective: tuned.objective }) };
 }

@@ -72,7 +72,8 @@ function averageCurves(folds: readonly FoldOutcome[]): Outcome {
 export async function tuneTrees(session: Session, request: BoostRequest, tuning: Tuning) {
   const { table, loss, options, usual } = tuning;
   const { turns, patience, rate, stopBy } = configureTrees(table, loss, usual);
-  const folds = stopBy === undefined ? await countTrialFolds(session, table.data) : 1;
+  const folds =
+    stopBy === undefined ? await countTrialFolds(session, { ...request, data: table.data }) : 1;
   // A round of the trial stands for this many rounds, and has that multiple of the learning rate.
   const speedup = isTunedThoroughly(options, table.data)
     ? 1
