@@ -41,11 +41,11 @@ async function runCommand(line: string, onEvent: (event: JobEvent) => void = () 
   return (done.command === 'train' ? done.result : done) as TrainDone;
 }
 
-/** Patients with equal rows and a random label. A split by row rewards a model that memorizes them. */
+/** Patients with rows that differ only in `visit`, and a random label. A split by row rewards a model that memorizes them. */
 const drawPatients = (count: number, drawFeatures: () => object, copies = 6) =>
   upTo(count).flatMap((patient) => {
     const row = { patient: `p${patient}`, day: patient, ...drawFeatures(), y: prng.below(2) };
-    return upTo(copies).map(() => row);
+    return upTo(copies).map((visit) => ({ visit: visit / 2, ...row }));
   });
 const drawNoise = () =>
   Object.fromEntries(upTo(60).map((j) => [`x${j}`, prng.uniform().toFixed(3)]));
@@ -68,7 +68,8 @@ function missRate({ test: holdout }: TrainDone) {
   return 1 - interval!.covered / rows;
 }
 
-const rules = ['--group patient', '--time day --drop patient'];
+/** Without `visit`, a patient's rows are copies of each other. */
+const rules = ['--group patient', '--time day --drop patient', '--drop patient,visit'];
 const splits = [
   ['early stopping of boosting', `boosting ${noise} --trees 30 --patience 5`, logLoss, true],
   [
@@ -103,12 +104,14 @@ const splits = [
 ] as const;
 
 for (const [turn, [what, line, measure, isDistributed]] of splits.entries()) {
-  test(`inner splits: ${what} generalizes to new groups and times`, async () => {
+  test(`inner splits: ${what} generalizes to new groups, times and copies`, async () => {
     const leaking = measure(await runCommand(`train ${line} --drop patient`));
-    for (const rule of rules) {
+    // Two columns of few values could be equal by chance. Neighbours have a test of their own.
+    const hasCopies = !line.includes(doctors) && !line.startsWith('neighbours');
+    for (const rule of hasCopies ? rules : rules.slice(0, 2)) {
       const loss = measure(await runCommand(`train ${line} ${rule}`));
       assert.ok(loss < 0.8 * leaking, `${rule}: ${loss}, and ${leaking} with splits by row`);
-      if (!isDistributed || !(all || rule === rules[turn % 2])) continue;
+      if (!isDistributed || !(all || rule === rules[turn % 3])) continue;
       const job = parseTrainJob(`${line} ${rule} --partitions 4 --consistency bsp`);
       const train = (threads: number[]) => trainOnSite(job, { threads }, () => ({}));
       assert.is((await train([1, 1])).modelHash, (await train([1])).modelHash, rule);
@@ -116,11 +119,40 @@ for (const [turn, [what, line, measure, isDistributed]] of splits.entries()) {
   });
 }
 
+test('inner splits: tripling every row does not make a model memorize', async () => {
+  const draw = (count: number) =>
+    upTo(count).map(() => {
+      const x = upTo(6).map(() => prng.uniform());
+      const cells = Object.fromEntries(x.map((value, j) => [`x${j}`, value]));
+      return { ...cells, y: Number(x[0]! + x[1]! + 1.5 * prng.uniform() > 2.1) };
+    });
+  const [rows, holdout] = [draw(300), write('distinct.csv', draw(1000))];
+  const tripled = write('tripled.csv', [...rows, ...rows, ...rows]);
+  // A constant has a log loss of about 0.6, and a model that memorizes has one above 1.
+  const loss = logLoss(await runCommand(`train neighbours ${tripled} --test ${holdout}`));
+  assert.ok(loss < 0.6, `${loss}`);
+});
+
+test('inner splits: rows that are equal by chance stay on both sides', async () => {
+  const rows = upTo(400).map((i) => ({ city: `c${i % 10}`, y: Number(i % 10 < 5) }));
+  const path = write('lookup.csv', rows);
+  for (const model of ['boosting', 'dnn']) {
+    const loss = logLoss(await runCommand(`train ${model} ${path} --test ${path}`));
+    assert.ok(loss < 0.1, `${model}: ${loss}`);
+  }
+  const warnings: string[] = [];
+  await runCommand(`train lasso ${path} --cv 3`, (event) => {
+    if (event.kind === 'warning') warnings.push(formatMessage(event.text));
+  });
+  assert.match(warnings.join(), /rows are duplicates, .* --sample-weight/);
+});
+
 test('random forest: out-of-bag scores respect groups, also with sample weights', async () => {
-  const rows = drawPatients(100, () => ({ x: prng.uniform(), w: 1 + prng.below(3) }));
+  const rows = drawPatients(100, () => ({ visit: 0, x: prng.uniform(), w: 1 + prng.below(3) }));
   for (const weights of ['', ' --weights w']) {
     const line = `random-forest ${write('bags.csv', rows)} --trees 20 --partitions 4${weights}`;
-    assert.ok((await runCommand(`train ${line} --drop patient`)).objective < 0.05);
+    const leaking = (await runCommand(`train ${line} --drop patient`)).objective;
+    assert.ok(leaking < 0.05, `${leaking}`);
     const { objective, modelHash } = await runCommand(`train ${line} --group patient`);
     assert.ok(objective > 0.3, `error rate ${objective} on random labels`);
     const distributed = await trainWithCheckpoints(

@@ -69,7 +69,7 @@ async function scoreChoices(
 }
 
 /**
- * Leave-one-out metrics for each choice of k. The nearest rows would be those of the same group or time, so such data
+ * Leave-one-out metrics for each choice of k. The nearest rows would be copies, or those of the same group or time, so such data
  * gets a holdout instead.
  */
 export async function evaluateChoices(
@@ -78,7 +78,7 @@ export async function evaluateChoices(
   points: StoredPoints,
   options: Choices & StoreOptions,
 ): Promise<readonly Metrics[]> {
-  if (findDependence(data) === undefined)
+  if (findDependence(session.host.arena, data) === undefined)
     return scoreChoices(session, data, points, { ...options, areStored: true });
   const { arena } = session.host;
   const mark = arena.mark();

@@ -90,11 +90,8 @@ registerProperties([
       const weighted = await fitWeighted(variant, rows);
       const predictions = await predict(weighted, testRows);
       let options = matchStepCount(variant, repeated.length / rows.length);
-      // With so many columns, folds choose λ, and they separate the copies of a row. For one λ the models are equal.
+      // With so many columns, folds choose λ, and weighted rows get other folds than copies. For one λ the models are equal.
       if (/^(lasso|elastic-net) regression mixed$/.test(variant.name)) {
-        const warning = /rows are duplicates, .* --sample-weight/;
-        assert.match(String((await fit(variant, { rows: repeated })).warnings), warning);
-        assert.not.match(String(weighted.warnings), warning);
         const { lambda, alpha } = readCard(weighted.directory).facts;
         options = `--standardize --alpha ${lambda}${hasOption(variant, 'l1-ratio') ? ` --l1-ratio ${alpha}` : ''}`;
       }

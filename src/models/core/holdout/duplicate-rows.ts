@@ -70,9 +70,10 @@ export const areSignificant = ({ same, other }: DuplicateCounts, rows: number) =
   same >= duplicatesMin * rows && other <= conflictRatioMax * same;
 
 /** Maps each row to the first row with the same cells, which may be the row itself. Also counts the duplicates. */
-export function groupDuplicates(arena: Arena, data: Samples) {
-  const labels = readTrueLabels(arena, data);
-  const { firsts: groups } = indexKeys(hashLocalRows(arena, data));
+export const groupDuplicates = (arena: Arena, data: Samples) => groupKeys(hashRows(arena, data));
+
+export function groupKeys({ keys, labels }: Omit<HashedRows, 'rows'>) {
+  const { firsts: groups } = indexKeys(keys);
   const copies: DuplicateCounts = { same: 0, other: 0 };
   for (let row = 0; row < groups.length; row++) {
     if (groups[row] !== row) copies[labels[groups[row]!] === labels[row] ? 'same' : 'other'] += 1;
@@ -82,7 +83,7 @@ export function groupDuplicates(arena: Arena, data: Samples) {
 
 /** Warns if copies of a row would be on both sides of the folds that choose λ. Judges by the rows of rank 0. */
 export function warnOfCopiesInFolds({ host, world, warn }: Session, data: Samples): void {
-  if (world.rank > 0 || data.spill || data.groups || data.times) return;
+  if (world.rank > 0 || data.spill) return;
   const { groups, copies } = groupDuplicates(host.arena, data);
   if (copies.same === 0 || !areSignificant(copies, groups.length)) return;
   warn(

@@ -1,6 +1,6 @@
 // The splits that a model makes while it trains: for early stopping, target encoding, calibration, intervals and the
 // choice of hyperparameters. Unlike an evaluation, they use every row, and they never refuse: with few groups there are
-// fewer folds. The splitter (../splits) assigns rows with groups or times, the same on all hosts.
+// fewer folds. The splitter (../splits) assigns rows with groups or times, the same on all hosts. Copies of a row count as a group.
 //
 // Solvers that mask rows in place get the assignment of their host's rows as a table in the shared memory. Independent rows
 // need no table: a hash of the row number decides. Checkpoints depend on these hashes.
@@ -16,13 +16,12 @@ import { assignFolds, countUnits, markHoldout, splitAt } from '../../splits/spli
 import type { Session } from '../model.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import { readLabels } from '../prepare/read-labels.ts';
-
-const hasDependence = ({ groups, times }: Samples) => (groups ?? times) !== undefined;
+import { findCopyGroups } from './copy-groups.ts';
 
 /** The groups and times to split by, and their number of units. Undefined if the rows are split one by one. */
-function* readDependence(peers: Peers, data: Samples) {
-  if (!hasDependence(data)) return undefined;
-  const { groups, times } = data;
+function* readDependence(peers: Peers, arena: Arena, data: Samples) {
+  const { times, groups = times ? undefined : yield* findCopyGroups(peers, arena, data) } = data;
+  if ((groups ?? times) === undefined) return undefined;
   // Appended validation rows may have neither.
   const { length } = (groups ?? times)!;
   const { first, total: rows } = yield* numberItems(peers, length);
@@ -33,8 +32,8 @@ function* readDependence(peers: Peers, data: Samples) {
 }
 
 /** `readDependence` of data that is not sharded. */
-export const findDependence = (data: Samples) =>
-  runToCompletion(readDependence(singleHostPeers, data));
+export const findDependence = (arena: Arena, data: Samples) =>
+  runToCompletion(readDependence(singleHostPeers, arena, data));
 
 async function runSplitter<T>({ world }: Session, steps: (peers: Peers) => Steps<T>): Promise<T> {
   if (world.size === 1) return runToCompletion(steps(singleHostPeers));
@@ -43,8 +42,8 @@ async function runSplitter<T>({ world }: Session, steps: (peers: Peers) => Steps
 
 /** The groups or times that inner splits follow; undefined if they follow none. All hosts must call this. */
 export async function countDependentUnits(session: Session, data: Samples) {
-  if (!hasDependence(data)) return undefined;
-  return (await runSplitter(session, (peers) => readDependence(peers, data)))?.units;
+  const { arena } = session.host;
+  return (await runSplitter(session, (peers) => readDependence(peers, arena, data)))?.units;
 }
 
 const readClasses = (arena: Arena, data: Samples) =>
@@ -56,7 +55,11 @@ export function createInnerSplits(
   data: Samples,
   options: { readonly seed: number } & ({ readonly folds: number } | { readonly share: number }),
 ): readonly Split[] {
-  const attributes = { rows: data.rows, labels: readClasses(arena, data), ...findDependence(data) };
+  const attributes = {
+    rows: data.rows,
+    labels: readClasses(arena, data),
+    ...findDependence(arena, data),
+  };
   if ('share' in options) return [splitAt(runToCompletion(markHoldout(attributes, options)), 1)];
   const folds = Math.min(options.folds, attributes.units ?? Infinity);
   const parts = runToCompletion(assignFolds(attributes, { ...options, folds }));
@@ -64,16 +67,16 @@ export function createInnerSplits(
 }
 
 /** Runs `split` on the groups or times of all hosts, which must all call this. Undefined for independent rows. */
-async function splitDependentRows<T>(
+function splitDependentRows<T>(
   session: Session,
   data: Samples,
   split: (attributes: RowAttributes & { readonly units: number }) => Steps<T>,
 ): Promise<T | undefined> {
-  if (!hasDependence(data)) return undefined;
+  const { arena } = session.host;
   return runSplitter(session, function* (peers) {
-    const attributes = yield* readDependence(peers, data);
+    const attributes = yield* readDependence(peers, arena, data);
     // Periods are not stratified.
-    const labels = attributes?.groups && readClasses(session.host.arena, data);
+    const labels = attributes?.groups && readClasses(arena, data);
     return attributes && (yield* split({ ...attributes, labels }));
   });
 }
@@ -154,7 +157,7 @@ export async function planHoldout(
   if (fold !== undefined) {
     const folds = await runSplitter(session, function* (peers) {
       const shard = { peers, own: { first: data.first, last: data.first + countLocalRows(data) } };
-      const attributes = { rows: data.rows, shard, ...(yield* readDependence(peers, data)) };
+      const attributes = { rows: data.rows, shard, ...(yield* readDependence(peers, arena, data)) };
       const labels = readClasses(arena, data);
       return yield* assignFolds({ ...attributes, labels }, { folds: Math.round(1 / held), seed });
     });

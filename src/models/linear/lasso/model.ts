@@ -267,8 +267,8 @@ async function prepareSolver(session: Session, request: Request, values: LassoVa
   const { data, from, seed, tolerance = defaultTolerance, passes = defaultPasses } = request;
   const options = toLassoSolverOptions(values, { tolerance, passes });
   checkOptions(options, request);
-  if (options.folds > 0) warnOfCopiesInFolds(session, data);
   const folds = await planFolds(session, data, { count: options.folds, seed });
+  if (folds.count > 0 && folds.table === undefined) warnOfCopiesInFolds(session, data);
   if (from !== undefined && asksForPath(request)) session.warn(pathIgnoresWarmStart);
   return {
     ...options,
