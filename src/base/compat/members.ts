@@ -1,4 +1,4 @@
-// Released members of fitted models, and the standard members that replace them.
+// Released members of fitted models and data sets, and the standard members that replace them.
 
 /** The same value under another name: class → released name → standard name. */
 export const renamedMembers = {
@@ -16,6 +16,12 @@ export const reshapedMembers = {
   RegressionModel: { coefficients: 'coef' },
   KMeansModel: { centres: 'clusterCenters' },
 } as const;
+
+/** Members of `Samples` that programs may still name. */
+export type ReleasedSampleMembers = {
+  /** @deprecated It is never set. */
+  readonly legacySplits?: true;
+};
 
 /** Adds the released names to a class. The class declares their types, as deprecated. */
 export function addRenamedMembers(
