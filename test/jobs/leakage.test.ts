@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import { inspectJob } from '../../src/jobs/read/inspect.ts';
-import { findLeakageWarnings } from '../../src/jobs/adapt/leakage.ts';
+import { findLeakageWarnings } from '../../src/jobs/resolve/leakage.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { put, startHost } from '../helpers/loading.ts';
 import type { TableOptions } from '../../src/data/load/sample-options.ts';

@@ -17,8 +17,8 @@ import type { Chooser } from '../../models/auto/model.ts';
 import { findModel, loadModels } from '../../models/registry.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
-import { adaptToData } from '../adapt/adapt.ts';
-import { createAdaptContext, createTrainingRequest, updateJob } from './adapt-context.ts';
+import { resolveTraining } from '../resolve/resolve.ts';
+import { createResolveContext, createTrainingRequest, updateJob } from './resolve-context.ts';
 import { choosePartitionCount } from '../read/partition-count.ts';
 import { createSession, filterHooks, joinWorld } from '../host/job-host.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
@@ -73,7 +73,7 @@ async function findCheckpoints(
   return loadResumeInfo({ ...job, checkpoint }, { world, hooks });
 }
 
-/** Adds what the trials of the original run have chosen (../adapt) to the table options that the user has repeated. */
+/** Adds what the trials of the original run have chosen (../resolve) to the table options that the user has repeated. */
 function restoreChosenColumns(input: TrainJob['input'], saved: TableOptions): TrainJob['input'] {
   const given = input.table ?? {};
   const lists = (['text', 'tags', 'categorical'] as const)
@@ -225,15 +225,15 @@ async function finishLoading(
   const readMs = performance.now();
   const isResumed = resumed !== undefined && resumed.states.length > 0;
   const keepsScaling = resumed?.defaults['standardize'] !== undefined;
-  const adapted = await adaptToData(
+  const resolved = await resolveTraining(
     {
-      ...createAdaptContext({ host, hooks, job, world, model, from }, read),
+      ...createResolveContext({ host, hooks, job, world, model, from }, read),
       isResumed,
       keepsScaling,
     },
     { options: job.options, table: job.input.table, read },
   );
-  const { notes = [], chosen } = adapted;
+  const { notes = [], chosen } = resolved;
   for (const note of notes) session.say?.(note);
   return {
     resumed,
@@ -243,12 +243,12 @@ async function finishLoading(
     world,
     from,
     startMs,
-    ...adapted.read,
+    ...resolved.read,
     givenJob: job,
-    job: updateJob(job, { ...adapted, model: chosen?.model.name ?? job.model }),
-    model: adapted.model,
-    sources: { userNames, input: flattenInput(job), adapted: adapted.settings ?? {} },
-    trials: adapted.trials,
+    job: updateJob(job, { ...resolved, model: chosen?.model.name ?? job.model }),
+    model: resolved.model,
+    sources: { userNames, input: flattenInput(job), resolved: resolved.settings ?? {} },
+    trials: resolved.trials,
     // The trials of auto count as training.
     ...(chosen ? { chosen, loadedMs: readMs } : { loadedMs: performance.now() }),
   };

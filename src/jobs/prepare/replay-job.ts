@@ -5,7 +5,7 @@ import type { LooseModel } from '../../models/core/model.ts';
 import { camelCase, kebabCase, listDefaults } from '../../models/core/options/options.ts';
 import type { Settings } from '../../models/core/settings/settings.ts';
 import { readCardOptions } from '../../models/store/card.ts';
-import { inputSettings } from '../adapt/collect-settings.ts';
+import { inputSettings } from '../resolve/collect-settings.ts';
 import {
   checkReplayedModel,
   createReplaySource,
@@ -13,7 +13,7 @@ import {
   listSettingValues,
   selectReplayed,
   type ReplaySource,
-} from '../adapt/replay.ts';
+} from '../resolve/replay.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 
 /** The options about the input, in one flat record. */

@@ -7,7 +7,7 @@ import { isRereadable } from './read-again.ts';
 import { withHost } from '../host/job-host.ts';
 import { readSamples, createReadOptions, withLoaders, type ReadContext } from './input.ts';
 import type { InspectJob, JobDone, JobHooks } from '../job.ts';
-import { findLeakageWarnings } from '../adapt/leakage.ts';
+import { findLeakageWarnings } from '../resolve/leakage.ts';
 
 /** Error codes for bad rows or options. `inspect` ignores them here, because a training reports them. */
 const trainingErrorCodes = ['ERR_CONFIG', 'ERR_DATA', 'ERR_LIMIT'];

@@ -12,7 +12,7 @@ import type {
   LooseModel,
 } from '../../models/core/model.ts';
 import { selectRowColumns } from '../../models/core/prepare/row-columns.ts';
-import { readSavedPositiveClass, assignPositiveClass } from '../adapt/positive-class.ts';
+import { readSavedPositiveClass, assignPositiveClass } from '../resolve/positive-class.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { readTrainAndTest, withLoaders, type ReadContext } from './input.ts';
 import { readValidation } from './validation.ts';

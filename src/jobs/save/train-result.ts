@@ -15,7 +15,7 @@ import { summarizeData } from '../read/data-summary.ts';
 import type { Trainable } from '../read/training-data.ts';
 import type { ModelSaver } from './model-saver.ts';
 import { pickRowCounts } from '../../base/row-counts.ts';
-import type { SettingSources } from '../adapt/collect-settings.ts';
+import type { SettingSources } from '../resolve/collect-settings.ts';
 
 declare const PERPETUUM_VERSION: string;
 

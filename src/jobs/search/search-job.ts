@@ -40,7 +40,7 @@ import { openLanes } from './lanes.ts';
 import type { SearchSpec } from './spec.ts';
 import { createCrossValidationSplits, createHoldoutSplit } from '../../models/splits/splitter.ts';
 import { selectAttributes, type Split } from '../../models/splits/attributes.ts';
-import { describeWinner } from '../adapt/collect-settings.ts';
+import { describeWinner } from '../resolve/collect-settings.ts';
 
 export type SearchContext = {
   readonly job: TrainJob & { readonly search: SearchSpec };
@@ -219,7 +219,10 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
         job: applyCandidate(loaded.job, model, summary!.bestParams),
         sources: {
           ...loaded.sources,
-          adapted: { ...loaded.sources.adapted, ...describeWinner('search', summary!.bestParams) },
+          resolved: {
+            ...loaded.sources.resolved,
+            ...describeWinner('search', summary!.bestParams),
+          },
         },
       });
       return { ...done, search: summary! };

@@ -1,4 +1,4 @@
-// The one way in which a model is trained for a user, once its data is read and adapted (../adapt). The command line and
+// The one way in which a model is trained for a user, after reading and ../resolve. The command line and
 // `train` come here from train.ts, and the estimator classes and `run` from src/apps/api/estimators/fit-in-memory.ts.
 //
 //     open the checkpoint ──▶ train ──▶ evaluate ──▶ save ──▶ remove the checkpoint
@@ -10,7 +10,7 @@ import type { Checkpoint } from '../checkpoint/checkpoint.ts';
 import type { PlannedTraining } from '../memory/estimate.ts';
 import { explainMemoryFailure } from '../memory/shortfall.ts';
 import type { Trainable } from '../read/training-data.ts';
-import { collectSettings, type SettingSources } from '../adapt/collect-settings.ts';
+import { collectSettings, type SettingSources } from '../resolve/collect-settings.ts';
 
 /** A training, and what its source does at each stage. */
 export type Fit<Evaluated, Result> = Pick<PlannedTraining, 'job' | 'world'> & {
@@ -41,17 +41,17 @@ async function train(
       { model, request },
       checkpoint.checkpointer,
     )) ?? request;
-  // A resumed job has what ../adapt chose among its options. Only the checkpoint knows where they came from.
+  // A resumed job has what ../resolve chose among its options. Only the checkpoint knows where they came from.
   const stored = checkpointer?.openSettings?.();
-  const adapted = stored?.saved?.chosen ?? sources.adapted;
-  stored?.keep({ chosen: adapted, isComplete: true });
+  const resolved = stored?.saved?.chosen ?? sources.resolved;
+  stored?.keep({ chosen: resolved, isComplete: true });
   const trials = [...earlier];
   const onTrial = (trial: TrialReport) => void trials.push(trial);
   const outcome = await trainFinite(model.options, request.options, () =>
     // TypeScript cannot know that the data has the kind that the model reads.
     model.train({ ...session, checkpointer, onTrial }, upgraded as TrainRequest<never>),
   );
-  const settings = collectSettings(upgraded, outcome, { ...sources, adapted });
+  const settings = collectSettings(upgraded, outcome, { ...sources, resolved });
   return { ...outcome, settings, trials, trained: attachSchema(outcome.trained, request.data) };
 }
 

@@ -1,4 +1,4 @@
-// The train job, on the actors of one host: ../prepare reads and adapts the files, and fit.ts runs the stages that follow.
+// The train job, on the actors of one host: ../prepare reads the files and resolves their settings, and fit.ts runs the stages that follow.
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { limits } from '../../base/limits.ts';
 import { isInputSmall } from '../../base/small-files.ts';
@@ -28,7 +28,7 @@ import {
   evaluateTraining,
   createThresholdMetadata,
 } from '../evaluate/holdout-evaluation.ts';
-import { createTrainingRequest } from '../prepare/adapt-context.ts';
+import { createTrainingRequest } from '../prepare/resolve-context.ts';
 import { type LoadRequest, resolveThresholdSpec, withLoadedTraining } from '../prepare/load.ts';
 
 /** Interval at which the event loop's lag is sampled. Each sample wakes the thread, and may push a worker aside. */

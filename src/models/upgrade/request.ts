@@ -38,7 +38,7 @@ const toSettingMap = ({ options }: Request, settings: Upgrade['settings'] = {}):
     Object.entries(settings).flatMap(([name, value]) =>
       value === undefined || (options[kebabCase(name)] ?? 'auto') !== 'auto'
         ? []
-        : [[name, { value, source: 'rule', by: 'old checkpoint' }]],
+        : [[name, { value, source: 'rule', by: 'old-checkpoint' }]],
     ),
   );
 

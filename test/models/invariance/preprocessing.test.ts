@@ -11,7 +11,7 @@ import { load } from '../../../src/apps/api/fitted/load.ts';
 import type { Dataset } from '../../../src/engine/dataset/dataset.ts';
 import { createSession, withHost } from '../../../src/jobs/host/job-host.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
-import { createTrainingRequest } from '../../../src/jobs/prepare/adapt-context.ts';
+import { createTrainingRequest } from '../../../src/jobs/prepare/resolve-context.ts';
 import { withLoadedTraining } from '../../../src/jobs/prepare/load.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';

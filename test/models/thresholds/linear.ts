@@ -1,5 +1,5 @@
 // Thresholds of the linear models.
-import { maxSharedTrialValues } from '../../../src/jobs/adapt/hosts.ts';
+import { maxSharedTrialValues } from '../../../src/jobs/resolve/hosts.ts';
 import { columnsMin } from '../../../src/models/core/prepare/non-empty-columns.ts';
 import { maxAutoCvCells, minRowsPerColumn } from '../../../src/models/linear/lasso/options.ts';
 import { safeRowsPerColumn } from '../../../src/models/linear/shared/default-penalty.ts';

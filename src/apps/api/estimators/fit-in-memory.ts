@@ -2,7 +2,11 @@
 // training on files (src/jobs/train/fit.ts); here the model is copied out of the host instead of being saved.
 import { throwConfigError } from '../../../base/errors.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
-import { adaptToData, type AdaptContext, type Adapted } from '../../../jobs/adapt/adapt.ts';
+import {
+  resolveTraining,
+  type ResolveContext,
+  type ResolvedTraining,
+} from '../../../jobs/resolve/resolve.ts';
 import { countFreeBytes } from '../../../jobs/memory/budget.ts';
 import { fit } from '../../../jobs/train/fit.ts';
 import type { Chooser } from '../../../models/auto/model.ts';
@@ -23,7 +27,7 @@ import type { ResolvedParams } from '../options/replay.ts';
 
 type Loaded = { readonly data: Dataset; readonly read?: LoadedInput['read'] | undefined };
 
-/** What a source adds to the adapted training. */
+/** What a source adds to the resolved training. */
 type Additions = {
   readonly session?: Session;
   readonly request?: Partial<TrainRequest<Dataset>>;
@@ -31,7 +35,7 @@ type Additions = {
   complete?(fitted: Fitted, outcome: TrainOutcome): Promise<Partial<Fitted>>;
 };
 
-type Source<Read> = Pick<AdaptContext<Read>, 'reload' | 'readCoded' | 'classRules'> & {
+type Source<Read> = Pick<ResolveContext<Read>, 'reload' | 'readCoded' | 'classRules'> & {
   readonly model: AnyModel | Model<never> | Chooser;
   /** The options of the call. `givenKeys`: those that the caller has set; a class may have added others. */
   readonly params: ResolvedParams & { readonly givenKeys?: readonly string[] };
@@ -39,14 +43,14 @@ type Source<Read> = Pick<AdaptContext<Read>, 'reload' | 'readCoded' | 'classRule
   readonly options: ModelOptions;
   readonly loaded: Read;
   /** The result of `createTrainRequest`, if the source has needed it. */
-  readonly request?: AdaptContext<Read>['request'];
-  prepare?(adapted: Adapted<Read>): Promise<Additions>;
+  readonly request?: ResolveContext<Read>['request'];
+  prepare?(resolved: ResolvedTraining<Read>): Promise<Additions>;
 };
 
-function createAdaptContext<Read>(session: Session, source: Source<Read>): AdaptContext<Read> {
+function createResolveContext<Read>(session: Session, source: Source<Read>): ResolveContext<Read> {
   const { params, options, request = createTrainRequest(session.host, params) } = source;
   // TypeScript cannot know that the data has the kind that the model reads.
-  const model = source.model as AdaptContext<Read>['model'];
+  const model = source.model as ResolveContext<Read>['model'];
   const isSet = (name: string) => model.options.some((option) => option.name === name);
   const settings = Object.entries(params).map(([key, value]) => [kebabCase(key), value] as const);
   const set = settings.filter(([name, value]) => value !== undefined && isSet(name));
@@ -74,11 +78,11 @@ export async function fitInMemory<Read extends Loaded>(
   const { checkpoint } = resolveCheckpoint(params.checkpoint);
   if (checkpoint && 'choose' in source.model)
     throwConfigError('checkpoint cannot be combined with automatic model selection: remove it');
-  const context = createAdaptContext(outer, source);
+  const context = createResolveContext(outer, source);
   const setup = { options: source.options, table: params.table ?? undefined, read: source.loaded };
-  const adapted = await adaptToData(context, setup);
-  const { model, options, read: loaded, chosen } = adapted;
-  const added = (await source.prepare?.(adapted)) ?? {};
+  const resolved = await resolveTraining(context, setup);
+  const { model, options, read: loaded, chosen } = resolved;
+  const added = (await source.prepare?.(resolved)) ?? {};
   const fresh = {
     session: {
       ...(added.session ?? outer),
@@ -92,7 +96,7 @@ export async function fitInMemory<Read extends Loaded>(
       await import('#node-lazy/jobs/checkpoint/in-memory')
     ).resumeInMemory(fresh.session, { ...context, ...fresh, model: model.name, checkpoint }));
   const { session, request } = resumed ?? fresh;
-  const notes = [...(loaded.read?.notes ?? []), ...(adapted.notes ?? [])];
+  const notes = [...(loaded.read?.notes ?? []), ...(resolved.notes ?? [])];
   const read = { warnings: [], ...loaded.read, notes };
   return fit({
     session,
@@ -101,9 +105,9 @@ export async function fitInMemory<Read extends Loaded>(
     sources: {
       userNames: [...(params.userNames ?? Object.keys(params)), ...Object.keys(params.table ?? {})],
       input: { ...params, ...params.table },
-      adapted: adapted.settings ?? {},
+      resolved: resolved.settings ?? {},
     },
-    trials: adapted.trials,
+    trials: resolved.trials,
     job: { data: [], options: request.options, memory: params.memory },
     world: session.world,
     openCheckpoint: async () => resumed?.open(),

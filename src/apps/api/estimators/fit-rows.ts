@@ -1,6 +1,6 @@
 // Fits models to rows: the common part of all classes.
-import type { Adapted } from '../../../jobs/adapt/adapt.ts';
-import type { ClassRules } from '../../../jobs/adapt/data-defaults-types.ts';
+import type { ResolvedTraining } from '../../../jobs/resolve/resolve.ts';
+import type { ClassRules } from '../../../jobs/resolve/data-defaults-types.ts';
 import { importSpillRules, withRowReader } from '../../../jobs/read/input.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
 import { readClassLabels } from '../../../models/anywhere/labels.ts';
@@ -18,7 +18,7 @@ import {
   readSavedPositiveClass,
   assignPositiveClass,
   prepareThreshold,
-} from '../../../jobs/adapt/positive-class.ts';
+} from '../../../jobs/resolve/positive-class.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import { resolveModelOptions, withDefaults } from './estimator.ts';
 import { findFitted, findWarmStart, createTrainRequest, type Fitted } from '../fitted/fitted.ts';
@@ -110,17 +110,21 @@ type FitCall = {
 };
 
 /** Adds what only rows have: a positive class and its threshold, a validation set, learning curves and clusters. */
-async function prepareRows(session: Session, adapted: Adapted<LoadedInput>, call: FitCall) {
+async function prepareRows(
+  session: Session,
+  resolved: ResolvedTraining<LoadedInput>,
+  call: FitCall,
+) {
   const { fit } = call;
   // A class trains only models of samples.
-  const model = adapted.model as unknown as Learner;
+  const model = resolved.model as unknown as Learner;
   const spec = toThresholdSpec(fit);
   const data = await assignPositiveClass(
-    adapted.read.data,
+    resolved.read.data,
     session.host,
     spec.label ?? readSavedPositiveClass(findWarmStart(fit, model.name)),
   );
-  const options = { ...adapted.options, ...fit.deriveOptions?.(data, adapted.options) };
+  const options = { ...resolved.options, ...fit.deriveOptions?.(data, resolved.options) };
   const rowSession = withRowReader(session, { input: { label: 'last' }, data });
   const validation = await loadValidationSet(session, model, { ...call, options, data });
   const request = { ...call.request, data, validation, options };
@@ -264,10 +268,10 @@ export async function fitRows(
           reload: ({ table }) => reload({ table }),
           readCoded: (_, table) => reload({ table, coded: true, manyCategories: true }),
         }),
-      async prepare(adapted) {
+      async prepare(resolved) {
         // Training may take hours, and needs the memory.
         await reload?.release?.();
-        return prepareRows(session, adapted, { fit, labels, validation, request });
+        return prepareRows(session, resolved, { fit, labels, validation, request });
       },
     });
     return labels === 'class' && loaded.labelsByTarget

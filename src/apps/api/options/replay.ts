@@ -1,13 +1,13 @@
 // The option `settings` of an estimator: takes the settings of a fitted model in place of its defaults.
 import { throwConfigError } from '../../../base/errors.ts';
-import { inputSettings } from '../../../jobs/adapt/collect-settings.ts';
+import { inputSettings } from '../../../jobs/resolve/collect-settings.ts';
 import {
   checkReplayedModel,
   createReplaySource,
   incompleteReplayWarning,
   listSettingValues,
   selectReplayed,
-} from '../../../jobs/adapt/replay.ts';
+} from '../../../jobs/resolve/replay.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import type { LooseModel } from '../../../models/core/model.ts';
 import type { FitOptions } from '../estimators/estimator.ts';

@@ -4,7 +4,7 @@ import type { Dataset, Labelling, Samples } from '../../../engine/dataset/datase
 import type { ModelOptions } from '../options/options.ts';
 
 /**
- * The options that make the default penalty `factor` times as strong, for a trial (src/jobs/adapt/penalty.ts). Undefined if
+ * The options that make the default penalty `factor` times as strong, for a trial (src/jobs/resolve/penalty.ts). Undefined if
  * the options set the penalty, or the table has rows enough for the default.
  */
 export type PenaltyScaler = (
@@ -49,10 +49,10 @@ export type DataRules<Data extends Dataset> = {
   readonly readsFiles?: boolean;
   /** True if the training needs the names (ids) of the rows, too. */
   readonly ids?: boolean;
-  /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/adapt/word-weights.ts). */
+  /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/resolve/word-weights.ts). */
   readonly weighsWords?: boolean;
   /**
-   * Set if a trial decides whether to keep a column of texts, tags or many categories (src/jobs/adapt/columns.ts). The judge is
+   * Set if a trial decides whether to keep a column of texts, tags or many categories (src/jobs/resolve/columns.ts). The judge is
    * the model itself, or a linear model, which is quicker.
    */
   readonly columnJudge?: 'self' | 'linear';

@@ -211,7 +211,7 @@ export function flag(help: string, defaultValue: boolean): Option<boolean> {
   return { type: 'boolean', help, default: defaultValue };
 }
 
-/** A flag for scaling columns to the same spread. Its default for tables is set in src/jobs/adapt/standardize.ts. */
+/** A flag for scaling columns to the same spread. Its default for tables is set in src/jobs/resolve/standardize.ts. */
 export function standardizeFlag(help: string): Option<boolean> {
   return { ...flag(help, false), defaultText: 'yes for tables' };
 }

@@ -14,7 +14,7 @@ import {
   type Losses,
   type Scorer,
   type WithData,
-} from './trial.ts';
+} from './scorer.ts';
 
 /**
  * The penalty is multiplied by this factor while the loss falls. A weaker one is not tried: duplicate rows and separable

@@ -53,7 +53,7 @@ export type SettingSources = {
   /** The options about the input, the user's and the replayed ones, in one flat record. */
   readonly input: Readonly<Record<string, unknown>>;
   /** What this stage has chosen. */
-  readonly adapted: SettingMap;
+  readonly resolved: SettingMap;
 };
 
 /** The options that the search `by` has chosen, as settings. */
@@ -76,7 +76,7 @@ function nameColumnType(feature: FeatureColumn): string {
 
 function describeColumns(
   { features, leftOut }: Schema,
-  { input, adapted }: SettingSources,
+  { input, resolved }: SettingSources,
   otherwise: Omit<Setting, 'value'>,
 ): NonNullable<Settings['columns']> {
   const columns = [
@@ -92,7 +92,7 @@ function describeColumns(
       attempt(() => findColumns(columns, [name], ''))?.forEach((at) => sources.set(at, source));
   };
   for (const list of columnLists) {
-    const { value, ...source } = adapted[list] ?? { source: 'rule' };
+    const { value, ...source } = resolved[list] ?? { source: 'rule' };
     mark(value, source);
   }
   for (const list of columnLists.slice(1)) mark(input[list], { source: 'user' });
@@ -121,7 +121,7 @@ function describeValues(
 }
 
 function describeInput(data: Dataset, sources: SettingSources, replayed: SettingMap = {}) {
-  const { input, adapted } = sources;
+  const { input, resolved } = sources;
   const names: readonly string[] = Object.values(inputSettings).flat();
   const { label, targets = label ? [label] : [] } = ('schema' in data && data.schema) || {};
   const values = {
@@ -134,7 +134,7 @@ function describeInput(data: Dataset, sources: SettingSources, replayed: Setting
     if (name === 'label') return { source: 'rule', by: 'label' };
     return name === 'positive' ? { source: 'rule', by: 'positive-class' } : { source: 'user' };
   });
-  return { ...described, ...(adapted['tfIdf'] && { tfIdf: adapted['tfIdf'] }) };
+  return { ...described, ...(resolved['tfIdf'] && { tfIdf: resolved['tfIdf'] }) };
 }
 
 export function collectSettings(
@@ -157,7 +157,7 @@ export function collectSettings(
       ...replayed?.options,
       ...(options['task'] === 'auto' &&
         task !== undefined && { task: { value: task, source: 'rule', by: 'task' } }),
-      ...Object.fromEntries(Object.entries(sources.adapted).filter(([name]) => isOption(name))),
+      ...Object.fromEntries(Object.entries(sources.resolved).filter(([name]) => isOption(name))),
       ...chosen?.options,
     },
     input: describeInput(data, sources, replayed?.input),

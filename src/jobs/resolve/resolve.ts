@@ -10,11 +10,11 @@ import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { resolveDataDefaults } from './data-defaults.ts';
 import { findLeakageWarnings } from './leakage.ts';
-import type { WithData } from './trial.ts';
+import type { WithData } from './scorer.ts';
 import type { Message } from '../../base/message.ts';
 import { describeWinner } from './collect-settings.ts';
 
-export type AdaptContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'> & {
+export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'> & {
   readonly model: Trainable | Chooser;
   /** Absent for data that is used as it is, such as a program's matrix. */
   readonly reload?: DefaultsContext<Read>['reload'] | undefined;
@@ -26,14 +26,14 @@ export type AdaptContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'>
 };
 
 /** `chosen`: set if `auto` has selected the model. */
-export type Adapted<Read> = TrainingSetup<Read> & {
+export type ResolvedTraining<Read> = TrainingSetup<Read> & {
   readonly model: Trainable;
   readonly chosen?: Choice;
   readonly trials: readonly TrialReport[];
 };
 
 function warnOfInput<Read extends WithData>(
-  { session, model, given, request, warnOfUnused }: AdaptContext<Read>,
+  { session, model, given, request, warnOfUnused }: ResolveContext<Read>,
   { options, read }: TrainingSetup<Read>,
 ): void {
   // TypeScript cannot know that the data has the kind that the model reads.
@@ -47,10 +47,10 @@ function warnOfInput<Read extends WithData>(
 
 /** Picks the model that suits the data best, and continues as if it had been requested. */
 async function selectModel<Read extends WithData>(
-  { session, request, readCoded }: AdaptContext<Read>,
+  { session, request, readCoded }: ResolveContext<Read>,
   { choose }: Chooser,
   setup: TrainingSetup<Read>,
-): Promise<Omit<Adapted<Read>, 'trials'>> {
+): Promise<Omit<ResolvedTraining<Read>, 'trials'>> {
   const data = setup.read.data as Samples;
   const readings = new Map<string, Promise<Read>>();
   const readFor = (model: Model<Samples>) => {
@@ -80,10 +80,10 @@ async function selectModel<Read extends WithData>(
   };
 }
 
-export async function adaptToData<Read extends WithData>(
-  outer: AdaptContext<Read>,
+export async function resolveTraining<Read extends WithData>(
+  outer: ResolveContext<Read>,
   initial: TrainingSetup<Read>,
-): Promise<Adapted<Read>> {
+): Promise<ResolvedTraining<Read>> {
   const trials: TrialReport[] = [];
   const onTrial = (trial: TrialReport) => void trials.push(trial);
   const context = { ...outer, session: { ...outer.session, onTrial } };

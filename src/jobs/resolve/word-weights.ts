@@ -14,7 +14,7 @@ import {
   unlessRefused,
   type Losses,
   type WithData,
-} from './trial.ts';
+} from './scorer.ts';
 
 /** Range of row counts for the trial. Fewer rows tell too little; more take too long to read a second time. */
 const [rowsMin, rowsMax] = [200, 50_000];

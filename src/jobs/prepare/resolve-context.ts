@@ -1,11 +1,11 @@
-// What the adapt stage (../adapt) needs of a job that reads files: its request, and further readings of its data.
+// What the resolve stage (../resolve) needs of a job that reads files: its request, and further readings of its data.
 import { SystemError } from '../../base/errors.ts';
 import { singleHostWorld } from '../../base/world.ts';
 import { adaptPolicyToHosts } from '../../engine/parameter-server/freshness.ts';
 import type { LooseModel, Session, TrainRequest } from '../../models/core/model.ts';
 import { kebabCase, listDefaults } from '../../models/core/options/options.ts';
-import type { AdaptContext } from '../adapt/adapt.ts';
-import type { DefaultsContext, TrainingSetup } from '../adapt/data-defaults-types.ts';
+import type { ResolveContext } from '../resolve/resolve.ts';
+import type { DefaultsContext, TrainingSetup } from '../resolve/data-defaults-types.ts';
 import { createSession } from '../host/job-host.ts';
 import type { TrainJob } from '../job.ts';
 import { isPiped } from '../memory/shortfall.ts';
@@ -63,9 +63,9 @@ async function readInMemory(
 }
 
 type Training = Pick<LoadedTraining, 'host' | 'hooks' | 'job' | 'world' | 'from'> &
-  Pick<AdaptContext<TrainingData>, 'model'>;
+  Pick<ResolveContext<TrainingData>, 'model'>;
 
-export function createAdaptContext(training: Training, read: TrainingData) {
+export function createResolveContext(training: Training, read: TrainingData) {
   const { host, hooks, job, world, model, from } = training;
   const session = createSession(host, hooks, world);
   const quiet = { ...hooks, onEvent: () => undefined, checkpointer: undefined };
@@ -76,10 +76,10 @@ export function createAdaptContext(training: Training, read: TrainingData) {
   const readAlone = async () => {
     const alone = singleHostWorld(host.threads);
     const all = await readInMemory(read, { ...session, job }, () => readAgain(model, job, alone));
-    const context = createAdaptContext({ ...training, hooks: quiet, world: alone }, all);
+    const context = createResolveContext({ ...training, hooks: quiet, world: alone }, all);
     return { context: { ...context, session: { ...context.session, isLocal: true } }, read: all };
   };
-  const context: AdaptContext<TrainingData> & DefaultsContext<TrainingData> = {
+  const context: ResolveContext<TrainingData> & DefaultsContext<TrainingData> = {
     session,
     model,
     request: { ...createTrainingRequest(training, { ...read, from }), test: undefined },

@@ -27,7 +27,7 @@ import {
   unlessRefused,
   type Losses,
   type WithData,
-} from './trial.ts';
+} from './scorer.ts';
 
 /** Each column takes another reading of the data. */
 const maxColumns = 4;

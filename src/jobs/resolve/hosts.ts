@@ -4,7 +4,7 @@ import { broadcast } from '../../base/collective.ts';
 import { countEntries } from '../../models/core/train/run.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { needsPenaltyTrial } from './penalty.ts';
-import { suitsTrial, unlessRefused, type WithData } from './trial.ts';
+import { suitsTrial, unlessRefused, type WithData } from './scorer.ts';
 
 /** A larger table may be on several hosts because it is too large for one. */
 const maxRows = 50_000;

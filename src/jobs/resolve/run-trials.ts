@@ -6,7 +6,7 @@ import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { runTrialsOnRankZero } from './hosts.ts';
 import { choosePenalty } from './penalty.ts';
 import { withScaling } from './standardize.ts';
-import type { WithData } from './trial.ts';
+import type { WithData } from './scorer.ts';
 import { chooseWordWeighting, keepTfIdfPenalty } from './word-weights.ts';
 
 /** A default penalty may depend on the unit of the label, so every reading of the data is given that. */
