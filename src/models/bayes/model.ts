@@ -137,11 +137,9 @@ const resolve = (
   { data, options: values, from }: Request<Options>,
   resolver: Resolver<Chosen>,
 ) =>
-  resolver.applyRule(
-    'bayes-distribution',
-    'distribution',
-    () => from?.facts.distribution ?? resolveDistribution(values, data),
-  );
+  resolver.applyRule('bayes-distribution', {
+    distribution: from?.facts.distribution ?? resolveDistribution(values, data),
+  });
 
 async function train(session: Session, request: Request): Promise<FitResult<BayesFacts>> {
   const { data, options: values, from } = request;

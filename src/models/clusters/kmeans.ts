@@ -184,9 +184,9 @@ const autoRestarts = 3;
 async function resolveClusters(session: Session, request: Request, resolver: Resolver<Chosen>) {
   const { data, options: values } = request;
   const isSearch = resolver.fixed.nClusters === undefined && values.centers === undefined;
-  const nInit = await resolver.applyRule('kmeans-restarts', 'nInit', () =>
-    Math.max(isSearch ? autoRestarts : 1, defaultRestarts(request)),
-  );
+  const { nInit } = resolver.applyRule('kmeans-restarts', {
+    nInit: Math.max(isSearch ? autoRestarts : 1, defaultRestarts(request)),
+  });
   if (!isSearch) return {};
   const optionSearch = await chooseClusterCount(session, data.rows, async (own, nClusters) => {
     const trial = { ...request, options: { ...values, nInit, nClusters } };

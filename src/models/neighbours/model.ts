@@ -111,17 +111,15 @@ async function resolveNeighbours(
   const { fixed } = resolver;
   const task = resolveTask(data, values.task);
   // A tuned k counts distinct rows.
-  const repeatsRows = await resolver.applyRule(
-    'neighbours-weights',
-    'repeatsRows',
-    () => fixed.nNeighbors !== undefined,
-  );
+  const { repeatsRows } = resolver.applyRule('neighbours-weights', {
+    repeatsRows: fixed.nNeighbors !== undefined,
+  });
   const repeated = repeatsRows ? repeatRows(session, data) : undefined;
   // A warm start validates on its batch alone, so only a batch that is larger than the model chooses k again.
-  const k =
+  const { nNeighbors: k } =
     from && data.rows <= from.facts.rows
-      ? await resolver.applyRule('neighbours-warm-start', 'nNeighbors', () => from.facts.neighbours)
-      : fixed.nNeighbors;
+      ? resolver.applyRule('neighbours-warm-start', { nNeighbors: from.facts.neighbours })
+      : fixed;
   // A row would find its own copies, so leave-one-out uses the distinct rows, and as many as k copies amount to.
   const copies = (repeated?.length ?? data.rows) / data.rows;
   const choices = k === undefined ? candidateCounts : [Math.max(1, Math.round(k / copies))];
@@ -131,12 +129,11 @@ async function resolveNeighbours(
   if (from === undefined && fixed.standardize === undefined) {
     if (hasScalableColumns(data, values.metric)) {
       standardize = await chooseScaling(session, data, search);
-      const winner = {
+      resolver.acceptTrial('neighbours-scaling', {
         standardize: standardize === true,
         scalesJointly: standardize === 'jointly',
-      };
-      resolver.acceptTrial('neighbours-scaling', winner);
-    } else await resolver.applyRule('neighbours-unscaled', 'standardize', () => false);
+      });
+    } else resolver.applyRule('neighbours-unscaled', { standardize: false });
   }
   const store = (rows: Samples) => storePoints(session, rows, { ...search, standardize });
   const distinct = await store(data);

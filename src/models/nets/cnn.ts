@@ -74,16 +74,15 @@ function createDesign(data: Samples, modelOptions: Request['options']): NetDesig
 
 type Chosen = NetSettings & Readonly<Record<'image' | 'layers', string> & { shift: number }>;
 
-async function resolveCnn(session: Session, request: Request, resolver: Resolver<Chosen>) {
+function resolveCnn(session: Session, request: Request, resolver: Resolver<Chosen>) {
   const { data, options: values } = request;
   const image = resolveImageShape(data, values.image);
-  if (data.image === undefined)
-    await resolver.applyRule('cnn-image', 'image', () => formatImageShape(image));
+  if (data.image === undefined) resolver.applyRule('cnn-image', { image: formatImageShape(image) });
   const options = {
     ...values,
     task: resolveTask(data, values.task),
-    layers: await resolver.applyRule('cnn-layers', 'layers', () => defaultLayers(image)),
-    shift: await resolver.applyRule('cnn-shift', 'shift', () => defaultShift(image)),
+    ...resolver.applyRule('cnn-layers', { layers: defaultLayers(image) }),
+    ...resolver.applyRule('cnn-shift', { shift: defaultShift(image) }),
   };
   const design = createDesign(data, options);
   return resolveNet(session, { ...request, options }, { resolver, design });

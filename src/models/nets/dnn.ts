@@ -68,7 +68,7 @@ const createDesign = (options: DnnValues): NetDesign => ({
 /** `alphaBatchSize`: the rows of the batch whose weight divides --alpha. */
 type Chosen = NetSettings & { readonly hiddenLayerSizes: string; readonly alphaBatchSize: number };
 
-async function resolveDnn(
+function resolveDnn(
   session: Session,
   request: TrainRequest<Samples, DnnValues, NetFacts>,
   resolver: Resolver<Chosen>,
@@ -76,16 +76,12 @@ async function resolveDnn(
   const { data, options: values } = request;
   // With several targets, each has its own task.
   const task = data.targets ? 'regression' : resolveTask(data, values.task);
-  const hiddenLayerSizes = await resolver.applyRule('dnn-layers', 'hiddenLayerSizes', () =>
-    chooseLayers(task),
-  );
-  const options = { ...values, task, hiddenLayerSizes };
+  const layers = resolver.applyRule('dnn-layers', { hiddenLayerSizes: chooseLayers(task) });
+  const options = { ...values, task, ...layers };
   if (values.alpha !== undefined) {
-    const rows = await resolver.applyRule(
-      'dnn-alpha',
-      'alphaBatchSize',
-      () => values.batchSize ?? 200,
-    );
+    const { alphaBatchSize: rows } = resolver.applyRule('dnn-alpha', {
+      alphaBatchSize: values.batchSize ?? 200,
+    });
     options.weightDecay = values.alpha / (sumGivenWeights(data) * Math.min(1, rows / data.rows));
   }
   return resolveNet(session, { ...request, options }, { resolver, design: createDesign(options) });

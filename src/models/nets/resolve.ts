@@ -63,25 +63,22 @@ export async function resolveNet(
   const isLengthOpen =
     (passes ?? fixed.epochs) === undefined && stopsEarly && options.task !== 'autoencoder';
   const hasTrial = isLengthOpen && needsTrial(request, fixed);
-  const heldOut = await resolver.applyRule('network-holdout', 'validationFraction', () =>
-    stopsEarly && request.validation === undefined ? chooseHoldoutShare(data) : 0,
-  );
+  const { validationFraction: heldOut } = resolver.applyRule('network-holdout', {
+    validationFraction:
+      stopsEarly && request.validation === undefined ? chooseHoldoutShare(data) : 0,
+  });
   const isRobust = options.loss === 'huber' && fixed.targetScaling !== 'standard';
   const trainer = await createTrainer(session, request, { ...design, heldOut, isRobust });
-  const defaults = chooseRunDefaults(trainer.split, options, trainer);
+  const { batchSize, epochs, learningRate } = chooseRunDefaults(trainer.split, options, trainer);
   const settings: NetSettings = {
     validationFraction: heldOut,
-    batchSize: await resolver.applyRule('network-steps', 'batchSize', () => defaults.batchSize),
-    epochs: passes ?? (await resolver.applyRule('network-steps', 'epochs', () => defaults.epochs)),
-    learningRate: await resolver.applyRule(
-      'network-rate',
-      'learningRate',
-      () => defaults.learningRate,
-    ),
-    keepsBestEpoch: await resolver.applyRule('network-holdout', 'keepsBestEpoch', () => stopsEarly),
-    initialOutputs: await resolver.applyRule('network-start', 'initialOutputs', () =>
-      hasTrial && from === undefined ? 'constant' : 'random',
-    ),
+    ...resolver.applyRule('network-steps', { batchSize }),
+    epochs: passes ?? resolver.applyRule('network-steps', { epochs }).epochs,
+    ...resolver.applyRule('network-rate', { learningRate }),
+    ...resolver.applyRule('network-holdout', { keepsBestEpoch: stopsEarly }),
+    ...resolver.applyRule('network-start', {
+      initialOutputs: hasTrial && from === undefined ? 'constant' : 'random',
+    }),
   };
   const planned = await trainer.plan(settings);
   const trial = hasTrial
@@ -104,10 +101,10 @@ export async function resolveNet(
   const validated = trial?.validated ?? [
     { options: planned, ...readValidationLoss(session, finalRun!, planned) },
   ];
-  if (await hasEndedEarly(session)) return { trainer, finalRun };
-  await resolver.applyRule('network-update', 'updateShare', async () => {
+  if (!(await hasEndedEarly(session)) && fixed.updateShare === undefined) {
     const folds = await validateUpdate(session, trainer, validated);
-    return chooseUpdateShare(session, request, { folds, option: 'max-iter' });
-  });
+    const updateShare = chooseUpdateShare(session, request, { folds, option: 'max-iter' });
+    resolver.applyRule('network-update', { updateShare });
+  }
   return { trainer, finalRun };
 }

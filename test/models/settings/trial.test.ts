@@ -66,16 +66,13 @@ test('one outlier does not decide, and any loss beats NaN', () => {
   assert.not.ok(isBetter({ loss: NaN }, { loss: 9 }));
 });
 
-test('the user wins over a replay, and a replay over rules and trials', async () => {
+test('the user wins over a replay, and a replay over rules and trials', () => {
   const replayed = { a: { value: 1, source: 'trial' }, b: { value: 2, source: 'rule' } } as const;
   const { resolver, chosen } = createResolver<Record<'a' | 'b' | 'c', number>>(
     { a: 10, b: undefined, c: 'auto' },
     replayed,
   );
-  const values = [];
-  for (const name of ['a', 'b', 'c'] as const)
-    values.push(await resolver.applyRule('seven', name, () => 7));
-  assert.equal(values, [10, 2, 7]);
+  assert.equal(resolver.applyRule('seven', { a: 7, b: 7, c: 7 }), { a: 10, b: 2, c: 7 });
   assert.equal(chosen, { c: { value: 7, source: 'rule', by: 'seven' } });
   resolver.acceptTrial('eight', { c: 8 });
   assert.equal(chosen, { c: { value: 8, source: 'trial', by: 'eight' } });

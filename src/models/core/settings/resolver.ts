@@ -9,18 +9,17 @@ import type { Setting, SettingMap } from './settings.ts';
 export type Resolver<Chosen> = {
   /** The values that the user or replayed settings have fixed. `auto` fixes nothing. */
   readonly fixed: Partial<Chosen>;
-  /** The fixed value of a setting, or else that of the rule `by`. */
-  applyRule<Name extends keyof Chosen>(
-    by: string,
-    name: Name,
-    compute: () => Chosen[Name] | Promise<Chosen[Name]>,
-  ): Promise<Chosen[Name]>;
+  /** Takes the values of the rule `by` for those settings that are open. Returns the values that are in effect. */
+  applyRule<Name extends keyof Chosen>(by: string, values: Pick<Chosen, Name>): Pick<Chosen, Name>;
   /** Takes the winner of the trial `by`, in place of what rules have chosen. None of its settings may be fixed. */
   acceptTrial(by: string, winner: Partial<Chosen>): void;
 };
 
 const listFixed = (values: object) =>
   Object.entries(values).filter(([, value]) => value !== undefined && value !== 'auto');
+
+const toValues = (settings: SettingMap) =>
+  Object.fromEntries(Object.entries(settings).map(([name, { value }]) => [name, value]));
 
 type StoredSettings = ReturnType<NonNullable<Checkpointer['openSettings']>>;
 
@@ -30,24 +29,29 @@ export function createResolver<Chosen>(
   replayed: SettingMap = {},
   checkpoint?: StoredSettings,
 ) {
-  const stored = Object.entries(replayed).map(([name, { value }]) => [name, value] as const);
   const fixed = Object.fromEntries([
-    ...listFixed(Object.fromEntries(stored)),
+    ...listFixed(toValues(replayed)),
     ...listFixed(given),
   ]) as Partial<Chosen>;
   const chosen: Record<string, Setting> = {};
   const resolver: Resolver<Chosen> = {
     fixed,
-    async applyRule(by, name, compute) {
-      if (fixed[name] !== undefined) return fixed[name];
-      const earlier = checkpoint?.saved?.chosen[name as string];
-      // The rule still runs, since it may do work that `train` shares.
-      const computed = await compute();
-      const value = earlier?.source === 'rule' ? (earlier.value as typeof computed) : computed;
-      chosen[name as string] = { value: value as Setting['value'], source: 'rule', by };
-      if (checkpoint?.saved?.isComplete !== true)
-        checkpoint?.keep({ chosen: { ...chosen }, isComplete: false });
-      return value;
+    applyRule(by, values) {
+      for (const [name, computed] of Object.entries(values as Record<string, Setting['value']>)) {
+        if (name in fixed) continue;
+        const earlier = checkpoint?.saved?.chosen[name];
+        chosen[name] = {
+          value: earlier?.source === 'rule' ? earlier.value : computed,
+          source: 'rule',
+          by,
+        };
+        if (checkpoint?.saved?.isComplete !== true)
+          checkpoint?.keep({ chosen: { ...chosen }, isComplete: false });
+      }
+      const inEffect: Record<string, unknown> = { ...toValues(chosen), ...fixed };
+      return Object.fromEntries(
+        Object.keys(values).map((name) => [name, inEffect[name]]),
+      ) as typeof values;
     },
     acceptTrial(by, winner) {
       for (const [name, value] of Object.entries(winner)) {
@@ -72,7 +76,7 @@ export const resolveThenTrain =
       session: Session,
       request: TrainRequest<Data, Options, Saved>,
       resolver: Resolver<Chosen>,
-    ) => Promise<Shared>,
+    ) => Shared | Promise<Shared>,
     train: (
       session: Session,
       request: TrainRequest<Data, Resolved<Options, Chosen>, Saved>,
@@ -91,8 +95,7 @@ export const resolveThenTrain =
     // The state of a run fits only the settings that it began with, whatever today's rules and trials choose.
     const chosen = { ...own.chosen, ...(checkpoint?.saved?.isComplete && checkpoint.saved.chosen) };
     checkpoint?.keep({ chosen, isComplete: true });
-    const values = Object.entries(chosen).map(([name, { value }]) => [name, value] as const);
-    const options = { ...fixed, ...Object.fromEntries(values) };
+    const options = { ...fixed, ...toValues(chosen) };
     const resolved = { ...request, options: options as unknown as Resolved<Options, Chosen> };
     const fitResult = await train(session, resolved, shared);
     return { ...fitResult, settings: { options: { ...fitResult.settings?.options, ...chosen } } };

@@ -279,11 +279,11 @@ async function learnMap(session: Session, request: Request, settings: MapSetting
 async function resolveMap(session: Session, request: Request, resolver: Resolver<Chosen>) {
   const { data, from } = request;
   const counts = { saved: from?.facts.rank, usual: defaultRank };
-  const rank = await resolveDirectionCount(resolver, data, counts);
+  const rank = resolveDirectionCount(resolver, data, counts);
   if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
   const { preconditions = true } = resolver.fixed;
   const map = await learnMap(session, request, { rank, preconditions });
-  await resolver.applyRule('dml-pairs', 'blendWeight', () => 1);
+  resolver.applyRule('dml-pairs', { blendWeight: 1 });
   const hasDrawnPairs = data.classes.length > 0 && request.options.similar === undefined;
   if (!hasDrawnPairs || resolver.fixed.blendWeight !== undefined) return map;
   const { arena } = session.host;

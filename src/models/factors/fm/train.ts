@@ -162,14 +162,14 @@ async function resolveFm(session: Session, request: FmRequest, resolver: Resolve
   const task = resolveTask(data, options.task);
   if (task === 'classification') requireClasses('fm', data);
   const { scaling, ...counts } = await prepareFeatures(session, request);
+  const minFactorCount =
+    options.minFactorCount ??
+    (await runCooperatively(chooseMinCount(session, data.columns, counts.counts), session.signal));
+  const holdsOut = (passes ?? validation) === undefined && data.rows >= minFmHoldoutRows;
   const chosen = {
-    standardize: await resolver.applyRule('fm-scaling', 'standardize', () => scaling.length > 0),
-    minFactorCount: await resolver.applyRule('fm-factors', 'minFactorCount', () =>
-      runCooperatively(chooseMinCount(session, data.columns, counts.counts), session.signal),
-    ),
-    validationFraction: await resolver.applyRule('fm-holdout', 'validationFraction', () =>
-      (passes ?? validation) === undefined && data.rows >= minFmHoldoutRows ? 0.1 : 0,
-    ),
+    ...resolver.applyRule('fm-scaling', { standardize: scaling.length > 0 }),
+    ...resolver.applyRule('fm-factors', { minFactorCount }),
+    ...resolver.applyRule('fm-holdout', { validationFraction: holdsOut ? 0.1 : 0 }),
   };
   const resolved = { ...request, options: { ...options, ...chosen } };
   const plan = { task, counts, scaling, settings: await planTraining(session, resolved, counts) };

@@ -167,26 +167,25 @@ export function addDefaults(values: MfOptionValues, data: Ratings): MfRequest['o
 }
 
 /** Chooses the settings that the solver reads. */
-export async function resolveMf(
+export function resolveMf(
   _: Session,
   { data, options: values, from, passes }: TrainRequest<Ratings, MfOptionValues, MfFacts>,
   resolver: Resolver<Chosen>,
-): Promise<void> {
+): void {
   const defaults = addDefaults(values, data);
-  const rank = from ? getMfFacts(from).rank : defaults.nComponents;
-  await resolver.applyRule('mf-feedback', 'implicit', () => defaults.implicit);
-  await resolver.applyRule('mf-feedback', 'solver', () => defaults.solver);
-  await resolver.applyRule('mf-rank', 'nComponents', () => rank);
-  if (passes === undefined) await resolver.applyRule('mf-steps', 'epochs', () => defaults.epochs);
-  const penalty = defaults.lambda === undefined ? 'relativeLambda' : 'lambda';
-  await resolver.applyRule('mf-penalty', penalty, () => defaults[penalty]);
-  if (defaults.implicit)
-    await resolver.applyRule('mf-feedback', 'confidence', () => defaults.confidence);
-  if (defaults.solver !== 'sgd') return;
-  for (const name of ['learningRate', 'maxHalvings'] as const)
-    await resolver.applyRule('mf-steps', name, () => defaults[name]);
-  if (values.shrinkage === undefined)
-    await resolver.applyRule('mf-penalty', 'maxShrinkage', () => defaults.maxShrinkage);
+  const { implicit, solver, epochs, lambda, relativeLambda, confidence } = defaults;
+  resolver.applyRule('mf-feedback', { implicit, solver });
+  resolver.applyRule('mf-rank', {
+    nComponents: from ? getMfFacts(from).rank : defaults.nComponents,
+  });
+  if (passes === undefined) resolver.applyRule('mf-steps', { epochs });
+  if (lambda === undefined) resolver.applyRule('mf-penalty', { relativeLambda });
+  else resolver.applyRule('mf-penalty', { lambda });
+  if (implicit) resolver.applyRule('mf-feedback', { confidence });
+  if (solver !== 'sgd') return;
+  const { learningRate, maxHalvings, maxShrinkage } = defaults;
+  resolver.applyRule('mf-steps', { learningRate, maxHalvings });
+  if (values.shrinkage === undefined) resolver.applyRule('mf-penalty', { maxShrinkage });
 }
 
 /** Options that all solvers share. */

@@ -165,27 +165,22 @@ type Chosen = { readonly minGain: number };
 type Request<Options = Resolved<Values, Chosen>> = TrainRequest<Samples, Options>;
 
 const resolveStop = (_: Session, request: Request<Values>, resolver: Resolver<Chosen>) =>
-  resolver.applyRule('nmf-stop', 'minGain', () =>
-    request.tolerance === undefined && request.options.betaLoss === 'frobenius' ? defaultGain : 0,
-  );
+  resolver.applyRule('nmf-stop', {
+    minGain:
+      request.tolerance === undefined && request.options.betaLoss === 'frobenius' ? defaultGain : 0,
+  });
 
 async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
   const { data, options: modelOptions, seed, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
-  const {
-    nComponents: rank,
-    betaLoss: loss,
-    lambda,
-    l1Ratio,
-    solver,
-    minGain: leastGain,
-  } = modelOptions;
+  const { nComponents: rank, betaLoss: loss, lambda, l1Ratio, solver } = modelOptions;
   if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
   const fresh = from === undefined;
   let first = fresh ? 0 : tensorAddress(from, 'parts');
   if (fresh && modelOptions.init !== 'random')
     first = await initializeNndsvd(session, data, { rank, seed, partitions });
+  const leastGain = modelOptions.minGain;
   const solverOptions = { rank, loss, solver, first, fresh, batchSize: 0, ...limits, leastGain };
   const result = await factorize(session, data, {
     seed,

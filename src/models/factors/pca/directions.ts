@@ -140,16 +140,14 @@ export function directionBytes(
 }
 
 /** The rule for --n-components: that of a warm start's model, else `usual`. @throws ERR_CONFIG if it exceeds the columns */
-export async function resolveDirectionCount(
+export function resolveDirectionCount(
   resolver: Resolver<{ readonly nComponents: number }>,
   { rows, columns }: Samples,
   { saved, usual }: { readonly saved: number | undefined; readonly usual: number },
-): Promise<number> {
-  const count = await resolver.applyRule(
-    'component-count',
-    'nComponents',
-    () => saved ?? Math.min(usual, columns),
-  );
+): number {
+  const { nComponents: count } = resolver.applyRule('component-count', {
+    nComponents: saved ?? Math.min(usual, columns),
+  });
   if (count < 1 || count <= columns) return count;
   const rule = msg`--n-components must be at most the number of columns, ${columns}`;
   throw new SystemError('ERR_CONFIG', msg`${rule}, got ${count} (${rows} rows)`);

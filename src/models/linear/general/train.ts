@@ -116,11 +116,11 @@ async function resolveLambda(
   checkTargets(session.host.arena, data, options);
   if (from !== undefined && options.path > 0) session.warn(pathIgnoresWarmStart);
   const loss = resolveLoss(request);
-  if (loss.kind === 'huber') await resolver.applyRule('huber-delta', 'delta', () => loss.delta);
+  if (loss.kind === 'huber') resolver.applyRule('huber-delta', { delta: loss.delta });
   if (resolver.fixed.bestAlphaRatio !== undefined || options.alpha !== undefined) return undefined;
   if (options.cv === 0) {
     if (options.path === 0)
-      await resolver.applyRule('glm-penalty', 'alphaRatio', () => getDefaultRatio(data));
+      resolver.applyRule('glm-penalty', { alphaRatio: getDefaultRatio(data) });
     return undefined;
   }
   const { crossValidate } = await import('./cross-validate.ts');

@@ -314,11 +314,10 @@ async function resolveLambda(
     const seconds = (performance.now() - startMs) / 1000;
     session.onTrial?.({ name: 'lambda-path', candidates: ratios.length, seconds });
   } else if (options.alpha === undefined && options.path === 0) {
-    await resolver.applyRule('scaled-lasso', 'alphaRatio', async () => {
-      if (chooseLambdaMethod(options, data) !== 'errors') return defaultLambdaRatio;
+    if (chooseLambdaMethod(options, data) === 'errors')
       solved = await solveScaledLasso(session, request);
-      return solved.options.lambdaRatio;
-    });
+    const alphaRatio = solved?.options.lambdaRatio ?? defaultLambdaRatio;
+    resolver.applyRule('scaled-lasso', { alphaRatio });
   }
   return solved;
 }

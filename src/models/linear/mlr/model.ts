@@ -162,9 +162,11 @@ type StepSettings = { readonly learningRate: number; readonly limitsDecay: boole
 /** The step follows the columns as the solver sees them. */
 async function resolveSteps(session: Session, { data }: Request, resolver: Resolver<StepSettings>) {
   const columns = await measureColumns(session, data);
-  // Too large a rate of the user's should diverge visibly, not give poor weights.
-  await resolver.applyRule('sgd-step', 'limitsDecay', () => !resolver.fixed.learningRate);
-  await resolver.applyRule('sgd-step', 'learningRate', () => getDefaultRate(columns));
+  resolver.applyRule('sgd-step', {
+    // Too large a rate of the user's should diverge visibly, not give poor weights.
+    limitsDecay: !resolver.fixed.learningRate,
+    learningRate: getDefaultRate(columns),
+  });
   return columns;
 }
 
@@ -240,10 +242,8 @@ async function train(session: Session, request: Request): Promise<FitResult<Clas
     );
   requireClasses('mlr', data);
   await warnIfNumericLabels(session, 'mlr', data);
-  return (options.solver === 'sgd' ? resolveThenTrain(resolveSteps, trainSgd) : trainBatch)(
-    session,
-    request,
-  );
+  const solve = options.solver === 'sgd' ? resolveThenTrain(resolveSteps, trainSgd) : trainBatch;
+  return solve(session, request);
 }
 
 const trainStandardized = addStandardization(
@@ -255,10 +255,9 @@ const trainStandardized = addStandardization(
 type Chosen = { readonly C: number | undefined; readonly centersIntercepts: boolean };
 
 /** Adding a number to all intercepts changes no probability. With --C they sum to 0, as in scikit-learn. */
-async function resolvePenalty(_: Session, request: RawRequest, resolver: Resolver<Chosen>) {
-  const hasC = resolver.fixed.C !== undefined;
-  await resolver.applyRule('softmax-intercepts', 'centersIntercepts', () => hasC);
-  await resolveC(resolver, getDefaultC(request.data));
+function resolvePenalty(_: Session, request: RawRequest, resolver: Resolver<Chosen>) {
+  resolver.applyRule('softmax-intercepts', { centersIntercepts: resolver.fixed.C !== undefined });
+  resolveC(resolver, getDefaultC(request.data));
 }
 
 async function trainCentred(

@@ -32,9 +32,9 @@ const findOtherOption = ({ lambda, lambdaRatio, path }: Partial<Options>) =>
   lambda !== undefined ? 'lambda' : lambdaRatio ? 'lambda-ratio' : path ? 'path' : undefined;
 
 /** Gives C its default, unless the penalty is fixed under any name. */
-export async function resolveC(resolver: Resolver<Pick<Options, 'C'>>, defaultC: number) {
+export function resolveC(resolver: Resolver<Pick<Options, 'C'>>, defaultC: number) {
   if (findOtherOption(resolver.fixed) === undefined)
-    await resolver.applyRule('default-c', 'C', () => defaultC);
+    resolver.applyRule('default-c', { C: defaultC });
 }
 
 /** Converts C to λ, and λ to C. */

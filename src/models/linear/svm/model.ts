@@ -137,8 +137,8 @@ async function resolveSvm(
   resolver: Resolver<Pick<Request['options'], 'C' | 'gamma' | 'loss'>>,
 ) {
   const { data, options } = request;
-  const loss = await resolver.applyRule('svm-loss', 'loss', () => resolveLoss(options));
-  if (options.kernel === 'linear') return void (await resolveC(resolver, getDefaultC(data)));
+  const { loss } = resolver.applyRule('svm-loss', { loss: resolveLoss(options) });
+  if (options.kernel === 'linear') return void resolveC(resolver, getDefaultC(data));
   const shape = { width: countWeightColumns(data, options), hasIntercept: options.fitIntercept };
   return resolveKernel(
     session,

@@ -59,15 +59,14 @@ const describeLoss = (options: Values): Loss => ({
 const findDefaultC = (data: Samples, options: Parameters<typeof isSquared>[0]) =>
   getDefaultC(data) * (isSquared(options) ? 1 : estimateDeviation(data));
 
-async function resolveSvr(
+function resolveSvr(
   _: Session,
   { data }: TrainRequest<Samples, Values>,
   resolver: Resolver<Chosen>,
 ) {
-  await resolver.applyRule('svr-loss', 'loss', () =>
-    isSquared(resolver.fixed) ? 'squared_epsilon_insensitive' : 'epsilon_insensitive',
-  );
-  await resolveC(resolver, findDefaultC(data, resolver.fixed));
+  const loss = isSquared(resolver.fixed) ? 'squared_epsilon_insensitive' : 'epsilon_insensitive';
+  resolver.applyRule('svr-loss', { loss });
+  resolveC(resolver, findDefaultC(data, resolver.fixed));
 }
 
 async function solve(

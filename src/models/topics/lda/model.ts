@@ -100,21 +100,15 @@ async function resolveTopics(
 ) {
   const { data, options: values, from } = request;
   const { fixed } = resolver;
-  const minWindow = await resolver.applyRule('lda-window', 'minWindow', () =>
-    chooseMinWindow(data.words, values.window),
-  );
+  const { minWindow } = resolver.applyRule('lda-window', {
+    minWindow: chooseMinWindow(data.words, values.window),
+  });
   if (from !== undefined)
-    await resolver.applyRule(
-      'topic-prior',
-      'keepsSavedAlpha',
-      () => fixed.docTopicPrior === undefined,
-    );
+    resolver.applyRule('topic-prior', { keepsSavedAlpha: fixed.docTopicPrior === undefined });
   const savedBeta = values.optimizeInterval === 0 ? from?.facts.beta : undefined;
-  const topicWordPrior = await resolver.applyRule(
-    'topic-prior',
-    'topicWordPrior',
-    () => savedBeta ?? defaultBeta,
-  );
+  const { topicWordPrior } = resolver.applyRule('topic-prior', {
+    topicWordPrior: savedBeta ?? defaultBeta,
+  });
   const withTopics = (nComponents: number): LdaRequest => {
     const { docTopicPrior = defaultAlphaSum / nComponents } = fixed;
     const chosen = { nComponents, docTopicPrior, topicWordPrior, minWindow };
@@ -126,7 +120,7 @@ async function resolveTopics(
       : undefined;
   const nComponents = fixed.nComponents ?? optionSearch!.bestValue;
   if (optionSearch) resolver.acceptTrial('topic-count', { nComponents });
-  await resolver.applyRule('topic-prior', 'docTopicPrior', () => defaultAlphaSum / nComponents);
+  resolver.applyRule('topic-prior', { docTopicPrior: defaultAlphaSum / nComponents });
   return optionSearch ? { optionSearch } : {};
 }
 

@@ -58,11 +58,9 @@ export const resolvePrior = (
   request: MedldaRequest<Values>,
   resolver: Resolver<Chosen>,
 ) =>
-  resolver.applyRule(
-    'topic-prior',
-    'docTopicPrior',
-    () => defaultAlphaSum / request.options.nComponents,
-  );
+  resolver.applyRule('topic-prior', {
+    docTopicPrior: defaultAlphaSum / request.options.nComponents,
+  });
 
 export function resolveMedldaOptions(request: MedldaRequest): Omit<MedldaOptions, 'sets'> {
   const { passes = defaultPasses } = request;

@@ -40,21 +40,20 @@ export function usesEarlyStopping(options: Options, data: Samples, hasHoldout: b
 }
 
 /** Returns the settings, and whether a trial chooses the number of rounds. */
-async function resolveRounds(request: BoostRequest, options: Options, resolver: BoostResolver) {
+function resolveRounds(request: BoostRequest, options: Options, resolver: BoostResolver) {
   const { data, validation, passes = Infinity } = request;
   const hasHoldout = options.validationFraction > 0 || validation !== undefined;
   const stops = usesEarlyStopping(options, data, hasHoldout);
   const tunes = stops && !hasHoldout;
-  await resolver.applyRule('boosting-early-stopping', 'earlyStopping', () => stops);
-  // The bounds of an interval hold out rows of their own.
-  const earlyStoppingRounds = await resolver.applyRule(
-    'boosting-early-stopping',
-    'earlyStoppingRounds',
-    () => (stops || (options.interval !== undefined && !hasHoldout) ? defaultPatience : 0),
-  );
-  const nEstimators = await resolver.applyRule('boosting-rounds', 'nEstimators', () =>
-    tunes && isTunedThoroughly(options, data) ? rounds.found : rounds.usual,
-  );
+  const { earlyStoppingRounds } = resolver.applyRule('boosting-early-stopping', {
+    earlyStopping: stops,
+    // The bounds of an interval hold out rows of their own.
+    earlyStoppingRounds:
+      stops || (options.interval !== undefined && !hasHoldout) ? defaultPatience : 0,
+  });
+  const { nEstimators } = resolver.applyRule('boosting-rounds', {
+    nEstimators: tunes && isTunedThoroughly(options, data) ? rounds.found : rounds.usual,
+  });
   const canStop = Math.min(nEstimators, passes) > earlyStoppingRounds;
   const hasTrial = tunes && canStop && resolver.fixed.rounds === undefined;
   return { hasTrial, nEstimators, earlyStoppingRounds };
@@ -108,12 +107,10 @@ async function resolveObjective(
 ) {
   const { classes, weights, labelScale } = table.data;
   const isOpen = options.task === 'regression' && options.loss === undefined;
-  const chosen = isOpen ? await chooseLoss(session, table, options) : undefined;
-  for (const name of Object.keys(chosen ?? {}) as ('loss' | 'hessianUnit')[])
-    await resolver.applyRule('boosting-loss', name, () => chosen![name]);
-  const huber = options.loss === 'huber' && {
-    delta: await resolver.applyRule('boosting-delta', 'delta', () => labelScale),
-  };
+  const chosen =
+    isOpen && resolver.applyRule('boosting-loss', await chooseLoss(session, table, options));
+  const huber =
+    options.loss === 'huber' && resolver.applyRule('boosting-delta', { delta: labelScale });
   const loss = await resolveLoss(session, table, { ...options, ...chosen, ...huber });
   const row = getRowCurvature(loss);
   const { usual, ofMany, classes: many } = defaultMinLeaf;
@@ -121,8 +118,7 @@ async function resolveObjective(
   const minLeaf = ((1 - share) * usual + share * ofMany) * row * (weights?.unit ?? 1);
   return {
     loss,
-    minChildWeight: await resolver.applyRule('boosting-leaf', 'minChildWeight', () => minLeaf),
-    regLambda: await resolver.applyRule('boosting-leaf', 'regLambda', () => row),
+    ...resolver.applyRule('boosting-leaf', { minChildWeight: minLeaf, regLambda: row }),
   };
 }
 
@@ -134,14 +130,12 @@ export async function resolveBoosting(
 ) {
   const { data } = request;
   const options = checkOptions(request.options, data);
-  const { hasTrial, ...limits } = await resolveRounds(request, options, resolver);
+  const { hasTrial, ...limits } = resolveRounds(request, options, resolver);
   const shape = {
-    maxDepth: await resolver.applyRule('boosting-depth', 'maxDepth', () =>
-      chooseDepth(options, data),
-    ),
-    colsampleBytree: await resolver.applyRule('boosting-columns', 'colsampleBytree', () =>
-      chooseColumnShare(options, data),
-    ),
+    ...resolver.applyRule('boosting-depth', { maxDepth: chooseDepth(options, data) }),
+    ...resolver.applyRule('boosting-columns', {
+      colsampleBytree: chooseColumnShare(options, data),
+    }),
   };
   const table = await prepareBoosting(session, request, { ...options, ...limits, ...shape });
   const { loss, ...leaves } = await resolveObjective(session, table, { options, resolver });

@@ -83,13 +83,13 @@ export async function resolveForest(
   const [{ isNumber }, { columns, draws, trees }] = [grower, grower.options];
   const isRandom = options.splitter === 'random';
   const third = Math.max(1, Math.round(columns.length / 3));
-  const maxFeatures = await resolver.applyRule('forest-features', 'maxFeatures', () => {
-    if (!isNumber) return 'sqrt';
-    return isRandom ? 'all' : third;
+  const { maxFeatures } = resolver.applyRule('forest-features', {
+    maxFeatures: isNumber ? (isRandom ? 'all' : third) : 'sqrt',
   });
   if (draws === 0) return { grower };
-  const chooseLeaf = () => (isNumber ? 5 : 1) * weighDraw(data);
-  const minSamplesLeaf = await resolver.applyRule('forest-leaf', 'minSamplesLeaf', chooseLeaf);
+  const { minSamplesLeaf } = resolver.applyRule('forest-leaf', {
+    minSamplesLeaf: (isNumber ? 5 : 1) * weighDraw(data),
+  });
   if (isRandom || trees <= tuningMinTrees || from !== undefined) return { grower };
   const [usual, isLeafOpen] = [{ maxFeatures, minSamplesLeaf }, !('minSamplesLeaf' in fixed)];
   const changes = [
@@ -103,6 +103,6 @@ export async function resolveForest(
   const shape = { ...usual, ...winner };
   const useful = await growUntilUseful(session, grower, shape);
   if (useful.minSamplesLeaf !== shape.minSamplesLeaf)
-    await resolver.applyRule('forest-baseline', 'minSamplesLeaf', () => useful.minSamplesLeaf);
+    resolver.applyRule('forest-baseline', { minSamplesLeaf: useful.minSamplesLeaf });
   return { grower, ...useful };
 }
