@@ -13,7 +13,7 @@ import { countEffectiveRows } from '../core/prepare/sample-weights.ts';
 import type { Options } from '../trees/boosting/options.ts';
 import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 
-type Request = Parameters<Upgrader<Samples, Options>>[1];
+export type Request = Parameters<Upgrader<Samples, Options>>[1];
 type Shape = ReturnType<typeof chooseUsualShape> & { readonly minChildWeight?: number };
 type Fold = {
   readonly passes: number;

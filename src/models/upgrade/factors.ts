@@ -2,7 +2,7 @@
 import type { Upgrader } from './upgrade.ts';
 
 export const upgradeDml: Upgrader<unknown, object> = (_, __, old) =>
-  old.predates('centred') ? { settings: { preconditions: false } } : {};
+  old.predates('centred') ? { preconditions: false } : {};
 
 export const upgradePca: Upgrader<unknown, object> = (_, __, old) =>
-  old.predates('labelScaling') ? { settings: { usesCovariance: false } } : {};
+  old.predates('labelScaling') ? { usesCovariance: false } : {};

@@ -16,22 +16,20 @@ const describeColumns = (old: OldCheckpoint) => ({
   ...(old.predates('centred') && { centersColumns: false }),
 });
 
-export const upgradeLinear: LinearUpgrader = (_, __, old) => ({ settings: describeColumns(old) });
+export const upgradeLinear: LinearUpgrader = (_, __, old) => describeColumns(old);
 
 export const upgradeMlr: LinearUpgrader = (_, { data, options }, old) => {
   const hasOldPenalty = old.predates('validatedDefaults') && options.C === undefined;
   const lambda = hasOldPenalty ? Math.max(1e-4, 0.3 / weightOf(data)) : undefined;
-  return { settings: { ...describeColumns(old), lambda } };
+  return { ...describeColumns(old), lambda };
 };
 
 export const upgradeElasticNet: LinearUpgrader = (_, { options: { loss, alpha } }, old) => {
   const isOpen = loss !== 'squared_error' && alpha === undefined;
   return {
-    settings: {
-      ...describeColumns(old),
-      ...(isOpen && old.predates('validatedDefaults') && { alphaRatio: defaultLambdaRatio }),
-      ...(isOpen && old.predates('labelScaling') && { balancesPenalties: false }),
-    },
+    ...describeColumns(old),
+    ...(isOpen && old.predates('validatedDefaults') && { alphaRatio: defaultLambdaRatio }),
+    ...(isOpen && old.predates('labelScaling') && { balancesPenalties: false }),
   };
 };
 
@@ -41,11 +39,11 @@ export const upgradeSvr: LinearUpgrader = async (session, request, old) => {
   const { loss, epsilon } = options;
   const isHinge = loss === undefined ? epsilon !== undefined : loss === 'epsilon_insensitive';
   const settings = describeColumns(old);
-  if (!isHinge || !old.predates('storedSettings')) return { settings };
+  if (!isHinge || !old.predates('storedSettings')) return settings;
   if (!old.predates('labelScaling')) {
     const scale = await measureLabelScale(session, { ...request, options: {} });
-    return { settings: { ...settings, epsilon: 0.1 * estimateDeviation(scale) } };
+    return { ...settings, epsilon: 0.1 * estimateDeviation(scale) };
   }
   const stdDev = (await computeLabelStdDev(session, data, { intercept: true })) || 1;
-  return { settings: { ...settings, lambda: 1 / weightOf(data) / stdDev, epsilon: 0.1 * stdDev } };
+  return { ...settings, lambda: 1 / weightOf(data) / stdDev, epsilon: 0.1 * stdDev };
 };

@@ -4,13 +4,11 @@ import type { Upgrader } from './upgrade.ts';
 
 /** A warm start had no trial, and kept all of its update. The final run after a trial had the trial's epochs and rate. */
 export const upgradeNet: Upgrader<Samples, object> = (_, { data, from }, old) => ({
-  settings: {
-    ...(old.predates('labelScaling') && { targetScaling: 'standard' }),
-    ...(old.predates('validatedDefaults') && {
-      crossValidates: false,
-      initialOutputs: 'random',
-      matchesSchedule: false,
-      ...(from && { updateShare: 1, validationFraction: data.rows < 1000 ? 0 : undefined }),
-    }),
-  },
+  ...(old.predates('labelScaling') && { targetScaling: 'standard' }),
+  ...(old.predates('validatedDefaults') && {
+    crossValidates: false,
+    initialOutputs: 'random',
+    matchesSchedule: false,
+    ...(from && { updateShare: 1, validationFraction: data.rows < 1000 ? 0 : undefined }),
+  }),
 });

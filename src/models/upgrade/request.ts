@@ -33,7 +33,7 @@ type Request = TrainRequest<Dataset>;
 type UpgradedModel = Pick<LooseModel, 'name'> & { readonly table?: OptionTable };
 
 /** The settings that the options of the training leave open. */
-const toSettingMap = ({ options }: Request, settings: Upgrade['settings'] = {}): SettingMap =>
+const toSettingMap = ({ options }: Request, settings: Upgrade): SettingMap =>
   Object.fromEntries(
     Object.entries(settings).flatMap(([name, value]) =>
       value === undefined || (options[kebabCase(name)] ?? 'auto') !== 'auto'
@@ -61,11 +61,11 @@ export async function upgradeRequest(
   const targets = { ...replayed?.targets };
   if (data.kind === 'samples') {
     for (const [index, target] of (data.targets ?? []).entries()) {
-      const own = toSettingMap(request, (await upgrade(withTarget(data, target), index)).settings);
+      const own = toSettingMap(request, await upgrade(withTarget(data, target), index));
       targets[target.name] = { ...own, ...targets[target.name] };
     }
   }
-  const settings = toSettingMap(request, { ...listSharedSettings(data, old), ...whole.settings });
+  const settings = toSettingMap(request, { ...listSharedSettings(data, old), ...whole });
   const isEmpty = [settings, ...Object.values(targets)].every(
     (each) => Object.keys(each).length === 0,
   );

@@ -15,7 +15,7 @@ export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCh
   } satisfies Samples;
 }
 
-export function listSharedSettings(data: Dataset, old: OldCheckpoint): Upgrade['settings'] {
+export function listSharedSettings(data: Dataset, old: OldCheckpoint): Upgrade {
   if (data.kind !== 'samples') return {};
   const hasNumbers = [data, ...(data.targets ?? [])].some(({ labels }) => labels === 'number');
   return { ...(hasNumbers && old.predates('labelScaling') && { labelOffset: 0 }) };

@@ -5,10 +5,8 @@ import type { Upgrader } from './upgrade.ts';
 type Options = { readonly window: number; readonly nComponents: number | 'auto' };
 
 export const upgradeLda: Upgrader<Corpus, Options> = (_, { data, options }, old) => ({
-  settings: {
-    // 64 tokens of 16 bytes for each word.
-    ...(old.predates('longWindows') && options.window >= 64 && { minWindow: data.words / 1024 }),
-    ...(old.predates('storedSettings') &&
-      options.nComponents === 'auto' && { coherenceTolerance: 0.01 }),
-  },
+  // 64 tokens of 16 bytes for each word.
+  ...(old.predates('longWindows') && options.window >= 64 && { minWindow: data.words / 1024 }),
+  ...(old.predates('storedSettings') &&
+    options.nComponents === 'auto' && { coherenceTolerance: 0.01 }),
 });

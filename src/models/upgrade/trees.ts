@@ -6,27 +6,22 @@ import type { Session } from '../core/model.ts';
 import { hasLogLink } from '../core/options/regression-loss.ts';
 import { defaultMinLeaf, rounds, smallRows, type Options } from '../trees/boosting/options.ts';
 import { usesEarlyStopping } from '../trees/boosting/resolve.ts';
-import { chooseUsualShape, readTrialWinner } from './boosting-shape.ts';
+import { chooseUsualShape, readTrialWinner, type Request } from './boosting-shape.ts';
 import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 
 const keepEncodings = (old: OldCheckpoint) =>
   old.predates('gradualTrees') ? { targetBins: 'compact' } : {};
 
 export const upgradeForest: Upgrader<Samples, unknown> = (_, { data }, old) => ({
-  settings: {
-    ...keepEncodings(old),
-    ...(old.predates('labelScaling') && data.targets && { scaleTargets: false }),
-  },
+  ...keepEncodings(old),
+  ...(old.predates('labelScaling') && data.targets && { scaleTargets: false }),
 });
 
 /**
  * If its trial chose another shape than the usual one, a training skipped a run number. Today's trial may choose otherwise. A
  * state of 1.0.0 has no results of trials: where further targets or an interval follow, all but the first trial start over.
  */
-function countSkippedRuns(
-  request: Parameters<typeof upgradeBoosting>[1],
-  old: OldCheckpoint,
-): number | undefined {
+function countSkippedRuns(request: Request, old: OldCheckpoint): number | undefined {
   const { data, options, targetCount } = request;
   if (!old.predates('storedSettings') || !usesEarlyStopping(options, data, false)) return undefined;
   const hasResults = old.trials.some(({ name }) => name.startsWith('shape '));
@@ -37,11 +32,7 @@ function countSkippedRuns(
 }
 
 /** The trees of a training whose trial has finished, or that had none. */
-async function keepShape(
-  session: Session,
-  request: Parameters<typeof upgradeBoosting>[1],
-  old: OldCheckpoint,
-) {
+async function keepShape(session: Session, request: Request, old: OldCheckpoint) {
   const { data, options, validation, from } = request;
   if (old.predates('gradualTrees') || !old.predates('storedSettings') || data.targets) return {};
   const hasHoldout = options.validationFraction > 0 || validation !== undefined;
@@ -63,14 +54,12 @@ export const upgradeBoosting: Upgrader<Samples, Options> = async (session, reque
     data.classes.length < defaultMinLeaf.classes &&
     (hasRawLabels || !hasLogLink(options.loss));
   return {
-    settings: {
-      ...keepEncodings(old),
-      skippedRuns: countSkippedRuns(request, old),
-      ...(await keepShape(session, request, old)),
-      ...(old.predates('validatedDefaults') && { crossValidates: false }),
-      ...(hadNoTrial && { rounds: options.nEstimators ?? rounds.usual }),
-      ...(hasUsualLeaves && { minChildWeight: data.weights?.unit ?? 1 }),
-      ...(hasRawLabels && { regLambda: 1 }),
-    },
+    ...keepEncodings(old),
+    skippedRuns: countSkippedRuns(request, old),
+    ...(await keepShape(session, request, old)),
+    ...(old.predates('validatedDefaults') && { crossValidates: false }),
+    ...(hadNoTrial && { rounds: options.nEstimators ?? rounds.usual }),
+    ...(hasUsualLeaves && { minChildWeight: data.weights?.unit ?? 1 }),
+    ...(hasRawLabels && { regLambda: 1 }),
   };
 };

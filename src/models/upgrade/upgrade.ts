@@ -37,10 +37,8 @@ export type OldCheckpoint = {
   }[];
 };
 
-export type Upgrade = {
-  /** They replace rules and trials, as in a replay. An option that the user has set wins. */
-  readonly settings?: Readonly<Record<string, Setting['value'] | undefined>>;
-};
+/** Settings that replace rules and trials, as in a replay. An option that the user has set wins. */
+export type Upgrade = Readonly<Record<string, Setting['value'] | undefined>>;
 
 /**
  * All hosts call it, and must get the same result. `request` is as the job has it: the labels have no offset yet. With

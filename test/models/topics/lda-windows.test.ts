@@ -216,9 +216,7 @@ test('lda: a window has 64 to 256 tokens for each word, unless a small one is as
   const upgrade = (words: number) =>
     upgradeLda({} as never, { data: { words }, options: { window: 64 } } as never, old) as Upgrade;
   assert.equal(
-    vocabularies.map((words) =>
-      windowsFor(words, 64, upgrade(words).settings!['minWindow'] as number),
-    ),
+    vocabularies.map((words) => windowsFor(words, 64, upgrade(words)['minWindow'] as number)),
     [16, 16, 16, 4, 2],
   );
   assert.is(windowsFor(2 ** 18, 32), 32);
