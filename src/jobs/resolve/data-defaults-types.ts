@@ -1,4 +1,4 @@
-// What the steps of data-defaults.ts are given, and what they return.
+// What the steps that choose defaults from the data (resolve.ts) are given, and what they return.
 import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { LooseModel, Session, PenaltyScaler, TrainRequest } from '../../models/core/model.ts';

@@ -6,9 +6,7 @@ import type { Model, TrialReport } from '../../models/core/model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
 import { listUnusedWarnings } from '../options/unused-warnings.ts';
 import type { Trainable } from '../read/training-data.ts';
-import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
-import { resolveDataDefaults } from './data-defaults.ts';
 import { findLeakageWarnings } from './leakage.ts';
 import type { WithData } from './scorer.ts';
 import type { Message } from '../../base/message.ts';
@@ -45,6 +43,18 @@ function warnOfInput<Read extends WithData>(
   findLeakageWarnings(session.host.arena, read.data).forEach((text) => session.warn(text));
 }
 
+/** The columns, their scaling, the penalty and the word weighting, as far as the model has rules or trials for them. */
+async function resolveDataDefaults<Read extends WithData>(
+  context: DefaultsContext<Read>,
+  initial: TrainingSetup<Read>,
+): Promise<TrainingSetup<Read>> {
+  const { columnJudge, scalePenalty, weighsWords } = context.model;
+  if ((columnJudge ?? scalePenalty ?? weighsWords) !== undefined)
+    return (await import('./run-trials.ts')).runTrials(context, initial);
+  if (initial.options['standardize'] !== false) return initial;
+  return (await import('./standardize.ts')).withScaling(context, initial);
+}
+
 /** Picks the model that suits the data best, and continues as if it had been requested. */
 async function selectModel<Read extends WithData>(
   { session, request, readCoded }: ResolveContext<Read>,
@@ -69,9 +79,8 @@ async function selectModel<Read extends WithData>(
   });
   const { model } = chosen;
   const options = { ...listDefaults(model.options), ...chosen.options };
-  const selected = applyChoice(setup, { source: 'trial', by: 'auto', options: chosen.options });
   return {
-    ...selected,
+    ...setup,
     model,
     options,
     chosen,

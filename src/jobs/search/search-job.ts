@@ -3,8 +3,7 @@
 //   every host   reads all the data once, and runs the trials that rank 0 hands it
 //   rank 0       trains the best candidate on all rows, as a single host would
 import { runToCompletion } from '../../base/steps.ts';
-import { downgradeName } from '../../base/compat/options.ts';
-import { upgradeRunName } from '../../base/compat/options.ts';
+import { downgradeName, upgradeRunName } from '../../base/compat/options.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';

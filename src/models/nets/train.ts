@@ -58,8 +58,7 @@ import { computeClassLogits } from '../core/prepare/class-logits.ts';
 import { averageWithSaved } from '../core/warm-start/shared-layers.ts';
 import { addSeenWeight } from '../core/warm-start/evidence.ts';
 import { withWinograd } from './winograd.ts';
-import type { Holdout } from '../core/holdout/inner-splits.ts';
-import { planHoldout } from '../core/holdout/inner-splits.ts';
+import { planHoldout, type Holdout } from '../core/holdout/inner-splits.ts';
 
 export type NetRequest = TrainRequest<Samples, NetOptionValues, NetFacts>;
 
