@@ -79,4 +79,12 @@ test('the user wins over a replay, and a replay over rules and trials', () => {
   assert.throws(() => resolver.acceptTrial('eight', { a: 8 }), /leaves a alone/);
 });
 
+test('a resumed rule keeps its own earlier value, but not that of another rule', () => {
+  const chosen = { leaf: { value: 5, source: 'rule', by: 'usual' } } as const;
+  const checkpoint = { saved: { chosen, isComplete: false }, keep: () => undefined };
+  const { resolver } = createResolver<{ leaf: number }>({}, {}, checkpoint);
+  assert.equal(resolver.applyRule('usual', { leaf: 6 }), { leaf: 5 });
+  assert.equal(resolver.applyRule('larger', { leaf: 20 }), { leaf: 20 });
+});
+
 test.run();

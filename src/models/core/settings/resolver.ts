@@ -40,11 +40,8 @@ export function createResolver<Chosen>(
       for (const [name, computed] of Object.entries(values as Record<string, Setting['value']>)) {
         if (name in fixed) continue;
         const earlier = checkpoint?.saved?.chosen[name];
-        chosen[name] = {
-          value: earlier?.source === 'rule' ? earlier.value : computed,
-          source: 'rule',
-          by,
-        };
+        const value = earlier?.source === 'rule' && earlier.by === by ? earlier.value : computed;
+        chosen[name] = { value, source: 'rule', by };
         if (checkpoint?.saved?.isComplete !== true)
           checkpoint?.keep({ chosen: { ...chosen }, isComplete: false });
       }
