@@ -15,6 +15,7 @@ import { mapColumnsByPosition, inferPlainSchema, findPlainFields } from './plain
 import { profileTable, asCsvShape } from './profile.ts';
 import { findFarRange } from './offsets.ts';
 import { markUnusedColumns } from '#node/data/table/unused-columns';
+import { narrowTemplate } from './template.ts';
 
 /**
  * True if the classes look wrong: free texts, dates, split names, or a single class. Another column may then be the
@@ -94,9 +95,10 @@ async function loadPlain(session: Session, probes: Probes, baseOptions: SamplesO
 export async function loadCsv(
   session: Session,
   probes: Probes,
-  options: SamplesOptions,
+  given: SamplesOptions,
 ): Promise<LoadedSamples> {
   const [first] = probes;
+  const options = narrowTemplate(first, given);
   const { like } = options;
   requireSameColumns(probes);
   if (like !== undefined && like.schema === undefined) {

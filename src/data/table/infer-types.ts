@@ -122,9 +122,10 @@ function finalizeCategories(
 function findLongCodeColumns(
   columns: readonly ColumnStats[],
   types: ReadonlyMap<number, ColumnType>,
-  uses: ColumnUses,
+  uses: Uses,
   options: SamplesOptions,
 ) {
+  if (uses.template) return [];
   const isFree = (at: number) =>
     options.needsOrigin === undefined && !uses.isPredicted(at) && uses.forcedKind(at) === undefined;
   return findIndices(
@@ -181,7 +182,7 @@ export async function inferTable(
   options: SamplesOptions,
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
-  const { splitsTagsIntoWords, hasRatingIds } = options;
+  const { splitsTagsIntoWords, hasRatingIds, distinctValuesMax } = options;
   const { keepsPositions } = session;
   const table = { ...options.table, keepsPositions, splitsTagsIntoWords, hasRatingIds };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
@@ -196,9 +197,7 @@ export async function inferTable(
   const unlisted = [...inferred.judged].flatMap(([at, type]) =>
     !isPredicted(at) && type.kind === 'category' && type.categories === undefined ? [at] : [],
   );
-  const long = template
-    ? []
-    : findLongCodeColumns(profiled.columns, inferred.judged, uses, options);
+  const long = findLongCodeColumns(profiled.columns, inferred.judged, uses, options);
   if (unlisted.length + long.length > 0) {
     if ((table.categorical ?? []).length > 0) distinctMax = limits.categoriesMax;
     const asTexts = [...unlisted, ...long];
@@ -214,12 +213,7 @@ export async function inferTable(
   }
   const { judged: types, locale, notes } = inferred;
   if (!template) useOnlyTextColumn(profiled.columns, types, uses);
-  const findings = {
-    types,
-    uses,
-    distinctValuesMax: options.distinctValuesMax,
-    fixed: template && unlisted,
-  };
+  const findings = { types, uses, distinctValuesMax, fixed: template && unlisted };
   if (template || (options.manyCategories ?? false) !== false)
     profiled = await admitManyCategories(session, probes, { ...findings, profiled, codes });
   const { columns } = profiled;

@@ -144,7 +144,9 @@ export const savingOptions = {
   fallbackOut: text('fallback folder for the model if --out cannot be written', folder),
   warmStart: text('continue training from this saved model', { placeholder: 'MODELDIR' }),
   settings: overridable(
-    text('train with the settings of this saved model, without any rule or trial', folder),
+    text('train with the settings of this saved model, without any rule or trial', {
+      placeholder: 'MODELDIR',
+    }),
   ),
 };
 

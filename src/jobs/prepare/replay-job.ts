@@ -15,6 +15,8 @@ import {
   type ReplaySource,
 } from '../resolve/replay.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
+import { editMessage } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 
 /** The options about the input, in one flat record. */
 export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
@@ -25,6 +27,8 @@ export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
   ...apart,
   label: input.label === 'last' ? undefined : input.label,
   positive: wish?.label,
+  threshold: wish?.threshold,
+  costs: wish?.costs,
 });
 
 /** The options that the user has set, by their names in programs. The job must not have replayed settings yet. */
@@ -39,7 +43,10 @@ export function listUserNames(job: TrainJob): readonly string[] {
 /** Rank 0 reads the card. @throws ERR_CHECKPOINT if `path` is not a model */
 export const readReplaySource = (path: string, world: World, hooks: JobHooks) =>
   broadcast(world, async (): Promise<ReplaySource> => {
-    const { card } = await (await import('#node-lazy/models/store/saved')).readCardAt(path);
+    const { readCardAt } = await import('#node-lazy/models/store/saved');
+    const { card } = await readCardAt(path).catch((thrown: unknown) => {
+      throw editMessage(thrown, (text) => msg`--settings: ${text}`);
+    });
     const settings = card.training['settings'] as Settings | undefined;
     if (settings === undefined) hooks.onEvent({ kind: 'warning', text: incompleteReplayWarning });
     const model = card.facts.program ?? card.model;
@@ -49,14 +56,20 @@ export const readReplaySource = (path: string, world: World, hooks: JobHooks) =>
 /** The job with the replayed settings. One for `auto` becomes one for `model`. @throws ERR_CONFIG */
 export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySource): TrainJob {
   const isAuto = job.model === 'auto';
-  if (!isAuto) checkReplayedModel(job.model, source);
-  const replayed = selectReplayed(model, source.settings, listUserNames(job));
+  if (!isAuto) checkReplayedModel(job.model, source.model);
+  const userNames = listUserNames(job);
+  const given = { task: job.options['task'], label: job.input.label };
+  const stored = listSettingValues({ ...source.settings.options, ...source.settings.input });
+  const hasOtherTarget = Object.entries(given).some(
+    ([name, value]) => userNames.includes(name) && value !== stored[name],
+  );
+  const replayed = selectReplayed(model, source.settings, userNames, hasOtherTarget);
   const { maxIter, tol, randomState, ...values } = listSettingValues(replayed.options);
-  const stored = Object.entries(values).map(([name, value]) => [kebabCase(name), value] as const);
+  const flags = Object.entries(values).map(([name, value]) => [kebabCase(name), value] as const);
   const options = Object.entries({
     ...(isAuto && listDefaults(model.options)),
     ...job.options,
-    ...Object.fromEntries(stored),
+    ...Object.fromEntries(flags),
   }).filter(
     ([name]) =>
       (!isAuto && name in job.options) || model.options.some((option) => option.name === name),
@@ -66,12 +79,10 @@ export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySour
     return Object.keys(merged).length > 0 && { [group]: merged as Group };
   };
   const { input } = job;
-  const { label = input.label, positive } = listSettingValues(replayed.input);
-  const { threshold } = source;
-  const hasThreshold = (job.wish?.threshold ?? job.wish?.costs ?? job.wish?.label) !== undefined;
+  const { label = input.label, positive, threshold } = listSettingValues(replayed.input);
   const wish = {
     ...(positive !== undefined && { label: String(positive) }),
-    ...(threshold !== undefined && !hasThreshold && { threshold }),
+    ...(threshold !== undefined && { threshold: Number(threshold) }),
     ...job.wish,
   };
   return {

@@ -120,21 +120,26 @@ function describeValues(
   return Object.fromEntries(described) as SettingMap;
 }
 
+/** The value of `label` that selects the targets of a table. */
+export function nameTargets(schema: Schema | undefined): string | undefined {
+  const { label, targets = label ? [label] : [] } = schema ?? {};
+  return targets.map(({ name, at }) => name || at).join() || undefined;
+}
+
 function describeInput(data: Dataset, sources: SettingSources, replayed: SettingMap = {}) {
   const { input, resolved } = sources;
   const names: readonly string[] = Object.values(inputSettings).flat();
-  const { label, targets = label ? [label] : [] } = ('schema' in data && data.schema) || {};
   const values = {
-    label: targets.map(({ name, at }) => name || at).join() || input['label'],
+    label: nameTargets('schema' in data ? data.schema : undefined) ?? input['label'],
+    threshold: input['threshold'],
     positive: 'wanted' in data ? data.wanted : undefined,
     ...Object.fromEntries(names.map((name) => [name, input[name]])),
   };
   const described = describeValues(values, sources, (name) => {
-    if (name in replayed) return { source: 'replay' };
     if (name === 'label') return { source: 'rule', by: 'label' };
     return name === 'positive' ? { source: 'rule', by: 'positive-class' } : { source: 'user' };
   });
-  return { ...described, ...(resolved['tfIdf'] && { tfIdf: resolved['tfIdf'] }) };
+  return { ...described, ...replayed, ...(resolved['tfIdf'] && { tfIdf: resolved['tfIdf'] }) };
 }
 
 export function collectSettings(

@@ -1,17 +1,18 @@
 // Replays the settings of a trained model in a new training. They count as given, unless the user has set another value.
-import { SystemError } from '../../base/errors.ts';
+import { editMessage, SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
 import type { LooseModel, SharedFacts } from '../../models/core/model.ts';
 import { camelCase } from '../../models/core/options/options.ts';
 import type { SettingMap, Settings } from '../../models/core/settings/settings.ts';
+import { omitUndefined } from '../../base/optional-fields.ts';
+import { nameTargets } from './collect-settings.ts';
 
 /** What a replay takes of a trained model. */
 export type ReplaySource = {
   readonly model: string;
   readonly settings: Settings;
   readonly template: NonNullable<SamplesOptions['template']>;
-  readonly threshold: number | undefined;
 };
 
 type TrainedWith = {
@@ -20,42 +21,73 @@ type TrainedWith = {
   readonly options: Readonly<Record<string, unknown>>;
 };
 
-export const incompleteReplayWarning = msg`--settings: the model is from a version that stored only options and column types; the other settings are chosen again`;
+export const incompleteReplayWarning = msg`the model of --settings is from a version that stored only options and column types; the other settings are chosen again`;
 
-/** `settings`: undefined for a model of an earlier version, whose options stand in for them. */
+/** The settings that a model of an earlier version shows in its options and facts. */
+function inferSettings({ facts, options }: TrainedWith): Settings {
+  const { schema, task = options['task'], wanted: positive } = facts;
+  const tfIdf = schema?.features.some((feature) => 'rarity' in feature) === true || undefined;
+  const input = {
+    label: nameTargets(schema),
+    positive,
+    tfIdf,
+    missingValues: schema?.missingValues,
+  };
+  const describe = (values: object) =>
+    Object.fromEntries(
+      Object.entries(omitUndefined(values)).map(([name, value]) => [
+        camelCase(name),
+        { value, source: 'replay' },
+      ]),
+    ) as SettingMap;
+  return { options: describe({ ...options, task }), input: describe(input) };
+}
+
+/** `stored`: undefined for a model of an earlier version. */
 export function createReplaySource(
-  { model, facts, options }: TrainedWith,
-  settings: Settings | undefined,
+  trained: TrainedWith,
+  stored: Settings | undefined,
 ): ReplaySource {
-  const { schema, classes = [], task = options['task'], operatingPoint } = facts;
-  const listed = Object.entries({ ...options, ...(task !== undefined && { task }) }).map(
-    ([name, value]) => [camelCase(name), { value, source: 'replay' }] as const,
-  );
+  const { schema, classes = [], operatingPoint } = trained.facts;
+  const settings = stored ?? inferSettings(trained);
+  const threshold = operatingPoint && {
+    value: operatingPoint.threshold,
+    source: 'replay' as const,
+  };
   return {
-    model,
-    settings: settings ?? { options: Object.fromEntries(listed) as SettingMap },
+    model: trained.model,
+    settings: { ...settings, input: { ...settings.input, ...(threshold && { threshold }) } },
     template: { classes, ...(schema && { schema }) },
-    threshold: operatingPoint?.threshold,
   };
 }
 
-/** @throws ERR_CONFIG unless the settings are for the model `name` */
-export function checkReplayedModel(name: string, { model }: ReplaySource): void {
-  if (name === model) return;
-  const rule = msg`--settings must be those of a ${name} model, got those of ${model}`;
-  throw new SystemError('ERR_CONFIG', msg`${rule}\ntrain ${model}, or remove --settings`);
+/** @throws ERR_CONFIG unless the settings are from a model or class of this `name` */
+export function checkReplayedModel(name: string, stored: string): void {
+  if (name === stored) return;
+  const rule = msg`--settings must come from ${name}, but comes from ${stored}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\nuse ${stored}, or remove --settings`);
+}
+
+/** Says where an option came from that a replaying training refuses. */
+export function explainReplayFailure(thrown: unknown): unknown {
+  if (!(thrown instanceof SystemError) || thrown.code !== 'ERR_CONFIG') return thrown;
+  const hint = msg`options that you have not set come from --settings; set one to replace it`;
+  return editMessage(thrown, (text) => msg`${text}\n${hint}`);
 }
 
 /** The page is an output of one training. */
 const unreplayedOptions = ['page'];
 
-/** The stored settings without those that the user has replaced. `userNames`: as in programs. */
+/** The stored settings without those that the user has replaced. `userNames`: as in programs. `hasOtherTarget`: by the label or the task. */
 export function selectReplayed(
   { linkedSettings = [] }: Pick<LooseModel, 'linkedSettings'>,
   { options, input = {}, targets }: Settings,
   userNames: readonly string[],
+  hasOtherTarget = false,
 ): Settings {
-  const linked = linkedSettings.filter((group) => group.some((name) => userNames.includes(name)));
+  const groups = [...linkedSettings, ['threshold', 'costs']];
+  const linked = groups.filter((group) => group.some((name) => userNames.includes(name)));
+  if (hasOtherTarget || userNames.includes('positive')) linked.push(['positive', 'threshold']);
   const replaced = new Set([...unreplayedOptions, ...userNames, ...linked.flat()]);
   const select = (settings: SettingMap): SettingMap =>
     Object.fromEntries(

@@ -11,6 +11,7 @@ import type { PlannedTraining } from '../memory/estimate.ts';
 import { explainMemoryFailure } from '../memory/shortfall.ts';
 import type { Trainable } from '../read/training-data.ts';
 import { collectSettings, type SettingSources } from '../resolve/collect-settings.ts';
+import { explainReplayFailure } from '../resolve/replay.ts';
 
 /** A training, and what its source does at each stage. */
 export type Fit<Evaluated, Result> = Pick<PlannedTraining, 'job' | 'world'> & {
@@ -70,6 +71,7 @@ export async function fit<Evaluated, Result>(source: Fit<Evaluated, Result>): Pr
     return result;
   } catch (thrown) {
     await checkpoint?.suspend();
-    throw explainMemoryFailure(thrown, { ...source, host }, request.data);
+    const explained = request.replayed ? explainReplayFailure(thrown) : thrown;
+    throw explainMemoryFailure(explained, { ...source, host }, request.data);
   }
 }

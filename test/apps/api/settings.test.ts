@@ -1,5 +1,5 @@
 // A model shows its settings with their sources, and `settings` trains another one with them.
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -135,13 +135,59 @@ test("the user's option wins over a replayed one, even with its default value", 
   assert.equal(await model.predict(rows), await direct.predict(rows));
 });
 
+test('a replay can retire a column and add one, and its clone replays, too', async () => {
+  const rows = drawTable((i) => `k${i % 4}`);
+  const settings = await new P.GradientBoostingRegressor(boosting).fit(rows, 'y');
+  const later = rows.map(({ size, y }, i) => ({ size, price: i % 5, y }));
+  const fit = (table: P.TableOptions) =>
+    new P.GradientBoostingRegressor({ threads, settings, table }).fit(later, 'y');
+  assert.equal((await fit({ drop: ['other'] })).featureNamesIn, ['size']);
+  assert.equal((await fit({ columns: ['size', 'price'] })).featureNamesIn, ['size', 'price']);
+  const replayed = await new P.GradientBoostingRegressor({ threads, settings }).fit(rows, 'y');
+  const cloned = await replayed.clone().fit(
+    drawTable((i) => i % 4),
+    'y',
+  );
+  assert.equal(listTypes(cloned), listTypes(settings));
+});
+
+test('a model without stored settings replays its label, and another target drops its positive class', () =>
+  withFolder(async (folder) => {
+    const [data, out] = [join(folder, 'rows.csv'), join(folder, 'old')];
+    writeFileSync(data, toCsv(drawTable((i) => i % 2)));
+    const call = { model: 'boosting', data, threads, options: { nEstimators: 3 } };
+    await P.train({ ...call, out, label: 'other', threshold: 0.3 });
+    const path = join(out, 'model.json');
+    const { checksum: _, ...card } = JSON.parse(readFileSync(path, 'utf8')) as {
+      checksum: string;
+      training: object;
+    };
+    writeFileSync(
+      path,
+      JSON.stringify({ ...card, training: { ...card.training, settings: undefined } }),
+    );
+    const { input } = (await P.train({ ...call, settings: out })).settings!;
+    assert.equal([input!['label']!.value, input!['threshold']!.value], ['other', 0.3]);
+    const options = { ...call.options, task: 'regression' };
+    const other = await P.train({ ...call, settings: out, label: 'y', options });
+    assert.equal(other.settings!.input, { label: { value: 'y', source: 'user' } });
+  }));
+
 test('settings of another model or task, and a batch without a column, are refused', async () => {
   const rows = drawTable((i) => i % 4);
   const settings = await new P.GradientBoostingRegressor(boosting).fit(rows, 'y');
   const fail = (fit: Promise<unknown>) => fit.then(String, (error: Error) => error.message);
-  assert.match(await fail(new P.Ridge({ settings }).fit(rows, 'y')), 'got those of boosting');
+  assert.match(
+    await fail(new P.Ridge({ settings }).fit(rows, 'y')),
+    'settings must come from Ridge, but comes from GradientBoostingRegressor',
+  );
+  const ridge = await new P.Ridge({ threads }).fit(rows, 'y');
+  assert.match(
+    await fail(new P.LinearRegression({ settings: ridge }).fit(rows, 'y')),
+    'from Ridge',
+  );
   const classifier = new P.GradientBoostingClassifier({ settings });
-  assert.match(await fail(classifier.fit(rows, 'other')), 'for classification, got regression');
+  assert.match(await fail(classifier.fit(rows, 'other')), 'from GradientBoostingRegressor');
   const narrow = rows.map(({ size, y }) => ({ size, y }));
   const regressor = new P.GradientBoostingRegressor({ settings });
   assert.match(await fail(regressor.fit(narrow, 'y')), 'needs column "other"');

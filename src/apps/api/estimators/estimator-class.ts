@@ -14,6 +14,7 @@ import {
 import type { Batches } from './partial-fit.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import { findAdvice } from '../options/option-advice.ts';
+import type { FitOptions } from './estimator.ts';
 
 /** The members that all estimators have. */
 export interface BaseEstimator<Params> {
@@ -160,7 +161,9 @@ export function createEstimatorClass<
           for (const argument of extra) check(argument, {});
           checkExtraArguments(name, extra);
           const fitted = await withCallerStack(() => fit(...data));
-          return registerEstimator(fitted, new Estimator(omitTransient(params)));
+          // The new model has the same settings, and keeps no earlier one alive.
+          const replay = (params as FitOptions).settings && { settings: fitted };
+          return registerEstimator(fitted, new Estimator({ ...omitTransient(params), ...replay }));
         };
         Object.assign(this, { [name]: method });
       }

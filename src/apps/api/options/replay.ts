@@ -1,5 +1,5 @@
 // The option `settings` of an estimator: takes the settings of a fitted model in place of its defaults.
-import { throwConfigError } from '../../../base/errors.ts';
+import { applyWording, throwConfigError } from '../../../base/errors.ts';
 import { inputSettings } from '../../../jobs/resolve/collect-settings.ts';
 import {
   checkReplayedModel,
@@ -12,7 +12,7 @@ import type { TrainJob } from '../../../jobs/job.ts';
 import type { LooseModel } from '../../../models/core/model.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { findFitted } from '../fitted/fitted.ts';
-import { formatForLibrary } from './option-names.ts';
+import { formatForLibrary, libraryWording } from './option-names.ts';
 import { warnOnce } from './resolve-options.ts';
 import type { Labelling } from '../../../engine/dataset/dataset.ts';
 
@@ -34,12 +34,23 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   const { settings: from, table, userNames = [] } = params;
   if (from === undefined) return { params };
   const fitted =
-    findFitted(from) ?? throwConfigError('settings must be a model returned by fit or load');
+    findFitted(from) ??
+    throwConfigError('settings must be a model returned by fit or load, or a step of a pipeline');
   const { settings } = fitted.summary;
-  if (settings === undefined) warnOnce(formatForLibrary(incompleteReplayWarning));
+  if (settings === undefined)
+    warnOnce(formatForLibrary(incompleteReplayWarning), 'INCOMPLETE_SETTINGS');
   const source = createReplaySource(fitted, settings);
   const model = models.find(({ name }) => name === source.model) ?? models[0]!;
-  checkReplayedModel(model.name, source);
+  // Classes of one model, such as Ridge and LinearRegression, differ in options that they do not take.
+  const { className } = params as { readonly className?: string };
+  const { estimator = className } = fitted.training as { readonly estimator?: string };
+  try {
+    if (className && ![className, estimator].some((name) => /^Auto[CR]/.test(name!)))
+      checkReplayedModel(className, estimator!);
+    checkReplayedModel(model.name, source.model);
+  } catch (thrown) {
+    throw applyWording(thrown, libraryWording);
+  }
   const replayed = selectReplayed(model, source.settings, [
     ...userNames,
     ...Object.keys(table ?? {}),
@@ -52,13 +63,10 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
     throwConfigError(
       `settings must be those of a model for ${String(ownTask)}, got ${String(task)}`,
     );
-  const { threshold } = source;
-  const hasThreshold = ['threshold', 'costs', 'positive'].some((name) => userNames.includes(name));
   const replayedParams = {
     ...params,
-    ...listSettingValues(replayed.input, [...inputSettings.corpus, 'positive']),
+    ...listSettingValues(replayed.input, [...inputSettings.corpus, 'positive', 'threshold']),
     ...listSettingValues(replayed.options),
-    ...(threshold !== undefined && !hasThreshold && { threshold }),
     table: { ...listSettingValues(replayed.input, inputSettings.table), ...table },
     replay: { settings: replayed, template: source.template },
   };
