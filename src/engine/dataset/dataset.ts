@@ -203,6 +203,8 @@ export type Samples = SamplesBase & {
   };
   /** Group of each of this host's rows: the query of a ranking, or rows that splits keep together. */
   readonly groups?: Int32Array;
+  /** Inner splits do not keep the copies of a row together. */
+  readonly ignoresCopies?: true;
   /** Time of each of this host's rows, in any unit, for splits into past and future. */
   readonly times?: Float32Array;
   /**

@@ -5,8 +5,10 @@ import type { OldCheckpoint, Upgrade } from './upgrade.ts';
 
 /** The rows without what the training has ignored so far. The queries of a ranking are no split. */
 export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCheckpoint): Dataset {
-  if (data.kind !== 'samples' || !old.predates('innerSplits')) return data;
-  const { groups, times: _, weights, ...rows } = data;
+  if (data.kind !== 'samples' || !old.predates('storedSettings')) return data;
+  const byRow = { ...data, ignoresCopies: true as const };
+  if (!old.predates('innerSplits')) return byRow;
+  const { groups, times: _, weights, ...rows } = byRow;
   const scope = old.predates('weightsAtLoad') ? 'loss' : 'training';
   return {
     ...rows,

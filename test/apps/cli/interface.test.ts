@@ -90,9 +90,16 @@ function describeEarlyStopping(): readonly string[] {
   ];
 }
 
+/** The default β of lda yields to that of a warm start, so it is read from the stored job, too. */
+function describeBeta(): readonly string[] {
+  const { beta } = downgradeJob(parseTrainJob('lda a')).options as ScalarOptions;
+  return ['beta', 'topic-word-prior'].map((name) => `--${name} is ${beta}`);
+}
+
 /** Holds each released flag and value against the standard ones that the parser reads them as. */
 function holdOptions(subject: string, scope: AliasScope): void {
-  const stored = scope.model === 'boosting' ? describeEarlyStopping() : [];
+  const describe = { boosting: describeEarlyStopping, lda: describeBeta }[scope.model ?? ''];
+  const stored = describe?.() ?? [];
   hold(subject, [...scope.options.flatMap(describeOption), ...stored], (line) => {
     if (stored.includes(line)) return line;
     // Whether this flag names a column or a weighting depends on the data, so the parser does not decide it.

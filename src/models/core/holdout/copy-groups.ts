@@ -45,7 +45,8 @@ export function* findCopyGroups(
   arena: Arena,
   data: Samples,
 ): Steps<Int32Array | undefined> {
-  if (data.labels === 'none' || countEntries(data) > maxValues) return undefined;
+  if (data.ignoresCopies || data.labels === 'none' || countEntries(data) > maxValues)
+    return undefined;
   // Only some hosts may have rows on disk.
   const { keys, labels } = data.spill ? { keys: [], labels: [] } : hashRows(arena, data);
   const step = Math.ceil(data.rows / sampleRows);
