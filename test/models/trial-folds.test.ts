@@ -5,8 +5,8 @@ import { countTrialFolds, findBestStep } from '../../src/models/core/holdout/tri
 import { chooseUpdateShare } from '../../src/models/core/warm-start/evidence.ts';
 
 const countFolds = (data, request = {}) =>
-  countTrialFolds({ world: { size: 1 } } as never, {
-    data: { kind: 'samples', storage: 'f32', columns: 10, ...data },
+  countTrialFolds({ world: { size: 1 }, host: {} } as never, {
+    data: { kind: 'samples', storage: 'f32', labels: 'none', columns: 10, ...data },
     ...request,
   });
 
