@@ -48,7 +48,7 @@ test('distinct values: a map beyond its limit gets its most frequent keys, and t
   const all = upTo(3).map((i) => [...countOccurrences(shares.flatMap((share) => share[i]!))]);
   const rank = (counts: Iterable<[string, number]>) =>
     [...counts].sort(([a, m], [b, n]) => n - m || (a < b ? -1 : 1)).slice(0, 10);
-  const limit = { maxKeys: 100, keptKeys: 10, isLimited: (map: number) => map < 2 };
+  const limit = { maxKeys: [100, 100, Infinity], keptKeys: 10 };
   await Promise.all(
     fakeWorlds(3).map(async (world) => {
       const maps = shares[world.rank]!.map(countOccurrences);

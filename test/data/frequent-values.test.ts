@@ -9,6 +9,7 @@ import type { Probes } from '../../src/data/probe/shapes.ts';
 import { findFrequentValues } from '../../src/data/table/frequent-values.ts';
 import { inferTable } from '../../src/data/table/infer-types.ts';
 import { admitManyCategories } from '../../src/data/table/many-categories.ts';
+import { markGroupColumn } from '../../src/data/table/profile.ts';
 import { withLimits } from '../helpers/filled-model.ts';
 import { put, withChunks } from '../helpers/loading.ts';
 import { closeShares, getTestHost } from '../helpers/shares.ts';
@@ -130,7 +131,8 @@ const inferSorted = (hosts: number, options: Parameters<typeof inferTable>[2]) =
         async (session) => {
           let passes = 0;
           const observer = { onParsed: () => void passes++, deferCleanup() {} };
-          const probes = await probeFiles(session, [sorted], { purpose: 'samples' });
+          const probed = await probeFiles(session, [sorted], { purpose: 'samples' });
+          const probes = markGroupColumn(probed, options);
           return { ...(await inferTable({ ...session, observer }, probes, options)), passes };
         },
       ),
@@ -159,6 +161,13 @@ for (const hosts of [1, 3]) {
       for (const { judged } of await inferSorted(hosts, { manyCategories: true }))
         assert.equal(judged.get(0), { kind: 'category', categories: top(1100).sort() });
     }));
+
+  test(`a profile keeps few texts of the group column, and takes no pass for them (${hosts} hosts)`, async () => {
+    for (const { columns, passes } of await inferSorted(hosts, { group: 'day' })) {
+      assert.equal([columns[0]!.texts.size, columns[1]!.texts.size], [1500, 1000]);
+      assert.is(passes, 1);
+    }
+  });
 }
 
 test('samples of a column with many texts are those of one host, on every host', async () => {

@@ -28,6 +28,16 @@ const createDenseFormat = (toLabel: (score: number) => number): Format => ({
   },
 });
 
+/** Every host adds new patients and days. Some patients have rows on two hosts. */
+const createVisitFormat = (formatId: (patient: number) => string): Format => ({
+  suffix: 'csv',
+  header: 'patient,day,age,label',
+  formatRow({ below }, row) {
+    const age = below(100);
+    return [formatId((row >> 3) + below(32)), row >> 2, age, Number(age + below(50) > 70)].join();
+  },
+});
+
 const formats = {
   classes: createDenseFormat((score) => Number(score > 7)),
   numbers: createDenseFormat((score) => Math.round(100 * score) / 100),
@@ -68,15 +78,8 @@ const formats = {
       return [price, spell(below(100)), spell(below(20)), Number(price + below(50) > 70)].join();
     },
   },
-  /** Every host adds new patients and days. Some patients have rows on two hosts. */
-  visits: {
-    suffix: 'csv',
-    header: 'patient,day,age,label',
-    formatRow({ below }, row) {
-      const age = below(100);
-      return [(row >> 3) + below(32), row >> 2, age, Number(age + below(50) > 70)].join();
-    },
-  },
+  visits: createVisitFormat(String),
+  'named-visits': createVisitFormat(spell),
   /** Every host adds new users. A row is four ratings. */
   ratings: {
     suffix: 'csv',
@@ -139,6 +142,7 @@ export const holdoutJobs: Readonly<Record<string, string>> = {
   'holdout-groups': 'naive-bayes visits --columns age,day --group patient --cross-validate 2',
   'holdout-times': 'naive-bayes visits --columns age,day --time day',
   'holdout-both': 'naive-bayes visits --columns age,day --group patient --time day',
+  'holdout-names': 'naive-bayes named-visits --columns age,day --group patient --time day',
 };
 
 /** Simulating these takes time in proportion to rows × hosts, so they get an eighth of the rows. */

@@ -117,10 +117,8 @@ export async function allReduceValues(session: Session, local: ValueList): Promi
   return interleaveShards(await session.comm.allGather(await reduceScatterValues(session, local)));
 }
 
-/** A limited map with more than `maxKeys` keys on all hosts gets only its `keptKeys` most frequent ones, or a few more. */
-type CountLimit = Readonly<Record<'maxKeys' | 'keptKeys', number>> & {
-  readonly isLimited: (map: number) => boolean;
-};
+/** A map with more keys on all hosts than its entry in `maxKeys` gets only its `keptKeys` most frequent ones, or a few more. */
+type CountLimit = { readonly maxKeys: readonly number[]; readonly keptKeys: number };
 
 /** The number of each value's map, with which its line begins. */
 function listMapNumbers(list: ValueList): Uint32Array {
@@ -135,16 +133,17 @@ function listMapNumbers(list: ValueList): Uint32Array {
 async function splitOffLargeMaps(
   session: Session,
   shard: Shard,
-  { maps, maxKeys, keptKeys, isLimited }: CountLimit & { readonly maps: number },
+  { maxKeys, keptKeys }: CountLimit,
 ) {
   const { comm, world } = session;
   const large = new Map<number, { readonly keys: number; readonly tops: readonly ValueList[] }>();
-  if (sumBy(await comm.allGather(shard.size)) <= maxKeys) return { rest: shard, large };
-  const [numbers, keys] = [listMapNumbers(shard), new Int32Array(maps)];
+  const total = sumBy(await comm.allGather(shard.size));
+  if (maxKeys.every((max) => total <= max)) return { rest: shard, large };
+  const [numbers, keys] = [listMapNumbers(shard), new Int32Array(maxKeys.length)];
   for (const map of numbers) keys[map]! += 1;
   await allReduceSums(world, comm, keys);
   const [select, indices] = [createSelector(shard), numbers.map((_, i) => i)];
-  for (const map of findIndices([...keys], (count, i) => count > maxKeys && isLimited(i))) {
+  for (const map of findIndices([...keys], (count, i) => count > maxKeys[i]!)) {
     const lists = [select(indices.filter((i) => numbers[i] === map))];
     const { top } = await session.ask({ kind: 'rank', lists, limit: keptKeys, areDisjoint: true });
     large.set(map, { keys: keys[map]!, tops: await gatherTopValues(session, top, keptKeys) });
@@ -174,8 +173,8 @@ export async function allReduceCounts(
   );
   for (const map of maps) map.clear();
   const shard = await reduceScatterValues(session, { size: counts.length, lines, counts });
-  const { rest = shard, large } = limit
-    ? await splitOffLargeMaps(session, shard, { ...limit, maps: maps.length })
+  const { rest = shard, large } = limit?.maxKeys.some(Number.isFinite)
+    ? await splitOffLargeMaps(session, shard, limit)
     : {};
   const tops = [...(large?.values() ?? [])].flatMap((map) => map.tops);
   for (const list of [interleaveShards(await session.comm.allGather(rest)), ...tops]) {

@@ -43,6 +43,8 @@ export type CsvShape = {
   readonly fields: number;
   /** Fields of a columnar file that the load does not decode: table/unused-columns.ts. */
   readonly unused?: readonly number[];
+  /** The field with the groups of a training set: `markGroupColumn` in table/profile.ts. */
+  readonly groupField?: number;
   /** Unique column names (`deduplicateNames` in csv.ts), '' for an unnamed column; empty without a header. */
   readonly names: readonly string[];
   /** The names exactly as written in the header. */

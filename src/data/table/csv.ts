@@ -12,7 +12,7 @@ import { loadTable, SCHEMA_COLUMNS } from './load.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { readBlockLabels } from '../exact-labels.ts';
 import { mapColumnsByPosition, inferPlainSchema, findPlainFields } from './plain.ts';
-import { profileTable, asCsvShape } from './profile.ts';
+import { profileTable, asCsvShape, markGroupColumn } from './profile.ts';
 import { findFarRange } from './offsets.ts';
 import { markUnusedColumns } from '#node/data/table/unused-columns';
 import { narrowTemplate } from './template.ts';
@@ -110,7 +110,7 @@ export async function loadCsv(
   const isPlain = findPlainFields(first, options) !== undefined;
   const examined = isPlain ? { ...options, isNumericLabel: undefined } : options;
   const isColumnar = /parquet|arrow/.test(first.typed?.format ?? '');
-  const marked = isColumnar ? markUnusedColumns(probes, options) : probes;
+  const marked = markGroupColumn(isColumnar ? markUnusedColumns(probes, options) : probes, options);
   const samples =
     (await loadPlain(session, probes, options)) ?? (await loadTable(session, marked, examined));
   const label = describeLabelChoice(first, samples, options);

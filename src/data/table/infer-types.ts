@@ -166,11 +166,15 @@ async function profileParsedColumns(
     return { profiled: await profileDataRows(session, probes, options), distinctMax, parsed };
   };
   const first = await profile(DEFAULT_MAX_CATEGORIES + 1, []);
-  const { hasTags } = asCsvShape(probes[0]);
+  const { hasTags, groupField } = asCsvShape(probes[0]);
+  // Another pass would not list more of the groups.
+  const isCutGroup = ({ at, distinct }: ColumnStats) => at === groupField && distinct !== undefined;
   const parsed = findIndices(
     first.profiled.columns,
     (column) =>
-      ((hasTags || template?.isParsed(column.at) === true) && column.many) || mayHaveParts(column),
+      !isCutGroup(column) &&
+      (((hasTags || template?.isParsed(column.at) === true) && column.many) ||
+        mayHaveParts(column)),
   );
   return parsed.length === 0 ? first : profile(MAX_LISTED_TEXTS, parsed);
 }

@@ -2,6 +2,7 @@
 import { allReduceCounts } from '#node/data/load/distinct-values';
 import { parseFiles, requireRows } from '../load/files.ts';
 import type { FilePlan } from '../load/parse-tasks.ts';
+import type { SamplesOptions } from '../load/sample-options.ts';
 import { isSharded, gatherShards, reduceShards, type Session } from '../load/session.ts';
 import { fieldNeed } from '../parse/needs.ts';
 import { countChunksPerTask } from '../parse/profile.ts';
@@ -9,6 +10,7 @@ import type { ParseRules, ProfileRules, LineFormat } from '../parse/rules.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { mergeColumnStats, type ColumnStats } from './column-stats.ts';
 import { listCodeSpellings, listMissingEntries, createKnownTask } from './codes.ts';
+import { findColumn, hasColumn, listNamedColumns } from './find-columns.ts';
 import { dropRepeatedHeaders } from '../tidy/repeated-headers.ts';
 import { limits } from '../../base/limits.ts';
 import { upTo } from '../../base/lists.ts';
@@ -43,6 +45,16 @@ type ProfileOptions = Pick<ProfileRules, 'counting'> & {
 
 /** The most frequent texts that remain of a column with too many. */
 const KEPT_TEXTS = 1000;
+
+/** The group column of a training set is no feature, so its profile keeps only `KEPT_TEXTS` of the groups' names. */
+export function markGroupColumn(probes: Probes, { group, like }: SamplesOptions): Probes {
+  const [first, ...rest] = probes;
+  const shape = asCsvShape(first);
+  // The load reports an unknown column.
+  if (like !== undefined || group === undefined || !hasColumn(shape, group)) return probes;
+  const groupField = findColumn(listNamedColumns(shape), group, 'group');
+  return [{ ...first, shape: { ...shape, groupField } }, ...rest];
+}
 
 export async function planProfile(
   session: Session,
@@ -92,15 +104,17 @@ async function computeProfile(session: Session, probes: Probes, options: Profile
     gather: (own) => gatherShards(session, own),
     reduce: (items, merge) => reduceShards(session, items, merge),
   });
-  const { unlimited } = options;
-  const isLimited = (at: number) => unlimited !== undefined && !unlimited.includes(at);
+  const { unlimited, asTexts } = options;
+  const maxKeys = columns.map(({ at }) => {
+    if (at === asCsvShape(probes[0]).groupField && !asTexts.includes(at)) return KEPT_TEXTS;
+    return unlimited === undefined || unlimited.includes(at) ? Infinity : limits.categoriesMax;
+  });
   const maps = columns.map(({ texts }) => texts);
-  const limit = { isLimited, maxKeys: limits.categoriesMax, keptKeys: KEPT_TEXTS };
   const sizes = isSharded(session)
-    ? await allReduceCounts(session, maps, unlimited && limit)
+    ? await allReduceCounts(session, maps, { maxKeys, keptKeys: KEPT_TEXTS })
     : maps.map(({ size }) => size);
   return columns.map((column, at) =>
-    sizes[at]! > limit.maxKeys && isLimited(at) ? limitTexts(column, sizes[at]!) : column,
+    sizes[at]! > maxKeys[at]! ? limitTexts(column, sizes[at]!) : column,
   );
 }
 

@@ -3,8 +3,10 @@ import { test } from 'uvu';
 import { assertBoundedHeap } from '../../helpers/loader-heap.ts';
 import { longTest } from '../../helpers/long.ts';
 
-longTest("loader's heap: it does not grow with the groups and times of other hosts", () =>
-  assertBoundedHeap('holdout-both', { rows: 4096 }),
-);
+for (const job of ['holdout-both', 'holdout-names'])
+  longTest(
+    `loader's heap: it does not grow with the groups and times of other hosts (${job})`,
+    () => assertBoundedHeap(job, { rows: 4096 }),
+  );
 
 test.run();
