@@ -119,34 +119,6 @@ for (const [turn, [what, line, measure, isDistributed]] of splits.entries()) {
   });
 }
 
-test('inner splits: tripling every row does not make a model memorize', async () => {
-  const draw = (count: number) =>
-    upTo(count).map(() => {
-      const x = upTo(6).map(() => prng.uniform());
-      const cells = Object.fromEntries(x.map((value, j) => [`x${j}`, value]));
-      return { ...cells, y: Number(x[0]! + x[1]! + 1.5 * prng.uniform() > 2.1) };
-    });
-  const [rows, holdout] = [draw(300), write('distinct.csv', draw(1000))];
-  const tripled = write('tripled.csv', [...rows, ...rows, ...rows]);
-  // A constant has a log loss of about 0.6, and a model that memorizes has one above 1.
-  const loss = logLoss(await runCommand(`train neighbours ${tripled} --test ${holdout}`));
-  assert.ok(loss < 0.6, `${loss}`);
-});
-
-test('inner splits: rows that are equal by chance stay on both sides', async () => {
-  const rows = upTo(400).map((i) => ({ city: `c${i % 10}`, y: Number(i % 10 < 5) }));
-  const path = write('lookup.csv', rows);
-  for (const model of ['boosting', 'dnn']) {
-    const loss = logLoss(await runCommand(`train ${model} ${path} --test ${path}`));
-    assert.ok(loss < 0.1, `${model}: ${loss}`);
-  }
-  const warnings: string[] = [];
-  await runCommand(`train lasso ${path} --cv 3`, (event) => {
-    if (event.kind === 'warning') warnings.push(formatMessage(event.text));
-  });
-  assert.match(warnings.join(), /rows are duplicates, .* --sample-weight/);
-});
-
 test('random forest: out-of-bag scores respect groups, also with sample weights', async () => {
   const rows = drawPatients(100, () => ({ visit: 0, x: prng.uniform(), w: 1 + prng.below(3) }));
   for (const weights of ['', ' --weights w']) {
@@ -254,6 +226,34 @@ test('sample weights act like repeated rows in holdouts, test files and evaluate
     (await runCommand(`train logistic ${file} --weights w --test ${unusable}`)).metrics['accuracy'],
     0.5,
   );
+});
+
+test('inner splits: tripling every row does not make a model memorize', async () => {
+  const draw = (count: number) =>
+    upTo(count).map(() => {
+      const x = upTo(6).map(() => prng.uniform());
+      const cells = Object.fromEntries(x.map((value, j) => [`x${j}`, value]));
+      return { ...cells, y: Number(x[0]! + x[1]! + 1.5 * prng.uniform() > 2.1) };
+    });
+  const [rows, holdout] = [draw(300), write('distinct.csv', draw(1000))];
+  const tripled = write('tripled.csv', [...rows, ...rows, ...rows]);
+  // A constant has a log loss of about 0.6, and a model that memorizes has one above 1.
+  const loss = logLoss(await runCommand(`train neighbours ${tripled} --test ${holdout}`));
+  assert.ok(loss < 0.6, `${loss}`);
+});
+
+test('inner splits: rows that are equal by chance stay on both sides', async () => {
+  const rows = upTo(400).map((i) => ({ city: `c${i % 10}`, y: Number(i % 10 < 5) }));
+  const path = write('lookup.csv', rows);
+  for (const model of ['boosting', 'dnn']) {
+    const loss = logLoss(await runCommand(`train ${model} ${path} --test ${path}`));
+    assert.ok(loss < 0.1, `${model}: ${loss}`);
+  }
+  const warnings: string[] = [];
+  await runCommand(`train lasso ${path} --cv 3`, (event) => {
+    if (event.kind === 'warning') warnings.push(formatMessage(event.text));
+  });
+  assert.match(warnings.join(), /rows are duplicates, .* --sample-weight/);
 });
 
 test.run();

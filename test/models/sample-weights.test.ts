@@ -78,12 +78,13 @@ for (const line of lines) {
   test(`sample weights: zero-weight rows and rescaling have no effect (${line})`, async () => {
     const large = rows.map((row) => ({ ...row, w: row.w * 2 ** 20 }));
     const [plain, zeros, scaled] = await train(line, rows, withCancelled, large);
-    const fittedParts = ({ modelHash, facts: { names: _, sizes: __, ...facts } }: Card) => [
-      modelHash,
-      facts,
-    ];
+    // C is in the unit of the weights.
+    const fittedParts = (
+      { modelHash, facts: { names: _, sizes: __, C, ...facts } }: Card,
+      unit = 1,
+    ) => [modelHash, facts, typeof C === 'number' ? C * unit : C];
     assert.equal(fittedParts(zeros!), fittedParts(plain!));
-    assert.equal(fittedParts(scaled!), fittedParts(plain!));
+    assert.equal(fittedParts(scaled!, 2 ** 20), fittedParts(plain!));
   });
 }
 

@@ -96,7 +96,8 @@ function listCells(variant: Variant): readonly Cell[] {
     .filter((batches) => batches <= (largestSizes[model.name] ?? 5))
     .flatMap((batches) => [false, true].map((isWarm) => ({ batches, isWarm })))
     .filter(({ isWarm }) => !isWarm || takesWarmStart(variant));
-  const specs = model.options.filter((spec) => spec.type !== 'text');
+  // Another task would make thousands of classes of these labels.
+  const specs = model.options.filter((spec) => spec.type !== 'text' && spec.name !== 'task');
   return specs.flatMap((spec) =>
     situations.slice(1).map((situation) => ({
       name: `${variant.name}: explicit --${spec.name} on ${120 * situation.batches} rows${situation.isWarm ? ', warm start' : ''}`,
