@@ -51,12 +51,14 @@ export function* findCopyGroups(
   const { keys, labels } = data.spill ? { keys: [], labels: [] } : hashRows(arena, data);
   const step = Math.ceil(data.rows / sampleRows);
   const sampled = upTo(keys.length).filter((row) => keys[row]! % step === 0);
-  const all = yield* gather(data.spill ? null : sampled.map((row) => [keys[row]!, labels[row]!]));
+  const listed = sampled.map((row) => [data.first + row, [keys[row]!, labels[row]!]] as const);
+  const all = yield* gather(data.spill ? null : listed);
   if (all.includes(null)) return undefined;
-  const pairs = all.flatMap((own) => own!);
+  // Several hosts may hold the same rows.
+  const pairs = [...new Map(all.flatMap((rows) => rows!)).values()];
   const { copies } = groupKeys({
-    keys: Float64Array.from(pairs, ([key]) => key!),
-    labels: pairs.map(([, label]) => label!),
+    keys: Float64Array.from(pairs, ([key]) => key),
+    labels: pairs.map(([, label]) => label),
   });
   if (copies.same === 0 || !areSignificant(copies, pairs.length)) return undefined;
   const own = [...new Map(sampled.map((row) => [keys[row]!, row]))];
