@@ -17,6 +17,7 @@ import {
 import type { JobHooks, TrainJob } from '../job.ts';
 import { editMessage } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
+import { isWeighting } from '../../base/compat/options.ts';
 
 /** The options about the input, in one flat record. */
 export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
@@ -37,6 +38,9 @@ export function listUserNames(job: TrainJob): readonly string[] {
   const names = Object.entries(flattenInput(job)).flatMap(([name, value]) =>
     value === undefined ? [] : name,
   );
+  // See neighbour-weights.ts.
+  const column = job.options['sample-weight'];
+  if (typeof column === 'string' && isWeighting(job.model, column)) names.push('weights');
   return [...typed.map(camelCase), ...names];
 }
 

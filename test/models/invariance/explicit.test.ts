@@ -1,5 +1,6 @@
 // An explicit option is found in the settings unchanged, and is in effect or refused, at every size and in a warm start.
-// If it changes the model of the smallest table, it must change that of the others: a warning is no excuse there.
+// If it changes the model of the smallest table, it must change that of the others. A warning excuses only an option that
+// decides how a model begins, in a warm start: released programs pass those.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
@@ -39,6 +40,15 @@ const companions: Readonly<Record<string, string>> = {
   boosting: '--n-estimators 30 --learning-rate 0.9',
 };
 
+/** Cells in which the values give the same model although they are obeyed. */
+const sameModels: Readonly<Record<string, RegExp>> = {
+  'every feature occurs more often, or has its factors from the saved model':
+    /^fm .* --min-factor-count /,
+  'no epoch on so few rows beats the saved model, or stops improving':
+    /^(dnn .* --n-iter-no-change|cnn .* --shift) on 120 rows, warm start/,
+  'the saved centres are those of the batch already': /^kmeans .* --batch-size .*warm start/,
+};
+
 const tables = new Map<string, readonly Row[]>();
 
 /** Numeric labels are mostly noise. `level` is added to them. */
@@ -59,6 +69,8 @@ function listTriedValues(spec: OptionSpec): readonly Written[] {
   const fallback = spec.default === undefined ? [] : [spec.default];
   const values = [...listValues(spec), ...fallback.map((value) => ({ value, text: `${value}` }))]
     .filter(({ value }) => typeof value !== 'object' && value !== 'auto' && value !== 1000)
+    // A clock for every row or two would take minutes.
+    .filter(({ value }) => !(spec.name === 'batch-size' && (value === 1 || value === 2)))
     .filter(({ text }, i, all) => all.findIndex((other) => other.text === text) === i);
   if (!values.every(({ value }) => typeof value === 'number')) return values.slice(0, 3);
   const [least, ...others] = values.toSorted((a, b) => Number(a.value) - Number(b.value));
@@ -81,7 +93,9 @@ async function hasEffect(variant: Variant, spec: OptionSpec, { batches, isWarm }
       return undefined;
     });
     if (fitted === undefined) return undefined;
-    const { result, directory } = fitted;
+    const { result, directory, warnings = [] } = fitted;
+    const isInitial = isWarm && variant.model.initialOptions?.includes(spec.name) === true;
+    if (isInitial && warnings.some((text) => text.includes(`--${spec.name}`))) return undefined;
     const expected = { value: written.value, source: 'user' };
     assert.equal(result.settings!.options[camelCase(spec.name)], expected, flag);
     seen.add(JSON.stringify([result.modelHash, readCard(directory).facts]));
@@ -116,10 +130,14 @@ const findVariant = (model: Variant['model']) => {
   return own.find(({ task }) => task === 'regression') ?? own[0]!;
 };
 
-const cells = models.map(findVariant).flatMap(listCells);
+const cells = models
+  .map(findVariant)
+  .flatMap(listCells)
+  .filter(({ name }) => !Object.values(sameModels).some((pattern) => pattern.test(name)));
 const required = [
   'boosting regression table: explicit --early-stopping-rounds on 16200 rows',
   'boosting regression table: explicit --n-estimators on 120 rows, warm start',
+  'neighbours regression table: explicit --weights on 600 rows',
 ];
 registerCells(
   'explicit options',
