@@ -18,6 +18,7 @@ import type { JobHooks, TrainJob } from '../job.ts';
 import { editMessage } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { isWeighting } from '../../base/compat/options.ts';
+import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
 
 /** The options about the input, in one flat record. */
 export const flattenInput = ({ input, apart, wish }: TrainJob) => ({
@@ -53,6 +54,8 @@ export const readReplaySource = (path: string, world: World, hooks: JobHooks) =>
     });
     const settings = card.training['settings'] as Settings | undefined;
     if (settings === undefined) hooks.onEvent({ kind: 'warning', text: incompleteReplayWarning });
+    const text = describeEarlyStop(path, card);
+    if (text !== undefined) hooks.onEvent({ kind: 'warning', text, code: 'STOPPED_EARLY' });
     const model = card.facts.program ?? card.model;
     return createReplaySource({ ...card, model, options: readCardOptions(card) }, settings);
   });

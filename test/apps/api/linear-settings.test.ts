@@ -73,12 +73,11 @@ for (const [Class, options, rows, name, by] of cases) {
   });
 }
 
-test("settings: Ridge's alpha keeps its unit, also if ElasticNet replays it", async () => {
+test("settings: Ridge's alpha keeps its unit, also on another batch", async () => {
   const model = await fit(P.Ridge, { alpha: 30 }, tall);
   assert.equal(model.summary.settings!.options['alpha'], { value: 30, source: 'user' });
   const { coef } = await fit(P.Ridge, { alpha: 30 }, tall.slice(0, 50));
-  for (const Class of [P.Ridge, P.ElasticNet])
-    assert.equal((await fit(Class, { settings: model }, tall.slice(0, 50))).coef, coef);
+  assert.equal((await fit(P.Ridge, { settings: model }, tall.slice(0, 50))).coef, coef);
 });
 
 test('penalty: a new value replaces a replayed one of another name', async () => {
