@@ -102,7 +102,7 @@ function describeColumns(
     return { name: name || String(at), setting: { value, ...(sources.get(at) ?? otherwise) } };
   });
   return [...groupBy(described, ({ setting }) => JSON.stringify(setting)).values()].map((same) => {
-    return { ...same[0]!.setting, names: same.map(({ name }) => name) };
+    return { ...same[0]!.setting, columnNames: same.map(({ name }) => name) };
   });
 }
 

@@ -15,7 +15,9 @@ const boosting = { threads, nEstimators: 5 };
 
 const listTypes = ({ summary }: { summary: P.FitSummary }) =>
   Object.fromEntries(
-    summary.settings!.columns!.flatMap(({ names, value }) => names.map((name) => [name, value])),
+    summary.settings!.columns!.flatMap(({ columnNames, value }) =>
+      columnNames.map((name) => [name, value]),
+    ),
   );
 
 const day = (days: number) => new Date(Date.UTC(2024, 0, 1 + days)).toISOString().slice(0, 10);
@@ -107,8 +109,8 @@ test('each setting names its source, and a loaded model has the same settings', 
     assert.equal(options['learningRate'], { value: 0.1, source: 'default' });
     assert.equal(input!['missing'], { value: 'category', source: 'user' });
     assert.equal(columns, [
-      { value: 'numeric', source: 'rule', by: 'column-type', names: ['size'] },
-      { value: 'categorical', source: 'user', names: ['other'] },
+      { value: 'numeric', source: 'rule', by: 'column-type', columnNames: ['size'] },
+      { value: 'categorical', source: 'user', columnNames: ['other'] },
     ]);
     await model.save(folder);
     assert.equal((await P.load(folder)).summary.settings, model.summary.settings);

@@ -11,8 +11,8 @@ import type { Variant } from './variants.ts';
 
 /** Each setting as `GROUP NAME`, with its value and source. */
 function listSettings({ options, input = {}, columns = [], targets = {} }: Settings) {
-  const byName = columns.flatMap(({ names, ...type }) =>
-    names.map((name) => [name, type] as const),
+  const byName = columns.flatMap(({ columnNames, ...type }) =>
+    columnNames.map((name) => [name, type] as const),
   );
   const groups = { options, input, columns: Object.fromEntries(byName), ...targets };
   return Object.entries(groups).flatMap(([group, settings]) =>

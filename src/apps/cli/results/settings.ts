@@ -21,7 +21,7 @@ export function formatSettings({ settings, trials = [] }: TrainDone): string {
     ...listRows(input),
     ...columns.map((group) => [
       `${formatValue(group.value)} columns`,
-      printable(formatTruncatedList(group.names, 3)),
+      printable(formatTruncatedList(group.columnNames, 3)),
       formatSource(group),
     ]),
     ...listRows(options),

@@ -20,7 +20,7 @@ export type Settings = {
   /** The label, the positive class, and the options for reading the data. */
   readonly input?: SettingMap;
   /** The columns of a table, grouped by their type and its source. */
-  readonly columns?: readonly (Setting & { readonly names: readonly string[] })[];
+  readonly columns?: readonly (Setting & { readonly columnNames: readonly string[] })[];
   /** If each target has a model of its own: what was chosen for each. */
   readonly targets?: Readonly<Record<string, SettingMap>>;
 };
