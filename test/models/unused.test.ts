@@ -102,7 +102,7 @@ for (const model of models) {
         audit: false,
         ...(passes !== undefined && { passes }),
       };
-      const plain = await trainOn(model.name, { ...job, options, onEvent });
+      const plain = await trainOn(model.name, { ...job, options, typed: [], onEvent });
       assert.not.match(told.join('\n'), / ignores /);
       const more = await trainOn(model.name, {
         ...job,
