@@ -5,8 +5,8 @@ import type { OldCheckpoint, Upgrade } from './upgrade.ts';
 
 /** The rows without what the training has ignored so far. The queries of a ranking are no split. */
 export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCheckpoint): Dataset {
-  if (data.kind !== 'samples' || !old.predates('storedSettings')) return data;
-  const byRow = { ...data, ignoresCopies: true as const };
+  if (data.kind !== 'samples') return data;
+  const byRow = old.predates('storedSettings') ? { ...data, ignoresCopies: true as const } : data;
   if (!old.predates('innerSplits')) return byRow;
   const { groups, times: _, weights, ...rows } = byRow;
   const scope = old.predates('weightsAtLoad') ? 'loss' : 'training';
