@@ -107,7 +107,8 @@ for (const [turn, [what, line, measure, isDistributed]] of splits.entries()) {
   test(`inner splits: ${what} generalizes to new groups, times and copies`, async () => {
     const leaking = measure(await runCommand(`train ${line} --drop patient`));
     // Two columns of few values could be equal by chance. Neighbours have a test of their own.
-    const hasCopies = !line.includes(doctors) && !line.startsWith('neighbours');
+    const hasCopies =
+      !line.includes(doctors) && !line.startsWith('neighbours') && (all || turn % 3 === 2);
     for (const rule of hasCopies ? rules : rules.slice(0, 2)) {
       const loss = measure(await runCommand(`train ${line} ${rule}`));
       assert.ok(loss < 0.8 * leaking, `${rule}: ${loss}, and ${leaking} with splits by row`);
@@ -245,7 +246,7 @@ test('inner splits: tripling every row does not make a model memorize', async ()
 test('inner splits: rows that are equal by chance stay on both sides', async () => {
   const rows = upTo(400).map((i) => ({ city: `c${i % 10}`, y: Number(i % 10 < 5) }));
   const path = write('lookup.csv', rows);
-  for (const model of ['boosting', 'dnn']) {
+  for (const model of ['boosting', 'dnn --hidden-layer-sizes 8']) {
     const loss = logLoss(await runCommand(`train ${model} ${path} --test ${path}`));
     assert.ok(loss < 0.1, `${model}: ${loss}`);
   }
