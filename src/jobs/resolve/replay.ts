@@ -33,7 +33,7 @@ function inferSettings({ facts, options }: TrainedWith): Settings {
     tfIdf,
     missingValues: schema?.missingValues,
   };
-  const describe = (values: object) =>
+  const describe = (values: Readonly<Record<string, unknown>>) =>
     Object.fromEntries(
       Object.entries(omitUndefined(values)).map(([name, value]) => [
         camelCase(name),

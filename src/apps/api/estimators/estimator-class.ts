@@ -70,8 +70,11 @@ const transientOptions = new Set([
   'onMessage',
 ]);
 
-const omitTransient = (params: object) =>
-  Object.fromEntries(Object.entries(params).filter(([name]) => !transientOptions.has(name)));
+/** After a replay, `fitted` has the same settings as the earlier model, and takes its place. */
+const listLastingParams = (params: FitOptions, fitted: object) => ({
+  ...Object.fromEntries(Object.entries(params).filter(([name]) => !transientOptions.has(name))),
+  ...(params.settings && { settings: fitted }),
+});
 
 /** Its `length` must count all its parameters, so none may have a default value. */
 type FitMethod = (...data: never[]) => Promise<object>;
@@ -161,9 +164,7 @@ export function createEstimatorClass<
           for (const argument of extra) check(argument, {});
           checkExtraArguments(name, extra);
           const fitted = await withCallerStack(() => fit(...data));
-          // The new model has the same settings, and keeps no earlier one alive.
-          const replay = (params as FitOptions).settings && { settings: fitted };
-          return registerEstimator(fitted, new Estimator({ ...omitTransient(params), ...replay }));
+          return registerEstimator(fitted, new Estimator(listLastingParams(params, fitted)));
         };
         Object.assign(this, { [name]: method });
       }
