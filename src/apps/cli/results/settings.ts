@@ -12,7 +12,7 @@ const formatValue = (value: Setting['value']): string =>
 export function formatSettings({ settings, trials = [] }: TrainDone): string {
   if (settings === undefined) return '';
   const { options, input = {}, columns = [], targets = {} } = settings;
-  const formatSource = ({ source, by }: Setting) => (by ? `${source} ${by}` : source);
+  const formatSource = ({ source, by }: Setting) => (by ? `${source}: ${by}` : source);
   const listRows = (map: SettingMap, suffix = '') =>
     Object.entries(map).map(([name, setting]) => {
       return [kebabCase(name) + suffix, formatValue(setting.value), formatSource(setting)];
@@ -29,5 +29,5 @@ export function formatSettings({ settings, trials = [] }: TrainDone): string {
   ];
   const times = trials.map(({ name, seconds }) => `${name} ${formatSeconds(seconds)}`);
   const spent = times.length === 0 ? '' : `Time in trials: ${times.join(', ')}.\n`;
-  return formatTable([['setting', 'value', 'source'], ...rows]) + spent;
+  return formatTable([['setting', 'value', 'source'], ...rows], new Set([0, 1, 2])) + spent;
 }
