@@ -13,7 +13,7 @@ import {
 } from './table.ts';
 
 /** Returns undefined if the change does not apply to the table. */
-type Change = (table: Table, random: Random, target: Target) => Table | undefined;
+export type Change = (table: Table, random: Random, target: Target) => Table | undefined;
 
 function measureDeviations(table: Table, names: readonly string[]): number[] {
   return names.map((name) => {
@@ -32,7 +32,7 @@ const changeSome =
     return mapNumbers(table, names, (value, i) => change(value, deviations[i]!, random));
   };
 
-const changes: Readonly<Record<string, Change>> = {
+export const changes: Readonly<Record<string, Change>> = {
   'long tails': changeSome((x, deviation) => Math.exp(Math.min(1.5 * (x / deviation), 40) - 1)),
   outliers: changeSome((x, deviation, random) => x + (random.chance(0.01) ? 50 * deviation : 0)),
   'missing values': changeSome((x, _, random) => (random.chance(0.15) ? null : x)),

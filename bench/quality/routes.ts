@@ -6,10 +6,10 @@ import type { ShapValues } from '../../src/index.ts';
 import { listOnnxInputs, runOnnx, type Cells } from '../../test/helpers/onnx-runtimes.ts';
 import { digits } from '../bench.ts';
 import type { Check, Result } from './checks.ts';
-import { loadModel } from './library.ts';
+import { loadModel, type Fitted } from './library.ts';
 import type { Prediction, NamedValues } from './losses.ts';
 import { chooseOutput, outputs } from './outputs.ts';
-import type { Cell, Row } from './table.ts';
+import type { Cell, Row, Table } from './table.ts';
 
 type Output = number | string;
 
@@ -67,26 +67,36 @@ function toInput(type: string, rows: readonly Row[], names: readonly string[]): 
   return [type === 'float64' ? Float64Array.from(numbers) : Float32Array.from(numbers), ...shape];
 }
 
-const checkOnnx: Check = async (result) => {
-  const { library, folder, model, table } = result;
-  const path = join(folder, 'model.onnx');
-  const refusal = await library.convert(await save(result), path).catch((error: unknown) => error);
-  if (refusal instanceof library.SystemError && refusal.code === 'ERR_CONFIG') return undefined;
+/** The outputs of an ONNX file for some rows. Undefined if its caller would have to encode categories. */
+export async function runExport(
+  path: string,
+  { model, table }: { readonly model: Pick<Fitted, 'featureNamesIn'>; readonly table: Table },
+  rows: readonly Row[],
+) {
   const file = readFileSync(path);
   const inputs = await listOnnxInputs(file);
-  // The caller of such a graph encodes the categories.
   const isMatrix = inputs[0]?.name === 'columns';
   if (isMatrix && table.columns.some(({ kind }) => kind !== 'number')) return undefined;
   const feeds = inputs.map(({ name, type }) => {
     const names = isMatrix ? model.featureNamesIn : [name];
-    return [name, toInput(type, takeRows(result), names)] as const;
+    return [name, toInput(type, rows, names)] as const;
   });
-  const { probabilities, prediction, label } = await runOnnx(file, Object.fromEntries(feeds));
+  return runOnnx(file, Object.fromEntries(feeds));
+}
+
+const checkOnnx: Check = async (result) => {
+  const { library, folder } = result;
+  const path = join(folder, 'model.onnx');
+  const refusal = await library.convert(await save(result), path).catch((error: unknown) => error);
+  if (refusal instanceof library.SystemError && refusal.code === 'ERR_CONFIG') return undefined;
+  const found = await runExport(path, result, takeRows(result));
+  if (found === undefined) return undefined;
+  const { probabilities, prediction, label } = found;
   const actual = chooseOutput(result) === 'probabilities' ? probabilities : (prediction ?? label);
   return findDifference(listExpected(result), actual as readonly Output[]);
 };
 
-const inverseLinks: Partial<Record<ShapValues['scale'], (score: number) => number>> = {
+export const inverseLinks: Partial<Record<ShapValues['scale'], (score: number) => number>> = {
   logarithm: Math.exp,
   'log odds': (score: number) => 1 / (1 + Math.exp(-score)),
 };

@@ -1,7 +1,14 @@
 // Synthetic tables: each column adds an effect to a hidden score, from which the label is drawn.
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import type { Random } from './random.ts';
-import { labelColumn, type Cell, type Column, type Table, type TableRequest } from './table.ts';
+import {
+  labelColumn,
+  type Cell,
+  type Column,
+  type Row,
+  type Table,
+  type TableRequest,
+} from './table.ts';
 
 /** `draw` returns a cell, and its effect, which has a variance of about 1. */
 type Source = Column & { draw(): readonly [cell: Cell, effect: number] };
@@ -17,7 +24,7 @@ const shapes = [
   (x: number) => (x > 1.28 ? 3 : -0.33),
 ];
 
-function createNumber(random: Random, name: string, isLinear: boolean): Source {
+export function createNumber(random: Random, name: string, isLinear: boolean): Source {
   const shape = isLinear ? shapes[0]! : random.pick(shapes);
   const draw = () => {
     const x = random.normal();
@@ -61,7 +68,7 @@ function createTags(random: Random): Source {
 }
 
 /** The kinds of columns other than numbers, by trait. */
-const extras: Readonly<Record<string, (random: Random) => readonly Source[]>> = {
+export const extras: Readonly<Record<string, (random: Random) => readonly Source[]>> = {
   categories: (random) => upTo(3).map((i) => createCategory(random, `c${i}`, random.size(2, 20))),
   'rare categories': (random) => [createCategory(random, 'town', random.size(50, 1000))],
   'integer ids': (random) =>
@@ -96,6 +103,22 @@ function drawLabelRule(random: Random, { target, isBinary }: TableRequest) {
   };
 }
 
+/** `weights`: of the first sources in the score; the others are noise. */
+export function createRowDrawer(
+  sources: readonly Source[],
+  weights: readonly number[],
+  label: (score: number) => Cell,
+) {
+  const norm = Math.hypot(...weights);
+  const drawRow = (): Row => {
+    const drawn = sources.map(({ draw }) => draw());
+    const score = sumBy(upTo(weights.length), (i) => weights[i]! * drawn[i]![1]) / norm;
+    const cells = sources.map(({ name }, i) => [name, drawn[i]![0]] as const);
+    return { ...Object.fromEntries(cells), [labelColumn]: label(score) };
+  };
+  return (count: number) => upTo(Math.round(count)).map(drawRow);
+}
+
 export function drawSyntheticTable(random: Random, request: TableRequest): Table {
   const isWide = random.chance(0.2);
   const rows = random.size(50, isWide ? Math.min(500, request.maxRows) : request.maxRows);
@@ -112,15 +135,8 @@ export function drawSyntheticTable(random: Random, request: TableRequest): Table
   const weights = upTo(others.length + Math.min(numbers.length, random.size(1, 8))).map((i) =>
     i < others.length ? 1 : random.normal(),
   );
-  const norm = Math.hypot(...weights);
   const { trait, label } = drawLabelRule(random, request);
-  const drawRow = () => {
-    const drawn = sources.map(({ draw }) => draw());
-    const score = sumBy(upTo(weights.length), (i) => weights[i]! * drawn[i]![1]) / norm;
-    const cells = sources.map(({ name }, i) => [name, drawn[i]![0]] as const);
-    return { ...Object.fromEntries(cells), [labelColumn]: label(score) };
-  };
-  const drawRows = (count: number) => upTo(Math.round(count)).map(drawRow);
+  const drawRows = createRowDrawer(sources, weights, label);
   return {
     columns: sources.map(({ name, kind }) => ({ name, kind })),
     train: drawRows(rows),

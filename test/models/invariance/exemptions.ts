@@ -1,5 +1,5 @@
 // Cells of the table that do not hold. Patterns match a cell's name, `MODEL TASK LAYOUT OPTIONS: PROPERTY`.
-type Entry = { readonly cells: RegExp; readonly reason: string };
+export type Entry = { readonly cells: RegExp; readonly reason: string };
 
 export const isListed = (entries: readonly Entry[], name: string): boolean =>
   entries.some(({ cells }) => cells.test(name));

@@ -22,7 +22,7 @@ export type Property = {
 
 export type Cell = { readonly name: string; readonly variant: Variant; check(): Promise<void> };
 
-const selection = process.env['INVARIANCE'];
+export const selection = process.env['INVARIANCE'];
 
 /** Share of the other cells that always run. */
 const sampleShare = all ? 0.02 : 0.01;
