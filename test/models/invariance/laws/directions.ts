@@ -63,7 +63,7 @@ const search: Law = {
       // Agreement between partitions does not change when the classes are renamed.
       if (
         found &&
-        Reflect.get(found.bestParams as object, 'index') === 1 &&
+        Reflect.get(found.bestParams, 'index') === 1 &&
         !/Rand|Mutual|vMeasure/.test(scoring)
       )
         wrong.push(scoring);
