@@ -127,10 +127,39 @@ async function runCommand(command: Command, own: string, page: Page): Promise<En
   }
 }
 
-function runProgram(own: string, code: string): Promise<Ended> {
-  writeFileSync(join(own, 'program.mjs'), code);
+/** The pages that have written their programs to program.mjs in `own`. */
+const programs: { readonly own: string; readonly results: Map<string, Ended> }[] = [];
+
+/** Runs the program of each folder among its arguments, and prints a null character after each. */
+const programRunner = `
+const { pathToFileURL } = process.getBuiltinModule('node:url');
+for (const folder of process.argv.slice(2)) {
+  process.chdir(folder);
+  await import('' + pathToFileURL('program.mjs'));
+  process.stdout.write('\\0');
+}`;
+
+/**
+ * Loading the library takes longer than most programs, so they share a process; in `npm run test:all` each has its own.
+ * A program that fails ends the process, and the remaining ones get another.
+ */
+async function runPrograms(): Promise<void> {
+  const runner = join(folder, 'run-programs.mjs');
+  writeFileSync(runner, programRunner);
   // Optimizing early costs these short programs more than it saves.
-  return run([...v8Flags.filter((flag) => flag !== relaxedSimd), 'program.mjs'], own);
+  const flags = v8Flags.filter((flag) => flag !== relaxedSimd);
+  for (let next = 0; next < programs.length;) {
+    const batch = programs.slice(next, all ? next + 1 : undefined);
+    const { code, out, err } = await run(
+      [...flags, runner, ...batch.map(({ own }) => own)],
+      folder,
+    );
+    const outputs = out.split('\0').slice(0, batch.length);
+    for (const [i, text] of outputs.entries()) {
+      const isLast = i === outputs.length - 1;
+      programs[next++]!.results.set('program', { code: isLast ? code : 0, out: text, err });
+    }
+  }
 }
 
 /** True if a page shows output that its commands have not printed yet. */
@@ -142,7 +171,7 @@ function awaitsOutput(page: Page, results: ReadonlyMap<string, Ended>): boolean 
   );
 }
 
-/** The programs of a page, and its commands in their order. */
+/** Runs the commands of a page in their order, and writes its programs. */
 async function follow(page: Page): Promise<void> {
   const { named, others } = findPrograms(page);
   const { inBlocks, inText } = findCommands(page);
@@ -169,11 +198,14 @@ async function follow(page: Page): Promise<void> {
     shrinkData();
   }
   // Programs load what the commands have trained.
-  if (others.length > 0) results.set('program', await runProgram(own, joinProgram(others)));
+  if (others.length === 0) return;
+  writeFileSync(join(own, 'program.mjs'), joinProgram(others));
+  programs.push({ own, results });
 }
 
 test.before(async () => {
   for (const page of pages) await follow(page);
+  await runPrograms();
 });
 test('docs: at least 20 commands and programs are run', () => {
   const runs = [...ended.values()].reduce((sum, results) => sum + results.size, 0);
