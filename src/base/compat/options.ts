@@ -78,7 +78,7 @@ export const renamedOptions = {
   fm: { ...weighted, rank: 'nComponents', heldOut: 'validationFraction' },
 } as const;
 
-const [releasedPatience, releasedBeta] = [20, 0.01];
+const [releasedPatience, releasedBeta, releasedWindow] = [20, 0.01, 64];
 
 const squared = { loss: { squared: 'squared_error' } } as const;
 const balanced = { balanced: { true: 'balanced', false: 'none' } } as const;
@@ -219,7 +219,10 @@ export const downgradeParams = (model: string, params: object): Dictionary<unkno
 /** All options of a training as files have them: by released names, and with the defaults that releases wrote. */
 export function toStoredOptions<T>(model: string, options: Dictionary<T>): Dictionary<T | Value> {
   const stored: Record<string, T | Value> = downgradeOptions(model, options);
-  if (model === 'lda') stored['beta'] ??= releasedBeta;
+  if (model === 'lda') {
+    stored['beta'] ??= releasedBeta;
+    stored['window'] ??= releasedWindow;
+  }
   // An imported model has no options.
   if (!('class-weight' in stored && 'balanced' in listRenamedOptions(model))) return stored;
   if (model === 'boosting') {

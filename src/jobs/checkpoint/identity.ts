@@ -232,7 +232,10 @@ function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean):
  * former defaults, its λ and the squared loss, are kept.
  */
 export function extractDefaults({ job, given }: Identity): Readonly<Record<string, unknown>> {
-  const options = Object.entries(job['options'] ?? {});
+  // The stored default of lda's window is only the least that its rule chooses.
+  const options = Object.entries(job['options'] ?? {}).filter(
+    ([name]) => job['model'] !== 'lda' || name !== 'window',
+  );
   const isOld = (name: string, value: unknown) =>
     name === 'standardize' ||
     (job['model'] === 'boosting' &&

@@ -90,15 +90,15 @@ function describeEarlyStopping(): readonly string[] {
   ];
 }
 
-/** The default β of lda yields to that of a warm start, so it is read from the stored job, too. */
-function describeBeta(): readonly string[] {
-  const { beta } = downgradeJob(parseTrainJob('lda a')).options as ScalarOptions;
-  return ['beta', 'topic-word-prior'].map((name) => `--${name} is ${beta}`);
+/** Rules choose the default β and window of lda, so they are read from the stored job, too. */
+function describeLdaDefaults(): readonly string[] {
+  const { beta, window } = downgradeJob(parseTrainJob('lda a')).options as ScalarOptions;
+  return [`--beta is ${beta}`, `--topic-word-prior is ${beta}`, `--window is ${window}`];
 }
 
 /** Holds each released flag and value against the standard ones that the parser reads them as. */
 function holdOptions(subject: string, scope: AliasScope): void {
-  const describe = { boosting: describeEarlyStopping, lda: describeBeta }[scope.model ?? ''];
+  const describe = { boosting: describeEarlyStopping, lda: describeLdaDefaults }[scope.model ?? ''];
   const stored = describe?.() ?? [];
   hold(subject, [...scope.options.flatMap(describeOption), ...stored], (line) => {
     if (stored.includes(line)) return line;

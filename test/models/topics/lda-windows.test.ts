@@ -4,7 +4,7 @@ import { rmSync, truncateSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
-  chooseMinWindow,
+  chooseWindow,
   resolveLdaOptions,
   type LdaRequest,
 } from '../../../src/models/topics/lda/options.ts';
@@ -197,19 +197,15 @@ test('lda: reports a spill file that is truncated or deleted during training', a
   }
 });
 
-test('lda: a window has 64 to 256 tokens for each word, unless a small one is asked for', () => {
-  const windowsFor = (
-    words: number,
-    window: number,
-    minWindow = chooseMinWindow(words, window),
-  ) => {
+test('lda: a window has 64 to 256 tokens for each word, unless its size is given', () => {
+  const windowsFor = (words: number, window = chooseWindow(words), minWindow?: number) => {
     const data = { words, tokens: 2 ** 26, documents: 2 ** 20 };
     const asked = { data, options: { 'n-components': 10, sampler: 'exact', window, minWindow } };
     return resolveLdaOptions(asked as unknown as LdaRequest, 8).windows;
   };
   const vocabularies = [14, 15, 16, 18, 19].map((bits) => 2 ** bits);
   assert.equal(
-    vocabularies.map((words) => windowsFor(words, 64)),
+    vocabularies.map((words) => windowsFor(words)),
     [16, 8, 4, 4, 2],
   );
   const old = { predates: () => true, peek: () => undefined };
@@ -219,7 +215,10 @@ test('lda: a window has 64 to 256 tokens for each word, unless a small one is as
     vocabularies.map((words) => windowsFor(words, 64, upgrade(words)['minWindow'] as number)),
     [16, 16, 16, 4, 2],
   );
-  assert.is(windowsFor(2 ** 18, 32), 32);
+  assert.equal(
+    [32, 64, 128].map((window) => windowsFor(2 ** 18, window)),
+    [32, 16, 8],
+  );
 });
 
 test.run();

@@ -8,6 +8,7 @@
 //
 // The program is in program.ts, its two samplers in sampler.ts.
 import { SystemError } from '../../../base/errors.ts';
+import { roundToDigits } from '../../../base/decimal.ts';
 import { msg } from '../../../base/message.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
@@ -37,7 +38,8 @@ import { checkTopicSize, ldaState } from '../shared/stored.ts';
 import { fitsOnAllHosts, gatherModel, reportTrainedTopics } from './gather.ts';
 import { resultFields } from './layout.ts';
 import {
-  chooseMinWindow,
+  chooseWindow,
+  computeMinWindow,
   defaultAlphaSum,
   defaultBeta,
   defaultPasses,
@@ -99,10 +101,18 @@ async function resolveTopics(
   resolver: Resolver<LdaSettings>,
 ) {
   const { data, options: values, from } = request;
+  const { partitions = defaultPartitionCount(session.world) } = request;
   const { fixed } = resolver;
-  const { minWindow } = resolver.applyRule('lda-window', {
-    minWindow: chooseMinWindow(data.words, values.window),
+  const minWindow = computeMinWindow(data.words, partitions);
+  const { window } = resolver.applyRule('lda-window', {
+    window: Math.max(minWindow, chooseWindow(data.words)),
   });
+  if (window < minWindow) {
+    const raised = msg`lda raises --window from ${window} to ${roundToDigits(minWindow, 3)} MiB`;
+    session.warn(
+      msg`${raised}: the indexes of smaller windows would take more memory than they save`,
+    );
+  }
   if (from !== undefined)
     resolver.applyRule('topic-prior', { keepsSavedAlpha: fixed.docTopicPrior === undefined });
   const savedBeta = values.optimizeInterval === 0 ? from?.facts.beta : undefined;
@@ -111,7 +121,7 @@ async function resolveTopics(
   });
   const withTopics = (nComponents: number): LdaRequest => {
     const { docTopicPrior = defaultAlphaSum / nComponents } = fixed;
-    const chosen = { nComponents, docTopicPrior, topicWordPrior, minWindow };
+    const chosen = { nComponents, docTopicPrior, topicWordPrior, window };
     return { ...request, options: { ...values, ...chosen } };
   };
   const optionSearch =
@@ -121,7 +131,11 @@ async function resolveTopics(
   const nComponents = fixed.nComponents ?? optionSearch!.bestValue;
   if (optionSearch) resolver.acceptTrial('topic-count', { nComponents });
   resolver.applyRule('topic-prior', { docTopicPrior: defaultAlphaSum / nComponents });
-  return optionSearch ? { optionSearch } : {};
+  const raised = { window: { value: minWindow, source: 'rule', by: 'lda-window' } } as const;
+  return {
+    ...(optionSearch && { optionSearch }),
+    ...(window < minWindow && { settings: { options: raised } }),
+  };
 }
 
 type TopicsFit = FitResult<LdaFacts> & { readonly tensors: readonly Tensor[] };
@@ -129,7 +143,7 @@ type TopicsFit = FitResult<LdaFacts> & { readonly tensors: readonly Tensor[] };
 async function trainTopics(
   session: Session,
   request: LdaRequest,
-  searched: Pick<FitResult, 'optionSearch'> = {},
+  searched: Pick<FitResult, 'optionSearch' | 'settings'> = {},
 ): Promise<TopicsFit> {
   checkHasTokens(request);
   checkTopicSize(request.data, request.options.nComponents);

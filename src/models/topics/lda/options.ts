@@ -23,7 +23,7 @@ const maxTopics = 1_000_000;
 const windowTokenBytes = 16;
 const defaultWindowMib = 64;
 /**
- * Tokens per vocabulary word in a window, unless --window is below its default. Each window visits the counts of all
+ * Tokens per vocabulary word in a default window. Each window visits the counts of all
  * words, and several hosts pass them around. With fewer than `min` tokens, that takes longer than the sampling. A
  * window grows to `preferred` tokens as long as it has at most `maxPreferredMib`.
  */
@@ -67,7 +67,7 @@ export const options = {
     max: 1e9,
   }),
   window: number('rotation: document batch size, summed over all hosts', {
-    default: defaultWindowMib,
+    defaultText: `${defaultWindowMib}; more for a large vocabulary`,
     above: 0,
     max: 1e6,
     placeholder: 'MIB',
@@ -81,10 +81,12 @@ export const options = {
 };
 
 type LdaOptionValues = OptionValues<typeof options>;
-/** `minWindow`: MiB to which --window grows. `keepsSavedAlpha`: a warm start returns the α of its model. */
+/** `keepsSavedAlpha`: a warm start returns the α of its model. */
 export type LdaSettings = Readonly<
-  Record<'nComponents' | 'docTopicPrior' | 'topicWordPrior' | 'minWindow', number>
+  Record<'nComponents' | 'docTopicPrior' | 'topicWordPrior' | 'window', number>
 > & {
+  /** MiB of a window in a checkpoint whose --window has grown. */
+  readonly minWindow?: number;
   readonly keepsSavedAlpha?: boolean;
   /** Topic counts with at least this coherence below the best tie with it. */
   readonly coherenceTolerance?: number;
@@ -110,22 +112,25 @@ function chooseSampler(
   return expectedTopicCount(topics, alpha, tokens / documents) >= minTopicsForMh ? 'mh' : 'exact';
 }
 
-/** MiB of a window that is worth a visit of all words; 0 if --window asks for a small one. */
-export function chooseMinWindow(words: number, window: number): number {
-  if (window < defaultWindowMib) return 0;
+/** MiB of a window that is worth a visit of all words. */
+export function chooseWindow(words: number): number {
   const { min, preferred, maxPreferredMib } = tokensPerWord;
   const tokenMib = (windowTokenBytes * words) / 2 ** 20;
-  return Math.max(min * tokenMib, Math.min(preferred * tokenMib, maxPreferredMib));
+  const preferredMib = Math.min(preferred * tokenMib, maxPreferredMib);
+  return Math.max(defaultWindowMib, min * tokenMib, preferredMib);
 }
 
 /**
- * The number of windows. It affects the result, so it must not depend on the number or the memory of the hosts.
  * In each window, every part needs an index with an entry per word. A window is at least twice the size of these
  * indexes: a smaller one would save no memory.
  */
+export const computeMinWindow = (words: number, partitions: number): number =>
+  (2 * partitions * (words + 1) * 4) / 2 ** 20;
+
+/** The number of windows. It affects the result, so it must not depend on the number or the memory of the hosts. */
 function chooseWindowCount({ data, options: values }: LdaRequest, partitions: number): number {
-  const minBytes = 2 * partitions * (data.words + 1) * 4;
-  const bytes = Math.max(Math.max(values.window, values.minWindow) * 2 ** 20, minBytes);
+  const { window, minWindow = 0 } = values;
+  const bytes = Math.max(window, minWindow, computeMinWindow(data.words, partitions)) * 2 ** 20;
   const limit = Math.min(maxWindows, Math.ceil(data.documents / partitions));
   return Math.max(1, Math.min(limit, Math.ceil((data.tokens * windowTokenBytes) / bytes)));
 }
