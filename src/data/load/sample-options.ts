@@ -76,7 +76,9 @@ export type SamplesOptions = LoadOptions &
     /** The training set, when loading data for a trained model. */
     readonly like?: Preprocessing<'samples'> | undefined;
     /** For a training set: the model whose label and column types it takes (../table/template.ts). */
-    readonly template?: Pick<Preprocessing<'samples'>, 'schema' | 'classes'> | undefined;
+    readonly template?:
+      | (Pick<Preprocessing<'samples'>, 'schema' | 'classes'> & { readonly features?: number })
+      | undefined;
     /** With `like`: the rows are the batch of a warm start. Their new categories, words and classes are appended. */
     readonly extend?: boolean | undefined;
     /** Sparse values that are all 1 are not stored. The caller follows the rules of engine/dataset/shared-ones.ts. */

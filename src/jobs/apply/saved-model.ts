@@ -1,4 +1,5 @@
 // Opens a saved model, and finds the code for its kind of model. Every job that uses a saved model starts here.
+import type { Settings } from '../../models/core/settings/settings.ts';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { readCardOptions } from '../../models/store/card.ts';
@@ -122,8 +123,9 @@ async function broadcastTensor(
   return { ...tensor, at };
 }
 
-/** The model of a warm start, with the options that it was trained with. */
-export type WarmStartModel = TrainedModel & Pick<LoadedModel['card'], 'options'>;
+/** The model of a warm start, with the options and settings that it was trained with. */
+export type WarmStartModel = TrainedModel &
+  Pick<LoadedModel['card'], 'options'> & { readonly settings?: Settings | undefined };
 
 /**
  * Loads the model in `directory` on rank 0, calls `check` on it, and sends it to all hosts. If its tensors stay on
@@ -138,7 +140,8 @@ export function openWarmStartModel(
   const { rank, size } = world;
   const open = async (): Promise<WarmStartModel> => {
     const { trained, card } = await openModel(directory, options);
-    return { ...trained, options: readCardOptions(card) };
+    const settings = card.training['settings'] as Settings | undefined;
+    return { ...trained, options: readCardOptions(card), settings };
   };
   return collective(world, 'first model', async (comm) => {
     const local = rank === 0 ? await open() : undefined;

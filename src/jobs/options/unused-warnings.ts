@@ -48,8 +48,6 @@ type UnusedCheck<Data> = {
   readonly typed: readonly string[];
   readonly options: ModelOptions;
   readonly consistency: string;
-  /** In a warm start: the options of the saved model. */
-  readonly saved?: Readonly<Record<string, unknown>> | undefined;
 };
 
 type Model<Data> = {
@@ -57,7 +55,6 @@ type Model<Data> = {
   readonly input: Dataset['kind'];
   /** The model reads its files itself. */
   readonly readsFiles?: boolean;
-  readonly initialOptions?: readonly string[];
   unused?(options: ModelOptions, data: Data): Unused<string>;
 };
 
@@ -92,13 +89,11 @@ export function listUnusedForSavedModel(
 /** Warnings about options that have no effect in a training. */
 export function listUnusedWarnings<Data extends Dataset>(
   model: Model<Data>,
-  { data, typed, options, consistency, saved }: UnusedCheck<Data>,
+  { data, typed, options, consistency }: UnusedCheck<Data>,
 ): Message[] {
-  const changed = model.initialOptions?.filter((name) => saved && saved[name] !== options[name]);
   const unused: Unused<string> = {
     ...(model.readsFiles !== true && unusedForOtherData(model.input)),
     ...model.unused?.(options, data),
-    ...Object.fromEntries((changed ?? []).map((name) => [name, 'in a warm start'])),
   };
   const ignored = typed.flatMap((name) => {
     const why = unused[name];

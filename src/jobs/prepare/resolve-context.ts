@@ -89,6 +89,7 @@ export function createResolveContext(training: Training, read: TrainingData) {
     ],
     given: job.typed ?? [],
     warnOfUnused: session.warn,
+    template: job.replay?.template,
     ...(world.size > 1 && { readAlone }),
     reload: (settings) =>
       readInMemory(read, { ...session, job }, () => readAgain(model, updateJob(job, settings))),

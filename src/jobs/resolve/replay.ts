@@ -1,6 +1,8 @@
 // Replays the settings of a trained model in a new training. They count as given, unless the user has set another value.
 import { editMessage, SystemError } from '../../base/errors.ts';
-import { msg } from '../../base/message.ts';
+import { msg, type Message } from '../../base/message.ts';
+import { formatTruncatedList } from '../../base/lists.ts';
+import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { SamplesOptions } from '../../data/load/sample-options.ts';
 import type { LooseModel, SharedFacts } from '../../models/core/model.ts';
 import { camelCase } from '../../models/core/options/options.ts';
@@ -48,7 +50,7 @@ export function createReplaySource(
   trained: TrainedWith,
   stored: Settings | undefined,
 ): ReplaySource {
-  const { schema, classes = [], operatingPoint } = trained.facts;
+  const { schema, classes = [], features, operatingPoint } = trained.facts;
   const settings = stored ?? inferSettings(trained);
   const threshold = operatingPoint && {
     value: operatingPoint.threshold,
@@ -57,8 +59,32 @@ export function createReplaySource(
   return {
     model: trained.model,
     settings: { ...settings, input: { ...settings.input, ...(threshold && { threshold }) } },
-    template: { classes, ...(schema && { schema }) },
+    template: { classes, ...(schema ? { schema } : features !== undefined && { features }) },
   };
+}
+
+/** Warns where the new model will not take the same rows, or give the same classes, as the one whose settings it has. */
+export function listReplayWarnings(template: ReplaySource['template'], data: Dataset): Message[] {
+  if (data.kind !== 'samples') return [];
+  const { classes, schema, features = data.columns } = template;
+  const warnings: Message[] = [];
+  const model = msg`the model of --settings`;
+  // A sparse batch may just have no value in the last columns.
+  if (data.columns > features || (data.columns < features && data.storage !== 'csr'))
+    warnings.push(msg`the data has ${data.columns} columns, but ${model} has ${features}`);
+  const isSameTarget = nameTargets(schema) === nameTargets(data.schema);
+  if (!isSameTarget || classes.length === 0 || data.classes.length === 0) return warnings;
+  const describe = (what: string, names: readonly string[], others: ReadonlySet<string>) => {
+    const quoted = names.filter((name) => !others.has(name)).map((name) => `"${name}"`);
+    return quoted.length === 0 ? [] : [`${what}: ${formatTruncatedList(quoted)}`];
+  };
+  const changes = [
+    ...describe('new', data.classes, new Set(classes)),
+    ...describe('absent', classes, new Set(data.classes)),
+  ];
+  if (changes.length > 0)
+    warnings.push(msg`the classes differ from those of ${model}; ${changes.join('; ')}`);
+  return warnings;
 }
 
 /** @throws ERR_CONFIG unless the settings are from a model or class of this `name` */

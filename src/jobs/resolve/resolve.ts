@@ -11,6 +11,8 @@ import { findLeakageWarnings } from './leakage.ts';
 import type { WithData } from './scorer.ts';
 import type { Message } from '../../base/message.ts';
 import { describeWinner } from './collect-settings.ts';
+import { listReplayWarnings, type ReplaySource } from './replay.ts';
+import { keepSavedOptions } from './warm-start.ts';
 
 export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'> & {
   readonly model: Trainable | Chooser;
@@ -21,6 +23,8 @@ export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload
   /** The options to warn about if they have no effect, by their command-line names. */
   readonly given: readonly string[];
   warnOfUnused(text: Message): void;
+  /** In a replay: what the other model was trained on. */
+  readonly template?: ReplaySource['template'] | undefined;
 };
 
 /** `chosen`: set if `auto` has selected the model. */
@@ -31,14 +35,13 @@ export type ResolvedTraining<Read> = TrainingSetup<Read> & {
 };
 
 function warnOfInput<Read extends WithData>(
-  { session, model, given, request, warnOfUnused }: ResolveContext<Read>,
+  { session, model, given, request, template, warnOfUnused }: ResolveContext<Read>,
   { options, read }: TrainingSetup<Read>,
 ): void {
   // TypeScript cannot know that the data has the kind that the model reads.
   const usage = { typed: given, options, data: read.data as Samples, ...request.policy };
-  listUnusedWarnings(model, { ...usage, saved: request.from?.options }).forEach((text) =>
-    warnOfUnused(text),
-  );
+  listUnusedWarnings(model, usage).forEach((text) => warnOfUnused(text));
+  if (template) listReplayWarnings(template, read.data).forEach((text) => session.warn(text));
   if (session.world.size > 1) return;
   findLeakageWarnings(session.host.arena, read.data).forEach((text) => session.warn(text));
 }
@@ -99,6 +102,9 @@ export async function resolveTraining<Read extends WithData>(
   const { model, reload } = context;
   warnOfInput(context, initial);
   const setup = reload ? await resolveDataDefaults({ ...context, reload }, initial) : initial;
-  const chosen = 'choose' in model ? await selectModel(context, model, setup) : { ...setup, model };
+  const chosen =
+    'choose' in model
+      ? await selectModel(context, model, setup)
+      : { ...keepSavedOptions({ ...context, model }, setup), model };
   return { ...chosen, trials };
 }

@@ -5,14 +5,19 @@
 // The solver is Lloyd's algorithm (1982). With --batch-size it is mini-batch k-means (Sculley 2010): after each batch,
 // each centre moves to the mean of all its rows so far. The initial centres (seeds) are rows, drawn in proportion to
 // their squared distance from earlier seeds. k-means++ (Arthur 2007) draws one row at a time. k-means‖ (Bahmani 2012)
-// draws many at a time, and k-means++ then selects among them. A warm start begins with the model's centres, and
-// --centers with centres from a file. Neither needs seeds or restarts.
+// draws many at a time, and k-means++ then selects among them. The first run of a warm start begins with the
+// model's centres. --centers gives a single run centres from a file.
 import { roundToDigits } from '../../base/decimal.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../core/warm-start/warm-start-checks.ts';
+import {
+  explainUnusedInit,
+  minRestartGain,
+  replacedClustersWarning,
+} from '../core/warm-start/restarts.ts';
 import { defineModel } from '../core/define.ts';
 import { chooseRowPartitions } from '../core/parallel/single-host.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
@@ -38,7 +43,13 @@ import {
   improvementTolerance,
 } from '../core/options/options.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
-import { convergenceFields, countEntries, resolveLimits, run } from '../core/train/run.ts';
+import {
+  convergenceFields,
+  countEntries,
+  hasEndedEarly,
+  resolveLimits,
+  run,
+} from '../core/train/run.ts';
 import { withFeatureStats } from '../core/prepare/feature-stats.ts';
 import { hasUniformScale, momentBytes, computeScales } from '../core/parallel/moments.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
@@ -74,7 +85,7 @@ const options = {
     integer('number of runs with different initial centers; the best is kept', {
       min: 1,
       max: 999,
-      defaultText: '1; 5 for text; 10 with --init random',
+      defaultText: '1; 5 for text; 10 with --init random; 1 in a warm start',
     }),
   ),
   batchSize: withAutoDefault(
@@ -87,7 +98,8 @@ const options = {
 const randomRestarts = 10;
 
 /** Default number of runs: for texts, a single run often ends with a topic split into two clusters. */
-function defaultRestarts({ data, options: { init } }: Request): number {
+function defaultRestarts({ data, from, options: { init, centers } }: Request): number {
+  if ((from ?? centers) !== undefined) return 1;
   if (init === 'random') return randomRestarts;
   return data.columns >= minTextColumns && hasUniformScale(data) ? textRestarts : 1;
 }
@@ -220,7 +232,20 @@ async function trainClusters(
   const lloydOptions = { ...values, clusters, restarts, keepsEmpty, ...limits, density, addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
-  const runResult = await run(session, kmeansProgram, runRequest);
+  let runResult = await run(session, kmeansProgram, runRequest);
+  if (request.from && restarts > 1 && clusters <= data.rows && !(await hasEndedEarly(session))) {
+    const seeded = {
+      restarts: restarts - 1,
+      keepsEmpty: false,
+      addresses: { ...addresses, centres: 0 },
+    };
+    const options = { ...lloydOptions, ...seeded };
+    const fresh = await run(session, kmeansProgram, { ...runRequest, options });
+    if (fresh.buffers.results[0]! < (1 - minRestartGain) * runResult.buffers.results[0]!) {
+      runResult = fresh;
+      session.warn(replacedClustersWarning);
+    }
+  }
   const { results, best } = runResult.buffers;
   const [objective = NaN, passes = 0, improvement = 0] = results;
   return {
@@ -294,7 +319,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     stored.floats('centres', [stored.count('clusters', 1), stored.count('features', 1)]);
     stored.floats('scales', [stored.count('features', 1)]);
   },
-  initialOptions: ['standardize', 'init', 'n-init'],
+  keptOptions: (values) => ({ init: explainUnusedInit(values) }),
   axes: () => ({
     tensors: { centres: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
   }),

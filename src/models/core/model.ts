@@ -1,5 +1,6 @@
 // The interface of a library model, as the supervisor sees it. Its optional members are grouped in model/. The model's
 // programs run on the worker and scheduler threads.
+import type { Message } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { StateRules } from '../store/stored-rules.ts';
 import type { Capabilities } from './model/capabilities.ts';
@@ -34,8 +35,8 @@ export type Model<Data extends Dataset, Facts extends AnyFacts = AnyFacts> = Des
      * user sets one of a group, a replay takes none of it.
      */
     readonly linkedSettings?: readonly (readonly string[])[];
-    /** Options that a warm start cannot change, by their command-line names. */
-    readonly initialOptions?: readonly string[];
+    /** Options that a warm start cannot change. Maps command-line names to reasons, which begin with "because". */
+    keptOptions?(options: ModelOptions): Readonly<Record<string, Message | false>>;
     /** Options that have no effect with these options and this data. Maps command-line names to reasons. */
     unused?(options: ModelOptions, data: Data): Unused<string>;
     /** Validates a saved model's facts and tensors. Used if its card has no checksum. */

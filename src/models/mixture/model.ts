@@ -12,6 +12,11 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import { describeClusters } from '../clusters/describe.ts';
 import { kmeansProgram } from '../clusters/lloyd.ts';
+import {
+  explainUnusedInit,
+  minRestartGain,
+  replacedClustersWarning,
+} from '../core/warm-start/restarts.ts';
 import { defineModel } from '../core/define.ts';
 import type {
   ColumnFacts,
@@ -157,12 +162,22 @@ async function train(session: Session, request: Request): Promise<FitResult<Fitt
   }
   const scaling = await computeScales(session, data, values.standardize);
   let best = await runOnce(session, request, { seed, scaling });
-  for (let i = 1; i < nInit && !from && !(await hasEndedEarly(session)); i++) {
+  const [first, { from: _, ...fresh }] = [best, request];
+  for (let i = 1; i < nInit && nComponents <= data.rows && !(await hasEndedEarly(session)); i++) {
     const mark = session.host.arena.mark();
-    const other = await runOnce(session, request, { seed: mix(seed, i), scaling });
-    if (other.objective < best.objective) best = other;
+    const other = await runOnce(session, fresh, { seed: mix(seed, i), scaling }).catch(
+      (thrown: unknown) => {
+        // A batch may be too small for new components, but not for the saved ones.
+        if (from && thrown instanceof SystemError && thrown.code === 'ERR_DATA') return undefined;
+        throw thrown;
+      },
+    );
+    // The objective is a logarithm, so a difference is a share of the likelihood.
+    const margin = from && best === first ? minRestartGain : 0;
+    if (other && other.objective < best.objective - margin) best = other;
     else session.host.arena.release(mark);
   }
+  if (from && best !== first) session.warn(replacedClustersWarning);
   const { means, factors, weights } = best.run.buffers;
   return {
     ...best,
@@ -240,7 +255,7 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
     stored.floats('means', [weights.length, d]);
     stored.floats('factors', [weights.length, cells]);
   },
-  initialOptions: ['init-params', 'n-init'],
+  keptOptions: (values) => ({ 'init-params': explainUnusedInit(values) }),
   axes: () => ({ fixedColumns: true }),
   train: withFeatureStats(train),
   async clusters(session, trained, { data, most: maxClusters }) {

@@ -187,7 +187,7 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
   unused: () => singlePassOptions('because it only stores the training rows'),
   needs: neighboursBytes,
   state: checkState,
-  initialOptions: ['standardize'],
+  keptOptions: () => ({ standardize: 'because the saved rows are stored with their scaling' }),
   axes: declarePointAxes,
   sampleWeights: { scale: 'counts' },
   linkedSettings: [

@@ -42,7 +42,7 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
     checkPoints(stored);
     stored.count('neighbours', 1);
   },
-  initialOptions: ['standardize'],
+  keptOptions: () => ({ standardize: 'because the saved rows are stored with their scaling' }),
   axes: declarePointAxes,
   async train(session, { data, options: values, from }) {
     const { run, facts, tensors } = await storePoints(session, data, { ...values, from });

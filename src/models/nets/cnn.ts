@@ -114,7 +114,7 @@ export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
   },
   findSingleHostOption: findEarlyStoppingOption,
   state: netState,
-  initialOptions: ['standardize'],
+  keptOptions: () => ({ standardize: 'because the saved weights fit the saved scales' }),
   axes: netAxes,
   sampleWeights: { byClass: true },
   linkedSettings,

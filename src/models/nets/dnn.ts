@@ -114,7 +114,7 @@ export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   },
   findSingleHostOption: findEarlyStoppingOption,
   state: netState,
-  initialOptions: ['standardize'],
+  keptOptions: () => ({ standardize: 'because the saved weights fit the saved scales' }),
   axes: netAxes,
   sampleWeights: { byClass: true },
   linkedSettings: [...linkedSettings, ['alpha', 'weightDecay', 'alphaBatchSize']],

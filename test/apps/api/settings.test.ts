@@ -175,6 +175,24 @@ test('a model without stored settings replays its label, and another target drop
     assert.equal(other.settings!.input, { label: { value: 'y', source: 'user' } });
   }));
 
+test('a replay warns of other classes, and of a matrix of another width', async () => {
+  const fit = (columns: number, classes: readonly unknown[], given = {}) =>
+    new P.GaussianNB({ threads, ...given }).fit(
+      upTo(30).map((i) => upTo(columns).map((j) => Math.sin(i + j))),
+      upTo(30).map((i) => classes[i % classes.length] as string),
+    );
+  for (const [a, b, c, d] of [
+    ['a', 'b', 'c', 'd'],
+    [1, 3, 5, 7],
+  ]) {
+    const settings = await fit(2, [a, b, c]);
+    assert.equal((await fit(2, [c, b, a], { settings })).summary.notes, []);
+    const warnings = (await fit(3, [a, b, d], { settings })).summary.notes.join();
+    assert.match(warnings, `new: "${d}"; absent: "${c}"`);
+    assert.match(warnings, /has 3 columns, but the model of .*settings.* has 2/);
+  }
+});
+
 test('settings of another model or task, and a batch without a column, are refused', async () => {
   const rows = drawTable((i) => i % 4);
   const settings = await new P.GradientBoostingRegressor(boosting).fit(rows, 'y');

@@ -4,7 +4,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, KMeans, Kmeans, Lasso, Lda, load, Logistic, Mf, Mlr } from '../../../src/index.ts';
+import {
+  close,
+  GaussianMixture,
+  KMeans,
+  Kmeans,
+  Lasso,
+  Lda,
+  load,
+  Logistic,
+  Mf,
+  Mlr,
+} from '../../../src/index.ts';
 import type { AnyLabel, ClassificationModel, LassoModel } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
@@ -23,14 +34,38 @@ const rows = Array.from({ length: 300 }, () => {
 });
 const options = { threads: 2 };
 
-test('a warm start warns of the options that it cannot change, unless they are the saved ones', async () => {
-  const first = new KMeans({ ...options, nClusters: 3, standardize: false, nInit: 2 });
-  const warmStart = await first.fit(rows);
-  const update = (changes: object) =>
-    captureWarnings(() => first.clone({ warmStart, ...changes }).fit(rows));
-  assert.equal(await update({}), []);
-  const warnings = await update({ standardize: true, nInit: 3 });
-  assert.match(warnings.join(), /ignores .*standardize.* and .*nInit.* in a warm start/);
+test('a warm start obeys a new scaling, keeps the saved one otherwise, and says why it ignores init', async () => {
+  const X = rows.map(({ age, income }) => [age, 100 * income]);
+  const kmeans = (given: object) => new KMeans({ ...options, nClusters: 3, ...given }).fit(X);
+  const [plain, scaled] = [await kmeans({}), await kmeans({ standardize: true })];
+  const changed = await kmeans({ warmStart: plain, standardize: true });
+  const kept = await kmeans({ warmStart: changed });
+  for (const { summary } of [changed, kept])
+    assert.ok(summary.objective < 2 * scaled.summary.objective, `${summary.objective}`);
+  assert.is(kept.summary.settings!.options['standardize']!.value, true);
+  const warnings = await captureWarnings(() => kmeans({ warmStart: plain, init: 'random' }));
+  assert.match(
+    warnings.join(),
+    /ignores .*init.* in a warm start, because it begins with the saved/,
+  );
+});
+
+test('further initializations replace the saved clusters only if they are better', async () => {
+  const X = rows.map((_, i) => [100 * (i % 3) + (i % 7), i % 5]);
+  const fits = [
+    (given: object) => new KMeans({ ...options, nClusters: 3, ...given }),
+    (given: object) => new GaussianMixture({ ...options, nComponents: 3, ...given }),
+  ];
+  for (const create of fits) {
+    const good = await create({}).fit(X);
+    const same = await create({ warmStart: good, nInit: 5 }).fit(X);
+    assert.equal(await same.predict(X), await good.predict(X));
+    const warmStart = await create({}).fit(X.map(([x, y]) => [10 * x! + 1000, y!]));
+    const stuck = await create({ warmStart }).fit(X);
+    const { summary } = await create({ warmStart, nInit: 3 }).fit(X);
+    assert.ok(summary.objective < stuck.summary.objective);
+    assert.match(summary.notes.join(), 'their numbers have changed');
+  }
 });
 
 test('every estimator can warm-start from a model of its own type', async () => {

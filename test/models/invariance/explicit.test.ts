@@ -1,16 +1,27 @@
-// An explicit option is found in the settings unchanged, and is in effect or refused, at every size and in a warm start.
-// If it changes the model of the smallest table, it must change that of the others. A warning excuses only an option that
-// decides how a model begins, in a warm start: released programs pass those.
+// An explicit option is found in the settings unchanged, and is in effect or refused, at every size, in a warm start,
+// out of core and on two hosts. If it changes the model of the smallest table, it must change that of the others.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { camelCase } from '../../../src/base/name-case.ts';
 import { createPrng } from '../../../src/base/prng.ts';
+import type { AnyProgram } from '../../../src/engine/program/program.ts';
+import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import type { OptionSpec } from '../../../src/models/core/options/options.ts';
 import { formatFlag, listValues, type Written } from '../../helpers/option-values.ts';
 import { models } from '../../helpers/registry.ts';
+import { parseTrainJob } from '../../helpers/resumed.ts';
+import { trainSimulated } from '../../helpers/simulate.ts';
 import { drawRows, type Row } from './datasets.ts';
-import { fit, formatWarmStart, readCard, takesWarmStart } from './jobs.ts';
+import {
+  canSpill,
+  createPath,
+  fit,
+  formatTraining,
+  formatWarmStart,
+  readCard,
+  takesWarmStart,
+} from './jobs.ts';
 import { registerCells, type Cell } from './table.ts';
 import { mergeOptions, variants, type Variant } from './variants.ts';
 
@@ -49,6 +60,16 @@ const sameModels: Readonly<Record<string, RegExp>> = {
   'the saved centres are those of the batch already': /^kmeans .* --batch-size .*warm start/,
 };
 
+/** Released programs pass these to a warm start, which cannot obey them. It says why, and its settings have the saved value. */
+const keptInWarmStart =
+  /^((dnn|cnn|dml|neighbours|neighbour-search) --standardize|(kmeans|nmf) --init|gaussian-mixture --init-params)$/;
+
+/** Programs count these over all hosts; the option is for one. */
+const perHost = /^(dnn|cnn) --batch-size$/;
+
+/** Programs use these names for something else. */
+const homonyms = /^(lasso|elastic-net) --alpha$/;
+
 const tables = new Map<string, readonly Row[]>();
 
 /** Numeric labels are mostly noise. `level` is added to them. */
@@ -77,44 +98,86 @@ function listTriedValues(spec: OptionSpec): readonly Written[] {
   return least ? [least, ...others.slice(-2)] : [];
 }
 
-type Situation = { readonly batches: number; readonly isWarm: boolean };
+type Situation = { readonly batches: number; readonly isWarm: boolean; readonly isOnDisk?: true };
+
+const formatOption = (spec: OptionSpec, written: Written) =>
+  formatFlag(spec, written).replace('=', ' ');
+
+function ignoreRefusal(error: { code?: string }): undefined {
+  if (!/^ERR_(CONFIG|DATA|NOT_FINITE)$/.test(error.code ?? '')) throw error;
+  return undefined;
+}
 
 /** Whether two values of the option give different models; undefined if it is refused. */
-async function hasEffect(variant: Variant, spec: OptionSpec, { batches, isWarm }: Situation) {
+async function hasEffect(
+  variant: Variant,
+  spec: OptionSpec,
+  { batches, isWarm, isOnDisk }: Situation,
+) {
   const usual = companions[variant.model.name] ?? '';
   const first = isWarm && (await fit(variant, { rows: drawTable(variant, 1), options: usual }));
   const rows = drawTable(variant, batches, isWarm ? 1000 : 0);
-  const seen = new Set<string>();
+  const [seen, name] = [new Set<string>(), camelCase(spec.name)];
   for (const written of listTriedValues(spec)) {
-    const flag = formatFlag(spec, written).replace('=', ' ');
-    const options = mergeOptions(usual, first ? formatWarmStart(first) : '', flag);
-    const fitted = await fit(variant, { rows, options }).catch((error: { code?: string }) => {
-      if (!/^ERR_(CONFIG|DATA|NOT_FINITE)$/.test(error.code ?? '')) throw error;
-      return undefined;
-    });
+    const flag = formatOption(spec, written);
+    const situation = first ? formatWarmStart(first) : isOnDisk ? `--spill ${createPath()}` : '';
+    const options = mergeOptions(usual, situation, flag);
+    const fitted = await fit(variant, { rows, options }).catch(ignoreRefusal);
     if (fitted === undefined) return undefined;
     const { result, directory, warnings = [] } = fitted;
-    const isInitial = isWarm && variant.model.initialOptions?.includes(spec.name) === true;
-    if (isInitial && warnings.some((text) => text.includes(`--${spec.name}`))) return undefined;
-    const expected = { value: written.value, source: 'user' };
-    assert.equal(result.settings!.options[camelCase(spec.name)], expected, flag);
+    const setting = result.settings!.options[name];
+    if (
+      first &&
+      warnings.some((text) => text.includes(`--${spec.name} in a warm start, because`))
+    ) {
+      assert.match(`${variant.model.name} --${spec.name}`, keptInWarmStart);
+      assert.is(setting?.value, first.result.settings!.options[name]!.value, flag);
+      return undefined;
+    }
+    assert.equal(setting, { value: written.value, source: 'user' }, flag);
     seen.add(JSON.stringify([result.modelHash, readCard(directory).facts]));
     if (seen.size > 1) return true;
   }
   return false;
 }
 
+/** A program that has an option of this name must get the given value. */
+async function checkOnTwoHosts(variant: Variant, spec: OptionSpec) {
+  const written = listTriedValues(spec).at(-1);
+  if (written === undefined) return;
+  const [name, threads, values] = [camelCase(spec.name), [1, 1], new Set<number>()];
+  const option = `${variant.model.name} --${spec.name}`;
+  const divisor = perHost.test(option) ? threads.length : 1;
+  const trace = (program: AnyProgram): AnyProgram => ({
+    ...program,
+    push(ctx, work: unknown) {
+      const value = (ctx.options as Readonly<Record<string, unknown>> | null)?.[name];
+      if (typeof value === 'number') values.add(value / divisor);
+      return program.push(ctx, work);
+    },
+  });
+  const training = { rows: drawTable(variant, 2), options: formatOption(spec, written) };
+  const train = async () =>
+    trainSimulated(parseTrainJob(formatTraining(variant, training)), threads, noFaults, trace);
+  const trained = await train().catch(ignoreRefusal);
+  if (trained === undefined) return;
+  assert.equal(trained.done.settings!.options[name], { value: written.value, source: 'user' });
+  if (typeof written.value === 'number' && values.size > 0 && !homonyms.test(option))
+    assert.ok(values.has(written.value), `${written.value} has become ${[...values].join()}`);
+}
+
 function listCells(variant: Variant): readonly Cell[] {
   const { model } = variant;
-  const situations = sizes
+  const situations: Situation[] = sizes
     .filter((batches) => batches <= (largestSizes[model.name] ?? 5))
     .flatMap((batches) => [false, true].map((isWarm) => ({ batches, isWarm })))
     .filter(({ isWarm }) => !isWarm || takesWarmStart(variant));
+  if (canSpill(variant)) situations.push({ batches: 1, isWarm: false, isOnDisk: true });
   // Another task would make thousands of classes of these labels.
   const specs = model.options.filter((spec) => spec.type !== 'text' && spec.name !== 'task');
-  return specs.flatMap((spec) =>
-    situations.slice(1).map((situation) => ({
-      name: `${variant.name}: explicit --${spec.name} on ${120 * situation.batches} rows${situation.isWarm ? ', warm start' : ''}`,
+  return specs.flatMap((spec) => [
+    ...situations.slice(1).map((situation) => ({
+      name: `${variant.name}: explicit --${spec.name} on ${120 * situation.batches} rows${situation.isWarm ? ', warm start' : ''}${situation.isOnDisk ? ', disk' : ''}`,
       variant,
       async check() {
         const isActive = await hasEffect(variant, spec, situations[0]!);
@@ -122,7 +185,12 @@ function listCells(variant: Variant): readonly Cell[] {
         assert.ok(isActive !== true || stays !== false, 'the option has lost its effect');
       },
     })),
-  );
+    {
+      name: `${variant.name}: explicit --${spec.name} on two hosts`,
+      variant,
+      check: () => checkOnTwoHosts(variant, spec),
+    },
+  ]);
 }
 
 const findVariant = (model: Variant['model']) => {
@@ -138,6 +206,10 @@ const required = [
   'boosting regression table: explicit --early-stopping-rounds on 16200 rows',
   'boosting regression table: explicit --n-estimators on 120 rows, warm start',
   'neighbours regression table: explicit --weights on 600 rows',
+  'dnn regression table: explicit --batch-size on two hosts',
+  'dnn regression table: explicit --learning-rate on two hosts',
+  'dnn regression table: explicit --standardize on 120 rows, warm start',
+  'pca unsupervised table: explicit --standardize on 120 rows, warm start',
 ];
 registerCells(
   'explicit options',

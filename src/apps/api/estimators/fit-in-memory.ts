@@ -60,6 +60,7 @@ function createResolveContext<Read>(session: Session, source: Source<Read>): Res
     model,
     session,
     request,
+    template: params.replay?.template,
     typed: set.map(([name]) => name),
     // The options of a loaded model include the defaults.
     given: (params.givenKeys ?? [])

@@ -270,7 +270,11 @@ function copyWarmStart(
   const fitted = fittedByModel.get(warmStart);
   if (fitted !== undefined)
     return {
-      from: { ...copyModelToHost(host, loadServedTensors(fitted)), options: fitted.options },
+      from: {
+        ...copyModelToHost(host, loadServedTensors(fitted)),
+        options: fitted.options,
+        settings: fitted.summary.settings,
+      },
     };
   throw new SystemError('ERR_CONFIG', 'warmStart must be a model returned by fit or load');
 }

@@ -250,7 +250,7 @@ export const train: Command = {
   name: 'train',
   summary: 'trains a model',
   usage: ['train MODEL FILE… [options]'],
-  everyday: ['label', 'out', 'test'],
+  everyday: ['label', 'out', 'test', 'settings'],
   options: [],
   groups,
   read: (args, { models }) => parseTrain(args, models),

@@ -119,7 +119,10 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   /** Only the model's predictions are needed. */
   readonly isTrial?: true;
   /** The model for a warm start. It is of the same kind, and every host has its tensors. */
-  readonly from?: TrainedModel<Facts> & { readonly options?: Readonly<Record<string, unknown>> };
+  readonly from?: TrainedModel<Facts> & {
+    readonly options?: Readonly<Record<string, unknown>>;
+    readonly settings?: Settings | undefined;
+  };
   /** The settings of another model, which this training takes in place of its rules and trials. */
   readonly replayed?: Settings | undefined;
   /** In a warm start on a table: 1 for each column that the saved model lacked, else 0. */

@@ -6,7 +6,8 @@ import { sumBy } from '../../../base/lists.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import { msg, type Message } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { tensorAddress } from '../warm-start/warm-start-checks.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { findTensor, viewFloats } from '../warm-start/axes.ts';
 import type { Session, TrainedModel } from '../model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../train/size-estimate.ts';
 import { runLocal } from '../train/run.ts';
@@ -165,9 +166,15 @@ export function columnScales(
   return scales;
 }
 
+/** The column factors of a warm start's model; undefined if there is none, or `standardize` asks for the other scaling. */
+export function findSavedScales(arena: Arena, standardize: boolean, from?: TrainedModel) {
+  const scales = from && viewFloats(arena, findTensor(from, 'scales')!);
+  return scales?.some((scale) => scale !== 1) === standardize ? scales : undefined;
+}
+
 /**
  * Returns the addresses of two f32 vectors: the column factors (`columnScales`), and the column means; and the share
- * of values that are not 0. A warm start keeps the factors of its model, `from`.
+ * of values that are not 0. A warm start keeps the factors of its model, `from`, if they suit `standardize`.
  */
 export async function computeScales(
   session: Session,
@@ -182,7 +189,7 @@ export async function computeScales(
     arena.f32.set(values, at / 4);
     return at;
   };
-  const saved = from && tensorAddress(from, 'scales');
+  const saved = findSavedScales(arena, standardize, from)?.byteOffset;
   return [saved ?? store(columnScales(data, { deviations, standardize })), store(means), density];
 }
 

@@ -350,7 +350,7 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
     stored.floats('matrix', [rank, features]);
     stored.floats('scales', [features]);
   },
-  initialOptions: ['standardize'],
+  keptOptions: () => ({ standardize: 'because the saved weights fit the saved scales' }),
   axes: () => ({
     tensors: { matrix: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
   }),

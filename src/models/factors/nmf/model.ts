@@ -253,7 +253,7 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
     stored.numbers('shares');
     stored.floats('parts', [rank, features]);
   },
-  initialOptions: ['init'],
+  keptOptions: () => ({ init: 'because it begins with the saved components' }),
   axes: () => ({ tensors: { parts: { column: 1 } } }),
   sampleWeights: { scale: 'given' },
   linkedSettings: [

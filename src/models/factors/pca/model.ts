@@ -113,7 +113,6 @@ export const pca = defineModel<'samples', typeof options, PcaFacts>({
   ].join('\n'),
   everyday: ['nComponents', 'standardize', 'sampleWeight'],
   options,
-  initialOptions: ['standardize'],
   refuseWarmStart: ({ nComponents = 1 }) =>
     nComponents < 1 ? 'the number of components depends on the data' : undefined,
   needs: (estimate, { nComponents = defaultComponents }) => estimateBytes(estimate, nComponents),

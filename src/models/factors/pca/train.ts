@@ -4,13 +4,13 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { ColumnFacts, FittedFacts, Session, TrainRequest } from '../../core/model.ts';
 import {
   columnScales,
+  findSavedScales,
   computeMeanAndStdDev,
   warnIfScalesDiffer,
 } from '../../core/parallel/moments.ts';
 import type { Resolver } from '../../core/settings/resolver.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { convergenceFields, resolveLimits } from '../../core/train/run.ts';
-import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { resolvePartitions } from '../partitions.ts';
 import {
@@ -62,9 +62,8 @@ async function prepareColumns(session: Session, { data, from, options }: Request
   const remedy = msg`--standardize puts all features on the same scale`;
   if (isCentred && !standardize && from === undefined)
     warnIfScalesDiffer(session, data, { deviations, remedy });
-  const scales = from
-    ? Float64Array.from(viewFloats(arena, findTensor(from, 'scales')!))
-    : columnScales(data, { deviations, standardize });
+  const saved = findSavedScales(arena, standardize, from);
+  const scales = saved ? Float64Array.from(saved) : columnScales(data, { deviations, standardize });
   const columnVariances = deviations.map((x, j) => (x * scales[j]!) ** 2);
   const total = columnVariances.reduce((sum, x) => sum + x, 0);
   const magnitudes = allocateDoubles(
