@@ -103,7 +103,7 @@ type Situation = { readonly batches: number; readonly isWarm: boolean; readonly 
 const formatOption = (spec: OptionSpec, written: Written) =>
   formatFlag(spec, written).replace('=', ' ');
 
-function ignoreRefusal(error: { code?: string }): undefined {
+function ignoreRefusal(error: Error & { code?: string }): undefined {
   if (!/^ERR_(CONFIG|DATA|NOT_FINITE)$/.test(error.code ?? '')) throw error;
   return undefined;
 }
