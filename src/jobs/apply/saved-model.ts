@@ -1,7 +1,7 @@
 // Opens a saved model, and finds the code for its kind of model. Every job that uses a saved model starts here.
-import type { Settings } from '../../models/core/settings/settings.ts';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import type { Settings } from '../../models/core/settings/settings.ts';
 import { readCardOptions } from '../../models/store/card.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';

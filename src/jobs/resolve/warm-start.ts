@@ -1,7 +1,8 @@
 // The options that a warm start cannot change. The settings show the saved model's value, which is the one in effect.
 import { msg, type Message } from '../../base/message.ts';
 import type { LooseModel } from '../../models/core/model.ts';
-import { camelCase, type ModelOptions } from '../../models/core/options/options.ts';
+import type { ModelOptions } from '../../models/core/options/options.ts';
+import { findSavedOption } from '../../models/core/warm-start/saved-options.ts';
 import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 
@@ -18,7 +19,7 @@ export function keepSavedOptions<Read>(
   if (from === undefined) return initial;
   let setup = initial;
   for (const [name, why] of Object.entries(model.keptOptions?.(initial.options) ?? {})) {
-    const saved = from.settings?.options[camelCase(name)]?.value ?? from.options?.[name];
+    const saved = findSavedOption(from, name);
     if (why === false || saved === initial.options[name]) continue;
     if (given.includes(name))
       warnOfUnused(msg`${model.name} ignores --${name} in a warm start, ${why}`);

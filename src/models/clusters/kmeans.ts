@@ -14,6 +14,7 @@ import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import {
+  changesInitialization,
   explainUnusedInit,
   minRestartGain,
   replacedClustersWarning,
@@ -233,7 +234,9 @@ async function trainClusters(
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
   let runResult = await run(session, kmeansProgram, runRequest);
-  if (request.from && restarts > 1 && clusters <= data.rows && !(await hasEndedEarly(session))) {
+  const triesAfresh =
+    request.from && changesInitialization(request.from, { 'n-init': restarts, init: values.init });
+  if (triesAfresh && restarts > 1 && clusters <= data.rows && !(await hasEndedEarly(session))) {
     const seeded = {
       restarts: restarts - 1,
       keepsEmpty: false,

@@ -13,6 +13,7 @@ import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import { describeClusters } from '../clusters/describe.ts';
 import { kmeansProgram } from '../clusters/lloyd.ts';
 import {
+  changesInitialization,
   explainUnusedInit,
   minRestartGain,
   replacedClustersWarning,
@@ -163,7 +164,9 @@ async function train(session: Session, request: Request): Promise<FitResult<Fitt
   const scaling = await computeScales(session, data, values.standardize);
   let best = await runOnce(session, request, { seed, scaling });
   const [first, { from: _, ...fresh }] = [best, request];
-  for (let i = 1; i < nInit && nComponents <= data.rows && !(await hasEndedEarly(session)); i++) {
+  const initial = { 'n-init': nInit, 'init-params': values.initParams };
+  const triesAfresh = !from || (nComponents <= data.rows && changesInitialization(from, initial));
+  for (let i = 1; i < nInit && triesAfresh && !(await hasEndedEarly(session)); i++) {
     const mark = session.host.arena.mark();
     const other = await runOnce(session, fresh, { seed: mix(seed, i), scaling }).catch(
       (thrown: unknown) => {

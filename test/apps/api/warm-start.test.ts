@@ -52,6 +52,7 @@ test('a warm start obeys a new scaling, keeps the saved one otherwise, and says 
 
 test('further initializations replace the saved clusters only if they are better', async () => {
   const X = rows.map((_, i) => [100 * (i % 3) + (i % 7), i % 5]);
+  const far = X.map(([x, y]) => [10 * x! + 1000, y!]);
   const fits = [
     (given: object) => new KMeans({ ...options, nClusters: 3, ...given }),
     (given: object) => new GaussianMixture({ ...options, nComponents: 3, ...given }),
@@ -60,11 +61,18 @@ test('further initializations replace the saved clusters only if they are better
     const good = await create({}).fit(X);
     const same = await create({ warmStart: good, nInit: 5 }).fit(X);
     assert.equal(await same.predict(X), await good.predict(X));
-    const warmStart = await create({}).fit(X.map(([x, y]) => [10 * x! + 1000, y!]));
+    const warmStart = await create({}).fit(far);
     const stuck = await create({ warmStart }).fit(X);
     const { summary } = await create({ warmStart, nInit: 3 }).fit(X);
     assert.ok(summary.objective < stuck.summary.objective);
     assert.match(summary.notes.join(), 'their numbers have changed');
+    // The same options in every update, as in `partialFit`, keep the clusters.
+    const first = await create({ nInit: 3 }).fit(far);
+    const repeated = await create({ warmStart: first, nInit: 3 }).fit(X);
+    assert.equal(
+      await repeated.predict(X),
+      await (await create({ warmStart: first }).fit(X)).predict(X),
+    );
   }
 });
 

@@ -11,6 +11,7 @@ import type { TopicsSummary } from '../predict/listings.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { Checkpointer } from './checkpointer.ts';
 import type { SharedFacts, AnyFacts } from './facts.ts';
+import type { SavedOptions } from '../warm-start/saved-options.ts';
 
 /** Rows that a host has gathered at `at`. `list`: the row numbers, if the host has only some of the requested rows. */
 export type GatheredRows = { readonly at: number; readonly list?: Int32Array };
@@ -119,10 +120,7 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   /** Only the model's predictions are needed. */
   readonly isTrial?: true;
   /** The model for a warm start. It is of the same kind, and every host has its tensors. */
-  readonly from?: TrainedModel<Facts> & {
-    readonly options?: Readonly<Record<string, unknown>>;
-    readonly settings?: Settings | undefined;
-  };
+  readonly from?: TrainedModel<Facts> & SavedOptions;
   /** The settings of another model, which this training takes in place of its rules and trials. */
   readonly replayed?: Settings | undefined;
   /** In a warm start on a table: 1 for each column that the saved model lacked, else 0. */

@@ -1,9 +1,17 @@
-// With --n-init, a warm start of clusters is the first run, and the others start afresh.
+// With a changed --n-init, a warm start of clusters is the first run, and the others start afresh.
 import { msg } from '../../../base/message.ts';
 import type { ModelOptions } from '../options/options.ts';
+import { findSavedOption, type SavedOptions } from './saved-options.ts';
 
 /** A fresh run must lower the objective by this share, so that the saved clusters in another order do not win. */
 export const minRestartGain = 1e-3;
+
+/**
+ * `values`: the options of the initialization, by their command-line names. The saved model's own values say how it began.
+ * They ask for no new clusters, so a series of updates with the same options keeps its cluster numbers.
+ */
+export const changesInitialization = (from: SavedOptions, values: ModelOptions): boolean =>
+  Object.entries(values).some(([name, value]) => value !== findSavedOption(from, name));
 
 /** For `keptOptions`: why an option of the initialization has no effect. */
 export const explainUnusedInit = ({ 'n-init': runs }: ModelOptions) =>
