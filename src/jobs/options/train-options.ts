@@ -144,7 +144,7 @@ export const savingOptions = {
   fallbackOut: text('fallback folder for the model if --out cannot be written', folder),
   warmStart: text('continue training from this saved model', { placeholder: 'MODELDIR' }),
   settings: overridable(
-    text('train with the settings of this saved model, without any rule or trial', {
+    text('train with the settings of this model, without tuning', {
       placeholder: 'MODELDIR',
     }),
   ),

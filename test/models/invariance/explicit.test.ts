@@ -8,6 +8,7 @@ import { createPrng } from '../../../src/base/prng.ts';
 import type { AnyProgram } from '../../../src/engine/program/program.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import type { OptionSpec } from '../../../src/models/core/options/options.ts';
+import { all as runsAll } from '../../helpers/long.ts';
 import { formatFlag, listValues, type Written } from '../../helpers/option-values.ts';
 import { models } from '../../helpers/registry.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
@@ -22,7 +23,7 @@ import {
   readCard,
   takesWarmStart,
 } from './jobs.ts';
-import { registerCells, type Cell } from './table.ts';
+import { hashName, registerCells, selection, type Cell } from './table.ts';
 import { mergeOptions, variants, type Variant } from './variants.ts';
 
 /**
@@ -57,6 +58,8 @@ const sameModels: Readonly<Record<string, RegExp>> = {
     /^fm .* --min-factor-count /,
   'no epoch on so few rows beats the saved model, or stops improving':
     /^(dnn .* --n-iter-no-change|cnn .* --shift) on 120 rows, warm start/,
+  'the first epoch on so few rows is the best, whatever the patience':
+    /^dnn .* --n-iter-no-change on 120 rows, disk/,
   'the saved centres are those of the batch already': /^kmeans .* --batch-size .*warm start/,
 };
 
@@ -211,9 +214,12 @@ const required = [
   'dnn regression table: explicit --standardize on 120 rows, warm start',
   'pca unsupervised table: explicit --standardize on 120 rows, warm start',
 ];
+/** A cell trains up to seven models, so the default sample is half that of the other properties. */
+const isCandidate = ({ name }: Cell) =>
+  runsAll || selection !== undefined || required.includes(name) || hashName(name) < 0.005;
 registerCells(
   'explicit options',
-  cells,
+  cells.filter(isCandidate),
   60,
   required.map((name) => cells.find((cell) => cell.name === name)!),
 );

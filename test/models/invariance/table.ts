@@ -44,7 +44,7 @@ const pinnedCells = [
 ];
 
 /** A number in [0, 1) that depends on the name alone, so that a new cell does not change the sample of the others. */
-const hashName = (name: string) =>
+export const hashName = (name: string) =>
   createHash('sha1').update(name).digest().readUInt32BE() / 2 ** 32;
 
 const isExempt = ({ name }: Cell) => isListed(exemptions, name);
