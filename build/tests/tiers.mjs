@@ -91,7 +91,7 @@ const matches = (name, entry) => (entry.endsWith('-') ? name.startsWith(entry) :
 
 /** @throws if a name in this file is not that of a test file, so that a renamed file cannot drop out unnoticed */
 export function checkTiers(names) {
-  const missing = [...essential, ...longest, ...exclusive].filter(
+  const missing = [...essential, ...longest, ...waiting, ...exclusive].filter(
     (entry) => !names.some((name) => matches(name, entry)),
   );
   if (missing.length > 0)
@@ -114,9 +114,13 @@ const longest = [
   'jobs-launcher-spot-market',
 ];
 
-/** The longest files start first, so that all processes end at about the same time. */
+/** Files that wait for timeouts, and so take far longer than their processor time. */
+const waiting = ['tools-dashboard-dashboard'];
+
+/** The longest files start first, so that all processes end at about the same time. A file without a record may be one. */
 export function sortByDuration(tests) {
-  const estimate = ({ name }) => (longest.includes(name) ? 1000 : (durations[name] ?? 0));
+  const startsFirst = (name) => [...longest, ...waiting].includes(name) || !(name in durations);
+  const estimate = ({ name }) => (startsFirst(name) ? 1000 : durations[name]);
   return tests.toSorted((a, b) => estimate(b) - estimate(a));
 }
 
