@@ -91,7 +91,8 @@ const splits = [
     logLoss,
     true,
   ],
-  ['calibration', `svm ${noise} --calibration-folds 3`, logLoss, true],
+  // Without --C, the penalty trial repeats the calibration for each fold of each candidate.
+  ['calibration', `svm ${noise} --calibration-folds 3${all ? '' : ' --C 1'}`, logLoss, true],
   ['the choice of λ', `lasso ${noise} --folds 4 --path 5`, squaredError, true],
   [
     'the choice of λ for the Huber loss',
