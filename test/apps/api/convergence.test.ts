@@ -33,6 +33,17 @@ test('least squares splits an effect between columns that differ only by an offs
   }
 });
 
+test('a generalized linear model of a constant target stops at once', async () => {
+  const X = upTo(80).map((i) => [Math.sin(i), i % 7]);
+  for (const Type of [PoissonRegressor, GammaRegressor]) {
+    for (const constant of [0.1, 3, 7, 1000]) {
+      const y = X.map(() => constant);
+      const { nIter } = await new Type({ threads, alpha: 0.05, maxIter: 50 }).fit(X, y);
+      assert.ok(nIter < 5, `${Type.name}, ${constant}: ${nIter} iterations`);
+    }
+  }
+});
+
 test('least squares still separates columns that differ by more than their rounding', async () => {
   const X = upTo(100)
     .map(() => 100 + normal())

@@ -92,12 +92,16 @@ export function drawCase(seed: number, { subjects }: Exports) {
   }
 }
 
+/** The tables are so small that a longer draw has a solver that does not stop. */
+const maxSeconds = 60;
+
 /** Returns what is wrong, if anything is. Drawn options that the estimator refuses for this table are left out. */
 export async function checkDraw(draw: ReturnType<typeof drawCase>, context: Context) {
   const { law, subject, has, plainOptions, random } = draw;
   const sizes = law.drawSizes?.(subject, random) ?? { train: random.size(100, 400), test: 100 };
   const table = drawTable(subject, has, sizes, random);
   let job = { ...context, subject, table, random, options: draw.options };
+  const start = process.cpuUsage();
   try {
     const model = await fit(job, table.train).catch((error: unknown) => {
       if (!isRefusal(error)) throw error;
@@ -106,6 +110,8 @@ export async function checkDraw(draw: ReturnType<typeof drawCase>, context: Cont
     });
     if (!isListed(exemptions, describe(subject, job.options, has, law)))
       await law.check({ ...job, model });
+    const seconds = process.cpuUsage(start).user / 1e6;
+    if (seconds > maxSeconds) throw new Error(`takes ${seconds.toFixed()} s of processor time`);
     return undefined;
   } catch (error) {
     const { message, stack = message } = error as Error;

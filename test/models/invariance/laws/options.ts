@@ -51,7 +51,8 @@ const filterEntries = (options: Options, keeps: (key: string, value: unknown) =>
 /** Sizes that suit small tables. */
 export function listSizes(subject: Subject): Options {
   if (subject.model === 'auto') return { budget: '0.5s' };
-  const sizes = parseOptions(listVariants(subject)[0]?.options ?? '');
+  const grid = subject.name.endsWith('CV') && { cv: 3, Cs: [0.01, 1, 100] };
+  const sizes = { ...parseOptions(listVariants(subject)[0]?.options ?? ''), ...grid };
   return filterEntries(sizes, (key, value) => subject.accepts({ [key]: value }));
 }
 

@@ -23,12 +23,18 @@ export function getAllowedGap({ ctx }: Run, value: number): number {
 }
 
 /**
- * True if an unpenalized objective has reached its lower bound of 0, as nearly as float32 weights allow. No gap is small
+ * True if the objective has reached its lower bound of 0, as nearly as float32 weights allow. No gap is small
  * relative to such an objective.
  */
 export function isExactFit(run: Run): boolean {
   const { l1, l2 } = getPenalty(run);
-  return l1 + l2 === 0 && run.point.objective < 1e-11 * (run.state.progress.initial ?? 0);
+  const { options, shape, buffers } = run.ctx;
+  const { kind, parameter = 0 } = options.loss;
+  // A deviance is a difference of terms of this size. For a constant target, it starts as their rounding error.
+  const terms =
+    kind === 'deviance' ? shape.rows * (buffers.labelSums[1]! / shape.rows) ** (2 - parameter) : 0;
+  const initial = l1 + l2 === 0 ? (run.state.progress.initial ?? 0) : 0;
+  return run.point.objective < 1e-11 * Math.max(initial, terms);
 }
 
 /** The gap to aim at: smaller if rounding has used up some of the tolerance. */

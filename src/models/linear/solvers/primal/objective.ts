@@ -121,7 +121,9 @@ export function* evaluate(run: Run, what: 'gradient' | 'value' = 'gradient'): St
   const rows = Object.fromEntries(lossSumNames.map((name, i) => [name, sums[i]])) as LossSums;
   const { penalty } = yield* addPenalty(ctx, getPenalty(run));
   if (!ctx.options.intercept) vectors.intercepts(ctx, 'gradient').fill(0);
-  run.point = { ...rows, value: rows.smoothed + penalty, objective: rows.loss + penalty };
+  // At an exact fit, rounding can make a deviance negative.
+  const objective = Math.max(0, rows.loss) + penalty;
+  run.point = { ...rows, value: rows.smoothed + penalty, objective };
 }
 
 /** Visits the rows with curvature. Their index entries are in the scratch `kept`, and their curvatures in U. */
