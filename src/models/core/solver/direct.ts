@@ -8,7 +8,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Steps } from '../../../engine/program/steps.ts';
 
 /** Every so many steps go through the scheduler after all, so that a host without threads serves its event loop. */
-const stepsPerTurn = 32;
+export const stepsPerTurn = 32;
 
 /** The all-reduce of a worker that has all partitions, and so a single term. */
 export const createLocalAllReduce =

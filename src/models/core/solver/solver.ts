@@ -37,7 +37,7 @@ import { countEntries } from '../train/run.ts';
 import { allocateArray, u8, type Arrays, type Layout, type TypedArray } from './buffers.ts';
 import { countChunkRows, createPartition, type Partition } from './partition.ts';
 import { sendInput, usesScatter, type Extent, type ScatteredInput } from './broadcast.ts';
-import { callDirectly, createLocalAllReduce } from './direct.ts';
+import { callDirectly, createLocalAllReduce, stepsPerTurn } from './direct.ts';
 import { defineTypedProgram, type ArraySharing, type TypedPushContext } from './typed-program.ts';
 
 export type TaskCall = Range & { readonly task: string; readonly argument: unknown };
@@ -345,19 +345,19 @@ export class Solver<
   }
 
   /** A parallel loop over `count` independent items, on the threads of the driver's host. It sees all buffers. */
-  parallelFor<Argument = void>(
+  parallelFor<Argument = void, Reply = void>(
     task: string,
     run: (
       ctx: this['Worker'] & { readonly buffers: Arrays<Shared> },
       items: Range,
       argument: Argument,
-    ) => void,
-  ): (ctx: this['Driver'], count: number, argument: Argument) => Steps<void> {
+    ) => Reply,
+  ): (ctx: this['Driver'], count: number, argument: Argument) => Steps<readonly Reply[]> {
     this.#register(task, (ctx, call) => run(ctx, call, call.argument as Argument));
     return function* (ctx, count, argument) {
-      if (count === 0) return;
+      if (count === 0) return [];
       const shares = ranges(count, Math.min(count, ctx.hosts[0]!.last));
-      yield shares.map(({ first, last }) => ({ task, argument, first, last }));
+      return (yield shares.map(({ first, last }) => ({ task, argument, first, last }))) as Reply[];
     };
   }
 
@@ -378,14 +378,15 @@ export class Solver<
 
   /**
    * Lets a worker on a single host solve a problem of its own, such as a fold. Returns a driver with private copies of
-   * all buffers but the per-row and `shared` ones, and `run`, which carries out its tasks on this thread.
+   * all buffers but the per-row and `shared` ones, and `advance`, which carries out its next steps on this thread.
+   * It returns true after the last one. In between, the real driver can learn of a stop request, and pass it on.
    */
   fork(
     worker: this['Worker'],
     shared: readonly (keyof (Shared & Local))[],
   ): {
     ctx: Solver<Options, Shape, Shared, Local, PerRow>['Driver'];
-    run(steps: Steps<void>): void;
+    advance(turn: { readonly start?: Steps<void> | undefined; readonly ending: boolean }): boolean;
   } {
     const { shape, arena } = worker;
     const layout: Layout = {
@@ -404,15 +405,20 @@ export class Solver<
       ending: false,
     };
     const ctx = Object.setPrototypeOf(own, worker) as this['Driver'];
-    const run = (steps: Steps<void>) => {
-      for (let step = steps.next(); step.done !== true;) {
-        worker.poll();
-        step = steps.next(
-          step.value.map((call) => this.#tasks.get(call.task)!(ctx as never, call)),
-        );
-      }
+    let [steps, replies] = [undefined as Steps<void> | undefined, [] as unknown[]];
+    return {
+      ctx,
+      advance: ({ start, ending }) => {
+        [steps, own.ending] = [start ?? steps, ending];
+        for (let count = 0; count < stepsPerTurn; count++) {
+          worker.poll();
+          const step = steps!.next(replies);
+          if (step.done === true) return true;
+          replies = step.value.map((call) => this.#tasks.get(call.task)!(ctx as never, call));
+        }
+        return false;
+      },
     };
-    return { ctx, run };
   }
 
   /** The steps of a driver, as plain calls where that is possible. Its worker must have run a task. */

@@ -1,5 +1,6 @@
 // Cross-validation. While the path of a fold is solved, the fold's rows have weight 0; their squared errors are the
 // fold's score. All folds share the data's columns, but each fold has its own solver vectors.
+import type { Range } from '../../../base/ranges.ts';
 import { isBetter } from '../../core/settings/winner.ts';
 import { viewRecord } from '../../core/solver/buffers.ts';
 import { defineState, type Steps } from '../../core/solver/solver.ts';
@@ -43,10 +44,25 @@ const getPrivateSolver = defineState((worker: Worker) => {
   return fork;
 });
 
-const solveFolds = lassoSolver.parallelFor('folds', (worker, { first, last }, from: number) => {
-  const { ctx, run } = getPrivateSolver(worker);
-  for (let fold = first; fold < last; fold++) run(solveFoldPath(ctx, fold, from));
-});
+function* solveFoldPaths(ctx: Driver, { first, last }: Range, from: number): Steps<void> {
+  for (let fold = first; fold < last; fold++) yield* solveFoldPath(ctx, fold, from);
+}
+
+/** `from`: set in the first turn. Returns true once this worker's folds are solved. */
+const advanceFolds = lassoSolver.parallelFor(
+  'folds',
+  (worker, folds, { from, ending }: { readonly from?: number; readonly ending: boolean }) => {
+    const { ctx, advance } = getPrivateSolver(worker);
+    const start = from === undefined ? undefined : solveFoldPaths(ctx, folds, from);
+    return advance({ start, ending });
+  },
+);
+
+/** Every worker solves its own folds, in turns that are short enough for a stop request. */
+function* solveFolds(ctx: Driver, folds: number, from: number): Steps<void> {
+  let done = yield* advanceFolds(ctx, folds, { from, ending: ctx.ending });
+  while (done.includes(false)) done = yield* advanceFolds(ctx, folds, { ending: ctx.ending });
+}
 
 /** A worker can solve a fold alone if all rows are in its memory. Otherwise folds use the driver's buffers in turn. */
 export const hasParallelFolds = ({ hosts, data }: Driver) =>
