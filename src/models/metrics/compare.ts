@@ -1,48 +1,10 @@
 // Compares models: chooses the main metric, and averages it over the folds.
+import { findDirection } from './directions.ts';
 import { lossLabels } from './loss-report.ts';
 
 type Metrics = Readonly<Record<string, number>>;
 
 const losses = Object.keys(lossLabels);
-const lowerIsBetter = new Set([
-  'logLoss',
-  'brier',
-  'rmse',
-  'meanSquaredError',
-  'mae',
-  'meanAbsoluteError',
-  'medianAbsoluteError',
-  'inertia',
-  'meanDistance',
-  ...losses,
-  'loss',
-  'error',
-  'divergence',
-  'distance',
-  'objective',
-  'meanObjective',
-  'perplexity',
-]);
-/** Losses that only the library's `scoring` computes; no training reports them. */
-const scorerLosses = new Set([
-  'meanSquaredLogError',
-  'rootMeanSquaredLogError',
-  'meanAbsolutePercentageError',
-  'maxError',
-]);
-const higherIsBetter = [
-  'accuracy',
-  'auc',
-  'averagePrecision',
-  'balancedAccuracy',
-  'macroF1',
-  'microF1',
-  'ndcg',
-  'r2',
-];
-
-export const isKnownMetric = (key: string): boolean =>
-  lowerIsBetter.has(key) || higherIsBetter.includes(key);
 
 const primaryMetrics = ['accuracy', ...losses, 'r2', 'rmse', 'inertia', 'loss'];
 
@@ -53,7 +15,7 @@ export const choosePrimaryMetric = (metrics: Metrics): string =>
 /** The metric, signed so that larger is better; −Infinity if it is missing or NaN. */
 export const signedScore = (metrics: Metrics, metric: string): number =>
   !Number.isNaN(metrics[metric] ?? NaN)
-    ? (lowerIsBetter.has(metric) || scorerLosses.has(metric) ? -1 : 1) * metrics[metric]!
+    ? (findDirection(metric) === 'lower' ? -1 : 1) * metrics[metric]!
     : -Infinity;
 
 export function averageMetrics(folds: readonly Metrics[]): Metrics {

@@ -15,7 +15,14 @@ import { withRowList } from '../inputs/row-list.ts';
 import { attachRowValues, type WeightOptions } from '../inputs/row-values.ts';
 import type { AnyData, AnyRow } from '../inputs/rows.ts';
 import { summarizeScores } from './scoring-columns.ts';
-import { chooseScore, resolveScoring, scorePart, type Scorer, type Scoring } from './scoring.ts';
+import {
+  chooseScore,
+  resolveScoring,
+  scorePart,
+  warnIfMaximizingLoss,
+  type Scorer,
+  type Scoring,
+} from './scoring.ts';
 import {
   countRows,
   hasColumn,
@@ -100,6 +107,7 @@ export async function permutationImportance<Fitted extends Evaluated>(
   const { nRepeats: repeats = 5, randomState: seed = 1, sampleWeight } = options;
   checkCount('nRepeats', repeats);
   resolveScoring(options.scoring);
+  warnIfMaximizingLoss(options.scoring);
   const scoring = options.scoring as Scoring;
   const positive = findFitted(model) && getEstimator(model).params['positive'];
   const [data, target] = captureForEstimator({}, X, y ?? undefined);

@@ -26,6 +26,8 @@ import { camelCase } from '../../../base/name-case.ts';
 import { chooseSearchMetric } from '../../../models/search/metric.ts';
 import { findRowValues } from '../inputs/row-values.ts';
 import { readValues } from '../inputs/selection.ts';
+import { findDirection } from '../../../models/metrics/directions.ts';
+import { warnOnce } from '../options/resolve-options.ts';
 
 /** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
 export type Scorer<Fitted, Row> = {
@@ -118,7 +120,7 @@ export function makeScorer(
   options: ScorerOptions = {},
 ): Scorer<object, unknown> {
   const { greaterIsBetter = true, responseMethod = 'predict', ...fixed } = options;
-  return async (model, X, y, weights) => {
+  const scorer: Scorer<object, unknown> = async (model, X, y, weights) => {
     let predicted = await callMethod(model, responseMethod, X);
     const { classes } = model as Partial<Predicting>;
     if (classes?.length === 2) {
@@ -133,6 +135,20 @@ export function makeScorer(
       metric(y as never, predicted as never, { ...weights, ...fixed } as never)
     );
   };
+  const isLoss = findDirection(toMetricKey(metric.name)) === 'lower';
+  if (isLoss && options.greaterIsBetter === undefined) unsignedLosses.set(scorer, metric.name);
+  return scorer;
+}
+
+/** The scorers of a loss for which `makeScorer` got no direction, with the name of the loss. */
+const unsignedLosses = new WeakMap<object, string>();
+
+/** For a caller that maximizes a score. */
+export function warnIfMaximizingLoss(scoring: unknown): void {
+  const name = unsignedLosses.get(scoring as object);
+  if (name === undefined) return;
+  const remedy = `pass { greaterIsBetter: false } to makeScorer`;
+  warnOnce(`${name} is a loss, but its scorer is maximized: ${remedy}`, 'INVALID_OPTION');
 }
 
 const predictionMetrics = new Map(

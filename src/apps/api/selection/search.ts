@@ -35,6 +35,7 @@ import { configError } from '../../../base/errors.ts';
 import { tabulateCandidates } from './scoring-columns.ts';
 import {
   listScores,
+  warnIfMaximizingLoss,
   scoreFold,
   type FoldResult,
   type NamedScore,
@@ -170,7 +171,10 @@ function readSpaces(model: Tunable, spaces: object): Space[] {
 }
 
 /** The metric that compares the candidates, if the options name one. @throws ERR_CONFIG */
-function chooseDecisiveScore(scores: readonly NamedScore[], refit: boolean | string = true) {
+function chooseDecisiveScore<Score extends NamedScore>(
+  scores: readonly Score[],
+  refit: boolean | string = true,
+) {
   if (typeof refit === 'boolean') return scores[0];
   const named = scores.find(({ name }) => name === refit);
   if (named) return named;
@@ -188,6 +192,7 @@ async function searchRows<Params, Fitted>(
   const { nIter: trials } = options;
   const scores = listScores(options.scoring);
   const decisive = chooseDecisiveScore(scores, call.refit);
+  warnIfMaximizingLoss(decisive?.metric);
   const seed = options.randomState ?? 1;
   // The released option is a key of the metrics as it stands, which a user's estimator may spell in any way.
   const by = given.by ?? decisive?.key;

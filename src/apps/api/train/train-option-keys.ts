@@ -9,7 +9,7 @@ import { catalogue } from '../../../models/catalogue.ts';
 import { listAliases } from '../../../models/core/options/aliases.ts';
 import type { WrittenOptions } from '../../../models/core/options/written-options.ts';
 import { toMetricKey } from '../../../models/core/options/metrics.ts';
-import { isKnownMetric } from '../../../models/metrics/compare.ts';
+import { isReportedMetric } from '../../../models/metrics/directions.ts';
 import type { SearchRange } from '../../../models/search/space.ts';
 import {
   checkKeys,
@@ -73,7 +73,7 @@ function checkSearchKeys(search: TrainSearchOptions<unknown>): void {
 function dropUnusableSearchOptions(request: TrainCallOptions): TrainCallOptions {
   const isBuiltIn = catalogue.some(({ name }) => name === request.model);
   const isUsable: Readonly<Record<string, (value: unknown) => boolean>> = {
-    scoring: (value) => isString(value) && (!isBuiltIn || isKnownMetric(toMetricKey(value))),
+    scoring: (value) => isString(value) && (!isBuiltIn || isReportedMetric(toMetricKey(value))),
     cv: isFoldCount,
     nIter: (value) => Number.isInteger(value) && (value as number) >= 1,
   };

@@ -6,6 +6,7 @@ import { show } from './compare.ts';
 import { takesTable } from './features.ts';
 import { fit, respond, toArguments, toFeatures, toLabels, unlessRefused } from './job.ts';
 import type { Duck, FittedJob, Law } from './job.ts';
+import { isReportedMetric } from '../../../../src/models/metrics/directions.ts';
 
 /** Classes are rotated, and numbers mirrored and moved away. Without labels, that happens to the features. */
 function falsify(job: FittedJob): readonly Row[] {
@@ -129,4 +130,19 @@ const metricWeights: Law = {
   },
 };
 
-export const directionLaws = [search, metricWeights];
+const listed: Law = {
+  name: 'every metric that a model reports has a direction',
+  applies: ({ model }) => model !== '' && model !== 'neighbour-search',
+  favours: ['option'],
+  async check(job) {
+    const scores = await job.model.score(
+      ...toArguments(job, job.table.test).slice(0, 2).filter(Boolean),
+    );
+    assert.equal(
+      Object.keys(scores).filter((key) => !isReportedMetric(key)),
+      [],
+    );
+  },
+};
+
+export const directionLaws = [search, listed, metricWeights];
