@@ -31,6 +31,7 @@ import { listSchemaColumns, checkTargets, inferTarget, countFeatureColumns } fro
 import { fitVocabularies, createKnownLexicon } from './vocabularies.ts';
 import { fitTableOffsets } from './offsets.ts';
 import { findTemplate } from './template.ts';
+import { borrowClass } from '../../base/constant-target.ts';
 
 /** A table's schema, and how to read this file with it. */
 export type TableSchemaPlan = {
@@ -119,7 +120,13 @@ async function inferTargets(
   const hints = { locale, inferTargetKind: decide };
   const first = countFeatureColumns(schema);
   const profiles = targets.map((at) => ({ column: columns[at]!, listed: listed[at]! }));
-  return { ...schema, targets: profiles.map((one, i) => inferTarget(one, first + i, hints)) };
+  const inferred = profiles.map((one, i) => inferTarget(one, first + i, hints));
+  const classes = inferred.map(({ categories = [] }) => categories);
+  const complete = inferred.map((target, i) => {
+    const borrowed = borrowClass(classes[i]!, classes);
+    return borrowed ? inferTarget({ ...profiles[i]!, borrowed }, first + i, hints) : target;
+  });
+  return { ...schema, targets: complete };
 }
 
 /** True for a column of fractional plain numbers: measurements rather than classes. */

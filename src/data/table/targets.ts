@@ -69,6 +69,8 @@ export type TargetProfiles = {
   /** Two profiles of one target column: `column` describes its numbers, and `listed` has all its distinct texts. */
   readonly column: ColumnStats;
   readonly listed: ColumnStats;
+  /** The second class of a constant target. */
+  readonly borrowed?: string | undefined;
 };
 
 /** True if the classes are numbers that stay distinct as f32. They are then read as numbers, so 1 equals 1.0. */
@@ -81,7 +83,7 @@ function areNumbers(classes: readonly string[]): boolean {
 
 /** @throws ERR_DATA if a numeric target contains texts, or if there are too many classes */
 export function inferTarget(
-  { column, listed }: TargetProfiles,
+  { column, listed, borrowed }: TargetProfiles,
   to: number,
   {
     locale,
@@ -93,7 +95,7 @@ export function inferTarget(
     ? { kind: 'number' as const, why: 'there are too many distinct values for classification' }
     : inferTargetKind(column.name, listed.texts);
   const why = decision.why === '' ? {} : { why: decision.why };
-  const classes = classNames(new Set(listed.texts.keys()));
+  const classes = classNames(new Set([...listed.texts.keys(), ...(borrowed ? [borrowed] : [])]));
   const isClass = decision.kind === 'class';
   if (isClass && listed.many) {
     const rule = `${formatColumnName(column)} has more than ${limits.categoriesMax} classes`;

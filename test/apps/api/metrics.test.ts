@@ -4,19 +4,28 @@ import * as assert from 'uvu/assert';
 import type { Estimator } from '../../../src/apps/api/selection/folds.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
+  ClassificationModel,
   close,
-  crossValidate,
+  crossValPredict,
+  DecisionTreeClassifier,
   Dnn,
   ElasticNet,
+  GaussianMixture,
   gridSearch,
+  learningCurve,
   Logistic,
+  makeScorer,
+  meanAbsoluteError,
   Mlr,
   Neighbours,
   RandomForest,
+  Ridge,
+  RidgeCV,
 } from '../../../src/index.ts';
 import type { Metrics } from '../../../src/models/core/options/options.ts';
 import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
 
 const options = { threads: 1 };
 const prng = createPrng(4);
@@ -92,10 +101,76 @@ test('a predicted class absent from a fold counts in macro F1, not in balanced a
   near(report?.balancedAccuracy, (1 / 2 + 1) / 2, 'balanced accuracy');
 });
 
-test('folds: the error names the class whose only row is held out', async () => {
+test('folds: a fold with one class to train on predicts it, with a warning', async () => {
   const labels = X.map((_, i) => (i === 7 ? 'bad' : 'good'));
-  const refusal = await captureRefusal(() => crossValidate(new Logistic(options), X, labels));
-  assert.match(refusal, /^ERR_DATA fold 1 .*1 row of "bad"/);
+  let shares;
+  const warnings = await captureWarnings(async () => {
+    shares = await crossValPredict(new Logistic(options), X, labels, { method: 'predictProba' });
+  });
+  assert.equal(shares[7], [0, 1]);
+  assert.match(warnings.join(), 'a fold has only the class "good" to train on');
+});
+
+test('a search by BIC takes the lowest', async () => {
+  const blobs = X.map(([a, b], i) => [a + 9 * (i % 3), b]);
+  const grid = { nComponents: [1, 3, 9] };
+  const search = { scoring: 'bic', cv: 3 };
+  const found = await gridSearch(new GaussianMixture(options), grid, blobs, undefined, search);
+  assert.equal(found.bestParams, { nComponents: 3 });
+});
+
+test('a search warns if it maximizes a loss for which makeScorer got no direction', async () => {
+  const search = (scoring) =>
+    captureWarnings(() =>
+      gridSearch(
+        new Ridge(options),
+        { alpha: [1] },
+        X,
+        X.map(([a]) => a),
+        { scoring, cv: 2 },
+      ),
+    );
+  assert.equal(await search(makeScorer(meanAbsoluteError, { greaterIsBetter: false })), []);
+  assert.match(String(await search(makeScorer(meanAbsoluteError))), 'is a loss');
+});
+
+test('learningCurve: every subset has the rare class, and one that is too small has no scores', async () => {
+  const rare = X.map(([a]) => Number(a > 0.95));
+  const recall = (model, rows, labels) =>
+    Number(model instanceof ClassificationModel && labels.includes(1));
+  const curve = await learningCurve(new Logistic(options), X, rare, {
+    trainSizes: [1, 2, 40],
+    scoring: recall,
+    cv: 2,
+  });
+  assert.equal(curve.trainScores, [
+    [0, 0],
+    [1, 1],
+    [1, 1],
+  ]);
+  const folded = new RidgeCV({ ...options, cv: 5 });
+  const { testScores } = await learningCurve(
+    folded,
+    X,
+    X.map(([a]) => a),
+    { trainSizes: [3, 40], cv: 2 },
+  );
+  assert.equal(
+    testScores.map((scores) => scores.every(Number.isNaN)),
+    [true, false],
+  );
+});
+
+test('a constant label among several is predicted, in the type and column order of the others', async () => {
+  const labels = X.map(([a]) => [Number(a > 0.5), 0, 1]);
+  const model = await new DecisionTreeClassifier(options).fit(X, labels);
+  assert.equal(await model.predict(X), labels);
+  const [, never, always] = await model.predictProba(X.slice(0, 1));
+  assert.equal([never, always], [[[1, 0]], [[0, 1]]]);
+  const rows = X.map(([a, b]) => ({ a, b, late: a > 0.5, lost: false }));
+  const named = await new Logistic(options).fitTargets(rows, ['late', 'lost']);
+  assert.equal(named.predictOne({ a: 1, b: 0 }), { late: true, lost: false });
+  assert.equal(named.of('lost').classes, [false, true]);
 });
 
 test('grid search over losses ranks by R², and rejects loss-specific scoring', async () => {

@@ -159,9 +159,11 @@ function addLabelTypes(fitted: Fitted, saved: Fitted | undefined, classes: reado
 
 /** Restores the caller's label types in each target's classes. A trained model stores all classes as strings. */
 function restoreLabelTypes(fitted: Fitted, cells: ReadonlyMap<string, Iterable<unknown>>): Fitted {
+  const all = new Set([...cells.values()].flatMap((labels) => [...new Set(labels)]));
   const targets = fitted.facts.targets!.map(({ name, facts }) => {
     const classes = facts.classes ?? fitted.facts.classes!;
-    const labels = restoreClassTypes(classes, cells.get(name) ?? []);
+    // A constant target has a class of another one.
+    const labels = restoreClassTypes(classes, [...(cells.get(name) ?? []), ...all]);
     return { name, facts: { ...facts, ...createLabelMetadata(labels, classes) } };
   });
   return { ...fitted, facts: { ...fitted.facts, targets } };

@@ -8,7 +8,13 @@ import type { Session } from '../../../models/core/model.ts';
 import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
 import type { Labels } from './labels.ts';
 import { copyLabels, copyMatrixToArena, type MatrixPlan } from './matrix-copy.ts';
-import { findLabelledRows, labelCost, scanLabels, selectTargets } from './matrix-labels.ts';
+import {
+  completeClasses,
+  findLabelledRows,
+  labelCost,
+  scanLabels,
+  selectTargets,
+} from './matrix-labels.ts';
 import { shareMatrixOnes } from './matrix-ones.ts';
 import { chooseOffsets } from './matrix-offsets.ts';
 import {
@@ -75,9 +81,10 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
   for (const [, list] of lists) scanned.push(yield* scanLabels(list, kind));
   const { kept, notes = [] } =
     lists.length > 0 ? yield* findLabelledRows(scanned, countMatrixRows(X)) : {};
-  const all = [];
+  const selected = [];
   for (const list of scanned)
-    all.push(yield* selectTargets(list, kept, isMultiTarget ? {} : options));
+    selected.push(yield* selectTargets(list, kept, isMultiTarget ? {} : options));
+  const all = completeClasses(selected);
   const { offsets, warnings } = yield* chooseOffsets(X, kept, options);
   const read = { notes, warnings };
   const single = isMultiTarget ? undefined : all[0];

@@ -15,6 +15,7 @@ import {
 } from './labels.ts';
 import { isNumberArray } from './caller-arrays.ts';
 import { openList } from '../tables/sources.ts';
+import { borrowClass } from '../../../base/constant-target.ts';
 
 /** `values`: for each row its number, NaN if it is missing; or the index of its label in `distinct`, −1 if it is missing. */
 type ScannedLabels = {
@@ -156,4 +157,15 @@ export function* selectTargets(
     for (let i = first; i < last; i++) selected[i] = targetByCode[selected[i]!]!;
   });
   return { ...classes, targets: selected };
+}
+
+/** Gives each constant one of several targets a second class. */
+export function completeClasses(all: readonly Targets[]): readonly Targets[] {
+  const lists = all.map(({ classes }) => classes);
+  return all.map((target) => {
+    const borrowed = borrowClass(target.classes, lists);
+    if (borrowed === undefined) return target;
+    const { classes, targets } = indexLabels([target.classes[0]!, borrowed]);
+    return { classes, targets: target.targets.fill(targets[0]!) };
+  });
 }

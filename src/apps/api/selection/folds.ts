@@ -4,9 +4,9 @@ import { SystemError } from '../../../base/errors.ts';
 import { lookUpColumn } from '../../../data/cells/records.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
-import { formatRowCount } from '../../../models/metrics/format.ts';
 import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
 import { createCrossValidationSplits } from '../../../models/splits/splitter.ts';
+import { DummyClassifier } from '../estimators/dummy-classifier.ts';
 import { estimatorInfos } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { isMissing, indexLabels, type Labels } from '../inputs/labels.ts';
@@ -99,20 +99,19 @@ function readLabels(X: Data, y: Target | undefined): LabelValues | undefined {
   return isNumberArray(y) && y.length === countRows(X) ? y : readValues(X, y, 'y');
 }
 
-/** The error for a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
-function explainSingleClass(labels: LabelValues, { train, holdout }: Split, fold: number) {
-  const listLabels = (rows: Int32Array) =>
-    Array.from(rows, (row) => labels[row]).flatMap((label) =>
-      isMissing(label) ? [] : [String(label)],
-    );
-  const [only, ...others] = new Set(listLabels(train));
-  const tested = listLabels(holdout);
-  const absent = tested.find((label) => label !== only);
-  if (only === undefined || others.length > 0 || absent === undefined) return undefined;
-  const rows = formatRowCount(tested.filter((label) => label === absent).length);
-  const rule = `fold ${fold} leaves only the class "${only}" to train on: it holds out the ${rows} of "${absent}"`;
-  const remedy = `add rows of "${absent}", so that each fold has some to train on`;
-  return new SystemError('ERR_DATA', `${rule}\n${remedy}`);
+/** The model of a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
+function fitSingleClass(X: Data, y: Target, labels: LabelValues, { train }: Split) {
+  const listClasses = (cells: readonly unknown[]) =>
+    new Set(cells.filter((label) => !isMissing(label)).map(String));
+  const [only, ...others] = listClasses(Array.from(train, (row) => labels[row]));
+  if (only === undefined || others.length > 0 || listClasses(Array.from(labels)).size < 2)
+    return undefined;
+  const rule = `a fold has only the class "${only}" to train on, so its model always predicts that`;
+  warnOnce(`${rule}: use stratified folds, or add rows of the other classes`, 'SINGLE_CLASS');
+  // The other rows only name their classes.
+  const sampleWeight = new Float64Array(labels.length);
+  for (const row of train) sampleWeight[row] = 1;
+  return new DummyClassifier().fit(X as never, y, { sampleWeight });
 }
 
 /**
@@ -211,8 +210,11 @@ export function createFolds(
     positiveOption && labels && named === undefined
       ? findCommonPositive(labels, splits, values)
       : undefined;
+  const classLabels = positiveOption === undefined ? undefined : labels;
   return {
     splits,
+    /** The labels of all rows, if the estimator is a classifier. */
+    classLabels,
     /** Options for the estimators of all folds. */
     settings: positive === undefined ? {} : { [positiveOption!]: positive },
     features: attachRowValues(features, given),
@@ -231,9 +233,10 @@ export function createFolds(
       const startMs = performance.now();
       const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
         const isDataError = error instanceof SystemError && error.code === 'ERR_DATA';
-        throw (
-          (isDataError && labels && explainSingleClass(labels, splits[fold]!, fold + 1)) || error
-        );
+        const constant =
+          isDataError && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
+        if (!constant) throw error;
+        return constant as Promise<Fitted>;
       });
       const fitTime = (performance.now() - startMs) / 1000;
       if (options.verbose)

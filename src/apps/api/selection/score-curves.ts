@@ -1,5 +1,5 @@
 // Cross-validated scores as a function of the number of training rows, or of one hyperparameter.
-import { configError } from '../../../base/errors.ts';
+import { configError, SystemError } from '../../../base/errors.ts';
 import { minBy } from '../../../base/lists.ts';
 import { createPrng, shuffle } from '../../../base/prng.ts';
 import { snapshotEstimator } from '../estimators/estimator-info.ts';
@@ -8,7 +8,7 @@ import type { LabelList } from '../inputs/labels.ts';
 import { withRowList } from '../inputs/row-list.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { toNamedTuple } from '../named-tuple.ts';
-import { rejectUnknownOptions } from '../options/resolve-options.ts';
+import { rejectUnknownOptions, warnOnce } from '../options/resolve-options.ts';
 import { crossValidate, type CrossValScoreOptions } from './cross-validation.ts';
 import { createFolds, foldKeys, type AnyEstimator, type FittedBy } from './folds.ts';
 
@@ -30,7 +30,19 @@ export type ValidationCurveOptions<Fitted = never> = CrossValScoreOptions<Fitted
 export type CurveScores = { trainScores: number[][]; testScores: number[][] };
 
 type Pairs = readonly (readonly [train: ArrayLike<number>, test: ArrayLike<number>])[];
-type Point = { readonly changes?: object; readonly cv: Pairs };
+/** `isSubset`: the point trains on a part of its folds' rows. */
+type Point = { readonly changes?: object; readonly cv: Pairs; readonly isSubset?: boolean };
+
+type Plan = (folds: Pairs, classLabels: ArrayLike<unknown> | undefined) => readonly Point[];
+
+/** The scores of a point that has too few rows for the estimator. */
+function skipPoint({ cv, isSubset }: Point, error: unknown) {
+  const isRefusal = error instanceof SystemError && ['ERR_DATA', 'ERR_CONFIG'].includes(error.code);
+  if (isSubset !== true || !isRefusal) throw error;
+  const text = `learningCurve has no scores for ${cv[0]![0].length} rows: ${error.message}`;
+  warnOnce(text, 'TOO_FEW_ROWS');
+  return { trainScore: cv.map(() => NaN), testScore: cv.map(() => NaN) };
+}
 
 /** Cross-validates each of the points that `plan` derives from the folds. */
 function scorePoints(
@@ -44,21 +56,23 @@ function scorePoints(
     readonly y: string | LabelList | undefined;
   },
   options: CrossValScoreOptions,
-  plan: (folds: Pairs) => readonly Point[],
+  plan: Plan,
 ): Promise<CurveScores> {
   const model = snapshotEstimator(given);
   const [data, labels] = captureForEstimator(model, X, y);
   const { time: _time, gap: _gap, shuffle: _shuffle, ...others } = options;
   return withRowList(data, options.signal, async (rows) => {
-    const { splits } = createFolds(model, { X: rows, y: labels }, options);
+    const { splits, classLabels } = createFolds(model, { X: rows, y: labels }, options);
     const scores: CurveScores = { trainScores: [], testScores: [] };
-    for (const { changes, cv } of plan(splits.map(({ train, holdout }) => [train, holdout]))) {
+    const pairs = splits.map(({ train, holdout }) => [train, holdout] as const);
+    for (const point of plan(pairs, classLabels)) {
+      const { changes, cv } = point;
       const estimator = changes ? (model.clone(changes as never) as AnyEstimator) : model;
       const folds = await crossValidate(estimator, rows, labels as never, {
         ...others,
         cv,
         returnTrainScore: true,
-      });
+      }).catch((error: unknown) => skipPoint(point, error));
       scores.trainScores.push(folds.trainScore);
       scores.testScores.push(folds.testScore);
     }
@@ -80,6 +94,15 @@ function resolveSizes(sizes: readonly number[], rows: number): number[] {
   throw configError(`trainSizes must be fractions, or numbers of rows up to ${rows}`, sizes);
 }
 
+/** Moves the first row of each class to the front, so that every subset has every class. */
+function putClassesFirst(rows: Int32Array, labels: ArrayLike<unknown> | undefined): Int32Array {
+  if (labels === undefined) return rows;
+  const firsts = new Set(
+    new Map(Array.from(rows.toReversed(), (row) => [labels[row], row])).values(),
+  );
+  return Int32Array.from([...firsts, ...rows.filter((row) => !firsts.has(row))]);
+}
+
 /**
  * Scores an estimator on growing random subsets of each fold's training rows. If the test scores still rise, more rows would help.
  * @example const { trainSizes, testScores } = await learningCurve(new Ridge(), houses, 'price', { trainSizes: [0.5, 1] });
@@ -93,14 +116,17 @@ export async function learningCurve<Model>(
   rejectUnknownOptions('learningCurve', options, { ...foldKeys, scoring: true, trainSizes: true });
   const { trainSizes: sizes = [0.1, 0.325, 0.55, 0.775, 1], ...others } = options;
   let trainSizes: number[] = [];
-  const scores = await scorePoints({ model, X, y }, others, (folds) => {
+  const scores = await scorePoints({ model, X, y }, others, (folds, classLabels) => {
     trainSizes = resolveSizes(
       sizes,
       minBy(folds, ([train]) => train.length),
     );
     const prng = createPrng(options.randomState ?? 1);
-    const shuffled = folds.map(([train]) => shuffle(prng, Int32Array.from(train)));
+    const shuffled = folds.map(([train]) =>
+      putClassesFirst(shuffle(prng, Int32Array.from(train)), classLabels),
+    );
     return trainSizes.map((size) => ({
+      isSubset: size < trainSizes.at(-1)!,
       cv: folds.map(([, test], fold) => [shuffled[fold]!.slice(0, size).sort(), test] as const),
     }));
   });
