@@ -4,6 +4,7 @@
 //   scale    half the interquartile range; for losses with a log link, the median of the positive labels
 //   offset   a round number near the median, if the labels lie so far from 0 that 32 bits would lose their differences
 import { concatArrays } from '../base/concat.ts';
+import { subtractWithoutNoise } from '../base/rounding-noise.ts';
 import { sortWeighted } from '../base/weighted-quantile.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import type { LabelScaling, Samples } from '../engine/dataset/dataset.ts';
@@ -75,7 +76,7 @@ function computePositiveMedian({ labels: values, weights }: LabelSample): number
 
 /** The scale of labels of which most are equal: the median distance of the others from them. */
 function computeTiedScale({ labels, weights }: LabelSample, median: number): number {
-  const distances = labels.map((label) => Math.abs(label - median));
+  const distances = labels.map((label) => Math.abs(subtractWithoutNoise(label, median)));
   return Math.fround(computePositiveMedian({ labels: distances, weights })) || 1;
 }
 
@@ -93,7 +94,8 @@ const ROUNDED_RATIO = 1e5;
 /** The median of the labels, if they differ so little beside it that f32 loses their differences despite `offset`. */
 export function findRoundedMedian(sample: LabelSample, offset: number): number | undefined {
   const { low, median, high } = computeQuartiles(sample);
-  const isRounded = high > low && Math.abs(median - offset) > (ROUNDED_RATIO * (high - low)) / 2;
+  const scale = subtractWithoutNoise(high, low) / 2;
+  const isRounded = scale > 0 && Math.abs(median - offset) > ROUNDED_RATIO * scale;
   return isRounded ? median : undefined;
 }
 
@@ -105,10 +107,10 @@ export const fitLogLinkScaling = (sample: LabelSample): LabelScaling => ({
 /** Fits the scaling. `fixedOffset`: the offset, if it is not to be chosen. */
 export function fitLabelScaling(sample: LabelSample, fixedOffset?: number): LabelScaling {
   const { low, median, high } = computeQuartiles(sample);
-  const scale = (high - low) / 2 || computeTiedScale(sample, median);
+  const scale = subtractWithoutNoise(high, low) / 2 || computeTiedScale(sample, median);
   const offset = fixedOffset ?? chooseOffset(median, scale);
   // Defaults follow the labels as the model sees them.
-  const round = (label: number) => Math.fround(label - offset);
+  const round = (label: number) => Math.fround(subtractWithoutNoise(label, offset));
   return {
     ...(offset !== 0 && { labelOffset: offset }),
     labelScale: (round(high) - round(low)) / 2 || scale,

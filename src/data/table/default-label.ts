@@ -2,6 +2,7 @@
 //
 //     tenure  churn  customer_id      churn, since the last column names the rows
 //     rooms   price  notes            price, since the last column has free text
+import { areEqualButForRounding } from '../../base/rounding-noise.ts';
 import { plainRange, type ColumnStats } from './column-stats.ts';
 import { DEFAULT_MAX_CATEGORIES, inferColumnType } from './infer-column.ts';
 import {
@@ -50,7 +51,8 @@ export function isConstant(column: ColumnStats): boolean {
   const { missing, rows, numbers, texts, many, heading } = column;
   const { least, largest } = plainRange(column);
   if (many || rows < 2 || (missing > 0 && hasTargetWord(heading))) return false;
-  return numbers === countPresent(column) ? least === largest : numbers === 0 && texts.size === 1;
+  if (numbers === countPresent(column)) return areEqualButForRounding(least, largest);
+  return numbers === 0 && texts.size === 1;
 }
 
 function areYears(column: ColumnStats): boolean {

@@ -62,6 +62,17 @@ test('RobustScaler uses the median and the quartiles of the known values', async
   );
 });
 
+test('scalers take a spread of one rounding error for none', async () => {
+  const fees = upTo(8).map((i) => [i % 2 ? 0.1 + 0.2 : 0.3]);
+  for (const Type of [P.StandardScaler, P.MinMaxScaler, P.RobustScaler]) {
+    const model = await new Type().fit(fees);
+    assert.equal([model.scale, await model.transform(fees)], [[1], fees.map(() => [0])]);
+  }
+  assert.equal((await new P.RobustScaler().fit([...fees, [0.5]])).scale, [1]);
+  const microseconds = [[1.75e15], [1.75e15 + 2]];
+  assert.equal(await new P.StandardScaler().fitTransform(microseconds), [[-1], [1]]);
+});
+
 test('DummyClassifier predicts by each strategy, and is scored like a model', async () => {
   const { X, y } = labelled;
   const fit = (options: P.DummyClassifierOptions) => new P.DummyClassifier(options).fit(X, y);

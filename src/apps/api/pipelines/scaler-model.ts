@@ -2,6 +2,7 @@
 // computes the same map in float32. The card's free-form `training` has the exact statistics, for `load`.
 import { throwConfigError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
+import { areEqualButForRounding } from '../../../base/rounding-noise.ts';
 import { readFittedColumns } from '../inputs/dense-rows.ts';
 import { registerFitted, saveFitted, type Fitted } from '../fitted/fitted.ts';
 import { trivialSummary } from '../fitted/plain-models.ts';
@@ -22,7 +23,13 @@ export type ScalerState = {
   readonly columns: readonly (ColumnStatistics & ColumnMap)[];
 };
 
-const scaleCell = (x: number, { origin, unit, shift }: ColumnMap) => (x - origin) / unit + shift;
+/** Scaled values below this are 0 if they are only rounding errors: the next step of a pipeline would magnify them. */
+const NEGLIGIBLE = 2 ** -20;
+
+function scaleCell(x: number, { origin, unit, shift }: ColumnMap): number {
+  const z = (x - origin) / unit;
+  return Math.abs(z) < NEGLIGIBLE && areEqualButForRounding(x, origin) ? shift : z + shift;
+}
 const restoreCell = (z: number, { origin, unit, shift }: ColumnMap) => (z - shift) * unit + origin;
 
 function toProjection(scaler: ScalerState): Fitted {

@@ -1,6 +1,7 @@
 // StandardScaler, MinMaxScaler and RobustScaler. They work in float64 on the calling thread.
 import { configError } from '../../../base/errors.ts';
 import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
+import { areEqualButForRounding, subtractWithoutNoise } from '../../../base/rounding-noise.ts';
 import {
   interpolateQuantile,
   sortWeighted,
@@ -60,14 +61,10 @@ function describeColumn(
   const average = (term: (x: number) => number) =>
     sumBy(rows, (row) => weight(row) * term(cells[row]!)) / sumBy(rows, weight);
   const min = minBy(rows, (row) => cells[row]!);
-  // Relative to the minimum, a constant column has exactly its mean, and no variance.
+  const max = maxBy(rows, (row) => cells[row]!);
+  if (areEqualButForRounding(min, max)) return { mean: min, variance: 0, min, max };
   const mean = min + average((x) => x - min);
-  return {
-    mean,
-    variance: average((x) => (x - mean) ** 2),
-    min,
-    max: maxBy(rows, (row) => cells[row]!),
-  };
+  return { mean, variance: average((x) => (x - mean) ** 2), min, max };
 }
 
 /** Skips missing values. Weights below 1 are scaled up, so that every row has a rank. */
@@ -133,7 +130,7 @@ export const MinMaxScaler: new (options?: MinMaxScalerOptions) => Scaler<MinMaxS
     'MinMaxScaler',
     { featureRange: true },
     ({ min, max }, { featureRange: range = [0, 1] }) => {
-      const unit = (max - min || 1) / (range?.[1] - range?.[0]);
+      const unit = (subtractWithoutNoise(max, min) || 1) / (range?.[1] - range?.[0]);
       if (unit > 0 && unit < Infinity)
         return { origin: min, unit, shift: range[0], scale: 1 / unit };
       throw configError('featureRange must be [min, max], with min below max', range);
@@ -157,7 +154,7 @@ export const RobustScaler: new (options?: RobustScalerOptions) => Scaler<RobustS
         );
       const sorted = sort();
       const at = (percent: number) => interpolateQuantile(sorted, percent / 100);
-      const unit = (withScaling && at(range[1]) - at(range[0])) || 1;
+      const unit = (withScaling && subtractWithoutNoise(at(range[1]), at(range[0]))) || 1;
       return { origin: withCentering ? at(50) : 0, unit, shift: 0, scale: unit };
     },
   );
