@@ -236,7 +236,7 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
     return writeResults(ctx, Infinity, { pass: 0, fall: 0 });
 
   const totalWeight = data.weights?.total ?? n;
-  const mean = Math.max(sum / Math.max(1, totalWeight * d - absent), 1e-30);
+  const mean = Math.max(sum / (totalWeight * d - absent || 1), 1e-30);
   const H = createColumnUpdater(ctx);
   const constant = isDivergence || hasMissing ? 0 : squares / 2;
   const parts = Math.ceil(n / (options.batchSize || n));
