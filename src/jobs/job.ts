@@ -69,6 +69,8 @@ type CorpusInputOptions = Pick<
 export type ReadingRules = Pick<
   SamplesOptions,
   | 'needsOrigin'
+  | 'roundedRatio'
+  | 'examinesSkippedRows'
   | 'manyCategories'
   | 'distinctValuesMax'
   | 'hasRatingIds'

@@ -482,7 +482,7 @@ test('annotated integers such as ~125 or 140* load without warnings', async () =
 
 test('dropped rows do not contribute to imputation means', async () => {
   for (const wide of [false, true]) {
-    const towns = Array.from({ length: 6 }, (_, i) => `t${i}`);
+    const towns = Array.from({ length: 20 }, (_, i) => `t${i}`);
     const lines = ['1,7,a', '1e30,5,', ',3,b', '4,2,a'].map((line, i) => {
       return [line, ...(wide ? towns.map((town) => `${town}${i}`) : [])].join();
     });
@@ -495,6 +495,38 @@ test('dropped rows do not contribute to imputation means', async () => {
     const means = whole.schema!.features.flatMap((own) => ('mean' in own ? [own.mean] : []));
     assert.equal([whole.rows, means.slice(0, 2)], [2, [2.5, 4.5]]);
   }
+});
+
+test('rows without a label add no category, in any dialect', async () => {
+  const lines = [
+    'town,y',
+    'Rome,a',
+    'Oslo,',
+    '"Paris",b',
+    '',
+    'Bonn,"NA"',
+    'Rome,b',
+    'Riga, ? ',
+    'Paris,a',
+  ];
+  for (const [delimiter, newline] of [
+    [',', '\n'],
+    [';', '\r\n'],
+    ['\t', '\n'],
+  ] as const) {
+    const got = await read(lines.join(newline).replaceAll(',', delimiter), { label: 'y' });
+    assert.equal([got.columnNames, got.rows], [['town=Paris', 'town=Rome'], 4]);
+    assert.match(got.warnings.join(), 'dropped 3 rows');
+  }
+});
+
+test('a plain column gets an offset if float32 rounds it, unless only its first rows are close', async () => {
+  const listOffsets = async (step: number) => {
+    const lines = Array.from({ length: 3000 }, (_, i) => `${1_750_000_000.5 + i * step},${i % 2}`);
+    const { schema } = await read(lines.join('\n'));
+    return schema!.features.map(({ offset }) => offset);
+  };
+  assert.equal([await listOffsets(700), await listOffsets(70_000)], [[1.751e9], [undefined]]);
 });
 
 test('missing values are imputed with the weighted mean, for dense and sparse data', async () => {

@@ -11,8 +11,9 @@ type IndexOffset = { readonly index: number; readonly offset: number };
 /** The offsets to subtract: those of the model, or new ones for a training set. */
 export function chooseIndexOffsets(
   probe: Probe | undefined,
-  { like, rowColumns = {}, needsOrigin }: SamplesOptions,
+  options: SamplesOptions,
 ): { readonly offsets: readonly IndexOffset[]; readonly warnings: readonly string[] } {
+  const { like, rowColumns = {}, needsOrigin } = options;
   if (like !== undefined) {
     const offsets = listOffsets(like).map(({ column, offset }) => ({
       index: column + like.base,
@@ -21,7 +22,9 @@ export function chooseIndexOffsets(
     return { offsets, warnings: [] };
   }
   const roles = Object.values(rowColumns).map(Number);
-  const far = (probe?.far ?? []).filter(({ field }) => !roles.includes(field));
+  const far = (probe?.far ?? []).filter(
+    (range) => !roles.includes(range.field) && fitOffset(range, options) !== undefined,
+  );
   if (needsOrigin === undefined) {
     const offsets = far.map((range) => ({ index: range.field, offset: fitOffset(range)! }));
     return { offsets, warnings: [] };

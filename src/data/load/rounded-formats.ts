@@ -41,10 +41,11 @@ export function findLostDigits(
     return entry < 0 ? 0 : f32[value / 4 + rowOffset(row) + entry]!;
   };
   const candidates = storage === 'f32' ? upTo(columns) : [...listColumns(0).subarray(0, 1000)];
+  const rules = { needsOrigin: reason };
   return candidates.flatMap((column) => {
-    const range = sampleColumn(rows, (row) => readCell(row, column));
+    const range = sampleColumn(rows, (row) => readCell(row, column), rules);
     if (range === undefined || !losesDigits(range)) return [];
-    if (fitOffset(range) === undefined && Math.abs(range.least) < COARSE) return [];
+    if (fitOffset(range, rules) === undefined && Math.abs(range.least) < COARSE) return [];
     const name = columnNames[column] ?? `column ${column + base}`;
     return [describeLostDigits(`${path}: ${name}`, range, reason)];
   });

@@ -1,6 +1,7 @@
 // How samples are read from files, and what the reading returns.
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import type { FileFormatOptions, Format } from '../probe/shapes.ts';
+import type { OffsetRules } from '../offsets/fit.ts';
 import type { SizePreview } from './size-preview.ts';
 import type { SpillPolicy } from './spill-policy.ts';
 import type { LoadOptions } from './session.ts';
@@ -9,7 +10,8 @@ import type { RowCounts } from '../../base/row-counts.ts';
 import type { Message } from '../../base/message.ts';
 
 export type SamplesOptions = LoadOptions &
-  FileFormatOptions & {
+  FileFormatOptions &
+  OffsetRules & {
     /** CSV: name or 0-based number of the label column, or 'last' (default). */
     readonly label?: string | undefined;
     /**
@@ -49,6 +51,8 @@ export type SamplesOptions = LoadOptions &
     readonly preview?: SizePreview | undefined;
     /** CSV: integers in the columns that ratings have as user and item are ids, not amounts. */
     readonly hasRatingIds?: boolean | undefined;
+    /** CSV: Unix times are numbers, not dates. */
+    readonly keepsUnixTimes?: boolean | undefined;
     /** CSV: a column with many different tags is read as words. */
     readonly splitsTagsIntoWords?: boolean | undefined;
     /** Width and height that images of other sizes are scaled to; detected when absent. */
@@ -69,10 +73,12 @@ export type SamplesOptions = LoadOptions &
      */
     readonly rowColumns?: Readonly<Record<string, string>> | undefined;
     readonly weightRules?: WeightRules | undefined;
+    /** For a program's table whose weights are no column: a byte for each row, 1 if it weighs 0. */
+    readonly zeroWeights?: SharedArrayBuffer | undefined;
+    /** Rows without a label, or with a missing value, count for column types, categories and means. */
+    readonly examinesSkippedRows?: boolean | undefined;
     /** Rows of weight 0 stay, the weights' column stays as zeros, and the weights keep their scale. */
     readonly keepsWeightLayout?: boolean | undefined;
-    /** Why the model allows no column offsets (../offsets). A column far from zero then gets a warning instead. */
-    readonly needsOrigin?: string | undefined;
     /** The training set, when loading data for a trained model. */
     readonly like?: Preprocessing<'samples'> | undefined;
     /** For a training set: the model whose label and column types it takes (../table/template.ts). */

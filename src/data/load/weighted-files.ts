@@ -12,6 +12,7 @@ import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { gatherShards, type Session } from './session.ts';
 import { localRowRange, selectLocalRows } from './shares.ts';
 import { hasColumn } from '../table/find-columns.ts';
+import { addSkipRules } from '../table/skipped-rows.ts';
 
 type SampleLoader = (
   session: Session,
@@ -51,13 +52,11 @@ function addWeightFeature(like: SamplePreprocessing, name: string): SamplePrepro
 /** Reads the files without their rows of weight 0. The parsers of tables skip them; other formats are compacted. */
 async function loadPositive(session: Session, { load, probes, options }: WeightedLoad) {
   const isTable = probes[0].format === 'csv';
-  const weightField = isTable ? findWeightField(probes[0], options) : -1;
-  const skipping = probes.map((probe) => ({
-    ...probe,
-    shape: { ...asCsvShape(probe), weightField },
-  }));
+  const skipping = isTable
+    ? addSkipRules(probes, [{ reason: 'zeroWeight', field: findWeightField(probes[0], options) }])
+    : probes;
   const reader = isTable ? session : { ...session, whole: true };
-  const data = await load(reader, isTable ? (skipping as unknown as Probes) : probes, options);
+  const data = await load(reader, skipping, options);
   const { rows, dropped, warnings } = await checkWeights(createContext(reader), data, options);
   // A row of a table is still here if its weight is invalid, or 0 in a rare notation.
   if (dropped === 0 || (!reader.whole && session.world.size > 1)) return { data, warnings };

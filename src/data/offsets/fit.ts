@@ -1,42 +1,98 @@
 // Decides which columns get an offset, for all readers of samples. A 32-bit float has 24 bits, so 1,700,000,000 ± 10
 // would become a constant. The offset is subtracted in float64, before a value is rounded to 32 bits.
+//
+//   numbers that float32 rounds   from 16 times their range on: timestamps, coordinates with 8 digits
+//   all others                    from 4,096 times their range on, where sums and products lose their differences
+import { areEqualButForRounding } from '../../base/rounding-noise.ts';
 
 export type Interval = { readonly least: number; readonly largest: number };
 
+export type OffsetRules = {
+  /** Why the model allows no column offsets. A column far from zero then gets a warning instead. */
+  readonly needsOrigin?: string | undefined;
+  /** Replaces `ROUNDED_RATIO`. */
+  readonly roundedRatio?: number | undefined;
+};
+
 /** A column is far from zero if its values are this many times their range: at least half of their bits are lost. */
 const FAR_RATIO = 2 ** 12;
-/** Fractions that differ by less than this share are rounding errors of float64, such as 0.1 + 0.2 and 0.3. */
-const NOISE_SHARE = 2 ** -46;
+/** From this ratio on, an offset keeps at least one more decimal digit of the numbers that float32 rounds. */
+const ROUNDED_RATIO = 2 ** 4;
+/** Float32 keeps every decimal number of this many digits. */
+const FLOAT32_DIGITS = 6;
 /** Up to these sizes, float32 and float64 hold every integer. */
 const FLOAT32_INTEGERS = 2 ** 24;
 export const FLOAT64_INTEGERS = 2 ** 53;
 /** Smaller integers, such as days since 1970, are exact with bits to spare. */
 const SMALL_INTEGERS = 2 ** 16;
 /** Share of a sample, at each end, that may be outliers. */
-export const OUTLIER_SHARE = 0.1;
+const OUTLIER_SHARE = 0.1;
 
 const magnitude = ({ least, largest }: Interval) => Math.max(Math.abs(least), Math.abs(largest));
 const hasIntegerEnds = ({ least, largest }: Interval) =>
   Number.isInteger(least) && Number.isInteger(largest);
+const hasRatio = (range: Interval, ratio: number) =>
+  range.largest > range.least && magnitude(range) >= ratio * (range.largest - range.least);
 
-/** True if a column that contains these values may need an offset. A small, exact constant does not. */
-function mayBeFar(range: Interval): boolean {
+/** True if float32 loses digits of this number, or of the integers next to it. */
+const isRounded = (value: number) =>
+  Math.abs(value) > FLOAT32_INTEGERS ||
+  (Math.fround(value) !== value && Number(value.toPrecision(FLOAT32_DIGITS)) !== value);
+
+/** True if a column that contains these values may be far from zero. A small, exact constant is not. */
+export function mayBeFar(range: Interval): boolean {
   const { least, largest } = range;
   if (least === largest) return Math.abs(least) >= SMALL_INTEGERS || Math.fround(least) !== least;
-  return largest > least && magnitude(range) >= FAR_RATIO * (largest - least);
+  return hasRatio(range, FAR_RATIO);
 }
 
-/** The offset for values in this range: a round number near its middle. Undefined if they need none. */
-export function fitOffset(range: Interval): number | undefined {
-  if (!mayBeFar(range)) return undefined;
-  const [size, width] = [magnitude(range), range.largest - range.least];
-  const middle = range.least + width / 2;
+/** True if float32 loses digits that an offset would keep. `examples`: other values of the column. */
+function gainsDigits(
+  range: Interval,
+  { needsOrigin, roundedRatio = ROUNDED_RATIO }: OffsetRules = {},
+  examples: readonly number[] = [],
+): boolean {
+  if (needsOrigin !== undefined || !hasRatio(range, roundedRatio)) return false;
+  return [range.least, range.largest, ...examples].some(isRounded);
+}
+
+/**
+ * The offset for values in this range: a round number near its middle. Undefined if they need none. The ends of
+ * `sample`, a part of the range, show the column's digits if those of the range are round.
+ */
+export function fitOffset(
+  range: Interval & { readonly sample?: Interval | undefined },
+  rules?: OffsetRules,
+): number | undefined {
+  const { least, largest, sample } = range;
+  const [size, width] = [magnitude(range), largest - least];
+  const isFar = mayBeFar(range) && !(hasIntegerEnds(range) && size < SMALL_INTEGERS);
+  if (!isFar && !gainsDigits(range, rules, sample && [sample.least, sample.largest]))
+    return undefined;
+  const middle = least + width / 2;
   // Integers beyond float64 may differ even if their range seems to be empty.
   if (size >= FLOAT64_INTEGERS) return middle;
-  const isHarmless = hasIntegerEnds(range) ? size < SMALL_INTEGERS : width < NOISE_SHARE * size;
-  if (width === 0 || isHarmless) return undefined;
+  if (areEqualButForRounding(least, largest)) return undefined;
   const digits = Math.floor(Math.log10(size)) - Math.floor(Math.log10(width)) + 1;
   return Number(middle.toPrecision(digits));
+}
+
+/**
+ * The range that decides a column's offset: that of all its values, or else the central range of a sample. Undefined if it
+ * needs none. `isSpread`: the sample is from all over the column, rather than from its first rows.
+ */
+export function chooseFarRange(
+  { least, largest, mean }: Interval & { readonly mean: number },
+  central: Interval | undefined,
+  { isSpread = false, ...rules }: OffsetRules & { readonly isSpread?: boolean },
+): Interval | undefined {
+  const all = { least, largest, sample: central };
+  if (fitOffset(all, rules) !== undefined) return all;
+  if (central === undefined || fitOffset(central, rules) === undefined) return undefined;
+  if (isSpread && mayBeFar(central)) return central;
+  // The first rows of a sorted column are close together, too. But few outliers move the mean only a little.
+  const reach = Math.max(central.least - least, largest - central.largest);
+  return Math.abs(mean - central.least) <= OUTLIER_SHARE * reach ? central : undefined;
 }
 
 /** The range of a sample without its outliers, such as a 0 for "unknown" among timestamps. */
@@ -50,24 +106,35 @@ function findCentralRange(sample: readonly number[]): Interval {
 const SAMPLED_ROWS = 201;
 
 /**
- * The central range of a column in evenly spaced rows; undefined if it is clearly not far from zero. Four rows decide
- * that for an ordinary column.
+ * The central range of a column in evenly spaced rows; undefined if it clearly needs no offset. A few pairs of rows
+ * decide that for an ordinary column.
  */
-export function sampleColumn(rows: number, readValue: (row: number) => number) {
+export function sampleColumn(
+  rows: number,
+  readValue: (row: number) => number,
+  rules?: OffsetRules,
+) {
   const readAtFraction = (share: number) => readValue(Math.round(share * (rows - 1)));
-  const areClose = (a: number, b: number) =>
-    mayBeFar({ least: Math.min(a, b), largest: Math.max(a, b) });
-  if (
-    !areClose(readAtFraction(0.2), readAtFraction(0.6)) &&
-    !areClose(readAtFraction(0.4), readAtFraction(0.8))
-  )
-    return undefined;
+  const readPair = (first: number, second: number): Interval => {
+    const [a, b] = [readAtFraction(first), readAtFraction(second)];
+    return { least: Math.min(a, b), largest: Math.max(a, b) };
+  };
+  const pairs = [readPair(0.2, 0.6), readPair(0.4, 0.8)];
+  if (!pairs.some(mayBeFar)) {
+    // One pair in 16 is this close by chance, and one in 5 may have an outlier.
+    pairs.push(readPair(0.1, 0.5), readPair(0.3, 0.7));
+    const close = pairs.filter(
+      (pair) => pair.least === pair.largest || hasRatio(pair, ROUNDED_RATIO),
+    );
+    if (close.length < 2 || !close.some((pair) => isRounded(pair.least) || isRounded(pair.largest)))
+      return undefined;
+  }
   const count = Math.min(rows, SAMPLED_ROWS);
   const sample = Array.from({ length: count }, (_, i) =>
     readAtFraction(i / Math.max(1, count - 1)),
   );
   const range = findCentralRange(sample);
-  return mayBeFar(range) ? range : undefined;
+  return mayBeFar(range) || gainsDigits(range, rules) ? range : undefined;
 }
 
 /** True if rounding to 32 bits changes values of this range. */

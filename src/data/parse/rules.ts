@@ -113,7 +113,7 @@ export type TextFields = {
   /** Flags that make invalid dates or labels count as missing: see assembly/parse/text.ts. */
   readonly lenient: number;
 };
-export type LineFormat = Pick<CsvShape, 'delimiter' | 'fields' | 'weightField' | 'stored'>;
+export type LineFormat = Pick<CsvShape, 'delimiter' | 'fields' | 'skipRules' | 'stored'>;
 
 /** What all passes over the typed columns of a table share. */
 export type ColumnRules = LineFormat & {

@@ -34,7 +34,7 @@ import { routeRatings, updateRatings } from '#node/data/parse/route-ratings';
 import { readTypedRatings } from '#readers/data/parse/typed-ratings';
 import { rankCounts, splitCounts } from './value-counts.ts';
 import { runSteps } from './steps.ts';
-import { blankZeroWeights } from './zero-weights.ts';
+import { blankSkippedLines } from './skip-rules.ts';
 import { segmentLines } from './segment-words.ts';
 import { copyDeclared, createCopyPass } from '#node/data/parse/copy';
 
@@ -50,7 +50,7 @@ function createPass({ rules }: TableTask): TablePass {
 
 function parseAll(lines: LineBatch): void {
   const { task } = lines;
-  blankZeroWeights(lines);
+  blankSkippedLines(lines);
   if (isTableTask(task)) feedLines(lines, task.rules, createPass(task));
   else parseLines(lines, task.rules as Parameters<typeof parseLines>[1]);
 }

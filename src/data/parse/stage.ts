@@ -2,7 +2,7 @@
 // (assembly/parse/columns.ts). Values keep their type where the pass allows it, and otherwise become texts.
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
-import { findIndices } from '../../base/lists.ts';
+import { findIndices, upTo } from '../../base/lists.ts';
 import {
   COLUMN_BYTES,
   DATE_VALUES,
@@ -33,7 +33,7 @@ import { createCellSegmenter } from './segment-words.ts';
 import { isCancelled } from './stream.ts';
 import { callParseKernel, createOutputAllocator } from './thread.ts';
 import { mayBeCode, readBatches, type BatchSlice, type TypedBatch } from './typed-batches.ts';
-import { isZeroWeight } from './zero-weights.ts';
+import { isSkipped } from './skip-rules.ts';
 
 type Job = Omit<LineBatch, 'begin' | 'end'> & { readonly rules: ColumnRules };
 /** The scratch for the texts of a batch: `at` is its next free address. */
@@ -199,20 +199,29 @@ function stageRows(job: Job, { rows, fields, matrix }: BatchSlice, lines: Int32A
   return { ...job, begin, end: room.at, rows, columns, lines: linesAt, wordBytes, allocate };
 }
 
-/** Leaves out the rows whose weight is 0. */
-function dropZeroWeights(batch: BatchSlice, weights: SimpleColumn | undefined) {
-  if (weights === undefined) return { batch, lines: undefined };
-  const isKept = (_: unknown, row: number) => !isZeroWeight(readColumnCell(weights, row));
-  const lines = Int32Array.from(findIndices(Array.from({ length: batch.rows }), isKept));
+/** Why each row of a slice is skipped, if it is. Undefined for a table without skip rules. */
+function listSkipReasons({ rules, task, done }: Job, { rows, fields }: BatchSlice) {
+  const first = task.source.typed!.chunk.first + done.lines;
+  const tests = rules.skipRules?.map((rule) => {
+    if ('field' in rule)
+      return (row: number) => isSkipped(rule, readColumnCell(fields[rule.field]!, row));
+    const flags = new Uint8Array(rule.flags);
+    return (row: number) => flags[first + row] === 1;
+  });
+  return tests && upTo(rows).map((row) => rules.skipRules!.find((_, i) => tests[i]!(row))?.reason);
+}
+
+function keepLines(batch: BatchSlice, lines: Int32Array | undefined): BatchSlice {
+  if (lines === undefined) return batch;
   const fields = batch.fields.map((field) => field && takeRows(field, lines));
-  return { batch: { ...batch, rows: lines.length, fields }, lines };
+  return { ...batch, rows: lines.length, fields };
 }
 
 /** Runs a pass over a batch, in parts that fit the scratch. */
 function feedBatch(job: Job, source: TypedBatch, pass: TablePass): void {
   const { rows } = source;
   const { thread, rules, done } = job;
-  const { needs, codes, weightField = -1 } = rules;
+  const { needs, codes } = rules;
   const rowBytes = Math.max(pass.rowBytes, source.rowBytes, CODE_ROW_BYTES);
   const wordBytes = hasWords(rules) ? limits.chunkBytes : 0;
   const fitting = countFittingRows(thread, rules, { ...pass, rowBytes }, wordBytes);
@@ -223,12 +232,14 @@ function feedBatch(job: Job, source: TypedBatch, pass: TablePass): void {
     const fields = slice.fields.map((column, field) =>
       column && needs[field] !== 0 ? adaptColumn(column, needs[field]!, codes) : undefined,
     );
-    const { batch, lines } = dropZeroWeights({ ...slice, fields }, slice.fields[weightField]);
-    const staged = stageRows(job, batch, lines);
+    const reasons = listSkipReasons(job, slice);
+    const lines =
+      reasons && Int32Array.from(findIndices(reasons, (reason) => reason === undefined));
+    const staged = stageRows(job, keepLines({ ...slice, fields }, lines), lines);
     if (staged !== undefined) {
       if (staged.rows > 0) pass.run(staged);
       locateViolation(job, source, first);
-      if (lines) recordSkipped(done, { zeroWeight: slice.rows - lines.length });
+      for (const reason of reasons ?? []) if (reason) recordSkipped(done, { [reason]: 1 });
       done.lines += last - first;
       first = last;
     } else if (step > 1) step = Math.ceil(step / 2);

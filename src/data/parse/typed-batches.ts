@@ -32,8 +32,11 @@ type Context = { readonly thread: LoaderThread; readonly rules: ColumnRules };
 export const mayBeCode = (need: number, codes: readonly string[]): boolean =>
   (need & fieldNeed.spelled) !== 0 && codes.length > 0;
 
-const isUsed = ({ needs, weightField }: ColumnRules, field: number) =>
-  needs[field] !== 0 || field === weightField;
+const decidesSkips = ({ skipRules = [] }: ColumnRules, field: number) =>
+  skipRules.some((rule) => 'field' in rule && rule.field === field);
+
+const isUsed = (rules: ColumnRules, field: number) =>
+  rules.needs[field] !== 0 || decidesSkips(rules, field);
 
 function gatherColumn(matrix: MatrixRows['values'], width: number, field: number): SimpleColumn {
   const values = new Float64Array(matrix.length / width);
@@ -46,9 +49,11 @@ function* readMatrixBatches(
   matrix: FloatMatrix,
   chunk: Range,
 ): Generator<TypedBatch, void> {
-  const { fields: width, needs, codes, weightField } = rules;
+  const { fields: width, needs, codes } = rules;
   const selected = needs.map((need, field) =>
-    Number((need & fieldNeed.numbers) !== 0 && !mayBeCode(need, codes) && field !== weightField),
+    Number(
+      (need & fieldNeed.numbers) !== 0 && !mayBeCode(need, codes) && !decidesSkips(rules, field),
+    ),
   );
   const count = selected.reduce((sum, flag) => sum + flag, 0);
   const others = findIndices([...selected], (flag, field) => flag === 0 && isUsed(rules, field));

@@ -36,6 +36,17 @@ export type StoredFields = {
   readonly origins: readonly (number | string)[];
 };
 
+/** Skips the rows whose cell in `field` is 0, or missing. `codes`: further spellings of a missing cell. */
+export type CellSkipRule = {
+  readonly reason: 'zeroWeight' | 'missingLabel' | 'missingValue';
+  readonly field: number;
+  readonly codes?: readonly string[];
+};
+/** `flags`, for a program's table, has a byte for each row: 1 skips it. */
+export type SkipRule =
+  | CellSkipRule
+  | { readonly reason: 'zeroWeight'; readonly flags: SharedArrayBuffer };
+
 export type CsvShape = {
   readonly kind: 'csv';
   /** The delimiter's byte value; 32 stands for any run of blanks. */
@@ -50,8 +61,10 @@ export type CsvShape = {
   /** The names exactly as written in the header. */
   readonly headings: readonly string[];
   readonly hasHeader: boolean;
-  /** Lines whose cell in this column is 0 are skipped: see parse/zero-weights.ts. */
-  readonly weightField?: number | undefined;
+  /** The rows that no pass sees: parse/skip-rules.ts. The first rule that applies gives the reason. */
+  readonly skipRules?: readonly SkipRule[] | undefined;
+  /** Columns that number the rows, if the skipped ones count. */
+  readonly rowIndices?: readonly number[];
   readonly stored?: StoredFields | undefined;
   /** Columns whose first rows are not all plain numbers. */
   readonly texts: readonly number[];

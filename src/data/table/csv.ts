@@ -13,7 +13,8 @@ import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { readBlockLabels } from '../exact-labels.ts';
 import { mapColumnsByPosition, inferPlainSchema, findPlainFields } from './plain.ts';
 import { profileTable, asCsvShape, markGroupColumn } from './profile.ts';
-import { findFarRange } from './offsets.ts';
+import { mayBeFar, type OffsetRules } from '../offsets/fit.ts';
+import { findFarRange, hasRoundedColumn } from './offsets.ts';
 import { markUnusedColumns } from '#node/data/table/unused-columns';
 import { narrowTemplate } from './template.ts';
 
@@ -53,11 +54,18 @@ async function needsFullScan(
 const withoutSchema = ({ schema: _, ...samples }: LoadedSamples): LoadedSamples => samples;
 
 /** True if a feature of a training set needs an offset. The cells are examined only if the first rows suggest it. */
-async function hasFarColumn(session: Session, probes: Probes, label: number): Promise<boolean> {
+async function hasFarColumn(
+  session: Session,
+  probes: Probes,
+  label: number,
+  rules: OffsetRules,
+): Promise<boolean> {
   const shape = asCsvShape(probes[0]);
-  if (!shape.narrow?.some(({ field }) => field !== label)) return false;
+  if (!shape.narrow?.some((range) => range.field !== label && mayBeFar(range))) return false;
   const columns = await profileTable(session, probes, { asTexts: [], distinctMax: 0, codes: [] });
-  return columns.some((column) => column.at !== label && findFarRange(column, shape) !== undefined);
+  return columns.some(
+    (column) => column.at !== label && findFarRange(column, shape, rules) !== undefined,
+  );
 }
 
 /** A table of plain numbers, in one pass; undefined if it needs the full examination. */
@@ -74,7 +82,7 @@ async function loadPlain(session: Session, probes: Probes, baseOptions: SamplesO
   const options = isMeasured ? { ...baseOptions, labels: 'number' as const } : baseOptions;
   const mark = session.arena.mark();
   try {
-    if (options.like === undefined && (await hasFarColumn(session, probes, label)))
+    if (options.like === undefined && (await hasFarColumn(session, probes, label, options)))
       return undefined;
     const samples = await loadTable(
       session,
@@ -83,7 +91,9 @@ async function loadPlain(session: Session, probes: Probes, baseOptions: SamplesO
       inferPlainSchema(first, fields, options),
     );
     if (samples.columns > SCHEMA_COLUMNS) return withoutSchema(samples);
-    if (!(await needsFullScan(session, samples, options))) return samples;
+    const isRounded =
+      options.like === undefined && (await hasRoundedColumn(session, first, samples, options));
+    if (!isRounded && !(await needsFullScan(session, samples, options))) return samples;
   } catch (error) {
     // A cell further down is not a plain number, or the file is wrong: the full examination tells which.
     if (toFault(error).code !== 'ERR_DATA') throw error;

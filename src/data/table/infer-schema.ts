@@ -37,6 +37,8 @@ import { borrowClass } from '../../base/constant-target.ts';
 export type TableSchemaPlan = {
   readonly schema: Schema;
   readonly mapping: FieldMapping;
+  /** The statistics of the file's cells, if they were examined. */
+  readonly columns?: readonly ColumnStats[];
   /** Kind of the labels, inferred from the cells. */
   readonly labels?: Labelling;
   readonly notes: readonly Message[];
@@ -177,7 +179,7 @@ export async function inferSchema(
   const encoding = { words, missing: table.missing, coded, manyCategories, gaps: uses.roles };
   const { schema: featuresOnly, warnings: offsetWarnings } = fitTableOffsets(
     buildSchema(first, inferred, encoding),
-    { columns, shape: asCsvShape(first), roles: uses.roles, needsOrigin: options.needsOrigin },
+    { columns, shape: asCsvShape(first), roles: uses.roles, rules: options },
   );
   const schema = await inferTargets(session, probes, inferred, featuresOnly, options);
   const everyText =
@@ -197,6 +199,7 @@ export async function inferSchema(
     labels,
     schema: { ...schema, label: schema.label && { ...schema.label, ...form }, ...missing },
     mapping,
+    columns,
     notes: [
       ...prefixWithPath(first, describeDroppedColumns(schema.leftOut, columns)),
       ...inferred.notes,
@@ -272,5 +275,5 @@ export async function applySchema(
     warnOfFormatChanges(mapping, columns, { trained: schema, current: locale }),
   );
   const warnings = [...matched.doubts, ...forms];
-  return { schema, mapping, notes: matched.notes, doubts: warnings };
+  return { schema, mapping, columns, notes: matched.notes, doubts: warnings };
 }

@@ -64,7 +64,10 @@ function inferColumnTypes(
   columns: readonly ColumnStats[],
   probe: Probe,
   table: TableOptions &
-    Pick<SamplesOptions, 'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds'>,
+    Pick<
+      SamplesOptions,
+      'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds' | 'keepsUnixTimes'
+    >,
   uses: Uses,
   allowsRowIndex = false,
 ): InferredTypes {
@@ -87,7 +90,8 @@ function inferColumnTypes(
         ? uses.template?.findType(column)
         : undefined) ??
       inferColumnType(column, locale, { ...table, named: isNamed, isId: ids.includes(at), asked });
-    types.set(at, inferred.type);
+    const isIndex = inferred.type.kind !== 'out' && shape.rowIndices?.includes(at) === true;
+    types.set(at, isIndex ? { kind: 'out', why: 'index' } : inferred.type);
     if (uses.isPredicted(at)) continue;
     warnings.push(...inferred.doubts);
     notes.push(...prefixWithPath(probe, inferred.notes ?? []));
@@ -186,9 +190,9 @@ export async function inferTable(
   options: SamplesOptions,
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
-  const { splitsTagsIntoWords, hasRatingIds, distinctValuesMax } = options;
-  const { keepsPositions } = session;
-  const table = { ...options.table, keepsPositions, splitsTagsIntoWords, hasRatingIds };
+  const { splitsTagsIntoWords, hasRatingIds, keepsUnixTimes, distinctValuesMax } = options;
+  const rules = { splitsTagsIntoWords, hasRatingIds, keepsUnixTimes };
+  const table = { ...options.table, ...rules, keepsPositions: session.keepsPositions };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);
   const template = openTemplate(session, first, options);

@@ -39,6 +39,7 @@ import { sampleDefaults } from '../../engine/dataset/dataset.ts';
 import { createOnesPool } from '../../engine/dataset/shared-ones.ts';
 import type { FieldMapping } from './field-mapping.ts';
 import { listTidyNotes } from '../tidy/findings.ts';
+import { planUsedRows } from './skipped-rows.ts';
 
 /** Fills missing cells with the mean of their column. In columns without a mean the cells stay missing. */
 async function imputeMissing(
@@ -236,24 +237,29 @@ const describeTarget = ({ mapping: { label }, schema: { targets } }: TableSchema
   targets?.map(({ name, at }) => name || `column ${at}`).join(' or ') ??
   (label?.kind === 'number' ? 'target value' : 'label');
 
+function examineTable(session: Session, files: Probes, options: SamplesOptions) {
+  const known = options.like?.schema;
+  return planUsedRows(files, options, (probes) =>
+    known ? applySchema(session, probes, known, options) : inferSchema(session, probes, options),
+  );
+}
+
 /**
  * Loads a table. `like.schema`: the columns of a trained model. `presumed`: columns inferred from the first lines,
  * which skips profiling. @throws ERR_DATA also for cells that do not fit `presumed`
  */
 export async function loadTable(
   initialSession: Session,
-  probes: Probes,
+  files: Probes,
   baseOptions: SamplesOptions,
   presumed?: TableSchemaPlan,
 ): Promise<LoadedSamples> {
   const { like } = baseOptions;
-  const [first] = probes;
   const known = like?.schema;
-  const training =
-    presumed ??
-    (await (known
-      ? applySchema(initialSession, probes, known, baseOptions)
-      : inferSchema(initialSession, probes, baseOptions)));
+  const { probes, plan: training } = presumed
+    ? { probes: files, plan: presumed }
+    : await examineTable(initialSession, files, baseOptions);
+  const [first] = probes;
   const { mapping, plain, labels = baseOptions.labels ?? 'class' } = training;
   const { targets } = training.schema;
   const options = { ...baseOptions, labels, path: first.path, ...chooseLayout(training, like) };

@@ -109,7 +109,7 @@ function findPredictionFields(
 export function findPlainFields(probe: Probe, options: SamplesOptions): PlainFields | undefined {
   const { like, group, table: { drop: _drop, columns: _columns, ...table } = {} } = options;
   const shape = asCsvShape(probe);
-  const hasOptions = group !== undefined || Object.keys(table).length > 0;
+  const hasOptions = (group ?? options.zeroWeights) !== undefined || Object.keys(table).length > 0;
   const isIrregular = (probe.tidying?.notes.length ?? 0) > 0 || shape.doubts.length > 0;
   if (hasOptions || isIrregular || shape.fields < 2) return undefined;
   const schema = like?.schema;

@@ -24,8 +24,8 @@ export function createTablePlans(
 ): FilePlan[] {
   let last: { readonly values: readonly unknown[]; readonly rules: ParseRules } | undefined;
   return probes.map((probe) => {
-    const { delimiter, fields, weightField, stored } = asCsvShape(probe);
-    const form = { delimiter, fields, weightField, stored };
+    const { delimiter, fields, skipRules, stored } = asCsvShape(probe);
+    const form = { delimiter, fields, skipRules, stored };
     const values = Object.values(form);
     if (!last?.values.every((value, i) => value === values[i]))
       last = { values, rules: createRules(form) };

@@ -26,6 +26,10 @@ const readingChanges = [
   'logicalTypes',
   // Columns with more than 2²¹ values may be used.
   'unlimitedCounts',
+  // Columns that float32 rounds have offsets from 16 times their range on.
+  'roundedOffsets',
+  // Skipped rows have no part in the schema.
+  'skipRules',
 ] as const;
 
 export type Change = (typeof trainingChanges | typeof readingChanges)[number];
@@ -53,6 +57,8 @@ function upgradeReading(
     ...(predates('logicalTypes') && { legacyTypes: true }),
     ...(predates('validatedDefaults') && { splitsTagsIntoWords: true, hasRatingIds: false }),
     ...(predates('unlimitedCounts') && { distinctValuesMax: 2 ** 21 }),
+    ...(predates('roundedOffsets') && { roundedRatio: Infinity }),
+    ...(predates('skipRules') && { examinesSkippedRows: true }),
   };
 }
 

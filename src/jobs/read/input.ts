@@ -92,6 +92,7 @@ export type ReadContext = Pick<
   | 'coded'
   | 'manyCategories'
   | 'hasRatingIds'
+  | 'keepsUnixTimes'
   | 'splitsTagsIntoWords'
   | 'distinctValuesMax'
   | 'keepsWeightLayout'
@@ -100,6 +101,8 @@ export type ReadContext = Pick<
   | 'rowColumns'
   | 'weightRules'
   | 'needsOrigin'
+  | 'roundedRatio'
+  | 'examinesSkippedRows'
   | 'several'
 > &
   Pick<RatingsOptions, 'values' | 'repeated' | 'everyLine'> & {

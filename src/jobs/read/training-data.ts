@@ -119,6 +119,7 @@ export async function readTrainingData(
     ids: model.ids,
     template: job.replay?.template,
     hasRatingIds: model.hasRatingIds === true,
+    keepsUnixTimes: model.keepsUnixTimes === true,
     needsOrigin: explainOrigin(model, job.options),
     ...reading,
     manyCategories: model.takesManyCategories?.(job.options) && (reading.manyCategories ?? true),

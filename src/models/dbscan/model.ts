@@ -5,7 +5,7 @@
 //   other rows   belong to the cluster of the nearest core point, if that is within --eps; otherwise they are noise, −1
 //
 // The last rule also labels new rows. The objective is the share of noise; it is reported, not minimized.
-import { findIndices } from '../../base/lists.ts';
+import { findIndices, upTo } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
@@ -25,6 +25,7 @@ import { estimatePointBytes, storePoints } from '../neighbours/store.ts';
 import { checkPoints } from '../neighbours/stored.ts';
 import { isWithin, noise, type DbscanFacts } from './one-row.ts';
 import { dbscanBalls } from './program.ts';
+import { readColumn } from '../../engine/dataset/rows/columns.ts';
 
 const options = {
   eps: number('maximum distance between neighbours', { default: 0.5, above: 0, max: 1e18 }),
@@ -130,12 +131,47 @@ const toMetrics = (noiseRows: number, { rows }: Samples) => ({ noiseRate: noiseR
 const countNoise = (labels: Int32Array) =>
   labels.reduce((n, label) => n + Number(label === noise), 0);
 
+/** Steps of float32 up to this share of eps move few rows across the radius. */
+const COARSE_SHARE = 1 / 8;
+/** Rows that are checked for such steps, at most. */
+const CHECKED_ROWS = 101;
+
+/** Warns of a column whose typical values, after its offset, are so large that float32 cannot resolve eps. */
+function warnOfCoarseColumn(
+  session: Session,
+  data: Samples,
+  { eps, metric, standardize }: Options,
+) {
+  if (data.storage !== 'f32' || metric === 'cosine' || standardize === true) return;
+  const { arena } = session.host;
+  const count = Math.min(data.rows, CHECKED_ROWS);
+  const mark = arena.mark();
+  const sample = takeSamples(
+    arena,
+    data,
+    upTo(count).map((i) => Math.floor((i * data.rows) / count)),
+  );
+  for (const column of upTo(data.columns)) {
+    const sizes = readColumn(arena, sample, column).map(Math.abs).sort();
+    const step = 2 ** (Math.floor(Math.log2(sizes[count >> 1]!)) - 23);
+    // Float32 holds integers exactly as long as its steps are at most 1.
+    const isExact = sizes[0] === sizes.at(-1) || (step <= 1 && sizes.every(Number.isInteger));
+    if (step <= COARSE_SHARE * eps || isExact) continue;
+    const name = data.columnNames[column] ?? `column ${column + data.base}`;
+    const rule = msg`32-bit floats round ${name} to steps of about ${Number(step.toPrecision(3))}, too coarse for --eps ${eps}`;
+    session.warn(msg`${rule}; cluster a narrower range of it at a time, or raise --eps`);
+    break;
+  }
+  arena.release(mark);
+}
+
 async function train(
   session: Session,
   request: TrainRequest<Samples, Options>,
 ): Promise<FitResult<DbscanFacts>> {
   const { data, options: values } = request;
   const { arena } = session.host;
+  warnOfCoarseColumn(session, data, values);
   const all = await storePoints(session, data, values);
   const run = await searchBalls(session, { data, points: all }, values);
   const [core, others] = [1, 0].map((mark) => findIndices(run.buffers.isCore, (x) => x === mark));
@@ -178,6 +214,7 @@ export const dbscan = defineModel<'samples', typeof options, DbscanFacts>({
   options,
   defaultPasses: 1,
   needsOrigin: explainMetricOrigin,
+  keepsUnixTimes: true,
   unused: () => singlePassOptions('because it does not iterate'),
   refuseWarmStart: () => 'new rows can change all clusters',
   // All rows as points, and a copy of the core rows with their points.

@@ -10,6 +10,7 @@ import {
   Boosting,
   BoostingRegressor,
   close,
+  DBSCAN,
   Dnn,
   Kmeans,
   Lasso,
@@ -45,10 +46,12 @@ const readCard = (folder: string) =>
 test('only ranges far from zero get an offset', () => {
   const fit = (least: number, largest: number) => fitOffset({ least, largest });
   assert.equal([fit(BASE - 10, BASE + 12), fit(-52.5219, -52.5201)], [BASE, -52.521]);
+  assert.equal([fit(1.75e9, 1.752e9), fit(40.5123456, 40.9123456)], [1.751e9, 40.7]);
   for (const [least, largest] of [
     [0, 1],
     [20_000, 20_001],
-    [1.6e9, 1.7e9],
+    [1.5e9, 1.7e9],
+    [40.51, 40.92],
     [BASE, BASE],
     [0.3, 0.1 + 0.2],
   ] as const) {
@@ -90,6 +93,27 @@ test('a column keeps its offset despite outliers and absent entries', async () =
   );
   const [absent] = await model.predict({ columns: 2, rowStart: [0, 1], index: [0], value: [0.5] });
   assertNear(absent!, -BASE, 1e-3 * BASE);
+});
+
+test('DBSCAN resolves the seconds of a month, and warns if float32 cannot', async () => {
+  const listTimes = (gap: number) =>
+    Array.from({ length: 480 }, (_, i) => {
+      const burst = Math.floor(i / 6);
+      return BASE + gap * burst + (i % 6) * (burst % 2 ? 25 : 4);
+    });
+  const dbscan = new DBSCAN({ ...oneThread, eps: 10, minSamples: 3 });
+  const times = listTimes(32_003);
+  const forms = [
+    times.map((at) => [at]),
+    times.map((at) => ({ at })),
+    times.map((at) => ({ at, one: 1 })).reverse(),
+  ];
+  for (const rows of forms) {
+    const { nClusters, labels, summary } = await dbscan.fit(rows);
+    assert.equal([nClusters, labels.filter((k) => k < 0).length, summary.notes], [40, 240, []]);
+  }
+  const { summary } = await dbscan.fit(listTimes(3_200_003).map((at) => [at]));
+  assert.match(summary.notes.join(), 'round column 0 to steps of about 128');
 });
 
 test('integers of 19 digits stay distinct, as numbers or as categories', async () => {

@@ -68,6 +68,31 @@ for (const [name, gap] of Object.entries(missingValues)) {
   });
 }
 
+test('a skipped row leaves no category and no mean, and a row index stays one', async () => {
+  const isUsed = (_: unknown, i: number) => i % 3 !== 1;
+  const rows = Array.from({ length: 90 }, (_, i) => ({
+    running: i,
+    plan: isUsed(0, i) ? `plan ${i % 2}` : 'skipped',
+    size: isUsed(0, i) ? (i * 5) % 7 : 1e7,
+    y: (i * 5) % 7 > 3,
+  }));
+  const used = rows.filter(isUsed).map(({ running: _, ...row }) => row);
+  const expected = await new Logistic(unscaled).fit(used, 'y');
+  const blank = (name: string) =>
+    rows.map((row, i) => (isUsed(0, i) ? row : { ...row, [name]: null }));
+  const sampleWeight = rows.map((_, i) => Number(isUsed(0, i)));
+  const later = [{ plan: 'skipped', size: null }];
+  for (const model of [
+    await new Logistic(unscaled).fit(blank('y'), 'y'),
+    await new Logistic({ ...unscaled, table: { missing: 'drop' } }).fit(blank('size'), 'y'),
+    await new Logistic(unscaled).fit(rows, 'y', { sampleWeight }),
+  ]) {
+    assert.equal(model.columns, expected.columns);
+    const [[p], [q]] = [await model.predictProba(later), await expected.predictProba(later)];
+    assert.ok(Math.abs(p![0]! - q![0]!) < 1e-3, `${p![0]} is not ${q![0]}`);
+  }
+});
+
 test('cross-validation and grid search give finite scores despite unlabeled rows', async () => {
   const rows = rowsWith(null);
   const folds = { folds: 3 };

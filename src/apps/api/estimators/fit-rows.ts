@@ -208,6 +208,7 @@ function planLoading(
     coded: model.coded,
     sharesOnes: true,
     hasRatingIds: model.hasRatingIds,
+    keepsUnixTimes: model.keepsUnixTimes,
     manyCategories: model.takesManyCategories?.(options),
     ...columns,
     time,

@@ -26,7 +26,9 @@ export async function applyRowValues(
   };
   if (weights === undefined) return { ...loaded, data: all };
   const data = await addWeights(arena, all, { weights, fixedClasses: like !== undefined });
-  const notes = [...(loaded.read.notes ?? []), ...describeWeights(data, all.rows - data.rows)];
+  // A table has lost its rows of weight 0 already.
+  const dropped = data.rowCounts?.skipped.zeroWeight ?? all.rows - data.rows;
+  const notes = [...(loaded.read.notes ?? []), ...describeWeights(data, dropped)];
   const remaining = new Set(data.classes);
   const classes = loaded.classes.filter((_, k) => remaining.has(all.classes[k]!));
   return { ...loaded, data, classes, read: { ...loaded.read, notes } };

@@ -34,6 +34,7 @@ export type MatrixInput = {
   /** The labels of each target by its name, which is `y` for a single one. Empty without labels. */
   readonly lists: readonly (readonly [name: string, labels: Labels])[];
   readonly isMultiTarget: boolean;
+  readonly weights?: Float64Array | undefined;
   /** See `stageMatrix`. */
   readonly reserved?: number;
 };
@@ -61,7 +62,12 @@ export function prepareMatrix(
   }
   checkRowCount(values, rows);
   checkShape(X);
-  return { X, lists, isMultiTarget: targets !== undefined && lists.length > 0 };
+  return {
+    X,
+    lists,
+    weights: values.weights,
+    isMultiTarget: targets !== undefined && lists.length > 0,
+  };
 }
 
 /** True if an input can be copied without a noticeable pause. */
@@ -85,7 +91,7 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
   for (const list of scanned)
     selected.push(yield* selectTargets(list, kept, isMultiTarget ? {} : options));
   const all = completeClasses(selected);
-  const { offsets, warnings } = yield* chooseOffsets(X, kept, options);
+  const { offsets, warnings } = yield* chooseOffsets(X, { kept, weights: input.weights }, options);
   const read = { notes, warnings };
   const single = isMultiTarget ? undefined : all[0];
   const { classes = options.like?.classes ?? [], unknownClasses } = single ?? {};

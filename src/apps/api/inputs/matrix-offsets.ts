@@ -1,11 +1,13 @@
 // Fits the column offsets (src/data/offsets) of the matrices that callers pass.
 import { forEachRange, type Steps } from '../../../base/steps.ts';
 import {
+  chooseFarRange,
   describeLostDigits,
   fitOffset,
   losesDigits,
   sampleColumn,
   type Interval,
+  type OffsetRules,
 } from '../../../data/offsets/fit.ts';
 import type { SamplesOptions } from '../../../data/load/sample-options.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
@@ -19,29 +21,43 @@ const probes = { count: 256, stride: 7919 };
 function* findFarRange(
   rows: number,
   readValue: (row: number) => number,
+  rules: OffsetRules,
 ): Steps<Interval | undefined> {
-  const central = sampleColumn(rows, (row) => {
-    let value = readValue(row);
-    for (let i = 1; Number.isNaN(value) && i < Math.min(rows, probes.count); i++)
-      value = readValue((row + i * probes.stride) % rows);
-    return value;
-  });
+  const central = sampleColumn(
+    rows,
+    (row) => {
+      let value = readValue(row);
+      for (let i = 1; Number.isNaN(value) && i < Math.min(rows, probes.count); i++)
+        value = readValue((row + i * probes.stride) % rows);
+      return value;
+    },
+    rules,
+  );
   if (central === undefined) return undefined;
-  let [least, largest] = [Infinity, -Infinity];
+  let [least, largest, sum, count] = [Infinity, -Infinity, 0, 0];
   yield* forEachRange(rows, 4, (first, last) => {
     for (let row = first; row < last; row++) {
       const value = readValue(row);
+      if (Number.isNaN(value)) continue;
+      sum += value;
+      count++;
       if (value < least) least = value;
       if (value > largest) largest = value;
     }
   });
-  return [{ least, largest }, central].find((range) => fitOffset(range) !== undefined);
+  return chooseFarRange({ least, largest, mean: sum / count }, central, {
+    ...rules,
+    isSpread: true,
+  });
 }
 
-/** The offsets to subtract from X: those of the model, or new ones for a training set. `kept`: its rows, if not all. */
+/** The offsets to subtract from X: those of the model, or new ones for a training set. Only rows that training uses count. */
 export function* chooseOffsets(
   X: Numbers,
-  kept: Int32Array | undefined,
+  {
+    kept: labelled,
+    weights,
+  }: Readonly<{ kept: Int32Array | undefined; weights: Float64Array | undefined }>,
   {
     like,
     rowColumns = {},
@@ -51,11 +67,20 @@ export function* chooseOffsets(
   if (like !== undefined) return { offsets: listOffsets(like), warnings: [] };
   const offsets: ColumnOffset[] = [];
   const warnings: string[] = [];
-  const rows = kept?.length ?? countMatrixRows(X);
   const { candidates, readCell } = createCellReader(X);
+  const weightColumn = Number(rowColumns['weights']);
+  const hasWeight = (row: number) => (weights?.[row] ?? readCell(row, weightColumn)) !== 0;
+  const kept =
+    weights?.includes(0) === true || weightColumn >= 0
+      ? (labelled ?? new Int32Array(countMatrixRows(X)).map((_, row) => row)).filter(hasWeight)
+      : labelled;
+  const rows = kept?.length ?? countMatrixRows(X);
+  if (rows === 0) return { offsets, warnings };
   const roles = Object.values(rowColumns).map(Number);
   for (const column of candidates) {
-    const range = yield* findFarRange(rows, (row) => readCell(kept?.[row] ?? row, column));
+    const range = yield* findFarRange(rows, (row) => readCell(kept?.[row] ?? row, column), {
+      needsOrigin,
+    });
     if (column % 1024 === 1023) yield;
     if (range === undefined || roles.includes(column)) continue;
     if (needsOrigin === undefined) offsets.push({ column, offset: fitOffset(range)! });

@@ -14,7 +14,7 @@ import { createFieldRules, selectFields } from '../tables/field-selection.ts';
 import { loadTable } from '../tables/load-table.ts';
 import { isStream } from '../tables/sources.ts';
 import type { ColumnTable } from '../../../data/load-samples.ts';
-import { checkRowCount, hasRowValues, takeRowValues } from './row-values.ts';
+import { checkRowCount, hasRowValues, takeRowValues, type RowValues } from './row-values.ts';
 import { applyRowValues } from './apply-row-values.ts';
 import { addTimes } from '../../../jobs/evaluate/row-times.ts';
 import { markCaptured } from './capture-input.ts';
@@ -117,6 +117,14 @@ async function findKeptRows(
   return numbered.groups!;
 }
 
+/** See `SamplesOptions.zeroWeights`. Undefined unless some rows weigh 0, and some do not. */
+function flagZeroWeights({ weights }: RowValues): SharedArrayBuffer | undefined {
+  if (!weights?.includes(0) || !weights.some((weight) => weight > 0)) return undefined;
+  const flags = new Uint8Array(new SharedArrayBuffer(weights.length));
+  weights.forEach((weight, row) => (flags[row] = Number(weight === 0)));
+  return flags.buffer;
+}
+
 /** Loads a collected table into the session's host. @throws ERR_CONFIG, ERR_DATA */
 export async function loadCollected(
   session: Session,
@@ -133,16 +141,20 @@ export async function loadCollected(
     label: isForTraining(options) ? target : options.label,
     spillPolicy: hasDisk() ? await createSpillPolicy?.(session) : undefined,
     signal: session.signal,
+    ...(isForTraining(options) && { zeroWeights: flagZeroWeights(values) }),
   };
   const read = await loadTable(session.host, table, loadOptions);
   const classes = options.labels === 'class' ? restoreClassTypes(read.classes, distinct ?? []) : [];
   const data = addTimes(session, read, { name: time, isRequired: true });
   const loaded = { data, read, classes, ...(options.several && { labelsByTarget: labels }) };
   if (!hasRowValues(values)) return loaded;
-  const kept =
-    read.rows === rows
-      ? values
-      : takeRowValues(values, await findKeptRows(session, table, loadOptions));
+  const rowNumbers =
+    read.rows === rows ? undefined : await findKeptRows(session, table, loadOptions);
+  const kept = rowNumbers ? takeRowValues(values, rowNumbers) : values;
   checkRowCount(kept, read.rows);
-  return applyRowValues(session.host.arena, loaded, { ...kept, like: options.like });
+  const numbered = {
+    ...loaded,
+    data: { ...data, ...(loadOptions.zeroWeights && { rowNumbers: rowNumbers! }) },
+  };
+  return applyRowValues(session.host.arena, numbered, { ...kept, like: options.like });
 }

@@ -9,8 +9,18 @@ export const exemptions: readonly Entry[] = [
   },
   {
     cells:
+      /^(LogisticRegression |LinearSVC |LinearSVR .*(matrix|pipeline)).*: the unit of the weights/,
+    reason: 'these classes have C = 1, which multiplies the weighted sum of the losses',
+  },
+  {
+    cells:
       /(fitIntercept:false|interceptScaling|withMean:false|metric:cosine).*: a shift of a column/,
     reason: 'the option makes the model depend on the origin',
+  },
+  {
+    cells: /^LinearSV[CR] .*\[.*matrix.*: a shift of a column/,
+    reason:
+      'on a matrix the intercept is penalized, as in liblinear, so the optimum depends on the origin',
   },
   {
     cells:
