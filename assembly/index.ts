@@ -128,6 +128,7 @@ export { trees_quantize } from './trees/quantized';
 export { rank_pairs, rank_score } from './trees/rank';
 export { shap_prepare, shap_gather, shap_score, shap_add } from './trees/shap';
 export { sparse_starts, sparse_zero_bins, sparse_bins, sparse_fill, sparse_rest, sparse_column, sparse_turn } from './trees/sparse';
+export { forest_copy_values } from './trees/thresholds';
 export { trees_score_compiled } from './trees/walk-compiled';
 export { trees_score_sparse } from './trees/walk-sparse';
 export { trees_score } from './trees/walk';

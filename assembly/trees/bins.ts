@@ -90,7 +90,7 @@ export function trees_sample(n: i32, sample: i32, from: i32, to: i32, directory:
 /** The midpoint of a < b, or a if the midpoint rounds to b. */
 // @ts-ignore: decorator
 @inline
-function midpoint(a: f32, b: f32): f32 {
+export function midpoint(a: f32, b: f32): f32 {
   const middle = <f32>(0.5 * (<f64>a + <f64>b));
   return middle < b ? middle : a;
 }
@@ -205,10 +205,11 @@ function cutsWorkBytes(count: i32): usize {
 /**
  * Computes the cuts of a column with `count` values, which omit all its `zeros` or none. Returns the number of bins, at most
  * `most` ≤ 255, or 1 if there is nothing to split. A column with one distinct value and missing ones gets 2 bins; the
- * second stays empty. `values` is overwritten.
+ * second stays empty. `values` is overwritten. `work` begins with the number of distinct values (i32) afterwards.
  */
 export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, cuts: usize, work: usize): i32 {
   const pairs = work + 8192 + (<usize>count << 2), n = countValues(count, values, zeros, work, pairs);
+  store<i32>(work, n);
   for (let i: usize = 0; i < 1024; i += 16) v128.store(cuts + i, f32x4.splat(f32.POSITIVE_INFINITY));
   let total = 0;
   for (let i = 0; i < n; i++) total += load<i32>(pairs + (<usize>i << 3), 4);

@@ -1,16 +1,24 @@
-// Reads the codes of a node's rows in one column. Splits compare codes: a code is a bin, or a category's rank.
+// Reads the codes of a node's rows in one column. Splits compare codes: a code is a bin, a part of a bin, or a category's rank.
 import { uniform } from '../random';
 import { MISSING } from './bins';
+import { nodeRanks, rankCategories, replaceByRanks } from './categories';
 import { ForestJob } from './job';
 import { tryMultiTarget } from './multi-target';
 import { tryCut } from './side-sums';
 import { findSparseBin } from './sparse';
 import { LAST_BIN, tryColumn } from './split';
+import { LAST_LEFT, locateValues, spreadCodes } from './thresholds';
 
 // @ts-ignore: decorator
 @inline
 export function isCategory(job: ForestJob, column: i32): bool {
   return load<i32>(job.kinds + (<usize>column << 2)) < 0;
+}
+
+// @ts-ignore: decorator
+@inline
+export function countCategories(job: ForestJob, column: i32): i32 {
+  return -load<i32>(job.kinds + (<usize>column << 2));
 }
 
 // @ts-ignore: decorator
@@ -64,12 +72,32 @@ export function readBins(job: ForestJob, column: i32, lo: i32, m: i32): void {
   for (let i: usize = 0; i < <usize>m; i++) store<u8>(codes + i, load<u8>(bins + load<u32>(rows + (i << 2))));
 }
 
-/** Like readBins, but with the ranks of categories. Returns minimum << 8 | maximum. */
+/** The largest of m `codes` apart from MISSING, or −1. */
+@inline
+function findLastCode(job: ForestJob, m: i32, maxCode: i32): i32 {
+  return maxCode == MISSING ? (measureCodes(job.codes, m, 1) & 255) - 1 : maxCode;
+}
+
+/** Replaces the categories in `codes` by their ranks. Returns minimum << 8 | maximum. */
+function readRanks(job: ForestJob, column: i32, lo: i32, m: i32): i32 {
+  replaceByRanks(job.codes, m, 0, countCategories(job, column) - 1, columnRanks(job, column));
+  const range = measureCodes(job.codes, m, 0);
+  if (job.minCategoryRows == 0 || job.isRandom) return range;
+  const first = range >> 8, last = findLastCode(job, m, range & 255);
+  job.hasNodeRanks = i32(last - first > 1 && m >= job.minCategoryRows * (last - first + 1));
+  if (!job.hasNodeRanks) return range;
+  rankCategories(job, lo, m, first, last, nodeRanks(job));
+  replaceByRanks(job.codes, m, first, last, nodeRanks(job));
+  return measureCodes(job.codes, m, 0);
+}
+
+/** Like readBins, but with the ranks of categories, and the parts of a single bin. Returns minimum << 8 | maximum. */
 export function readCodes(job: ForestJob, column: i32, lo: i32, m: i32): i32 {
   readBins(job, column, lo, m);
-  const ranks = columnRanks(job, column), codes = job.codes;
-  if (isCategory(job, column)) for (let i = 0; i < m; i++) store<u8>(codes + i, load<u8>(ranks + load<u8>(codes + i)));
-  return measureCodes(codes, m, 0);
+  if (isCategory(job, column)) return readRanks(job, column, lo, m);
+  const range = measureCodes(job.codes, m, 0), first = range >> 8;
+  if (!locateValues(job, column) || findLastCode(job, m, range & 255) != first) return range;
+  return spreadCodes(job, column, lo, m, first) ? measureCodes(job.codes, m, 0) : range;
 }
 
 /** The last left code of a random split (Geurts, Ernst and Wehenkel 2006). Needs minCode < maxCode. */
@@ -88,7 +116,7 @@ function mergeAroundCut(codes: usize, m: i32, cut: i32): void {
 
 /** Tries a random cut with the missing values on either side, and the split between them and all other values. */
 function tryRandomCut(job: ForestJob, column: i32, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
-  const hasMissing = maxCode == MISSING, last = hasMissing ? (measureCodes(job.codes, m, 1) & 255) - 1 : maxCode;
+  const hasMissing = maxCode == MISSING, last = findLastCode(job, m, maxCode);
   const varies = last > minCode, cut = varies ? drawCut(job, minCode, last) : minCode;
   if (job.targetCount > 0) {
     mergeAroundCut(job.codes, m, cut);
@@ -99,12 +127,30 @@ function tryRandomCut(job: ForestJob, column: i32, lo: i32, m: i32, minCode: i32
   if (varies && hasMissing) tryCut(job, column, lo, m, cut, 1);
 }
 
-/** Tries the splits of a node by a column, row by row. Returns false if all rows have the same bin. */
-export function tryCodes(job: ForestJob, column: i32, lo: i32, m: i32): bool {
-  const range = readCodes(job, column, lo, m), minCode = range >> 8, maxCode = range & 255;
+/** Tries the splits between `codes`, whose `range` is minimum << 8 | maximum. Returns false if all are equal. */
+@inline
+function tryRange(job: ForestJob, column: i32, lo: i32, m: i32, range: i32): bool {
+  const minCode = range >> 8, maxCode = range & 255;
   if (minCode == maxCode) return false;
   if (job.isRandom) tryRandomCut(job, column, lo, m, minCode, maxCode);
   else if (job.targetCount > 0) tryMultiTarget(job, column, lo, m, minCode, maxCode);
   else tryColumn(job, column, lo, m, minCode, maxCode);
   return true;
+}
+
+/** Tries the splits of a node by a column, row by row. Returns false if all rows have the same code. */
+export function tryCodes(job: ForestJob, column: i32, lo: i32, m: i32): bool {
+  return tryRange(job, column, lo, m, readCodes(job, column, lo, m));
+}
+
+/** A round resolves almost 7 of the 32 bits of a value. */
+const REFINING_ROUNDS: i32 = 5;
+
+/** Moves the best split, whose column is in `codes`, to the best threshold inside the bins beside it. */
+export function refineSplit(job: ForestJob, lo: i32, m: i32): void {
+  for (let round = 0; spreadCodes(job, job.column, lo, m, job.bin); round++) {
+    job.bin = LAST_LEFT;
+    if (round == REFINING_ROUNDS) return;
+    tryRange(job, job.column, lo, m, measureCodes(job.codes, m, 0));
+  }
 }

@@ -4,15 +4,16 @@
 //   │ rows of an open node │ … │        a split      │ left │ right │ … │
 import { uniform } from '../random';
 import { MISSING, loadWeight } from './bins';
-import { isCategory, columnRanks, readBins, readCodes, tryCodes } from './codes';
+import { fillAbsentRanks, nodeRanks, rankCategories } from './categories';
+import { countCategories, isCategory, columnRanks, readBins, readCodes, refineSplit, tryCodes } from './codes';
 import { computeGain } from './criterion';
 import { ForestJob } from './job';
 import { hasMissing, partitionSparse, searchSparse } from './sparse-split';
 import { writeMultiTargetLeaf, sumMultiTarget } from './multi-target';
 import { locateSplit, pruneTree, readChild, recordSplit } from './prune';
 import { sumClassNode } from './side-sums';
-import { rankCategories } from './split';
 import { dequeueSplit, enqueueSplit } from './split-queue';
+import { locateValues } from './thresholds';
 import { CATEGORY, CLASS, MISSING_LEFT, MIXTURE } from './walk';
 
 /** Binary search: the first of n rows whose cumulative weight, in `ends` (f64), exceeds `target`. */
@@ -50,7 +51,7 @@ export function forest_draw(n: i32, draws: i32, random: usize, ends: usize, weig
   }
 }
 
-/** Opens the root of a tree, with the rows that forest_draw has counted. classSeed: see rankCategories. */
+/** Opens the root of a tree, with the rows that forest_draw has counted. classSeed: see the job. */
 export function forest_begin(state: usize, counts: usize, classSeed: u32): void {
   const job = changetype<ForestJob>(state);
   const n = job.rows;
@@ -81,7 +82,7 @@ export function forest_begin(state: usize, counts: usize, classSeed: u32): void 
   job.nodeCount = 1;
   job.wordCount = 0;
   job.isPruned = 0;
-  // Categories are ranked once per tree, because a single node has too few rows to rank them reliably.
+  job.classSeed = classSeed;
   const rowCount = <i32>(m >>> 2), order = job.order;
   let hasTotals = false;
   for (let i = 0; i < job.columns; i++) {
@@ -90,7 +91,7 @@ export function forest_begin(state: usize, counts: usize, classSeed: u32): void 
     if (!hasTotals) sumRoot(job, rowCount);
     hasTotals = true;
     readBins(job, column, 0, rowCount);
-    rankCategories(job, rowCount, classSeed, columnRanks(job, column));
+    rankCategories(job, 0, rowCount, 0, countCategories(job, column) - 1, columnRanks(job, column));
   }
 }
 
@@ -170,51 +171,56 @@ function writeLeaf(job: ForestJob, node: usize, lo: i32, m: i32, differs: bool):
 /** Direction of missing values if the node's rows have none. They are then sent to the side with more rows. */
 const UNKNOWN: i32 = 2;
 
-/** True if the split can use the column's sparse entries: `positions` is up to date, and the column is numeric. */
+/** True if the split can use the column's sparse entries: `positions` is up to date, and its threshold is between two bins. */
 // @ts-ignore: decorator
 @inline
 function usesSparseEntries(job: ForestJob, column: i32): bool {
-  return job.hasPositions != 0 && !isCategory(job, column);
+  return job.hasPositions != 0 && !isCategory(job, column) && !locateValues(job, column);
 }
 
-/**
- * Writes the best split into a node. Unless usesSparseEntries, it also leaves the rows' codes in `codes`. Returns the largest code
- * that goes left.
- */
-function writeSplit(job: ForestJob, node: usize, lo: i32, m: i32): i32 {
-  const column = job.column, bin = job.bin, flags = job.missingSide ? MISSING_LEFT : 0;
+/** Finds the threshold of the best split, and returns its gain. Unless usesSparseEntries, it leaves the rows' codes in `codes`. */
+function completeSplit(job: ForestJob, lo: i32, m: i32): f64 {
+  const column = job.column;
   const anyMissing = usesSparseEntries(job, column) ? hasMissing(job, column, lo, m) : (readCodes(job, column, lo, m) & 255) == MISSING;
+  if (locateValues(job, column)) refineSplit(job, lo, m);
+  else job.threshold = load<f32>(job.cuts + (<usize>column << 10) + (<usize>job.bin << 2));
   if (!anyMissing) job.missingSide = UNKNOWN;
+  return computeGain(job);
+}
+
+/** Writes the best split into a node. A category that the node lacks follows the nearest one in the tree's ranking. */
+function writeSplit(job: ForestJob, node: usize): void {
+  const column = job.column, bin = job.bin, flags = job.missingSide == 1 ? MISSING_LEFT : 0;
   store<i32>(node, column);
   if (!isCategory(job, column)) {
-    store<f32>(node, load<f32>(job.cuts + (<usize>column << 10) + (<usize>bin << 2)), 4);
+    store<f32>(node, job.threshold, 4);
     store<i32>(node, flags, 12);
-    return bin;
+    return;
   }
-  const ranks = columnRanks(job, column), at = job.wordCount, set = job.words + (<usize>at << 2);
+  const ranks = columnRanks(job, column), count = countCategories(job, column), at = job.wordCount, set = job.words + (<usize>at << 2);
+  if (job.hasNodeRanks) fillAbsentRanks(count, nodeRanks(job));
   memory.fill(set, 0, 32);
-  for (let code = 0; code < MISSING; code++) {
-    const word = set + ((code >> 5) << 2);
-    if (<i32>load<u8>(ranks + code) <= bin) store<u32>(word, load<u32>(word) | (1 << (code & 31)));
+  for (let code = 0; code < count; code++) {
+    const word = set + ((code >> 5) << 2), rank = load<u8>(ranks + code);
+    store<u32>(word, load<u32>(word) | u32(<i32>(job.hasNodeRanks ? load<u8>(nodeRanks(job) + rank) : rank) <= bin) << (code & 31));
   }
   store<i32>(node, at, 4);
   store<i32>(node, flags | CATEGORY, 12);
   job.wordCount = at + 8;
-  return bin;
 }
 
 /** Sends the categories that the tree's sample lacks to the left. They follow missing values, like unknown categories. */
 function addAbsentCategories(job: ForestJob, node: usize): void {
   const column = job.column, ranks = columnRanks(job, column), set = job.words + (<usize>load<i32>(node, 4) << 2);
-  for (let code = 0, count = -load<i32>(job.kinds + (<usize>column << 2)); code < count; code++) {
+  for (let code = 0, count = countCategories(job, column); code < count; code++) {
     const word = set + ((code >> 5) << 2);
     if (load<u8>(ranks + code) == MISSING) store<u32>(word, load<u32>(word) | (1 << (code & 31)));
   }
 }
 
 /** Partitions the node's rows between its children. Returns the number of rows on the left. */
-function partitionRows(job: ForestJob, lo: i32, m: i32, bin: i32): i32 {
-  const column = job.column, missingLeft = job.missingSide != 0;
+function partitionRows(job: ForestJob, lo: i32, m: i32): i32 {
+  const column = job.column, bin = job.bin, missingLeft = job.missingSide != 0;
   if (usesSparseEntries(job, column)) return partitionSparse(job, column, bin, missingLeft, lo, m);
   const codes = job.codes, from = <usize>lo << 2;
   const rows = job.treeRows + from, targets = job.treeTargets + from;
@@ -292,14 +298,15 @@ function visitNode(job: ForestJob): i64 {
   if (node == 0) job.treeMinWeight = max(job.minWeight, <f32>(job.minWeightFraction * W));
   const isLeaf = !differs || level == job.depth || m < job.minSplit || W < 2 * <f64>job.treeMinWeight || hasAllLeaves(job);
   const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : job.starts ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
-  const gain = isLeaf || job.score == -Infinity ? -1 : computeGain(job);
+  const gain = isLeaf || job.score == -Infinity ? -1 : completeSplit(job, lo, m);
   if (gain < toGain(job, job.minDecrease)) {
     if (T > 0) writeMultiTargetLeaf(job, to, lo, m);
     else writeLeaf(job, to, lo, m, differs);
     return cells + examined;
   }
   store<f32>(stats, <f32>gain);
-  const middle = lo + partitionRows(job, lo, m, writeSplit(job, to, lo, m));
+  writeSplit(job, to);
+  const middle = lo + partitionRows(job, lo, m);
   if (middle - lo > hi - middle && job.missingSide == UNKNOWN) store<i32>(to, load<i32>(to, 12) | MISSING_LEFT, 12);
   if (load<i32>(to, 12) == (CATEGORY | MISSING_LEFT)) addAbsentCategories(job, to);
   if (job.splits) recordSplit(job, node, lo, middle, hi);

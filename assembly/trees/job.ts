@@ -97,6 +97,17 @@ export class ForestJob {
   isPruned: i32;
   /** The cost of a leaf, in the unit of `minDecrease`. */
   ccpAlpha: f64;
+  /** A node with this many rows for each category ranks them again. A smaller one takes `ranks`, as all do if this is 0. */
+  minCategoryRows: i32;
+  /** 1 if `codes` has such ranks. `nodeRanks` (categories.ts) then leads from `ranks` to them. */
+  hasNodeRanks: i32;
+  // With more than two classes: the seed of their random scores, and the rounds that improve these (categories.ts).
+  classSeed: u32;
+  scoringRounds: i32;
+  /** For each column: the address of its exact values (thresholds.ts), or 0. It is 0 itself if no column has them. */
+  values: usize;
+  /** Of the best split, if it is on numbers. */
+  threshold: f32;
 
   @inline get random(): usize {
     return changetype<usize>(this) + offsetof<ForestJob>('randomLow');

@@ -29,7 +29,7 @@ function sumTargets(job: ForestJob, lo: i32, m: i32, cut: i32, missingLeft: i32)
 
 /** For i below min(classes, m), lists the byte offsets of all of a node's classes, some perhaps more than once. */
 @inline
-function locateClass(job: ForestJob, lo: i32, m: i32, i: i32): usize {
+export function locateClass(job: ForestJob, lo: i32, m: i32, i: i32): usize {
   return <usize>(job.classes <= m ? i : load<i32>(job.treeTargets + (<usize>(lo + i) << 2))) << 3;
 }
 

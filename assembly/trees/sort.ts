@@ -3,7 +3,7 @@
 /** Converts a float's bits to a key that sorts like the float, with NaN last. */
 // @ts-ignore: decorator
 @inline
-function toSortKey(bits: i32): u32 {
+export function toSortKey(bits: i32): u32 {
   return <u32>bits ^ (<u32>(bits >> 31) | 0x80000000);
 }
 

@@ -1,6 +1,5 @@
 // The best split of a node's rows by one column, by the score of criterion.ts. Rows move from the right side to the
 // left bin by bin. Small nodes sort their rows; large ones fill a histogram. Missing values are tried on both sides.
-import { mix } from '../math';
 import { MISSING } from './bins';
 import { Entropy, splitScore, Squares, termChange, usesEntropy } from './criterion';
 import { ForestJob } from './job';
@@ -164,39 +163,6 @@ function scanCellsBy<Criterion>(job: ForestJob, column: i32, minCode: i32, last:
 function scanCells(job: ForestJob, column: i32, minCode: i32, last: i32, missing: usize, missingLeft: i32): void {
   if (job.isEntropy) scanCellsBy<Entropy>(job, column, minCode, last, missing, missingLeft);
   else scanCellsBy<Squares>(job, column, minCode, last, missing, missingLeft);
-}
-
-/**
- * Ranks categories by their labels over the first m rows, whose bins are in `codes`: by the share of the most frequent
- * class, or by the mean. For two classes, and for numbers, the best subset is then a range of ranks (Fisher 1958).
- * With more classes, one share leaves most categories tied. So `classSeed` draws a random score for each
- * class, and the mean score decides: categories with similar classes become neighbours. ranks: 256 bytes.
- */
-export function rankCategories(job: ForestJob, m: i32, classSeed: u32, ranks: usize): void {
-  const codes = job.codes, cells = job.cells, K = job.classes, top = job.top;
-  const targets = job.treeTargets, weights = job.treeWeights;
-  memory.fill(cells, 0, 4096);
-  for (let i: usize = 0; i < <usize>m; i++) {
-    const cell = cells + (<usize>load<u8>(codes + i) << 4), w = <f64>load<f32>(weights + (i << 2));
-    const label = load<i32>(targets + (i << 2));
-    const y = K == 0 ? <f64>reinterpret<f32>(label) : K > 2 ? <f64>mix(classSeed, label) : <f64>i32(label == top);
-    store<f64>(cell, load<f64>(cell) + w * y);
-    store<f64>(cell, load<f64>(cell, 8) + w, 8);
-  }
-  // Insertion sort of the categories by mean.
-  const order = cells + 4096;
-  let n: usize = 0;
-  for (let code = 0; code < MISSING; code++) {
-    const cell = cells + (<usize>code << 4), weight = load<f64>(cell, 8);
-    if (weight == 0) continue;
-    const mean = load<f64>(cell) / weight;
-    store<f64>(cell, mean);
-    let at = order + n++;
-    for (; at > order && load<f64>(cells + (<usize>load<u8>(at - 1) << 4)) > mean; at--) store<u8>(at, load<u8>(at - 1));
-    store<u8>(at, code);
-  }
-  memory.fill(ranks, <u8>MISSING, 256);
-  for (let i: usize = 0; i < n; i++) store<u8>(ranks + load<u8>(order + i), <u8>i);
 }
 
 /** Scans the histogram of bins `minCode` to `maxCode`. If there are missing values, tries them on both sides. */

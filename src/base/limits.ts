@@ -226,6 +226,8 @@ export const limits = {
   explainMs: 60_000,
   /** Most clusters that are described. */
   clustersShown: 100,
+  /** Feature values that a decision tree keeps beside their bins. */
+  exactTreeValues: 2 ** 24,
   /** Classes of a classification problem. */
   classesMax: 4096,
   /** Categories of a column, and distinct texts that a table's profile keeps of one that needs no parsing in TypeScript. */

@@ -49,6 +49,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'trees-bins': async () => (await import('./trees/bins.ts')).treesBins,
   'boost-grow': async () => (await import('./trees/boosting/program.ts')).boostGrow,
   'trees-shap': async () => (await import('./trees/explain/shap.ts')).treesShap,
+  'forest-values': async () => (await import('./trees/forest/exact-values.ts')).forestValues,
   'forest-grow': async () => (await import('./trees/forest/program.ts')).forestGrow,
   'trees-score': async () => (await import('./trees/score.ts')).treesScore,
   'target-encoding': async () => (await import('./trees/target-encoding/program.ts')).encodingProgram,

@@ -188,7 +188,7 @@ function placeJob(
     0,
     lab.output(Int32Array.of(0, 1, 2)),
     lab.output(Math.max(12_288, 1024 * K)),
-    lab.output(n),
+    lab.output(n + 16),
     list(),
     lab.output(8 * K + 16),
     lab.output(8 * K + 16),

@@ -1,10 +1,12 @@
 // Describes a tree as nested rules, in the names and units of the training data.
 import { throwConfigError } from '../../base/errors.ts';
-import { maxBy } from '../../base/lists.ts';
+import { formatDay } from '../../base/format-day.ts';
 import { printable } from '../../base/printable.ts';
+import { predictsDates } from '../../engine/dataset/schema.ts';
 import type { SampleFacts } from '../core/model.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import { formatValue, getOffset, listFields, type Field } from './fields.ts';
+import { applyThreshold } from '../metrics/operating-point.ts';
 import type { Tensors } from '../store/tensors.ts';
 import { listCategories, listDecodedTrees, type TreeView } from '../trees/nodes.ts';
 import { readTreeValues } from '../trees/one-row.ts';
@@ -49,33 +51,48 @@ export const nameLeftCategories = (tree: TreeView, node: number, feature: Field[
     feature?.kind === 'code' ? (feature.categories[code] ?? []) : String(code),
   );
 
+/** A child of a node, 0 for the left one, and the condition that leads to it. */
+type Branch = readonly [side: number, condition: string];
+
+/** Lists the side that missing values do not take, so that "not in" also holds for the unknown categories that follow them. */
+function describeSet(tree: TreeView, node: number, { name, feature }: Field): readonly Branch[] {
+  const left = new Set(nameLeftCategories(tree, node, feature));
+  const listsRight = feature?.kind === 'code' && tree.has(node, 'missingLeft');
+  const names = listsRight ? feature.categories.filter((one) => !left.has(one)) : [...left];
+  return [
+    [Number(listsRight), `${name} in {${names.join(', ')}}`],
+    [Number(!listsRight), `${name} not in {${names.join(', ')}}`],
+  ];
+}
+
 /** The conditions of a node's left and right child. */
-function describeSplit(
-  tree: TreeView,
-  node: number,
-  { name, feature }: Field,
-  decimals?: number,
-): [string, string] {
-  if (tree.has(node, 'category')) {
-    const names = nameLeftCategories(tree, node, feature);
-    return [`${name} in {${names.join(', ')}}`, `${name} not in {${names.join(', ')}}`];
-  }
-  const threshold = tree.value(node);
+function describeThreshold(threshold: number, { name, feature }: Field, decimals?: number) {
   if (threshold > 3e38) return [`${name} is known`, `${name} is missing`];
   if (feature?.kind === 'truth') return [`${name} is false`, `${name} is true`];
   const value = formatThreshold(feature, threshold, decimals);
   return [`${name} <= ${value}`, `${name} >  ${value}`];
 }
 
+/** The share of each class in a leaf. */
+export function readShares(votes: NonNullable<ReturnType<TreeView['votes']>>, classes: number) {
+  const shares = new Array<number>(classes).fill(0);
+  for (const [k, share] of votes) shares[k] = share;
+  return shares;
+}
+
 function describeLeaf(tree: TreeView, node: number, facts: Facts, decimals?: number): string {
   const votes = tree.votes(node);
   if (votes === undefined) {
     if (facts.link !== 'votes') return `score: ${formatShifted(0, tree.value(node), decimals)}`;
-    return `value: ${formatShifted(getLabelOffset(facts), facts.offset + tree.value(node), decimals)}`;
+    const [offset, value] = [getLabelOffset(facts), facts.offset + tree.value(node)];
+    return `value: ${predictsDates(facts) ? formatDay(offset + value) : formatShifted(offset, value, decimals)}`;
   }
-  const highest = maxBy(votes, ([, share]) => share);
-  const best = Math.min(...votes.filter(([, share]) => share === highest).map(([k]) => k));
-  return `class: ${facts.classes[best]} (${Number((100 * highest).toFixed(1))}%)`;
+  const { classes, operatingPoint: point } = facts;
+  const shares = readShares(votes, classes.length);
+  const k = point
+    ? applyThreshold(classes, shares, point)[0]!
+    : shares.indexOf(Math.max(...shares));
+  return `class: ${classes[k]} (${Number((100 * shares[k]!).toFixed(1))}%)`;
 }
 
 /** The field of each data column, with the name that rules give it. */
@@ -113,14 +130,17 @@ export function formatRules(facts: Facts, tensors: Tensors, options: RuleOptions
     if (tree.column(node) < 0) add(depth, describeLeaf(tree, node, facts, decimals));
     else if (depth >= maxDepth) add(depth, 'truncated branch');
     else {
-      const conditions = describeSplit(tree, node, fields.get(tree.column(node))!, decimals);
-      if (showMissing && !(tree.value(node) > 3e38))
-        conditions[tree.has(node, 'missingLeft') ? 0 : 1] += ', or missing';
-      for (const side of [1, 0])
+      const field = fields.get(tree.column(node))!;
+      const branches = tree.has(node, 'category')
+        ? describeSet(tree, node, field)
+        : [...describeThreshold(tree.value(node), field, decimals).entries()];
+      const notesMissing = showMissing && !(tree.value(node) > 3e38);
+      const missingSide = Number(!tree.has(node, 'missingLeft'));
+      for (const [side, text] of branches.toReversed())
         open.push({
           node: tree.child(node) + side,
           depth: depth + 1,
-          condition: conditions[side]!,
+          condition: notesMissing && side === missingSide ? `${text}, or missing` : text,
         });
     }
   }

@@ -7,7 +7,7 @@ import { listDecodedTrees, type TreeView } from '../trees/nodes.ts';
 import { readTreeValues } from '../trees/one-row.ts';
 import type { TreesMetadata } from '../trees/stored.ts';
 import { getOffset, type Field } from './fields.ts';
-import { nameColumns, nameLeftCategories } from './rules.ts';
+import { nameColumns, nameLeftCategories, readShares } from './rules.ts';
 
 type Facts = SampleFacts & TreesMetadata;
 
@@ -64,9 +64,7 @@ export function measureTree(facts: Facts, tensors: Tensors) {
 function readLeaf(tree: TreeView, node: number, facts: Facts): number[] {
   const votes = tree.votes(node);
   if (votes === undefined) return [getLabelOffset(facts) + facts.offset + tree.value(node)];
-  const shares = facts.classes.map(() => 0);
-  for (const [k, share] of votes) shares[k] = share;
-  return shares;
+  return readShares(votes, facts.classes.length);
 }
 
 /** Only leaves store a value. That of a split is the weighted mean of its children's. */

@@ -210,6 +210,7 @@ export async function binRows(session: Session, data: Samples, binOptions: BinOp
     columnBins: hasColumnCopy(request) ? at.columnBins : 0,
     kinds: at.kinds,
     cuts: at.cuts,
+    distinct: at.distinct,
     /** i32 classes, or f32 numbers. */
     labels: at.labels,
     /** f32, or 0 if all are 1. */

@@ -35,6 +35,8 @@ export type CutOptions = {
   readonly resampled?: Resampled | undefined;
   /** The columns that hold points in time. */
   readonly timeColumns?: readonly number[];
+  /** True to fill the buffer `distinct`. */
+  readonly countsDistinct?: boolean | undefined;
 };
 
 type Context = Omit<PushContext<CutOptions, unknown>, 'buffer'> &
@@ -45,7 +47,8 @@ const maxBins = ({ rows, columns }: Pick<Samples, 'rows' | 'columns'>) =>
   columns > rows ? 63 : 255;
 /** Number of values sampled for the cuts, over all columns together. */
 const sampledValues = 8_000_000;
-const [cutCells, minSampleRows] = [256, 2000];
+export const cutCells = 256;
+const minSampleRows = 2000;
 /** Rows per kernel call. */
 const chunkRows = 2048;
 
@@ -58,11 +61,13 @@ export function countSampledRows({ rows, columns, nonzeros, storage }: Samples):
 const countSample = ({ data, options }: Context): number =>
   options.resampled?.count ?? countSampledRows({ ...data, rows: options.trainingRows });
 
-export function cutBuffers({ data, hosts }: SolverSetup<CutOptions>) {
+export function cutBuffers({ data, hosts, options }: SolverSetup<CutOptions>) {
   const { columns } = data;
   return {
     kinds: i32(columns),
     cuts: f32(columns * cutCells),
+    /** For each numeric column: its distinct values in the sample. */
+    distinct: i32(options.countsDistinct ? columns : 0),
     // For each column: the number of values in this host's rows, and the end of those in `values`.
     counts: i32(columns),
     ends: i32(columns),
@@ -73,8 +78,9 @@ export function cutBuffers({ data, hosts }: SolverSetup<CutOptions>) {
 }
 
 /** Visits this host's rows, numbered from 0. */
-export const getRowVisitor = defineState((ctx: Context) =>
-  createRowVisitor(ctx, localSamples(ctx.data), Math.min(chunkRows, leasedRows(ctx.data, 64))),
+export const getRowVisitor = defineState(
+  (ctx: Pick<Context, 'arena' | 'kernels' | 'poll' | 'data'>) =>
+    createRowVisitor(ctx, localSamples(ctx.data), Math.min(chunkRows, leasedRows(ctx.data, 64))),
 );
 
 type SampleVisitor = (range: Range, directory: number) => void;
@@ -257,7 +263,7 @@ function widenLastBin(cuts: Float32Array, bins: number): number {
 
 function cutColumns(ctx: Context): void {
   const { arena, kernels, options, hosts } = ctx;
-  const { kinds, addresses } = ctx.buffers;
+  const { kinds, distinct, addresses } = ctx.buffers;
   const { columns } = ctx.data;
   const { own, shards, readCounts } = locateInbox(ctx);
   const { first, last } = workerColumns(ctx, ctx.workers);
@@ -287,10 +293,13 @@ function cutColumns(ctx: Context): void {
     if (options.timeColumns?.includes(first + i)) bins = widenLastBin(cuts, bins);
     const codes = categories.get(first + i);
     kinds[first + i] = codes === undefined ? bins : -Math.max(codes, bins);
+    if (options.countsDistinct)
+      distinct[first + i] = codes === undefined ? arena.i32[work / 4]! : 0;
   });
   if (hosts.length === 1) return;
   const bounds = [0, ...shards.map((shard) => shard.last)];
-  ctx.allGather({ at: kinds.byteOffset, shards: bounds.map((column) => column * 4) });
+  for (const { byteOffset: at } of options.countsDistinct ? [kinds, distinct] : [kinds])
+    ctx.allGather({ at, shards: bounds.map((column) => column * 4) });
   ctx.allGather({
     at: ctx.buffers.cuts.byteOffset,
     shards: bounds.map((column) => column * cutCells * 4),

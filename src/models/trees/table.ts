@@ -73,6 +73,9 @@ export function locateWarmStartTrees(
 const isTime = ({ kind, name, part }: FeatureColumn): boolean =>
   part === undefined && (kind === 'date' || (kind === 'number' && isDateName(name)));
 
+export const listTimeColumns = ({ schema }: Samples): readonly number[] =>
+  (schema?.features ?? []).filter(isTime).map(({ to }) => to);
+
 type TableOptions = {
   /** Number of columns that are interleaved in memory: see assembly/trees/bins.ts. */
   readonly width: number;
@@ -82,6 +85,7 @@ type TableOptions = {
   readonly levels?: number;
   /** Number of training rows, which come first; undefined: all rows. */
   readonly heldFrom?: number | undefined;
+  readonly countsDistinct?: boolean | undefined;
   /** Converts the sample weights to the weights used in training. */
   readonly weigh?: (weights: Float32Array) => Float32Array;
   readonly classWeight: ClassWeight;
@@ -130,7 +134,7 @@ async function writeWeights(
 export async function buildBinnedTable(
   session: Session,
   data: Samples,
-  { width, sparse, levels, heldFrom, ...weighting }: TableOptions,
+  { width, sparse, levels, heldFrom, countsDistinct, ...weighting }: TableOptions,
 ) {
   const features = data.schema?.features ?? [];
   const choices = await collective(session.world, 'sparse', (comm) => comm.allGather(sparse));
@@ -138,7 +142,8 @@ export async function buildBinnedTable(
     width,
     levels,
     sparse: choices.every(Boolean),
-    timeColumns: features.filter(isTime).map(({ to }) => to),
+    countsDistinct,
+    timeColumns: listTimeColumns(data),
     trainingRows: heldFrom ?? data.rows,
     // The bins of a column with more categories are rewritten by target-encoding/encoder.ts.
     categories: features.flatMap((feature) =>

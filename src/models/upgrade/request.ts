@@ -26,6 +26,7 @@ const upgraders: Readonly<Record<string, Upgrader<never, never>>> = {
   svm: upgradeLinear,
   svr: upgradeSvr,
   boosting: upgradeBoosting,
+  'extra-trees': upgradeForest,
   'random-forest': upgradeForest,
 };
 

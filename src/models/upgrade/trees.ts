@@ -6,15 +6,21 @@ import type { Session } from '../core/model.ts';
 import { hasLogLink } from '../core/options/regression-loss.ts';
 import { defaultMinLeaf, rounds, smallRows, type Options } from '../trees/boosting/options.ts';
 import { usesEarlyStopping } from '../trees/boosting/resolve.ts';
+import type { ForestOptions } from '../trees/forest/options.ts';
 import { chooseUsualShape, readTrialWinner, type Request } from './boosting-shape.ts';
 import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 
 const keepEncodings = (old: OldCheckpoint) =>
   old.predates('gradualTrees') ? { targetBins: 'compact' } : {};
 
-export const upgradeForest: Upgrader<Samples, unknown> = (_, { data }, old) => ({
+export const upgradeForest: Upgrader<Samples, ForestOptions> = (_, { data, options }, old) => ({
   ...keepEncodings(old),
   ...(old.predates('labelScaling') && data.targets && { scaleTargets: false }),
+  ...(old.predates('nodeRanks') && {
+    ...(data.schema?.features.some(({ kind }) => kind === 'code') && { ranksOnce: true }),
+    ...(options.minSamplesLeaf !== undefined &&
+      (data.weights || options.classWeight !== 'none') && { scaleLeaves: false }),
+  }),
 });
 
 /**

@@ -19,6 +19,8 @@ export const trainingChanges = [
   'validatedDefaults',
   // A state has the settings that rules and trials have chosen, so later changes of defaults need no mark.
   'storedSettings',
+  // The nodes of a forest rank categories, and its leaf size does not depend on the unit of the weights.
+  'nodeRanks',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

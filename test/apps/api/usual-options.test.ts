@@ -50,6 +50,23 @@ test('exportText prints the rules in the names and units of the table', async ()
   await assertRefused(async () => P.exportText(await new P.Ridge(one).fit(X, y)), 'only trees');
 });
 
+test('exportText gives the predictions: at a threshold, for unknown categories, and of dates', async () => {
+  const rare = await new P.DecisionTreeClassifier({ ...one, positive: 'a', threshold: 0.2 }).fit(
+    upTo(20).map((i) => [i % 2]),
+    upTo(20).map((i) => (i === 1 || i === 3 || i === 5 ? 'a' : 'b')),
+  );
+  assert.match(P.exportText(rare), /class: b \(100%\)\n.*\n.*class: a \(30%\)/);
+  for (const usual of [0, 9]) {
+    const rows = upTo(30).map((i) => (i < 20 ? { plan: 'free', y: usual } : { plan: 'pro', y: 5 }));
+    const model = await new P.DecisionTreeRegressor(one).fit(rows, 'y');
+    assert.is(model.predictOne({ plan: 'new' }), usual);
+    assert.match(P.exportText(model), `plan not in {pro}\n|   |--- value: ${usual}\n`);
+  }
+  const orders = upTo(20).map((i) => ({ x: i % 2, due: i % 2 ? '2024-03-05' : '2024-01-20' }));
+  const dated = await new P.DecisionTreeRegressor(one).fit(orders, 'due');
+  assert.match(P.exportText(dated), /value: 2024-01-20\n.*\n.*value: 2024-03-05\n$/);
+});
+
 const countLeaves = (model: object, tree = 0) =>
   P.exportText(model, { tree, maxDepth: 99 }).match(/value|class|score/g)!.length;
 

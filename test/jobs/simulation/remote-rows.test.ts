@@ -7,10 +7,11 @@ import { longTest } from '../../helpers/long.ts';
 
 const quickJobs = ['logistic', 'lasso', 'nmf', 'sparse-coding'];
 
-/** Bytes for each remote row, a little above today's counts. All but the first two reach a maximum on larger data. */
+/** Bytes for each remote row, a little above today's counts. All but the first three reach a maximum on larger data. */
 const exceptions: readonly (readonly [jobs: string, bytes: number, reason: string])[] = [
   ['dml', Infinity, 'every host has all rows'],
-  ['extra-trees decision-tree', 160, 'every host gathers the binned rows'],
+  ['extra-trees', 160, 'every host gathers the binned rows'],
+  ['decision-tree', 160 + 4 * 64, 'every host also gathers the exact values of 64 columns'],
   [
     'boosting random-forest',
     160,

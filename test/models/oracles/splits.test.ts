@@ -7,6 +7,7 @@ import {
   DecisionTreeClassifier,
   DecisionTreeRegressor,
   ExtraTreesClassifier,
+  RandomForestRegressor,
 } from '../../../src/index.ts';
 import { allClose, close } from '../../helpers/lab.ts';
 import { growCart, type CartOptions } from '../../oracle/cart.ts';
@@ -182,5 +183,54 @@ oracleTest(
     }
   },
 );
+
+/** 3,000 distinct values in a scrambled order, so a bin holds about 12. */
+const scrambled = upTo(3000).map((i) => ((i * 1237) % 3000) - 999.5);
+
+oracleTest('decision-tree: a threshold lies between the nearest values, inside a bin', async () => {
+  const X = scrambled.map((x, i) => [Math.sin(i), i % 50 === 7 ? NaN : x]);
+  for (const cut of [-994, 333, 1995]) {
+    const y = X.map(([, x]) => Number(x! > cut));
+    const { tree } = await new DecisionTreeClassifier().fit(X, y);
+    assert.equal([tree.nLeaves, tree.feature[0], tree.threshold[0]], [2, 1, cut]);
+  }
+  // Four of five rows have no entry, and the others' column is among empty ones.
+  const lines = scrambled.flatMap((x) => [
+    `${Number(x > 333)} 2:1 70:${x} 900:1`,
+    '0',
+    '0',
+    '0',
+    '0',
+  ]);
+  const sparse = await fitFile('decision-tree --task regression', writeLines(lines, 'svm'));
+  assert.is(sparse.tensor('nodes').length / 4, 3);
+});
+
+oracleTest('decision-tree: a full tree separates the rows of one bin', async () => {
+  const [X, y] = [scrambled.map((x) => [x]), scrambled.map((_, i) => i % 7)];
+  allClose(await (await new DecisionTreeRegressor().fit(X, y)).predict(X), y, 1e-5, 'labels');
+});
+
+oracleTest('decision-tree: each node takes its own best subset of categories', async () => {
+  const rows = upTo(600).map((i) => {
+    const [shop, day] = [i % 12, Math.floor(i / 12) % 2];
+    return { shop: `shop ${shop}x`, day, y: day ? 10 + (shop % 2) : Number(shop % 4 < 2) };
+  });
+  const forest = new RandomForestRegressor({ maxDepth: 2, maxFeatures: 'all', nEstimators: 3 });
+  for (const estimator of [new DecisionTreeRegressor({ maxDepth: 2 }), forest])
+    close((await (await estimator.fit(rows, 'y')).score(rows)).rmse, 0, 1e-5, 'RMSE');
+});
+
+oracleTest('decision-tree: the leaf size counts rows, in any unit of the weights', async () => {
+  const [X, y] = [upTo(40).map((i) => [i]), upTo(40).map((i) => Number(i > 36))];
+  const weigh = (unit: number) => ({ sampleWeight: y.map((_, i) => unit * (i % 2 ? 0.9 : 1.1)) });
+  const grow = async (options: object, weights?: ReturnType<typeof weigh>) =>
+    (await new DecisionTreeClassifier({ minSamplesLeaf: 6, ...options }).fit(X, y, weights)).tree;
+  for (const unit of [1 / 40, 0.3, 7, 1e6]) {
+    assert.is((await grow({}, weigh(unit))).threshold[0], 33.5, `sample weights × ${unit}`);
+    const classWeight = { 0: unit, 1: unit };
+    assert.is((await grow({ classWeight })).threshold[0], 33.5, `class weights × ${unit}`);
+  }
+});
 
 test.run();

@@ -85,6 +85,7 @@ const cases = [
   grow(onTable('kind', '--class-weight balanced')),
   grow(onTable('price,rent', '--weights w --interval 80')),
   grow(sparse),
+  `decision-tree ${onTable('price', '--weights w')}`,
 ];
 
 const longCases = [

@@ -3,9 +3,9 @@
 //   ŷ(x) = the mean over the trees of the leaf that x reaches: shares of classes, or a number
 //
 //                   trees   rows of a tree          columns at a split   threshold
-//   random-forest   many    drawn by their weights  some                 the best
+//   random-forest   many    drawn by their weights  some                 the best bin
 //   extra-trees     many    all                     some                 a random bin
-//   decision-tree   one     all                     all                  the best
+//   decision-tree   one     all                     all                  the best bin, then the best value beside it
 //
 // With a bootstrap, the objective is the out-of-bag error: every row is predicted by the trees that were grown without
 // it. Otherwise it is the training error. For classes it is the share of wrong rows, for numbers the mean squared error.
@@ -27,11 +27,13 @@ import { bagBytes } from '../score.ts';
 import { validateStoredTrees } from '../stored.ts';
 import { treeWeights } from '../table.ts';
 import { countSampleBytes } from './draws.ts';
+import { countExactColumns } from './exact-values.ts';
 import { sparseCopyBytes, usesSparseRows } from './memory.ts';
 import {
   countDraws,
   decisionTreeOptions,
   extraTreesOptions,
+  hasExactThresholds,
   listUnusedForestOptions,
   randomForestOptions,
   type ForestOptions,
@@ -67,9 +69,10 @@ function estimateForestBytes(estimate: SizeEstimate, options: Partial<ForestOpti
       options.nEstimators! * bagBytes(data.rows) +
       33 * (data.rows + countDraws(options, all.rows))
     );
+  const exact = hasExactThresholds(options) ? 4 * data.rows * countExactColumns(all) : 0;
   const copy = data.spill && usesSparseRows(data) ? sparseCopyBytes(data) : 0;
   // Every host bins its own rows, and then gathers those of all hosts.
-  return (hosts > 1 ? binned : 0) + hosts * (binned + copy + data.rows * 33);
+  return (hosts > 1 ? binned + exact : 0) + hosts * (binned + exact + copy + data.rows * 33);
 }
 
 const samplingEffect = 'each of several hosts holds only the rows that its trees draw';
@@ -142,6 +145,8 @@ export const decisionTree = defineModel<'samples', typeof decisionTreeOptions, F
   everyday: ['maxDepth', 'maxLeafNodes', 'task', 'classWeight', 'sampleWeight'],
   options: decisionTreeOptions,
   defaultPasses: 1,
+  needs: (estimate, options) =>
+    estimateForestBytes(estimate, { ...options, model: 'decision-tree' }),
   unused: (options, data) => ({
     ...listUnusedForestOptions(options, data),
     maxIter: 'because it grows one tree',

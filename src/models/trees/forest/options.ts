@@ -37,7 +37,7 @@ const defineTreeOptions = (defaultTexts: Readonly<Record<'leaf' | 'features', st
     integer('maximum tree depth; 0: no limit', { default: 0, min: 0, max: 1000 }),
     { none: 0 },
   ),
-  minSamplesLeaf: number('minimum number of rows in a leaf, or sum of their weights', {
+  minSamplesLeaf: number('minimum number of rows in a leaf', {
     above: 0,
     max: 1e9,
     defaultText: defaultTexts.leaf,
@@ -126,12 +126,19 @@ export type ForestOptions = EncodingSettings &
     readonly model: string;
     /** False: several numeric targets count in their own units. */
     readonly scaleTargets?: boolean;
+    /** False: `minSamplesLeaf` is a sum of weights in their own unit. */
+    readonly scaleLeaves?: boolean;
+    /** True: only the root of a tree ranks categories. */
+    readonly ranksOnce?: boolean;
   };
 
 /** The settings that rules and trials choose. Without a bootstrap, leaves have no minimum by default. */
 export type TreeShape = Pick<ForestOptions, 'minSamplesLeaf'> & {
   readonly maxFeatures: NonNullable<ForestOptions['maxFeatures']>;
 };
+
+export const hasExactThresholds = ({ model, splitter }: Partial<ForestOptions>): boolean =>
+  model === 'decision-tree' && splitter !== 'random';
 
 /** Intervals come from out-of-bag rows. */
 export const isBootstrapped = ({
@@ -150,17 +157,15 @@ export function countDraws(options: Partial<ForestOptions>, rows: number): numbe
 
 export function listUnusedForestOptions(
   options: Partial<ForestOptions>,
-  { rows, weights, labels, targets }: Samples,
+  { rows, labels, targets }: Samples,
 ): Unused<keyof ForestOptions> {
-  const { task, minSamplesLeaf = 1, classWeight, criterion, bootstrap, interval } = options;
-  const countsRows = weights === undefined && classWeight === 'none';
+  const { task, minSamplesLeaf = 1, criterion, bootstrap, interval } = options;
   const isNumber = (targets?.[0]?.labels ?? labels) === 'number';
   return {
     ...lockStepUnusedOptions,
     tol: 'because it grows a fixed number of trees',
     classWeight: task === 'regression' && msg`with --task regression`,
     minSamplesLeaf:
-      countsRows &&
       minSamplesLeaf < 1 &&
       `below 1, because it is a number of rows: for that fraction, pass ${Math.ceil(minSamplesLeaf * rows)}`,
     criterion:

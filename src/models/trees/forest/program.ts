@@ -60,6 +60,10 @@ export type GrowOptions = Sampling & {
   readonly isEntropy: boolean;
   readonly isRandom: boolean;
   readonly tries: number;
+  /** How categories are ranked: see assembly/trees/job.ts. */
+  readonly ranking: Readonly<Record<'minCategoryRows' | 'scoringRounds', number>>;
+  /** See `keepExactValues`. */
+  readonly values: number;
   /** True if splits may be sets of categories. */
   readonly hasSets: boolean;
   /** Columns that splits choose from. */
@@ -226,6 +230,8 @@ function createGrower(ctx: Worker, trees: number): Grower {
     targets: several?.place ?? 0,
     targetCount: several?.count ?? 0,
     ranks: options.hasSets ? allocate((data as Samples).columns * 256) : 0,
+    ...options.ranking,
+    values: options.values,
     ...describeSparseRows(ctx),
   });
   const job = viewStruct(arena, ForestJob, at);

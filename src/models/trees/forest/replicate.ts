@@ -42,14 +42,14 @@ async function gatherArrays(
   return gathered;
 }
 
-/** Gathers `rowBytes` bytes of each row from all hosts, and returns their address. All hosts must call this. */
+/** Gathers `count` arrays with `rowBytes` bytes for each row, and returns their address. All hosts must call this. */
 export async function replicateRowValues(
   { host, world }: Session,
   data: Samples,
-  { at, rowBytes }: Readonly<Record<'at' | 'rowBytes', number>>,
+  { at, rowBytes, count = 1 }: Omit<Arrays, 'bytes'> & { readonly rowBytes: number },
 ): Promise<number> {
   if (world.size === 1) return at;
-  const arrays = { at, bytes: countLocalRows(data) * rowBytes };
+  const arrays = { at, bytes: countLocalRows(data) * rowBytes, count };
   return collective(world, 'row values', (comm) => gatherArrays(host.arena, comm, arrays));
 }
 

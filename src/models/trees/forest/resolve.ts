@@ -8,9 +8,10 @@ import type { Resolver } from '../../core/settings/resolver.ts';
 import { runTrial } from '../../core/settings/trial.ts';
 import type { Score } from '../../core/settings/winner.ts';
 import { hasEndedEarly } from '../../core/train/run.ts';
+import { countDrawnRows } from './leaf-size.ts';
 import type { TreeShape } from './options.ts';
 import { evaluateAllOutOfBag, type OutOfBag } from './out-of-bag.ts';
-import { prepareForest, weighDraw, type ForestGrower, type ForestRequest } from './train.ts';
+import { prepareForest, type ForestGrower, type ForestRequest } from './train.ts';
 
 /** Above `tuningMinTrees` trees, small trial forests are grown first: `trialTrees` trees on at most `maxTrialRows` rows. */
 export const [tuningMinTrees, maxTrialRows] = [30, 10_000];
@@ -88,12 +89,12 @@ export async function resolveForest(
   });
   if (draws === 0) return { grower };
   const { minSamplesLeaf } = resolver.applyRule('forest-leaf', {
-    minSamplesLeaf: (isNumber ? 5 : 1) * weighDraw(data),
+    minSamplesLeaf: (isNumber ? 5 : 1) * countDrawnRows(data, options),
   });
   if (isRandom || trees <= tuningMinTrees || from !== undefined) return { grower };
   const [usual, isLeafOpen] = [{ maxFeatures, minSamplesLeaf }, !('minSamplesLeaf' in fixed)];
   const changes = [
-    ...(isLeafOpen ? [{ minSamplesLeaf: 2 * weighDraw(data) }] : []),
+    ...(isLeafOpen ? [{ minSamplesLeaf: 2 * countDrawnRows(data, options) }] : []),
     ...('maxFeatures' in fixed ? [] : [{ maxFeatures: 'all' } as const]),
   ];
   const isTuned = isNumber && changes.length > 0;

@@ -20,7 +20,7 @@ import { countSplitFeatures } from '../feature-count.ts';
 import { checkInterval, checkTargets } from '../../core/options/regression-loss.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import { countWeights, sumGivenWeights } from '../../core/prepare/sample-weights.ts';
+import { countWeights } from '../../core/prepare/sample-weights.ts';
 import { treeTensors, type TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
 import { createTargetEncoder, type EncodedColumns } from '../target-encoding/encoder.ts';
@@ -45,7 +45,15 @@ import { gatherSamples } from '#node/models/trees/forest/gather-samples';
 import { addIntervals } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/save/targets.ts';
-import { countDraws, isBootstrapped, type ForestOptions, type TreeShape } from './options.ts';
+import { keepExactValues } from './exact-values.ts';
+import { weighLeaf } from './leaf-size.ts';
+import {
+  countDraws,
+  hasExactThresholds,
+  isBootstrapped,
+  type ForestOptions,
+  type TreeShape,
+} from './options.ts';
 import { planGroupBags } from './group-bags.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 
@@ -115,19 +123,19 @@ function countTrees(
   return before;
 }
 
-/** The weight that a drawn row stands for. With weights above 1, `--min-samples-leaf` is a sum of weights as they were given. */
-export const weighDraw = (data: Samples): number => Math.max(1, sumGivenWeights(data) / data.rows);
+/** A node ranks categories only if it has this many rows for each. With fewer, the ranking would fit noise. */
+const minCategoryRows = 8;
+/** Rounds in which a single tree improves the scores of the classes. In a forest they stay random, which varies its trees. */
+const scoringRounds = 3;
 
-/** The minimum weight of a leaf without a bootstrap. By default any row suffices: half the lightest allows for rounding. */
-function weighLeafRows(
-  { host: { arena } }: Session,
-  data: Samples,
-  { weights, minSamplesLeaf }: Pick<GrowOptions, 'weights'> & Pick<ForestOptions, 'minSamplesLeaf'>,
-): number {
-  if (minSamplesLeaf !== undefined) return minSamplesLeaf / (data.weights?.unit ?? 1);
-  if (weights === 0) return 1 / 2;
-  const all = arena.f32.subarray(weights / 4, weights / 4 + data.rows);
-  return all.reduce((min, weight) => (weight > 0 && weight < min ? weight : min), 1) / 2;
+/** A forest without a size limit keeps the root's ranking: further splits reach any subset, and overfit less. */
+function describeRanking({ model, maxDepth, maxLeafNodes, ranksOnce = false }: ForestOptions) {
+  const isSingle = model === 'decision-tree';
+  const ranksInNodes = !ranksOnce && (isSingle || maxDepth > 0 || maxLeafNodes !== undefined);
+  return {
+    minCategoryRows: ranksInNodes ? minCategoryRows : 0,
+    scoringRounds: isSingle ? scoringRounds : 0,
+  };
 }
 
 function describeSplits(options: ForestOptions, rows: number, isNumber: boolean) {
@@ -141,6 +149,7 @@ function describeSplits(options: ForestOptions, rows: number, isNumber: boolean)
     ccpAlpha: options.ccpAlpha,
     isEntropy: options.criterion === (isNumber ? 'poisson' : 'entropy'),
     isRandom: options.splitter === 'random',
+    ranking: describeRanking(options),
   };
 }
 
@@ -160,6 +169,7 @@ async function buildForestTable(session: Session, { data, options, seed, from }:
     classWeight: options.classWeight,
     width: 1,
     sparse: usesSparseRows(data),
+    countsDistinct: hasExactThresholds(options),
     // Rows that are drawn by their weights must not count by them as well.
     ...(isDrawn && { weigh: (local) => local.map((weight) => Number(weight > 0)) }),
   });
@@ -222,6 +232,7 @@ export async function prepareForest(session: Session, request: ForestRequest) {
     ...binned,
     columns,
     ...describeSplits(userOptions, data.rows, isNumber),
+    values: hasExactThresholds(userOptions) ? await keepExactValues(session, data, local) : 0,
     first,
     hasSameRows,
     hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
@@ -237,9 +248,11 @@ export async function prepareForest(session: Session, request: ForestRequest) {
       ...unsized,
       room,
       tries: countSplitFeatures(shape.maxFeatures, columns.length),
-      minLeaf: isBootstrapped(userOptions)
-        ? shape.minSamplesLeaf! / weighDraw(data)
-        : weighLeafRows(session, data, { ...binned, ...shape }),
+      minLeaf: weighLeaf(session.host.arena, data, {
+        ...userOptions,
+        ...shape,
+        weights: binned.weights,
+      }),
       ...limits,
     });
   return { data, options: unsized, grow, isNumber };

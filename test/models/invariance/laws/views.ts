@@ -149,13 +149,19 @@ function followRules(rules: string, row: Row): string | undefined {
 const rules: Law = {
   name: 'printed rules give the predictions',
   applies: ({ model }) => model === 'decision-tree',
-  favours: ['option', 'categories'],
+  favours: ['categories', 'rare categories', 'integer ids'],
   excludes: ['pipeline', 'matrix'],
+  // Only a leaf with several classes shows the threshold.
+  drawOptions: ({ role }, random) =>
+    role === 'classifier' && random.chance(0.5)
+      ? { maxDepth: 3, threshold: random.pick([0.1, 0.3, 0.8]) }
+      : {},
   async check(job) {
     const { library, model, table } = job;
     const text = library.exportText(model, { maxDepth: 100 });
-    const predictions: unknown[] = await model.predict(toFeatures(job, table.train));
-    const wrong = table.train.flatMap((row, i) => {
+    const rows = [...table.train, ...table.test];
+    const predictions: unknown[] = await model.predict(toFeatures(job, rows));
+    const wrong = rows.flatMap((row, i) => {
       const [leaf, own] = [followRules(text, row), predictions[i]];
       if (leaf === undefined) return [];
       const isRight =

@@ -1,6 +1,6 @@
 // The build writes this file from assembly/trees/job.ts.
 export const ForestJob = {
-  bytes: 280,
+  bytes: 304,
   fields: {
     rows: { type: 'i32', offset: 0 },
     columns: { type: 'i32', offset: 4 },
@@ -66,6 +66,12 @@ export const ForestJob = {
     splitCount: { type: 'i32', offset: 264 },
     isPruned: { type: 'i32', offset: 268 },
     ccpAlpha: { type: 'f64', offset: 272 },
+    minCategoryRows: { type: 'i32', offset: 280 },
+    hasNodeRanks: { type: 'i32', offset: 284 },
+    classSeed: { type: 'u32', offset: 288 },
+    scoringRounds: { type: 'i32', offset: 292 },
+    values: { type: 'u32', offset: 296 },
+    threshold: { type: 'f32', offset: 300 },
   },
 } as const;
 export function histogramBytes(classes: number): number {

@@ -1,0 +1,42 @@
+// Converts --min-samples-leaf to the minimum weight of a leaf, whatever the unit of the weights. Whole sample weights are numbers
+// of rows. Other weights count in multiples of their mean, and class weights in multiples of the smallest.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { listClassWeights } from '../../core/prepare/class-weights.ts';
+import { weightOf } from '../../core/prepare/sample-weights.ts';
+import { isBootstrapped, type ForestOptions } from './options.ts';
+
+/** A sum of f32 weights may fall short of their exact sum. */
+const roundingMargin = 1 - 1e-6;
+
+/** The sample weight that counts as one row. */
+function weighRow(data: Samples, { scaleLeaves = true }: ForestOptions): number {
+  if (!scaleLeaves) return 1 / (data.weights?.unit ?? 1);
+  return data.weights?.areWhole ? 1 : weightOf(data) / data.rows;
+}
+
+/** The rows that a drawn row stands for. */
+export const countDrawnRows = (data: Samples, options: ForestOptions): number =>
+  Math.max(1, weightOf(data) / data.rows / weighRow(data, options));
+
+function weighLightestClass({ classes }: Samples, options: ForestOptions): number {
+  const { classWeight, scaleLeaves = true } = options;
+  if (typeof classWeight === 'string' || classes.length === 0 || !scaleLeaves) return 1;
+  return Math.min(...listClassWeights(classWeight, classes));
+}
+
+/** `weights`: the address of the binned rows' weights. */
+export function weighLeaf(
+  { f32 }: Arena,
+  data: Samples,
+  options: ForestOptions & { readonly weights: number },
+): number {
+  const { minSamplesLeaf = 1, scaleLeaves = true, weights } = options;
+  const size = roundingMargin * minSamplesLeaf * weighLightestClass(data, options);
+  if (isBootstrapped(options)) return size / countDrawnRows(data, options);
+  if (minSamplesLeaf > 1 || !scaleLeaves) return size * weighRow(data, options);
+  // Any row suffices: half the lightest allows for rounding.
+  if (weights === 0) return 1 / 2;
+  const all = f32.subarray(weights / 4, weights / 4 + data.rows);
+  return all.reduce((min, weight) => (weight > 0 && weight < min ? weight : min), 1) / 2;
+}
