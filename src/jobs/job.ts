@@ -305,7 +305,11 @@ export type JobEvent<Text = Message> =
   /** A note, such as the shape of the data. A `transient` one is progress, and the next replaces it. */
   | { readonly kind: 'facts'; readonly text: Text; readonly transient?: true }
   /** `code` is set if the library also emits it as a process warning. */
-  | { readonly kind: 'warning'; readonly text: Text; readonly code?: 'STOPPED_EARLY' }
+  | {
+      readonly kind: 'warning';
+      readonly text: Text;
+      readonly code?: 'STOPPED_EARLY' | 'CONVERSION';
+    }
   /** A host was lost, and all hosts restart from the last checkpoint. */
   | {
       readonly kind: 'restart';

@@ -17,7 +17,8 @@ export function convertJob(job: ConvertJob, { makeHost, onEvent }: JobHooks): Pr
       const rule = `${job.from} must be a saved model folder, or an ONNX, XGBoost or LightGBM model`;
       throw new SystemError('ERR_CONFIG', `${rule}; it does not exist`);
     }
-    const conversion = { ...job, warn: (text: string) => onEvent({ kind: 'warning', text }) };
+    const warn = (text: string) => onEvent({ kind: 'warning', text, code: 'CONVERSION' });
+    const conversion = { ...job, warn };
     const model = await (isRemote || stats?.isDirectory() === true
       ? exportModel(arena, (await openModel(job.from, { arena, onEvent })).trained, conversion)
       : importModel(arena, conversion));

@@ -1,15 +1,18 @@
 // Exports a saved model to ONNX, trees to XGBoost's JSON, or a network to PyTorch.
 import { dirname, resolve } from 'node:path';
-import { SystemError } from '../../base/errors.ts';
+import { editMessage, throwConfigError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { makeFolder, openAtomicFile, writeFileAtomic } from '../../base/files/atomic-file.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
+import { sourceColumnName } from '../../engine/dataset/schema.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
+import { tableModels } from '../anywhere/table-models.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import type { TrainedModel, ColumnFacts } from '../core/model.ts';
 import { requireSingleTarget } from '../core/save/targets.ts';
 import { toStreamedTensor, writeSafetensors } from '../store/safetensors.ts';
 import { readTreeValues } from '../trees/one-row.ts';
-import type { TreesMetadata } from '../trees/stored.ts';
+import { treeEnsembles, type TreesMetadata } from '../trees/stored.ts';
 import { writeXgboost } from './xgboost/write.ts';
 
 declare const PERPETUUM_VERSION: string;
@@ -34,16 +37,80 @@ function createTensorLookup(arena: Arena, { tensors }: TrainedModel) {
   return { floats, integers };
 }
 
-/** A tree model as XGBoost's JSON. */
-function formatXgboost(arena: Arena, trained: TrainedModel, from: string): string {
-  if (!trained.tensors.some(({ name }) => name === 'nodes')) {
-    const rule = `${from} must contain a boosting or random-forest model`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${trained.model}: export it to FILE.onnx`);
-  }
-  const { floats, integers } = createTensorLookup(arena, trained);
-  const facts = trained.facts as TreesMetadata & ColumnFacts;
-  const values = { ...readTreeValues(facts, { integers }), notes: floats('notes').values };
-  return writeXgboost(facts, values);
+/** Writes the file of an export that cannot be refused any more. */
+type FileWriter = (path: string) => Promise<void>;
+
+const createFileWriter =
+  (content: Uint8Array | string): FileWriter =>
+  async (path) =>
+    void (await writeFileAtomic(path, path, [content]));
+
+type Format = {
+  readonly name: string;
+  /** The models whose own score the format can give. All others are refused. */
+  readonly models: readonly string[];
+  /** @throws ERR_CONFIG for a part of the model that the format cannot express */
+  encode(
+    trained: TrainedModel,
+    tensors: ReturnType<typeof createTensorLookup>,
+  ): Promise<FileWriter>;
+};
+
+const networks = ['dnn', 'cnn'];
+
+const onnx: Format = {
+  name: 'ONNX',
+  models: [...Object.keys(tableModels), 'kmeans', ...networks],
+  async encode(trained, { floats, integers }) {
+    if (networks.includes(trained.model)) {
+      const { writeOnnx } = await import('./onnx/nets.ts');
+      const network = trained.facts as Parameters<typeof writeOnnx>[0];
+      return createFileWriter(writeOnnx(network, floats, PERPETUUM_VERSION));
+    }
+    const { writeTableModel } = await import('./onnx/table-models.ts');
+    const find = { floats: (name: string) => floats(name).values, integers };
+    return createFileWriter(writeTableModel(trained, find, PERPETUUM_VERSION));
+  },
+};
+
+const xgboost: Format = {
+  name: 'XGBoost',
+  models: treeEnsembles,
+  encode(trained, { floats, integers }) {
+    const facts = trained.facts as TreesMetadata & ColumnFacts;
+    const values = { ...readTreeValues(facts, { integers }), notes: floats('notes').values };
+    return Promise.resolve(createFileWriter(writeXgboost(facts, values)));
+  },
+};
+
+const pytorch: Format = {
+  name: 'PyTorch',
+  models: networks,
+  async encode({ facts }, { floats }) {
+    const { sequentialTensors } = await import('./pytorch.ts');
+    const tensors = sequentialTensors(facts as Parameters<typeof sequentialTensors>[0], floats);
+    return async (path) => {
+      const file = await openAtomicFile(path, path);
+      try {
+        await writeSafetensors(file, tensors.map(toStreamedTensor));
+        await file.finish();
+      } finally {
+        await file.discard();
+      }
+    };
+  },
+};
+
+/** @throws ERR_CONFIG unless the format gives the model's own score */
+async function encodeModel(format: Format, arena: Arena, trained: TrainedModel) {
+  const { model, facts } = trained;
+  const found =
+    ('program' in facts && 'a custom algorithm') ||
+    (facts['kernels'] !== undefined && 'a network with custom layers') ||
+    (!format.models.includes(model) && model);
+  if (found)
+    throwConfigError(`${format.name} export supports ${format.models.join(', ')}, got ${found}`);
+  return format.encode(trained, createTensorLookup(arena, trained));
 }
 
 /** The distance between neighbouring 32-bit floats near a number. */
@@ -64,50 +131,45 @@ const describeRoundedColumns = (facts: TrainedModel['facts']): string[] =>
     return `${rule}: this format rounds it, so predictions may differ; FILE.onnx keeps full precision`;
   });
 
-/** Writes a saved model for other programs: as ONNX, trees for XGBoost, or a network for PyTorch. */
+/** Warnings about the steps before and after the score that the file leaves to its user. */
+function listOmittedSteps(format: Format, { model, facts }: TrainedModel, path: string): string[] {
+  const { exposure, operatingPoint: point, schema } = facts;
+  const hasOnlyScores = format !== onnx || networks.includes(model);
+  const derived = schema?.features.find(({ kind, part }) => kind === 'words' || part !== undefined);
+  const markers = schema?.missingValues?.filter((text) => !Number.isNaN(Number(text))).join(', ');
+  return [
+    exposure !== undefined && "predicts a rate: multiply it by each row's exposure",
+    hasOnlyScores &&
+      point &&
+      `has no threshold: predict ${point.label} from a probability of ${point.threshold}`,
+    hasOnlyScores && markers && `does not take ${markers} for a missing value: replace it by NaN`,
+    hasOnlyScores &&
+      derived &&
+      `takes encoded features: compute those of the column ${sourceColumnName(derived)} yourself`,
+  ].flatMap((text) => (text ? `${path} ${text}` : []));
+}
+
+/** Writes a saved model in the format that the name of the result asks for. @throws ERR_CONFIG, as `encodeModel` does */
 export async function exportModel(
   arena: Arena,
   trained: TrainedModel,
-  { from, to, warn }: Conversion,
+  { to, warn }: Conversion,
 ): Promise<string> {
-  requireSingleTarget(trained.facts, 'convert');
   const { model, facts } = trained;
-  const isNet = model === 'dnn' || model === 'cnn';
-  const isOnnx = to.endsWith('.onnx');
-  const offset = getLabelOffset(facts);
-  if (offset !== 0 && !isOnnx) warn(describeRounding(to, offset));
-  const write = async (content: Uint8Array | string) => {
-    await makeFolder(dirname(resolve(to)));
-    await writeFileAtomic(to, to, [content]);
-    return model;
-  };
-  if (!isOnnx) for (const text of describeRoundedColumns(facts)) warn(text);
-  if (!isOnnx && !to.endsWith('.safetensors')) return write(formatXgboost(arena, trained, from));
-  if (!isNet && !isOnnx) {
-    const rule = `${from} must contain a dnn or cnn model for FILE.safetensors`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${model}`);
+  requireSingleTarget(facts, 'convert');
+  const format = to.endsWith('.onnx') ? onnx : to.endsWith('.safetensors') ? pytorch : xgboost;
+  const write = await encodeModel(format, arena, trained).catch(async (thrown: unknown) => {
+    const fitsOnnx =
+      format !== onnx && (await encodeModel(onnx, arena, trained).then(Boolean, () => false));
+    throw fitsOnnx ? editMessage(thrown, (text) => msg`${text}\nexport it to FILE.onnx`) : thrown;
+  });
+  if (format !== onnx) {
+    const offset = getLabelOffset(facts);
+    if (offset !== 0) warn(describeRounding(to, offset));
+    for (const text of describeRoundedColumns(facts)) warn(text);
   }
-  if (facts['kernels'] !== undefined) {
-    const rule = `${from} has custom layers, which other tools do not support`;
-    throw new SystemError('ERR_CONFIG', rule);
-  }
-  const { floats, integers } = createTensorLookup(arena, trained);
-  if (!isNet) {
-    const { writeTableModel } = await import('./onnx/table-models.ts');
-    const find = { floats: (name: string) => floats(name).values, integers };
-    return write(writeTableModel(trained, find, PERPETUUM_VERSION));
-  }
-  const { writeOnnx } = await import('./onnx/nets.ts');
-  const network = facts as Parameters<typeof writeOnnx>[0];
-  if (isOnnx) return write(writeOnnx(network, floats, PERPETUUM_VERSION));
-  const { sequentialTensors } = await import('./pytorch.ts');
+  for (const text of listOmittedSteps(format, trained, to)) warn(text);
   await makeFolder(dirname(resolve(to)));
-  const file = await openAtomicFile(to, to);
-  try {
-    await writeSafetensors(file, sequentialTensors(network, floats).map(toStreamedTensor));
-    await file.finish();
-  } finally {
-    await file.discard();
-  }
+  await write(to);
   return model;
 }

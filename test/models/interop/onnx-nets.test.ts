@@ -158,7 +158,7 @@ test('safetensors: rejects models other than neural networks', async () => {
     () => 'converted',
     (error: Error) => error.message,
   );
-  assert.match(message, /must contain a dnn or cnn model .* got kmeans/);
+  assert.match(message, /PyTorch export supports dnn, cnn, got kmeans/);
 });
 
 test('onnx: a network of a table imputes missing numbers like the model', async () => {

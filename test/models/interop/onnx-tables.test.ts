@@ -9,6 +9,7 @@ import {
   Boosting,
   BoostingRegressor,
   close,
+  DecisionTreeRegressor,
   ElasticNet,
   Kmeans,
   Lasso,
@@ -211,6 +212,23 @@ test('onnx export: k-means and an uncalibrated svm keep their labels in a round 
   assert.equal(await ((await takeBack('machine')) as typeof machine).predict(people), found.label_);
 });
 
+test('onnx import: a model that is a constant comes back', async () => {
+  const cityFirst = people.map(({ city, visits }) => ({ city, visits }));
+  const mean = amounts.reduce((sum, x) => sum + x) / amounts.length;
+  const constants = {
+    stump: await new DecisionTreeRegressor({ ...few, ccpAlpha: 100 }).fit(people, amounts),
+    flat: await new Lasso({ ...few, alpha: 100 }).fit(cityFirst, amounts),
+  };
+  for (const [name, model] of Object.entries(constants)) {
+    await convert(model, name);
+    const predictions = await ((await takeBack(name)) as typeof model).predict(people);
+    assert.ok(
+      predictions.every((x) => Math.abs(x - mean) < 1e-4),
+      name,
+    );
+  }
+});
+
 test('onnx export: rejects models that ONNX cannot express', async () => {
   const captureError = async (model: Saved, name: string) =>
     convert(model, name).then(
@@ -219,10 +237,7 @@ test('onnx export: rejects models that ONNX cannot express', async () => {
     );
   const numbers = people.map(({ visits }) => [visits, visits ** 2]);
   const components = await new Pca({ ...few, components: 1 }).fit(numbers);
-  assert.match(
-    await captureError(components, 'pca'),
-    /ONNX export supports neural networks, linear models, .* got pca/,
-  );
+  assert.match(await captureError(components, 'pca'), /ONNX export supports logistic, .* got pca/);
   const texts = people.map((_, i) => ({
     note: `word${i % 7} and word${i % 5} come ${i} times, says letter number ${i}`,
     visits: i,

@@ -3,7 +3,6 @@
 //   label           the predicted class, a text; for clusters the number of the cluster
 //   probabilities   of all classes, in the order of the metadata; for svm only if it is calibrated
 //   prediction      the predicted number
-import { SystemError } from '../../../base/errors.ts';
 import type { Tensors } from '../../store/tensors.ts';
 import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
 import type { TrainedModel } from '../../core/model.ts';
@@ -203,9 +202,6 @@ function writeClusters(graph: Graph, { rows, names }: Columns, { features }: Met
   return [describeTensor(to, undefined, 'long')];
 }
 
-/** Models that can be written as ONNX, besides networks and linear models (recognised by their intercept). */
-const convertible: readonly string[] = [...treeEnsembles, 'kmeans'];
-
 /** @throws ERR_CONFIG for a model whose columns ONNX cannot describe */
 export function writeTableModel(
   { model, facts: rawFacts }: Pick<TrainedModel, 'model' | 'facts'>,
@@ -213,10 +209,6 @@ export function writeTableModel(
   version: string,
 ): Uint8Array {
   const facts = rawFacts as Metadata;
-  if ('program' in rawFacts || !('intercept' in rawFacts || convertible.includes(model))) {
-    const rule = `ONNX export supports neural networks, linear models, ${convertible.join(', ')}`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${model}`);
-  }
   const graph = createGraph();
   const columns = createColumnInputs(graph, facts);
   const { rows, inputs, about } = columns;

@@ -1,12 +1,12 @@
 // Converts a model of this library to XGBoost's JSON. Predictions are the same, except for rounding: XGBoost adds f32
 // numbers in another order.
-import { SystemError } from '../../../base/errors.ts';
+import { throwConfigError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import { asFloats, type EncodedTrees } from '../../trees/one-row.ts';
 import { listCategories, listDecodedTrees, listTrees, type TreeView } from '../../trees/nodes.ts';
 import type { TreesMetadata } from '../../trees/stored.ts';
-import { nextFloat } from '../foreign-trees.ts';
+import { floorToFloat, nextFloat } from '../foreign-trees.ts';
 import type { JsonModel, JsonTree } from './json.ts';
 import { f32Max } from '../../../base/floats.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
@@ -20,12 +20,6 @@ const noParent = 2_147_483_647;
 /** Rounds to the fewest digits that identify any f32. */
 const roundToF32Digits = (x: number) => Number(Math.fround(x).toPrecision(9));
 
-/** The largest f32 up to x. Rounding a threshold up would move the rows that have that value. */
-function roundDown(x: number): number {
-  const nearest = Math.fround(x);
-  return nearest > x ? nextFloat(nearest, -1) : nearest;
-}
-
 /**
  * The categories that go left. XGBoost needs at least one category: an empty set gets a category that does not occur.
  */
@@ -35,17 +29,35 @@ function listLeftCategories(tree: TreeView, node: number): readonly number[] {
   return listed.length > 0 ? listed : [32 * set.length];
 }
 
+/** What the model does with a column before its trees see it, and XGBoost does not. */
+type InputMaps = {
+  /** A threshold in the unit of the input. */
+  restoreThreshold(column: number, value: number): number;
+  /** The number that replaces a missing value, or NaN. */
+  getFill(column: number): number;
+};
+
+function createInputMaps(facts: Metadata): InputMaps {
+  const { schema, scale = 1 } = facts;
+  const offsets = new Map(listOffsets(facts).map(({ column, offset }) => [column, offset]));
+  const means = new Map(schema?.features.map((one) => [one.to, 'mean' in one ? one.mean : NaN]));
+  // A scaled pixel is rounded, and may then lie on the threshold.
+  const factor = scale === 1 ? 1 : (1 + 2 ** -22) / scale;
+  return {
+    restoreThreshold: (column, value) => factor * value + (offsets.get(column) ?? 0),
+    getFill: (column) => means.get(column) ?? NaN,
+  };
+}
+
+/** `share`: the factor of the leaves. */
+type TreeContext = Readonly<Record<'id' | 'features' | 'share', number>> & {
+  readonly inputs: InputMaps;
+};
+
 function writeTree(
   tree: TreeView,
   notes: Float32Array,
-  {
-    id,
-    features,
-    share,
-    offsets,
-  }: Readonly<Record<'id' | 'features' | 'share', number>> & {
-    readonly offsets: ReadonlyMap<number, number>;
-  },
+  { id, features, share, inputs }: TreeContext,
 ): JsonTree {
   const isLeaf = (node: number) => tree.column(node) < 0;
   const isSet = (node: number) => Number(!isLeaf(node) && tree.has(node, 'category'));
@@ -60,10 +72,10 @@ function writeTree(
   all.forEach((node, position) => {
     if (!isLeaf(node)) parents.fill(position, tree.child(node), tree.child(node) + 2);
   });
-  if (all.some((node) => !isLeaf(node) && tree.has(node, 'zeroMissing'))) {
-    const rule = 'the model treats 0 as missing, which an XGBoost model file cannot express';
-    throw new SystemError('ERR_CONFIG', `${rule}: predict with perpetuum instead`);
-  }
+  if (all.some((node) => !isLeaf(node) && tree.has(node, 'zeroMissing')))
+    throwConfigError('the model treats 0 as missing, which an XGBoost model file cannot express');
+  if (all.some((node) => isLeaf(node) && tree.votes(node) !== undefined))
+    throwConfigError('the leaves have votes for classes, which an XGBoost model cannot express');
   const sets = all.flatMap((node, position) => (isSet(node) === 1 ? [position] : []));
   const right = sets.map((position) => listLeftCategories(tree, all[position]!));
   const childIndex = (node: number, side: number) => (isLeaf(node) ? -1 : tree.child(node) + side);
@@ -72,7 +84,8 @@ function writeTree(
     const value = tree.value(node);
     if (isLeaf(node)) return roundToF32Digits(share * value);
     // An infinite threshold sends only missing values right. It is written as the largest f32.
-    const threshold = roundDown(value + (offsets.get(tree.column(node)) ?? 0));
+    // Rounding a threshold up would move the rows that have that value.
+    const threshold = floorToFloat(inputs.restoreThreshold(tree.column(node), value));
     return threshold < f32Max
       ? Math.min(roundToF32Digits(nextFloat(threshold, 1)), f32Max)
       : f32Max;
@@ -87,7 +100,9 @@ function writeTree(
     split_conditions: all.map(condition),
     split_type: all.map(isSet),
     default_left: all.map((node) =>
-      isLeaf(node) ? 0 : Number(tree.has(node, 'missingLeft')) ^ isSet(node),
+      isLeaf(node)
+        ? 0
+        : Number(tree.goesLeft(node, inputs.getFill(tree.column(node)))) ^ isSet(node),
     ),
     loss_changes: all.map((node) => roundToF32Digits(notes[2 * node]!)),
     sum_hessian: all.map((node) => roundToF32Digits(notes[2 * node + 1]!)),
@@ -110,14 +125,14 @@ function writeTree(
  * A tree of one leaf, for the label offset. XGBoost adds the trees to `base_score` in f32, so an offset there would
  * round away every leaf. As the last tree it costs a single rounding.
  */
-function writeConstantTree(value: number, position: Readonly<Record<'id' | 'features', number>>) {
+function writeConstantTree(value: number, context: TreeContext) {
   const nodes = Int32Array.of(-1, 0, 0, 0);
   asFloats(nodes)[1] = value;
   const [leaf] = listTrees(
     { nodes, starts: Int32Array.of(0, 0, 1, 0), words: new Int32Array(0) },
     1,
   );
-  return writeTree(leaf!, Float32Array.of(0, 1), { ...position, share: 1, offsets: new Map() });
+  return writeTree(leaf!, Float32Array.of(0, 1), context);
 }
 
 type Objective = { readonly name: string } & Readonly<Record<string, unknown>>;
@@ -146,11 +161,9 @@ function chooseObjective({
   outputs,
 }: Metadata): readonly [Objective, (x: number) => number] {
   if (task === 'ranking') return [{ name: 'rank:pairwise', ...rankParams }, Number];
-  const entry = objectives[link];
-  if (entry === undefined) {
-    const rule = 'XGBoost has no objective with the link function of this model';
-    throw new SystemError('ERR_CONFIG', `${rule}: predict with perpetuum instead`);
-  }
+  const entry =
+    objectives[link] ??
+    throwConfigError('XGBoost has no objective with the link function of this model');
   const classes = { softmax_multiclass_param: { num_class: String(outputs) } };
   return link === 'softmax' ? [{ ...entry[0], ...classes }, entry[1]] : entry;
 }
@@ -174,32 +187,28 @@ function createCategoryBudget(): (count: number) => void {
     total += count;
     if (total <= limits.exportedCategoriesMax) return;
     const rule = `an XGBoost model file lists the categories of every split, here more than ${limits.exportedCategoriesMax}`;
-    throw new SystemError('ERR_CONFIG', `${rule}: convert to FILE.onnx, or train fewer trees`);
+    throwConfigError(`${rule}: train fewer trees`);
   };
 }
 
-/** @throws ERR_CONFIG for a random forest that predicts classes: its trees vote */
+/** @throws ERR_CONFIG for trees that XGBoost cannot express, such as those of a forest that vote for classes */
 export function writeXgboost(facts: Metadata, values: Values): string {
-  const { trees, outputs, link, offset, classes, features, columnNames, schema } = facts;
-  const isNumber = classes.length === 0;
-  if (link === 'votes' && !isNumber) {
-    const rule = 'a random forest classifier averages votes, which an XGBoost model cannot express';
-    throw new SystemError('ERR_CONFIG', `${rule}: train boosting`);
-  }
+  const { trees, outputs, link, offset, features, columnNames, schema } = facts;
   const share = link === 'votes' ? 1 / trees : 1;
   const isCode = new Set(schema?.features.flatMap(({ kind, to }) => (kind === 'code' ? [to] : [])));
   const types = columnNames.map((_, column) => (isCode.has(column) ? 'c' : 'float'));
-  const offsets = new Map(listOffsets(facts).map((entry) => [entry.column, entry.offset]));
+  const inputs = createInputMaps(facts);
   const [objective, toBaseScore] = chooseObjective(facts);
   const spend = createCategoryBudget();
   const written = listDecodedTrees(values, facts).map((tree, id) => {
     const notes = values.notes.subarray(2 * values.starts[2 * id]!);
-    const json = writeTree(tree, notes, { id, features, share, offsets });
+    const json = writeTree(tree, notes, { id, features, share, inputs });
     spend(json.categories?.length ?? 0);
     return json;
   });
   const labelOffset = getLabelOffset(facts);
-  if (labelOffset !== 0) written.push(writeConstantTree(labelOffset, { id: trees, features }));
+  if (labelOffset !== 0)
+    written.push(writeConstantTree(labelOffset, { id: trees, features, share: 1, inputs }));
   return serializeModel({
     learner: {
       attributes: {},

@@ -267,7 +267,11 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
   if (squares === undefined || distances.some(({ terms }) => terms.get(squares) !== 1)) {
     return refuseOrder();
   }
-  const axes = squares.columns.map((column) => {
+  // A column that was constant in training has the scale 0.
+  const varying = squares.columns.filter(
+    ({ terms, intercept }) => terms.size > 0 || intercept !== 0,
+  );
+  const axes = varying.map((column) => {
     const [source, scale] = soleSource(column) ?? refuseOrder();
     return 'input' in source ? { source, scale, start: column.intercept } : refuseOrder();
   });

@@ -79,13 +79,17 @@ function findMissingCodes(uses: readonly (ColumnUsage | undefined)[]): readonly 
   throw new SystemError('ERR_CONFIG', 'its columns use different missing-value markers');
 }
 
+/** A saved model needs a feature, even if it predicts a constant. */
+const placeholder: Source = { kind: 'number', input: 0, isInteger: false, fill: 0 };
+
 /** `coded`: true to encode categories as indices, which trees need, instead of one-hot. */
 export function planColumns(
   table: readonly TableColumn[],
   sources: Iterable<Source>,
   coded: boolean,
 ): Columns {
-  const uses = collectUsage(table, sources);
+  const inputs = [...sources].filter((source) => 'input' in source);
+  const uses = collectUsage(table, inputs.length > 0 ? inputs : [placeholder]);
   const named = table.every(({ name }) => name !== '');
   const features: FeatureColumn[] = [];
   let next = 0;
@@ -97,6 +101,9 @@ export function planColumns(
     }
     const base = { name: table[at]!.name, at, to: next };
     const categories = [...used.categories];
+    // A column may count only by its missing cells, or be the placeholder.
+    if (table[at]!.isText && categories.length === 0) categories.push('');
+    if (!used.isNumber) used.fill = 0;
     const isCategory = categories.length > 0;
     next += isCategory && !coded ? categories.length : 1;
     const indicator = used.hasIndicator ? { missing: next++ } : {};
