@@ -11,6 +11,7 @@ import { isAddress } from '../../base/files/address.ts';
 import { tensorBytes } from '../../models/store/tensors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { loadModel, type LoadedModel, type OnDiskSelector } from '#node/models/store/saved';
+import { createLibraryOnlyError, isPlainModel } from '../../models/store/library-models.ts';
 import { validateSavedModel } from '../../models/store/stored.ts';
 import type { Tensor, TrainedModel } from '../../models/core/model.ts';
 import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
@@ -52,6 +53,7 @@ async function resolveModel(directory: string, trained: TrainedModel): Promise<A
     const { loadUserModel } = await import('#node-lazy/jobs/custom/user-program');
     return loadUserModel(await locateProgram(directory, program));
   }
+  if (isPlainModel(trained)) throw createLibraryOnlyError(directory, `a ${trained.model} model`);
   const model = await findModel(trained.model);
   if (model !== undefined) return model;
   const rule = `${directory} contains a "${trained.model}" model, which this version does not support here`;

@@ -34,6 +34,7 @@ import {
   type ModelDestination,
 } from './model-folder.ts';
 import { withHostGroup, writeWeights, type CardFields } from './weights.ts';
+import { createLibraryOnlyError, pipelineCardName } from './library-models.ts';
 import { loadLatest } from './reload.ts';
 import type { HostGroup } from './host-group.ts';
 
@@ -107,7 +108,9 @@ type Card = ReturnType<typeof parseCard>;
 
 async function readCard(directory: string): Promise<Card> {
   const path = join(directory, cardName);
-  const text = await readFile(path, 'utf8').catch((cause: unknown) => {
+  const text = await readFile(path, 'utf8').catch(async (cause: unknown) => {
+    if (await stat(join(directory, pipelineCardName)).catch(() => undefined))
+      throw createLibraryOnlyError(directory, 'a pipeline');
     const { code = '', message } = cause as NodeJS.ErrnoException;
     const remedy = ['ENOENT', 'ENOTDIR'].includes(code)
       ? 'pass a directory written by `perpetuum train … --out DIR`'

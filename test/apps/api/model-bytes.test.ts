@@ -87,6 +87,19 @@ test('load gives each model the class that fit returns', async () => {
   }
 });
 
+test('a loaded model or pipeline clones into its own class, with the options that were given', async () => {
+  const reload = async (model: object) => P.load(await P.toBytes(model as never));
+  const ridge = await reload(await new P.Ridge({ ...one, alpha: 1, maxIter: 70 }).fit(X, y));
+  assert.instance(ridge.clone({ alpha: 10, seed: 2 }), P.Ridge);
+  assert.equal(Object.entries(ridge.clone({ alpha: 10 }).params), [
+    ['alpha', 10],
+    ['maxIter', 70],
+  ]);
+  const steps = P.makePipeline(new P.StandardScaler(), new P.Ridge({ alpha: 1 }));
+  const changed = (await reload(await steps.fit(X, y))).clone({ ridge__alpha: 10 });
+  assert.equal({ ...changed.params }, { 'model.alpha': 10 });
+});
+
 test('damaged bytes and other values are refused', async () => {
   const bytes = await P.toBytes(await new P.GaussianNB(one).fit(X, y));
   const files = readZip(bytes);

@@ -11,6 +11,7 @@ import * as P from '../../../src/index.ts';
 import { readMessage } from '../../../src/models/interop/onnx/protobuf.ts';
 import { longTest } from '../../helpers/long.ts';
 import { runOnnx, type Cells } from '../../helpers/onnx-runtimes.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 import { findPython, predictInXgboost } from '../../helpers/xgboost.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-exports-'));
@@ -243,6 +244,48 @@ longTest('exports: XGBoost reproduces the predictions of boosting and forests', 
     // XGBoost's predictions are float32.
     assertNear(outputs[i]!.flat(), want, label, 1e-4 + 2 ** -23 * Math.max(...want));
   });
+});
+
+const blobs = P.makeBlobs({ nSamples: 60 });
+
+async function convertModel(model: { save(path: string): Promise<void> }, name: string) {
+  const from = mkdtempSync(join(folder, 'model-'));
+  await model.save(from);
+  await P.convert(from, join(folder, name));
+  return join(folder, name);
+}
+
+test("an export that cannot give the model's score is refused, with advice that works", async () => {
+  const { X, y } = blobs;
+  const few = { threads: 1, nEstimators: 2 };
+  const boosting = await new P.GradientBoostingClassifier(few).fit(X, y);
+  await P.convert(await convertModel(boosting, 'classes.onnx'), join(folder, 'imported'));
+  const cases = [
+    [await new P.IsolationForest(few).fit(X), /got isolation-forest$/],
+    [await new P.GaussianNB({ threads: 1 }).fit(X, y), /got naive-bayes$/],
+    [await new P.RandomForestClassifier(few).fit(X, y), /votes.*\nexport it to FILE.onnx$/],
+    [await P.load(join(folder, 'imported')), /votes.*\nexport it to FILE.onnx$/],
+    [await P.makePipeline(new P.StandardScaler(), new P.Ridge()).fit(X, y), /holds a pipeline/],
+    [await new P.DummyClassifier().fit(X, y), /holds a dummy-classifier/],
+  ] as const;
+  for (const [model, message] of cases)
+    assert.match(await captureRefusal(() => convertModel(model, 'refused.json')), message);
+});
+
+test('an export warns that it lacks the threshold', async () => {
+  const warnings: string[] = [];
+  const onWarning = ({ message }: Error) => warnings.push(message);
+  process.on('warning', onWarning);
+  const estimator = new P.GradientBoostingClassifier({
+    threads: 1,
+    nEstimators: 2,
+    threshold: 0.2,
+  });
+  const model = await estimator.fit(blobs.X, blobs.y.map(Boolean));
+  await convertModel(model, 'threshold.json');
+  await new Promise(setImmediate);
+  process.off('warning', onWarning);
+  assert.match(warnings.join(), 'predict true from a probability of 0.2');
 });
 
 test.run();

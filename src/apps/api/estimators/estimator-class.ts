@@ -11,6 +11,7 @@ import {
   rejectUnknownOptions,
   type KeyTree,
 } from '../options/resolve-options.ts';
+import { transientOptions } from '../options/saved-params.ts';
 import type { Batches } from './partial-fit.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import { findAdvice } from '../options/option-advice.ts';
@@ -42,13 +43,12 @@ export type LoadSpec = {
   readonly open: (fitted: Fitted) => object | Promise<object>;
 };
 
-type ClassLoadSpec = LoadSpec & {
+export type ClassLoadSpec = LoadSpec & {
   /** The model's name, and its task if the class selects one. */
   readonly of: string;
   readonly spec: ClassSpec;
-  /** Gives a loaded model the estimator that its saved options describe. */
-  readonly restoreEstimator: <Model extends object>(model: Model, fitted: Fitted) => Model;
-  /** The options of this class that a saved model was fitted with. */
+  readonly create: (params: object) => BaseEstimator<object>;
+  /** All options of a saved model, with defaults and tuned values, as this class takes them. */
   readonly restoreParams: (fitted: Fitted) => object;
   /** The names of all options that the class accepts. */
   readonly listKeys: () => readonly string[];
@@ -59,16 +59,6 @@ type ClassLoadSpec = LoadSpec & {
 /** The `LoadSpec` of an estimator class. Undefined if `type` is not such a class. */
 export const findLoadSpec = (type: unknown): ClassLoadSpec | undefined =>
   (type as { readonly loading?: ClassLoadSpec } | undefined)?.loading;
-
-/** Options that belong to one call. A fitted model that kept them would keep earlier models and closures alive. */
-const transientOptions = new Set([
-  'warmStart',
-  'settings',
-  'checkpoint',
-  'signal',
-  'onProgress',
-  'onMessage',
-]);
 
 /** After a replay, `fitted` has the same settings as the earlier model, and takes its place. */
 const listLastingParams = (params: FitOptions, fitted: object) => ({
@@ -133,8 +123,7 @@ export function createEstimatorClass<
       ...loading,
       spec,
       of: spec.task === undefined ? model.name : `${model.name} ${spec.task}`,
-      restoreEstimator: (loaded, fitted) =>
-        registerEstimator(loaded, new Estimator(rules.restore(fitted))),
+      create: (params) => new Estimator(params),
       restoreParams: rules.restore,
       listKeys: rules.listKeys,
       derive: (other) => createEstimatorClass(model, other, implementation),

@@ -31,23 +31,23 @@ export function getEstimator<Model extends object>(model: Model): EstimatorOf<Mo
   throw new SystemError('ERR_CONFIG', 'params and clone are for a model that fit or load returned');
 }
 
-const ownParams = new WeakMap<object, object>();
-
-/** Records the options of the class that fitted a model, if `load` has opened it with another class. */
-export function registerOwnParams(model: object, params: object): void {
-  ownParams.set(model, params);
+/** Gives `target` the entries of `source` that it lacks. They can be read, but are not enumerable, so a copy leaves them out. */
+export function addHiddenEntries<Target extends object>(
+  target: Target,
+  source: object,
+  prefix = '',
+): Target {
+  for (const name of Object.getOwnPropertyNames(source)) {
+    const value: unknown = Reflect.get(source, name);
+    if (!Object.hasOwn(target, prefix + name))
+      Object.defineProperty(target, prefix + name, { value, writable: true });
+  }
+  return target;
 }
 
-/**
- * A copy of a model's options, which the class that fitted it accepts. Other names that its `params` have can be read, but are
- * not enumerable.
- */
-export function copyParams(model: { readonly params: Hyperparameters }): Hyperparameters {
-  const copy = { ...(ownParams.get(model) ?? model.params) };
-  for (const [name, value] of Object.entries(model.params))
-    if (!Object.hasOwn(copy, name)) Object.defineProperty(copy, name, { value, writable: true });
-  return copy;
-}
+/** A copy of a model's options, which the class that fitted it accepts. */
+export const copyParams = ({ params }: { readonly params: Hyperparameters }): Hyperparameters =>
+  addHiddenEntries({ ...params }, params);
 
 /** Names for the outputs of a transformer, after its class: `pca0`, `pca1`, … */
 export function nameOutputs(model: { clone(): object }, length: number): string[] {

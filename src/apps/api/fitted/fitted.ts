@@ -36,6 +36,7 @@ import { runOnSharedHost, type FitOptions, listWarnings } from '../estimators/es
 import type { TrainingHistory } from '../estimators/history.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import { warnOnce } from '../options/resolve-options.ts';
+import { toStoredParams, type GivenParams } from '../options/saved-params.ts';
 import type { LoadedSamples } from '../../../data/load/sample-options.ts';
 import { toPublicResult, type FitSummary } from '../results.ts';
 import { resultShapes, translateResult } from '../../../base/compat/results.ts';
@@ -108,7 +109,7 @@ export function copyModelFromHost(host: JobHost, { model, facts, tensors }: Trai
 }
 
 type FitContext = {
-  readonly fit: FitOptions & { readonly className?: string };
+  readonly fit: FitOptions & { readonly className?: string; readonly givenParams?: GivenParams };
   readonly options: ModelOptions;
   /** Notes about the training rows, and the schema of their columns. */
   readonly read?: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'> | undefined;
@@ -125,6 +126,7 @@ export function extractFitted(
   const notes = [...new Set(texts.map(formatForLibrary))];
   const { facts, ...copy } = copyModelFromHost(host, outcome.trained);
   const schema = facts.schema ?? read?.schema;
+  const given = fit.givenParams && toStoredParams(fit.givenParams);
   return {
     ...copy,
     facts: schema === undefined ? facts : { ...facts, schema },
@@ -137,6 +139,7 @@ export function extractFitted(
       threads: host.threads,
       ...outcome.policy,
       ...(fit.className && { estimator: fit.className }),
+      ...(given && { given }),
     },
   };
 }

@@ -23,14 +23,17 @@ import { loadProgramModel, type ProgramModel, type ProgramOrModule } from '../ru
 import { Pipeline } from '../pipelines/pipeline.ts';
 import { createPipeline } from '../pipelines/pipeline-parts.ts';
 import { PipelineModel } from '../pipelines/pipeline-model.ts';
-import { getEstimator, registerEstimator, registerOwnParams } from './fitted-params.ts';
+import { getEstimator, registerEstimator } from './fitted-params.ts';
+import { restoreEstimator } from './loaded-estimator.ts';
+import { restoreSteps } from '../pipelines/pipeline-steps.ts';
+import type { GivenParams } from '../options/saved-params.ts';
 import { DummyClassifier, DummyClassifierModel } from '../estimators/dummy-classifier.ts';
 import { PolynomialFeatures, PolynomialFeaturesModel } from '../pipelines/polynomial-features.ts';
 import { ScalerModel, type ScalerState } from '../pipelines/scaler-model.ts';
 import { MinMaxScaler, RobustScaler, StandardScaler } from '../pipelines/scalers.ts';
 import { openBytes } from './model-bytes.ts';
 import { MultiOutputModel } from './multi-output-model.ts';
-import { isPlainModel } from './plain-models.ts';
+import { isPlainModel } from '../../../models/store/library-models.ts';
 import type { RowChecks } from './strict.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
@@ -50,6 +53,7 @@ type SupervisedModel = (ClassificationModel<AnyLabel> | RegressionModel) &
     ClassificationModel<AnyLabel>,
     | 'classes'
     | 'predictProba'
+    | 'predictLogProba'
     | 'predictProbaOne'
     | 'decisionFunction'
     | 'predictProbabilities'
@@ -85,6 +89,15 @@ function findEstimator(fitted: Fitted) {
   return candidates.find(({ spec }) => spec.status !== undefined) ?? candidates[0];
 }
 
+/** Gives a model that is loaded without a class the estimator of the class that fitted it, if that is known. */
+function restoreOwnEstimator<Model extends object>(model: Model, fitted: Fitted): Model {
+  const { training } = fitted;
+  const name = (training['given'] as GivenParams | undefined)?.estimator ?? training['estimator'];
+  const released = findEstimator(fitted)!;
+  const own = listClasses(fitted).find(({ spec }) => spec.name === name);
+  return restoreEstimator(model, fitted, own ?? released, released);
+}
+
 /** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` or `MultiOutputModel` */
 function openTargets(name: string, fitted: Fitted, type: unknown): object {
   const [first] = listTargetNames(fitted.facts) ? splitTargets(fitted) : [];
@@ -96,7 +109,7 @@ function openTargets(name: string, fitted: Fitted, type: unknown): object {
   const open = (target: Fitted) => findEstimator(target)!.open(target) as TargetModel;
   const model =
     type === TargetsModel ? new TargetsModel(fitted, open) : new MultiOutputModel(fitted, open);
-  return findEstimator({ ...fitted, ...first?.trained })!.restoreEstimator(model, fitted);
+  return restoreOwnEstimator(model, { ...fitted, ...first?.trained });
 }
 
 /** Opens a model that runs on the calling thread; undefined for other models. @throws ERR_CONFIG if `type` is another class */
@@ -124,8 +137,7 @@ async function loadPart(source: ModelSource): Promise<object> {
   if (listTargetNames(fitted.facts) !== undefined)
     return openTargets(source.name, fitted, MultiOutputModel);
   const estimator = findEstimator(fitted);
-  if (estimator !== undefined)
-    return estimator.restoreEstimator(await estimator.open(fitted), fitted);
+  if (estimator !== undefined) return restoreOwnEstimator(await estimator.open(fitted), fitted);
   throw new SystemError(
     'ERR_CHECKPOINT',
     `${source.name} holds ${fitted.model}, which no pipeline can use`,
@@ -137,8 +149,10 @@ async function readPipeline(source: ModelSource): Promise<PipelineModel | undefi
   if (card === undefined) return undefined;
   const step = (await loadPart(source.selectPart('step'))) as PipelineModel['step'];
   const model = (await loadPart(source.selectPart('model'))) as PipelineModel['model'];
+  const pipeline = new PipelineModel(step, model, card.target);
+  if (card.names !== undefined) return restoreSteps(pipeline, card.names);
   const estimator = createPipeline({ step: getEstimator(step), model: getEstimator(model) });
-  return registerEstimator(new PipelineModel(step, model, card.target), estimator);
+  return registerEstimator(pipeline, estimator);
 }
 
 /** Undefined if the source holds no pipeline. Starts over if a save replaces it meanwhile, so that its parts belong together. */
@@ -225,10 +239,10 @@ export async function load(saved: Saved, ...rest: unknown[]): Promise<object> {
   const candidates = listClasses(fitted);
   const chosen = type === undefined && estimator.predicts ? estimator : findLoadSpec(type);
   if (chosen && candidates.includes(chosen)) {
-    const model = chosen.restoreEstimator(await chosen.open(fitted), fitted);
-    const own = candidates.find(({ spec }) => spec.name === fitted.training['estimator']);
-    if (type === undefined && own) registerOwnParams(model, own.restoreParams(fitted));
-    return model;
+    const model = await chosen.open(fitted);
+    return type === undefined
+      ? restoreOwnEstimator(model, fitted)
+      : restoreEstimator(model, fitted, chosen);
   }
   const rule = `${directory} contains ${fitted.model}: use load(…, ${candidates[0]!.spec.name})`;
   throw new SystemError('ERR_CONFIG', rule);

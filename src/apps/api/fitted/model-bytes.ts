@@ -7,11 +7,11 @@ import { sumBy } from '../../../base/lists.ts';
 import { readTensors } from '../../../models/anywhere/tensors.ts';
 import { findModel } from '../../../models/registry.ts';
 import { parseCard, readCardMetadata } from '../../../models/store/card.ts';
+import { pipelineCardName } from '../../../models/store/library-models.ts';
 import { cardName, weightsName } from '../../../models/store/model-folder.ts';
 import {
   listPipelineParts,
   PipelineModel,
-  pipelineCardName,
   parsePipelineCard,
 } from '../pipelines/pipeline-model.ts';
 import { findFitted, restoreFitted, serializeFitted, type Fitted } from './fitted.ts';

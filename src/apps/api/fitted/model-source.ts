@@ -8,7 +8,7 @@ import {
   type PipelineCard,
 } from '../pipelines/pipeline-model.ts';
 import { loadFitted, type Fitted } from './fitted.ts';
-import { isPlainModel } from './plain-models.ts';
+import { isPlainModel } from '../../../models/store/library-models.ts';
 
 /** A folder or bytes with a saved model or pipeline. */
 export type ModelSource = {

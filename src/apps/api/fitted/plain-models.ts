@@ -1,10 +1,6 @@
 // The saved form of models without weights: a card whose facts are the model's whole state. Only `load` opens them.
+import type { plainModelNames } from '../../../models/store/library-models.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
-
-const plainModelNames = ['dummy-classifier', 'polynomial-features'] as const;
-
-export const isPlainModel = ({ model, facts }: Pick<Fitted, 'model' | 'facts'>): boolean =>
-  plainModelNames.includes(model as never) && !('program' in facts);
 
 /** The summary of a fit that optimizes nothing. */
 export const trivialSummary: FitSummary = {

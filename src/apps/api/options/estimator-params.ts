@@ -19,6 +19,7 @@ import {
   toOptionSpecs,
   type OptionTable,
 } from '../../../models/core/options/options.ts';
+import type { Settings } from '../../../models/core/settings/settings.ts';
 import { fitOptionKeys } from '../estimators/estimator.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import { resolveSynonyms, toOptionValues } from './option-values.ts';
@@ -84,11 +85,20 @@ const toParams = ({ task: _, ...options }: Params): Params =>
   Object.fromEntries(Object.entries(options).map(([name, value]) => [camelCase(name), value]));
 
 /** The saved options of a model, by their names in the library. */
-function readSavedParams({ options, training, facts }: Fitted): Params {
+function readSavedParams(
+  { options, training, facts }: Fitted,
+  { counterparts }: ClassSpec,
+): Params {
   const { seed } = training;
   const point = facts.operatingPoint;
+  const settings = (training['settings'] as Settings | undefined)?.options ?? {};
+  // Only the settings have the options of the run.
+  const limits = ['maxIter', 'tol'].filter(
+    (name) => settings[name]?.source === 'user' && counterparts?.[name] === undefined,
+  );
   return {
     ...toParams(options),
+    ...Object.fromEntries(limits.map((name) => [name, settings[name]!.value])),
     ...(seed !== undefined && { randomState: seed }),
     ...(point && { positive: point.label, threshold: point.threshold }),
   };
@@ -236,6 +246,7 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
       return copyOptions(params, {
         ...translateParams(spec, values),
         ...(task && { task }),
+        givenParams: { estimator: spec.name, params },
         ...(isStrict && { className: spec.name, givenKeys: Object.keys(values) }),
       });
     },
@@ -247,7 +258,7 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
       return changes ? mergeParams(params, changes, toStandardName, model) : params;
     },
     restore(fitted: Fitted): object {
-      const saved = readSavedParams(fitted);
+      const saved = readSavedParams(fitted, spec);
       const params = filterKeys({ ...(spec.fromModelOptions?.(saved, fitted) ?? saved) }, has);
       return markAsSaved(isStrict ? params : addReleasedParams(params, fitted));
     },

@@ -92,11 +92,12 @@ export const hasStrictKeys = (): boolean => isStrict;
 
 /** Runs a synchronous action in which unknown keys are errors, even in released classes. */
 export function withStrictKeys<Result>(action: () => Result): Result {
+  const wasStrict = isStrict;
   isStrict = true;
   try {
     return action();
   } finally {
-    isStrict = false;
+    isStrict = wasStrict;
   }
 }
 

@@ -1,5 +1,7 @@
-// Tells the saved hyperparameters of a loaded model from those that its caller has changed since. A loaded model has some
-// options under several names, so in `{ ...model.getParams(), alpha: 2 }` the saved `lambda` would compete with the new `alpha`.
+// The hyperparameters that are saved with a model. They are told from those that the caller has changed since loading it: in
+// `{ ...model.getParams(), alpha: 2 }`, a saved `lambda` would otherwise compete with the new `alpha`.
+import { isPlain } from '../../../data/cells/records.ts';
+
 type Params = Readonly<Record<string, unknown>>;
 
 /** Spreading an object copies this key, whereas `Object.keys` and JSON skip it. Its value is a key of `savedValues`. */
@@ -25,4 +27,52 @@ export function findChanges(params: (Params & Marked) | null): Params | undefine
   if (saved === undefined) return undefined;
   const changes = Object.entries(params!).filter(([name, value]) => !Object.is(value, saved[name]));
   return Object.fromEntries(changes);
+}
+
+/** A class, and the options of its constructor. A model's card has it as `training.given`. */
+export type GivenParams = { readonly estimator: string; readonly params: Params };
+
+/** Options that belong to one call. A fitted model that kept them would keep earlier models and closures alive. */
+export const transientOptions: ReadonlySet<string> = new Set([
+  'warmStart',
+  'settings',
+  'checkpoint',
+  'signal',
+  'onProgress',
+  'onMessage',
+]);
+
+/** Options that suit one machine. */
+const resourceOptions = ['threads', 'nJobs', 'memory', 'copy'];
+
+function isJson(value: unknown): boolean {
+  if (typeof value !== 'object')
+    return ['string', 'boolean', 'undefined'].includes(typeof value) || Number.isFinite(value);
+  if (value === null) return true;
+  return (Array.isArray(value) || isPlain(value)) && Object.values(value).every(isJson);
+}
+
+/** What a card keeps of the options. Undefined if JSON cannot hold them. */
+export function toStoredParams({ estimator, params }: GivenParams): GivenParams | undefined {
+  const isKept = ([name, value]: readonly [string, unknown]) =>
+    !transientOptions.has(name) &&
+    !resourceOptions.includes(name) &&
+    // A list of weights belongs to the rows.
+    !(name === 'sampleWeight' && typeof value === 'object');
+  const kept = Object.fromEntries(Object.entries(params).filter(isKept));
+  if (!isJson(kept)) return undefined;
+  const isReplay = params['settings'] !== undefined;
+  return { estimator, params: structuredClone({ ...kept, ...(isReplay && { settings: true }) }) };
+}
+
+/** The options that the class `estimator` fitted a loaded `model` with, if its card has them. After a replay, it is the source of the settings. */
+export function readGivenParams(
+  { training }: { readonly training: Params },
+  estimator: string,
+  model: object,
+): Params | undefined {
+  const given = training['given'] as GivenParams | undefined;
+  if (given?.estimator !== estimator) return undefined;
+  const { settings, ...params } = structuredClone(given.params);
+  return markAsSaved({ ...params, ...(settings === true && { settings: model }) });
 }

@@ -1,6 +1,6 @@
 // A fitted pipeline, and its saved form: a directory with an ordinary saved model for each part.
 //
-//   pipeline.json   { "format": 1, "target": the label column, if it was given by name }
+//   pipeline.json   { "format": 1, "target": the label column, if it was given by name, "names": those of named steps }
 //   step/           the transformer
 //   model/          the final model, or another pipeline
 //
@@ -20,8 +20,14 @@ import { join } from 'node:path';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { requireLocalPath } from '../../../base/files/address.ts';
+import { pipelineCardName } from '../../../models/store/library-models.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
-import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import {
+  addHiddenEntries,
+  getEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from '../fitted/fitted-params.ts';
 import { findFitted } from '../fitted/fitted.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { withRowList, withScoringValues } from '../inputs/row-list.ts';
@@ -48,9 +54,12 @@ export type FinalModel<Output, Y, P> = {
   score(X: Output, y?: Y): Promise<Metrics>;
 };
 
-export type PipelineCard = { readonly format: number; readonly target?: string | undefined };
+export type PipelineCard = {
+  readonly format: number;
+  readonly target?: string | undefined;
+  readonly names?: readonly string[] | undefined;
+};
 
-export const pipelineCardName = 'pipeline.json';
 const format = 1;
 /** The parts are written here first, so that a failed save leaves the previous pipeline as it was. */
 const stagingName = '.pipeline.partial';
@@ -107,7 +116,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     return target === undefined ? scoreRows(X) : withRowList(X, undefined, scoreRows);
   };
 
-  /** The names and the fitted steps, in order. Names are not saved: after `load` they are `step` and `model`, as for `pipeline()`. */
+  /** The names and the fitted steps, in order. Those of `pipeline()` are `step` and `model`. */
   get steps(): FittedSteps {
     return (
       fittedSteps.get(this) ?? [
@@ -119,7 +128,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
 
   /** The fitted steps by name. `instanceof` gives the class of one. */
   get namedSteps(): Readonly<Record<string, object>> {
-    return Object.fromEntries(this.steps);
+    return addHiddenEntries(Object.fromEntries(this.steps), { step: this.step, model: this.model });
   }
 
   /** Passes rows through all steps. @throws ERR_CONFIG unless the final model is a transformer */
@@ -135,6 +144,11 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   /** Class probabilities of every row. @throws ERR_CONFIG unless the final model is a classifier */
   predictProba(X: Input): Promise<number[][]> {
     return this.#callFinal('predictProba', X);
+  }
+
+  /** The logarithms of `predictProba`. @throws as `predictProba` */
+  predictLogProba(X: Input): Promise<number[][]> {
+    return this.#callFinal('predictLogProba', X);
   }
 
   /** The prediction for one row, computed synchronously. @throws ERR_CONFIG unless every transformer has `transformOne` */
@@ -183,7 +197,8 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   getParams(): Hyperparameters {
     const estimator: { readonly params: Hyperparameters; getParams?(): Hyperparameters } =
       getEstimator(this);
-    return estimator.getParams?.() ?? { ...estimator.params };
+    const { params } = estimator;
+    return addHiddenEntries(estimator.getParams?.() ?? { ...params }, params);
   }
 
   /** Returns an unfitted pipeline with the same hyperparameters, except for `changes`. */
@@ -212,6 +227,7 @@ declareNoOptions(PipelineModel, [
   'predictOne',
   'predictProbaOne',
   'predictProba',
+  'predictLogProba',
   'decisionFunction',
   'transform',
   'save',
@@ -225,7 +241,8 @@ export function listPipelineParts(pipeline: Pick<PipelineModel<never>, 'step' | 
     if (findFitted(part) !== undefined || part instanceof PipelineModel) continue;
     throw configError('save needs a pipeline of models of the library', `your own ${name}`);
   }
-  const card: PipelineCard = { format, target: targets.get(pipeline) };
+  const names = fittedSteps.get(pipeline)?.map(([name]) => name);
+  const card: PipelineCard = { format, target: targets.get(pipeline), names };
   return { parts, card: `${JSON.stringify(card)}\n` };
 }
 

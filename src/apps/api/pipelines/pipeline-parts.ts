@@ -6,7 +6,7 @@ import {
   snapshotEstimator,
   type RoleColumns,
 } from '../estimators/estimator-info.ts';
-import { registerEstimator } from '../fitted/fitted-params.ts';
+import { addHiddenEntries, registerEstimator } from '../fitted/fitted-params.ts';
 import { PipelineModel, readLabelColumn } from './pipeline-model.ts';
 import { withRowList } from '../inputs/row-list.ts';
 import {
@@ -150,7 +150,9 @@ export function createPipeline(parts: Parts): Chain {
     );
   const created: Chain = {
     get params() {
-      return Object.fromEntries(listParams()) as object;
+      const params = Object.fromEntries(listParams()) as object;
+      for (const part of partNames) addHiddenEntries(params, parts[part].params ?? {}, `${part}.`);
+      return params;
     },
     clone: (changes = {}) => createPipeline(cloneParts(parts, changes)),
     async fit(X, y, options) {

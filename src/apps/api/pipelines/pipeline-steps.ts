@@ -2,7 +2,7 @@
 import { configError } from '../../../base/errors.ts';
 import { estimatorInfos } from '../estimators/estimator-info.ts';
 import { fitAndApply } from '../estimators/fit-and-apply.ts';
-import { registerEstimator } from '../fitted/fitted-params.ts';
+import { getEstimator, registerEstimator } from '../fitted/fitted-params.ts';
 import { fittedSteps, type PipelineModel } from './pipeline-model.ts';
 import { clonePart, createPipeline, type Chain, type Part } from './pipeline-parts.ts';
 import { unfittedPrototype } from '../estimators/unfitted.ts';
@@ -46,6 +46,28 @@ export function nameSteps(parts: readonly Part[]): NamedStep[] {
     const count = (end?: number) => names.slice(0, end).filter((other) => other === name).length;
     return [count() > 1 ? `${name}-${count(at + 1)}` : name, parts[at]!];
   });
+}
+
+/** Finds the steps in the nested pipelines, and records them with their names. */
+function nameFittedSteps(model: PipelineModel, names: readonly string[]) {
+  let rest = (names.length === 1 ? model.model : model) as PipelineModel;
+  const steps = names.map((name, at): readonly [string, object] => {
+    if (at === names.length - 1) return [name, rest];
+    const { step } = rest;
+    rest = rest.model as PipelineModel;
+    return [name, step];
+  });
+  fittedSteps.set(model, steps);
+  return steps;
+}
+
+/** Gives a loaded pipeline its named steps, and their estimator. */
+export function restoreSteps(model: PipelineModel, names: readonly string[]): PipelineModel {
+  const steps = nameFittedSteps(model, names).map(([name, step]): NamedStep => [
+    name,
+    getEstimator(step),
+  ]);
+  return registerEstimator(model, new StepPipeline(steps));
 }
 
 export class StepPipeline {
@@ -137,14 +159,9 @@ export class StepPipeline {
   async fit(X: unknown, y: unknown, options?: FitCallOptions): Promise<PipelineModel> {
     const current = this.clone();
     const model = await this.#chain.fit(X, y, options);
-    const follow = (path: string) =>
-      path
-        .split('.')
-        .slice(0, -1)
-        .reduce((part: object, key) => Reflect.get(part, key) as object, model);
-    fittedSteps.set(
+    nameFittedSteps(
       model,
-      current.#active.map(({ name, path }) => [name, follow(path)]),
+      current.#active.map(({ name }) => name),
     );
     return registerEstimator(model, current);
   }

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { runExport } from '../../../../bench/quality/routes.ts';
+import type { Row } from '../../../../bench/quality/table.ts';
 import { assertSame } from './compare.ts';
 import type { Options } from './exports.ts';
 import {
@@ -57,17 +58,21 @@ const cloning: Law = {
   name: 'cloning, loading and a change of an option commute',
   // What a time budget allows depends on the machine.
   applies: ({ model }) => model !== 'auto',
-  excludes: ['pipeline'],
   async check(job) {
     const { library, model, subject, table } = job;
-    const change = drawChange(job);
-    const changed = await unlessRefused(() => fit(job, table.train, change));
+    const own = drawChange(job);
+    const changed = await unlessRefused(() => fit(job, table.train, own));
     if (changed === undefined) return;
     const loaded = await reopen(job);
-    const construct = (from: Duck) =>
-      Reflect.construct(Reflect.get(library, subject.name), [
-        { ...(from.getParams() as object), ...change },
-      ]);
+    const prefix = has(job, 'pipeline') ? `${subject.name.toLowerCase()}__` : '';
+    const change = Object.fromEntries(Object.entries(own).map(([key, x]) => [prefix + key, x]));
+    const create = (params?: object) =>
+      Reflect.construct(Reflect.get(library, subject.name), [params]);
+    const construct = (from: Duck) => {
+      const params = { ...(from.getParams() as object), ...change };
+      if (prefix === '') return create(params);
+      return library.makePipeline(new library.StandardScaler(), create()).setParams(params);
+    };
     const routes: Record<string, () => Duck> = {
       'estimator.clone': () => createEstimator(job).clone(change),
       'clone, setParams': () => library.clone<Duck>(createEstimator(job)).setParams(change),
@@ -81,10 +86,10 @@ const cloning: Law = {
         }),
     };
     const expected = await respond(job, changed);
-    for (const [name, create] of Object.entries(routes)) {
+    for (const [name, follow] of Object.entries(routes)) {
       const route = `${name} with ${JSON.stringify(change)}`;
       const refitted = await Promise.resolve()
-        .then(() => create().fit(...toArguments(job, table.train)))
+        .then(() => follow().fit(...toArguments(job, table.train)))
         .catch((error: Error) => assert.unreachable(`${route}: ${error.message}`));
       assertSame(await respond(job, refitted), expected, route);
     }
@@ -107,22 +112,40 @@ async function convert(job: Job, source: string, name: string): Promise<string |
   }
 }
 
+/** The exports that the manual excepts from an import. Target encoding and dates need operators that it does not list. */
+const hasNoImport = ({ subject, options, table }: Job) =>
+  ['dnn', 'cnn', 'svm', 'auto'].includes(subject.model) ||
+  'threshold' in options ||
+  table.columns.some(({ kind }) => kind !== 'number');
+
+const roundCells = (row: Row): Row =>
+  Object.fromEntries(
+    Object.entries(row).map(([name, x]) => [name, typeof x === 'number' ? Math.fround(x) : x]),
+  );
+
 const exporting: Law = {
   name: "an export gives the model's own score, or is refused",
   applies: ({ role, model }) => !['texts', 'ratings'].includes(role) && model !== '',
   favours: ['option', 'pipeline'],
   async check(job) {
     const file = await convert(job, await save(job), job.random.pick(['model.onnx', 'model.json']));
-    const back = file && (await convert(job, file, 'imported'));
-    if (back === undefined) return;
+    if (file === undefined) return;
+    const back = await convert(job, file, 'imported');
+    if (back === undefined) return assert.ok(hasNoImport(job), 'the import is refused');
     // XGBoost's format has no column types or class names, so only numbers and scores come back.
     const isPlain = job.table.columns.every(({ kind }) => kind === 'number');
-    if (file!.endsWith('.json') && !isPlain) return;
+    if (file.endsWith('.json') && !isPlain) return;
+    // XGBoost reads float32, so its file can only give the score of a row that float32 holds.
+    const rows = file.endsWith('.json') ? job.table.test.map(roundCells) : job.table.test;
     const isClustering = job.subject.model === 'kmeans';
     const imported = await (isClustering ? load(job, back, true) : job.library.load(back));
     const role = isClustering || job.subject.role === 'classifier' ? job.subject.role : 'regressor';
-    const actual = await respond({ ...job, subject: { ...job.subject, role } }, imported);
-    assertSame(actual, await respond(job, job.model), `the import of ${file!.split('.').at(-1)}`);
+    const actual = await respond({ ...job, subject: { ...job.subject, role } }, imported, rows);
+    assertSame(
+      actual,
+      await respond(job, job.model, rows),
+      `the import of ${file.split('.').at(-1)}`,
+    );
   },
 };
 
