@@ -14,17 +14,19 @@ export const readStatistics = ({ floats, integers }: Tensors): Statistics => ({
   kinds: integers('kinds'),
 });
 
-/** Returns a function for the joint log-likelihood of a row and each class. */
+/** Returns a function for the joint log-likelihood of a row and each class. `nonzeros`: the row's nonzero columns, if they are known. */
 export function createBayesScorer(
   facts: BayesFacts & { readonly scale: number },
   tensors: Tensors,
-): (row: ArrayLike<number>) => number[] {
+): (row: ArrayLike<number>, nonzeros?: ArrayLike<number>) => number[] {
   const { features, classCounts, binarize, scale } = facts;
   const { width, lines } = measureTable(facts);
   const table = fillTable(facts, readStatistics(tensors), new Float64Array(countTableCells(facts)));
-  return (row) => {
+  return (row, nonzeros) => {
     const scores = Array.from(table.subarray(0, classCounts.length));
-    for (let j = 0, at = width; j < features; j++, at += lines * width) {
+    for (let i = 0; i < (nonzeros?.length ?? features); i++) {
+      const j = nonzeros?.[i] ?? i;
+      const at = width * (1 + j * lines);
       const value = Math.fround(row[j]! * scale);
       const x = binarize === undefined ? value : Number(value > Math.fround(binarize));
       for (let k = 0; x !== 0 && k < scores.length; k++)

@@ -84,15 +84,19 @@ function chooseGrid(
       { value: wordTexts[1], cells: [nonzero.length > 0 ? computeMean(nonzero) : 1] },
     ];
   }
-  if (feature?.kind === 'category') {
-    const counts = feature.categories.map((_, i) => computeMean(cells[i]!));
+  const plain = (x: number) => columns.map((_, i) => (i === 0 ? x : 0));
+  if (feature?.kind === 'truth')
+    return [0, 1].map((x) => ({ value: formatValue(feature, x), cells: plain(x) }));
+  if (feature?.kind === 'category' || feature?.kind === 'code') {
+    const isCoded = feature.kind === 'code';
+    const counts = feature.categories.map((_, i) => (isCoded ? 0 : computeMean(cells[i]!)));
+    if (isCoded) for (const code of cells[0]!) if (code < counts.length) counts[code]! += 1;
     const order = [...counts.keys()].filter((i) => counts[i]! > 0);
     order.sort((a, b) => counts[b]! - counts[a]!);
     return order
       .slice(0, categoriesShown)
-      .map((i) => ({ value: feature.categories[i]!, cells: flags(i) }));
+      .map((i) => ({ value: feature.categories[i]!, cells: isCoded ? plain(i) : flags(i) }));
   }
-  const plain = (x: number) => columns.map((_, i) => (i === 0 ? x : 0));
   const numbers = modelCurve.flatMap(({ value, x }) =>
     x === undefined ? [] : [{ value, x, cells: plain(x) }],
   );
@@ -106,12 +110,7 @@ function chooseGrid(
       return sorted[Math.round(level * (sorted.length - 1))] ?? 0;
     }),
   );
-  const isPlain = feature?.kind !== 'truth' && feature?.kind !== 'code';
-  return [...values].map((x) => ({
-    value: formatValue(feature, x),
-    cells: plain(x),
-    ...(isPlain && { x }),
-  }));
+  return [...values].map((x) => ({ value: formatValue(feature, x), cells: plain(x), x }));
 }
 
 export type Curves = Awaited<ReturnType<typeof createPartialDependence>>;

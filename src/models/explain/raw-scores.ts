@@ -5,10 +5,16 @@ import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
 import { createTensorLookup, type Tensors } from '../store/tensors.ts';
 import { listDecodedTrees } from '../trees/nodes.ts';
 import { createTreeScorer, readTreeValues } from '../trees/one-row.ts';
-import type { TrainedModel, ColumnFacts } from '../core/model.ts';
+import type { Session, TrainedModel, ColumnFacts } from '../core/model.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { SavedModel as RowModelSource } from '../anywhere/row-model.ts';
+import { createBayesScorer } from '../bayes/one-row.ts';
+import { createFmScorer } from '../factors/fm/one-row.ts';
+import { calibrateScores } from '../linear/svm/calibrated.ts';
+import { computeOutputs } from '../nets/predict.ts';
 
 type SavedModel = Pick<TrainedModel<ColumnFacts>, 'model' | 'facts'> & {
-  readonly tensors: Parameters<typeof createTensorLookup>[0];
+  readonly tensors: RowModelSource['tensors'];
 };
 
 type RowScorer = (row: SampleRow) => number[];
@@ -26,11 +32,19 @@ function createSparseScorer(features: number, { floats }: Tensors): RowScorer {
     );
 }
 
-/** Scores before the softmax: one per class, or only the second of two classes. Undefined for a model without margins. */
+/** Scores before the softmax: one per class, or only the second of two classes. Undefined for networks, and for models that vote. */
 export function createMarginScorer({ model, facts, tensors }: SavedModel): RowScorer | undefined {
   const lookup = createTensorLookup(tensors);
   // Loaded rows are already scaled.
   const unscaled = { ...facts, scale: 1 } as never;
+  if (model === 'fm') {
+    const { readRow } = tensors.find(({ name }) => name === 'embeddings')!;
+    return createFmScorer(unscaled, lookup, readRow);
+  }
+  if (model === 'naive-bayes') {
+    const score = createBayesScorer(unscaled, lookup);
+    return ({ x, indices }) => score(x, indices);
+  }
   const scoreDense =
     model === 'boosting'
       ? createTreeScorer(unscaled, readTreeValues(unscaled, lookup))
@@ -38,6 +52,22 @@ export function createMarginScorer({ model, facts, tensors }: SavedModel): RowSc
   if (scoreDense) return ({ x }) => scoreDense(x);
   if (!['logistic', 'mlr', 'svm'].includes(model)) return undefined;
   return createSparseScorer(facts.features, lookup);
+}
+
+/** The same scores of a network, for all rows. They come from its kernels, since custom layers have no other code. */
+export async function computeNetMargins(session: Session, trained: TrainedModel, data: Samples) {
+  const { columns, values } = await computeOutputs(session, trained as never, data);
+  return upTo(data.rows).map((i) => Array.from(values.subarray(i * columns, (i + 1) * columns)));
+}
+
+/** The logarithms of the probabilities, from a score for each class. `calibration`: the map of an SVM; empty for other models. */
+export function toLogProbabilities(scores: readonly number[], calibration: Float32Array): number[] {
+  const logits = calibration.length > 0 ? calibrateScores(scores, calibration) : scores;
+  const max = Math.max(...logits);
+  const best = logits.indexOf(max);
+  // Without the 1 of the best class, the sum keeps its digits in a confident row.
+  const others = logits.reduce((sum, x, k) => (k === best ? sum : sum + Math.exp(x - max)), 0);
+  return logits.map((x) => x - max - Math.log1p(others));
 }
 
 /** The number of the leaf that a row reaches, among the nodes of each tree. */

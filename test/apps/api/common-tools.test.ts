@@ -244,6 +244,27 @@ test('partialDependence of a linear model is its line, for numbers, pairs and ca
   await assertRefused(() => P.partialDependence(tree, rows, 'plans'), 'name of a column');
 });
 
+test('the grid of partialDependence has the column type that the model uses', async () => {
+  const rows = upTo(480).map((i) => ({ store: i % 120, rooms: String(1 + (i % 11)), y: i % 7 }));
+  const model = await new P.Ridge({ ...one, table: { categorical: ['store'] } }).fit(rows, 'y');
+  const listGrid = async (name: string) =>
+    (await P.partialDependence(model, rows.slice(0, 120), name)).gridValues[0];
+  assert.equal(await listGrid('store'), upTo(120));
+  assert.equal(await listGrid('rooms'), upTo(12).slice(1));
+});
+
+test('log probabilities of confident rows are finite', async () => {
+  const X = upTo(20).map((i) => (i % 2 === 0 ? [300, 100] : [100, 300]));
+  const y = upTo(20).map((i) => i % 2);
+  const bayes = await new P.MultinomialNB({ ...one, alpha: 1 }).fit(X, y);
+  const margin = 200 * Math.log(3001 / 1001);
+  allClose((await bayes.predictLogProba(X))[0]!, [0, -margin], 1e-3, 'logarithms');
+  close((await bayes.decisionFunction(X))[1]!, margin, 1e-3, 'margin');
+  const steps = P.makePipeline(new P.StandardScaler(), new P.MLPClassifier({ ...one, maxIter: 5 }));
+  const [far] = await (await steps.fit(X, y)).predictLogProba([[1e7, -1e7]]);
+  assert.ok(far!.every(Number.isFinite) && Math.min(...far!) < -200, far!.join());
+});
+
 test('random data sets have the requested structure, and depend only on the seed', async () => {
   const { X, y, coef } = P.makeRegression({ nFeatures: 7, nInformative: 3, bias: 2, coef: true });
   assert.is(coef.filter(Boolean).length, 3);

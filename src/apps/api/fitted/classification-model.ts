@@ -14,7 +14,7 @@ import {
   type EstimatorOf,
   type Hyperparameters,
 } from './fitted-params.ts';
-import type { Fitted, FitSummary } from './fitted.ts';
+import { addRowReaders, type Fitted, type FitSummary } from './fitted.ts';
 import { emptyHistory, type TrainingHistory } from '../estimators/history.ts';
 import type { ClassLabel, Label, LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
@@ -43,7 +43,11 @@ import {
   throwMissingMember,
 } from './attributes.ts';
 import { addRenamedMembers, renamedMembers } from '../../../base/compat/members.ts';
-import { createMarginScorer } from '../../../models/explain/raw-scores.ts';
+import {
+  computeNetMargins,
+  createMarginScorer,
+  toLogProbabilities,
+} from '../../../models/explain/raw-scores.ts';
 import { toPublicResult, type ClassificationReport, type Explanation } from '../results.ts';
 import { listForestTrees, predictStages } from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
@@ -187,12 +191,29 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     );
   }
 
-  /** The logarithms of `predictProba`. */
+  /** The logarithms of `predictProba`. Where the model has a `decisionFunction` they come from it, and stay finite for confident rows. */
   async predictLogProba<R extends AnyRow>(
     X: Data<R>,
     checks: PredictOptions = {},
   ): Promise<number[][]> {
-    return (await this.predictProba(X, checks)).map((row) => row.map(Math.log));
+    checkCalibrated(this.#predictor.fitted);
+    const calibration = this.#predictor.findFloatTensor('calibration');
+    return (
+      this.#mapScores(X, checks, (scores) => toLogProbabilities(scores, calibration)) ??
+      (await this.predictProba(X, checks)).map((row) => row.map(Math.log))
+    );
+  }
+
+  /** Applies `convert` to the scores of every row, one for each class. Undefined for a model that votes. */
+  #mapScores<T>(X: AnyData, checks: PredictOptions, convert: (scores: number[]) => T) {
+    const { fitted } = this.#predictor;
+    const read = (scores: number[]) => convert(scores.length === 1 ? [0, ...scores] : scores);
+    if (fitted.model === 'dnn' || fitted.model === 'cnn')
+      return this.#predictor.mapParts(X, checks, async (...part) =>
+        (await computeNetMargins(...part)).map(read),
+      );
+    const score = createMarginScorer(addRowReaders(fitted) as typeof fitted);
+    return score && this.#predictor.mapRows(X, checks, (row) => read(score(row)));
   }
 
   /**
@@ -218,20 +239,18 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   /**
    * The raw scores of every row: log odds, or the margins of an SVM. With two classes, a row has one number, which is
    * positive for the second class. With more, it has one per class: call `decisionFunction<number[]>` for that type.
-   * @throws ERR_CONFIG unless this is a linear model, an SVM or gradient boosting
+   * @throws ERR_CONFIG for a forest, a decision tree or nearest neighbours, which vote
    */
   async decisionFunction<Score extends number | number[] = number>(
     X: AnyData,
     checks: PredictOptions = {},
   ): Promise<Score[]> {
-    const { fitted } = this.#predictor;
-    const score =
-      createMarginScorer(fitted) ??
-      throwMissingMember(fitted, 'decisionFunction', 'use predictProba');
-    return this.#predictor.mapRows(X, checks, (row) => {
-      const scores = score(row);
-      return (scores.length > 2 ? scores : scores.at(-1)! - (scores.at(-2) ?? 0)) as Score;
-    });
+    const toMargin = (scores: number[]) =>
+      (scores.length > 2 ? scores : scores[1]! - scores[0]!) as Score;
+    return (
+      this.#mapScores(X, checks, toMargin) ??
+      throwMissingMember(this.#predictor.fitted, 'decisionFunction', 'use predictProba')
+    );
   }
 
   /**

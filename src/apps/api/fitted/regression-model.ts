@@ -354,7 +354,7 @@ export class RegressionModel {
 declareNoOptions(RegressionModel, ['save', 'shapValues']);
 
 // `load` has the type of both kinds of model, so the compiler cannot catch these calls.
-for (const name of ['predictProba', 'predictProbaOne', 'decisionFunction']) {
+for (const name of ['predictProba', 'predictLogProba', 'predictProbaOne', 'decisionFunction']) {
   Object.defineProperty(RegressionModel.prototype, name, {
     value() {
       throw configError(

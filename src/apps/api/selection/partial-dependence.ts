@@ -1,37 +1,30 @@
 // Partial dependence of any fitted model or pipeline: its mean response when one or two features are set to the values of a grid.
 import { configError } from '../../../base/errors.ts';
-import { oneOf, optionTypes, requireType } from '../../../base/option-types.ts';
-import { upTo } from '../../../base/lists.ts';
-import { interpolateQuantile, sortWeighted } from '../../../base/weighted-quantile.ts';
+import { oneOf } from '../../../base/option-types.ts';
 import { toRecord } from '../../../data/cells/records.ts';
-import { checkCount } from '../fitted/explain-request.ts';
 import { captureForEstimator } from '../inputs/capture-input.ts';
 import { listColumnNames, readDenseRows } from '../inputs/dense-rows.ts';
-import { isMissing } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { withRowList } from '../inputs/row-list.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import type { AnyData, AnyRow } from '../inputs/rows.ts';
 import { readRowValues, readValues, type Data } from '../inputs/selection.ts';
 import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
+import { createGrid, type GridOptions, type GridValue } from './dependence-grid.ts';
 import { callMethod } from './scoring.ts';
 
 type Feature = string | number;
-type GridValue = number | string | boolean | Date;
 
 /** Options of `partialDependence`. */
-export type PartialDependenceOptions = WeightOptions & {
-  /** Most values of a feature's grid. A feature with fewer distinct values, or without numbers, gets those. Default: 100. */
-  readonly gridResolution?: number;
-  /** The quantiles at which a grid begins and ends. Default: `[0.05, 0.95]`. */
-  readonly percentiles?: readonly [low: number, high: number];
-  /** Custom grids, by feature. */
-  readonly customValues?: Readonly<Record<Feature, readonly GridValue[]>>;
-  /** `'individual'` and `'both'` also return the curve of each row. Default: `'average'`. */
-  readonly kind?: 'average' | 'individual' | 'both';
-  /** Default: `'predictProba'` for a classifier, and else `'predict'`. */
-  readonly responseMethod?: 'predict' | 'predictProba' | 'decisionFunction';
-};
+export type PartialDependenceOptions = WeightOptions &
+  GridOptions & {
+    /** Custom grids, by feature. */
+    readonly customValues?: Readonly<Record<Feature, readonly GridValue[]>>;
+    /** `'individual'` and `'both'` also return the curve of each row. Default: `'average'`. */
+    readonly kind?: 'average' | 'individual' | 'both';
+    /** Default: `'predictProba'` for a classifier, and else `'predict'`. */
+    readonly responseMethod?: 'predict' | 'predictProba' | 'decisionFunction';
+  };
 
 /** `Curve` has a number for each value of the grid, or for two features a list for each value of the first. */
 export type PartialDependence<Curve = number[], Value = GridValue> = {
@@ -51,33 +44,6 @@ const keys: OptionKeys<Omit<PartialDependenceOptions, 'customValues'>> = {
   sampleWeight: true,
 };
 
-function createGrid(cells: readonly unknown[], options: PartialDependenceOptions): GridValue[] {
-  requireType('percentiles', options.percentiles, optionTypes.list);
-  const { gridResolution: count = 100, percentiles: [low, high] = [0.05, 0.95] } = options;
-  checkCount('gridResolution', count);
-  if (!(low >= 0 && low < high && high <= 1))
-    throw configError('percentiles must be two ascending fractions', [low, high]);
-  const known = cells.filter((cell) => !isMissing(cell)) as GridValue[];
-  const isDate = known.every((cell) => cell instanceof Date);
-  if (!isDate && !known.every((cell) => typeof cell === 'number')) {
-    const categories = [...new Set(known)].sort((a, b) => (String(a) < String(b) ? -1 : 1));
-    if (categories.length <= count) return categories;
-    throw configError(
-      `a feature may have up to gridResolution, ${count}, categories`,
-      categories.length,
-    );
-  }
-  const sorted = Float64Array.from(known, Number).sort();
-  const distinct = [...new Set(sorted)];
-  const ranks = sortWeighted(sorted);
-  const [first, last] = [interpolateQuantile(ranks, low), interpolateQuantile(ranks, high)];
-  const grid =
-    distinct.length < count
-      ? distinct
-      : upTo(count).map((i) => first + ((last - first) * i) / Math.max(1, count - 1));
-  return isDate ? grid.map((ms) => new Date(ms)) : grid;
-}
-
 /** The cells of the features, and a function for the rows with other values in them. @throws ERR_CONFIG */
 function openFeatures(X: Data, features: readonly Feature[]) {
   const columns = listColumnNames(X);
@@ -95,6 +61,7 @@ function openFeatures(X: Data, features: readonly Feature[]) {
     );
   });
   return {
+    places,
     cells: places.map((at) =>
       columns
         ? readValues(X, at as string, 'features')
@@ -134,9 +101,10 @@ export function partialDependence<
     const list = [features].flat() as Feature[];
     if (list.length !== 1 && list.length !== 2)
       throw configError('features must be one or two features', list);
-    const { cells, replace } = openFeatures(data, list);
+    const { places, cells, replace } = openFeatures(data, list);
     const gridValues = list.map((feature, i) => [
-      ...(customValues[feature] ?? createGrid(cells[i]!, options)),
+      ...(customValues[feature] ??
+        createGrid({ model, place: places[i]!, cells: cells[i]! }, options)),
     ]);
     if (gridValues.some(({ length }) => length === 0))
       throw configError('each feature must have a value', list);

@@ -20,6 +20,7 @@ import type { SearchResult } from '../results.ts';
 const delegated = [
   'predict',
   'predictProba',
+  'predictLogProba',
   'decisionFunction',
   'transform',
   'score',
