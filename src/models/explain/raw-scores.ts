@@ -2,19 +2,20 @@
 import { upTo } from '../../base/lists.ts';
 import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
 import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
-import { createTensorLookup, type Tensors } from '../store/tensors.ts';
+import { createTensorLookup, type NamedTensor, type Tensors } from '../store/tensors.ts';
 import { listDecodedTrees } from '../trees/nodes.ts';
 import { createTreeScorer, readTreeValues } from '../trees/one-row.ts';
 import type { Session, TrainedModel, ColumnFacts } from '../core/model.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import type { SavedModel as RowModelSource } from '../anywhere/row-model.ts';
 import { createBayesScorer } from '../bayes/one-row.ts';
 import { createFmScorer } from '../factors/fm/one-row.ts';
 import { calibrateScores } from '../linear/svm/calibrated.ts';
 import { computeOutputs } from '../nets/predict.ts';
 
 type SavedModel = Pick<TrainedModel<ColumnFacts>, 'model' | 'facts'> & {
-  readonly tensors: RowModelSource['tensors'];
+  readonly tensors: readonly (Pick<NamedTensor, 'name' | 'values'> & {
+    readonly readRow?: (row: number) => Float32Array;
+  })[];
 };
 
 type RowScorer = (row: SampleRow) => number[];

@@ -6,7 +6,6 @@ import { makeFolder, openAtomicFile, writeFileAtomic } from '../../base/files/at
 import { listOffsets } from '../../data/offsets/saved.ts';
 import { sourceColumnName } from '../../engine/dataset/schema.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { tableModels } from '../anywhere/table-models.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import type { TrainedModel, ColumnFacts } from '../core/model.ts';
 import { requireSingleTarget } from '../core/save/targets.ts';
@@ -56,11 +55,12 @@ type Format = {
   ): Promise<FileWriter>;
 };
 
+const linearModels = ['logistic', 'mlr', 'svm', 'lasso', 'elastic-net', 'svr'];
 const networks = ['dnn', 'cnn'];
 
 const onnx: Format = {
   name: 'ONNX',
-  models: [...Object.keys(tableModels), 'kmeans', ...networks],
+  models: [...linearModels, ...treeEnsembles, 'kmeans', ...networks],
   async encode(trained, { floats, integers }) {
     if (networks.includes(trained.model)) {
       const { writeOnnx } = await import('./onnx/nets.ts');
