@@ -49,8 +49,9 @@ test('explanations and summaries have both names, and saved models only the rele
       training: object;
     };
     assert.match(JSON.stringify(training), /"lambda":.*"passes":/);
-    // Settings are newer than the standard names.
-    assert.not.match(JSON.stringify({ ...training, settings: undefined }), /nIter|alpha/);
+    // Settings are newer than the standard names, and the given options keep those of the caller.
+    const older = { ...training, settings: undefined, given: undefined };
+    assert.not.match(JSON.stringify(older), /nIter|alpha/);
   }));
 
 test('bestScore and testScore are negated for a neg_ scoring, unlike the released score', async () => {
