@@ -3,12 +3,13 @@
 // as in the directory, with the row's weight (f32) in the label field; or 0 for weights of 1.
 //
 //   softmax    −ln softmax(z)_y                        squared   ½ e²
-//   logistic   ln(1 + e^∓z) for class 1 and class 0    Huber     the same up to |e| = 1, then |e| − ½
+//   logistic   ln(1 + e^∓z) for class 1 and class 0    Huber     e² / 2δ up to |e| = δ, then |e| − δ/2
+//
+// `delta` is 0 for the squared loss. Huber's is divided by δ, so that the size of its gradients does not depend on δ.
 import { exp64, log1p64, log64 } from '../math';
 import { softmax } from '../models/softmax';
 
 @binding const LOGISTIC: i32 = 1;
-@binding const HUBER: i32 = 1;
 
 // @ts-ignore: decorator
 @inline
@@ -47,21 +48,21 @@ export function net_classes_loss(
 /** Returns the loss of an error, and overwrites the output z with `share` times its derivative. */
 // @ts-ignore: decorator
 @inline
-function errorLoss(kind: i32, error: f32, share: f32, z: usize): f64 {
-  const size = abs<f64>(error), large = kind == HUBER && size > 1;
-  store<f32>(z, share * (large ? (error > 0 ? <f32>1 : <f32>-1) : error));
-  return large ? size - 0.5 : 0.5 * size * size;
+function errorLoss(delta: f32, error: f32, share: f32, z: usize): f64 {
+  const size = abs<f64>(error), large = delta > 0 && size > delta, width: f32 = delta > 0 ? delta : 1;
+  store<f32>(z, share * (large ? (error > 0 ? <f32>1 : <f32>-1) : error / width));
+  return large ? size - 0.5 * <f64>width : 0.5 * size * size / <f64>width;
 }
 
 /** Regression loss, with one output and the error e = z − (y − mean) · factor. */
 export function net_numbers_loss(
-  kind: i32, count: i32, directory: usize, mean: f64, factor: f64, rowBytes: i32, weights: usize, share: f32, z: usize,
+  delta: f32, count: i32, directory: usize, mean: f64, factor: f64, rowBytes: i32, weights: usize, share: f32, z: usize,
 ): f64 {
   let loss: f64 = 0;
   for (let i: usize = 0; i < <usize>count; i++, directory += 16, z += rowBytes) {
     const c = rowWeight(weights, i);
     const target = <f32>((<f64>load<f32>(directory, 12) - mean) * factor);
-    loss += c * errorLoss(kind, load<f32>(z) - target, share * c, z);
+    loss += c * errorLoss(delta, load<f32>(z) - target, share * c, z);
   }
   return loss;
 }
@@ -71,13 +72,13 @@ export function net_numbers_loss(
  * a row is the mean over the columns.
  */
 export function net_columns_loss(
-  kind: i32, count: i32, d: i32, xBytes: i32, x: usize, rowBytes: i32, weights: usize, share: f32, z: usize,
+  delta: f32, count: i32, d: i32, xBytes: i32, x: usize, rowBytes: i32, weights: usize, share: f32, z: usize,
 ): f64 {
   let loss: f64 = 0;
   for (let i: usize = 0; i < <usize>count; i++, x += xBytes, z += rowBytes) {
     const c = rowWeight(weights, i), rowShare = (share / <f32>d) * c;
     for (let j: usize = 0; j < <usize>d << 2; j += 4) {
-      loss += c * errorLoss(kind, load<f32>(z + j) - load<f32>(x + j), rowShare, z + j);
+      loss += c * errorLoss(delta, load<f32>(z + j) - load<f32>(x + j), rowShare, z + j);
     }
   }
   return loss / <f64>d;
@@ -107,7 +108,7 @@ function classLoss(K: usize, y: usize, share: f32, z: usize): f64 {
  * (f32) on the scale of the outputs. The directory's label field holds the row's index into `targets`.
  */
 export function net_targets_loss(
-  kind: i32, count: i32, directory: usize, T: i32, sizes: usize, targets: usize, rowBytes: i32, weights: usize, share: f32, z: usize,
+  delta: f32, count: i32, directory: usize, T: i32, sizes: usize, targets: usize, rowBytes: i32, weights: usize, share: f32, z: usize,
 ): f64 {
   let loss: f64 = 0;
   for (let i: usize = 0; i < <usize>count; i++, directory += 16, z += rowBytes) {
@@ -116,7 +117,7 @@ export function net_targets_loss(
     for (let t: usize = 0; t < <usize>T << 2; t += 4) {
       const K = load<i32>(sizes + t);
       if (K > 0) loss += c * classLoss(K, load<i32>(rowTargets + t), share * c, at);
-      else loss += c * errorLoss(kind, load<f32>(at) - load<f32>(rowTargets + t), share * c, at);
+      else loss += c * errorLoss(delta, load<f32>(at) - load<f32>(rowTargets + t), share * c, at);
       at += <usize>max(K, 1) << 2;
     }
   }

@@ -1,6 +1,7 @@
 // The best split of a node by its histogram (histograms.ts). A split into L and R gains
 // G_L² / (H_L + λ) + G_R² / (H_R + λ) − G² / (H + λ), and a leaf has the value −G / (H + λ).
-// An L1 penalty α moves each G towards 0 by α. That only lowers a leaf's gain, so the prefilters ignore it.
+// An L1 penalty α moves each G towards 0 by α. That only lowers a leaf's gain, as bounds on its value do, so the prefilters
+// ignore both.
 import { MISSING } from './bins';
 import { WIDE_CELL, addCells, emptyCell, cellGradient, cellHessian, isEmpty, subtractCells } from './cells';
 
@@ -14,7 +15,7 @@ export class FindJob {
   lambda: f64;
   /** Of a child. */
   minHessian: f64;
-  /** The bounds on the value of a leaf. */
+  /** The bounds on the value of a leaf. Without monotone constraints, `low` is −`high`. */
   low: f64;
   high: f64;
   // The results, as in a grower's Split. G and H are the node's.
@@ -58,7 +59,7 @@ function boundedValue(G: f64, H: f64, job: FindJob): f64 {
 @inline
 function leafGain(G: f64, H: f64, bounds: i32, job: FindJob): f64 {
   const alpha = job.alpha, shrunk = shrinkGradient(G, alpha);
-  if (!bounds) return shrunk * shrunk / H;
+  if (!bounds && !(abs(shrunk) > job.high * H)) return shrunk * shrunk / H;
   const value = boundedValue(G, H, job);
   return -value * (2 * G + H * value) - 2 * alpha * abs(value);
 }

@@ -11,6 +11,7 @@
 //   4 quantile   α (y − s) where s < y, else (1 − α) (s − y)         −α or 1 − α      1
 //   5 Huber      ½ (y − s)² up to δ from y, then δ (|y − s| − δ/2)   s − y, up to ±δ  1
 //   6 Tweedie    half the deviance of μ = e^s, of power ρ            b − a            (ρ − 1) a + (2 − ρ) b
+//   7 the gradients of 5, for a δ that changes. The loss is |y − s|, by which rounds can be compared
 //
 // with a = y μ^(1 − ρ) and b = μ^(2 − ρ): Poisson's for ρ = 1, gamma's for ρ = 2.
 import { HASH_RANGE, exp64x2, isHeldOut, log64x2, mix } from '../math';
@@ -18,6 +19,7 @@ import { hsum64 } from '../simd';
 import { loadWeight } from './bins';
 
 @binding const SOFTMAX: i32 = 1, LOGISTIC: i32 = 2, SQUARES: i32 = 3, QUANTILE: i32 = 4, HUBER: i32 = 5, TWEEDIE: i32 = 6;
+@binding const ADAPTIVE_HUBER: i32 = 7;
 
 // Rows are processed 64 at a time. `work` holds five f64 arrays for them:
 //   0            the weights in this boosting round        NOISE    the noise for stochastic rounding
@@ -185,17 +187,23 @@ function logisticRows(
   }
 }
 
-/** Computes the cells of `count` rows for Huber's loss. */
+/** Computes the cells of `count` rows for Huber's loss. Adds Σ w · min(δ, |y − s|)² and Σ w of this round's rows to `sizes` (f64). */
 function huberRows(
-  count: i32, scores: usize, labels: usize, gScale: f64, hScale: f64, base: f64, delta: f64, to: usize, work: usize,
+  count: i32, scores: usize, labels: usize, gScale: f64, hScale: f64, base: f64, delta: f64, isAdaptive: bool, sizes: usize,
+  to: usize, work: usize,
 ): void {
+  let squares = load<f64>(sizes), weight = load<f64>(sizes, 8);
   for (; count > 0; count--, scores += 4, labels += 4, to += 8, work += 8) {
     const r = base + <f64>load<f32>(scores) - <f64>load<f32>(labels), size = abs<f64>(r);
-    const v = load<f64>(work), g = v * min(max(r, -delta), delta);
+    const v = load<f64>(work), clipped = min(max(r, -delta), delta), g = v * clipped;
+    squares += g * clipped;
+    weight += v;
     store<i64>(to, quantize(g, v, gScale, hScale, load<f64>(work, NOISE)));
-    store<f64>(work, size <= delta ? 0.5 * r * r : delta * (size - 0.5 * delta), ERROR);
+    store<f64>(work, isAdaptive ? size : size <= delta ? 0.5 * r * r : delta * (size - 0.5 * delta), ERROR);
     store<f64>(work, 0, SUM);
   }
+  store<f64>(sizes, squares);
+  store<f64>(sizes, weight, 8);
 }
 
 /** e^x */
@@ -352,7 +360,7 @@ function addLosses(count: i32, weights: usize, work: usize): void {
  *   labels  i32 classes or f32 numbers. `weights`: f32, or 0 if all are 1
  *   shape   the quantile, δ or ρ of the loss
  *   sums    8 f64, accumulated: loss and weight of the training rows, then of the held-out rows. The next two are
- *           overwritten: the minimum and maximum of y − s, or the `sizes` of tweedieRows
+ *           overwritten: the minimum and maximum of y − s, or the `sizes` of huberRows or tweedieRows
  *   work    3 KiB
  */
 export function boost_gradients(
@@ -363,16 +371,17 @@ export function boost_gradients(
   for (let i = 0; i < BLOCK; i += 4) v128.store(work + (<usize>i << 2), f32x4.splat(1), UNIT_WEIGHTS);
   v128.store(work, splatConstant(ONE), TOTALS + 32);
   v128.store(work, i64x2(0, -1), TOTALS + 48);
-  store<f64>(sums, link == TWEEDIE ? 0 : f64.POSITIVE_INFINITY, 32);
-  store<f64>(sums, link == TWEEDIE ? 0 : f64.NEGATIVE_INFINITY, 40);
+  store<f64>(sums, link >= HUBER ? 0 : f64.POSITIVE_INFINITY, 32);
+  store<f64>(sums, link >= HUBER ? 0 : f64.NEGATIVE_INFINITY, 40);
   for (let from = first; from < last; from += BLOCK) {
     const count = min(BLOCK, last - from), rowScores = scores + <usize>from * (<usize>K << 2);
     const targets = labels + (<usize>from << 2), to = gradients + (<usize>from << 3);
     const rowWeights = weights ? weights + (<usize>from << 2) : work + UNIT_WEIGHTS;
     drawRows(from, from + count, rowWeights, seed, turn, held, sample, work);
     if (link == LOGISTIC) logisticRows(count, rowScores, targets, gScale, hScale, to, work);
-    else if (link == HUBER) huberRows(count, rowScores, targets, gScale, hScale, base, shape, to, work);
-    else if (link == TWEEDIE) {
+    else if (link == HUBER || link == ADAPTIVE_HUBER) {
+      huberRows(count, rowScores, targets, gScale, hScale, base, shape, link != HUBER, sums + 32, to, work);
+    } else if (link == TWEEDIE) {
       tweedieRows(count, rowScores, targets, rowWeights, gScale, hScale, base, shape, sums + 32, to, work);
     } else if (link != SOFTMAX) {
       squaredOrQuantileRows(count, rowScores, targets, gScale, hScale, base, link == QUANTILE ? shape : 0, sums + 32, to, work);

@@ -37,8 +37,8 @@ const tables = {
 };
 
 for (const [line, program, table, rows, failAt] of [
-  ['elastic-net --loss huber --cv 3 --path 2', 'newton-cg', 'numbers', 120, 5],
-  ['elastic-net --loss huber --alpha 0.1 --interval 80', 'newton-cg', 'numbers', 120, 4],
+  ['elastic-net --loss huber --delta 16 --cv 3 --path 2', 'newton-cg', 'numbers', 120, 5],
+  ['elastic-net --loss huber --delta 16 --alpha 0.1 --interval 80', 'newton-cg', 'numbers', 120, 4],
   ['random-forest --n-estimators 31', 'forest-grow', 'numbers', maxTrialRows + 1, 3],
   ['boosting --n-estimators 5 --cross-validate 4', 'boost-grow', 'numbers', 120, 5],
   ['mf --solver sgd --max-iter 3 --cross-validate 4', 'mf-sgd', 'ratings', 740, 5],

@@ -187,7 +187,13 @@ onEveryBuild('losses: totals and weighted gradients match the reference', (lab) 
   }
   const number = entry(Float32Array.of(7));
   const x = lab.input(Float32Array.of(0, 1, 2, 3));
-  for (const [code, loss] of [oracle.squaredLoss, oracle.huberLoss].entries()) {
+  const losses = [
+    [0, oracle.squaredLoss],
+    ...[1, 0.25, 4].map(
+      (delta) => [delta, (e: number) => delta * oracle.huberLoss(e / delta)] as const,
+    ),
+  ] as const;
+  for (const [code, loss] of losses) {
     checkLoss(
       lab,
       Float32Array.of(-2.5),
@@ -207,7 +213,7 @@ onEveryBuild('losses: totals and weighted gradients match the reference', (lab) 
   const sizes = lab.input(Int32Array.of(3, 0));
   const [none, one] = [0, new Int32Array(Float32Array.of(1).buffer)[0]!];
   const targets = lab.input(Int32Array.of(2, none, 1, one));
-  for (const [code, loss] of [oracle.squaredLoss, oracle.huberLoss].entries()) {
+  for (const [code, loss] of losses) {
     checkLoss(
       lab,
       z,

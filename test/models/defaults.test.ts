@@ -113,6 +113,7 @@ const deviation = (values: readonly number[]) =>
   Math.sqrt(mean(values.map((value) => (value - mean(values)) ** 2)));
 const computeQuantile = (values: readonly number[], share: number) =>
   values.toSorted((a, b) => a - b)[Math.floor(share * (values.length - 1))]!;
+const chances = Array.from({ length: 200 }, (_, i) => Number(Math.sin(i * i).toFixed(4)));
 const opinions = ratings.map(([, , rating]) => rating);
 
 type Case = {
@@ -200,21 +201,18 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   'boosting loss': [
     { file: 'number', stated: 'squared_error', other: 'huber', beside: { 'n-estimators': 5 } },
   ],
-  'boosting delta': [
-    {
-      file: 'number',
-      stated: (computeQuantile(numbers, 0.75) - computeQuantile(numbers, 0.25)) / 2,
-      other: 9,
-      beside: { 'n-estimators': 5, loss: 'huber' },
-    },
-  ],
+  // The residuals of noise are as wide as the target.
   'elastic-net delta': [
     {
-      file: 'number',
-      stated: (computeQuantile(numbers, 0.75) - computeQuantile(numbers, 0.25)) / 2,
+      file: 'chance',
+      stated: (computeQuantile(chances, 0.75) - computeQuantile(chances, 0.25)) / 2,
       other: 0.05,
       beside: { loss: 'huber' },
     },
+  ],
+  'boosting max-delta-step': [
+    { file: 'letters', stated: 1.5, other: 3, beside: { ...fewTrees, 'learning-rate': 1 } },
+    { file: 'number', stated: 0, other: 0.1, beside: fewTrees },
   ],
   'boosting max-depth': [
     { file: 'many', stated: 5, other: 2, beside: { 'n-estimators': 5, 'colsample-bytree': 1 } },
@@ -361,7 +359,14 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
 };
 
 /** Options whose default depends on the data in ways that help does not describe. */
-const byData = ['cnn layers', 'fm cache-rows', 'fm min-factor-count', 'mf shrinkage', 'svm gamma'];
+const byData = [
+  'boosting delta',
+  'cnn layers',
+  'fm cache-rows',
+  'fm min-factor-count',
+  'mf shrinkage',
+  'svm gamma',
+];
 /** Held by the tests below. */
 const apart = [
   'lasso alpha',

@@ -6,7 +6,7 @@
 // With the Huber loss, splits are found with a hessian of 1 for every row. That would move a leaf by at most δ, however far
 // its rows are. So its value is a step of iteratively reweighted least squares, in which a row weighs min(1, δ / |residual|).
 // One counter sums these weights. A group far from its prediction then moves fast, but the sum is at least 1, so that a
-// lone outlier does not.
+// lone outlier does not. If δ falls from round to round, that 1 and λ fall with the weights, or such a group would stall.
 import { boost_add, boost_spread, sumHuberWeights } from '../gradients';
 import { boost_merge } from '../histograms';
 import { CATEGORY, MISSING_LEFT } from '../walk';
@@ -99,13 +99,19 @@ function findBucket(counters: usize, quantile: f64): i32 {
   return 0;
 }
 
+function computeHuberValue(g: Grower, leaf: Node, weight: f64): f64 {
+  const unit = leaf.H > 0 ? max(g.deltaShare, min(weight / leaf.H, 1)) : 1;
+  return computeLeafValue(g, leaf, max(weight, unit * min(leaf.H, 1)) + (unit - 1) * g.lambda);
+}
+
 export function refineLeaves(g: Grower): void {
   for (let id = 0; id < g.nodeCount; id++) {
     const node = nodeAt(g, id);
     if (!isLeaf(g, node)) continue;
     const counters = locateCounters(g, 0, node.rank);
-    if (g.delta > 0) node.value = computeLeafValue(g, node, max(<f64>load<i64>(counters) * g.hessianUnit, min(node.H, 1)));
+    if (g.delta > 0) node.value = computeHuberValue(g, node, <f64>load<i64>(counters) * g.hessianUnit);
     else node.value += <f64>findBucket(counters, g.quantile) * g.bucketWidth;
+    if (g.refinement + 1 == g.refinements) node.value = min(max(node.value, -g.high), g.high);
   }
   g.bucketWidth /= 256;
   g.refinement++;

@@ -157,7 +157,8 @@ export function planRoots(g: Grower): void {
     tree.leaves = 1;
     tree.expanded = 0;
     setItem(heapAt(g, index), 0, index);
-    const root = createNode(g, index, 0, g.low, g.high);
+    // The gradients of a quantile lack the unit of its leaves, so only refineLeaves can bound them.
+    const high = g.counters > 1 ? Infinity : g.high, root = createNode(g, index, 0, -high, high);
     root.seed = mix(g.seed, g.firstOutput + index);
     addFill(g, root);
   }

@@ -4,7 +4,7 @@
 @binding
 @unmanaged
 export class Grower {
-  // The arguments of boost_find (../find.ts). `low` and `high` bound the value of a leaf.
+  // The arguments of boost_find (../find.ts). `high` bounds the absolute value of a leaf.
   gradientUnit: f64;
   hessianUnit: f64;
   noise: f64;
@@ -13,7 +13,6 @@ export class Grower {
   sureHessian: f64;
   minRows: i32;
   rowMask: i32;
-  low: f64;
   high: f64;
   minGain: f64;
   smoothing: f64;
@@ -21,6 +20,8 @@ export class Grower {
   // For refitting leaves (leaves.ts). `delta` is 0 without the Huber loss. `offset` is added to the scores.
   quantile: f64;
   delta: f64;
+  /** δ as a share of the first round's. */
+  deltaShare: f64;
   offset: f64;
   minResidual: f64;
   bucketWidth: f64;

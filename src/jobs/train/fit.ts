@@ -4,6 +4,7 @@
 //     open the checkpoint ──▶ train ──▶ evaluate ──▶ save ──▶ remove the checkpoint
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { Session, TrainOutcome, TrainRequest, TrialReport } from '../../models/core/model.ts';
+import { warnIfWorseThanConstant } from '../../models/core/evaluate/constant-check.ts';
 import { attachSchema } from '../../models/core/save/attach-schema.ts';
 import { trainFinite } from '../../models/core/train/finite.ts';
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
@@ -52,8 +53,14 @@ async function train(
     // TypeScript cannot know that the data has the kind that the model reads.
     model.train({ ...session, checkpointer, onTrial }, upgraded as TrainRequest<never>),
   );
+  const { data } = request;
+  if (data.kind === 'samples') {
+    const samples = { ...request, data, test: undefined, validation: undefined };
+    await warnIfWorseThanConstant(session, { model, request: samples }, outcome);
+  }
   const settings = collectSettings(upgraded, outcome, { ...sources, resolved });
-  return { ...outcome, settings, trials, trained: attachSchema(outcome.trained, request.data) };
+  const { beatsConstant: _, ...results } = outcome;
+  return { ...results, settings, trials, trained: attachSchema(outcome.trained, request.data) };
 }
 
 export async function fit<Evaluated, Result>(source: Fit<Evaluated, Result>): Promise<Result> {

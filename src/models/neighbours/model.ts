@@ -178,6 +178,7 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
   otherNames: ['knn'],
   classPrefix: 'KNeighbors',
   purpose: 'column',
+  averagesLabels: true,
   everyday: ['nNeighbors', 'task', 'sampleWeight'],
   ...({ input: 'samples', whole: true, ids: true } as const),
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),

@@ -3,7 +3,7 @@ import type { Kernels } from '../../engine/memory/signatures.ts';
 import { paddedRowBytes, type Net } from './network.ts';
 import { activationAddress, type BatchPart } from './activations.ts';
 import { callKernel } from '../core/solver/buffers.ts';
-import { HUBER, LOGISTIC } from '../../engine/memory/bindings/nets/losses.ts';
+import { LOGISTIC } from '../../engine/memory/bindings/nets/losses.ts';
 
 /** Targets as kernels read them: assembly/nets/losses.ts. */
 export type MultiTargets = {
@@ -24,6 +24,8 @@ export type Loss = {
   /** Numbers are trained as (y − mean) · factor. */
   readonly mean: number;
   readonly factor: number;
+  /** Huber's δ, in the unit of the outputs. Default 1. */
+  readonly delta?: number | undefined;
 };
 
 type LossArgs = {
@@ -37,8 +39,6 @@ type LossArgs = {
   readonly share: number;
 };
 
-const kindCodes = { logistic: LOGISTIC, huber: HUBER } as const;
-
 /** Σ loss; replaces the outputs by the gradients. */
 export function computeLoss(
   kernels: Kernels,
@@ -48,11 +48,10 @@ export function computeLoss(
   const { units, rowBytes } = net.layers.at(-1)!;
   const z = activationAddress(net, part, 'z', net.layers.length - 1);
   const { target, mean, factor } = loss;
-  // Each kernel has one loss besides its default.
-  const special = target === 'class' ? 'logistic' : 'huber';
-  const kind = loss.kind === special ? kindCodes[special] : 0;
+  const kind = loss.kind === 'logistic' ? LOGISTIC : 0;
+  const delta = loss.kind === 'huber' ? (loss.delta ?? 1) : 0;
   const ctx = { kernels };
-  const common = { kind, count, directory, rowBytes, weights: sampleWeights, share, z };
+  const common = { kind, delta, count, directory, rowBytes, weights: sampleWeights, share, z };
   if (typeof target === 'object') {
     const { count: T, sizes, place: targets } = target;
     return callKernel(ctx, 'net_targets_loss', { T, sizes, targets }, common);

@@ -208,6 +208,8 @@ export type NetSettings = Readonly<
   readonly matchesSchedule?: boolean;
   /** Scales numeric targets by their mean and standard deviation, also for Huber's loss. */
   readonly targetScaling?: 'standard';
+  /** See `NetFacts`. */
+  readonly relativeDelta?: number;
 };
 
 const stopSettings = ['epochs', 'keepsBestEpoch', 'initialOutputs', 'updateShare'];

@@ -7,6 +7,7 @@ import type { Resolver } from '../core/settings/resolver.ts';
 import { hasEndedEarly } from '../core/train/run.ts';
 import { chooseUpdateShare, type Validation } from '../core/warm-start/evidence.ts';
 import { readValidationLoss } from './best-pass.ts';
+import { chooseRelativeDelta } from './huber-delta.ts';
 import { chooseHoldoutShare, minHoldoutRows, type NetSettings } from './options.ts';
 import type { NetOptions } from './state.ts';
 import { createTrainer, type NetDesign, type NetRequest, type Trainer } from './train.ts';
@@ -46,6 +47,20 @@ async function validateUpdate(
   return folds;
 }
 
+async function resolveDelta(
+  session: Session,
+  request: NetRequest,
+  {
+    resolver,
+    ...run
+  }: Parameters<typeof chooseRelativeDelta>[2] & { readonly resolver: Resolver<NetSettings> },
+): Promise<NetSettings> {
+  const { loss, task } = request.options;
+  if (loss !== 'huber' || task === 'autoencoder') return run.settings;
+  const { relativeDelta = await chooseRelativeDelta(session, request, run) } = resolver.fixed;
+  return { ...run.settings, ...resolver.applyRule('network-delta', { relativeDelta }) };
+}
+
 export async function resolveNet(
   session: Session,
   request: NetRequest,
@@ -74,7 +89,9 @@ export async function resolveNet(
       initialOutputs: hasTrial && from === undefined ? 'constant' : 'random',
     }),
   };
-  const planned = await trainer.plan(settings);
+  const planned = await trainer.plan(
+    await resolveDelta(session, request, { resolver, trainer, settings }),
+  );
   const trial = hasTrial
     ? await findBestPassCount(session, trainer, { ...request, options: planned })
     : undefined;

@@ -27,6 +27,8 @@ export type NetFacts = SharedFacts & {
   /** Numbers are predicted as mean + deviation · output. */
   readonly mean: number;
   readonly deviation: number;
+  /** Huber's δ as a multiple of `deviation`. Default 1. */
+  readonly relativeDelta?: number;
   readonly sparse: boolean;
 };
 
@@ -57,13 +59,13 @@ export function netFromFacts(
   return buildNet(shape, { ...settings, activation, sparse });
 }
 
-export const lossFromFacts = ({ task, loss, mean, deviation }: NetFacts): Loss => {
+export const lossFromFacts = ({ task, loss, mean, deviation, relativeDelta }: NetFacts): Loss => {
   const targets = {
     classification: 'class',
     regression: 'number',
     autoencoder: 'columns',
   } as const;
-  return { kind: loss, target: targets[task], mean, factor: 1 / deviation };
+  return { kind: loss, target: targets[task], mean, factor: 1 / deviation, delta: relativeDelta };
 };
 
 /** The number in the names of each layer's tensors, from 1; undefined for layers without weights. */

@@ -451,6 +451,9 @@ async function computeBaseline(session: Session, data: Samples, { classes, outpu
   return computeClassLogits(session, data, outputs);
 }
 
+const addDelta = (facts: NetFacts, { relativeDelta }: NetSettings): NetFacts =>
+  relativeDelta === undefined ? facts : { ...facts, relativeDelta };
+
 /** Prepares what the trials and the final training share. */
 export async function createTrainer(
   session: Session,
@@ -471,7 +474,10 @@ export async function createTrainer(
   const initialRows = from && createWarmStartRows(host, from, createNet(facts, modelOptions));
   const program = initialRows ? withInitialRows(netTrain, initialRows) : netTrain;
   const plan = async (settings: NetSettings): Promise<NetOptions> => {
-    const options = createProgramOptions(input, settings, { ...design, facts });
+    const options = createProgramOptions(input, settings, {
+      ...design,
+      facts: addDelta(facts, settings),
+    });
     const startsConstant = settings.initialOutputs === 'constant' && from === undefined;
     const baseline = startsConstant ? await computeBaseline(session, data, facts) : undefined;
     return addLocalSteps(cluster, { ...options, ...scaling, baseline });
@@ -507,22 +513,33 @@ type SharedWork = {
   readonly finalRun?: TypedRun<NetBuffers> | undefined;
 };
 
+/** The network with the best weights of a run. */
+export async function exportNet(
+  session: Session,
+  { name, facts }: Pick<Trainer, 'name' | 'facts'>,
+  runResult: TypedRun<NetBuffers>,
+  options: NetOptions,
+): Promise<TrainedModel<NetFacts>> {
+  const addresses = await locateBestWeights(session, runResult, options);
+  const scales = [
+    { name: 'means', shape: [facts.features], at: options.means },
+    { name: 'scales', shape: [facts.features], at: options.scales },
+  ];
+  const tensors = [...scales, ...exportWeights(session.host, options.net, addresses)];
+  return { model: name, facts, tensors };
+}
+
 export async function trainNet(
   session: Session,
   request: TrainRequest<Samples, NetSettings, NetFacts>,
   { trainer, finalRun }: SharedWork,
 ): Promise<FitResult<NetFacts | TargetsFacts>> {
   const { data, from } = request;
-  const { facts, multiTargets } = trainer;
+  const { multiTargets } = trainer;
+  const facts = addDelta(trainer.facts, request.options);
   const options = await trainer.plan(request.options);
   const runResult = finalRun ?? (await trainer.start(session, options));
-  const addresses = await locateBestWeights(session, runResult, options);
-  const scales = [
-    { name: 'means', shape: [data.columns], at: options.means },
-    { name: 'scales', shape: [data.columns], at: options.scales },
-  ];
-  const tensors = [...scales, ...exportWeights(session.host, options.net, addresses)];
-  const trained: TrainedModel<NetFacts> = { model: trainer.name, facts, tensors };
+  const trained = await exportNet(session, { ...trainer, facts }, runResult, options);
   const summary = { run: runResult, passes: countPasses(runResult, options) };
   const { lambda } = options;
   if (multiTargets)

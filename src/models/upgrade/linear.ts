@@ -5,6 +5,7 @@ import { measureLabelScale } from '../core/prepare/label-scaling.ts';
 import { weightOf } from '../core/prepare/sample-weights.ts';
 import { defaultLambdaRatio } from '../linear/lasso/options.ts';
 import { computeLabelStdDev } from '../linear/shared/regression.ts';
+import { keepHuberDelta } from './shared.ts';
 import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 
 type Options = Partial<Record<'C' | 'alpha' | 'epsilon', number>> & { readonly loss?: string };
@@ -24,10 +25,12 @@ export const upgradeMlr: LinearUpgrader = (_, { data, options }, old) => {
   return { ...describeColumns(old), lambda };
 };
 
-export const upgradeElasticNet: LinearUpgrader = (_, { options: { loss, alpha } }, old) => {
+export const upgradeElasticNet: LinearUpgrader = async (session, request, old) => {
+  const { loss, alpha } = request.options;
   const isOpen = loss !== 'squared_error' && alpha === undefined;
   return {
     ...describeColumns(old),
+    ...(await keepHuberDelta(session, request, old)),
     ...(isOpen && old.predates('validatedDefaults') && { alphaRatio: defaultLambdaRatio }),
     ...(isOpen && old.predates('labelScaling') && { balancesPenalties: false }),
   };

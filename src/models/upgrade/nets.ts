@@ -3,7 +3,12 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Upgrader } from './upgrade.ts';
 
 /** A warm start had no trial, and kept all of its update. The final run after a trial had the trial's epochs and rate. */
-export const upgradeNet: Upgrader<Samples, object> = (_, { data, from }, old) => ({
+export const upgradeNet: Upgrader<Samples, { readonly loss: string }> = (
+  _,
+  { data, from, options },
+  old,
+) => ({
+  ...(old.predates('boundedSteps') && options.loss === 'huber' && { relativeDelta: 1 }),
   ...(old.predates('labelScaling') && { targetScaling: 'standard' }),
   ...(old.predates('validatedDefaults') && {
     crossValidates: false,

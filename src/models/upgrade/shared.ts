@@ -1,6 +1,7 @@
 // What earlier releases did differently for all models of samples.
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
-import type { TrainRequest } from '../core/model.ts';
+import type { Session, TrainRequest } from '../core/model.ts';
+import { measureLabelScale } from '../core/prepare/label-scaling.ts';
 import type { OldCheckpoint, Upgrade } from './upgrade.ts';
 
 /** The rows without what the training has ignored so far. The queries of a ranking are no split. */
@@ -15,6 +16,20 @@ export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCh
     ...(groups && options['task'] === 'ranking' && { groups }),
     ...(weights && { weights: { ...weights, scope } }),
   } satisfies Samples;
+}
+
+/** Huber's δ was the scale of the labels. */
+export async function keepHuberDelta(
+  session: Session,
+  request: TrainRequest<Samples, { readonly loss?: string | undefined }>,
+  old: OldCheckpoint,
+): Promise<Upgrade> {
+  if (request.options.loss !== 'huber' || !old.predates('boundedSteps')) return {};
+  const { labelScale } = await measureLabelScale(session, {
+    ...request,
+    options: { loss: 'huber' },
+  });
+  return { delta: labelScale };
 }
 
 export function listSharedSettings(data: Dataset, old: OldCheckpoint): Upgrade {

@@ -8,6 +8,7 @@ import { defaultMinLeaf, rounds, smallRows, type Options } from '../trees/boosti
 import { usesEarlyStopping } from '../trees/boosting/resolve.ts';
 import type { ForestOptions } from '../trees/forest/options.ts';
 import { chooseUsualShape, readTrialWinner, type Request } from './boosting-shape.ts';
+import { keepHuberDelta } from './shared.ts';
 import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 
 const keepEncodings = (old: OldCheckpoint) =>
@@ -53,6 +54,7 @@ export const upgradeBoosting: Upgrader<Samples, Options> = async (session, reque
   const hadNoTrial =
     (from !== undefined && old.predates('validatedDefaults')) ||
     (isEarly && !wasThorough && countEffectiveRows(data) > smallRows);
+  const hadNoBound = data.classes.length > 0 || options.task === 'ranking';
   const hasRawLabels = old.predates('labelScaling');
   // A fixed minimum also keeps the trial from coarse trees, which came later.
   const hasUsualLeaves =
@@ -67,5 +69,7 @@ export const upgradeBoosting: Upgrader<Samples, Options> = async (session, reque
     ...(hadNoTrial && { rounds: options.nEstimators ?? rounds.usual }),
     ...(hasUsualLeaves && { minChildWeight: data.weights?.unit ?? 1 }),
     ...(hasRawLabels && { regLambda: 1 }),
+    ...(await keepHuberDelta(session, request, old)),
+    ...(old.predates('boundedSteps') && hadNoBound && { maxDeltaStep: 0 }),
   };
 };

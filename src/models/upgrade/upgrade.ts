@@ -21,6 +21,8 @@ export const trainingChanges = [
   'storedSettings',
   // The nodes of a forest rank categories, and its leaf size does not depend on the unit of the weights.
   'nodeRanks',
+  // Boosting bounds the steps of all losses, and Huber's δ follows the residuals.
+  'boundedSteps',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

@@ -119,6 +119,9 @@ for (const [command, rows, hidden, loss] of cases) {
       : isRegression
         ? measure(rows, ({ y }) => y)
         : { mean: 0, deviation: 1 };
+    // So is its δ, by which it is divided.
+    const { relativeDelta: delta } = model.facts as { readonly relativeDelta?: number };
+    const rowLoss: Loss = delta ? (z, y) => huber(delta)(z, y) / delta : loss;
     const columns = measureColumns(rows);
     const inputs = rows.map(({ x }) =>
       command.includes('--no-standardize')
@@ -132,7 +135,7 @@ for (const [command, rows, hidden, loss] of cases) {
       );
       const scores = inputs.map((x) => dense(hidden(x, W1, b1), W2, b2));
       const meanLoss = average(rows, ({ y }, i) =>
-        loss(scores[i]!, (y - label.mean) / label.deviation),
+        rowLoss(scores[i]!, (y - label.mean) / label.deviation),
       );
       return { scores, objective: meanLoss + (decay / 2) * (dot(W1, W1) + dot(W2, W2)) };
     };

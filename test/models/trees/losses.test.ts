@@ -4,8 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { BoostingRegressor, close } from '../../../src/index.ts';
+import { mean } from '../../../bench/quality/losses.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import {
+  BoostingRegressor,
+  close,
+  ElasticNet,
+  GradientBoostingClassifier,
+  MLPRegressor,
+} from '../../../src/index.ts';
 import { trainOn } from '../../helpers/models.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-losses-'));
 test.after(async () => {
@@ -80,6 +89,84 @@ test('boosting: the Huber loss is robust to outliers', async () => {
   };
   assert.ok((await fitError('huber')) < 5);
   assert.ok((await fitError('squared')) > 50);
+});
+
+const hubers = { BoostingRegressor, ElasticNet, MLPRegressor };
+
+for (const [name, Estimator] of Object.entries(hubers)) {
+  test(`${name}: Huber's δ follows the residuals, not the range of the target`, async () => {
+    const { uniform } = createPrng(1);
+    const clean = rows.map(({ a, b }) => ({ a, b, y: 10 * a + uniform() }));
+    const wild = clean.map((row) => ({ ...row, y: row.y + (uniform() < 0.1 ? 100 : 0) }));
+    const model = await new Estimator({ threads: 1, loss: 'huber' }).fit(wild, 'y');
+    const bias = mean(Array.from(await model.predict(clean), (value, i) => value - clean[i]!.y));
+    // The mean moves by 10.
+    assert.ok(Math.abs(bias) < 4, `bias ${bias}`);
+  });
+}
+
+test('boosting: the Huber loss reaches a minority after the other rows are fitted exactly', async () => {
+  const sparse = rows.map(({ a, b }) => ({ a, b, y: a < 5 ? 100 + b : 0 }));
+  const options = { threads: 1, trees: 100, loss: 'huber' } as const;
+  const { rmse } = await (await new BoostingRegressor(options).fit(sparse, 'y')).report(sparse);
+  assert.ok(rmse < 1, `RMSE ${rmse}`);
+});
+
+test('boosting: a quantile fit starts from the quantile, and also moves from the largest label', async () => {
+  const options = { threads: 1, quantile: 0.9 };
+  const line = rows.map((_, i) => ({ a: 1, y: i }));
+  const start = await new BoostingRegressor({ ...options, trees: 1 }).fit(line, 'y');
+  assert.ok(Math.abs(start.predictOne({ a: 1 }) - 1079) < 1);
+  const capped = rows.map(({ a }) => ({ a, y: Math.min(a, 60) }));
+  const model = await new BoostingRegressor({ ...options, trees: 100 }).fit(capped, 'y');
+  assert.ok(model.predictOne({ a: 10 }) < 20, `${model.predictOne({ a: 10 })}`);
+});
+
+test('boosting: maxDeltaStep bounds a leaf before the learning rate, for every loss', async () => {
+  const step = rows.map(({ a }) => ({ a, y: a < 50 ? 1 : 1000 }));
+  for (const loss of ['squared_error', 'huber', 'quantile', 'poisson', 'gamma'] as const) {
+    const options = { threads: 1, trees: 1, learningRate: 0.5, maxDeltaStep: 0.25, loss };
+    const model = await new BoostingRegressor(options).fit(step, 'y');
+    const [low, high] = [model.predictOne({ a: 0 }), model.predictOne({ a: 99 })];
+    const distance = loss === 'poisson' || loss === 'gamma' ? Math.log(high / low) : high - low;
+    // From the median, the rows of one side have no residual.
+    const expected = loss === 'huber' || loss === 'quantile' ? 0.125 : 0.25;
+    assert.ok(distance > expected - 1e-3 && distance < 0.251, `${loss}: ${distance}`);
+  }
+});
+
+test('boosting: a rare class does not make it overshoot; without a bound it does, and says so', async () => {
+  // The class has 0.5% of all rows, and 10% of one group.
+  const rare = Array.from({ length: 10_000 }, (_, i) => ({
+    a: Number(i < 400),
+    y: Number(i < 400 ? i % 10 === 0 : i % 1000 === 0),
+  }));
+  const fit = async (changes: object) => {
+    let logLoss = NaN;
+    const options = { threads: 1, nEstimators: 1, learningRate: 1, ...changes };
+    const warnings = await captureWarnings(async () => {
+      const model = await new GradientBoostingClassifier(options).fit(rare, 'y');
+      logLoss = (await model.report(rare)).logLoss!;
+    });
+    return { logLoss, said: warnings.join() };
+  };
+  const [bounded, free] = [await fit({}), await fit({ maxDeltaStep: 0 })];
+  assert.ok(bounded.logLoss < 0.026, `${bounded.logLoss}; a constant has 0.031`);
+  assert.is(bounded.said, '');
+  assert.match(
+    free.said,
+    /worse than a constant on its training rows: log loss 0\.\d+ against 0\.031/,
+  );
+  // Class weights move the best constant too.
+  assert.is((await fit({ classWeight: 'balanced' })).said, '');
+  assert.is((await fit({ scalePosWeight: 50 })).said, '');
+});
+
+test('boosting: the Poisson loss takes larger steps than by default, if asked to', async () => {
+  const counts = rows.map(({ a }) => ({ a, y: a < 10 ? 20 : 1 }));
+  const options = { threads: 1, trees: 30, learningRate: 0.8, maxDeltaStep: 0 };
+  const model = await new BoostingRegressor({ ...options, loss: 'poisson' }).fit(counts, 'y');
+  assert.ok(Math.abs(model.predictOne({ a: 0 }) - 20) < 0.01);
 });
 
 test('boosting: the quantile loss is robust to outliers', async () => {

@@ -50,7 +50,6 @@ const rulesByModel = {
     enableCategorical: anyFlag,
     maxBin: [[255, 256]],
     maxBins: [[255]],
-    maxDeltaStep: [[0], 'shrink the leaves with regLambda'],
     minImpurityDecrease: [[0], limitBoosting],
     minSamplesSplit: [[2], limitBoosting],
     minWeightFractionLeaf: [[0], limitBoosting],

@@ -56,6 +56,8 @@ export type Codes<Data, Facts extends AnyFacts = AnyFacts> = {
 export type Capabilities<Data, Facts extends AnyFacts> = {
   /** The reason why training with these options cannot continue from a trained model. */
   refuseWarmStart?(options: ModelOptions): Message | undefined;
+  /** Predictions are averages of training labels, so they cannot overshoot. */
+  readonly averagesLabels?: boolean;
   /** The reason why a classifier has no probabilities; a function of a model's facts or training options. */
   readonly noProbabilities?: string | ((facts: SharedFacts & Facts) => Message | undefined);
   /** The reason why a saved model with these facts cannot predict, and advice; undefined: it can. */

@@ -137,6 +137,8 @@ export type TrainOutcome = {
   readonly metrics: Metrics;
   /** True if the solver met its tolerance. Null for solvers without a stopping criterion, which run all their passes. */
   readonly converged: boolean | null;
+  /** True if the training began at the best constant, and has seen its loss fall. */
+  readonly beatsConstant?: boolean;
   /** The final value of the stopping criterion, such as the duality gap. */
   readonly gap: number | null;
   /** The tolerance that `gap` was compared with. */

@@ -27,7 +27,7 @@ export const lossOptions = {
   delta: number('with --loss huber: error above which the loss is linear instead of quadratic', {
     above: 0,
     max: 1e30,
-    defaultText: 'half the interquartile range of the target',
+    defaultText: '1.345 robust standard deviations of the residuals',
   }),
   exposure: text('exposure column, such as time at risk: the model predicts rates', {
     placeholder: 'COLUMN',

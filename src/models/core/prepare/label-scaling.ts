@@ -22,7 +22,7 @@ import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
 import { hasLogLink } from '../options/regression-loss.ts';
 import { getReplayed } from '../settings/settings.ts';
 
-/** Rows that the scaling is fitted on. Huber's δ is the scale itself, so it is worth the time to sort more. */
+/** Rows that the scaling is fitted on. Huber's δ starts at the scale, so it is worth the time to sort more. */
 const SAMPLE_ROWS = { usual: 10_000, huber: 100_000 };
 
 /** Copies the labels minus `offset` as f32, and returns their address. */

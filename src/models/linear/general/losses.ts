@@ -1,6 +1,5 @@
 // All losses of elastic-net but the squared loss: as options, and for the solver. The formulas are in
 // assembly/primal/losses.ts, and for evaluations in src/models/metrics/losses.ts.
-import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
 import { lossOptions } from '../../core/options/regression-loss.ts';
 import { choice, type OptionValues } from '../../core/options/options.ts';
@@ -23,16 +22,10 @@ export const listUnusedLossOptions = ({ loss }: Pick<Values, 'loss'>) => ({
   delta: loss !== 'huber' && msg`without --loss huber`,
 });
 
-export function resolveLoss({
-  data,
-  options,
-}: {
-  readonly data: Samples;
-  readonly options: Values;
-}): RegressionLoss {
+export function resolveLoss({ options }: { readonly options: Values }): RegressionLoss {
   const { loss: kind, power, delta } = options;
   if (kind === 'tweedie') return { kind, power };
-  if (kind === 'huber') return { kind, delta: delta ?? data.labelScale! };
+  if (kind === 'huber') return { kind, delta: delta! };
   return { kind: kind === 'gamma' ? 'gamma' : 'poisson' };
 }
 

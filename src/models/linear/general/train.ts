@@ -16,6 +16,8 @@ import type { Session, TrainRequest } from '../../core/model.ts';
 import { checkTargets } from '../../core/options/regression-loss.ts';
 import type { OptionValues } from '../../core/options/options.ts';
 import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
+import { muteSession } from '../../core/holdout/fold-model.ts';
+import { estimateResidualDeviation, searchDelta } from '../../core/prepare/huber-delta.ts';
 import { weightOf } from '../../core/prepare/sample-weights.ts';
 import {
   defaultLambdaRatio,
@@ -25,7 +27,11 @@ import {
 import { safeRowsPerColumn } from '../shared/default-penalty.ts';
 import { encodeLoss, resolveLoss } from './losses.ts';
 import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
-import { loadWarmStartWeights, storeInterceptAsMetadata } from '../shared/regression.ts';
+import {
+  loadWarmStartWeights,
+  predictRegression,
+  storeInterceptAsMetadata,
+} from '../shared/regression.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { estimateDeviation } from '../../../data/label-scaling.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
@@ -37,6 +43,7 @@ type Values = OptionValues<typeof elasticNetOptions> & LambdaSettings;
 type Request = TrainRequest<Samples, Values>;
 
 const defaultTolerance = 1e-6;
+const preliminaryTolerance = 1e-4;
 const defaultPasses = 10_000;
 
 /** @throws ERR_CONFIG for options that only the squared loss has */
@@ -105,18 +112,49 @@ async function solve(
 
 const trainOnce = storeInterceptAsMetadata(addStandardization(solve, () => 1));
 
+/** Huber's δ, from preliminary fits with a single λ. */
+function chooseDelta(session: Session, request: Request): Promise<number> {
+  const [{ data, options }, { arena }] = [request, session.host];
+  const isSearched = options.cv > 0 || options.path > 0;
+  const alphaRatio = (!isSearched && options.alphaRatio) || getDefaultRatio(data);
+  const muted = muteSession(session);
+  return searchDelta(data.labelScale!, async (delta) => {
+    const mark = arena.mark();
+    const single = { ...options, delta, alphaRatio, path: 0 };
+    const tolerance = preliminaryTolerance;
+    const { facts, tensors } = await trainOnce(muted, { ...request, options: single, tolerance });
+    const { weights = 0 } = tensors as Readonly<Record<string, number>>;
+    const trained = {
+      model: '',
+      facts,
+      tensors: [{ name: 'weights', shape: [data.columns], at: weights }],
+    };
+    const { values } = await predictRegression(muted, trained, data);
+    const deviation = await estimateResidualDeviation(muted, data, values);
+    arena.release(mark);
+    // Each coefficient can take one residual to 0.
+    const rows = weightOf(data);
+    return deviation / Math.max(0, 1 - (Number(facts.nonzeros) + 1) / rows);
+  });
+}
+
 /** Returns the score of the chosen λ, if folds have chosen it. */
 async function resolveLambda(
   session: Session,
-  request: Request,
+  given: Request,
   resolver: Resolver<LambdaSettings & Pick<Values, 'delta'>>,
 ) {
-  const { data, options, from } = request;
+  const { data, options, from } = given;
   checkOptions(options);
   checkTargets(session.host.arena, data, options);
   if (from !== undefined && options.path > 0) session.warn(pathIgnoresWarmStart);
+  const huber =
+    options.loss === 'huber' &&
+    resolver.applyRule('huber-delta', {
+      delta: options.delta ?? (await chooseDelta(session, given)),
+    });
+  const request = { ...given, options: { ...options, ...huber } };
   const loss = resolveLoss(request);
-  if (loss.kind === 'huber') resolver.applyRule('huber-delta', { delta: loss.delta });
   if (resolver.fixed.bestAlphaRatio !== undefined || options.alpha !== undefined) return undefined;
   if (options.cv === 0) {
     if (options.path === 0)

@@ -45,7 +45,7 @@ export function addTrees(
   let grew = false;
   for (let k = 0; k < outputs; k++) {
     const tree = locateGrownTree(ctx, k);
-    // The initial score is not exactly the quantile, so even a tree with a single leaf can improve it.
+    // A warm start does not begin at the quantile, so even a tree with a single leaf can improve it.
     const moves = loss.kind === 'quantile' && arena.f32[tree.nodes / 4 + 1] !== 0;
     writeTreeStart(buffers, { trees, nodes, words });
     arena.copy(buffers.nodes.byteOffset + 16 * nodes, tree.nodes, 16 * tree.nodeCount);

@@ -69,6 +69,8 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
       if (columns !== listed[i]) arena.i32.set((listed[i] = columns), choices + i * columns.length);
     }
     const [min, max] = residuals ?? [0, 0];
+    const { kind, shape } = options.loss;
+    const delta = kind === 'huber' ? (round.delta ?? shape) : 0;
     grower.set({
       gradientUnit: 1 / scales[0],
       hessianUnit: 1 / scales[1],
@@ -78,11 +80,13 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
       rowMask: 2 ** bits - 1,
       sureHessian: minRows * maxHessian,
       offset,
+      delta,
+      deltaShare: delta && delta / shape,
       minResidual: min,
       bucketWidth: (max - min) / 255 || Number.MIN_VALUE,
       refinements: residuals
         ? countRefinements(max - min, options.loss.usual!)
-        : Number(options.loss.kind === 'huber'),
+        : Number(kind === 'huber'),
       priors: turn === 0 ? ctx.buffers.prior.byteOffset : 0,
       choiceCount: listed[0]!.length,
     });

@@ -22,7 +22,7 @@ import type { GroupContext } from './buffers.ts';
 import { countDenseColumns } from './grower-plan.ts';
 import type { Capacity, planTasks } from './grower-plan.ts';
 import { countSearchersBefore, histogramBytes, listHostColumns } from './layout.ts';
-import { countLeafCounters, getCategorySmoothing, getMinGain, maxLogStep } from './loss.ts';
+import { countLeafCounters, getCategorySmoothing, getMaxLeafValue, getMinGain } from './loss.ts';
 
 type Fields = FieldValues<typeof Grower>;
 
@@ -60,7 +60,6 @@ function describeRows(ctx: GroupContext): Fields {
 
 function describeTrees({ arena, options }: GroupContext): Fields {
   const { lambda, alpha = 0, gamma = 0, rate, loss, together } = options;
-  const high = loss.kind === 'tweedie' ? maxLogStep / rate : Infinity;
   const signs = options.signs.length === 0 ? 0 : allocateFilled(arena, options.offsets.length, 0);
   for (const [column, sign] of options.signs) arena.i32[signs / 4 + column] = sign;
   const groups = together?.flatMap((group) => [group.length, ...group]);
@@ -68,13 +67,11 @@ function describeTrees({ arena, options }: GroupContext): Fields {
     lambda,
     alpha,
     minHessian: options.minLeaf,
-    low: -high,
-    high,
+    high: getMaxLeafValue(options),
     minGain: Math.max(gamma, getMinGain(loss)),
     smoothing: getCategorySmoothing(loss),
     rate,
     quantile: loss.shape,
-    delta: loss.kind === 'huber' ? loss.shape : 0,
     counters: countLeafCounters(loss),
     maxDepth: options.depth,
     maxLeaves: options.leaves,

@@ -73,6 +73,8 @@ export async function trainIntervalBounds(
     ...options,
     held,
     stopBy: undefined,
+    // It may be in the unit of a log link.
+    maxDeltaStep: undefined,
     from: 0,
     first: undefined,
     offset: 0,

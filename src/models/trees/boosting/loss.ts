@@ -29,13 +29,15 @@ export const lossCode = {
   tweedie: losses.TWEEDIE,
 } as const;
 
-/** Maximum change that one tree may make to a log-scale score: far from the optimum, Newton steps overshoot. */
+/** By default, the most that one tree changes a logarithm or a log odds: far from the optimum, Newton steps overshoot. */
 export const maxLogStep = 3;
 
 export type Loss = {
   readonly kind: keyof typeof lossCode;
   /** The loss's parameter: the quantile, Huber's δ or the Tweedie power; 0 for other losses. */
   readonly shape: number;
+  /** Huber's δ follows the residuals, and `shape` is that of the first round. */
+  readonly isAdaptive?: boolean;
   /** Prediction before the first tree, if it is not the mean. */
   readonly start?: number;
   /** For quantiles: the range outside of which labels count as outliers. */
@@ -45,6 +47,24 @@ export type Loss = {
   /** Size of a typical row's gain, if it depends on the unit of the labels. */
   readonly unit?: number;
 };
+
+/**
+ * The bound on a leaf's value before the learning rate η. By default only losses whose Hessian can vanish have one. Over a step t
+ * their Hessian grows at most by e^t, so a leaf lowers its loss if η (e^t − 1 − t) < t². That holds up to t = min(3, 1.5 / η).
+ */
+export function getMaxLeafValue({
+  loss: { kind },
+  rate,
+  maxDeltaStep,
+}: {
+  readonly loss: Loss;
+  readonly rate: number;
+  readonly maxDeltaStep: number | undefined;
+}): number {
+  if (maxDeltaStep !== undefined) return maxDeltaStep || Infinity;
+  if (kind === 'squared' || kind === 'huber' || kind === 'quantile') return Infinity;
+  return Math.min(maxLogStep, 1.5 / rate) / rate;
+}
 
 /** The counters with which a leaf is refitted to its residuals: assembly/trees/grower/leaves.ts. */
 export const countLeafCounters = ({ kind }: Loss): number =>
@@ -59,7 +79,10 @@ export const getCategorySmoothing = ({ kind, unit = 1 }: Loss): number =>
 
 /** The quantile loss. Labels more than 3 interquartile ranges beyond the quartiles count as outliers (Tukey 1977). */
 export function quantileLoss(labels: Int32Array | Float32Array, quantile: number): Loss {
-  const [low = 0, start = 0, high = 0] = estimateQuantiles(labels, [0.25, quantile, 0.75]);
+  const levels = [0, 0.25, quantile, 0.75, 1];
+  const [min = 0, low = 0, level = 0, high = 0, max = 0] = estimateQuantiles(labels, levels);
+  // At the largest label all rows would have the same gradient, and no tree would split.
+  const start = level < max ? level : max - (max - min) / 1000;
   const far = 3 * (high - low);
   return { kind: 'quantile', shape: quantile, start, usual: [low - far, high + far] };
 }
@@ -132,8 +155,9 @@ export async function createLoss(
       return quantileLoss(await gatherLabelSample(world, labels), quantile);
     }
     case 'huber': {
-      const unit = Math.min(delta!, labelScale) ** 2;
-      return { kind: 'huber', shape: delta!, start: data.labelMedian!, unit };
+      const [shape, isAdaptive] = [delta ?? labelScale, delta === undefined];
+      const unit = Math.min(shape, labelScale) ** 2;
+      return { kind: 'huber', shape, isAdaptive, start: data.labelMedian!, unit };
     }
     case 'poisson':
       return createTweedie(1);

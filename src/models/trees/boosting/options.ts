@@ -157,6 +157,12 @@ export const options = {
   gamma: withAliases(number('minimum gain of a split, as in XGBoost', { min: 0, max: 1e30 }), {
     minSplitLoss: {},
   }),
+  maxDeltaStep: number('maximum absolute value of a leaf before the learning rate; 0: no limit', {
+    min: 0,
+    max: 1e30,
+    defaultText:
+      '3 / η, and at most 1.5 / η², at the learning rate η; no limit for the squared, Huber and quantile losses',
+  }),
   subsample: number('fraction of rows sampled per round', { default: 1, above: 0, max: 1 }),
   colsampleBytree: number('fraction of features sampled per tree', {
     above: 0,
@@ -241,7 +247,7 @@ export type Options = Omit<OptionValues<typeof options>, 'task'> & { readonly ta
 
 /** The settings that rules and trials choose. */
 export type BoostSettings = EncodingSettings &
-  Pick<Options, 'loss' | 'delta'> &
+  Pick<Options, 'loss'> &
   Readonly<Record<ChosenNumber, number>> & {
     readonly earlyStopping: boolean;
     /** The rounds that early stopping has chosen, up to `nEstimators`. */

@@ -12,6 +12,8 @@ export type RoundParams = {
   /** The ratio Var(gradient) / hessian of a row. */
   readonly noise: number;
   readonly offset: number;
+  /** Huber's δ, if it follows the residuals. */
+  readonly delta?: number | undefined;
   /** True if the trees may split on category blocks. */
   readonly hasBlocks?: boolean;
   /** With --min-samples-leaf: the largest quantized Hessian of any row. */

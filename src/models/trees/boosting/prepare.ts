@@ -92,6 +92,7 @@ export async function prepareBoosting(
     sample: given.subsample,
     turns,
     rate: given.learningRate,
+    maxDeltaStep: given.maxDeltaStep,
     ...holdout,
     stopBy,
     columns: columns.length > 0 ? columns : [0],

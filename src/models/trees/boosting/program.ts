@@ -15,6 +15,7 @@ import {
   type PartitionTask,
   type ScheduleSteps,
 } from '../../core/parallel/phases.ts';
+import { clippedShare, updateDelta } from '../../core/prepare/huber-delta.ts';
 import { defineTypedProgram, toParts } from '../../core/solver/typed-program.ts';
 import type { TreeCounts } from '../stored.ts';
 import { viewTrees } from '../tree-buffers.ts';
@@ -26,7 +27,7 @@ import { growsLocally } from './grower-plan.ts';
 import { maxHessianCell } from './leaf-rows.ts';
 import { type BoostOptions, countGrowers, roundsPerBatch } from './worker-group.ts';
 import type { GrowPhase, Phase, RoundParams } from './phases.ts';
-import { computeScales, type GradientBounds } from './quantization.ts';
+import { computeScales, needsDryRound, type GradientBounds } from './quantization.ts';
 import { describeScores, registerScores } from './scores.ts';
 import { computeHoldoutMetric, evaluateHeldRows } from './stop-by.ts';
 import type { HeldRows, HoldoutReply, HoldoutWork } from './stop-by.ts';
@@ -77,10 +78,7 @@ function initialOffset({ loss, exposure }: BoostOptions, mean: number, weight: n
   if (loss.kind === 'rank') return 0;
   // If all labels are 0, assume half an event to avoid log(0).
   if (loss.kind === 'tweedie') return Math.log((mean || 0.5 / weight) / exposure);
-  const [min = Infinity, max = Infinity] = loss.usual ?? [];
-  // The quantile loss starts at the mean, unless outliers have pulled the mean out of the labels' usual range.
-  const isInRange = min === max || (mean >= min && mean <= max);
-  return loss.kind === 'quantile' && isInRange ? mean : (loss.start ?? mean);
+  return loss.start ?? mean;
 }
 
 /** Sets the initial scores (the classes' log odds, or the mean), and computes the total weight. */
@@ -106,7 +104,9 @@ function* initState(ctx: Ctx): Steps<State> {
   ctx.shareArray(buffers.prior);
   const best = { turn: 0, score: Infinity, objective: Infinity };
   const forest = beginForest(ctx);
-  return { turn: 0, loss, sizes: [0, 0], objective: 0, grows: true, best, forest, offset, weight };
+  const huber = options.loss.isAdaptive && { delta: options.loss.shape };
+  const initial = { turn: 0, loss, objective: 0, grows: true, best, forest, offset, weight };
+  return { ...initial, sizes: [0, 0], ...huber };
 }
 
 /** One cell of the sums of each partition. */
@@ -128,7 +128,7 @@ function* measureGradients(ctx: Ctx, state: State): Steps<void> {
   if (kind === 'rank') {
     yield* runPhase(ctx, { kind: 'pairs', turn });
     state.sizes = readSizes(ctx, sumPartitions(ctx));
-  } else if (kind === 'tweedie' && turn === 0) {
+  } else if (needsDryRound(ctx.options, turn)) {
     // A dry round, without trees.
     yield* runPhase(ctx, { kind: 'turn', turn, offset, scales: [0, 0], noise: 0, grows: false });
     yield* evaluateRound(ctx, state);
@@ -136,7 +136,8 @@ function* measureGradients(ctx: Ctx, state: State): Steps<void> {
 }
 
 /** The ratio Var(gradient) / hessian of a row, assuming that the model's predictions are correct. */
-function estimateNoise({ options }: Ctx, { loss, weight }: State): number {
+function estimateNoise({ options }: Ctx, { loss, weight, delta }: State): number {
+  if (delta !== undefined) return clippedShare * delta ** 2;
   const { kind, shape, unit } = options.loss;
   const deviance = (2 * loss) / Math.max(weight, 1e-30);
   switch (kind) {
@@ -205,16 +206,16 @@ function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
 /** Computes a round; returns true after the last one. */
 function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const { turns, patience, sample, held, loss, rate } = ctx.options;
-  const { turn, offset } = state;
+  const { turn, offset, delta, loss: lastLoss } = state;
   yield* measureGradients(ctx, state);
   const scales = computeScales(ctx.options, state);
   const isLast = turn >= turns || (turn > 0 && ctx.ending);
   const plan = ctx.options.withBlocks && (state.blocks ?? firstBlockPlan);
   const hasBlocks = plan?.round === turn;
-  const round = { turn, offset, scales, hasBlocks, noise: estimateNoise(ctx, state) };
+  const round = { turn, offset, delta, scales, hasBlocks, noise: estimateNoise(ctx, state) };
   // Trees without a split still move the scores, as after a shift of the target. Their leaves are worth another round while
-  // they exceed a standard error, which is when the loss falls by more than this.
-  const lossToBeat = state.loss - rate * round.noise;
+  // they exceed a standard error, which is when the loss falls by more than this. An absolute error is about Huber's loss over δ.
+  const lossToBeat = lastLoss - (rate * round.noise) / (delta ?? 1);
   const isStalled = () => !state.grows && !(state.loss < lossToBeat);
   const stops = () =>
     isLast || (patience > 0 && (isStalled() || (held > 0 && turn - state.best.turn >= patience)));
@@ -236,6 +237,7 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   if (hasBlocks) state.blocks = planBlockRound(ctx, plan, [state.forest.nodes, sizes.nodes]);
   state.forest = sizes;
   state.grows = grew || sample < 1 || (plan !== undefined && !hasBlocks);
+  if (delta !== undefined) state.delta = updateDelta(state.sizes[0] / state.sizes[1], loss.shape);
   state.turn += 1;
   return false;
 }

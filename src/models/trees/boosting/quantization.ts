@@ -8,7 +8,7 @@ import type { Session } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { BinnedRows } from '../bins.ts';
 import { createHistogramLayout } from './layout.ts';
-import { maxLogStep } from './loss.ts';
+import { getMaxLeafValue, maxLogStep } from './loss.ts';
 import type { RoundParams } from './phases.ts';
 import type { BoostOptions } from './worker-group.ts';
 
@@ -43,28 +43,41 @@ export type GradientBounds = {
   loss: number;
   /** For rankings and log links: bounds on the sums of |gradients| and of hessians, and on either in a single row. */
   sizes: readonly [gradients: number, hessians: number, row?: number];
+  /** Huber's δ in this round, if it follows the residuals. */
+  delta?: number;
   /** The total weight of all rows. */
   readonly weight: number;
 };
 
-type Options = Pick<BoostOptions, 'loss' | 'wide' | 'leafRows'>;
+type Options = Pick<BoostOptions, 'loss' | 'wide' | 'leafRows' | 'rate' | 'maxDeltaStep'>;
+
+/** True if a log link measures its gradients before the round. Otherwise those of the previous round bound them. */
+export const needsDryRound = (options: Options, turn: number): boolean =>
+  options.loss.kind === 'tweedie' &&
+  (turn === 0 || getMaxLeafValue(options) > maxLogStep / options.rate);
 
 /** Bounds on the |gradients| and the hessians of all rows together. With `maxWeight`, on those of any single row. */
 function boundGradients(
-  { kind, shape }: Options['loss'],
-  { turn, loss, sizes: [gradients, hessians, row = gradients], weight: total }: GradientBounds,
+  options: Options,
+  {
+    turn,
+    loss,
+    delta,
+    sizes: [gradients, hessians, row = gradients],
+    weight: total,
+  }: GradientBounds,
   maxWeight?: number,
 ): readonly [gradients: number, hessians: number] {
-  const weight = maxWeight ?? total;
+  const [{ kind, shape }, weight] = [options.loss, maxWeight ?? total];
   switch (kind) {
     case 'squared':
       return [4 * Math.sqrt(2 * loss * weight), weight];
     case 'huber':
-      return [shape * weight, weight];
+      return [(delta ?? shape) * weight, weight];
     case 'rank':
     case 'tweedie': {
       // A log link has the sizes of the previous round, whose tree has changed a score by at most `maxLogStep`.
-      const growth = kind === 'rank' || turn === 0 ? 1 : Math.exp(maxLogStep);
+      const growth = kind === 'rank' || needsDryRound(options, turn) ? 1 : Math.exp(maxLogStep);
       return maxWeight === undefined
         ? [growth * gradients, growth * hessians]
         : [growth * row, growth * row];
@@ -90,15 +103,13 @@ const fitScales = (
 const rowRange = 2 ** 16;
 
 /** The scales of a round. No cell can overflow at them. */
-export function computeScales(
-  { loss, wide, leafRows }: Options,
-  bounds: GradientBounds,
-): RoundParams['scales'] {
-  const sums = boundGradients(loss, bounds);
+export function computeScales(options: Options, bounds: GradientBounds): RoundParams['scales'] {
+  const { wide, leafRows } = options;
+  const sums = boundGradients(options, bounds);
   if (wide === undefined) return fitScales(sums, [2 ** 30, 2 ** 31]);
   const range = rowRange * wide.rows;
   const wanted = fitScales(sums, [range, range * 2 ** (leafRows?.bits ?? 0)]);
   // A wide cell reads a row's hessian as signed.
-  const largest = fitScales(boundGradients(loss, bounds, wide.maxWeight), [2 ** 30, 2 ** 30]);
+  const largest = fitScales(boundGradients(options, bounds, wide.maxWeight), [2 ** 30, 2 ** 30]);
   return [Math.min(wanted[0], largest[0]), Math.min(wanted[1], largest[1])];
 }

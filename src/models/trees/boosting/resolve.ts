@@ -105,13 +105,11 @@ async function resolveObjective(
   table: BoostTable,
   { options, resolver }: { readonly options: Options; readonly resolver: BoostResolver },
 ) {
-  const { classes, weights, labelScale } = table.data;
+  const { classes, weights } = table.data;
   const isOpen = options.task === 'regression' && options.loss === undefined;
   const chosen =
     isOpen && resolver.applyRule('boosting-loss', await chooseLoss(session, table, options));
-  const huber =
-    options.loss === 'huber' && resolver.applyRule('boosting-delta', { delta: labelScale });
-  const loss = await resolveLoss(session, table, { ...options, ...chosen, ...huber });
+  const loss = await resolveLoss(session, table, { ...options, ...chosen });
   const row = getRowCurvature(loss);
   const { usual, ofMany, classes: many } = defaultMinLeaf;
   const share = Math.min(1, Math.max(0, (2 * classes.length) / many - 1));

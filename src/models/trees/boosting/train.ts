@@ -51,7 +51,9 @@ export async function trainBoosting(
   const isOwnTrial = trees.held > 0 && patience > 0 && options.rounds === undefined;
   const rounds = { value: passes, source: 'trial', by: 'boosting-trees' } as const;
   const objective = shared.objective ?? fitted.objective;
-  const summary = { run, objective, passes, settings: { options: isOwnTrial ? { rounds } : {} } };
+  const beatsConstant = !trees.first && fitted.validation.after <= fitted.validation.before;
+  const settings = { options: isOwnTrial ? { rounds } : {} };
+  const summary = { run, objective, passes, beatsConstant, settings };
   const { interval: percent } = options;
   if (percent === undefined) return { ...summary, facts, tensors: fitted.tensors };
   const { interval, tensors } = await trainIntervalBounds(session, {

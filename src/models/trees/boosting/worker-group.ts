@@ -31,6 +31,8 @@ export type BoostOptions = BinnedRows &
     readonly depth: number;
     readonly leaves: number;
     readonly rate: number;
+    /** See `getMaxLeafValue`. */
+    readonly maxDeltaStep: number | undefined;
     readonly lambda: number;
     readonly minLeaf: number;
     readonly leafRows?: LeafRows | undefined;

@@ -3,6 +3,7 @@
 // global numbers.
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { ADAPTIVE_HUBER } from '../../../engine/memory/bindings/trees/gradients.ts';
 import { FILL_WORK_BYTES } from '../../../engine/memory/bindings/trees/histograms.ts';
 import { partitionGroups, rankBytes } from '../groups.ts';
 import { maxHessianCell, type LeafRows } from './leaf-rows.ts';
@@ -111,7 +112,7 @@ function computePairGradients(ctx: Ctx, partitions: Range, round: number): void 
 function computeGradients(
   ctx: Ctx,
   partitions: Range,
-  { turn: round, scales, offset }: RoundParams,
+  { turn: round, scales, offset, delta }: RoundParams,
 ): void {
   const { options, state } = ctx;
   const { seed, held } = state.draws;
@@ -139,7 +140,7 @@ function computeGradients(
       last,
       n: state.rows,
       K,
-      link: lossCode[loss.kind],
+      link: delta === undefined ? lossCode[loss.kind] : ADAPTIVE_HUBER,
       labels,
       weights,
       scores,
@@ -150,7 +151,7 @@ function computeGradients(
       gScale: scales[0],
       hScale,
       base: offset,
-      shape: loss.shape,
+      shape: delta ?? loss.shape,
       gradients: ctx.buffers.gradients.byteOffset,
       sums,
       work: state.spare,

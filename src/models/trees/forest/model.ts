@@ -78,6 +78,7 @@ function estimateForestBytes(estimate: SizeEstimate, options: Partial<ForestOpti
 const samplingEffect = 'each of several hosts holds only the rows that its trees draw';
 
 const common = {
+  averagesLabels: true,
   ...({ purpose: 'column', input: 'samples', coded: true, multiTarget: true } as const),
   labelsBy: ({ task = 'auto' }: Readonly<Record<string, unknown>>) =>
     labellingForTask(String(task)),

@@ -1,3 +1,2 @@
 // The build writes this file from assembly/nets/losses.ts.
 export const LOGISTIC = 1;
-export const HUBER = 1;
