@@ -96,7 +96,7 @@ function isVector(path: string): boolean {
 export async function chooseIdxArrays(
   { files }: Session,
   paths: readonly string[],
-  { format = 'idx', like, needsOrigin, roundedRatio }: SamplesOptions,
+  { format = 'idx', like, ...rules }: SamplesOptions,
 ): Promise<IdxArrays | undefined> {
   if (format !== 'idx') return undefined;
   const isTable = like?.schema !== undefined || like?.columnOffsets !== undefined;
@@ -107,9 +107,7 @@ export async function chooseIdxArrays(
   if (isTable) return 'tables';
   // idx has 32-bit floats: columns that need an offset must stay a table.
   const { hasFarColumn } = await import('#node-lazy/data/convert/tables/far-array');
-  return hasFarColumn(await files.fetchFile(data), { needsOrigin, roundedRatio })
-    ? 'tables'
-    : 'all';
+  return hasFarColumn(await files.fetchFile(data), rules) ? 'tables' : 'all';
 }
 
 /** Image files listed in a table; undefined for other data. Only rank 0 reads the table; other ranks get []. */

@@ -51,8 +51,6 @@ export type SamplesOptions = LoadOptions &
     readonly preview?: SizePreview | undefined;
     /** CSV: integers in the columns that ratings have as user and item are ids, not amounts. */
     readonly hasRatingIds?: boolean | undefined;
-    /** CSV: Unix times are numbers, not dates. */
-    readonly keepsUnixTimes?: boolean | undefined;
     /** CSV: a column with many different tags is read as words. */
     readonly splitsTagsIntoWords?: boolean | undefined;
     /** Width and height that images of other sizes are scaled to; detected when absent. */

@@ -1,8 +1,9 @@
 // Decides which columns get an offset, for all readers of samples. A 32-bit float has 24 bits, so 1,700,000,000 ± 10
 // would become a constant. The offset is subtracted in float64, before a value is rounded to 32 bits.
 //
-//   numbers that float32 rounds   from 16 times their range on: timestamps, coordinates with 8 digits
-//   all others                    from 4,096 times their range on, where sums and products lose their differences
+//   numbers above 2²⁴   from 16 times their range on: timestamps
+//   rounded fractions   the same, for a model that compares close rows: coordinates with 8 digits
+//   all others          from 4,096 times their range on, where sums and products lose their differences
 import { areEqualButForRounding } from '../../base/rounding-noise.ts';
 
 export type Interval = { readonly least: number; readonly largest: number };
@@ -10,6 +11,8 @@ export type Interval = { readonly least: number; readonly largest: number };
 export type OffsetRules = {
   /** Why the model allows no column offsets. A column far from zero then gets a warning instead. */
   readonly needsOrigin?: string | undefined;
+  /** True if the model can spare the last digits of fractions. Without an offset, its exports take float32. */
+  readonly roundsFractions?: boolean | undefined;
   /** Replaces `ROUNDED_RATIO`. */
   readonly roundedRatio?: number | undefined;
 };
@@ -49,10 +52,11 @@ export function mayBeFar(range: Interval): boolean {
 /** True if float32 loses digits that an offset would keep. `examples`: other values of the column. */
 function gainsDigits(
   range: Interval,
-  { needsOrigin, roundedRatio = ROUNDED_RATIO }: OffsetRules = {},
+  { needsOrigin, roundsFractions, roundedRatio = ROUNDED_RATIO }: OffsetRules = {},
   examples: readonly number[] = [],
 ): boolean {
   if (needsOrigin !== undefined || !hasRatio(range, roundedRatio)) return false;
+  if (roundsFractions === true) return magnitude(range) > FLOAT32_INTEGERS;
   return [range.least, range.largest, ...examples].some(isRounded);
 }
 

@@ -64,10 +64,7 @@ function inferColumnTypes(
   columns: readonly ColumnStats[],
   probe: Probe,
   table: TableOptions &
-    Pick<
-      SamplesOptions,
-      'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds' | 'keepsUnixTimes'
-    >,
+    Pick<SamplesOptions, 'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds'>,
   uses: Uses,
   allowsRowIndex = false,
 ): InferredTypes {
@@ -190,9 +187,9 @@ export async function inferTable(
   options: SamplesOptions,
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
-  const { splitsTagsIntoWords, hasRatingIds, keepsUnixTimes, distinctValuesMax } = options;
-  const rules = { splitsTagsIntoWords, hasRatingIds, keepsUnixTimes };
-  const table = { ...options.table, ...rules, keepsPositions: session.keepsPositions };
+  const { splitsTagsIntoWords, hasRatingIds, distinctValuesMax } = options;
+  const { keepsPositions } = session;
+  const table = { ...options.table, keepsPositions, splitsTagsIntoWords, hasRatingIds };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);
   const template = openTemplate(session, first, options);

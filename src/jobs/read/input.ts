@@ -92,7 +92,7 @@ export type ReadContext = Pick<
   | 'coded'
   | 'manyCategories'
   | 'hasRatingIds'
-  | 'keepsUnixTimes'
+  | 'roundsFractions'
   | 'splitsTagsIntoWords'
   | 'distinctValuesMax'
   | 'keepsWeightLayout'

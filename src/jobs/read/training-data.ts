@@ -119,7 +119,7 @@ export async function readTrainingData(
     ids: model.ids,
     template: job.replay?.template,
     hasRatingIds: model.hasRatingIds === true,
-    keepsUnixTimes: model.keepsUnixTimes === true,
+    roundsFractions: model.comparesRows !== true,
     needsOrigin: explainOrigin(model, job.options),
     ...reading,
     manyCategories: model.takesManyCategories?.(job.options) && (reading.manyCategories ?? true),

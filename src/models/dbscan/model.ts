@@ -214,7 +214,7 @@ export const dbscan = defineModel<'samples', typeof options, DbscanFacts>({
   options,
   defaultPasses: 1,
   needsOrigin: explainMetricOrigin,
-  keepsUnixTimes: true,
+  comparesRows: true,
   unused: () => singlePassOptions('because it does not iterate'),
   refuseWarmStart: () => 'new rows can change all clusters',
   // All rows as points, and a copy of the core rows with their points.

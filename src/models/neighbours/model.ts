@@ -185,6 +185,7 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
   options,
   defaultPasses: 1,
   needsOrigin: explainMetricOrigin,
+  comparesRows: true,
   unused: () => singlePassOptions('because it only stores the training rows'),
   needs: neighboursBytes,
   state: checkState,

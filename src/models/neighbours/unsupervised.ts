@@ -36,7 +36,7 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   options,
   defaultPasses: 1,
   needsOrigin: explainMetricOrigin,
-  keepsUnixTimes: true,
+  comparesRows: true,
   unused: () => singlePassOptions('because it only stores the training rows'),
   needs: estimatePointBytes,
   state(stored) {

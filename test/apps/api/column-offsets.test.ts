@@ -105,8 +105,8 @@ test('DBSCAN resolves the seconds of a month, and warns if float32 cannot', asyn
   const times = listTimes(32_003);
   const forms = [
     times.map((at) => [at]),
-    times.map((at) => ({ at })),
-    times.map((at) => ({ at, one: 1 })).reverse(),
+    times.map((x) => ({ x })),
+    times.map((x) => ({ x, one: 1 })).reverse(),
   ];
   for (const rows of forms) {
     const { nClusters, labels, summary } = await dbscan.fit(rows);
@@ -115,6 +115,15 @@ test('DBSCAN resolves the seconds of a month, and warns if float32 cannot', asyn
   const { summary } = await dbscan.fit(listTimes(3_200_003).map((at) => [at]));
   assert.match(summary.notes.join(), 'round column 0 to steps of about 128');
 });
+
+test('coordinates get an offset only in a model that compares close rows', () =>
+  withFolder(async (folder) => {
+    const X = Array.from({ length: 60 }, (_, i) => [40.5123456 + i / 150]);
+    await (await new DBSCAN({ ...oneThread, eps: 0.01 }).fit(X)).save(join(folder, 'close'));
+    await (await new Lasso(oneThread).fit(X, X.flat())).save(join(folder, 'plain'));
+    const hasOffsets = (name) => JSON.stringify(readCard(join(folder, name))).includes('Offsets');
+    assert.equal(['close', 'plain'].map(hasOffsets), [true, false]);
+  }));
 
 test('integers of 19 digits stay distinct, as numbers or as categories', async () => {
   const first = 1_234_567_890_123_456_789n;

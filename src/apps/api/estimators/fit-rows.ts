@@ -208,7 +208,7 @@ function planLoading(
     coded: model.coded,
     sharesOnes: true,
     hasRatingIds: model.hasRatingIds,
-    keepsUnixTimes: model.keepsUnixTimes,
+    roundsFractions: model.comparesRows !== true,
     manyCategories: model.takesManyCategories?.(options),
     ...columns,
     time,

@@ -100,6 +100,7 @@ export type RowsOptions = Pick<
   | 'rowColumns'
   | 'weightRules'
   | 'needsOrigin'
+  | 'roundsFractions'
   | 'sharesOnes'
   | 'compared'
   | 'like'

@@ -58,8 +58,8 @@ export type DataRules<Data extends Dataset> = {
   readonly columnJudge?: 'self' | 'linear';
   /** True if the model learns from the ids of users and items. */
   readonly hasRatingIds?: boolean;
-  /** True if users give or read distances in the columns' units, so Unix times must not become days. */
-  readonly keepsUnixTimes?: boolean;
+  /** True if results depend on the distance between two close rows, and so on the last digits of a column. */
+  readonly comparesRows?: boolean;
   /** See `PenaltyScaler`. */
   readonly scalePenalty?: PenaltyScaler;
   /** True if a regression with these options estimates the median, although it reports no loss of its own. */

@@ -43,9 +43,8 @@ const shift: Law = {
     const values = table.train.flatMap((row) => (row[name] === null ? [] : Number(row[name])));
     // Beyond this ratio, float64 itself has fewer digits of the column than float32.
     const ratio = random.pick([random.logUniform(1, 1e4), random.logUniform(1, 1e8)]);
-    // Other models read Unix times as dates, whose weekday and hour depend on the origin.
-    const isDated = name === 'at' && !/dbscan|neighbour-search/.test(job.subject.model);
-    const sign = isDated || random.chance(0.2) ? -1 : 1;
+    // Unix times are read as dates, whose weekday and hour depend on the origin.
+    const sign = name === 'at' || random.chance(0.2) ? -1 : 1;
     const offset = sign * Math.round(ratio * (Math.max(...values) - Math.min(...values) || 1));
     return assertUnchanged(
       job,
