@@ -11,5 +11,5 @@ export const isPlainModel = ({ model, facts }: Pick<TrainedModel, 'model' | 'fac
 
 export function createLibraryOnlyError(directory: string, content: string): SystemError {
   const rule = `${directory} holds ${content}, which cannot be exported or used by a command`;
-  return new SystemError('ERR_CONFIG', `${rule}\nopen it with load() in a program`);
+  return new SystemError('ERR_CHECKPOINT', `${rule}\nopen it with load() in a program`);
 }
