@@ -83,16 +83,20 @@ const dot = (a: readonly number[], b: readonly number[]) =>
 const order = (prng: Prng, count: number, isShuffled: boolean) =>
   isShuffled ? shuffle(prng, upTo(count)) : upTo(count);
 
-/** The group of each of so many rows, in proportion to the groups' shares. */
-function assignGroups(rows: number, shares: readonly number[]): number[] {
+/** The sizes of groups that have so many rows in all, in proportion to their shares. */
+function divideRows(rows: number, shares: readonly number[]): number[] {
   const total = sumBy(shares);
   let [sum, before] = [0, 0];
-  return shares.flatMap((share, group) => {
+  return shares.map((share) => {
     const count = Math.round((rows * (sum += share)) / total) - before;
     before += count;
-    return new Array<number>(count).fill(group);
+    return count;
   });
 }
+
+/** The group of each row. */
+const listGroups = (sizes: readonly number[]) =>
+  sizes.flatMap((size, group) => new Array<number>(size).fill(group));
 
 /** Distinct vertices of the hypercube from −1 to 1. */
 function drawVertices(prng: Prng, count: number, dimensions: number): number[][] {
@@ -149,10 +153,10 @@ export function makeClassification(options: MakeClassificationOptions = {}): Dat
   const shapes = centers.map(() => drawMatrix(prng, nInformative, nInformative));
   const mixes = drawMatrix(prng, nRedundant, nInformative);
   const copied = upTo(rest.nRepeated).map(() => prng.below(useful));
-  const groups = assignGroups(
-    rest.nSamples,
-    centers.map((_, cluster) => shares[cluster % nClasses]!),
-  );
+  // Classes are rounded first, because the rounding errors of their clusters would add up.
+  const evenShares = upTo(rest.nClustersPerClass).fill(1);
+  const sizes = divideRows(rest.nSamples, shares).map((rows) => divideRows(rows, evenShares));
+  const groups = listGroups(centers.map((_, c) => sizes[c % nClasses]![Math.floor(c / nClasses)]!));
   const columns = order(prng, nFeatures, rest.shuffle);
   const drawn = order(prng, groups.length, rest.shuffle).map((row) => groups[row]!);
   const X = drawn.map((cluster) => {
@@ -239,7 +243,7 @@ export function makeBlobs(options: MakeBlobsOptions = {}): Dataset & { centers: 
       'makeBlobs needs a center, and for each center one item in a list of nSamples or clusterStd',
       centers.length,
     );
-  const groups = assignGroups(sumBy([nSamples].flat()), sizes!);
+  const groups = listGroups(divideRows(sumBy([nSamples].flat()), sizes!));
   const y = order(prng, groups.length, rest.shuffle).map((row) => groups[row]!);
   const X = y.map((k) => centers[k]!.map((x) => x + deviations![k]! * drawNormal(prng)));
   return toNamedTuple({ X, y, centers });

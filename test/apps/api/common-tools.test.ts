@@ -294,6 +294,8 @@ test('random data sets have the requested structure, and depend only on the seed
     (await (await new P.KNeighborsClassifier(one).fit(rows, labels)).score(rows, labels)).accuracy,
     1,
   );
+  const uneven = P.makeClassification({ nSamples: 50, weights: [0.1], flipY: 0 });
+  assert.is(uneven.y.filter((label) => label === 0).length, 5);
   assert.equal(P.makeBlobs().X, P.makeBlobs({ randomState: 1 }).X);
   assert.not.equal(P.makeBlobs().X, P.makeBlobs({ randomState: 2 }).X);
   assert.throws(() => P.makeClassification({ nClasses: 3 }), /2 \*\* nInformative/);
