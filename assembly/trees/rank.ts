@@ -3,8 +3,8 @@
 //
 //   NDCG = Σ gain(y_i) d(rank of i) / the same of the best order        gain(y) = 2^y − 1, d(p) = 1 / log2(p + 2)
 //
-// and d = 0 from `top` on. Each pair with y_i > y_j pulls its two rows apart. Δ is the change of NDCG if they swapped
-// places:
+// and d = 0 from `top` on. Rows with equal scores count with their mean gain (McSherry and Najork 2008).
+// Each pair with y_i > y_j pulls its two rows apart. Δ is the change of NDCG if they swapped places:
 //
 //   loss Δ ln(1 + exp(s_j − s_i))       gradient of s_i: −Δ ρ, of s_j: Δ ρ, of both hessian Δ ρ (1 − ρ), ρ = 1 / (1 + exp(s_i − s_j))
 import { exp64, exp64x2, isHeldOut, log64, mix } from '../math';
@@ -54,6 +54,31 @@ function computeDcg(count: i32, list: usize, labels: usize): f64 {
     sum += relevanceGain(labels, load<i32>(list + (<usize>position << 2))) * rankDiscount(position);
   }
   return sum;
+}
+
+/** The DCG of the best rows of [first, last), which `listBest` has listed, as the mean over all orders of equal scores. */
+function computeMeanDcg(first: i32, last: i32, count: i32, list: usize, labels: usize, scores: usize, stride: usize): f64 {
+  let sum: f64 = 0, gain: f64 = 0, discount: f64 = 0, tied = 0;
+  for (let position = 0; position < count - 1; position++) {
+    const row = load<i32>(list + (<usize>position << 2)), next = load<i32>(list + (<usize>position << 2), 4);
+    gain += relevanceGain(labels, row);
+    discount += rankDiscount(position);
+    tied++;
+    if (load<f32>(scores + <usize>row * stride) == load<f32>(scores + <usize>next * stride)) continue;
+    sum += gain / <f64>tied * discount;
+    gain = discount = 0;
+    tied = 0;
+  }
+  // The last tie can continue below the cutoff.
+  const lastRow = load<i32>(list + (<usize>(count - 1) << 2)), lowest = load<f32>(scores + <usize>lastRow * stride);
+  gain = 0;
+  tied = 0;
+  for (let row = first; row < last; row++) {
+    if (row != lastRow && load<f32>(scores + <usize>row * stride) != lowest) continue;
+    gain += relevanceGain(labels, row);
+    tied++;
+  }
+  return sum + gain / <f64>tied * (discount + rankDiscount(count - 1));
 }
 
 /**
@@ -123,9 +148,9 @@ export function rank_pairs(
     const from = load<i32>(starts + (<usize>g << 2)), end = load<i32>(starts + (<usize>g << 2), 4), m = end - from;
     const ideal = computeDcg(listBest(from, end, top, ties, labels, 4, work), work, labels);
     const isHoldout = isHeldOut(seed, from, held), listed = listBest(from, end, top, ties, scores, 4, work);
-    const dcg = computeDcg(listed, work, labels), hasGain = ideal > 0;
     memory.fill(pairs + (<usize>from << 3), 0, <usize>m << 3);
-    if (!hasGain) continue;
+    if (!(ideal > 0)) continue;
+    const dcg = computeMeanDcg(from, end, listed, work, labels, scores, 4);
     if (isHoldout) {
       holdoutLoss += 1 - dcg / ideal;
       holdoutCount++;
@@ -166,7 +191,8 @@ export function rank_score(
     const from = load<i32>(starts + (<usize>g << 2)), end = load<i32>(starts + (<usize>g << 2), 4);
     const ideal = computeDcg(listBest(from, end, top, ties, labels, 4, work), work, labels);
     if (!(ideal > 0)) continue;
-    ndcgSum += computeDcg(listBest(from, end, top, ties, scores, stride, work), work, labels) / ideal;
+    const listed = listBest(from, end, top, ties, scores, stride, work);
+    ndcgSum += computeMeanDcg(from, end, listed, work, labels, scores, stride) / ideal;
     count++;
   }
   store<f64>(sums, load<f64>(sums) + ndcgSum);

@@ -49,6 +49,9 @@ test('stored models: fixtures cover every model and released format', () => {
   assert.ok(cards.some(({ facts }) => 'wanted' in facts));
 });
 
+/** The releases broke the ties of a ranking by position. The second figure is the mean NDCG over all orders. */
+const correctNdcg = (answer: string) => answer.replace('0.9329484106270806', '0.9388492663858742');
+
 for (const { place, folder, storing } of folders) {
   const path = join(folder, 'commands.txt');
   const exchanges = readTranscript(readFileSync(path, 'utf8'));
@@ -66,7 +69,7 @@ for (const { place, folder, storing } of folders) {
   for (const { asked, answer } of exchanges.filter((each) => !isStoring(each.asked))) {
     test(`${place}: output is unchanged for ${asked}`, async () => {
       process.chdir(folder);
-      assertTranscriptMatches(await answerTo(asked), answer);
+      assertTranscriptMatches(await answerTo(asked), correctNdcg(answer));
     });
   }
 }

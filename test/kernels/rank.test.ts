@@ -96,6 +96,22 @@ onEveryBuild('ranking: held-out groups count only toward the validation score', 
   assert.is(scored, scoredGroups);
 });
 
+onEveryBuild('ranking: equal scores share their gains, also across the cutoff', (lab) => {
+  const bounds = lab.input(Int32Array.of(0, 6));
+  const labels = lab.input(Float32Array.of(0, 2, 1, 3, 0, 1));
+  const tied = lab.input(Float32Array.of(5, 5, 2, 2, 2, 1));
+  const [first, second, third] = [0, 1, 2].map((place) => discount(place, 3));
+  const expected = (1.5 * (first! + second!) + (8 / 3) * third!) / (7 + 3 * second! + third!);
+  for (const ties of [1, 2, 3]) {
+    const [score, sums] = [lab.output(new Float64Array(2)), lab.output(new Float64Array(8))];
+    const [pairs, work] = [lab.output(48), lab.output(999)];
+    lab.kernels.rank_score(0, 1, bounds, 3, ties, labels, tied, 4, score, work);
+    lab.kernels.rank_pairs(0, 1, bounds, 3, ties, labels, 0, tied, 1, 0, pairs, sums, work);
+    close(lab.f64(score, 1)[0]!, expected, 1e-9, 'NDCG');
+    close(lab.f64(sums, 1)[0]!, 1 - expected, 1e-9, 'objective');
+  }
+});
+
 onEveryBuild('ranking: gradients of sampled rows are quantized in place', (lab) => {
   const pairs = Float32Array.from(
     { length: 2 * rows },

@@ -2,6 +2,7 @@
 import { createRandom, type Random } from '../../../../bench/quality/random.ts';
 import { isListed } from '../exemptions.ts';
 import { batchLaws } from './batches.ts';
+import { countLaws } from './counts.ts';
 import { directionLaws } from './directions.ts';
 import { exactRuleLaws } from './exact-rules.ts';
 import { exemptions } from './exemptions.ts';
@@ -24,6 +25,7 @@ const laws: readonly Law[] = [
   ...rareLaws,
   ...trainingLaws,
   ...exactRuleLaws,
+  ...countLaws,
 ];
 
 function drawFeatures(law: Law, subject: Subject, random: Random): string[] {

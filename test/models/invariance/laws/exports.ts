@@ -49,10 +49,11 @@ export type Metric = {
 
 /** Exports that the laws call on the way, or that have neither a model nor a score. */
 const others = Object.values({
-  'called by the laws': `clone close convert exportText jsonSchemaOf load makePipeline makeScorer toBytes SystemError`,
+  'called by the laws': `clone close convert exportText jsonSchemaOf load makeBlobs makeClassification
+    makePipeline makeScorer toBytes SystemError`,
   'other names, and other forms of these': `Pipeline pipeline outOfRangeFeatures unusualCells auc`,
   'files, whose models are the cells of table.ts': `train readCsv readTable exitCodeOf`,
-  'sample data': `loadIris makeBlobs makeCircles makeClassification makeMoons makeRegression`,
+  'sample data': `loadIris makeCircles makeMoons makeRegression`,
   'custom algorithms': `run defineDocuments defineProgram defineRatings defineRows defineSamples createCoordinator
     createCorrelations createSchedule createShard evenShards sparseScratchBytes stepwise sumPartitions sumwise walkPasses`,
 }).flatMap((names) => names.split(/\s+/));
