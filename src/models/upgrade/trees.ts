@@ -61,13 +61,14 @@ export const upgradeBoosting: Upgrader<Samples, Options> = async (session, reque
     isEarly &&
     data.classes.length < defaultMinLeaf.classes &&
     (hasRawLabels || !hasLogLink(options.loss));
+  const isOldRanking = options.task === 'ranking' && old.predates('storedSettings');
   return {
     ...keepEncodings(old),
     skippedRuns: countSkippedRuns(request, old),
     ...(await keepShape(session, request, old)),
     ...(old.predates('validatedDefaults') && { crossValidates: false }),
     ...(hadNoTrial && { rounds: options.nEstimators ?? rounds.usual }),
-    ...(hasUsualLeaves && { minChildWeight: data.weights?.unit ?? 1 }),
+    ...((hasUsualLeaves || isOldRanking) && { minChildWeight: data.weights?.unit ?? 1 }),
     ...(hasRawLabels && { regLambda: 1 }),
     ...(await keepHuberDelta(session, request, old)),
     ...(old.predates('boundedSteps') && hadNoBound && { maxDeltaStep: 0 }),

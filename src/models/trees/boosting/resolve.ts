@@ -13,6 +13,7 @@ import {
   depths,
   largeRows,
   rounds,
+  smallRankingRows,
   smallRows,
   type BoostSettings,
   type Options,
@@ -113,7 +114,9 @@ async function resolveObjective(
   const row = getRowCurvature(loss);
   const { usual, ofMany, classes: many } = defaultMinLeaf;
   const share = Math.min(1, Math.max(0, (2 * classes.length) / many - 1));
-  const minLeaf = ((1 - share) * usual + share * ofMany) * row * (weights?.unit ?? 1);
+  const size =
+    options.task === 'ranking' ? Math.min(1, countEffectiveRows(table.data) / smallRankingRows) : 1;
+  const minLeaf = ((1 - share) * usual + share * ofMany) * size * row * (weights?.unit ?? 1);
   return {
     loss,
     ...resolver.applyRule('boosting-leaf', { minChildWeight: minLeaf, regLambda: row }),

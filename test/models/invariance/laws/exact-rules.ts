@@ -89,4 +89,23 @@ const subsets: Law = {
   },
 };
 
-export const exactRuleLaws = [threshold, subsets];
+const order: Law = {
+  name: 'a ranker learns an exact order from any number of queries',
+  applies: ({ role }) => role === 'ranker',
+  excludes: [...excludes, 'weights'],
+  async check(drawn) {
+    const { random, table } = drawn;
+    const [queries, size] = [random.size(1, 20), random.size(2, 5)];
+    const rows = upTo(queries * size).map((i) => ({
+      ...table.train[0]!,
+      qid: `q${Math.floor(i / size)}`,
+      x0: i % size,
+      [labelColumn]: Number(i % size === 0),
+    }));
+    const [best, ...others] = (await respond(drawn, await fit(drawn, rows), rows)).flat();
+    const second = Math.max(...others.slice(0, size - 1));
+    assert.ok(best! > second, `${queries} queries of ${size}: ${show(best!)}, ${show(second)}`);
+  },
+};
+
+export const exactRuleLaws = [threshold, subsets, order];
