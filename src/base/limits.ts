@@ -240,6 +240,10 @@ export const limits = {
   documentEntriesMax: 2_097_152,
   /** Distinct words of texts, before rare ones are left out. */
   wordsMax: 2_097_152,
+  /** New words that each occur in one row of a batch. A batch with more is large enough to tell that they are rare. */
+  batchRareWordsMax: 10_000,
+  /** Words of a text column from which a warm start adds only those that recur in its batch, up to `wordsMax`. */
+  openVocabularyMax: 131_072,
   /** Rows, ratings or documents of a data set, over all hosts: kernels and stored models number them as i32. */
   rowsMax: 2 ** 31 - 1,
   /** Columns of a data set: indices are i32 and tables address rows × columns in 4 GiB. */

@@ -77,6 +77,7 @@ export type ReadingRules = Pick<
   | 'splitsTagsIntoWords'
   | 'keepsWeightLayout'
   | 'keepsPositions'
+  | 'keepsColumns'
   | 'legacyTypes'
 > & { readonly ignoresValidationWeights?: boolean };
 

@@ -83,8 +83,12 @@ export type SamplesOptions = LoadOptions &
     readonly template?:
       | (Pick<Preprocessing<'samples'>, 'schema' | 'classes'> & { readonly features?: number })
       | undefined;
-    /** With `like`: the rows are the batch of a warm start. Their new categories, words and classes are appended. */
+    /** With `like`: the rows are the batch of a warm start. Their new columns, categories, words and classes are added. */
     readonly extend?: boolean | undefined;
+    /** With `extend`: no column is added, and no word that occurs in a single row. */
+    readonly keepsColumns?: boolean | undefined;
+    /** More batches will follow, so nothing is left out only because these rows are few. */
+    readonly isIncremental?: boolean | undefined;
     /** Sparse values that are all 1 are not stored. The caller follows the rules of engine/dataset/shared-ones.ts. */
     readonly sharesOnes?: boolean | undefined;
     /** Decides where rows of libsvm and tables are stored; in memory when absent. */

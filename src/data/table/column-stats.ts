@@ -136,6 +136,12 @@ const SAMPLES_MAX = 1024;
 export const listExamples = ({ texts, samples }: ColumnStats): readonly string[] =>
   samples.length > 0 ? samples : [...texts.keys()];
 
+/** Minimum number of words in prose; shorter cells are names. */
+export const PROSE_WORDS = 3;
+
+export const areMostlyLong = (texts: readonly string[]): boolean =>
+  2 * texts.filter((text) => text.split(/\s+/).length >= PROSE_WORDS).length > texts.length;
+
 export const countMatchingCells = (
   texts: Iterable<readonly [string, number]>,
   test: (text: string) => boolean,

@@ -8,6 +8,7 @@ import type { Probes } from '../probe/shapes.ts';
 import { describeLabelChoice, warnOfGuessedLabel } from './default-label.ts';
 import { requireSameColumns } from './find-columns.ts';
 import { areSplitNames } from './infer-column.ts';
+import { omitAbsentColumns } from './late-columns.ts';
 import { loadTable, SCHEMA_COLUMNS } from './load.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { readBlockLabels } from '../exact-labels.ts';
@@ -108,7 +109,7 @@ export async function loadCsv(
   given: SamplesOptions,
 ): Promise<LoadedSamples> {
   const [first] = probes;
-  const options = narrowTemplate(first, given);
+  const options = omitAbsentColumns(session, first, narrowTemplate(first, given));
   const { like } = options;
   requireSameColumns(probes);
   if (like !== undefined && like.schema === undefined) {

@@ -83,13 +83,15 @@ type DateContext = {
   readonly others: readonly FeatureColumn[];
   /** See `ColumnType`. */
   readonly chosen: readonly string[] | undefined;
+  /** Later batches will have more rows and other dates. */
+  readonly isIncremental: boolean | undefined;
 };
 
 /** The features derived from a date: its parts, and the days since earlier date columns. */
 export function deriveDateFeatures(
   date: NumberColumn,
   column: ColumnStats,
-  { coded, others, chosen }: DateContext,
+  { coded, others, chosen, isIncremental }: DateContext,
 ): readonly FeatureColumn[] {
   const { form = {}, name, at } = date;
   const { least, largest, hasTimes } = computeDateRange(column, form);
@@ -100,7 +102,8 @@ export function deriveDateFeatures(
     to += featureWidth(feature);
   };
   for (const { of, values, days, rows } of parts) {
-    const isUseful = largest - least >= days && column.rows >= rows && (of !== 'hour' || hasTimes);
+    const isCovered = isIncremental === true || (largest - least >= days && column.rows >= rows);
+    const isUseful = isCovered && (of !== 'hour' || hasTimes);
     if (!(chosen?.includes(of) ?? isUseful)) continue;
     const base = { name: `${of} of ${name}`, at, to, part: { column: name, of, form } };
     if (!coded) add({ kind: 'category', ...base, categories: values });

@@ -1,28 +1,35 @@
 // Extends the schema of a saved model for a warm start: the batch's new categories, choices and words are appended to
-// the known ones. Everything else stays as it was fitted: column types, codes, fill values, tf-idf weights, date parts.
+// the known ones, and late-columns.ts adds its new columns. Column types, codes, tf-idf weights and date parts stay as they were.
 //
 //   saved      size   region=north  region=south               age
 //   extended   size   region=north  region=south  region=east  age        later features move to the right
+import { findIndices, formatTruncatedList, upTo } from '../../base/lists.ts';
 import { limits } from '../../base/limits.ts';
 import { findCategory, indexCategories } from '../cells/categories.ts';
 import { splitChoices } from '../cells/multi-value.ts';
 import { trimInvisible } from '../cells/to-ascii.ts';
+import { MIN_DF } from '../corpus/lexicon.ts';
 import { isBigram } from '../parse/word.ts';
+import type { SamplesOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import type { Probes } from '../probe/shapes.ts';
 import type { FeatureTally } from './warnings.ts';
 import type { ColumnStats } from './column-stats.ts';
+import { DEFAULT_MAX_CATEGORIES } from './infer-column.ts';
+import { addLateColumns, listCandidates, selectFilled } from './late-columns.ts';
 import { matchSchema } from './match.ts';
-import { profileDataRows } from './profile.ts';
+import { asCsvShape, profileDataRows, profileTable } from './profile.ts';
 import {
   featureWidth,
+  hasRecurringValues,
+  sourceColumnName,
   MAX_CODES,
   type FeatureColumn,
   type Schema,
   type WordsColumn,
 } from '../../engine/dataset/schema.ts';
 import { hasDigitWord } from './tags.ts';
-import { countColumnWords } from './vocabularies.ts';
+import { computeIdf, countColumnWords, selectNewWords } from './vocabularies.ts';
 
 /** True for a column of categories. The categories of a date part are complete from the start. */
 const isCategorical = (feature: FeatureColumn) =>
@@ -44,42 +51,68 @@ function appendCategories(known: readonly string[], { texts }: ColumnStats, maxC
 function extendCategories(
   feature: FeatureColumn,
   column: ColumnStats,
-  takesMany: boolean,
+  { manyCategories, table }: SamplesOptions,
 ): FeatureColumn {
   if (feature.kind === 'code') {
     const limit =
-      takesMany || feature.categories.length > MAX_CODES ? limits.categoriesMax : MAX_CODES;
+      manyCategories === true || feature.categories.length > MAX_CODES
+        ? limits.categoriesMax
+        : MAX_CODES;
     return { ...feature, categories: appendCategories(feature.categories, column, limit) };
   }
   if (feature.kind !== 'category') return feature;
-  const categories = appendCategories(feature.categories, column, limits.categoriesMax);
+  // A small first batch takes an identifier for categories. It stops growing where a training set would have dropped it.
+  const { length } = feature.categories;
+  const isIdentifier =
+    length > DEFAULT_MAX_CATEGORIES &&
+    table?.categorical === undefined &&
+    !hasRecurringValues(length, feature.cells ?? Infinity);
+  const limit = isIdentifier ? length : limits.categoriesMax;
+  const categories = appendCategories(feature.categories, column, limit);
   // `layOut` sets the position of the indicator.
   return { ...feature, categories, ...(column.missing > 0 && { missing: 0 }) };
 }
 
-/** Appends the words that occur in several rows of the batch. Their tf-idf weights come from the batch. */
+/** Appends the new words of the batch, with their tf-idf weights. */
 async function extendWords(
   session: Session,
   probes: Probes,
-  feature: WordsColumn,
-  { at: field, rows }: ColumnStats,
+  { feature, column }: { readonly feature: WordsColumn; readonly column: ColumnStats },
+  { keepsColumns = false, table }: SamplesOptions,
 ): Promise<WordsColumn> {
-  const { words, rarity } = feature;
+  const { words, rarity, cells } = feature;
   const mark = session.arena.mark();
   const batch = await countColumnWords(session, probes, {
-    areIds: hasDigitWord(feature.words),
+    areIds: hasDigitWord(words),
     separator: feature.separator,
-    field,
-    rows,
-    pairs: words.some(isBigram),
+    field: column.at,
+    rows: column.rows,
+    pairs: words.some(isBigram) || (cells !== undefined && table?.phrases === true),
+    keepsRare: !keepsColumns,
   });
   session.arena.release(mark);
-  const known = new Set(words);
-  const isNew = (_: unknown, i: number) => !known.has(batch.words[i]!);
+  const added = selectNewWords(batch, new Set(words));
+  const limit = [limits.wordsMax, limits.openVocabularyMax].find(
+    (size) => words.length < size && words.length + added.length >= size,
+  );
+  if (limit !== undefined) {
+    const which = limit === limits.wordsMax ? 'no more' : 'only those that occur in two rows';
+    const text = `warm start: ${feature.name} has reached ${limit} words; later batches add ${which}`;
+    session.notify({ text, doubt: true });
+  }
+  // A column without earlier cells has its words from this batch.
+  const seen = new Set(batch.words);
+  const singletons = [
+    ...(feature.singletons ?? []).filter((i) => cells === 0 || !seen.has(words[i]!)),
+    ...findIndices(added, (i) => batch.documents[i]! < MIN_DF).map((i) => words.length + i),
+  ];
+  const findRarity = (i: number) => computeIdf(batch.documents[i]!, (cells ?? 0) + column.rows);
   return {
     ...feature,
-    words: [...words, ...batch.words.filter(isNew)],
-    ...(rarity && { rarity: [...rarity, ...batch.rarity.filter(isNew)] }),
+    words: [...words, ...added.map((i) => batch.words[i]!)],
+    ...(rarity && { rarity: [...rarity, ...added.map(findRarity)] }),
+    ...((feature.singletons ?? singletons.length > 0) && { singletons }),
+    ...(batch.isCut && cells !== undefined && { cut: true }),
   };
 }
 
@@ -113,40 +146,89 @@ function layOut(features: readonly FeatureColumn[]): FeatureColumn[] {
   });
 }
 
-/** Returns the extended schema. `codes`: see `Schema.missingValues`. `takesMany`: a coded column may outgrow a byte. */
-export async function extendSchema(
+type ExtendOptions = SamplesOptions & {
+  /** See `Schema.missingValues`. */
+  readonly codes: readonly string[];
+};
+
+const canGrow = (feature: FeatureColumn) =>
+  isCategorical(feature) || feature.kind === 'words' || feature.part?.of === 'choice';
+
+/** The schema with the columns that the batch adds. */
+async function addColumns(session: Session, probes: Probes, saved: Schema, options: ExtendOptions) {
+  const all = listCandidates(probes[0], saved, options);
+  if (all.size === 0) return saved;
+  const profileOptions = {
+    asTexts: [],
+    distinctMax: DEFAULT_MAX_CATEGORIES + 1,
+    codes: options.codes,
+    unlimited: [],
+    skipped: upTo(asCsvShape(probes[0]).fields).filter((at) => !all.has(at)),
+  };
+  const candidates = selectFilled(all, await profileTable(session, probes, profileOptions));
+  if (!options.keepsColumns)
+    return addLateColumns(session, probes, { schema: saved, candidates }, options);
+  const names = [...candidates.values()].flatMap((column) =>
+    column?.why === 'empty' ? column.name : [],
+  );
+  const text = `warm start: this model cannot add columns, so it ignores ${formatTruncatedList(names)}; train a new model to use them`;
+  if (names.length > 0) session.notify({ text, doubt: true });
+  return saved;
+}
+
+/** The features with the batch's new categories, words and choices. */
+async function extendFeatures(
   session: Session,
   probes: Probes,
   schema: Schema,
-  { codes, takesMany }: { readonly codes: readonly string[]; readonly takesMany: boolean },
-): Promise<Schema> {
+  options: ExtendOptions,
+) {
   const { fields } = matchSchema(probes[0], schema);
-  const canGrow = (feature: FeatureColumn, i: number) =>
-    fields[i]! >= 0 &&
-    (isCategorical(feature) || feature.kind === 'words' || feature.part?.of === 'choice');
-  if (!schema.features.some(canGrow)) return schema;
+  const grows = (feature: FeatureColumn, i: number) => fields[i]! >= 0 && canGrow(feature);
+  if (!schema.features.some(grows)) return schema.features;
   const asTexts = fields.filter((field, i) => field >= 0 && isCategorical(schema.features[i]!));
-  const profileOptions = { asTexts, distinctMax: limits.categoriesMax, codes };
+  const profileOptions = { asTexts, distinctMax: limits.categoriesMax, codes: options.codes };
   const profiled = await profileDataRows(session, probes, profileOptions);
   const columns = fields.map((field) => profiled.columns[field]!);
   const features: FeatureColumn[] = [];
   for (const [i, feature] of schema.features.entries()) {
-    if (!canGrow(feature, i)) features.push(feature);
-    else if (feature.kind !== 'words')
-      features.push(extendCategories(feature, columns[i]!, takesMany));
-    else features.push(await extendWords(session, probes, feature, columns[i]!));
+    const column = columns[i]!;
+    if (!grows(feature, i)) features.push(feature);
+    else if (feature.kind !== 'words') features.push(extendCategories(feature, column, options));
+    else features.push(await extendWords(session, probes, { feature, column }, options));
   }
   // Sparse rows of a table without names are not sorted, so its features must stay in the order of its fields.
-  if (schema.named) features.push(...findNewChoices(features, columns));
+  return schema.named ? [...features, ...findNewChoices(features, columns)] : features;
+}
+
+/** Returns the extended schema. */
+export async function extendSchema(
+  session: Session,
+  probes: Probes,
+  saved: Schema,
+  options: ExtendOptions,
+): Promise<Schema> {
+  const schema = await addColumns(session, probes, saved, options);
+  const features = await extendFeatures(session, probes, schema, options);
+  const known = new Set(saved.features.map(({ at }) => at));
+  const added = new Set(
+    features.flatMap((feature) =>
+      known.has(feature.at) ? [] : sourceColumnName(feature) || `${feature.at}`,
+    ),
+  );
+  const text = `warm start: the model now also needs ${formatTruncatedList([...added])}`;
+  if (added.size > 0) session.notify({ text, doubt: false });
   const isSame =
-    features.length === schema.features.length &&
-    features.every((feature, i) => featureWidth(feature) === featureWidth(schema.features[i]!));
-  return { ...schema, features: isSame ? keepPositions(features, schema) : layOut(features) };
+    features.length === saved.features.length &&
+    features.every((feature, i) => featureWidth(feature) === featureWidth(saved.features[i]!));
+  return { ...schema, features: isSame ? keepPositions(features, saved) : layOut(features) };
 }
 
 /** Keeps the saved positions, which need not be consecutive in a model that another program has written. */
 const keepPositions = (features: readonly FeatureColumn[], saved: Schema): FeatureColumn[] =>
-  features.map((feature, i) => (feature.kind === 'code' ? feature : saved.features[i]!));
+  features.map((feature, i) =>
+    feature.kind === 'code' || feature.kind === 'words' ? feature : saved.features[i]!,
+  );
 
 /** Moves the last date of each date column on to that of the batch. */
 export function updateLastDates(schema: Schema, cells: readonly FeatureTally[]): Schema {

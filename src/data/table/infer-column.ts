@@ -5,6 +5,7 @@ import { createCellParser } from '../cells/parser.ts';
 import { detectSplitRole } from '../convert/splits.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import {
+  areMostlyLong,
   estimateDistinctNumbers,
   plainRange,
   countMatchingCells,
@@ -75,6 +76,20 @@ export function classifyHighCardinality(column: ColumnStats): IgnoreReason | und
   return textBytes / Math.max(others, 1) > 25 ? 'text' : 'identifier';
 }
 
+/**
+ * The same for the first of several batches. Among n rows of k categories, about n² / 2k repeat an earlier value, so a few
+ * rows without a repeat do not show an identifier.
+ */
+function classifyFirstBatch(column: ColumnStats): IgnoreReason | undefined {
+  const { texts, many, heading } = column;
+  const all = countPresent(column);
+  const repeats = all - texts.size;
+  const mayBeFew = !many && all ** 2 / (2 * (repeats + 1)) <= DEFAULT_MAX_CATEGORIES;
+  if (!mayBeFew || isIdName(heading)) return classifyHighCardinality(column);
+  if (!areMostlyLong([...texts.keys()])) return undefined;
+  return repeats === 0 ? 'text' : classifyHighCardinality(column);
+}
+
 /** Warns of two categories that are probably different spellings of one. */
 function warnOfSimilarCategories(
   column: ColumnStats,
@@ -114,11 +129,12 @@ export function areSplitNames(texts: readonly string[]): boolean {
 }
 
 /** Classifies a text column as boolean or categorical, or drops it if it has too many distinct values. */
-function inferTextType(column: ColumnStats): TypeInference {
+function inferTextType(column: ColumnStats, { isIncremental }: InferOptions): TypeInference {
   const { numbers, dated, many } = column;
   const categories = [...column.texts.keys()].sort();
   if (numbers === 0 && !many && areSplitNames(categories)) return dropColumn('part');
-  const why = dated ? undefined : classifyHighCardinality(column);
+  const classify = isIncremental ? classifyFirstBatch : classifyHighCardinality;
+  const why = dated ? undefined : classify(column);
   const units = many || dated ? [] : warnOfMixedUnits(column);
   if (why !== undefined) return dropColumn(why, units);
   if (numbers > 0 || dated) return toInference(unlistedCategories, units);
@@ -289,6 +305,7 @@ type InferOptions = TableOptions & {
   readonly named: boolean;
   readonly keepsPositions?: boolean | undefined;
   readonly splitsTagsIntoWords?: boolean | undefined;
+  readonly isIncremental?: boolean | undefined;
   /** True if the column has ids, whatever its name. */
   readonly isId?: boolean;
   readonly asked?: Encoding | 'numeric' | undefined;
@@ -329,5 +346,9 @@ export function inferColumnType(
   }
   const date = inferDate(column, locale, options);
   if (date !== undefined) return addTimeZone(date, column, options.timeZone);
-  return inferNumberList(column, locale.decimal) ?? inferChoices(column) ?? inferTextType(column);
+  return (
+    inferNumberList(column, locale.decimal) ??
+    inferChoices(column) ??
+    inferTextType(column, options)
+  );
 }

@@ -159,7 +159,7 @@ export async function inferSchema(
   probes: Probes,
   options: SamplesOptions,
 ): Promise<TableSchemaPlan> {
-  const { labels: requested = 'class', table = {}, coded, manyCategories } = options;
+  const { labels: requested = 'class', table = {}, coded, manyCategories, isIncremental } = options;
   const [first] = probes;
   const inferred = await inferTable(session, probes, options);
   const {
@@ -175,8 +175,15 @@ export async function inferSchema(
     (options.inferTargetKind !== undefined && isMeasured(column)) ||
     isIntegerTarget(column, options);
   const labels = isNumeric ? 'number' : requested;
-  const { words, lexicons } = await fitVocabularies(session, probes, inferred, table);
-  const encoding = { words, missing: table.missing, coded, manyCategories, gaps: uses.roles };
+  const { words, lexicons } = await fitVocabularies(session, probes, inferred, options);
+  const encoding = {
+    words,
+    missing: table.missing,
+    coded,
+    manyCategories,
+    isIncremental,
+    gaps: uses.roles,
+  };
   const { schema: featuresOnly, warnings: offsetWarnings } = fitTableOffsets(
     buildSchema(first, inferred, encoding),
     { columns, shape: asCsvShape(first), roles: uses.roles, rules: options },
@@ -220,10 +227,7 @@ export async function applySchema(
   const codes = [...(saved.missingValues ?? []), ...parseMissingCodes(table.missingValues)];
   const schema =
     options.extend === true
-      ? await extendSchema(session, probes, saved, {
-          codes,
-          takesMany: options.manyCategories === true,
-        })
+      ? await extendSchema(session, probes, saved, { ...options, codes })
       : saved;
   const matched = matchSchema(first, schema);
   const profileOptions = { asTexts: [], ...chooseTextLimits(schema), codes };

@@ -64,7 +64,10 @@ function inferColumnTypes(
   columns: readonly ColumnStats[],
   probe: Probe,
   table: TableOptions &
-    Pick<SamplesOptions, 'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds'>,
+    Pick<
+      SamplesOptions,
+      'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds' | 'isIncremental'
+    >,
   uses: Uses,
   allowsRowIndex = false,
 ): InferredTypes {
@@ -187,9 +190,9 @@ export async function inferTable(
   options: SamplesOptions,
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
-  const { splitsTagsIntoWords, hasRatingIds, distinctValuesMax } = options;
-  const { keepsPositions } = session;
-  const table = { ...options.table, keepsPositions, splitsTagsIntoWords, hasRatingIds };
+  const { splitsTagsIntoWords, hasRatingIds, isIncremental, distinctValuesMax } = options;
+  const rules = { splitsTagsIntoWords, hasRatingIds, isIncremental };
+  const table = { ...options.table, ...rules, keepsPositions: session.keepsPositions };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);
   const template = openTemplate(session, first, options);

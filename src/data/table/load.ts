@@ -23,7 +23,13 @@ import {
 import { isMissingLabel } from '../missing.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
 import type { KernelStep } from '../tasks.ts';
-import { warnOfUnreadCells, describeDateDrift, warnOfDroppedRows, sumTallies } from './warnings.ts';
+import {
+  warnOfUnreadCells,
+  describeDateDrift,
+  warnOfDroppedRows,
+  sumTallies,
+  type FeatureTally,
+} from './warnings.ts';
 import { updateLastDates } from './extend-schema.ts';
 import { assignRecords, buildKnownTask, encodePlan, listFieldNeeds } from './plan.ts';
 import { listCodeSpellings } from './codes.ts';
@@ -31,7 +37,7 @@ import { columnNames, type Schema } from '../../engine/dataset/schema.ts';
 import { createTablePlans, asCsvShape } from './profile.ts';
 import { inferSchema, applySchema, type TableSchemaPlan } from './infer-schema.ts';
 import { takeTargets, countFeatureColumns, previewWithTargets } from './targets.ts';
-import { findWeightField, fitMeans, type LoadedRows } from './weighted-means.ts';
+import { addBatchMeans, findWeightField, fitMeans, type LoadedRows } from './weighted-means.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
 import type { TableRules } from '../parse/rules.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
@@ -80,12 +86,16 @@ type Layout = { readonly columns: number; readonly sparse: boolean; readonly str
 const hasWords = ({ mapping }: TableSchemaPlan): boolean =>
   mapping.features.some(({ feature }) => feature.kind === 'words');
 
-/** Chooses dense or sparse storage: the model's, or for a training set the smaller one. */
-function chooseLayout(training: TableSchemaPlan, like: SamplesOptions['like']): Layout {
+const hasLateWords = ({ features }: Schema): boolean =>
+  features.some(({ kind, cells }) => kind === 'words' && cells === 0);
+
+/** Chooses dense or sparse storage: the model's, or for a training set the smaller one. Growing data may become sparse. */
+function chooseLayout(training: TableSchemaPlan, { like, isIncremental }: SamplesOptions): Layout {
   const { schema, mapping } = training;
   const columns = countFeatureColumns(schema) + (schema.targets ?? []).length;
   const isSmaller = hasWords(training) || isSparse(columns, mapping.features.length);
-  const sparse = like === undefined ? isSmaller : like.storage === 'csr';
+  const sparse =
+    like?.storage === 'csr' || (like && !isIncremental ? hasLateWords(schema) : isSmaller);
   return { columns, sparse, stride: sparse ? 0 : Math.ceil(columns / 4) * 4 };
 }
 
@@ -233,6 +243,22 @@ async function collectRowNames(
   };
 }
 
+/** Completes the schema with what only the parsed values tell. */
+async function fitSchema(
+  session: Session,
+  training: TableSchemaPlan & { readonly cells: readonly FeatureTally[]; readonly probe: Probe },
+  rows: LoadedRows,
+  options: SamplesOptions,
+): Promise<Schema> {
+  if (!isForTraining(options)) return training.schema;
+  const isFirst = options.like === undefined;
+  const schema = isFirst
+    ? await fitMeans(session, training, rows, findWeightField(training.probe, options))
+    : updateLastDates(training.schema, training.cells);
+  if (isFirst && !options.isIncremental) return schema;
+  return addBatchMeans(session, { ...training, schema }, rows, isFirst);
+}
+
 const describeTarget = ({ mapping: { label }, schema: { targets } }: TableSchemaPlan): string =>
   targets?.map(({ name, at }) => name || `column ${at}`).join(' or ') ??
   (label?.kind === 'number' ? 'target value' : 'label');
@@ -254,15 +280,19 @@ export async function loadTable(
   baseOptions: SamplesOptions,
   presumed?: TableSchemaPlan,
 ): Promise<LoadedSamples> {
-  const { like } = baseOptions;
-  const known = like?.schema;
+  const known = baseOptions.like?.schema;
   const { probes, plan: training } = presumed
     ? { probes: files, plan: presumed }
     : await examineTable(initialSession, files, baseOptions);
   const [first] = probes;
   const { mapping, plain, labels = baseOptions.labels ?? 'class' } = training;
   const { targets } = training.schema;
-  const options = { ...baseOptions, labels, path: first.path, ...chooseLayout(training, like) };
+  const options = {
+    ...baseOptions,
+    labels,
+    path: first.path,
+    ...chooseLayout(training, baseOptions),
+  };
   const { columns, sparse } = options;
   const { plans, labelled } = await createRowPlans(initialSession, probes, training, options);
   const preview =
@@ -277,16 +307,13 @@ export async function loadTable(
     : await unifyDenseBlocks(session, pieces, columns);
   const shape = { rows, columns, ...form };
   const local = { ...shape, ...selectLocalRows(session, blocks, shape, firstRow) };
-  const schema = like
-    ? updateLastDates(training.schema, baseOptions.extend === true ? cells : [])
-    : await fitMeans(session, { ...training, cells }, local, findWeightField(first, baseOptions));
+  const schema = await fitSchema(session, { ...training, cells, probe: first }, local, baseOptions);
   const resident = { ...local, blocks };
   const hasMeans = schema.features.some((feature) => 'mean' in feature);
   if (form.storage !== 'u8' && !plain && hasMeans) await imputeMissing(session, resident, schema);
   // Sort each row's entries: they come in the file's column order, which can differ between files.
-  if (sparse && (known?.named === true || hasWords(training))) {
-    await session.steps(resident.blocks.map((block) => ({ op: 'csr_sort_rows', ...block })));
-  }
+  if (sparse && (known?.named === true || hasWords(training)))
+    await session.steps(blocks.map((block) => ({ op: 'csr_sort_rows', ...block })));
   await applyTfIdf(session, resident, schema);
   const lacking = labelled || targets ? describeTarget(training) : undefined;
   const samples: LoadedSamples = {

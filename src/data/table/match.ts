@@ -11,7 +11,7 @@ import { findRewritten, foldName } from './rewritten-names.ts';
 import { uniqueBySourceColumn, type ColumnRef, type Schema } from '../../engine/dataset/schema.ts';
 import { listSchemaColumns } from './targets.ts';
 import { deduplicateNames } from '../probe/csv.ts';
-import { groupBy, formatTruncatedList } from '../../base/lists.ts';
+import { findIndices, groupBy, formatTruncatedList } from '../../base/lists.ts';
 
 /** Groups the field indices of a file by their names, normalized with `key`. */
 const groupFields = (names: readonly string[], key: (name: string) => string) =>
@@ -167,12 +167,14 @@ function matchNames(probe: Probe, shape: CsvShape, schema: Schema) {
   }
   const order = warnOfOrderChange(probe, known, fields);
   const used = new Set(fields.values());
-  const extra = shape.names.filter((name, field) => name !== '' && !used.has(field));
-  const list = formatTruncatedList(extra);
+  const extra = findIndices(shape.names, (name, field) => name !== '' && !used.has(field));
+  const list = formatTruncatedList(extra.map((field) => shape.names[field]!));
   const ignored = `${probe.path}: ignoring columns that are not in the model: ${list}`;
   return {
     fields: listSchemaColumns(schema).map(({ at }) => fields.get(at) ?? -1),
     label: schema.label === null ? -1 : (fields.get(schema.label.at) ?? -1),
+    ignored: schema.leftOut.map(({ at }) => fields.get(at) ?? -1),
+    extra,
     notes: extra.length === 0 ? [] : [ignored],
     doubts: order === undefined ? warnings : [...warnings, order],
   };
@@ -181,7 +183,7 @@ function matchNames(probe: Probe, shape: CsvShape, schema: Schema) {
 /**
  * Finds the columns of a model in a file: by name, or by position if the model or the file has no names. `fields` has
  * the field of each feature, then of each target; −1 for an absent column that only training needs. `label` is −1 if
- * the file has no label.
+ * the file has no label. `ignored` has the field of each column that is left out, and `extra` the named fields that are new.
  */
 export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof matchNames> {
   const shape = probe.shape as CsvShape;
@@ -197,6 +199,8 @@ export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof mat
     return {
       fields: listSchemaColumns(schema).map(({ at }) => at),
       label: isLast ? shape.fields - 1 : (label?.at ?? -1),
+      ignored: schema.leftOut.map(({ at }) => at),
+      extra: [],
       notes: extra > 0 ? [...notes, more] : notes,
       doubts: [],
     };
@@ -205,13 +209,20 @@ export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof mat
   const needed = sourceColumns.filter(({ aside }) => aside !== true);
   // The file may lack only the label, or have only the features, or only the columns that predictions need.
   const among = [sourceColumns, needed].find(({ length }) => length === shape.fields);
+  const unlabelled = {
+    label: -1,
+    ignored: schema.leftOut.map(() => -1),
+    extra: [],
+    notes,
+    doubts: [],
+  };
   if (label !== null && extra === -1) {
     const fields = features.map(({ at }) => (at > label.at ? at - 1 : at));
-    return { fields, label: -1, notes, doubts: [] };
+    return { fields, ...unlabelled };
   }
   if (among !== undefined) {
     const fields = features.map(({ at }) => among.findIndex((column) => column.at === at));
-    return { fields: [...fields, ...targets.map(() => -1)], label: -1, notes, doubts: [] };
+    return { fields: [...fields, ...targets.map(() => -1)], ...unlabelled };
   }
   const sizes = `${schema.fields} columns, or ${schema.fields - 1} without the label`;
   const rule = `the model was trained on ${sizes}`;

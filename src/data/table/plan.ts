@@ -7,6 +7,7 @@ import { createCellParser, type CellParser } from '../cells/parser.ts';
 import { trimInvisible, toAscii } from '../cells/to-ascii.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { KnownTask } from '../tasks.ts';
+import type { ColumnUses } from './column-options.ts';
 import { numberRange, type ColumnStats } from './column-stats.ts';
 import { listMissingEntries, createKnownTask, type KnownText } from './codes.ts';
 import { deriveDateFeatures, createPartFeatures } from './derived-features.ts';
@@ -87,6 +88,7 @@ type EncodingOptions = {
   /** Categories become numbers, and missing cells stay NaN: see CodeColumn. */
   readonly coded?: SamplesOptions['coded'] | undefined;
   readonly manyCategories?: SamplesOptions['manyCategories'];
+  readonly isIncremental?: boolean | undefined;
   /** The numeric fields whose missing cells stay NaN. */
   readonly gaps: { has(field: number): boolean };
   /** The vocabulary of each text column, with the inverse document frequencies (`rarity`). */
@@ -155,7 +157,8 @@ function createFeatures(
   }
   const feature = createFeature(column, type, to, encoding);
   if (feature.kind !== 'date' || type.kind !== 'date') return [feature];
-  return [feature, ...deriveDateFeatures(feature, column, { coded, others, chosen: type.parts })];
+  const context = { coded, others, chosen: type.parts, isIncremental: encoding.isIncremental };
+  return [feature, ...deriveDateFeatures(feature, column, context)];
 }
 
 /** True for an item of a list, such as `x.3`, that is missing more often than the first item. */
@@ -175,12 +178,13 @@ type SchemaInput = {
   readonly label: ColumnStats | undefined;
   readonly locale: TableLocale;
   readonly targets: readonly number[];
+  readonly uses: Pick<ColumnUses, 'forcedKind'>;
 };
 
 /** The schema of a training set. @throws ERR_DATA when no column is left to learn from. */
 export function buildSchema(
   probe: Probe,
-  { columns, judged, label, locale, targets }: SchemaInput,
+  { columns, judged, label, locale, targets, uses }: SchemaInput,
   encoding: EncodingOptions,
 ): Schema {
   const shape = probe.shape as CsvShape;
@@ -191,7 +195,9 @@ export function buildSchema(
     if (column.at === label?.at || targets.includes(column.at) || type === undefined) continue;
     if (type.kind === 'out') {
       const usableAs = suggestEncoding(column, type);
-      leftOut.push({ ...toColumnRef(column), why: type.why, ...(usableAs && { usableAs }) });
+      const declaredAs = type.why === 'empty' && uses.forcedKind(column.at);
+      const hints = { ...(usableAs && { usableAs }), ...(declaredAs && { declaredAs }) };
+      leftOut.push({ ...toColumnRef(column), why: type.why, ...hints });
     } else {
       const created = createFeatures(column, type, features, encoding);
       const ragged = isRaggedItem(column, columns) && { ragged: true as const };

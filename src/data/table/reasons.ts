@@ -2,7 +2,13 @@
 import { limits } from '../../base/limits.ts';
 import { parseDate } from '../cells/dates.ts';
 import { toAscii } from '../cells/to-ascii.ts';
-import { estimateDistinctNumbers, listExamples, type ColumnStats } from './column-stats.ts';
+import {
+  areMostlyLong,
+  estimateDistinctNumbers,
+  listExamples,
+  PROSE_WORDS,
+  type ColumnStats,
+} from './column-stats.ts';
 import { formatColumnArgument } from './names.ts';
 import { mayHaveTags } from './tags.ts';
 import {
@@ -45,12 +51,6 @@ function explainGarbled({ texts }: ColumnStats): string | undefined {
 
 export const isGarbled = (column: ColumnStats): boolean => explainGarbled(column) !== undefined;
 
-/** Minimum number of words in prose; shorter cells are names. */
-const WORDS = 3;
-
-const areMostlyLong = (texts: readonly string[]): boolean =>
-  2 * texts.filter((text) => text.split(/\s+/).length >= WORDS).length > texts.length;
-
 /** True for a dropped column that holds prose, so that its words could be features. */
 export function isProse(column: ColumnStats, type: ColumnType | undefined): boolean {
   if (type?.kind !== 'out' || !['text', 'identifier'].includes(type.why)) return false;
@@ -69,7 +69,7 @@ function estimateDistinct(column: ColumnStats): number {
 export function suggestEncoding(column: ColumnStats, type: ColumnType): Encoding | undefined {
   if (type.kind !== 'out' || !['text', 'identifier'].includes(type.why) || isGarbled(column))
     return undefined;
-  if (mayHaveTags(column, WORDS)) return 'tags';
+  if (mayHaveTags(column, PROSE_WORDS)) return 'tags';
   if (areMostlyLong(listExamples(column))) return 'text';
   const distinct = estimateDistinct(column);
   const recurs = hasRecurringValues(distinct, column.rows - column.missing);

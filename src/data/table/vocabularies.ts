@@ -1,10 +1,11 @@
 // Vocabularies of a table's text columns, and the word tables that their cells are encoded with.
 import { throwConfigError, SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
-import { assignWordIds, createLexicon } from '../corpus/lexicon.ts';
+import { limits } from '../../base/limits.ts';
+import { assignWordIds, createLexicon, MIN_DF } from '../corpus/lexicon.ts';
 import { findIndices } from '../../base/lists.ts';
 import { parseFiles } from '../load/files.ts';
-import type { TableOptions } from '../load/sample-options.ts';
+import type { SamplesOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import { formatFieldName } from '../parse/codes.ts';
 import { fieldNeed } from '../parse/needs.ts';
@@ -17,7 +18,7 @@ import type { Vocabulary } from '../../engine/dataset/schema.ts';
 import { hasDigitWord } from './tags.ts';
 
 /** Inverse document frequency, ln((1 + rows) / documents), to six digits. It is near 0 for a word in every row. */
-const computeIdf = (documents: number, rows: number) =>
+export const computeIdf = (documents: number, rows: number) =>
   Number(Math.log((1 + rows) / documents).toPrecision(6));
 
 /** The word table of a known vocabulary. */
@@ -36,7 +37,25 @@ export async function createKnownLexicon(
   return { table, map: 0, shift: stops };
 }
 
-/** Finds the words of a text column that occur in several rows, and their inverse document frequencies. */
+/**
+ * The indices of the words that join a vocabulary. A word in one row of a batch may recur in later ones, and its count would
+ * then be lost. So it joins too, unless the batch or the vocabulary is large.
+ */
+export function selectNewWords(
+  {
+    words,
+    documents,
+  }: { readonly words: readonly string[]; readonly documents: readonly number[] },
+  known: ReadonlySet<string>,
+): readonly number[] {
+  const all = findIndices(words, (word) => !known.has(word));
+  const recurring = all.filter((i) => documents[i]! >= MIN_DF);
+  const areFew = all.length - recurring.length <= limits.batchRareWordsMax;
+  const added = areFew && known.size < limits.openVocabularyMax ? all : recurring;
+  return added.slice(0, Math.max(0, limits.wordsMax - known.size));
+}
+
+/** Finds the words of a text column that occur in several rows, or with `keepsRare` in any, and their numbers of rows. */
 export async function countColumnWords(
   session: Session,
   probes: Probes,
@@ -46,7 +65,9 @@ export async function countColumnWords(
     pairs,
     areIds,
     separator,
+    keepsRare,
   }: {
+    readonly keepsRare: boolean;
     readonly field: number;
     readonly rows: number;
     readonly pairs: boolean;
@@ -75,30 +96,39 @@ export async function countColumnWords(
   } as const;
   const plans = createTablePlans(probes, (form) => ({ ...rules, ...form }));
   const { notes } = await parseFiles(session, plans, readsAllRows ? 'whole' : 'shared');
-  const counted = { path: probes[0].path, documents: rows, blocks: [], alone: readsAllRows };
+  const counted = {
+    path: probes[0].path,
+    documents: rows,
+    blocks: [],
+    alone: readsAllRows,
+    ...(keepsRare && { minDf: 1 }),
+  };
   const { vocabulary, documentsWith, map, shift } = await assignWordIds(session, lexicon, counted);
   return {
     words: vocabulary,
-    rarity: documentsWith.map((n) => computeIdf(n, rows)),
+    documents: documentsWith,
     isCut: (notes & SEGMENTED_FLAG) !== 0,
     // A host that read only its share has an incomplete word table.
-    numbering: readsAllRows ? { table, map, shift } : undefined,
+    numbering: readsAllRows && !keepsRare ? { table, map, shift } : undefined,
   };
 }
 
 /**
- * Builds a vocabulary and a word table for each text column. A vocabulary holds the words that occur in several rows.
+ * Builds a vocabulary and a word table for each text column. A vocabulary holds the words that occur in several rows; for
+ * a first batch see `selectNewWords`. Such a batch may have none, and the column then counts as empty.
  * @throws ERR_CONFIG for options about words if the table has no text column
  */
 export async function fitVocabularies(
   session: Session,
   probes: Probes,
   { columns, judged }: InferredTable,
-  { tfIdf, phrases: pairs = false }: TableOptions,
+  { table = {}, isIncremental = false }: Pick<SamplesOptions, 'table' | 'isIncremental'>,
 ) {
+  const { tfIdf, phrases: pairs = false } = table;
   const fields = findIndices(columns, ({ at }) => judged.get(at)?.kind === 'words');
   const wordOption = tfIdf === true ? msg`--tf-idf` : pairs ? msg`--phrases` : undefined;
-  if (fields.length === 0 && wordOption !== undefined) {
+  const awaitsTexts = isIncremental && table.text !== undefined;
+  if (fields.length === 0 && wordOption !== undefined && !awaitsTexts) {
     throwConfigError(
       msg`${wordOption} applies to text columns, but there are none: select them with --text`,
     );
@@ -116,16 +146,25 @@ export async function fitVocabularies(
       pairs,
       areIds,
       separator,
+      keepsRare: isIncremental,
     });
-    const { words: vocabulary, rarity, isCut: isSegmented, numbering } = counted;
+    const { isCut: isSegmented, numbering } = counted;
+    const selected = selectNewWords(counted, new Set());
+    const vocabulary = selected.map((i) => counted.words[i]!);
+    if (vocabulary.length === 0 && isIncremental) {
+      judged.set(field, { kind: 'out', why: 'empty' });
+      continue;
+    }
     if (vocabulary.length === 0) {
       const rule = `column ${formatFieldName(asCsvShape(first), field)} has no word that occurs in two rows`;
       throw new SystemError('ERR_DATA', msg`${first.path}: ${rule}; exclude it with --drop`);
     }
+    const singletons = findIndices(selected, (i) => counted.documents[i]! < MIN_DF);
     const cut = isSegmented && { cut: true as const };
     const fitted = {
       words: vocabulary,
-      ...(tfIdf && { rarity }),
+      ...(tfIdf && { rarity: selected.map((i) => computeIdf(counted.documents[i]!, rows)) }),
+      ...(singletons.length > 0 && { singletons }),
       ...cut,
       ...(separator && { separator }),
     };

@@ -3,7 +3,7 @@ import { lastItem } from '../../base/assert.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { reduceShards, type Session } from '../load/session.ts';
 import { findColumn, listNamedColumns } from './find-columns.ts';
-import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
+import type { FeatureColumn, NumberColumn, Schema } from '../../engine/dataset/schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
 import { asCsvShape } from './profile.ts';
@@ -112,4 +112,32 @@ export async function fitMeans(
   if (weight === undefined) return schema;
   const sums = await computeWeightedSums(session, rows, weight);
   return replaceMeans(schema, ({ to }) => sums[2 * to]! / (lastItem(sums) - sums[2 * to + 1]!));
+}
+
+/**
+ * Counts the cells of a batch, and moves the means to those of all batches so far. `isFirst`: all features start counting.
+ * Otherwise those that do not count stay as they are.
+ */
+export async function addBatchMeans(
+  session: Session,
+  { schema, plain, cells }: TableSchemaPlan & { readonly cells: readonly FeatureTally[] },
+  rows: LoadedRows,
+  isFirst: boolean,
+): Promise<Schema> {
+  if (!isFirst && schema.features.every((feature) => feature.cells === undefined)) return schema;
+  const tallies = new Map(cells.map((tally) => [tally.feature.to, tally]));
+  const plainMeans = plain && !isFirst ? await fitPlainMeans(session, schema, rows) : undefined;
+  const features = schema.features.map((feature) => {
+    const before = isFirst ? 0 : feature.cells;
+    const count = tallies.get(feature.to)?.count ?? 0;
+    if (before === undefined) return feature;
+    return { ...feature, cells: before + (plain || !('mean' in feature) ? rows.rows : count) };
+  });
+  if (isFirst) return { ...schema, features };
+  return replaceMeans({ ...schema, features }, ({ to, cells: all = NaN }, i) => {
+    const { mean = NaN, cells: before = NaN } = schema.features[i] as NumberColumn;
+    const { mean: batchMean } = (plainMeans?.features[i] ?? {}) as Partial<NumberColumn>;
+    const sum = batchMean === undefined ? (tallies.get(to)?.sum ?? 0) : batchMean * rows.rows;
+    return (before * mean + sum) / all;
+  });
 }

@@ -43,6 +43,8 @@ type FeatureBase = ColumnRef & {
   readonly merged?: true;
   /** An item of a list that some lists of the training data were too short for: a single row may lack it. */
   readonly ragged?: true;
+  /** The number of cells so far, if later batches go on fitting the feature: its mean, or the rarity of new words. */
+  readonly cells?: number;
 };
 
 /**
@@ -120,6 +122,8 @@ export type WordsColumn = FeatureBase & {
   readonly kind: 'words';
   readonly words: readonly string[];
   readonly rarity?: readonly number[];
+  /** The indices of the words that batches have added, and that have been in only one row so far. */
+  readonly singletons?: readonly number[];
   /** The texts are in scripts without blanks between words. */
   readonly cut?: true;
   /** Set if the cells are lists of tags. Its `words` are then whole tags, which this character separates. */
@@ -156,6 +160,8 @@ export type IgnoredColumn = ColumnRef & {
   readonly why: IgnoreReason;
   /** Set if its words, tags or values recur, so that a model may learn from them. */
   readonly usableAs?: Encoding;
+  /** For an empty column: the type that an option gave it. It applies when a warm start finds values. */
+  readonly declaredAs?: Encoding | 'numeric';
 };
 
 export type Schema = {
@@ -239,13 +245,21 @@ export function columnNames({ features, named }: Schema): string[] {
   return names;
 }
 
-/** Maps each data column of a saved schema to its column in the extended one (extend-schema.ts). */
+/** Each feature of a saved schema, with what it has become in the extended one (extend-schema.ts). Their order is the same. */
+export function pairFeatures(saved: Schema, { features }: Schema) {
+  let next = 0;
+  return saved.features.map((feature) => {
+    while (features[next]!.at !== feature.at) next += 1;
+    return [feature, features[next++]!] as const;
+  });
+}
+
+/** Maps each data column of a saved schema to its column in the extended one. */
 export function mapColumns(saved: Schema, extended: Schema, columns: number): Int32Array {
   const mapping = Int32Array.from({ length: columns }, (_, column) => column);
-  saved.features.forEach((feature, i) => {
-    const { to, missing } = extended.features[i]!;
+  for (const [feature, { to, missing }] of pairFeatures(saved, extended)) {
     for (let k = 0; k < featureWidth(feature); k++) mapping[feature.to + k] = to + k;
     if (feature.missing !== undefined) mapping[feature.missing] = missing!;
-  });
+  }
   return mapping;
 }

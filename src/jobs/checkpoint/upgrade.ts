@@ -30,6 +30,8 @@ const readingChanges = [
   'roundedOffsets',
   // Skipped rows have no part in the schema.
   'skipRules',
+  // A warm start adds columns and the words of single rows, and fits the scales that its model lacks.
+  'addedColumns',
 ] as const;
 
 export type Change = (typeof trainingChanges | typeof readingChanges)[number];
@@ -53,6 +55,7 @@ function upgradeReading(
     ...(predates('gradualTrees') && { manyCategories: 'recurring' }),
     ...(predates('manyCategories') && { manyCategories: false }),
     ...(predates('innerSplits') && { ignoresValidationWeights: true }),
+    ...(predates('addedColumns') && { keepsColumns: true }),
     ...(predates('integerTags') && { keepsPositions: true }),
     ...(predates('logicalTypes') && { legacyTypes: true }),
     ...(predates('validatedDefaults') && { splitsTagsIntoWords: true, hasRatingIds: false }),

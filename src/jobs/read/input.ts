@@ -87,6 +87,7 @@ export type ReadContext = Pick<
   | 'tableStart'
   | 'compared'
   | 'extend'
+  | 'keepsColumns'
   | 'template'
   | 'dropsFooter'
   | 'coded'

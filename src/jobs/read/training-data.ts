@@ -120,6 +120,7 @@ export async function readTrainingData(
     template: job.replay?.template,
     hasRatingIds: model.hasRatingIds === true,
     roundsFractions: model.comparesRows !== true,
+    keepsColumns: model.hasFixedColumns === true || isProgramPath(job.model),
     needsOrigin: explainOrigin(model, job.options),
     ...reading,
     manyCategories: model.takesManyCategories?.(job.options) && (reading.manyCategories ?? true),

@@ -23,7 +23,8 @@ import { allocateArray, f64 } from '../core/solver/buffers.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { countEntries, run, runLocal } from '../core/train/run.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
-import { findTensor, viewFloats } from '../core/warm-start/axes.ts';
+import { findTensor, viewFloats, type WarmBatch } from '../core/warm-start/axes.ts';
+import { copyFloats, replaceFloats } from '../core/warm-start/open-scales.ts';
 import { checkShape } from '../core/warm-start/warm-start-checks.ts';
 import {
   listColumnKinds,
@@ -87,6 +88,24 @@ function addSaved(cells: Float64Array, { facts }: Saved, { sums, variances }: St
         cells[first + 1 + d + j]! += count * variances[k * d + j]! + sum ** 2 / count;
     }
   });
+}
+
+/** Counts the earlier rows as missing in the columns that a warm start adds, as a training on all rows would. */
+function fillEarlierRows({ host: { arena } }: Session, from: Saved, batch: WarmBatch): Saved {
+  const { data, newColumns } = batch;
+  const added = data.schema?.features.filter(({ to }) => newColumns?.[to] === 1) ?? [];
+  if (added.length === 0) return from;
+  const { classCounts, binarize } = from.facts;
+  const sums = copyFloats(arena, from, 'sums');
+  for (const feature of added) {
+    const mean = 'mean' in feature ? feature.mean : 0;
+    classCounts.forEach((count, k) => {
+      sums[k * data.columns + feature.to] =
+        count * (binarize === undefined ? mean : Number(mean > binarize));
+      if (feature.missing !== undefined) sums[k * data.columns + feature.missing] = count;
+    });
+  }
+  return replaceFloats(arena, from, { sums });
 }
 
 /** Splits the kernel's sums into the class counts and the tensors. */
@@ -241,6 +260,7 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
   axes: () => ({
     tensors: { sums: { column: 1 }, variances: { column: 1 } },
     learnsFromOneClass: true,
+    adapt: fillEarlierRows,
   }),
   sampleWeights: { scale: 'given' },
   train: resolveThenTrain(resolve, train),

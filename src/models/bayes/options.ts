@@ -60,6 +60,9 @@ export function listColumnKinds(data: Samples, distribution: BayesFacts['distrib
         kinds[column] = columnKinds.bernoulli;
       else kinds[column] = kind === 'category' || kind === 'words' ? to : numeric;
     }
+    // A training on all rows would not have these words.
+    for (const i of (feature!.kind === 'words' && feature!.singletons) || [])
+      kinds[to + i] = columnKinds.unused;
   }
   if (weightColumn !== undefined) kinds[weightColumn] = columnKinds.unused;
   return kinds;

@@ -325,6 +325,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
   keptOptions: (values) => ({ init: explainUnusedInit(values) }),
   axes: () => ({
     tensors: { centres: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
+    scaling: {},
   }),
   sampleWeights: { scale: 'given' },
   train: withFeatureStats(resolveThenTrain(resolveClusters, trainClusters)),

@@ -259,6 +259,7 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
     stored.floats('factors', [weights.length, cells]);
   },
   keptOptions: (values) => ({ 'init-params': explainUnusedInit(values) }),
+  hasFixedColumns: true,
   axes: () => ({ fixedColumns: true }),
   train: withFeatureStats(train),
   async clusters(session, trained, { data, most: maxClusters }) {

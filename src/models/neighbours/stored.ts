@@ -74,7 +74,12 @@ export function declarePointAxes(
   if (metric) checkShape({ facts: { metric: facts.metric ?? 'euclidean' } }, 'metric', metric);
   const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };
   const points = !('entries' in facts) && { points: { column: 1 } };
-  return { tensors: { ...scaling, ...points }, remap: remapEntries, learnsFromOneClass: true };
+  return {
+    tensors: { ...scaling, ...points },
+    scaling: { whole: true, ...(points && { centres: 'centres', keepsCentres: true }) },
+    remap: remapEntries,
+    learnsFromOneClass: true,
+  };
 }
 
 /**

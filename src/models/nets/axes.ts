@@ -2,6 +2,7 @@
 import type { Axes, TensorAxes } from '../core/warm-start/axes.ts';
 import type { TrainedModel } from '../core/model.ts';
 import { evaluateNet } from './predict.ts';
+import { updateScaling } from './update-scaling.ts';
 import { netFromFacts, listTensorNumbers, type NetFacts } from './stored.ts';
 
 export function netAxes(from: TrainedModel<NetFacts>): Axes<NetFacts> {
@@ -11,6 +12,7 @@ export function netAxes(from: TrainedModel<NetFacts>): Axes<NetFacts> {
   const tensors: Record<string, TensorAxes> = {
     means: { column: 0 },
     scales: { column: 0, initial: 1 },
+    inputSquares: { column: 0 },
   };
   const isDense = net.layers[0]!.kind === 'dense' && facts.image === undefined;
   if (isDense) tensors['weights1'] = { column: 0, keepsAbsent: true };
@@ -25,6 +27,8 @@ export function netAxes(from: TrainedModel<NetFacts>): Axes<NetFacts> {
   return {
     tensors,
     centre: 'means',
+    scaling: { centres: 'means', keepsZeros: facts.sparse },
+    adapt: (...args) => updateScaling(...args, isDense),
     fixedColumns: !isDense,
     fixedClasses,
     sharedParameters: 'updated hidden layers',

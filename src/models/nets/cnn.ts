@@ -115,6 +115,7 @@ export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
   findSingleHostOption: findEarlyStoppingOption,
   state: netState,
   keptOptions: () => ({ standardize: 'because the saved weights fit the saved scales' }),
+  hasFixedColumns: true,
   axes: netAxes,
   sampleWeights: { byClass: true },
   linkedSettings,

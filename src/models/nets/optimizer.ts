@@ -11,6 +11,9 @@ import type { DutyCycle } from './duty-cycle.ts';
 export const optimizers = ['adam', 'momentum', 'adarevision'] as const;
 export const schedules = ['cosine', 'linear', 'constant'] as const;
 
+/** See adam-history.ts. `squares`: the address of one f32 for each row of all tables. */
+export type AdamHistory = { readonly steps: number; readonly squares: number };
+
 export type OptimizerOptions = {
   readonly optimizer: (typeof optimizers)[number];
   readonly learningRate: number;
@@ -19,6 +22,7 @@ export type OptimizerOptions = {
   readonly schedule: (typeof schedules)[number];
   /** Share of all steps used for learning-rate warm-up. */
   readonly warmUp: number;
+  readonly history?: AdamHistory | undefined;
 };
 
 /** Rows of optimizer state for each row of weights. */
@@ -104,7 +108,7 @@ export function createOptimizerStep(
   // Adam's bias correction: its moving averages begin at 0.
   const [first, second] = [
     1 - betas[0] ** (position.t + 1),
-    Math.sqrt(1 - betas[1] ** (position.t + 1)),
+    Math.sqrt(1 - betas[1] ** ((options.history?.steps ?? 0) + position.t + 1)),
   ];
   const { active, duty } = position.dutyCycle;
   const adamRate = (rate * second) / first / Math.sqrt(active);

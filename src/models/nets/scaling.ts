@@ -15,7 +15,7 @@ import { estimateDeviation } from '../../data/label-scaling.ts';
 
 /** Smallest standard deviation as a share of the mean: below it, a column is constant in the precision of f32. */
 const constantShare = 1e-6;
-const rareShare = 0.2;
+export const rareShare = 0.2;
 
 type Moments = { readonly count: number; readonly sum: number; readonly sumSquares: number };
 
@@ -78,8 +78,13 @@ export async function computeScaling(
   return { means, scales };
 }
 
-/** Mean and standard deviation of the numbers to predict; or robust estimates of them. */
-export async function computeTargetStats(session: Session, data: Samples, isRobust: boolean) {
+/** Mean and standard deviation of the numbers to predict; or robust estimates of them. `ofConstant`: the deviation of equal numbers. */
+export async function computeTargetStats(
+  session: Session,
+  data: Samples,
+  isRobust: boolean,
+  ofConstant = 1,
+) {
   if (isRobust) return { mean: data.labelMedian ?? 0, deviation: estimateDeviation(data) };
   const { blocks, rows, weights } = data;
   const { f32, f64 } = session.host.arena;
@@ -101,5 +106,5 @@ export async function computeTargetStats(session: Session, data: Samples, isRobu
   );
   const mean = sum! / rows;
   const variance = squares! / rows - mean ** 2;
-  return { mean, deviation: variance > (1e-6 * mean) ** 2 ? Math.sqrt(variance) : 1 };
+  return { mean, deviation: variance > (1e-6 * mean) ** 2 ? Math.sqrt(variance) : ofConstant };
 }

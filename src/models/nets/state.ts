@@ -18,6 +18,7 @@ import type { Context, Setup } from '../../engine/program/program.ts';
 import { countLocalRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { getWorkerGroup, memberWeightRows } from './worker-group.ts';
 import type { Loss } from './loss.ts';
+import { restoreHistory } from './adam-history.ts';
 import type { Augmentation } from './augmentation.ts';
 import { paddedRowBytes, tableBytes, tableRows, type Layer, type Net } from './network.ts';
 import { countOptimizerSlots, type OptimizerOptions, type StepSchedule } from './optimizer.ts';
@@ -306,7 +307,9 @@ export function clearBuffers({ ctx, workerGroup, activations }: WorkerContext): 
   const clear = (at: number, bytes: number) => ctx.arena.wipe(at, bytes);
   clear(activations, ctx.state.activations.bytes);
   const bytes = tableBytes(ctx.options.net) * countOptimizerSlots(ctx.options);
-  clear(ctx.buffers.moments.byteOffset + workerGroup.index * bytes, bytes);
+  const state = ctx.buffers.moments.byteOffset + workerGroup.index * bytes;
+  clear(state, bytes);
+  if (ctx.options.history) restoreHistory(ctx.arena, ctx.options.net, ctx.options.history, state);
 }
 
 export function notFiniteError({ clock }: WorkerContext['ctx'], layer: number): SystemError {

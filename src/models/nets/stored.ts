@@ -30,6 +30,8 @@ export type NetFacts = SharedFacts & {
   /** Huber's δ as a multiple of `deviation`. Default 1. */
   readonly relativeDelta?: number;
   readonly sparse: boolean;
+  /** In a series of batches: see adam-history.ts. */
+  readonly adamSteps?: number;
 };
 
 type Shape = Pick<
@@ -78,6 +80,10 @@ export function netState(stored: StateRules): void {
   const [features, outputs] = [stored.count('features', 1), stored.count('outputs', 1)];
   stored.floats('means', [features]);
   stored.floats('scales', [features]);
+  if (stored.length('inputSquares') > 0) {
+    stored.floats('inputSquares', [features]);
+    stored.floats('otherSquares', [stored.length('otherSquares')]);
+  }
   const [layers, image] = [stored.fact('layers'), stored.fact('image')];
   const net = netFromFacts({
     features,

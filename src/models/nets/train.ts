@@ -57,6 +57,7 @@ import type { MultiTargets } from './loss.ts';
 import { computeClassLogits } from '../core/prepare/class-logits.ts';
 import { averageWithSaved } from '../core/warm-start/shared-layers.ts';
 import { addSeenWeight } from '../core/warm-start/evidence.ts';
+import { exportHistory, loadHistory } from './adam-history.ts';
 import { withWinograd } from './winograd.ts';
 import { planHoldout, type Holdout } from '../core/holdout/inner-splits.ts';
 
@@ -454,6 +455,14 @@ async function computeBaseline(session: Session, data: Samples, { classes, outpu
 const addDelta = (facts: NetFacts, { relativeDelta }: NetSettings): NetFacts =>
   relativeDelta === undefined ? facts : { ...facts, relativeDelta };
 
+const keepsHistory = ({
+  isIncremental,
+  options,
+}: {
+  readonly isIncremental?: true;
+  readonly options: Pick<NetOptions, 'optimizer'>;
+}) => isIncremental === true && options.optimizer === 'adam';
+
 /** Prepares what the trials and the final training share. */
 export async function createTrainer(
   session: Session,
@@ -473,6 +482,8 @@ export async function createTrainer(
   const cluster = { data, policy, hosts: world.size };
   const initialRows = from && createWarmStartRows(host, from, createNet(facts, modelOptions));
   const program = initialRows ? withInitialRows(netTrain, initialRows) : netTrain;
+  const history =
+    from && keepsHistory(request) && loadHistory(host.arena, from, createNet(facts, modelOptions));
   const plan = async (settings: NetSettings): Promise<NetOptions> => {
     const options = createProgramOptions(input, settings, {
       ...design,
@@ -480,7 +491,12 @@ export async function createTrainer(
     });
     const startsConstant = settings.initialOutputs === 'constant' && from === undefined;
     const baseline = startsConstant ? await computeBaseline(session, data, facts) : undefined;
-    return addLocalSteps(cluster, { ...options, ...scaling, baseline });
+    return addLocalSteps(cluster, {
+      ...options,
+      ...scaling,
+      baseline,
+      ...(history && { history }),
+    });
   };
   const chooseDefaults = (fixed: Partial<NetSettings>) => {
     const single = chooseRunDefaults(split, modelOptions, { ...design, facts });
@@ -551,7 +567,16 @@ export async function trainNet(
   if (from && updateShare < 1)
     averageWithSaved(session.host.arena, { from, trained }, 1 - updateShare);
   const better = await chooseBetterModel(session, trained, { ...request, lambda });
-  return { ...summary, facts: { ...facts, ...addSeenWeight(request) }, ...better };
+  const result = { ...summary, facts: { ...facts, ...addSeenWeight(request) }, ...better };
+  if (!keepsHistory({ ...request, options })) return result;
+  const adamSteps = (options.history?.steps ?? 0) + countSteps(data.rows, options);
+  const squares = exportHistory(
+    session.host.arena,
+    options.net,
+    runResult.buffers.moments.byteOffset,
+  );
+  const others = result.tensors.filter(({ name }) => !squares.some((own) => own.name === name));
+  return { ...result, facts: { ...result.facts, adamSteps }, tensors: [...others, ...squares] };
 }
 
 const prefixTrainMetrics = (metrics: Metrics): Metrics =>

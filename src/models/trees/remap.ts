@@ -1,6 +1,6 @@
 // Adapts saved trees to the extended columns of a warm start. Splits follow their columns, and a new category goes
 // where unknown categories went: with the missing values.
-import type { Schema } from '../../engine/dataset/schema.ts';
+import { pairFeatures, type Schema } from '../../engine/dataset/schema.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { findTensor, type Remapping } from '../core/warm-start/axes.ts';
@@ -16,12 +16,11 @@ const setWords = 8;
 /** The numbers of categories before and after, for each saved column that has gained some. */
 function findGrownColumns(saved: Schema, extended: Schema) {
   const grown = new Map<number, readonly [before: number, after: number]>();
-  saved.features.forEach((feature, i) => {
-    const other = extended.features[i]!;
-    if (feature.kind !== 'code' || other.kind !== 'code') return;
+  for (const [feature, other] of pairFeatures(saved, extended)) {
+    if (feature.kind !== 'code' || other.kind !== 'code') continue;
     const sizes = [feature.categories.length, other.categories.length] as const;
     if (sizes[1] > sizes[0]) grown.set(feature.to, sizes);
-  });
+  }
   return grown;
 }
 

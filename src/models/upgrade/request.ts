@@ -72,6 +72,7 @@ export async function upgradeRequest(
   );
   return {
     ...request,
+    ...(old.predates('addedColumns') && request.from && { keepsScales: true }),
     data,
     replayed: isEmpty
       ? replayed

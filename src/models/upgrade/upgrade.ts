@@ -26,7 +26,7 @@ export const trainingChanges = [
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */
-type RowChange = 'weightsAtLoad' | 'innerSplits';
+type RowChange = 'weightsAtLoad' | 'innerSplits' | 'addedColumns';
 
 export type OldCheckpoint = {
   /** True if the training began before this change. */

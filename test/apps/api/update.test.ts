@@ -1,4 +1,7 @@
 // Warm starts on a later batch, whose categories, classes, words, users and items differ from the model's.
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
@@ -251,4 +254,112 @@ test('lda keeps absent words and topics, and learns new words', async () => {
 });
 
 test.after(P.close);
+
+const toWord = (k: number) =>
+  `w${Array.from(String(1000 + k), (digit) => 'abcdefghik'[Number(digit)]).join('')}`;
+const drawMessages = (count: number) =>
+  times(count, (i) => ({
+    text: times(8, () => toWord(100 * (i % 2) + prng.below(100))).join(' '),
+    kind: i % 2 ? 'sales' : 'support',
+  }));
+const drawMachines = (count: number) =>
+  times(count, (i) => ({
+    load: prng.uniform(),
+    vibration: 1000 + 4 * (i % 2) + prng.uniform(),
+    state: i % 2 ? 'worn' : 'sound',
+  }));
+
+test('partialFit adds the words of single messages, and a saved model continues in the same way', async () => {
+  const [rows, classes] = [drawMessages(16), ['sales', 'support']];
+  const fitEach = async (some: typeof rows, warmStart?: P.ClassificationModel) => {
+    const estimator = new P.MultinomialNB({ ...oneThread, ...(warmStart && { warmStart }) });
+    return (
+      await Promise.all(some.map((row) => estimator.partialFit([row], 'kind', { classes })))
+    ).at(-1);
+  };
+  const model = await fitEach(rows);
+  assert.is(model.columns.length, new Set(rows.flatMap(({ text }) => text.split(' '))).size);
+  const whole = await new P.MultinomialNB(oneThread).fit(rows, 'kind');
+  const expected = (await whole.predictProba(rows)).flat();
+  (await model.predictProba(rows))
+    .flat()
+    .forEach((p, i) => near(p, expected[i]!, 1e-6, `probability ${i}`));
+  const folder = await mkdtemp(join(tmpdir(), 'update-'));
+  await (await fitEach(rows.slice(0, 12))).save(folder);
+  const continued = await fitEach(rows.slice(12), await P.load(folder));
+  await rm(folder, { recursive: true });
+  assert.equal(await continued.predictProba(rows), await model.predictProba(rows));
+});
+
+test('a warm start learns a column that was empty, absent or constant, but none that was excluded', async () => {
+  const [early, later] = [drawMachines(20), drawMachines(100)];
+  const starts = {
+    empty: early.map((row) => ({ ...row, vibration: null })),
+    absent: early.map(({ vibration: _, ...row }) => row),
+    constant: early.map((row) => ({ ...row, vibration: 1002 })),
+  };
+  const network = { hiddenLayerSizes: [4], maxIter: 20, learningRateInit: 0.05 };
+  const makers = [
+    (options: object) => new P.GaussianNB(options),
+    (options: object) => new P.KNeighborsClassifier({ ...options, standardize: true }),
+    (options: object) => new P.MLPClassifier({ ...options, ...network }),
+  ];
+  for (const [lack, rows] of Object.entries(starts)) {
+    for (const [m, make] of makers.entries()) {
+      const warmStart = await make(oneThread).fit(rows, 'state');
+      const model = await make({ ...oneThread, warmStart }).fit(later, 'state');
+      near((await model.score(drawMachines(50))).accuracy, 1, 0.05, `${lack}, model ${m}`);
+    }
+  }
+  const listFeatures = async (rows: readonly object[], table: object) => {
+    const warmStart = await new P.GaussianNB({ ...oneThread, table }).fit(rows, 'state');
+    const batch = later.map((row) => ({ ...row, vibration: Math.floor(row.vibration) }));
+    return (await new P.GaussianNB({ ...oneThread, warmStart }).fit(batch, 'state')).columns;
+  };
+  assert.equal(await listFeatures(starts.empty, { drop: ['vibration'] }), ['load']);
+  assert.equal(await listFeatures(early, { columns: ['load'] }), ['load']);
+  assert.equal(await listFeatures(starts.empty, { categorical: ['vibration'] }), [
+    'load',
+    'vibration=1000',
+    'vibration=1004',
+  ]);
+});
+
+test('partialFit fills missing cells with the mean of all batches, unless settings have left the column out', async () => {
+  const rows = [10, 20, 60, null].map((x, i) => ({ a: i, x, y: i % 2 }));
+  const estimator = new P.GaussianNB(oneThread);
+  const models = await Promise.all(
+    rows.map((row) => estimator.partialFit([row], 'y', { classes: [0, 1] })),
+  );
+  assert.equal([...tensor(models[3]!, 'sums')], [2, 70, 4, 50]);
+  const settings = await new P.GaussianNB(oneThread).fit(
+    rows.map((row) => ({ ...row, x: null })),
+    'y',
+  );
+  const replay = new P.GaussianNB({ ...oneThread, settings });
+  await replay.partialFit(rows, 'y');
+  assert.equal((await replay.partialFit(rows, 'y')).columns, ['a']);
+});
+
+test('a network learns from single rows, in any unit, and converges to the share of a class', async () => {
+  const options = { ...oneThread, hiddenLayerSizes: [8], learningRateInit: 0.03 };
+  const [classifier, regressor] = [new P.MLPClassifier(options), new P.MLPRegressor(options)];
+  const X = times(120, () => [500 + 100 * prng.uniform()]);
+  const y = X.map(([x]) => 1e-4 * x!);
+  const numbers = await Promise.all(X.map((row, i) => regressor.partialFit([row], [y[i]!])));
+  near((await numbers.at(-1).score(X, y)).r2, 1, 0.15, 'R²');
+  const classes = await Promise.all(
+    X.map((_, i) => classifier.partialFit([[1]], [Number(i % 4 === 0)], { classes: [0, 1] })),
+  );
+  near((await classes.at(-1).predictProba([[1]]))[0]![1]!, 0.25, 0.07, 'probability');
+});
+
+test('k-means gives a scale to a column that was constant', async () => {
+  const rows = drawMachines(40).map(({ state: _, ...row }) => row);
+  const options = { ...oneThread, nClusters: 2, standardize: true };
+  const warmStart = await new P.KMeans(options).fit(rows.map((row) => ({ ...row, vibration: 7 })));
+  const model = await new P.KMeans({ ...options, warmStart }).fit(rows);
+  near(tensor(model, 'scales')[1]!, 0.5, 0.05, 'scale');
+});
+
 test.run();

@@ -57,12 +57,11 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
       checkTarget(y);
       check(call, { sampleWeight: true, ...(labels === 'class' && { classes: true }) });
       const { classes, ...weights } = { ...call };
-      const input = {
-        ...captureInput({ X, y }, options),
-        roles: resolveWeightOptions('partialFit', weights),
-      };
+      const roles = resolveWeightOptions('partialFit', weights);
+      const input = { ...captureInput({ X, y }, options), roles };
+      const series = { classes, isIncremental: true };
       return addBatch(batches, async (warmStart = options.warmStart, batch) => {
-        const own = { ...batchOptions!(options as never, batch), classes, warmStart };
+        const own = { ...batchOptions!(options as never, batch), ...series, warmStart };
         return open(await fitRows(model, own as ClassFitOptions, input, labels));
       });
     }

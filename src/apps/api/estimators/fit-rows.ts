@@ -58,6 +58,8 @@ export type ClassFitOptions = ResolvedParams &
   ClassRules & {
     /** All labels, if the rows may lack some. */
     readonly classes?: ArrayLike<ClassLabel> | undefined;
+    /** Set by `partialFit`. */
+    readonly isIncremental?: true;
   };
 
 /** @throws ERR_CONFIG if a classifier gets a numeric target, and its `…Regressor` class should be used instead */
@@ -127,7 +129,14 @@ async function prepareRows(
   const options = { ...resolved.options, ...fit.deriveOptions?.(data, resolved.options) };
   const rowSession = withRowReader(session, { input: { label: 'last' }, data });
   const validation = await loadValidationSet(session, model, { ...call, options, data });
-  const request = { ...call.request, data, validation, options };
+  const { isIncremental } = fit;
+  const request = {
+    ...call.request,
+    data,
+    validation,
+    options,
+    ...(isIncremental && { isIncremental }),
+  };
   const hasThreshold = (spec.threshold ?? spec.costs) !== undefined;
   const findThreshold = hasThreshold && prepareThreshold(rowSession, { model, request }, spec);
   const { session: recording, history } = recordHistory(rowSession);
@@ -209,6 +218,8 @@ function planLoading(
     sharesOnes: true,
     hasRatingIds: model.hasRatingIds,
     roundsFractions: model.comparesRows !== true,
+    keepsColumns: model.hasFixedColumns,
+    isIncremental: fit.isIncremental,
     manyCategories: model.takesManyCategories?.(options),
     ...columns,
     time,

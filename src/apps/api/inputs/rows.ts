@@ -105,6 +105,8 @@ export type RowsOptions = Pick<
   | 'compared'
   | 'like'
   | 'extend'
+  | 'keepsColumns'
+  | 'isIncremental'
 > & {
   readonly labels: Labelling;
   /** Names of the columns to predict, if there are several. */

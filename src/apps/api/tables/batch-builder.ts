@@ -1,4 +1,5 @@
 // Turns rows into batches of typed columns. Nested objects are flattened as in JSON files: `size.width`.
+import { foldName } from '../../../data/table/names.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
@@ -263,6 +264,12 @@ export class BatchBuilder {
       const list = toVectorName(name);
       return this.#lists.get(list)?.detector.hasTags ? list : name;
     });
-    return [...new Set([...names, ...(empty ?? [])])];
+    const { optional = [] } = this.#selection;
+    const present = new Set(optional.length > 0 ? names.map(foldName) : []);
+    const absent = optional.filter((name) => !present.has(foldName(name)));
+    // Rows without any column of the model are a mistake.
+    return [
+      ...new Set([...names, ...(empty ?? []), ...(absent.length < optional.length ? absent : [])]),
+    ];
   }
 }

@@ -92,7 +92,11 @@ class Collector {
     const needed = selection.needed?.filter((name) => !replaced.has(name));
     const isRead = (name: string) => !replaced.has(name) && selection.isRead(name);
     const labels = new Map(hasClasses ? targets.map((name) => [name, new Set<Cell>()]) : []);
-    this.builder = new BatchBuilder({ isRead, ...(needed && { needed }) }, options.rules, labels);
+    this.builder = new BatchBuilder(
+      { ...selection, isRead, ...(needed && { needed }) },
+      options.rules,
+      labels,
+    );
     this.beside = beside.map(({ name, cells }) => {
       const distinct = new Set<Cell>();
       const column = this.builder.createColumn(name ?? '', hasClasses ? distinct : undefined);

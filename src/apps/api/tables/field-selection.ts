@@ -22,11 +22,21 @@ export type FieldSelection = {
   readonly isRead: (name: string) => boolean;
   /** The columns that a call on a trained model needs. An ORM's instance is asked for these, as in `predictOne`. */
   readonly needed?: readonly string[];
+  /** The needed columns that count as empty if no row has them. */
+  readonly optional?: readonly string[];
 };
 
 type SelectionOptions = Pick<
   SamplesOptions,
-  'like' | 'template' | 'extend' | 'compared' | 'table' | 'group' | 'rowColumns' | 'namesWrappers'
+  | 'like'
+  | 'template'
+  | 'extend'
+  | 'isIncremental'
+  | 'compared'
+  | 'table'
+  | 'group'
+  | 'rowColumns'
+  | 'namesWrappers'
 > & { readonly keepsLabels?: boolean };
 
 export const allFields: FieldSelection = { isRead: () => true };
@@ -69,7 +79,18 @@ export function selectFields(
     ...new Set([...features.map(sourceColumnName), ...labels.map(({ name }) => name), ...roles]),
   ];
   const headings = [...features, ...labels].flatMap(({ heading }) => heading ?? []);
-  return { ...selectNames([...needed, ...headings], roles), needed };
+  const selection = { ...selectNames([...needed, ...headings], roles), needed };
+  if (options.extend !== true) return selection;
+  // A warm start may add any column that has not been excluded.
+  const open = selectFields({ ...options, like: undefined }, targets);
+  const excluded = new Set(
+    schema.leftOut.flatMap(({ name, why }) => (why === 'asked' ? name : [])),
+  );
+  return {
+    needed,
+    isRead: (name) => selection.isRead(name) || (open.isRead(name) && !excluded.has(name)),
+    ...(options.isIncremental && { optional: features.map(sourceColumnName) }),
+  };
 }
 
 /** How the values of a field become cells. A trained model decides; in training, the values do. */

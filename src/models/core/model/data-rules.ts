@@ -60,6 +60,8 @@ export type DataRules<Data extends Dataset> = {
   readonly hasRatingIds?: boolean;
   /** True if results depend on the distance between two close rows, and so on the last digits of a column. */
   readonly comparesRows?: boolean;
+  /** True if a warm start cannot add columns, so that it reads none that the saved model lacks. */
+  readonly hasFixedColumns?: boolean;
   /** See `PenaltyScaler`. */
   readonly scalePenalty?: PenaltyScaler;
   /** True if a regression with these options estimates the median, although it reports no loss of its own. */

@@ -127,6 +127,10 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   readonly newColumns?: Uint8Array;
   /** In a warm start: the batch has a class that the saved model lacked. */
   readonly hasNewClasses?: true;
+  /** In a warm start: no scale of the saved model changes. */
+  readonly keepsScales?: true;
+  /** The rows are one of a series of batches, which together are the training set. */
+  readonly isIncremental?: true;
 };
 
 export type TrainOutcome = {

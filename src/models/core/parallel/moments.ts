@@ -109,7 +109,7 @@ export async function computeMoments(session: Session, data: Samples): Promise<C
 }
 
 /** A column is constant if its standard deviation is below this share of its mean: f32 cannot tell the difference. */
-const constantTolerance = 1e-6;
+export const constantTolerance = 1e-6;
 
 /**
  * Mean and standard deviation of every column, and the share of all values that are not 0. The deviation of a constant

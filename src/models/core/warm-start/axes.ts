@@ -2,7 +2,7 @@
 // extend-model.ts makes room for new columns and classes, and keep-absent.ts keeps the parameters of absent ones.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import type { Session, Tensor, TrainedModel, AnyFacts } from '../model.ts';
+import type { Session, Tensor, TrainedModel, TrainRequest, AnyFacts } from '../model.ts';
 
 /** The axes of an f32 tensor, counted from 0. */
 export type TensorAxes = {
@@ -22,10 +22,32 @@ export type TensorAxes = {
   readonly masksAbsent?: boolean;
 };
 
+export type ScalingAxes = {
+  /** The tensor that is subtracted before the scaling. */
+  readonly centres?: string;
+  /** The model reads sparse rows without centring them. */
+  readonly keepsZeros?: boolean;
+  /** The model stores rows relative to the centres, so these cannot move. */
+  readonly keepsCentres?: boolean;
+  /** Every host has all rows. */
+  readonly whole?: boolean;
+  /** The scale of a constant column; default 0. */
+  readonly constantScale?: number;
+};
+
+/** The batch of a warm start. `fitted`: the columns that have just got a scale. */
+export type WarmBatch = Pick<TrainRequest<Samples>, 'data' | 'newColumns' | 'isIncremental'> & {
+  /** False if the saved model has the option `standardize` off. */
+  readonly mayStandardize: boolean;
+  readonly fitted: ReadonlySet<number>;
+};
+
 export type Axes<Facts extends AnyFacts = AnyFacts> = {
   readonly tensors?: Readonly<Record<string, TensorAxes>>;
   /** The tensor that is subtracted from the columns. A column of zeros is absent only if its value there is 0. */
   readonly centre?: string;
+  /** Set if the tensor `scales` may standardize the columns: see open-scales.ts. */
+  readonly scaling?: ScalingAxes;
   /** The model's shape depends on the number of columns or classes in a way that cannot be extended. */
   readonly fixedColumns?: boolean;
   readonly fixedClasses?: boolean;
@@ -35,6 +57,12 @@ export type Axes<Facts extends AnyFacts = AnyFacts> = {
   readonly sharedParameters?: string;
   /** Required with `masksAbsent`: the weighted sum of the log losses of all hosts' rows, divided by their number. */
   measureLoss?(session: Session, model: TrainedModel<Facts>, data: Samples): Promise<number>;
+  /** Completes the extended model from the batch, before the training. It must not change the tensors that it gets. */
+  adapt?(
+    session: Session,
+    from: TrainedModel<Facts>,
+    batch: WarmBatch,
+  ): Promise<TrainedModel> | TrainedModel;
   /** For tensors whose values are column indices or category codes: returns the rewritten tensors. */
   remap?(arena: Arena, from: TrainedModel<Facts>, batch: Remapping): readonly Tensor[];
 };

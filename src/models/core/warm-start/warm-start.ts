@@ -1,11 +1,11 @@
 // The warm start of a model of samples, the same for all models: `defineModel` calls it around the training.
 //
-//   saved model ──▶ extended to the batch ──▶ training ──▶ absent columns and classes restored
+//   saved model ──▶ extended to the batch ──▶ scales completed ──▶ training ──▶ absent columns and classes restored
 import { findLostDigits } from '../../../data/load/rounded-formats.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findAbsentCategories } from './absent-categories.ts';
-import { hasSharedLayers, type Axes } from './axes.ts';
+import { hasSharedLayers, type Axes, type WarmBatch } from './axes.ts';
 import { extendModel, findColumnMapping } from './extend-model.ts';
 import {
   keepAbsentClasses,
@@ -13,6 +13,7 @@ import {
   maskAbsentClasses,
   measureColumnUnits,
 } from './keep-absent.ts';
+import { fitOpenScales } from './open-scales.ts';
 import { countClassRows } from '../prepare/label-values.ts';
 import type {
   Session,
@@ -115,6 +116,19 @@ function warnOfOmittedOptions({ warn }: Session, { from, options }: TrainRequest
   }
 }
 
+/** Fits what the extended model lacks before it can train on the batch. */
+async function adaptModel(
+  session: Session,
+  extended: TrainedModel,
+  batch: Omit<WarmBatch, 'fitted'>,
+  axes: Axes,
+): Promise<TrainedModel> {
+  const { model, fitted } = axes.scaling
+    ? await fitOpenScales(session, extended, batch, axes.scaling)
+    : { model: extended, fitted: new Set<number>() };
+  return (await axes.adapt?.(session, model, { ...batch, fitted })) ?? model;
+}
+
 /** Prepares a training from `request.from`. @throws ERR_CONFIG if the model cannot be extended to the batch */
 export async function createWarmStart(
   session: Session,
@@ -129,9 +143,17 @@ export async function createWarmStart(
   const reason = 'the model has no offset for it';
   for (const text of findLostDigits(arena, data, 'warm start', reason)) session.warn(text);
   const mapping = findColumnMapping(saved, data);
-  const from = extendModel(arena, saved, data, axes);
+  const added = mapping && { newColumns: markNewColumns(data.columns, mapping) };
+  const mayStandardize = saved.options?.['standardize'] !== false;
+  const extended = extendModel(arena, saved, data, axes);
+  const from = request.keepsScales
+    ? extended
+    : await adaptModel(session, extended, { ...request, data, mayStandardize, ...added }, axes);
+  // In a series of batches a class is absent by chance, which is how the model learns that it is rare.
   const rows =
-    classes.length === 0 ? [] : await countClassRows(data, { arena, world: session.world });
+    classes.length === 0 || request.isIncremental
+      ? []
+      : await countClassRows(data, { arena, world: session.world });
   const { operatingPoint, labelType } = saved.facts;
   const carried = {
     ...(data.schema && { schema: data.schema }),
@@ -143,17 +165,17 @@ export async function createWarmStart(
   const hasNothingToLearn =
     present.length === 1 && data.classes.length === classes.length && !axes.learnsFromOneClass;
   const absent = data.classes.filter((_, k) => rows[k] === 0);
-  if (!hasNothingToLearn) {
+  if (!hasNothingToLearn && !request.isIncremental) {
     warnOfAbsentClasses(session, axes, absent);
     await warnOfAbsentCategories(session, axes, data);
   }
-  const { seen: _, ...withoutStats } = from.facts;
-  const same = data.columns === features ? from : { ...from, facts: withoutStats };
+  const { seen: _, ...withoutStats } = extended.facts;
+  const same = data.columns === features ? extended : { ...from, facts: withoutStats };
   return {
     request: {
       data,
       from: maskAbsentClasses(arena, from, { rows, axes }),
-      ...(mapping && { newColumns: markNewColumns(data.columns, mapping) }),
+      ...added,
       ...(data.classes.length > classes.length && { hasNewClasses: true }),
     },
     ...(hasNothingToLearn && { unchanged: leaveUnchanged(session, request, same, present[0]!) }),

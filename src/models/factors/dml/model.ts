@@ -353,6 +353,7 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
   keptOptions: () => ({ standardize: 'because the saved weights fit the saved scales' }),
   axes: () => ({
     tensors: { matrix: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
+    scaling: {},
   }),
   train: resolveThenTrain(resolveMap, blendMap),
   factors: 'matrix',

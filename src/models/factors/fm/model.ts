@@ -53,13 +53,16 @@ function declareAxes(from: TrainedModel<FmFacts>, options: FmOptions): Axes {
     scales: { column: 0, initial: 1 },
     peaks: { column: 0 },
   };
-  const sharedParameters = 'updated factors of the other columns';
+  const common = {
+    sharedParameters: 'updated factors of the other columns',
+    scaling: { centres: 'centres', constantScale: 1 },
+  };
   return classes.length > 2
     ? {
         tensors: { ...scaling, embeddings: { column: 0, class: 1 }, intercept: { class: 0 } },
-        sharedParameters,
+        ...common,
       }
-    : { tensors: { ...scaling, embeddings: { column: 0 } }, fixedClasses: true, sharedParameters };
+    : { tensors: { ...scaling, embeddings: { column: 0 } }, fixedClasses: true, ...common };
 }
 
 function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOptions): number {

@@ -136,13 +136,17 @@ export function chooseOutlierSquare(
 /** The mean and standard deviation of numeric labels, and the intercept of the best constant prediction. */
 export async function measureLabels(
   session: Session,
-  { data, from }: FmRequest,
+  { data, from, keepsScales }: FmRequest,
 ): Promise<Pick<FmSettings, 'mean' | 'deviation' | 'initialIntercept'>> {
   const {
     host: { arena },
     world,
   } = session;
-  if (from !== undefined) {
+  // The deviation of constant labels is a placeholder.
+  if (
+    from !== undefined &&
+    (keepsScales || data.classes.length > 0 || from.facts.deviation !== 1)
+  ) {
     const { mean, deviation } = from.facts;
     return {
       mean,

@@ -95,6 +95,7 @@ const common = {
   // Components must stay orthonormal, so absent columns cannot keep their values.
   axes: () => ({
     tensors: { components: { column: 1 }, means: { column: 0 }, scales: { column: 0, initial: 1 } },
+    scaling: {},
   }),
   predict,
   factors: 'components',

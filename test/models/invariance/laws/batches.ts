@@ -7,6 +7,7 @@ import type { Subject } from './exports.ts';
 import {
   createEstimator,
   fit,
+  has,
   respond,
   toFeatures,
   toLabels,
@@ -26,11 +27,38 @@ const degenerations: Readonly<Record<string, (job: Job, rows: readonly Row[]) =>
       const name = findMainColumn(job);
       return rows.map((row) => ({ ...row, [name]: rows[0]![name]! }));
     },
+    'a column less': (job, rows) => rows.map(({ [findMainColumn(job)]: _, ...row }) => row),
+    'an almost constant column': (job, rows) => {
+      const name = findMainColumn(job);
+      const cell = rows[0]![name]!;
+      const vary = (i: number) => (typeof cell === 'number' ? cell * (1 + 1e-3 * (i % 2)) : cell);
+      return rows.map((row, i) => ({ ...row, [name]: vary(i) }));
+    },
     'one row': (_, rows) => rows.slice(0, 1),
     'the lowest labels': (_, rows) =>
       rows.toSorted((a, b) => (a[labelColumn]! < b[labelColumn]! ? -1 : 1)).slice(0, 5),
     nothing: (_, rows) => rows,
   };
+
+/** A matrix has every column. */
+const toBatch = (job: Job, rows: readonly Row[]) =>
+  toFeatures(job, rows).map((row) =>
+    Array.isArray(row)
+      ? (row as unknown)
+      : Object.fromEntries(Object.entries(row as Row).filter(([, cell]) => cell !== undefined)),
+  );
+
+/** A matrix has no missing cells. */
+const listDegenerations = (job: Job) =>
+  Object.entries(degenerations).filter(
+    ([lack]) => !(has(job, 'matrix') && /empty|less/.test(lack)),
+  );
+
+const split = (rows: readonly Row[], size: number, count: number) =>
+  Array.from({ length: count }, (_, i) => {
+    const start = (i * size) % rows.length;
+    return rows.slice(start, start + size);
+  });
 
 async function fitBatches(job: FittedJob, batches: readonly (readonly Row[])[]): Promise<Duck> {
   const estimator = createEstimator(job);
@@ -38,7 +66,7 @@ async function fitBatches(job: FittedJob, batches: readonly (readonly Row[])[]):
   let model = job.model;
   for (const rows of batches) {
     const options = { ...classes, ...toWeights(rows) };
-    model = await estimator.partialFit(toFeatures(job, rows), toLabels(job, rows), options);
+    model = await estimator.partialFit(toBatch(job, rows), toLabels(job, rows), options);
   }
   return model;
 }
@@ -51,20 +79,17 @@ const partialFit: Law = {
   drawSizes: () => ({ train: 160, test: 400 }),
   async check(job) {
     const { train, more } = job.table;
-    const [lack, degenerate] = job.random.pick(Object.entries(degenerations));
+    const [lack, degenerate] = job.random.pick(listDegenerations(job));
     const size = job.random.pick([1, 8, 40]);
     // A network takes a step for each batch, and needs about a hundred. Naive Bayes adds up statistics.
     const isIterative = job.subject.accepts({ learningRate: 0.01 });
     const count = isIterative ? Math.max(100, train.length / size) : train.length / size;
-    const batches = Array.from({ length: count }, (_, i) => {
-      const start = (i * size) % train.length;
-      return train.slice(start, start + size);
-    });
+    const batches = split(train, size, count);
     const first = degenerate(job, more.slice(0, 20));
     const model = await fitBatches(job, [first, ...batches]);
-    // One pass in small steps is another optimizer than `fit`, so a network's reference takes the same steps.
+    // One pass in small steps is another optimizer than `fit`, so a network's reference takes the same steps, but not on single rows.
     const reference = await (isIterative
-      ? fitBatches(job, [train, ...batches])
+      ? fitBatches(job, [train, ...(size === 1 ? split(train, 8, count / 8) : batches)])
       : fit(job, [...first, ...train]));
     await assertGain(job, [model, reference], isIterative ? 0.5 : 0.8).catch((error: Error) => {
       throw new Error(`first batch with ${lack}, then ${size} at a time: ${error.message}`);
@@ -122,8 +147,15 @@ const lateColumn: Law = {
   excludes: ['pipeline', 'rare class'],
   drawSizes: () => ({ train: 400, test: 400 }),
   async check(job) {
-    const [lack, degenerate] = job.random.pick(Object.entries(degenerations).slice(0, 2));
-    const first = await fit(job, degenerate(job, job.table.more.slice(0, 50)));
+    const [lack, degenerate] = job.random.pick(
+      listDegenerations(job).filter(([name]) => name.includes('column')),
+    );
+    const rows = degenerate(job, job.table.more.slice(0, 50));
+    // A convolution ties its weights to the positions of the columns, and a further column would move them.
+    if (job.subject.model === 'cnn' && /empty|less/.test(lack)) return;
+    const isLacking = !(findMainColumn(job) in rows[0]!);
+    const columns = job.table.columns.slice(Number(isLacking));
+    const first = await fit({ ...job, table: { ...job.table, columns } }, rows);
     const updated = await unlessRefused(() => fit(job, job.table.train, startFrom(job, first, 5)));
     if (updated === undefined) return;
     await assertGain(job, [updated, job.model], 0.5).catch((error: Error) => {
