@@ -65,8 +65,14 @@ export function listCandidates(probe: Probe, schema: Schema, options: SamplesOpt
   const roles = [label === 'last' ? [] : label, group, Object.values(rowColumns), table.drop ?? []];
   const excluded = new Set(findFields(probe, roles.flat()));
   const only = table.columns && new Set(findFields(probe, table.columns));
+  // A file often has more columns than the model's later inputs, so a warm start takes a new one only if an option names it.
+  const named = findFields(
+    probe,
+    [table.columns ?? [], ...declaredKinds.map((kind) => table[kind] ?? [])].flat(),
+  );
   // Imported and early models do not list the columns that they have left out.
-  const unknown = schema.rewritten || hasLegacyTypes(schema) ? [] : extra;
+  const takesAll = options.isIncremental === true && !schema.rewritten && !hasLegacyTypes(schema);
+  const unknown = extra.filter((field) => takesAll || named.includes(field));
   const all = [
     ...schema.leftOut.flatMap((column, i) =>
       ['empty', 'identifier', 'text'].includes(column.why) ? [[ignored[i]!, column] as const] : [],

@@ -307,7 +307,8 @@ test('a warm start learns a column that was empty, absent or constant, but none 
   for (const [lack, rows] of Object.entries(starts)) {
     for (const [m, make] of makers.entries()) {
       const warmStart = await make(oneThread).fit(rows, 'state');
-      const model = await make({ ...oneThread, warmStart }).fit(later, 'state');
+      const table = lack === 'absent' ? { numeric: ['vibration'] } : {};
+      const model = await make({ ...oneThread, warmStart, table }).fit(later, 'state');
       near((await model.score(drawMachines(50))).accuracy, 1, 0.05, `${lack}, model ${m}`);
     }
   }
@@ -317,6 +318,7 @@ test('a warm start learns a column that was empty, absent or constant, but none 
     return (await new P.GaussianNB({ ...oneThread, warmStart }).fit(batch, 'state')).columns;
   };
   assert.equal(await listFeatures(starts.empty, { drop: ['vibration'] }), ['load']);
+  assert.equal(await listFeatures(starts.absent, {}), ['load']);
   assert.equal(await listFeatures(early, { columns: ['load'] }), ['load']);
   assert.equal(await listFeatures(starts.empty, { categorical: ['vibration'] }), [
     'load',

@@ -8,6 +8,7 @@ import {
   createEstimator,
   fit,
   has,
+  nameTextColumns,
   respond,
   toFeatures,
   toLabels,
@@ -156,7 +157,11 @@ const lateColumn: Law = {
     const isLacking = !(findMainColumn(job) in rows[0]!);
     const columns = job.table.columns.slice(Number(isLacking));
     const first = await fit({ ...job, table: { ...job.table, columns } }, rows);
-    const updated = await unlessRefused(() => fit(job, job.table.train, startFrom(job, first, 5)));
+    // A warm start takes a new column only if it is named.
+    const names = job.table.columns.map(({ name }) => name);
+    const named = isLacking && { table: { ...nameTextColumns(job).table, columns: names } };
+    const changes = { ...startFrom(job, first, 5), ...named };
+    const updated = await unlessRefused(() => fit(job, job.table.train, changes));
     if (updated === undefined) return;
     await assertGain(job, [updated, job.model], 0.5).catch((error: Error) => {
       throw new Error(`first rows with ${lack}: ${error.message}`);

@@ -90,7 +90,7 @@ export function toArguments(job: Job, rows: readonly Row[]): unknown[] {
 }
 
 /** Trees and networks drop text and tags unless they are named. */
-function nameTextColumns({ subject, table }: Job) {
+export function nameTextColumns({ subject, table }: Job) {
   const named = table.columns.filter(({ kind }) => kind === 'text' || kind === 'tags');
   if (named.length === 0 || subject.role === 'texts') return {};
   return { table: Object.fromEntries(named.map(({ kind, name }) => [kind, [name]])) };
