@@ -63,7 +63,7 @@ function findDataBlocker(
 /** The reason why an operating point cannot be computed. */
 function findThresholdBlocker({ model, request }: HoldoutCheckInput): Message | undefined {
   const { classes = [] } = request.data as Partial<Samples>;
-  if (classes.length !== 2) return 'they are for binary classification';
+  if (classes.length !== 2) return 'they are for binary classification of one target';
   const reason = model.noProbabilities;
   return typeof reason === 'function' ? reason(request.options) : reason;
 }

@@ -26,7 +26,7 @@ test('laws: hold in drawn jobs', () =>
   withFolder(async (root) => {
     const broken: string[] = [];
     let checked = 0;
-    await fuzzAsync({ seeds: 0, seconds: 300 }, async (seed) => {
+    await fuzzAsync({ seeds: 200, quickSeeds: 30, seconds: 300 }, async (seed) => {
       const draw = drawCase(seed, sorted);
       if (selection !== undefined && !new RegExp(selection).test(draw.name)) return;
       const folder = join(root, String(seed));

@@ -81,7 +81,7 @@ export function drawCase(seed: number, { subjects }: Exports) {
     const count = has.filter((name) => name.endsWith('option')).length;
     const [drawn, own] = [
       drawChoices(law, subject, count, random),
-      law.drawOptions?.(subject, random),
+      law.drawOptions?.(subject, random, has),
     ];
     const sizes = has.includes('default sizes') ? {} : listSizes(subject);
     const [options, plainOptions] = [

@@ -41,7 +41,7 @@ export type Law = {
   /** Default: 100 to 400 training rows, and 100 test rows. */
   drawSizes?(subject: Subject, random: Random): Sizes;
   /** Options that the law is about. */
-  drawOptions?(subject: Subject, random: Random): Options;
+  drawOptions?(subject: Subject, random: Random, features: readonly string[]): Options;
   /** @throws if the law is broken */
   check(job: FittedJob): Promise<void>;
 };

@@ -60,7 +60,7 @@ const constantOutput: Law = {
   applies: (subject) =>
     subject.has('fitTargets') && subject.role !== 'ranker' && subject.model !== 'auto',
   requires: ['matrix', 'integer classes'],
-  excludes: ['pipeline', 'three classes', 'fitIntercept'],
+  excludes: ['pipeline', 'three classes', 'fitIntercept', 'threshold'],
   async check(job) {
     const { train, test } = job.table;
     const [X, , weights] = toArguments(job, train);

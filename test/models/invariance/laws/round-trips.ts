@@ -103,8 +103,9 @@ async function convert(job: Job, source: string, name: string): Promise<string |
     await job.library.convert(source, path);
     return path;
   } catch (error) {
-    if (!isRefusal(error)) throw error;
     const { message } = error as Error;
+    // A pipeline is the wrong kind of model for any command.
+    if (!isRefusal(error) && !message.includes('holds a pipeline')) throw error;
     assert.not.match(message, /cannot be read|damaged/);
     if (name.endsWith('.json') && /\.onnx/.test(message))
       assert.ok(await convert(job, source, 'advised.onnx'), `its advice is refused: ${message}`);

@@ -152,8 +152,8 @@ const rules: Law = {
   favours: ['categories', 'rare categories', 'integer ids'],
   excludes: ['pipeline', 'matrix'],
   // Only a leaf with several classes shows the threshold.
-  drawOptions: ({ role }, random) =>
-    role === 'classifier' && random.chance(0.5)
+  drawOptions: ({ role }, random, has) =>
+    role === 'classifier' && !has.includes('three classes') && random.chance(0.5)
       ? { maxDepth: 3, threshold: random.pick([0.1, 0.3, 0.8]) }
       : {},
   async check(job) {
