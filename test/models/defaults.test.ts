@@ -236,8 +236,8 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     },
   ],
   'boosting colsample-bytree': [
-    { file: 'many', stated: 0.6, other: 1, beside: { 'n-estimators': 5 } },
-    { file: 'pixels', stated: 0.2, other: 1, beside: { 'n-estimators': 5 } },
+    { file: 'many', stated: 0.5, other: 1, beside: { 'n-estimators': 5 } },
+    { file: 'pixels', stated: 0.5, other: 1, beside: { 'n-estimators': 5 } },
     { file: 'large', stated: 1, other: 0.6, beside: { 'n-estimators': 5 } },
   ],
   'boosting early-stopping': [

@@ -33,10 +33,12 @@ const fitTreeSize = (leaves: number) => ({
 const isSizeOpen = ({ maxDepth, maxLeaves, task }: Options) =>
   task !== 'ranking' && maxDepth === undefined && maxLeaves === 0;
 
+export const chooseSampledShare = (data: Samples) => Math.min(0.6, Math.max(0.2, 6 / data.columns));
+
 export function chooseUsualShape({ data, options }: Request) {
   const size = ramp(countEffectiveRows(data), 10_000);
   const isSampled = data.classes.length > 0 && options.maxFeatures === undefined;
-  const share = interpolate(Math.min(0.6, Math.max(0.2, 6 / data.columns)), 1, size);
+  const share = interpolate(chooseSampledShare(data), 1, size);
   const colsampleBytree = isSampled && isSizeOpen(options) ? share : 1;
   const treeSize: Partial<ReturnType<typeof fitTreeSize>> = isSizeOpen(options)
     ? fitTreeSize(interpolate(32, 64, size))

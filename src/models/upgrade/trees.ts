@@ -7,7 +7,12 @@ import { hasLogLink } from '../core/options/regression-loss.ts';
 import { defaultMinLeaf, rounds, smallRows, type Options } from '../trees/boosting/options.ts';
 import { usesEarlyStopping } from '../trees/boosting/resolve.ts';
 import type { ForestOptions } from '../trees/forest/options.ts';
-import { chooseUsualShape, readTrialWinner, type Request } from './boosting-shape.ts';
+import {
+  chooseSampledShare,
+  chooseUsualShape,
+  readTrialWinner,
+  type Request,
+} from './boosting-shape.ts';
 import { keepHuberDelta } from './shared.ts';
 import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 
@@ -65,6 +70,7 @@ export const upgradeBoosting: Upgrader<Samples, Options> = async (session, reque
   return {
     ...keepEncodings(old),
     skippedRuns: countSkippedRuns(request, old),
+    ...(old.predates('storedSettings') && { sampledShare: chooseSampledShare(data) }),
     ...(await keepShape(session, request, old)),
     ...(old.predates('validatedDefaults') && { crossValidates: false }),
     ...(hadNoTrial && { rounds: options.nEstimators ?? rounds.usual }),

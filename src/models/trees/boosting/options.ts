@@ -31,8 +31,8 @@ export const largeRows = 200_000;
 export const rounds = { usual: 200, found: 500 };
 /** Default depths; `small` was tuned on half of the data sets in bench/peers/scripts/tables.R. Trials try `deep` and `coarse`. */
 export const depths = { usual: 6, small: 5, deep: 8, coarse: 4 };
-/** Columns sampled per tree for classification on small tables. `least` and `most` bound their share of all columns. */
-export const columnSampling = { columns: 6, least: 0.2, most: 0.6 };
+/** The share of the columns that a tree samples, for classification on small tables. */
+export const smallTableShare = 0.5;
 /** Deeper trees and all columns are tried only up to this many rows × columns × classes, so that trials take seconds. */
 export const maxTrialCells = 500_000;
 /** The minimum leaf of the coarse trees that regression tries. */
@@ -171,8 +171,7 @@ export const options = {
     max: 1,
     defaultText:
       '1; for classification on small data sets without ' +
-      `--max-depth, about ${columnSampling.columns} features (a fraction of ` +
-      `${columnSampling.least} to ${columnSampling.most}), or all if that validates better`,
+      `--max-depth, ${smallTableShare}, or all if that validates better`,
   }),
   ...ignoredByReleases({
     // 1 is the default of the histogram classes and of XGBoost, where it is a fraction.
@@ -260,6 +259,8 @@ export type BoostSettings = EncodingSettings &
     readonly hessianUnit?: number;
     /** The most leaves of a tree, if the user has set neither `maxDepth` nor `maxLeaves`. */
     readonly leafLimit?: number;
+    /** Replaces `smallTableShare`. */
+    readonly sampledShare?: number;
     /** The run numbers of a checkpoint that lie unused before the training. */
     readonly skippedRuns?: number;
   };

@@ -7,7 +7,6 @@ import { computeMoments, resampleLabels } from './labels.ts';
 import { limitsHessians } from './leaf-rows.ts';
 import { getRowCurvature, skewedPower } from './loss.ts';
 import {
-  columnSampling,
   defaultMinLeaf,
   defaultPatience,
   depths,
@@ -15,6 +14,7 @@ import {
   rounds,
   smallRankingRows,
   smallRows,
+  smallTableShare,
   type BoostSettings,
   type Options,
 } from './options.ts';
@@ -66,12 +66,10 @@ export const chooseDepth = ({ task, maxLeaves }: Options, data: Samples): number
     : depths.usual;
 
 /** Regression trees use all columns: a sample would often lack the decisive one. Sampling by node replaces sampling by tree. */
-function chooseColumnShare(options: Options, data: Samples): number {
+function samplesColumns(options: Options, data: Samples): boolean {
   const { task, maxDepth, maxFeatures } = options;
   const isSmall = maxDepth === undefined && chooseDepth(options, data) === depths.small;
-  if (task !== 'classification' || !isSmall || maxFeatures !== undefined) return 1;
-  const { columns, least, most } = columnSampling;
-  return Math.min(most, Math.max(least, columns / data.columns));
+  return task === 'classification' && isSmall && maxFeatures === undefined;
 }
 
 /** Kurtosis threshold for heavy tails (an exponential distribution has 9). Above it, a few labels dominate the loss. */
@@ -132,10 +130,11 @@ export async function resolveBoosting(
   const { data } = request;
   const options = checkOptions(request.options, data);
   const { hasTrial, ...limits } = resolveRounds(request, options, resolver);
+  const { sampledShare = smallTableShare } = resolver.fixed;
   const shape = {
     ...resolver.applyRule('boosting-depth', { maxDepth: chooseDepth(options, data) }),
     ...resolver.applyRule('boosting-columns', {
-      colsampleBytree: chooseColumnShare(options, data),
+      colsampleBytree: samplesColumns(options, data) ? sampledShare : 1,
     }),
   };
   const table = await prepareBoosting(session, request, { ...options, ...limits, ...shape });
