@@ -66,7 +66,7 @@ export function withModel<T>(
         await import('#node-lazy/jobs/host/cluster')
       ).verifyJobFiles(world, job as DistributedJob, hooks));
     const session = createSession(host, filterHooks(world, hooks), world);
-    listUnusedForSavedModel(opened.model, typed).forEach(session.warn);
+    for (const text of listUnusedForSavedModel(opened.model, typed)) session.warn(text);
     return use({ ...opened, host, session, lacksFiles });
   });
 }

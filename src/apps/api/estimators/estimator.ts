@@ -20,7 +20,7 @@ import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { checkpointKeys, type CheckpointOptions } from '../options/checkpoint.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
-import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
+import { toOptionKeys, warnOnce, type OptionKeys } from '../options/resolve-options.ts';
 import type { ReleasedRunOptions } from '../../../base/compat/option-types.ts';
 import { toPublicResult } from '../results.ts';
 
@@ -155,7 +155,10 @@ export function runOnSharedHost<D, T>(
         signal,
         onProgress: (_, values) => reportProgress(values),
         onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
-        warn: (text) => void warnings.add(formatForLibrary(text)),
+        warn: (text, code) => {
+          warnings.add(formatForLibrary(text));
+          if (code !== undefined) warnOnce(formatForLibrary(text), code);
+        },
         say: (text) => call(() => callOption(options, 'onMessage', formatForLibrary(text))),
       };
       warningsBySession.set(session.warn, warnings);

@@ -146,7 +146,7 @@ async function checkTarget(session: Session, fitted: Fitted, subject: string): P
   const finding = `${subject} is worse than a constant on its training rows: ${name} ${ownText} against ${constantText}`;
   const hasRate = fitted.options['learning-rate'] !== undefined;
   const remedy = hasRate ? msg`lower --learning-rate` : 'try other options or another model';
-  session.warn(msg`${finding}; ${remedy}`);
+  session.warn(msg`${finding}; ${remedy}`, 'WORSE_THAN_CONSTANT');
 }
 
 /** All hosts must call this. */

@@ -92,7 +92,8 @@ export type Session = {
   onEvent(event: Event, thread: number): void;
   /** Called after each trial, with the number of candidates that it has scored. */
   onTrial?(trial: TrialReport): void;
-  warn(text: Message): void;
+  /** With a `code`, an estimator also emits it as a process warning. */
+  warn(text: Message, code?: 'WORSE_THAN_CONSTANT'): void;
   /** Prints a note during the training. */
   say?(text: Message, how?: { readonly transient: true }): void;
   /** First characters of training documents, by document number; documents without texts are left out. */
