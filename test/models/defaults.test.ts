@@ -364,6 +364,7 @@ const byData = [
   'cnn layers',
   'fm cache-rows',
   'fm min-factor-count',
+  'lda window',
   'mf shrinkage',
   'svm gamma',
 ];
