@@ -15,13 +15,6 @@ const OFFSET_RATIO = 1000;
 /** With a larger offset, the difference to a label might overflow f32. */
 const OFFSET_MAX = 1e30;
 
-/** Standard deviation of a normal distribution, in halves of its interquartile range. */
-const NORMAL_DEVIATION = 1.4826;
-
-/** The standard deviation of the labels, estimated from their robust scale. */
-export const estimateDeviation = ({ labelScale = 1 }: LabelScaling): number =>
-  NORMAL_DEVIATION * labelScale;
-
 /** Labels, and the number of rows that each stands for. Without `weights`, that is one. */
 export type LabelSample = {
   readonly labels: Float64Array;

@@ -196,13 +196,7 @@ export const interfaces: readonly GroupInterface[] = [
 export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/data/corpus/stop-words.ts': ['src/jobs/read/job-files.ts'],
   'src/data/images/header.ts': ['src/apps/api/fitted/single-image.ts'],
-  'src/data/label-scaling.ts': [
-    'src/models/core/prepare/label-scaling.ts',
-    'src/models/linear/general/train.ts',
-    'src/models/linear/svm/svr.ts',
-    'src/models/nets/scaling.ts',
-    'src/models/upgrade/linear.ts',
-  ],
+  'src/data/label-scaling.ts': ['src/models/core/prepare/label-scaling.ts'],
   'src/data/load/row-columns.ts': [
     'src/apps/api/inputs/apply-row-values.ts',
     'src/models/core/holdout/holdout.ts',

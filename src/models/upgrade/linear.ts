@@ -1,6 +1,6 @@
 // The defaults that linear models had in earlier releases.
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { estimateDeviation } from '../../data/label-scaling.ts';
+import { estimateDeviation } from '../core/prepare/label-deviation.ts';
 import { measureLabelScale } from '../core/prepare/label-scaling.ts';
 import { weightOf } from '../core/prepare/sample-weights.ts';
 import { defaultLambdaRatio } from '../linear/lasso/options.ts';

@@ -8,12 +8,12 @@ import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
 import { extractMetrics } from '../../../models/metrics/report.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { registerFitted } from '../fitted/fitted.ts';
-import { isLabelMatrix } from '../fitted/multi-output-model.ts';
 import { toPlainFitted } from '../fitted/plain-models.ts';
 import {
   appendLabels,
   encodeLabels,
   indexLabels,
+  isLabelMatrix,
   isMissing,
   type AnyLabel,
   type LabelList,

@@ -10,7 +10,6 @@ import type {
 } from './estimator-types.ts';
 import type { FitOptions } from './estimator.ts';
 import { captureInput } from '../inputs/capture-input.ts';
-import { isLabelMatrix } from '../fitted/multi-output-model.ts';
 import { addMembers } from '../fitted/fitted-model.ts';
 import { addBatch, type Batches } from './partial-fit.ts';
 import { fitRows, type ClassFitOptions, type Learner } from './fit-rows.ts';
@@ -34,6 +33,7 @@ import type { ClassSpec } from '../options/estimator-params.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { configError } from '../../../base/errors.ts';
 import { isList } from '../../../data/cells/values.ts';
+import { isLabelMatrix } from '../inputs/labels.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;

@@ -5,11 +5,11 @@ import type { FitOptions } from './estimator.ts';
 import { fitRows, type Learner } from './fit-rows.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import type { InputData } from '../inputs/input-data.ts';
-import type { LabelList } from '../inputs/labels.ts';
+import type { LabelList, LabelMatrix } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { isMatrix, type AnyRow, type ColumnOf, type Table } from '../inputs/rows.ts';
 import { TargetsModel, type TargetModel } from '../fitted/targets-model.ts';
-import { MultiOutputModel, splitOutputs, type LabelMatrix } from '../fitted/multi-output-model.ts';
+import { MultiOutputModel, splitOutputs } from '../fitted/multi-output-model.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 

@@ -6,7 +6,7 @@ import { awaitAllSettled } from '../../../base/lists.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import { listTargetNames, splitTargets } from '../../../models/core/save/targets.ts';
 import { averageMetrics } from '../../../models/metrics/compare.ts';
-import type { LabelList } from '../inputs/labels.ts';
+import { isLabelMatrix, isLabelRow, type LabelList, type LabelMatrix } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import { callMethod } from '../selection/scoring.ts';
@@ -16,19 +16,11 @@ import { findFitted, registerFitted, type Fitted } from './fitted.ts';
 import { RegressionModel } from './regression-model.ts';
 import type { TargetModel } from './targets-model.ts';
 
-export type LabelMatrix = readonly ArrayLike<unknown>[];
-
-/** A Buffer is a driver's value, and no list. */
-const isRow = (value: unknown): value is ArrayLike<unknown> =>
-  Array.isArray(value) || value instanceof Float32Array || value instanceof Float64Array;
-
-export const isLabelMatrix = (y: unknown): y is LabelMatrix => Array.isArray(y) && isRow(y[0]);
-
 /** The columns of `y`, by the names of their targets. @throws ERR_CONFIG unless all rows have the same length */
 export function splitOutputs(y: LabelMatrix, width = y[0]?.length || 1): Record<string, LabelList> {
   if (width > limits.outputsMax)
     throw configError(`a row of y must have at most ${limits.outputsMax} targets`, y[0]);
-  const uneven = y.findIndex((row) => !isRow(row) || row.length !== width);
+  const uneven = y.findIndex((row) => !isLabelRow(row) || row.length !== width);
   if (uneven >= 0) throw configError(`y[${uneven}] must be a list of ${width} targets`, y[uneven]);
   const readColumn = (j: number) => y.map((row) => row[j]) as LabelList;
   return Object.fromEntries(Array.from({ length: width }, (_, j) => [`y${j}`, readColumn(j)]));

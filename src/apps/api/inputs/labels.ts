@@ -19,6 +19,14 @@ export type Labels = ArrayLike<ClassLabel | DriverValue | null | undefined>;
 /** Labels or numeric targets as an argument of a call. `object &` excludes strings, since a string argument names a column. */
 export type LabelList = object & Labels;
 
+export type LabelMatrix = readonly ArrayLike<unknown>[];
+
+/** A Buffer is a driver's value, and no list. */
+export const isLabelRow = (value: unknown): value is ArrayLike<unknown> =>
+  Array.isArray(value) || value instanceof Float32Array || value instanceof Float64Array;
+
+export const isLabelMatrix = (y: unknown): y is LabelMatrix => Array.isArray(y) && isLabelRow(y[0]);
+
 export function isMissing(value: unknown): boolean {
   const label = toCell(value);
   if (typeof label === 'string') return isMissingLabel(label.trim());

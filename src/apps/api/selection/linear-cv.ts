@@ -21,9 +21,8 @@ import {
 import type { FitCallOptions } from '../estimators/validation-rows.ts';
 import type { RegressionModel } from '../fitted/regression-model.ts';
 import { captureForEstimator } from '../inputs/capture-input.ts';
-import { isMissing, type LabelList } from '../inputs/labels.ts';
+import { isLabelMatrix, isMissing, type LabelList } from '../inputs/labels.ts';
 import { withRowList } from '../inputs/row-list.ts';
-import { isLabelMatrix } from '../fitted/multi-output-model.ts';
 import { checkTarget, isMatrix } from '../inputs/rows.ts';
 import { readValues, type Data } from '../inputs/selection.ts';
 import { toKeyTree } from '../options/resolve-options.ts';

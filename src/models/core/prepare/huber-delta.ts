@@ -3,7 +3,7 @@
 //
 // Boosting updates it in every round. Other models need a fixed objective, so they choose it by preliminary fits.
 import { sortWeighted } from '../../../base/weighted-quantile.ts';
-import { estimateDeviation } from '../../../data/label-scaling.ts';
+import { estimateDeviation } from './label-deviation.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../model.ts';
 import { concatHosts } from '../parallel/host-scan.ts';

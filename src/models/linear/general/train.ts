@@ -33,7 +33,7 @@ import {
   storeInterceptAsMetadata,
 } from '../shared/regression.ts';
 import { addStandardization } from '../shared/standardize.ts';
-import { estimateDeviation } from '../../../data/label-scaling.ts';
+import { estimateDeviation } from '../../core/prepare/label-deviation.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import { solveLinear, splitWeights } from '../solvers/solve.ts';
 import type { RegressionFacts, UnsavedRegressionFacts } from '../shared/facts.ts';

@@ -26,7 +26,7 @@ import { addStandardization } from '../shared/standardize.ts';
 import { svrOptions } from './options.ts';
 import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
-import { estimateDeviation } from '../../../data/label-scaling.ts';
+import { estimateDeviation } from '../../core/prepare/label-deviation.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import type { Loss } from '../solvers/problem.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
