@@ -157,6 +157,8 @@ export async function warnIfWorseThanConstant(
 ): Promise<void> {
   const { data, options, from } = request;
   if (model.purpose === 'patterns' || model.averagesLabels) return;
+  // A custom algorithm need not predict.
+  if ('program' in trained.facts) return;
   if (beatsConstant === true && data.targets === undefined) return;
   // The constant is among the models that a converged solver has beaten.
   if (converged === true && options['fit-intercept'] !== false) return;

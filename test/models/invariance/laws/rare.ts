@@ -3,7 +3,15 @@ import * as assert from 'uvu/assert';
 import { labelColumn, mapRows, weightColumn, type Row } from '../../../../bench/quality/table.ts';
 import { assertSame } from './compare.ts';
 import { hasClasses, takesWeights } from './features.ts';
-import { createEstimator, fit, has, respond, toArguments, toFeatures } from './job.ts';
+import {
+  createEstimator,
+  fit,
+  has,
+  respond,
+  toArguments,
+  toFeatures,
+  unlessRefused,
+} from './job.ts';
 import type { Duck, FittedJob, Law } from './job.ts';
 import { tools } from './tools.ts';
 
@@ -66,7 +74,13 @@ const constantOutput: Law = {
     const [X, , weights] = toArguments(job, train);
     const constant = job.subject.role === 'classifier' ? 0 : 3;
     const y = train.map((row) => [row[labelColumn], constant]);
-    const model: Duck = await createEstimator(job).fit(X, y, ...(weights ? [weights] : []));
+    const fitTo = (labels: unknown): Promise<Duck> =>
+      createEstimator(job).fit(X, labels, ...(weights ? [weights] : []));
+    // Some options are for one output, whatever the others hold.
+    const model = await fitTo(y).catch(async (error: unknown) => {
+      if (await unlessRefused(() => fitTo(y.map(([label]) => [label, label])))) throw error;
+    });
+    if (model === undefined) return;
     const predictions: number[][] = await model.predict(toFeatures(job, test));
     const errors = predictions
       .map(([, value]) => Math.abs(value! - constant))
