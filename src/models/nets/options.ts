@@ -59,7 +59,7 @@ const trainingOptions = {
     max: 1,
   }),
   batchSize: withAutoDefault(
-    integer('mini-batch size; with local SGD, on each host', {
+    integer('mini-batch size; with several hosts, the maximum per host', {
       min: 1,
       max: 1e9,
       defaultText: '16 to 128, by the number of rows; at most 64 for an autoencoder',

@@ -10,7 +10,13 @@ import { readValidationLoss } from './best-pass.ts';
 import { chooseRelativeDelta } from './huber-delta.ts';
 import { chooseHoldoutShare, minHoldoutRows, type NetSettings } from './options.ts';
 import type { NetOptions } from './state.ts';
-import { createTrainer, type NetDesign, type NetRequest, type Trainer } from './train.ts';
+import {
+  chooseRunDefaults,
+  createTrainer,
+  type NetDesign,
+  type NetRequest,
+  type Trainer,
+} from './train.ts';
 import { findBestPassCount, matchSchedule } from './trial.ts';
 
 export const minTrialRows = 50;
@@ -78,7 +84,7 @@ export async function resolveNet(
   });
   const isRobust = options.loss === 'huber' && fixed.targetScaling !== 'standard';
   const trainer = await createTrainer(session, request, { ...design, heldOut, isRobust });
-  const { batchSize, epochs, learningRate } = trainer.chooseDefaults(fixed);
+  const { batchSize, epochs, learningRate } = chooseRunDefaults(trainer.split, options, trainer);
   const settings: NetSettings = {
     validationFraction: heldOut,
     ...resolver.applyRule('network-steps', { batchSize }),

@@ -30,7 +30,7 @@ type Training = {
   readonly net: Net;
   readonly hosts: number;
   readonly policy: Policy;
-  /** Rows of a step on one host, and the number of such steps in all passes, over all hosts. */
+  /** Rows of a batch, and the number of steps in all passes, on a single host. */
   readonly batchSize: number;
   readonly totalSteps: number;
 };
@@ -64,36 +64,37 @@ function chooseMomentum({ net, hosts, policy }: Training, roundSteps: number): n
 export const outerMomentumAt = ({ momentum }: LocalSteps, progress: number): number =>
   progress < momentumDelay ? 0 : momentum;
 
-/** The default batch size of a host: that of a single host, unless it would leave too few steps. */
-export function chooseHostBatchSize({ net, hosts, batchSize, totalSteps }: Training): number {
-  const minRows = isNormed(net) ? minBatchNormRows : 1;
-  const preferredRows = (batchSize * Math.max(1, totalSteps / minHostSteps)) / hosts;
-  return Math.min(batchSize, Math.max(minRows, Math.round(preferredRows)));
+/**
+ * Factor on Adam's learning rate. To get as far in a pass as one host, the mean change would have to be multiplied by
+ * `needed`; momentum multiplies it by 1 / (1 − μ). The rate makes up for the root of the rest, and at most doubles.
+ */
+function computeRateFactor(needed: number, momentum: number): number {
+  const rest = needed * (1 - momentum);
+  return Math.min(2, Math.sqrt(Math.max(1, rest)));
 }
 
-/** The schedule does not depend on the number of threads. */
-export function planLocalSteps(training: Training): LocalSteps {
+/**
+ * The schedule, the rows of a step over all hosts, and the factor on Adam's learning rate. None depends on the number
+ * of threads.
+ */
+export function planLocalSteps(training: Training) {
   const { net, hosts, policy, batchSize, totalSteps } = training;
-  const preferredSteps = Math.max(minRoundSteps, minRoundNs / estimateStepNs(net, batchSize));
-  const roundSteps = Math.floor(Math.min(preferredSteps, totalSteps / hosts / minRounds));
-  return {
+  const minRows = isNormed(net) ? minBatchNormRows : 1;
+  const preferredRows = (batchSize * Math.max(1, totalSteps / minHostSteps)) / hosts;
+  const hostRows = Math.min(batchSize, Math.max(minRows, preferredRows));
+  const hostSteps = (totalSteps * batchSize) / (hostRows * hosts);
+  const preferredSteps = Math.max(minRoundSteps, minRoundNs / estimateStepNs(net, hostRows));
+  const roundSteps = Math.floor(Math.min(preferredSteps, hostSteps / minRounds));
+  const localSteps: LocalSteps = {
     // At most half of the steps lack the previous round.
     roundSteps: Math.max(1, roundSteps, 2 * policy.staleness),
     overlapSteps: policy.staleness,
     momentum: chooseMomentum(training, roundSteps),
   };
-}
-
-/**
- * Factor on Adam's default learning rate, which suits a single host with batches of `singleBatchSize` rows. To get as far in a
- * pass as that host, the mean change would have to be multiplied by `needed`; momentum multiplies it by 1 / (1 − μ). The
- * rate makes up for the root of the rest, and at most doubles.
- */
-export function computeRateFactor(training: Training, singleBatchSize: number): number {
   // Adam's progress in a step grows with the root of the batch size.
-  const needed = training.hosts * Math.sqrt(training.batchSize / singleBatchSize);
-  const rest = needed * (1 - planLocalSteps(training).momentum);
-  return Math.min(2, Math.sqrt(Math.max(1, rest)));
+  const needed = hosts * Math.sqrt(hostRows / batchSize);
+  const rateFactor = computeRateFactor(needed, localSteps.momentum);
+  return { batchSize: hostRows * hosts, localSteps, rateFactor };
 }
 
 /** Sizes of a pass. A slot is a step, or the loading of a window of rows from a file; it has two phases. */

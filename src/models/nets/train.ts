@@ -36,7 +36,7 @@ import {
   type NetSettings,
 } from './options.ts';
 import { netTrain } from './program.ts';
-import { chooseHostBatchSize, computeRateFactor, planLocalSteps } from './rounds.ts';
+import { planLocalSteps } from './rounds.ts';
 import { computeScaling, computeTargetStats } from './scaling.ts';
 import {
   labelWithRowIndices,
@@ -215,8 +215,8 @@ type Split = Holdout & { readonly data: Samples };
 
 const [minSteps, maxPasses] = [2000, 100_000];
 
-/** The defaults of a single host. Few rows get more epochs, so that there are at least `minSteps` steps. */
-function chooseRunDefaults(
+/** The defaults of a run. Few rows get more epochs, so that there are at least `minSteps` steps. */
+export function chooseRunDefaults(
   { data, held, heldFrom: rows = data.rows }: Split,
   options: NetOptionValues,
   { facts, minPasses }: { readonly facts: NetFacts; readonly minPasses: number },
@@ -270,36 +270,32 @@ function createProgramOptions(
   };
 }
 
-type PlainOptions = Omit<NetOptions, 'means' | 'scales'>;
-type Cluster = Pick<NetRequest, 'data' | 'policy'> & { readonly hosts: number };
-
 /**
- * Undefined unless several hosts take local steps. They send every step with --partitions, whose result does not depend on
- * the hosts, and with AdaRevision, which revises single gradients.
+ * Makes several hosts take local steps. They send every step with --partitions, whose result does not depend on the
+ * hosts, and with AdaRevision, which revises single gradients.
  */
-function describeLocalSteps({ data, policy, hosts }: Cluster, options: PlainOptions) {
-  const { net, together, optimizer, passes, batchSize } = options;
-  if (hosts === 1 || !together || optimizer === 'adarevision') return undefined;
-  return { net, hosts, policy, batchSize, totalSteps: passes * countSteps(data.rows, options) };
-}
-
-/** With local steps, each host takes batches of the given size. The program counts the rows of all hosts. */
-function addLocalSteps(cluster: Cluster, options: NetOptions): NetOptions {
-  const training = describeLocalSteps(cluster, options);
-  if (training === undefined) return options;
-  const batchSize = options.batchSize * cluster.hosts;
-  const turns = planDutyCycle(options.net, batchSize, 1);
-  return { ...options, batchSize, localSteps: planLocalSteps(training), turns, inPlace: true };
-}
-
-/** The default batch size and learning rate of each host. `single` has those of a single host. */
-function adaptToHosts(cluster: Cluster, single: PlainOptions, fixedBatchSize?: number) {
-  const training = describeLocalSteps(cluster, single);
-  if (training === undefined) return undefined;
-  const batchSize = fixedBatchSize ?? chooseHostBatchSize(training);
-  const adapted = describeLocalSteps(cluster, { ...single, batchSize })!;
-  const factor = single.optimizer === 'adam' ? computeRateFactor(adapted, single.batchSize) : 1;
-  return { batchSize, learningRate: factor * single.learningRate };
+function addLocalSteps(
+  hosts: number,
+  { data, policy }: Pick<NetRequest, 'data' | 'policy'>,
+  options: NetOptions,
+): NetOptions {
+  const { net, together, optimizer, passes } = options;
+  if (hosts === 1 || !together || optimizer === 'adarevision') return options;
+  const { batchSize, localSteps, rateFactor } = planLocalSteps({
+    net,
+    hosts,
+    policy,
+    batchSize: options.batchSize,
+    totalSteps: passes * countSteps(data.rows, options),
+  });
+  return {
+    ...options,
+    batchSize,
+    localSteps,
+    learningRate: options.learningRate * (optimizer === 'adam' ? rateFactor : 1),
+    turns: planDutyCycle(net, batchSize, 1),
+    inPlace: true,
+  };
 }
 
 /** For `findSingleHostOption`. */
@@ -346,9 +342,7 @@ export function estimateNetMemory(
   const network = { ...design, facts };
   const settings = { ...chooseRunDefaults(split, options, network), keepsBestEpoch: true };
   const plainOptions = { ...createProgramOptions(input, settings, network), means: 0, scales: 0 };
-  const cluster = { data, policy: lockStep, hosts };
-  const adapted = adaptToHosts(cluster, plainOptions, options.batchSize);
-  const planned = addLocalSteps(cluster, { ...plainOptions, ...adapted });
+  const planned = addLocalSteps(hosts, { data, policy: lockStep }, plainOptions);
   // `data` is one host's share, and the planned batch is that of all hosts together.
   const programOptions = { ...planned, batchSize: planned.batchSize / hosts };
   const window = windowBytes(data, countSteps(data.rows, programOptions));
@@ -479,7 +473,6 @@ export async function createTrainer(
   const split = selectHoldout(session, request, heldOut);
   const multiTargets = data.targets && (await writeTargets(session, data, design.isRobust));
   const input = { ...request, ...split, several: multiTargets, hosts: world.size };
-  const cluster = { data, policy, hosts: world.size };
   const initialRows = from && createWarmStartRows(host, from, createNet(facts, modelOptions));
   const program = initialRows ? withInitialRows(netTrain, initialRows) : netTrain;
   const history =
@@ -491,18 +484,8 @@ export async function createTrainer(
     });
     const startsConstant = settings.initialOutputs === 'constant' && from === undefined;
     const baseline = startsConstant ? await computeBaseline(session, data, facts) : undefined;
-    return addLocalSteps(cluster, {
-      ...options,
-      ...scaling,
-      baseline,
-      ...(history && { history }),
-    });
-  };
-  const chooseDefaults = (fixed: Partial<NetSettings>) => {
-    const single = chooseRunDefaults(split, modelOptions, { ...design, facts });
-    const settings = { ...single, epochs: fixed.epochs ?? single.epochs, keepsBestEpoch: false };
-    const options = createProgramOptions(input, settings, { ...design, facts });
-    return { ...single, ...adaptToHosts(cluster, options, fixed.batchSize) };
+    const state = { ...scaling, baseline, ...(history && { history }) };
+    return addLocalSteps(world.size, request, { ...options, ...state });
   };
   const start = async (own: Session, options: NetOptions) => {
     const workers = countLocalMembers(session, estimateWork(options, split.data.rows));
@@ -518,7 +501,7 @@ export async function createTrainer(
       policy: options.together && world.size === 1 ? lockStep : policy,
     });
   };
-  return { ...design, facts, split, multiTargets, chooseDefaults, plan, start };
+  return { ...design, facts, split, multiTargets, plan, start };
 }
 
 export type Trainer = Awaited<ReturnType<typeof createTrainer>>;
