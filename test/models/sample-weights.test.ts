@@ -102,7 +102,8 @@ test('sample weights: act as repeated rows in bins, quantiles, neighbors and def
   const makers = [
     (more: object) => new P.BoostingRegressor({ ...trees, ...more }),
     // No leaf has a whole number of rows below this quantile: such ties are broken by rounding noise.
-    (more: object) => new P.BoostingRegressor({ ...trees, quantile: 0.7771, ...more }),
+    // So are ties between splits, which gradients with two values soon have.
+    (more: object) => new P.BoostingRegressor({ ...trees, trees: 2, quantile: 0.7771, ...more }),
     (more: object) => new P.NeighboursRegressor({ neighbours: 4, ...more }),
     (more: object) => new P.Svr({ tolerance: 1e-9, ...more }),
   ];

@@ -105,7 +105,8 @@ test('folds: a fold with one class to train on predicts it, with a warning', asy
   const labels = X.map((_, i) => (i === 7 ? 'bad' : 'good'));
   let shares;
   const warnings = await captureWarnings(async () => {
-    shares = await crossValPredict(new Logistic(options), X, labels, { method: 'predictProba' });
+    const estimator = new Logistic({ ...options, threshold: 0.3 });
+    shares = await crossValPredict(estimator, X, labels, { method: 'predictProba' });
   });
   assert.equal(shares[7], [0, 1]);
   assert.match(warnings.join(), 'a fold has only the class "good" to train on');

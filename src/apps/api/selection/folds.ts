@@ -232,9 +232,10 @@ export function createFolds(
       if (signal?.aborted) throw new SystemError('ERR_ABORTED', 'the cross-validation was aborted');
       const startMs = performance.now();
       const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
-        const isDataError = error instanceof SystemError && error.code === 'ERR_DATA';
+        // Options for two classes, such as a threshold, are refused first.
+        const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
         const constant =
-          isDataError && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
+          isRefusal && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
         if (!constant) throw error;
         return constant as Promise<Fitted>;
       });

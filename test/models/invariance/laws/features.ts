@@ -51,7 +51,8 @@ export const features: Readonly<Record<string, (subject: Subject) => boolean>> =
   'rare class': hasClasses,
   'integer classes': hasClasses,
   matrix: (subject) => takesTable(subject) && subject.role !== 'ranker',
-  pipeline: isSupervised,
+  // Standardized columns are no counts.
+  pipeline: (subject) => isSupervised(subject) && subject.name !== 'MultinomialNB',
   'default sizes': ({ model }) => !['auto', 'cnn', 'lda', 'dml', 'sparse-coding'].includes(model),
   option: () => true,
   'second option': () => true,
