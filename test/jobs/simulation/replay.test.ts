@@ -48,7 +48,7 @@ test('replay: reproduces the model hash of each recorded two-thread run', async 
       const again = await replay(directory);
       assert.is(again.modelHash, done.modelHash);
       assert.is(again.objective, done.objective);
-      assert.equal(again.runs, { replayed: 1, deterministic: 2 });
+      assert.equal(again.runs, { replayed: 1, deterministic: 3 });
     }
   });
 });
@@ -102,7 +102,7 @@ test('replay: reproduces two-host launches for every policy and send mode', asyn
       assert.is(again.code, 0, again.err);
       assert.match(again.out, /^mlr replayed, 2 hosts\n/);
       assert.match(again.out, new RegExp(`${hash.slice(0, 12)}, matches the recording`));
-      assert.match(again.out, /2 in recorded order, 4 deterministic/);
+      assert.match(again.out, /2 in recorded order, 6 deterministic/);
     });
   }
 });
