@@ -11,8 +11,8 @@ export type Interval = { readonly least: number; readonly largest: number };
 export type OffsetRules = {
   /** Why the model allows no column offsets. A column far from zero then gets a warning instead. */
   readonly needsOrigin?: string | undefined;
-  /** True if the model can spare the last digits of fractions. Without an offset, its exports take float32. */
-  readonly roundsFractions?: boolean | undefined;
+  /** True if the model needs the last digits of fractions. Others do without that offset, so their exports take float32. */
+  readonly keepsFractions?: boolean | undefined;
   /** Replaces `ROUNDED_RATIO`. */
   readonly roundedRatio?: number | undefined;
 };
@@ -49,14 +49,16 @@ export function mayBeFar(range: Interval): boolean {
   return hasRatio(range, FAR_RATIO);
 }
 
-/** True if float32 loses digits that an offset would keep. `examples`: other values of the column. */
+/** True if float32 loses digits that an offset would keep; without rules, for any model. `examples`: other values of the column. */
 function gainsDigits(
   range: Interval,
-  { needsOrigin, roundsFractions, roundedRatio = ROUNDED_RATIO }: OffsetRules = {},
+  { needsOrigin, keepsFractions, roundedRatio = ROUNDED_RATIO }: OffsetRules = {
+    keepsFractions: true,
+  },
   examples: readonly number[] = [],
 ): boolean {
   if (needsOrigin !== undefined || !hasRatio(range, roundedRatio)) return false;
-  if (roundsFractions === true) return magnitude(range) > FLOAT32_INTEGERS;
+  if (keepsFractions !== true) return magnitude(range) > FLOAT32_INTEGERS;
   return [range.least, range.largest, ...examples].some(isRounded);
 }
 

@@ -93,7 +93,7 @@ export type ReadContext = Pick<
   | 'coded'
   | 'manyCategories'
   | 'hasRatingIds'
-  | 'roundsFractions'
+  | 'keepsFractions'
   | 'splitsTagsIntoWords'
   | 'distinctValuesMax'
   | 'keepsWeightLayout'

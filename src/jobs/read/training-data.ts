@@ -119,7 +119,7 @@ export async function readTrainingData(
     ids: model.ids,
     template: job.replay?.template,
     hasRatingIds: model.hasRatingIds === true,
-    roundsFractions: model.comparesRows !== true,
+    keepsFractions: model.comparesRows === true,
     keepsColumns: model.hasFixedColumns === true || isProgramPath(job.model),
     needsOrigin: explainOrigin(model, job.options),
     ...reading,

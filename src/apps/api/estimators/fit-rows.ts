@@ -217,7 +217,7 @@ function planLoading(
     coded: model.coded,
     sharesOnes: true,
     hasRatingIds: model.hasRatingIds,
-    roundsFractions: model.comparesRows !== true,
+    keepsFractions: model.comparesRows === true,
     keepsColumns: model.hasFixedColumns,
     isIncremental: fit.isIncremental,
     manyCategories: model.takesManyCategories?.(options),

@@ -62,7 +62,7 @@ export function* chooseOffsets(
     like,
     rowColumns = {},
     needsOrigin,
-    roundsFractions,
+    keepsFractions,
   }: Pick<SamplesOptions, 'like' | 'rowColumns'> & OffsetRules,
 ): Steps<{ readonly offsets: readonly ColumnOffset[]; readonly warnings: readonly string[] }> {
   if (like !== undefined) return { offsets: listOffsets(like), warnings: [] };
@@ -81,7 +81,7 @@ export function* chooseOffsets(
   for (const column of candidates) {
     const range = yield* findFarRange(rows, (row) => readCell(kept?.[row] ?? row, column), {
       needsOrigin,
-      roundsFractions,
+      keepsFractions,
     });
     if (column % 1024 === 1023) yield;
     if (range === undefined || roles.includes(column)) continue;

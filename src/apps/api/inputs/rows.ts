@@ -100,7 +100,7 @@ export type RowsOptions = Pick<
   | 'rowColumns'
   | 'weightRules'
   | 'needsOrigin'
-  | 'roundsFractions'
+  | 'keepsFractions'
   | 'sharesOnes'
   | 'compared'
   | 'like'
