@@ -99,7 +99,10 @@ function readLabels(X: Data, y: Target | undefined): LabelValues | undefined {
   return isNumberArray(y) && y.length === countRows(X) ? y : readValues(X, y, 'y');
 }
 
-/** The model of a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
+/**
+ * The model of a fold that leaves one class to train on, though the labels have more; undefined for other folds. An estimator
+ * refuses such data, or first an option that needs two classes.
+ */
 function fitSingleClass(X: Data, y: Target, labels: LabelValues, { train }: Split) {
   const listClasses = (cells: readonly unknown[]) =>
     new Set(cells.filter((label) => !isMissing(label)).map(String));
@@ -232,7 +235,6 @@ export function createFolds(
       if (signal?.aborted) throw new SystemError('ERR_ABORTED', 'the cross-validation was aborted');
       const startMs = performance.now();
       const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
-        // Options for two classes, such as a threshold, are refused first.
         const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
         const constant =
           isRefusal && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
