@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import { ForestJob } from '../../src/engine/memory/bindings/trees/job.ts';
+import { storageCode } from '../../src/models/core/parallel/rows.ts';
 import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
 
 const missing = 255;
@@ -371,5 +372,49 @@ function parentScore(rows: readonly Row[], K: number): number {
   for (const row of rows) sums[K > 0 ? row.y : 0]! += row.weight * (K > 0 ? 1 : row.y);
   return sums.reduce((sum, x) => sum + x * x, 0) / weight;
 }
+
+onEveryBuild('trees: copied values have keys in their order, in every storage', (lab) => {
+  const column = [3, 0, 200, 1, 0, 90];
+  const layouts = {
+    u8: (x) => [lab.output(Uint8Array.of(7, x, 9, 0)), 0, 0, 0],
+    f32: (x) => [lab.output(Float32Array.of(7, x, 9)), 0, 0, 0],
+    csr: (x) => {
+      const [indices, values] =
+        x === 0
+          ? [
+              [0, 2],
+              [7, 9],
+            ]
+          : [
+              [0, 1, 2],
+              [7, x, 9],
+            ];
+      return [
+        lab.output(Int32Array.from(indices)),
+        lab.output(Float32Array.from(values)),
+        indices.length,
+        0,
+      ];
+    },
+  };
+  const rank = (values: readonly number[]) => values.map((x) => values.filter((y) => y < x).length);
+  for (const [storage, locate] of Object.entries(layouts)) {
+    const directory = lab.output(Int32Array.from(column.flatMap(locate)));
+    const keys = lab.output(4 * column.length);
+    // Halved, 90 and 200 both exceed the ceiling.
+    lab.kernels.forest_copy_values(
+      storageCode[storage],
+      column.length,
+      directory,
+      0.5,
+      1,
+      40,
+      keys,
+    );
+    lab.check(storage);
+    const found = Array.from(lab.i32(keys, column.length), (key) => key >>> 0);
+    assert.equal(rank(found), [3, 0, 4, 2, 0, 4], storage);
+  }
+});
 
 test.run();
