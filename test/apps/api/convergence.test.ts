@@ -6,6 +6,7 @@ import { upTo } from '../../../src/base/lists.ts';
 import { createRandom } from '../../../bench/quality/random.ts';
 import {
   close,
+  ElasticNetCV,
   GammaRegressor,
   KMeans,
   LinearRegression,
@@ -41,6 +42,17 @@ test('a generalized linear model of a constant target stops at once', async () =
       const { nIter } = await new Type({ threads, alpha: 0.05, maxIter: 50 }).fit(X, y);
       assert.ok(nIter < 5, `${Type.name}, ${constant}: ${nIter} iterations`);
     }
+  }
+});
+
+test('the folds of a weighted, constant target converge, though its mean is rounded', async () => {
+  const X = upTo(120).map(() => upTo(4).map(normal));
+  const y = X.map(() => 3);
+  for (const randomState of upTo(12)) {
+    const sampleWeight = X.map((_, i) => 1 + ((i * (randomState + 2)) % 7));
+    const estimator = new ElasticNetCV({ threads, cv: 3, maxIter: 3, randomState });
+    const { summary, coef } = await estimator.fit(X, y, { sampleWeight });
+    assert.equal([summary.converged, coef], [true, [0, 0, 0, 0]], `seed ${randomState}`);
   }
 });
 

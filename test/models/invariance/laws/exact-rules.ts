@@ -59,7 +59,12 @@ const subsets: Law = {
   applies: ({ model, role }) =>
     /decision-tree|random-forest|boosting/.test(model) && role === 'regressor',
   excludes: [...excludes, 'matrix', 'pipeline', 'text', 'tags'],
-  drawSizes: (_, random) => ({ train: random.size(600, 2000), test: 1 }),
+  // Boosting penalizes a split of categories: by 10 rows' worth of each child's squared mean, and by what 15 of 20
+  // categories gain by chance. Here that is at most 545 + 260, and a node gains 2.25 per row: it needs 360 rows.
+  drawSizes: ({ model }, random) => ({
+    train: random.size(model === 'boosting' ? 1000 : 600, 2000),
+    test: 1,
+  }),
   drawOptions: ({ model }) => ({
     maxDepth: 2,
     ...(model === 'boosting' && { nEstimators: 1, learningRate: 1, loss: 'squared_error' }),

@@ -100,7 +100,9 @@ export function* startSolver(
     scale: 0,
   };
   yield* updateGradient(solver, { changes: 0, shift: -labelMean, survivors });
-  return { ...solver, scale: sumCell(ctx, cell.squares) / (2 * n) };
+  // The residuals of a constant target are the rounding error of its mean, and no gap is small beside their squares.
+  const scale = Math.max(sumCell(ctx, cell.squares) / (2 * n), Number.EPSILON * labelMean ** 2);
+  return { ...solver, scale };
 }
 
 type Certificate = {
