@@ -271,6 +271,18 @@ for (const [name, pattern, instead, excepted] of banned) {
   });
 }
 
+test('tidy: src recognizes the built-in classes of every realm', () => {
+  const classes = Object.getOwnPropertyNames(globalThis).join('|');
+  const check = new RegExp(`\\binstanceof (${classes})\\b`);
+  const rule = 'src/base/built-ins.ts';
+  none(
+    sources.flatMap(({ path, text }) => {
+      const found = path === rule ? undefined : check.exec(text)?.[0];
+      return found ? [`${path} uses ${found}, which fails in Jest and jsdom: use ${rule}`] : [];
+    }),
+  );
+});
+
 test('tidy: only the upgrade of a checkpoint knows its age', () => {
   // `legacyTypes` belongs to saved models, too. Migrations read the states of removed solvers.
   const isExempt = /\/upgrade[./]|\/migrat|^src\/data\/(remote|convert)\/|\/dwarf\.ts$/;

@@ -111,6 +111,16 @@ export const bundleCommand = (options) =>
     ...['worker', 'scheduler', 'mailbox'].map((role) => bundleThreadEntry(options, role)),
   ]);
 
+/** Tells bundlers to leave the imports of a user's files to Node. esbuild would drop such comments from the source. */
+const markRuntimeImports = (code) =>
+  code.replace(/\bawait import\((?!\s*["'`])/g, '$&/* webpackIgnore: true */ /* @vite-ignore */');
+
 /** Bundles the library as an ES module. It contains the separate files, since bundlers would not follow a `require`. */
-export const bundleLibrary = (options) =>
-  build({ ...asEsModule(options), entryPoints: ['src/index.ts'] });
+export async function bundleLibrary(options) {
+  const entryPoints = ['src/index.ts'];
+  const { outputFiles } = await build({ ...asEsModule(options), entryPoints, write: false });
+  mkdirSync(options.outdir, { recursive: true });
+  for (const { path, text, contents } of outputFiles) {
+    writeFileSync(path, path.endsWith('.map') ? contents : markRuntimeImports(text));
+  }
+}

@@ -1,5 +1,6 @@
 // Errors that users can meet, their codes, and the exit codes of the command line. Bugs are assertions, and failure
 // to converge is a result: neither belongs here.
+import { isDate, isError } from './built-ins.ts';
 import {
   formatMessage,
   joinMessages,
@@ -83,7 +84,7 @@ export class SystemError extends Error {
 
 /** The message of any thrown value, for use in another message. */
 export function getMessage(thrown: unknown): Message {
-  if (thrown instanceof Error) {
+  if (isError(thrown)) {
     const { source = '', text } = sourceMessages.get(thrown) ?? {};
     // A user's program may have assigned another message.
     return text === thrown.message ? source : thrown.message;
@@ -138,7 +139,7 @@ export function formatExcerpt(value: unknown, isNested = false): string {
   if (typeof value === 'string') return `'${shortenText(value)}'`;
   if (typeof value === 'function') return 'a function';
   if (typeof value !== 'object' || value === null) return shortenText(String(value));
-  if (value instanceof Date) return String(value.toJSON());
+  if (isDate(value)) return String(value.toJSON());
   const isList = Array.isArray(value) || ArrayBuffer.isView(value);
   const keys = Object.keys(isList ? Array.prototype.slice.call(value, 0, FIELDS_SHOWN + 1) : value);
   const fields = keys.slice(0, FIELDS_SHOWN + 1).map((key, i) => {
@@ -174,7 +175,7 @@ export function withLocation(message: Message, location: string): Message {
 
 /** Turns any thrown value into a Fault. `fallback` is the code of values without one. */
 export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): Fault {
-  if (!(thrown instanceof Error)) return { code: fallback, message: getMessage(thrown) };
+  if (!isError(thrown)) return { code: fallback, message: getMessage(thrown) };
   const code = 'code' in thrown && isErrorCode(thrown.code) ? thrown.code : fallback;
   const { hosts, wantedBytes, threads }: ErrorDetails = thrown instanceof SystemError ? thrown : {};
   const details = {

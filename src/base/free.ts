@@ -1,5 +1,6 @@
 // Frees a buffer at once. V8 collects the whole heap for every 64 MiB of new buffers that are left to it, which costs
 // more than sending or saving them.
+import { isArrayBuffer } from './built-ins.ts';
 
 /** A closed port: a buffer that is transferred to it is gone. */
 let closedPort: { postMessage(message: undefined, transfer: ArrayBuffer[]): void } | undefined;
@@ -9,7 +10,7 @@ const minFreedBytes = 16 * 1024;
 
 /** Frees the buffer under `bytes`, unless it is shared. All its views become empty: nobody else may have one. */
 export function freeBuffer({ buffer, length }: Uint8Array): void {
-  if (length < minFreedBytes || !(buffer instanceof ArrayBuffer)) return;
+  if (length < minFreedBytes || !isArrayBuffer(buffer)) return;
   if (closedPort === undefined) {
     const { port1 } = new MessageChannel();
     port1.close();

@@ -5,6 +5,7 @@
 //   extension 1   u8 number of the type, then the bytes of the array
 //   extension 2   u8 0 Map, 1 Set, 2 BigInt, 3 object with a field `__proto__`, then its entries or its text as MessagePack
 import { Decoder, Encoder, ExtensionCodec, type ExtensionCodecType } from '@msgpack/msgpack';
+import { isArrayBuffer, isMap, isSet, isUint8Array, readArrayTag } from './built-ins.ts';
 import { SystemError } from './errors.ts';
 
 /** Uint8Array is not in the list: it is sent as bytes, and arrives as a Uint8Array. */
@@ -50,10 +51,9 @@ function tagged(tag: number, bytes: Uint8Array): Uint8Array {
 codec.register({
   type: 1,
   encode(value) {
-    if (value instanceof ArrayBuffer) return tagged(buffer, new Uint8Array(value));
-    if (!ArrayBuffer.isView(value) || value instanceof Uint8Array) return null;
-    // By name, since the array may be of another realm, as in Jest.
-    const name = (value as Int32Array)[Symbol.toStringTag];
+    if (isArrayBuffer(value)) return tagged(buffer, new Uint8Array(value));
+    if (!ArrayBuffer.isView(value) || isUint8Array(value)) return null;
+    const name = readArrayTag(value);
     const type = arrays.findIndex((each) => each.name === name);
     if (type < 0) return null;
     return tagged(type, new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
@@ -70,10 +70,10 @@ codec.register({
   type: 2,
   encode(value) {
     if (typeof value === 'bigint') return tagged(2, createValueEncoder().encode(String(value)));
-    if (value instanceof Map) return tagged(0, createValueEncoder().encode([...value]));
+    if (isMap(value)) return tagged(0, createValueEncoder().encode([...value]));
     if (hasProtoField(value))
       return tagged(3, createValueEncoder().encode(Object.entries(value as object)));
-    return value instanceof Set ? tagged(1, createValueEncoder().encode([...value])) : null;
+    return isSet(value) ? tagged(1, createValueEncoder().encode([...value])) : null;
   },
   decode(data) {
     const value = createValueDecoder().decode(data.subarray(1));

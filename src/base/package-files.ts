@@ -22,7 +22,8 @@ function findSibling(path: string): URL | undefined {
 function missingFileError(path: string, cause?: unknown): SystemError {
   const rule = `a file of the perpetuum package is missing: ${path}`;
   const remedy = 'reinstall the package; if you use a bundler, mark perpetuum as external';
-  const how = 'esbuild --external:perpetuum, or ssr.external in the Vite config';
+  const how =
+    'esbuild --external:perpetuum, ssr.external in Vite, externals in webpack, or serverExternalPackages in Next.js';
   return new SystemError('ERR_CONFIG', `${rule}\n${remedy}: ${how}`, { cause });
 }
 

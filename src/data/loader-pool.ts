@@ -2,6 +2,7 @@
 // share the host's memory; a task and its result are small plain data. If a host's own workers are enough,
 // worker-loader-pool.ts replaces this pool, and no further thread has to start. Another pool formats output.
 import { Piscina } from 'piscina';
+import { requirePackageFile } from '../base/package-files.ts';
 import { assert } from '../base/assert.ts';
 import type { FormatTask } from '../base/files/format-rows.ts';
 import { limits } from '../base/limits.ts';
@@ -30,7 +31,7 @@ export type LoaderPool = {
   close(): Promise<void>;
 };
 
-const locateActor = () => new URL('./loader-actor.cjs', import.meta.url).href;
+const locateActor = () => requirePackageFile('./loader-actor.cjs').href;
 
 /**
  * Starts the loader threads; they live until `close`.

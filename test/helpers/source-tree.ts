@@ -25,7 +25,7 @@ const generated = ['bench', 'dist', 'examples', 'site', 'stamps', 'test', 'types
   (name) => join(root, 'build', name),
 );
 const skipped = new Set(
-  ['.', 'test', 'test/drivers']
+  ['.', 'test', 'test/drivers', 'test/toolchains']
     .map((folder) => join(root, folder, 'node_modules'))
     .concat(join(root, '.git'), generated),
 );

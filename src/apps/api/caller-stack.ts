@@ -1,4 +1,5 @@
 // Adds the caller of a training to the stack of its error. An error from a thread, a queue or a timer lacks those frames.
+import { isError } from '../../base/built-ins.ts';
 
 const listFrames = ({ stack }: Error): string[] => String(stack).match(/^ +at .*/gm) ?? [];
 
@@ -8,7 +9,7 @@ export async function withCallerStack<T>(body: () => Promise<T>): Promise<T> {
   try {
     return await body();
   } catch (error) {
-    if (error instanceof Error && typeof error.stack === 'string') {
+    if (isError(error) && typeof error.stack === 'string') {
       // Calls nest, as in a search over a pipeline, and then share frames.
       const known = new Set(listFrames(error));
       const added = listFrames(callSite)

@@ -3,6 +3,7 @@
 //     const model = await run(program, { data: rows, target: 'price' });        // in this thread
 //     const model = await run('./ridge.mjs', { data: rows, target: 'price' });  // on all cores
 //     model.tables.w[0];  model.sums.loss;  await model.predict(others);
+import { isUint8Array, isUrl } from '../../base/built-ins.ts';
 import { withCallerStack } from './caller-stack.ts';
 import { collectWarnings } from '../../engine/program/module.ts';
 import { upgradeProgram } from '../../base/compat/programs.ts';
@@ -78,7 +79,7 @@ type Runnable = {
 };
 
 async function createRunnable(program: ProgramOrModule): Promise<Runnable> {
-  if (typeof program === 'string' || program instanceof URL) {
+  if (typeof program === 'string' || isUrl(program)) {
     const path = typeof program === 'string' ? program : fileURLToPath(program);
     return { model: createProgramModel(await openProgram(path)) as Model<never>, here: false };
   }
@@ -238,7 +239,7 @@ function extractTables({ tensors }: Fitted): TrainedTables {
     const { name, shape, files } = tensor;
     const [rows = 0, columns = 0] = shape;
     if (files !== undefined) return [[name, onDiskRowList({ ...tensor, files, at: 0 })] as const];
-    if (values instanceof Uint8Array) return [];
+    if (isUint8Array(values)) return [];
     const row = (r: number) => values.subarray(r * columns, (r + 1) * columns);
     return [[name, rowList(rows, row)] as const];
   });

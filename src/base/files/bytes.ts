@@ -1,5 +1,6 @@
 // Bytes that tasks read: a file, or a program's text in a buffer that all threads share.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { isUint8Array } from '../built-ins.ts';
 import type { Range } from '../ranges.ts';
 
 /** The path of a file, or its contents. */
@@ -41,10 +42,9 @@ function requirePresent({ present, missed }: SparseFile, first: number, last: nu
 export function openBytes(from: ByteSource | SparseFile | Uint8Array): ByteReader {
   const isSparse = typeof from === 'object' && 'present' in from;
   const source = isSparse ? from.path : from;
-  const text =
-    source instanceof Uint8Array
-      ? source
-      : new Uint8Array(typeof source === 'string' ? new ArrayBuffer(0) : source);
+  const text = isUint8Array(source)
+    ? source
+    : new Uint8Array(typeof source === 'string' ? new ArrayBuffer(0) : source);
   const file = typeof source === 'string' ? openSync(source, 'r') : undefined;
   const size = file === undefined ? text.length : fstatSync(file).size;
   const copy = (into: Uint8Array, at: number): number => {

@@ -1,4 +1,5 @@
 // Explains why a file cannot be written, with accurate advice.
+import { isError } from '../built-ins.ts';
 import { SystemError, type ErrorCode } from '../errors.ts';
 import { msg, type Message } from '../message.ts';
 
@@ -31,7 +32,7 @@ export function toWriteError(
   elsewhere = 'choose another location',
 ): SystemError {
   if (cause instanceof SystemError) return cause;
-  const error: NodeJS.ErrnoException = cause instanceof Error ? cause : new Error(String(cause));
+  const error: NodeJS.ErrnoException = isError(cause) ? cause : new Error(String(cause));
   const [code, why, next] = reasons[error.code ?? ''] ?? ['ERR_CONFIG', error.message];
   const remedy = next === undefined ? elsewhere : `${next} ${elsewhere}`;
   return new SystemError(code, msg`${what} cannot be written: ${why}\n${remedy}`, { cause });

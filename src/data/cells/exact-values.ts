@@ -8,6 +8,7 @@
 //     string, json                  a string
 //     binary, uuid                  bytes
 //     list, struct                  an array, an object
+import { isErrorType } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import { DAY_MS } from '../../base/format-day.ts';
 import { convertUuid, type LogicalType, type TimeUnit } from './logical-types.ts';
@@ -138,7 +139,7 @@ export function castValues({ name, type, values }: ExactColumn, to: ExactType): 
   try {
     return formatType(type) === formatType(to) ? values : values.map(createCast(type, to));
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
+    if (!isErrorType(error, RangeError)) throw error;
     throw new SystemError(
       'ERR_DATA',
       `column "${name}": ${error.message}; store it in microseconds in all files`,

@@ -1,5 +1,6 @@
 // Recognises the JavaScript values that have a logical type, so that a feature is read from them as from Parquet and
 // Arrow (logical-types.ts). Labels, IDs and models without `Schema.logicalTypes` use `toCell` alone.
+import { isDate } from '../../base/built-ins.ts';
 import { formatTimeCell } from '../convert/tables/cells.ts';
 import type { Fields } from './extended-json.ts';
 import { formatLocalDate } from './local-dates.ts';
@@ -40,7 +41,7 @@ function convertDuckDbValue(name: string, value: DuckDbValue, isInList: boolean)
 
 function convertValue(value: unknown, isInList: boolean): unknown {
   if (typeof value !== 'object' || value === null) return value;
-  if (value instanceof Date) return formatLocalDate(value) ?? toCell(value);
+  if (isDate(value)) return formatLocalDate(value) ?? toCell(value);
   if (value instanceof TypedValue) return toCell(value.logical);
   // A buffer of one byte is always a number, because MySQL returns BIT columns so.
   if (ArrayBuffer.isView(value) && 'readUInt8' in value && value.byteLength !== 1)

@@ -10,6 +10,7 @@
 //     {"$numberInt": "5"}                         as in a file: extended-json.ts
 //     array, typed array, Set                     a list
 //     any other object, Map                       a record, whose fields are columns: records.ts
+import { isDate, readTypeTag } from '../../base/built-ins.ts';
 import { configError, type SystemError } from '../../base/errors.ts';
 import { decodeNumber, unwrapValue, type Fields } from './extended-json.ts';
 import { isSparkVector, requireSparkVector, TAG_SEPARATOR } from './lists.ts';
@@ -37,7 +38,7 @@ const isObject = (value: unknown): value is Fields => typeof value === 'object' 
 
 /** For results of `toCell`. False for lists, records, functions and symbols. */
 export function isCell(value: unknown): value is Cell {
-  if (typeof value === 'object') return value === null || value instanceof Date;
+  if (typeof value === 'object') return value === null || isDate(value);
   return typeof value !== 'function' && typeof value !== 'symbol';
 }
 
@@ -52,14 +53,7 @@ export const isRecord = (value: unknown): value is Fields =>
 export const callMethod = (object: Fields, name: string): unknown =>
   typeof object[name] === 'function' ? (object[name] as () => unknown)() : undefined;
 
-/** The name of a built-in type, in any realm: Date, Set, Object. */
-const readTypeTag = (value: unknown) => Object.prototype.toString.call(value).slice(8, -1);
-
-function convertDate(date: Date): Date | null {
-  const ms = date.getTime();
-  if (Number.isNaN(ms)) return null;
-  return date instanceof Date ? date : new Date(ms);
-}
+const convertDate = (date: Date) => (Number.isNaN(date.getTime()) ? null : date);
 
 /** An instance of a class that stands for one value; undefined if it is a record. */
 function convertInstance(instance: Fields): unknown {
@@ -67,7 +61,7 @@ function convertInstance(instance: Fields): unknown {
   const id = callMethod(instance, 'toHexString');
   if (id !== undefined) return id;
   const date = callMethod(instance, 'toDate');
-  if (readTypeTag(date) === 'Date') return convertDate(date as Date);
+  if (isDate(date)) return convertDate(date);
   const json = callMethod(instance, 'toJSON');
   if (isObject(json)) return isList(json) ? json : unwrapValue(json);
   if (json !== undefined) return typeof json === 'string' ? decodeNumber(json) : json;
@@ -79,7 +73,7 @@ function convertInstance(instance: Fields): unknown {
 }
 
 function convertObject(value: Fields): unknown {
-  if (value instanceof Date) return convertDate(value);
+  if (isDate(value)) return convertDate(value);
   if (Array.isArray(value)) return value;
   if (value instanceof TypedValue) return toCell(value.stored);
   const type = readTypeTag(value);
@@ -89,7 +83,6 @@ function convertObject(value: Fields): unknown {
       ? (value.toString as (encoding: string) => string)('base64')
       : value;
   }
-  if (type === 'Date') return convertDate(value as unknown as Date);
   if (type === 'Set') return [...(value as unknown as Set<unknown>)];
   if (type === 'Map') return Object.fromEntries(value as unknown as Map<string, unknown>);
   if (/^(String|Boolean)$/.test(type)) return value.valueOf();

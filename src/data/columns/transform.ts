@@ -1,4 +1,5 @@
 // Builds, slices, gathers and joins typed columns.
+import { isBigInt64Array, isDate, isFloat64Array } from '../../base/built-ins.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { upTo } from '../../base/lists.ts';
 import { formatPlainCell, type Cell } from '../convert/tables/cells.ts';
@@ -67,7 +68,7 @@ export function encodeCells(cells: readonly Cell[]): StringColumn {
   const column = encodeKeys(
     cells.map((cell) => cell ?? NaN),
     (cell) => {
-      const type = cell instanceof Date ? 'date' : typeof cell;
+      const type = isDate(cell) ? 'date' : typeof cell;
       types.push(Math.max(cellTypes.indexOf(type as CellType), 0));
       return typeof cell === 'string' ? cell : formatCell(cell);
     },
@@ -84,7 +85,7 @@ function formatIntegers({ values, valid }: Extract<Column, { type: 'int64' }>): 
     new Int32Array(length + 1),
     new Uint8Array(20 * length),
   ];
-  const isSigned = values instanceof BigInt64Array;
+  const isSigned = isBigInt64Array(values);
   let at = (offsets[length] = bytes.length);
   for (let row = length - 1; row >= 0; row--) {
     let low = words[2 * row]!;
@@ -136,12 +137,12 @@ export function formatColumn(column: Column): StringColumn {
 export function buildColumn(cells: readonly Cell[], isInstant = false): SimpleColumn {
   const first = cells.find((cell) => !isAbsent(cell));
   const values = new Float64Array(cells.length).fill(NaN);
-  const areDates = first instanceof Date;
+  const areDates = isDate(first);
   let hasTexts = false;
   for (const [row, cell] of cells.entries()) {
     const isNumber =
       typeof cell === 'number' || (typeof cell === 'bigint' && Number.isSafeInteger(Number(cell)));
-    if (areDates ? cell instanceof Date : isNumber) values[row] = Number(cell);
+    if (areDates ? isDate(cell) : isNumber) values[row] = Number(cell);
     else hasTexts ||= !isAbsent(cell);
   }
   if (!hasTexts)
@@ -157,7 +158,7 @@ function narrowIntegers(
   allocate: AllocateArray,
 ) {
   const words = new Int32Array(values.buffer, values.byteOffset, 2 * values.length);
-  const [least, largest] = [values instanceof BigInt64Array ? -(2 ** 21) : 0, 2 ** 21 - 1];
+  const [least, largest] = [isBigInt64Array(values) ? -(2 ** 21) : 0, 2 ** 21 - 1];
   const numbers = allocate(Float64Array, values.length);
   for (let row = 0; row < numbers.length; row++) {
     const high = words[2 * row + 1]!;
@@ -214,7 +215,7 @@ export function takeRows(
 ): SimpleColumn {
   if (column.type !== 'strings') {
     const { values } = column;
-    const from = values instanceof Float64Array ? values : new Float64Array(values);
+    const from = isFloat64Array(values) ? values : new Float64Array(values);
     return { ...column, values: gatherValues(from, rows, allocate) };
   }
   const { codes, numbers } = column;

@@ -53,7 +53,9 @@ async function readLog(store: Store, path: string): Promise<string> {
 
 function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {
   const value = attempt(() => JSON.parse(text) as unknown);
-  return value instanceof Object && !Array.isArray(value) ? { ...value } : undefined;
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? { ...value }
+    : undefined;
 }
 
 const isNameList = (list: unknown): list is readonly string[] =>

@@ -1,4 +1,5 @@
 // Errors for files that are not converted: formats that another program must convert first, and damaged files.
+import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 
 export type UnsupportedFormat = {
@@ -25,10 +26,10 @@ export function unsupportedFeatureError(description: string, remedy: string): Er
 
 /** Errors of this library and of the file system are kept as they are; all others are reported as damaged data. */
 export function toDamagedFileError(path: string, error: unknown): unknown {
-  if (error instanceof SystemError || (error instanceof Error && 'syscall' in error)) return error;
-  if (error instanceof Error && 'remedy' in error)
+  if (error instanceof SystemError || (isError(error) && 'syscall' in error)) return error;
+  if (isError(error) && 'remedy' in error)
     return unsupportedFormatError(path, error as Error & UnsupportedFormat);
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = isError(error) ? error.message : String(error);
   const rule = 'the compressed file is corrupt or truncated; download it again';
   return new SystemError('ERR_DATA', `${path}: ${rule} (${reason})`, { cause: error });
 }

@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { isCancelled, abortedError } from '../parse/stream.ts';
@@ -56,7 +57,7 @@ function readNow(fd: number, into: Buffer): number | undefined {
   try {
     return readSync(fd, into);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'EAGAIN') return undefined;
+    if (isError(error) && 'code' in error && error.code === 'EAGAIN') return undefined;
     throw error;
   }
 }

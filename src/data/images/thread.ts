@@ -1,4 +1,5 @@
 // Image tasks of a loader thread: measures images, and decodes and scales them to a common size.
+import { isUint16Array } from '../../base/built-ins.ts';
 import { limits } from '../../base/limits.ts';
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
 import { addProgress, isCancelled } from '../parse/stream.ts';
@@ -35,7 +36,7 @@ const readBufferShape = (bytes: Buffer) =>
 
 /** Bits needed for the brightest channel value. A transparent pixel counts as white. */
 function countSignificantBits({ data }: Pixels): number {
-  const white = data instanceof Uint16Array ? 0xffff : 0xff;
+  const white = isUint16Array(data) ? 0xffff : 0xff;
   let usedBits = 1;
   for (let at = 0; at < data.length; at += 4) {
     if (data[at + 3]! < white) return 32 - Math.clz32(white);
@@ -74,7 +75,7 @@ function checkImageSize({ width, height }: ImageShape): string | undefined {
 
 /** Transparent images normally go on white. A white drawing would vanish, so this blends it onto black. */
 function makeVisible({ data }: Pixels): void {
-  const white = data instanceof Uint16Array ? 0xffff : 0xff;
+  const white = isUint16Array(data) ? 0xffff : 0xff;
   let isTransparent = false;
   for (let at = 0; at < data.length; at += 4) {
     const alpha = data[at + 3]!;
@@ -93,7 +94,7 @@ function makeVisible({ data }: Pixels): void {
 function scale(thread: LoaderThread, pixels: Pixels, image: ImageShape, to: number): void {
   const { kernels, bytes, scratch, text: line, end } = thread;
   const { width, height, data } = pixels;
-  const isWide = data instanceof Uint16Array;
+  const isWide = isUint16Array(data);
   const lineBytes = 4 * width * data.BYTES_PER_ELEMENT;
   const all = new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
   const sums = line + image.width * 16;

@@ -1,6 +1,7 @@
 // Delta encoding of plain data, for probe-parts.ts. The probes of a table's files differ in a few numbers, so hosts send
 // only these. A decoded value shares all unchanged objects with its base, such as the names of the columns.
 import { isDeepStrictEqual } from 'node:util';
+import { isPlain } from '../cells/records.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -8,7 +9,7 @@ type Fields = Readonly<Record<string, unknown>>;
 type Delta = readonly unknown[] | { readonly [field: string]: Delta };
 
 const hasFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+  typeof value === 'object' && value !== null && isPlain(value);
 
 /** Undefined if the values are equal. */
 function computeDelta(base: unknown, value: unknown): Delta | undefined {

@@ -1,6 +1,7 @@
 // Maps the files of a load to local paths. A file that is at a URL, or on another host, is mirrored in a local sparse
 // file. Before a task runs, the bytes that it reads are fetched into that file.
 import { stat, truncate } from 'node:fs/promises';
+import { isError } from '../../base/built-ins.ts';
 import type { SparseFile } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import type { HostFile, World } from '../../base/world.ts';
@@ -33,7 +34,7 @@ export async function statFileSize(path: string): Promise<number | 'none' | 'unk
     const stats = await stat(path);
     return stats.isFile() ? stats.size : 'unknown';
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined;
+    const code = isError(error) && 'code' in error ? error.code : undefined;
     return code === 'ENOENT' ? 'none' : 'unknown';
   }
 }

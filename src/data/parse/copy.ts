@@ -1,6 +1,7 @@
 // The pass of `readTable`: copies each staged batch (assembly/parse/columns.ts) out of the scratch, as typed columns.
 // The kernels may parse a long number a few units in the last place (ulps) off. Training on a table must see the same
 // numbers as on its file, so the corrections are kept apart: they follow the cells, as a second column for each field.
+import { isFloat64Array } from '../../base/built-ins.ts';
 import { DAY_MS } from '../../base/format-day.ts';
 import { findIndices } from '../../base/lists.ts';
 import {
@@ -94,7 +95,7 @@ export const createCopyPass = ({ needs }: CopyRules): TablePass => ({
 });
 
 const shrinkColumn = (column: SimpleColumn): SimpleColumn =>
-  column.type === 'numbers' && column.values instanceof Float64Array
+  column.type === 'numbers' && isFloat64Array(column.values)
     ? { ...column, values: narrowFloats(column.values) }
     : compactColumn(column);
 

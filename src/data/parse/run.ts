@@ -1,4 +1,5 @@
 // The tasks of a loader thread, one function each.
+import { isError } from '../../base/built-ins.ts';
 import { toFault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type {
@@ -178,7 +179,7 @@ export async function runLoaderTask(thread: LoaderThread, task: LoaderTask): Pro
   try {
     return await (handlers[task.kind] as TaskHandler<LoaderTask>)(thread, task);
   } catch (error) {
-    if (error instanceof Error && 'syscall' in error) {
+    if (isError(error) && 'syscall' in error) {
       return {
         kind: 'failure',
         code: 'ERR_DATA',

@@ -1,6 +1,7 @@
 // Chooses the type in which `readTable` shows a column, by the inference and the cell parsers of training. A column
 // stays text if a conversion would lose something: leading zeros, a unit, or cells that do not parse. It also
 // does if it has two readings: see ambiguity.ts.
+import { isDate } from '../../base/built-ins.ts';
 import { DAY_MS } from '../../base/format-day.ts';
 import { dateColumn, type CellFormat } from '../../engine/dataset/schema.ts';
 import { parseBoolean } from '../cells/categories.ts';
@@ -156,7 +157,7 @@ export function createValueReader(
     if (missing.size > 0 && missing.has(formatPlainCell(cell, '.'))) return null;
     if (name === 'number' && typeof cell === 'number')
       return Number.isNaN(cell) ? null : addUlps(cell, ulps[row]);
-    if (name === 'date' && cell instanceof Date) return Number.isNaN(cell.getTime()) ? null : cell;
+    if (name === 'date' && isDate(cell)) return Number.isNaN(cell.getTime()) ? null : cell;
     return parse(formatPlainCell(cell, '.'));
   };
   if (column.type !== 'strings') return convert;
@@ -166,6 +167,6 @@ export function createValueReader(
     if (code < 0) return convert(row);
     let value = known.get(code);
     if (value === undefined) known.set(code, (value = convert(row)));
-    return value instanceof Date ? copyLocalDate(value) : value;
+    return isDate(value) ? copyLocalDate(value) : value;
   };
 }

@@ -5,6 +5,7 @@ import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
 import https from 'node:https';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { abortedError } from '../parse/stream.ts';
@@ -80,7 +81,7 @@ const readErrorCode = async (body: IncomingMessage): Promise<string> =>
 /** Returns an error that may be retried. @throws ERR_ABORTED if aborted; rethrows a `SystemError`, which is final */
 function toRetryableError(thrown: unknown, signal: AbortSignal): Error {
   if (signal.aborted) throw abortedError();
-  const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+  const error = isError(thrown) ? thrown : new Error(String(thrown));
   if (error instanceof SystemError) throw error;
   return error;
 }

@@ -1,5 +1,6 @@
 // Classifies failed requests: which are worth a retry, and what a final failure says about the file. The codes are those
 // that the AWS SDKs retry (@smithy/service-error-classification), and S3's codes for a damaged or conflicting upload.
+import { isError } from '../../base/built-ins.ts';
 import { toFault } from '../../base/errors.ts';
 
 /** An error response. `code`: the error code in its body, if it has S3's format. */
@@ -58,7 +59,7 @@ export const isMisconfigured = (error: NodeJS.ErrnoException): boolean =>
 /** The cause of the error of a request that was retried in vain. */
 export class RetriesExhausted extends Error {}
 
-const findCause = (thrown: unknown) => (thrown instanceof Error ? thrown.cause : undefined);
+const findCause = (thrown: unknown) => (isError(thrown) ? thrown.cause : undefined);
 
 /** True if the server has said that the file does not exist. */
 export function isMissingFile(thrown: unknown): boolean {

@@ -1,6 +1,7 @@
 // Finds the parts of a table in a bucket: under a prefix, s3://lake/events/, or by a wildcard, s3://lake/2026-*/*.gz.
 import { basename } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
+import { isError } from '../../base/built-ins.ts';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { PartFile } from '../../base/files/address.ts';
@@ -65,7 +66,7 @@ function indexFolders(objects: readonly ListedObject[]) {
 /** Handles a rejection as `ignoreRefusal` does, but keeps what the server said. */
 const toRefusal = (thrown: Error): Refusal =>
   ignoreRefusal(thrown) ?? {
-    refusal: (thrown.cause instanceof Error ? thrown.cause : thrown).message,
+    refusal: (isError(thrown.cause) ? thrown.cause : thrown).message,
   };
 
 function createStore(connection: Connection, known: Listing): Store {

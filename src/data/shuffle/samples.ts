@@ -5,6 +5,7 @@
 //   dense rows                 swapped in place, in memory or in the spill file, and swapped back afterwards
 //   sparse rows in memory      likewise, although their lengths differ (entries.ts)
 //   spilled sparse rows        copied to the end of the spill file
+import { isInt32Array } from '../../base/built-ins.ts';
 import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
@@ -93,7 +94,7 @@ async function shuffleRowValues(shuffle: Shuffle, others: readonly Transfer[]): 
   const stage = (values: Int32Array | Float32Array | undefined) => {
     if (values === undefined) return undefined;
     const at = arena.allocate(values.byteLength + 16);
-    (values instanceof Int32Array ? arena.i32 : arena.f32).set(values, at / 4);
+    (isInt32Array(values) ? arena.i32 : arena.f32).set(values, at / 4);
     transfers.push({ source: viewFlat(data, at, 4), destination: viewFlat(data, at, 4) });
     return [at / 4, at / 4 + values.length] as const;
   };

@@ -1,6 +1,7 @@
 // The mailbox actor owns a host's sockets, and takes part in its runs through the shared memory. The supervisor makes
 // only a few calls to it, over comlink. Rows go directly between memory and sockets.
 import { open } from 'node:fs/promises';
+import { isArrayBuffer, isError } from '../../base/built-ins.ts';
 import { assert } from '../../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { freeBuffer } from '../../base/free.ts';
@@ -24,7 +25,7 @@ export type JoinCallbacks = { listening(port: number): void; log(line: string): 
 /** Reads bytes of a file of this host, for another host. */
 async function readFileChunk(path: string, from: number, bytes: number): Promise<Uint8Array> {
   const file = await open(path).catch((cause: unknown) => {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = isError(cause) ? cause.message : String(cause);
     throw new SystemError('ERR_DATA', `${path} cannot be read for another host: ${reason}`, {
       cause,
     });
@@ -121,9 +122,7 @@ export function createMailboxActor(boot: Boot, transfer: Transfer): MailboxActor
       // The caller knows this host's own part.
       const value = all.value.map((part) => (part === bytes ? new Uint8Array(0) : part));
       freeBuffer(bytes);
-      const buffers = value.flatMap(({ buffer }) =>
-        buffer instanceof ArrayBuffer ? [buffer] : [],
-      );
+      const buffers = value.flatMap(({ buffer }) => (isArrayBuffer(buffer) ? [buffer] : []));
       return transfer({ ok: true, value }, buffers);
     },
     read: (file, from, bytes) => toOutcome(() => requireJoined().link.read(file, from, bytes)),

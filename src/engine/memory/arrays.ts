@@ -1,4 +1,5 @@
 // Typed arrays over the shared memory of a host. Kernels find them by their `byteOffset`.
+import { readArrayTag } from '../../base/built-ins.ts';
 import type { Arena } from './arena.ts';
 
 /** Array types, by the names that kernels have for their elements. */
@@ -35,5 +36,5 @@ export const arrayBytes = (type: ArrayType): number | undefined =>
 /** Name of the element type of `value`; undefined if it is not a typed array of a supported type. */
 export function detectArrayType(value: unknown): ArrayType | undefined {
   const types = Object.entries(arrayTypes) as [ArrayType, (typeof arrayTypes)[ArrayType]][];
-  return types.find(([, type]) => value instanceof type)?.[0];
+  return types.find(([, type]) => type.name === readArrayTag(value))?.[0];
 }

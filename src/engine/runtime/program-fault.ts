@@ -1,6 +1,7 @@
 // Reports an error of a program in its author's terms: the problem, worker, clock, and line of the author's file.
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isErrorType } from '../../base/built-ins.ts';
 import { fromFault, toFault, withLocation, type Fault } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import type { ProgramSource } from './plan.ts';
@@ -24,7 +25,7 @@ function findProgramLine(stack: string, url: string): string | undefined {
 
 /** The kernel that a trap came from: the outermost function, since it may have called others. */
 function findTrappedKernel(error: unknown): string | undefined {
-  if (!(error instanceof WebAssembly.RuntimeError)) return undefined;
+  if (!isErrorType(error, WebAssembly.RuntimeError)) return undefined;
   const frames = (error.stack ?? '').matchAll(/at (?:\S*\/)?(\w+) \(wasm:/g);
   return [...frames].at(-1)?.[1];
 }

@@ -14,6 +14,7 @@
 // incrementally while writing to the socket. It is omitted under TLS, which has a stronger check. On any input, the
 // parser returns frames or an error message, and buffers at most one frame of legal size and its read-ahead.
 import { crc32 } from 'node:zlib';
+import { isError } from '../../base/built-ins.ts';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -86,7 +87,7 @@ export function decodeHeader(bytes: Uint8Array): Decoded {
   try {
     return { value: unpackMessage(bytes) ?? decoder.decode(new Uint8Array(bytes)) };
   } catch (error) {
-    return { problem: error instanceof Error ? error.message : String(error) };
+    return { problem: isError(error) ? error.message : String(error) };
   }
 }
 

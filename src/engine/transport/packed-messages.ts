@@ -2,6 +2,7 @@
 // of its time on the names of their fields.
 //
 //   0xc1 │ kind │ each number plus 1 as a varint, or 0 if it is absent │ each list: length, elements │ f64 │ bytes
+import { isUint8Array } from '../../base/built-ins.ts';
 
 /** MessagePack never uses this byte. After it, 0 and 1 mark fragments of long messages (runtime/messages.ts). */
 export const escapeByte = 0xc1;
@@ -62,7 +63,7 @@ export function packMessage(message: unknown): Uint8Array | undefined {
   if (index < 0) return undefined;
   const { numbers, lists, float, bytes: tailName } = layouts[index]!;
   const tail = tailName === undefined ? noBytes : fields[tailName];
-  if (!(tail instanceof Uint8Array)) return undefined;
+  if (!isUint8Array(tail)) return undefined;
   const bytes = [escapeByte, firstPackedKind + index];
   for (let i = 0; i < numbers.length; i++)
     writeVarint(bytes, ((fields[numbers[i]!] as number | undefined) ?? -1) + 1);

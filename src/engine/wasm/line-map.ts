@@ -1,5 +1,6 @@
 // Builds the source map of a module: from the map file that it names, or from its DWARF.
 import type { SourceMapPayload } from 'node:module';
+import { isErrorType } from '../../base/built-ins.ts';
 import { Reader } from './bytes.ts';
 import { readLineRows, type LineRow } from './dwarf.ts';
 import { readSections } from './module.ts';
@@ -43,7 +44,7 @@ function readDwarfRows(
   try {
     return readLineRows((name) => custom.get(name), codeBytes);
   } catch (thrown) {
-    if (thrown instanceof RangeError) return [];
+    if (isErrorType(thrown, RangeError)) return [];
     throw thrown;
   }
 }

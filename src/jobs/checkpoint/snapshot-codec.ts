@@ -3,6 +3,7 @@
 //   u32 length of the head · head, JSON: { clock, partitions, hosts, pass, random, state, parts: { name: bytes } } · the parts
 //
 // JSON has no infinities, no −0 and no Float64Array, so these are written as { "$": … }.
+import { isFloat64Array } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Plain } from '../../engine/program/pass-state.ts';
@@ -31,7 +32,7 @@ export function toJson(value: Plain): Json {
     return special.has(name) ? { $: name } : (value as number);
   }
   if (value === null || typeof value !== 'object') return value;
-  if (value instanceof Float64Array) return { $: Array.from(value, toJson) };
+  if (isFloat64Array(value)) return { $: Array.from(value, toJson) };
   if (Array.isArray(value)) return value.map(toJson);
   return Object.fromEntries(
     Object.entries(value as Readonly<Record<string, Plain>>).map(([name, child]) => [

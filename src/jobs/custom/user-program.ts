@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import { makeTempName } from '../../base/files/temp-name.ts';
 import { findProjectFile } from '../../base/project-file.ts';
@@ -86,7 +87,7 @@ function locateSyntaxError(path: string): string | undefined {
 }
 
 function suggestRemedy(path: string, error: Error): string {
-  if (error instanceof SyntaxError) {
+  if (error.name === 'SyntaxError') {
     const location = locateSyntaxError(path);
     return location === undefined ? '' : `\nat ${location}`;
   }
@@ -113,7 +114,7 @@ async function loadModule(
   try {
     return { url, loaded: (await import(url)) as object };
   } catch (cause) {
-    const error = cause instanceof Error ? cause : new Error(String(cause));
+    const error = isError(cause) ? cause : new Error(String(cause));
     const text = `${path} cannot be loaded: ${error.message}${suggestRemedy(path, error)}`;
     throw new SystemError('ERR_CONFIG', text, { cause });
   }

@@ -1,4 +1,5 @@
 // What a fold's model predicts for its held-out rows, and the scores of these predictions on any number of hosts.
+import { isFloat64Array, isInt32Array } from '../../base/built-ins.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
@@ -23,10 +24,10 @@ export type FoldPredictions = {
 };
 
 function joinTruth(parts: readonly TrueLabels[]): TrueLabels {
-  const numbers = parts.filter((part) => part instanceof Float64Array);
+  const numbers = parts.filter((part) => isFloat64Array(part));
   if (numbers.length > 0) return concatArrays(numbers, Float64Array);
   return concatArrays(
-    parts.filter((part) => part instanceof Int32Array),
+    parts.filter((part) => isInt32Array(part)),
     Int32Array,
   );
 }
@@ -52,7 +53,7 @@ function chooseOperatingPoint(
   thresholdSpec: ThresholdSpec,
 ): Steps<OperatingPoint> {
   const predictions = joinPredictions(batches);
-  if (predictions?.kind !== 'classes' || !(truth instanceof Int32Array)) {
+  if (predictions?.kind !== 'classes' || !isInt32Array(truth)) {
     throw new SystemError('ERR_CONFIG', msg`--threshold and --cost are for binary classification`);
   }
   if (predictions.probabilities === undefined) {

@@ -1,6 +1,7 @@
 // The secret of a run, known only to its hosts. It is never on a command line, in an environment or in a message.
 import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync, statSync, type Stats } from 'node:fs';
+import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 
@@ -24,7 +25,7 @@ export function readSecret(path: string): { secret: Uint8Array; warning: Message
     if (stats.size > secretBytesMax) throw new Error(`it has ${stats.size} bytes`);
     bytes = readFileSync(path);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = isError(cause) ? cause.message : String(cause);
     const next = 'create one: head -c 32 /dev/urandom > secret; chmod 600 secret';
     throw new SystemError('ERR_CONFIG', msg`--secret ${path} cannot be read: ${reason}\n${next}`);
   }

@@ -1,4 +1,5 @@
 // Predictions of any kind as named columns, which predictions.ts arranges in lines.
+import { isFloat32Array } from '../../base/built-ins.ts';
 import { roundToDigits } from '../../base/decimal.ts';
 import type { CellFormat, Cells } from '../../base/files/format-rows.ts';
 import type { Range } from '../../base/ranges.ts';
@@ -89,8 +90,9 @@ function tabulateNumbers({
   offsetDigits = 0,
 }: NumberPredictions): Table {
   // 17 digits identify any f64.
-  const digits =
-    values instanceof Float32Array ? precision.f32 : Math.min(17, precision.f64 + offsetDigits);
+  const digits = isFloat32Array(values)
+    ? precision.f32
+    : Math.min(17, precision.f64 + offsetDigits);
   const bounds = (['low', 'high'] as const).flatMap((name) =>
     ends ? listMatrixColumns(ends[name], [name], { digits }) : [],
   );
@@ -142,7 +144,7 @@ export function tabulate(predictions: OnePrediction): Table {
     case 'codes': {
       const { name = 'code', columns, values } = predictions;
       const { names = Array.from({ length: columns }, (_, i) => `${name}${i}`) } = predictions;
-      const digits = values instanceof Float32Array ? precision.f32 : precision.reconstructed;
+      const digits = isFloat32Array(values) ? precision.f32 : precision.reconstructed;
       return { predicted: [], beside: [], vector: listMatrixColumns(values, names, { digits }) };
     }
   }

@@ -7,6 +7,7 @@
 //
 // csv and jsonl include the names of the rows in their file, the prediction, and its probabilities. Parquet and
 // Arrow have the columns of csv.
+import { isFloat64Array } from '../../base/built-ins.ts';
 import { roundToDigits } from '../../base/decimal.ts';
 import {
   escapes,
@@ -123,7 +124,7 @@ function listPlainColumns(predictions: OnePrediction): readonly Column[] {
   if (predictions.kind === 'codes') return vector;
   if (predictions.kind === 'classes' || predictions.dated) return predicted;
   if (predictions.ends) return [...predicted, ...beside.slice(0, 2)].map(pad);
-  return predictions.values instanceof Float64Array ? predicted.map(pad) : predicted;
+  return isFloat64Array(predictions.values) ? predicted.map(pad) : predicted;
 }
 
 function layOutLines(

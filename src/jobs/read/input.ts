@@ -1,4 +1,5 @@
 // Reads a job's input into a host's memory. The pool of loader threads exists only while the input is read.
+import { hasPackageFile } from '#node/base/package-files';
 import { hasWrapperColumn } from '../../data/cells/extended-json.ts';
 import { hasItemColumn } from '../../data/cells/integer-tags.ts';
 import { unreachable } from '../../base/assert.ts';
@@ -49,7 +50,9 @@ async function createPool(
   const chunks =
     paths === undefined ? threadsMax : Math.ceil(estimateInputBytes(paths) / limits.chunkBytes);
   const threads = Math.max(1, Math.min(threadsMax, chunks));
-  const helpers = host.threads >= threads ? host.getTaskPool() : undefined;
+  // In another program's bundle, only the workers can read.
+  const usesWorkers = host.threads >= threads || !hasPackageFile('./loader-actor.cjs');
+  const helpers = usesWorkers ? host.getTaskPool() : undefined;
   if (helpers !== undefined && helpers.threads <= capacity)
     return createWorkerLoaderPool(helpers, arena);
   // Imported lazily, so that small jobs do not pay for loading piscina.

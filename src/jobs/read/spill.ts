@@ -1,5 +1,6 @@
 // Removes the files that a job has spilled documents and rows to, after the training or after a failure.
 import { dirname } from 'node:path';
+import { isError } from '../../base/built-ins.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import { closeSpill } from '../../engine/dataset/spill/file.ts';
 
@@ -11,7 +12,7 @@ export async function removeSpill(data: Dataset | undefined, warn: Warn): Promis
   try {
     await closeSpill(data.spill);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = isError(cause) ? cause.message : String(cause);
     warn(`could not remove ${dirname(data.spill.path)} (${reason}): it is safe to delete`);
   }
 }

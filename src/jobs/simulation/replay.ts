@@ -1,6 +1,7 @@
 // The replay job: repeats a run that `train --record` has recorded, on this machine, in one thread. It succeeds if
 // the model has the recorded hash.
 import { setMaxListeners } from 'node:events';
+import { isError } from '../../base/built-ins.ts';
 import { createInlineLoader } from '../host/inline-host.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -35,7 +36,7 @@ function resolveVariant({ variant }: HostRecording<TrainJob>): KernelVariant {
 async function checkFiles({ files }: HostRecording<TrainJob>): Promise<void> {
   const paths = files.map(({ path }) => path);
   const sizes = await readFileSizes(paths).catch((cause: unknown) => {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = isError(cause) ? cause.message : String(cause);
     throw new SystemError('ERR_DATA', `the recorded data cannot be read: ${reason}`, { cause });
   });
   for (const [i, { path, bytes }] of files.entries()) {

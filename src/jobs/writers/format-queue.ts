@@ -1,5 +1,7 @@
 // Formats a job's output on a pool of threads, and writes it in order. Only a few tasks are under way at a time, so
 // memory stays bounded, and a slow reader slows the job down.
+import { hasPackageFile } from '#node/base/package-files';
+import { isUint8Array } from '../../base/built-ins.ts';
 import { formatRows, type FormatTask } from '../../base/files/format-rows.ts';
 import { limits } from '../../base/limits.ts';
 import type { FormatPool } from '../../data/loader-pool.ts';
@@ -25,7 +27,10 @@ export function openFormatQueue(
   threads: number,
   write: (bytes: Uint8Array) => Promise<void>,
 ): FormatQueue {
-  const poolThreads = Math.min(threads, limits.formattersMax);
+  // Another program's bundle lacks the pool's files.
+  const poolThreads = hasPackageFile('./loader-actor.cjs')
+    ? Math.min(threads, limits.formattersMax)
+    : 1;
   const pending: FormattedRows[] = [];
   let pool: FormatPool | undefined;
   let [submitted, written] = [0, 0];
@@ -38,9 +43,9 @@ export function openFormatQueue(
   };
   return {
     async submit(task) {
-      if (task instanceof Uint8Array) return finish().then(() => write(task));
+      if (isUint8Array(task)) return finish().then(() => write(task));
       const rows = task.fields.length === 0 ? 0 : task.rows;
-      if (threads === 1 || submitted++ < inlineTasks)
+      if (poolThreads === 1 || submitted++ < inlineTasks)
         return writeRows({ text: formatRows(task), rows });
       pool ??= (await import('../../data/loader-pool.ts')).createFormatPool(poolThreads);
       const text = pool.run(task);

@@ -1,6 +1,7 @@
 // Encodes a Parquet file with hyparquet-writer: a row group for each batch.
 import { gzipSync } from 'node:zlib';
 import type { ColumnSource, SchemaElement } from 'hyparquet-writer';
+import { isUint8Array } from '../../base/built-ins.ts';
 import {
   castValues,
   mapLeafTypes,
@@ -123,7 +124,7 @@ function detachStatistics({
   for (const { meta_data: { statistics = {} } = {} } of columns) {
     for (const bound of ['min_value', 'max_value'] as const) {
       const value: unknown = statistics[bound];
-      if (value instanceof Uint8Array) statistics[bound] = new Uint8Array(value);
+      if (isUint8Array(value)) statistics[bound] = new Uint8Array(value);
     }
   }
 }

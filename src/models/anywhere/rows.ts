@@ -1,5 +1,6 @@
 // Encodes a row as a feature vector, using the schema saved with the model. A cell means the same as in
 // a file: src/data/table/plan.ts gives the kernels the same rules.
+import { isDate } from '../../base/built-ins.ts';
 import { findCellConverter } from '../../data/cells/typed-values.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { findCategory, indexCategories } from '../../data/cells/categories.ts';
@@ -118,7 +119,7 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
     features.flatMap((feature) => (feature.kind === 'date' ? [[feature.name, feature.form]] : [])),
   );
   const resolve = (cell: Cell, name: string) =>
-    cell instanceof Date ? resolveDate(cell, dateForms.get(name)) : cell;
+    isDate(cell) ? resolveDate(cell, dateForms.get(name)) : cell;
   return (row) => {
     const names = rewritten ? matchColumnNames(row, schema) : sourceNames;
     const x = new Float32Array(columns);

@@ -1,5 +1,6 @@
 // Imports an ONNX, XGBoost or LightGBM model as a saved model.
 import { readFile } from 'node:fs/promises';
+import { isInt32Array } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { TrainedModel } from '../core/model.ts';
@@ -42,7 +43,7 @@ export async function importModel(arena: Arena, { from, to, warn }: Conversion):
   for (const text of notes) warn(text);
   const addresses = Object.entries(values).map(([name, cells]) => {
     const at = arena.allocate(cells.byteLength + 16);
-    (cells instanceof Int32Array ? arena.i32 : arena.f32).set(cells, at / 4);
+    (isInt32Array(cells) ? arena.i32 : arena.f32).set(cells, at / 4);
     return [name, at] as const;
   });
   const at = Object.fromEntries(addresses);

@@ -6,6 +6,7 @@
 // With sample weights, counts and means are weighted.
 // The definitions are scikit-learn's. A class that the training data lacks counts like any other: the model never
 // predicts it, and gives it probability 0. The report lists such classes after the model's.
+import { isFloat64Array } from '../../base/built-ins.ts';
 import { forEachRange, runToCompletion, type Steps } from '../../base/steps.ts';
 import { unknownClassIndex } from '../../base/unknown-classes.ts';
 import { proportionMargin } from './margins.ts';
@@ -349,8 +350,7 @@ export function createClassEvaluator(
       const name = batch.probabilities === undefined ? 'scores' : 'probabilities';
       const values = batch[name];
       if (values === undefined || isUnranked) return;
-      scores[name] ??=
-        values instanceof Float64Array ? new Float64Array(cells) : new Float32Array(cells);
+      scores[name] ??= isFloat64Array(values) ? new Float64Array(cells) : new Float32Array(cells);
       scores[name].set(values, first * classes.length);
     },
     *end(reducer = localReducer) {

@@ -1,5 +1,6 @@
 // Detects rows that depend on each other, such as a time series, or several rows of one patient. A model that is
 // tested on rows drawn at random from such a table seems better than it is. Pure.
+import { isInt32Array } from '../../base/built-ins.ts';
 import type { Report } from './report.ts';
 
 /** Rows count as ordered only if the time differs between at least this many pairs of adjacent rows. */
@@ -55,7 +56,7 @@ export function hasGroupLeakage(
   labels: Int32Array | Float32Array | Float64Array,
   kind: keyof typeof errorRatioMax = 'category',
 ): boolean {
-  const isClass = labels instanceof Int32Array;
+  const isClass = isInt32Array(labels);
   const byGroup = new Map<number, GroupStats>();
   const all: GroupStats = { rows: 0, sum: 0, counts: new Map() };
   groups.forEach((group, row) => {

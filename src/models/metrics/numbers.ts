@@ -1,6 +1,7 @@
 // Evaluates predicted numbers.
 //
 //   rmse   √(mean of the squared errors)      r2   1 − Σ squared errors / Σ squared distances from the mean
+import { isFloat32Array } from '../../base/built-ins.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { addExactly } from '../../base/exact-sum.ts';
 import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
@@ -165,7 +166,7 @@ export function createNumberEvaluator(
   weights?: RowWeights,
 ): NumberEvaluator {
   const numbers = () => new Float64Array(truth.length);
-  const values = firstValues instanceof Float32Array ? new Float32Array(truth.length) : numbers();
+  const values = isFloat32Array(firstValues) ? new Float32Array(truth.length) : numbers();
   const all = {
     loss,
     weights,

@@ -5,6 +5,7 @@
 // Written in the order given, keys sorted inside an entry, so equal tensors make equal bytes.
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
+import { isError, isInt32Array, isUint8Array } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import {
   corruptFileError,
@@ -16,8 +17,8 @@ import {
 import { readInto } from '../../base/files/bytes.ts';
 
 function getTensorType({ values }: NamedTensor): TensorType {
-  if (values instanceof Uint8Array) return 'U8';
-  return values instanceof Int32Array ? 'I32' : 'F32';
+  if (isUint8Array(values)) return 'U8';
+  return isInt32Array(values) ? 'I32' : 'F32';
 }
 
 /** A tensor that is written while its values arrive, some bytes at a time. */
@@ -101,7 +102,7 @@ export function detectChange({ fd }: OpenFile, known: FileStamp): FileStamp | un
 
 function unreadableError(path: string, cause: unknown): SystemError {
   if (cause instanceof SystemError) return cause;
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = isError(cause) ? cause.message : String(cause);
   return new SystemError('ERR_CHECKPOINT', `${path}: cannot be read: ${why}`, { cause });
 }
 

@@ -1,4 +1,5 @@
 // Exports the data of the figures as CSV or JSON, with one record per data point.
+import { isError } from '../../base/built-ins.ts';
 import { csvCell } from '../../base/files/csv.ts';
 import type { FigureResult } from './page.ts';
 
@@ -9,7 +10,7 @@ const roundValue = (value: string | number) =>
 /** CSV, or JSON if the file's name ends in .json. */
 export function formatReportData(all: readonly FigureResult[], file: string): string {
   const rows = all.flatMap(({ figure, drawn }) =>
-    drawn instanceof Error
+    isError(drawn)
       ? []
       : drawn.charts
           .flatMap(({ data }) => data)

@@ -1,4 +1,5 @@
 // The report as one HTML file without external parts: it can be sent, archived and printed.
+import { isError } from '../../base/built-ins.ts';
 import { lastItem } from '../../base/assert.ts';
 import { lineKey } from '../../base/chart/frame.ts';
 import { quoteForShell } from '../../base/format.ts';
@@ -27,13 +28,13 @@ const outcomeClasses = { shown: 'yes', 'not shown': 'no', 'no data': 'open' } as
 type Outcome = keyof typeof outcomeClasses;
 
 function classifyOutcome({ drawn }: FigureResult): Outcome {
-  if (drawn instanceof Error) return 'no data';
+  if (isError(drawn)) return 'no data';
   return drawn.holds ? 'shown' : 'not shown';
 }
 
 /** A figure's finding as text. If the finding contradicts the claim, the text says so first. */
 export function formatFinding({ drawn, figure }: FigureResult): string {
-  if (drawn instanceof Error) return `No data: ${figure.claim}`;
+  if (isError(drawn)) return `No data: ${figure.claim}`;
   const { finding, holds } = drawn;
   if (holds) return finding;
   return `Not shown: ${finding.charAt(0).toLowerCase()}${finding.slice(1)}`;
@@ -82,7 +83,7 @@ function renderCharts({ charts }: Drawing): string {
 function renderFigure(result: FigureResult): string {
   const { figure, drawn } = result;
   const { id, claim, rule, measure, method, varied, runs } = figure;
-  const failed = drawn instanceof Error;
+  const failed = isError(drawn);
   const alone = !failed && drawn.charts.length === 1 ? ' class="alone"' : '';
   const text = (className: string, words: string) =>
     `<p class="${className}">${escapeHtml(words)}</p>`;

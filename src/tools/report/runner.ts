@@ -2,6 +2,7 @@
 // them; the others in parallel, one per core.
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { measureLimits } from '../profiler/limits.ts';
@@ -94,7 +95,7 @@ export async function executeRuns(
       if (outcome === undefined) {
         throw new SystemError('ERR_INTERNAL', 'the run was not asked for');
       }
-      if (outcome instanceof Error) throw outcome;
+      if (isError(outcome)) throw outcome;
       return outcome;
     },
   };

@@ -1,5 +1,6 @@
 // A trained model outside any host: plain data, which is copied into a host for predictions and into a folder to
 // save it. The command line reads and writes the same folders.
+import { isFloat32Array } from '../../../base/built-ins.ts';
 import { readCardOptions } from '../../../models/store/card.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { toOptionText } from '../../../base/option-text.ts';
@@ -316,7 +317,7 @@ export function readFloatTensor({ tensors }: Fitted, name: string): Float32Array
     const all = readRows({ first: 0, last: tensorSize(tensor).rows });
     return new Float32Array(all.buffer as ArrayBuffer);
   }
-  return tensor?.values instanceof Float32Array ? tensor.values : undefined;
+  return isFloat32Array(tensor?.values) ? tensor.values : undefined;
 }
 
 const createModelCard = ({ model, facts, options, summary, training }: Fitted) => ({

@@ -3,6 +3,7 @@
 //     const model = await load('churn');                // a classifier or a regressor
 //     const ratings = await load('factors', MatrixFactorization);        // the class says what it is
 //     const ridge = await load('ridge', './ridge.mjs'); // or the program
+import { isArrayBuffer, isUint8Array, isUrl } from '../../../base/built-ins.ts';
 import type { PredictionInterval } from '../../../models/anywhere/row-model.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
@@ -41,7 +42,7 @@ import { checkExtraArguments } from '../options/resolve-options.ts';
 
 const isProgram = (type: unknown): type is ProgramOrModule =>
   typeof type === 'string' ||
-  type instanceof URL ||
+  isUrl(type) ||
   (typeof type === 'object' && type !== null && 'push' in type);
 
 /**
@@ -203,7 +204,7 @@ export async function load(saved: Saved, ...rest: unknown[]): Promise<object> {
   const hasType = typeof rest[0] !== 'object' || isProgram(rest[0]);
   const type = hasType ? rest.shift() : undefined;
   checkExtraArguments('load', rest);
-  const isBytes = saved instanceof Uint8Array || saved instanceof ArrayBuffer;
+  const isBytes = isUint8Array(saved) || isArrayBuffer(saved);
   if (isProgram(type) && !isBytes) return loadProgramModel(saved, type);
   const source = isBytes ? await openBytes(saved) : openFolder(saved);
   const { name: directory } = source;

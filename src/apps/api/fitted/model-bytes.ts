@@ -1,5 +1,6 @@
 // A model as bytes: its saved folder as a zip file without compression. Unpacked, it is a model for the command line.
 import { createHash } from 'node:crypto';
+import { isFloat32Array, isInt32Array, isUint8Array } from '../../../base/built-ins.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
@@ -76,10 +77,10 @@ async function readFitted(
   if (!sealed || createHash('sha256').update(weights).digest('hex') !== card.modelHash)
     throwDamaged();
   const tensors = readTensors(weights).map((tensor) => {
-    if (tensor.values instanceof Float32Array) return tensor;
+    if (isFloat32Array(tensor.values)) return tensor;
     return {
       ...tensor,
-      type: tensor.values instanceof Int32Array ? ('I32' as const) : ('U8' as const),
+      type: isInt32Array(tensor.values) ? ('I32' as const) : ('U8' as const),
     };
   });
   const contents = { model: card.model, facts: readCardMetadata(card), tensors };
@@ -89,7 +90,7 @@ async function readFitted(
 /** @throws ERR_CHECKPOINT unless `toBytes` has made the bytes */
 export async function openBytes(bytes: Uint8Array | ArrayBuffer): Promise<ModelSource> {
   // The caller may reuse its array once the call has returned.
-  const copy = new Uint8Array(bytes instanceof Uint8Array ? bytes : bytes.slice(0));
+  const copy = new Uint8Array(isUint8Array(bytes) ? bytes : bytes.slice(0));
   const { readZip } = await import('../../../base/zip.ts');
   const files = attempt(() => readZip(copy)) ?? throwDamaged();
   const open = (folder: string): ModelSource => ({

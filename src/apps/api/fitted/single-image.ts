@@ -1,5 +1,6 @@
 // Predicts one image: a file, or the bytes of an upload. The program's threads decode it, as they decode files.
 import { readFile } from 'node:fs/promises';
+import { isArrayBuffer, isBlob, isUint8Array, isUrl } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
@@ -24,9 +25,9 @@ export type Answer<R, T> = 0 extends 1 & R ? T : R extends ImageFile ? Promise<T
 /** True if a model of images gets a file. Bytes that do not begin like an image file are a row of pixels. */
 export function isImageFile(input: unknown, { facts }: Fitted): input is ImageFile {
   if (facts.image === undefined) return false;
-  const isNamed = typeof input === 'string' || input instanceof URL;
-  const isUpload = input instanceof ArrayBuffer || input instanceof Blob;
-  return isNamed || isUpload || (input instanceof Uint8Array && isImage(input));
+  const isNamed = typeof input === 'string' || isUrl(input);
+  const isUpload = isArrayBuffer(input) || isBlob(input);
+  return isNamed || isUpload || (isUint8Array(input) && isImage(input));
 }
 
 /** How messages refer to an image that has no file name. */
@@ -35,14 +36,14 @@ const DATA_URL = /^data:[^,]*?(;base64)?,/i;
 
 /** The name of a file; undefined for bytes, and for a `data:` URL. */
 function findFileName(file: ImageFile): string | undefined {
-  const name = file instanceof URL ? file.href : file;
+  const name = isUrl(file) ? file.href : file;
   return typeof name === 'string' && !DATA_URL.test(name) ? name : undefined;
 }
 
 async function readImageBytes(file: ImageFile): Promise<Uint8Array> {
-  if (file instanceof ArrayBuffer) return new Uint8Array(file);
-  if (file instanceof Blob) return new Uint8Array(await file.arrayBuffer());
-  if (file instanceof Uint8Array) return file;
+  if (isArrayBuffer(file)) return new Uint8Array(file);
+  if (isBlob(file)) return new Uint8Array(await file.arrayBuffer());
+  if (isUint8Array(file)) return file;
   const [prefix, isBase64] = DATA_URL.exec(String(file)) ?? [];
   if (prefix !== undefined) {
     const encoded = String(file).slice(prefix.length);
@@ -51,7 +52,7 @@ async function readImageBytes(file: ImageFile): Promise<Uint8Array> {
     );
     return Buffer.from(text, isBase64 === undefined ? 'latin1' : 'base64');
   }
-  if (file instanceof URL && file.protocol !== 'file:') {
+  if (isUrl(file) && file.protocol !== 'file:') {
     const next = 'fetch it first: predictOne(await (await fetch(url)).arrayBuffer())';
     throw configError(`an image URL must be a file URL; ${next}`, file.protocol);
   }

@@ -1,4 +1,5 @@
 // Strict checks of a service's rows: each must look like a row of the training data.
+import { isDate } from '../../../base/built-ins.ts';
 import { findCellConverter } from '../../../data/cells/typed-values.ts';
 import { readCell, matchColumnNames, type Row } from '../../../models/anywhere/cells.ts';
 import {
@@ -69,7 +70,7 @@ function createCellRule(
       const { unit, times, amounts } = feature.form ?? {};
       const isText = unit !== undefined || times !== undefined || amounts === true;
       return (text, cell) =>
-        !(typeof cell === 'string' || cell instanceof Date) || (isText && /\d/.test(text))
+        !(typeof cell === 'string' || isDate(cell)) || (isText && /\d/.test(text))
           ? undefined
           : 'a number';
     }

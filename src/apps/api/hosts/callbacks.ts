@@ -1,5 +1,6 @@
 // Runs the user's callbacks during a job. They are called from timers and message handlers, where an exception would
 // end the process. This wrapper catches the exception, and fails the job with it instead.
+import { isError, isPromise } from '../../../base/built-ins.ts';
 import { applyWording } from '../../../base/errors.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { libraryWording } from '../options/option-names.ts';
@@ -30,11 +31,11 @@ export async function withCallbacks<T>(
     if (errors.length > 0) return;
     try {
       const returned = callback();
-      if (!(returned instanceof Promise)) return;
+      if (!isPromise(returned)) return;
       returned.catch((error: unknown) => {
         if (!finished) fail(error);
         // Too late to fail the job, so only warn: an unhandled rejection would end the process.
-        else process.emitWarning(error instanceof Error ? error : String(error));
+        else process.emitWarning(isError(error) ? error : String(error));
       });
     } catch (error) {
       fail(error);

@@ -1,4 +1,5 @@
 // Copies a caller's arrays, or with `copy: false` watches them for changes while they are read.
+import { isFloat32Array, isFloat64Array } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 
 const sampledValues = 256;
@@ -31,8 +32,7 @@ export const copyArray = <T>(values: ArrayLike<T>): ArrayLike<T> =>
     ? (Float64Array.prototype.slice.call(values) as never)
     : values && Array.from(values);
 
-export const isFloats = (values: unknown) =>
-  values instanceof Float32Array || values instanceof Float64Array;
+export const isFloats = (values: unknown) => isFloat32Array(values) || isFloat64Array(values);
 
 /** True for a typed array of numbers, which needs no conversion of single values. They all have the methods of this type. */
 export const isNumberArray = (values: ArrayLike<unknown>): values is Float64Array =>

@@ -1,5 +1,6 @@
 // A call reads arrays as they were at the call, so it copies them before it returns. Checks and conversions, which take
 // much longer, follow in time slices. Row objects and streams are not copied here: tables/collect.ts reads them.
+import { isFloat32Array, isInt32Array } from '../../../base/built-ins.ts';
 import { isPlain } from '../../../data/cells/records.ts';
 import { isList } from '../../../data/cells/values.ts';
 import { copyArray } from './caller-arrays.ts';
@@ -26,7 +27,7 @@ const captured = new WeakSet<object>();
 function flattenRows(rows: Matrix): FlatMatrix | undefined {
   const columns = rows[0]!.length;
   if (rows.findIndex((row) => row?.length !== columns) >= 0) return undefined;
-  const isFloat32 = rows.every((row) => row instanceof Float32Array);
+  const isFloat32 = rows.every((row) => isFloat32Array(row));
   const data = new (isFloat32 ? Float32Array : Float64Array)(rows.length * columns);
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!;
@@ -81,8 +82,8 @@ export const canCaptureInHost = (X: Numbers, { copy }: CopyOption): boolean =>
   copy !== false &&
   !captured.has(X) &&
   (isSparse(X)
-    ? X.index instanceof Int32Array && X.value instanceof Float32Array
-    : isFlat(X) && X.data instanceof Float32Array);
+    ? isInt32Array(X.index) && isFloat32Array(X.value)
+    : isFlat(X) && isFloat32Array(X.data));
 
 /** Marks data that nobody changes, so that it is never copied. */
 export const markCaptured = (data: object): void => void captured.add(data);

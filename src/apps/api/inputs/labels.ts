@@ -1,4 +1,5 @@
 // Labels as the caller passes them: which are missing or invalid, and which classes they make.
+import { isFloat32Array, isFloat64Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import { unknownClassTarget } from '../../../base/unknown-classes.ts';
 import { findCategory, indexCategories, mergeSpellings } from '../../../data/cells/categories.ts';
@@ -23,7 +24,7 @@ export type LabelMatrix = readonly ArrayLike<unknown>[];
 
 /** A Buffer is a driver's value, and no list. */
 export const isLabelRow = (value: unknown): value is ArrayLike<unknown> =>
-  Array.isArray(value) || value instanceof Float32Array || value instanceof Float64Array;
+  Array.isArray(value) || isFloat32Array(value) || isFloat64Array(value);
 
 export const isLabelMatrix = (y: unknown): y is LabelMatrix => Array.isArray(y) && isLabelRow(y[0]);
 

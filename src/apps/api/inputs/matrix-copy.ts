@@ -1,4 +1,10 @@
 // Checks the numbers of a caller's matrix, and copies them into the arena in steps.
+import {
+  isFloat32Array,
+  isFloat64Array,
+  isInt32Array,
+  isUint32Array,
+} from '../../../base/built-ins.ts';
 import { forEachRange, STEP_NUMBERS, type Steps } from '../../../base/steps.ts';
 import { configError } from '../../../base/errors.ts';
 import type { ColumnOffset, SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
@@ -46,8 +52,7 @@ const fitsFloat32 = (value: unknown, allowsNaN: boolean): value is number =>
   typeof value === 'number' &&
   (Math.abs(value) < FLOAT32_OVERFLOW || (allowsNaN && Number.isNaN(value)));
 
-const isIndices = (values: unknown) =>
-  values instanceof Int32Array || values instanceof Uint32Array;
+const isIndices = (values: unknown) => isInt32Array(values) || isUint32Array(values);
 
 function invalidNumberError(row: number, column: number, value: unknown) {
   const rule =
@@ -60,7 +65,7 @@ function invalidNumberError(row: number, column: number, value: unknown) {
 
 /** Copies floats to `at`, or 4 bytes later: V8 writes shared memory byte by byte unless both sides are aligned alike. */
 function copyFloats({ f32, f64 }: Arena, values: Float32Array | Float64Array, at: number) {
-  const cells = values instanceof Float32Array ? f32 : f64;
+  const cells = isFloat32Array(values) ? f32 : f64;
   const first = (at + (values.byteOffset % 8)) / cells.BYTES_PER_ELEMENT;
   cells.set(values, first);
   return cells.subarray(first, first + values.length);
@@ -229,7 +234,7 @@ function* copySparse(host: KernelContext, X: SparseMatrix, plan: CopyPlan) {
 
 /** Copies labels into the arena: class indices as i32, and numbers as f32 and, in `exact`, as f64. */
 export function* copyLabels(arena: Arena, labels: Int32Array | Float64Array) {
-  const isNumber = labels instanceof Float64Array;
+  const isNumber = isFloat64Array(labels);
   const target = arena.allocate(labels.length * 4 + 16);
   const exact = isNumber ? arena.allocate(labels.length * 8 + 16) : undefined;
   yield* forEachRange(labels.length, 1, (first, last) => {
@@ -248,7 +253,7 @@ export function describeMatrix(
   const [rows, columns] = [targets.length, whole?.columns ?? countMatrixColumns(X)];
   return {
     kind: 'samples',
-    labels: targets instanceof Float64Array ? 'number' : 'class',
+    labels: isFloat64Array(targets) ? 'number' : 'class',
     classes,
     rows,
     columns,

@@ -1,4 +1,5 @@
 // Converts the labels of a matrix to targets, in steps. The rules of labels.ts see only the distinct labels.
+import { isInt32Array } from '../../../base/built-ins.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
 import { configError } from '../../../base/errors.ts';
 import { toCell, toNumber } from '../../../data/cells/values.ts';
@@ -99,8 +100,7 @@ export function* findLabelledRows(lists: readonly ScannedLabels[], count: number
     for (let row = first; row < last; row++) {
       let isLabelled = true;
       for (const { values } of lists)
-        isLabelled &&=
-          values instanceof Int32Array ? values[row]! >= 0 : !Number.isNaN(values[row]);
+        isLabelled &&= isInt32Array(values) ? values[row]! >= 0 : !Number.isNaN(values[row]);
       if (isLabelled) rows[kept++] = row;
     }
   });

@@ -1,4 +1,5 @@
 // The matrices of callers, dense and sparse: their shapes, rows and cells. matrix-copy.ts copies them into a host.
+import { isFloat32Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import { copyArray } from './caller-arrays.ts';
 import { upTo } from '../../../base/lists.ts';
@@ -146,4 +147,4 @@ export function splitRows<Row extends Float32Array | Float64Array>(
 }
 
 export const toFloat32 = (values: Float32Array | Float64Array): Float32Array =>
-  values instanceof Float32Array ? values : Float32Array.from(values);
+  isFloat32Array(values) ? values : Float32Array.from(values);

@@ -1,5 +1,6 @@
 // Cross-validation, searches and pipelines go through their rows several times, and in any order. They keep a
 // table that is no list as one, in memory.
+import { isDate, isMap, isSet } from '../../../base/built-ins.ts';
 import { isMatrix, type AnyRow } from './rows.ts';
 import type { Numbers } from './matrix.ts';
 import { forEachRow } from '../tables/sources.ts';
@@ -17,11 +18,11 @@ import { isDataTable } from '../tables/data-table.ts';
 function copyValue(value: unknown, seen: Map<object, unknown>): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (seen.has(value)) return seen.get(value);
-  if (value instanceof Date) return new Date(value);
-  if (value instanceof Set) return new Set(value);
+  if (isDate(value)) return new Date(value);
+  if (isSet(value)) return new Set(value);
   // The `slice` of a Buffer would not copy.
   if (ArrayBuffer.isView(value) && 'length' in value) return Uint8Array.prototype.slice.call(value);
-  if (value instanceof Map) return new Map(value);
+  if (isMap(value)) return new Map(value);
   if (!Array.isArray(value) && !isPlain(value) && !(seen.size === 0 && isTransparent(value)))
     return value;
   const copy = (

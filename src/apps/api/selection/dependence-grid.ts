@@ -1,5 +1,6 @@
 // The values that partial dependence gives a feature. They follow the column type that the model uses, whatever the type of the
 // cells: '4.5' may be a number, and 17 a category.
+import { isDate } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
@@ -63,7 +64,7 @@ function findSchemaType(schema: Schema, place: Column['place']): ColumnType | un
 
 /** Without a schema the cells decide. The library's own steps, such as scalers, also take numbers as strings. */
 function inferType(cells: readonly GridValue[], isBuiltIn: boolean): ColumnType {
-  if (cells.every((cell) => cell instanceof Date)) return { kind: 'date', read: Number };
+  if (cells.every((cell) => isDate(cell))) return { kind: 'date', read: Number };
   const isNumber = (cell: GridValue) =>
     typeof cell === 'number' ||
     (isBuiltIn && typeof cell !== 'boolean' && !Number.isNaN(toNumber(cell)));
@@ -121,7 +122,7 @@ export function createGrid({ model, place, cells }: Column, options: GridOptions
     .sort();
   const grid = spaceNumbers(sorted, count, percentiles);
   if (type.kind === 'number') return grid;
-  if (type.isCalendar !== true && known.every((cell) => cell instanceof Date))
+  if (type.isCalendar !== true && known.every((cell) => isDate(cell)))
     return grid.map((ms) => new Date(ms));
   // Only the cells are sure to have the spelling and the time zone that the model reads.
   const snapped = grid.map((x) => sorted.find((day) => day >= x) ?? sorted.at(-1)!);

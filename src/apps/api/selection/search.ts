@@ -1,5 +1,6 @@
 // Hyperparameter search with estimators. A trial is an ordinary `fit` and `score` on the rows of a fold, so pipelines
 // and users' estimators can be searched, too. src/models/search decides which trials run.
+import { isSet } from '../../../base/built-ins.ts';
 import { withCallerStack } from '../caller-stack.ts';
 import { parseBudget } from '../../../base/seconds.ts';
 import { callOption } from '../hosts/callbacks.ts';
@@ -162,7 +163,7 @@ function readSpaces(model: Tunable, spaces: object): Space[] {
       throw configError('a grid must be an object, as in { maxDepth: [4, 8] }', space);
     const lists = Object.entries(space).map(([name, values]: [string, unknown]) => [
       name,
-      values instanceof Set ? [...values] : values,
+      isSet(values) ? [...values] : values,
     ]);
     return resolveSpace(Object.fromEntries(lists) as Space, (name) =>
       estimatorInfos.get(model)?.findOption(name),

@@ -1,4 +1,5 @@
 // Rows that a program holds by columns: an object of arrays, or a record batch of Arrow.
+import { readArrayTag } from '../../../base/built-ins.ts';
 import type { Column } from '../../../data/load-samples.ts';
 import type { Convention } from '../../../data/read/contents.ts';
 
@@ -37,7 +38,7 @@ export function createRowReader({ names, open }: Omit<ColumnChunk, 'rows'>) {
 /** A column of an array or a typed array. */
 export function openArray(values: ArrayLike<unknown>): ChunkColumn {
   const read = (row: number) => values[row];
-  const tag = ArrayBuffer.isView(values) ? (values as Uint8Array)[Symbol.toStringTag] : '';
+  const tag = readArrayTag(values) ?? '';
   if (!/^(Float(32|64)|(Int|Uint)(8|16|32)|Big(Int|Uint)64)Array$/.test(tag)) return { read };
   const type = tag.startsWith('Big') ? 'int64' : 'numbers';
   const slice = (first: number, last: number) =>

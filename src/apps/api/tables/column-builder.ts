@@ -1,4 +1,5 @@
 // Collects the cells of one column for a batch, whatever their types, and returns them as a typed column.
+import { isDate } from '../../../base/built-ins.ts';
 import { limits } from '../../../base/limits.ts';
 import { DAY_MS } from '../../../base/format-day.ts';
 import { findLocalDay } from '../../../data/cells/zones.ts';
@@ -16,7 +17,7 @@ export type DateRule = 'instants' | 'days' | 'detect' | 'categories';
 
 export function noteLabel(distinct: Set<Cell>, cell: Cell): void {
   // The readers refuse that many classes, whatever their spellings.
-  if (distinct.size < 4 * limits.classesMax && !(cell instanceof Date)) distinct.add(cell);
+  if (distinct.size < 4 * limits.classesMax && !isDate(cell)) distinct.add(cell);
 }
 
 /** A class, because `put` runs for every cell: V8 inlines a method that all columns share, but not their closures. */

@@ -1,5 +1,6 @@
 // `readTable`: reads files into a `DataTable`, on the library's threads.
 import { fileURLToPath } from 'node:url';
+import { isUrl } from '../../../base/built-ins.ts';
 import { applyWording, configError, SystemError } from '../../../base/errors.ts';
 import {
   isString,
@@ -102,7 +103,7 @@ function checkReadOptions(options: unknown): void {
 }
 
 function toPath(source: unknown): string {
-  const path = source instanceof URL ? source.href : source;
+  const path = isUrl(source) ? source.href : source;
   if (typeof path === 'string' && /^[^\n]+$/.test(path))
     return path.startsWith('file://') ? fileURLToPath(path) : path;
   throw configError('readTable takes a path, a URL or a list of them', source);

@@ -3,6 +3,7 @@
 //   list of objects ─────────────────────────────────▶ rows
 //   iterable, async iterable, cursor ─▶ each item: ─▶ a row │ a list of rows │ a chunk
 //   DataTable, Arrow table, object of arrays ────────▶ chunks (chunk.ts)
+import { isUrl } from '../../../base/built-ins.ts';
 import { configError, type SystemError } from '../../../base/errors.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { limits } from '../../../base/limits.ts';
@@ -146,7 +147,7 @@ export function openList(values: ArrayLike<unknown>): ChunkColumn {
 export function unknownFormError(X: unknown): SystemError {
   const rule =
     'the data must be a list of rows, an iterable of rows, an Arrow table or an object of arrays';
-  if (typeof X === 'string' || X instanceof URL)
+  if (typeof X === 'string' || isUrl(X))
     return configError(`${rule} (for a file: await readTable(path))`, String(X));
   if (!isObject(X)) return configError(rule, X);
   const type = (X['constructor'] as { name?: string } | undefined)?.name ?? 'Object';

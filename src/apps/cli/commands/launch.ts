@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isError } from '../../../base/built-ins.ts';
 import { SystemError, type Fault } from '../../../base/errors.ts';
 import { msg, splitLines, type Message } from '../../../base/message.ts';
 import { defaultThreads } from '../../../base/threads.ts';
@@ -32,7 +33,7 @@ function readHosts(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = isError(cause) ? cause.message : String(cause);
     const next = 'expected one host per line: name slots=N';
     throw new SystemError('ERR_CONFIG', `--hosts ${path} cannot be read: ${reason}\n${next}`);
   }

@@ -1,5 +1,6 @@
 // perpetuum report: measures the claims of the papers on this machine, and writes them as a page.
 import { cpus, type } from 'node:os';
+import { isError } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { stopSignals, type StopSignal } from '../../../base/signals.ts';
@@ -84,8 +85,7 @@ function formatResult(
   { out, data, quiet }: ReportRequest,
 ): string {
   const lines = figures.map((figure) => {
-    const reason =
-      figure.drawn instanceof Error ? `\n  ${figure.drawn.message.split('\n')[0]}` : '';
+    const reason = isError(figure.drawn) ? `\n  ${figure.drawn.message.split('\n')[0]}` : '';
     return `${formatFinding(figure)}${reason}`;
   });
   const page = formatPageHint(out, data === undefined ? '' : `; numbers: ${data}`);
@@ -137,5 +137,5 @@ export async function runReport(request: ReportRequest, environment: Environment
     const other = quick ? '' : ', or use --quick';
     throw new SystemError('ERR_DEADLINE', `${rule}\nincrease --deadline${other}`);
   }
-  return shown.some(({ drawn }) => drawn instanceof Error) ? 1 : 0;
+  return shown.some(({ drawn }) => isError(drawn)) ? 1 : 0;
 }

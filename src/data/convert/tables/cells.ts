@@ -1,4 +1,5 @@
 // Formats cells as CSV that the parsers can read directly: NFC, a decimal point, ISO 8601 dates, and no line breaks.
+import { isDate } from '../../../base/built-ins.ts';
 import { DAY_MS } from '../../../base/format-day.ts';
 
 /** A value in a table. null, undefined, NaN and '' are missing values. */
@@ -27,7 +28,7 @@ export function formatTimeCell(ms: number): string {
 export function formatPlainCell(cell: Cell, decimal: ',' | '.'): string {
   if (cell === null || cell === undefined) return '';
   if (typeof cell === 'string') return cell.normalize('NFC').replace(/\r\n|[\r\n]/g, ' ');
-  if (cell instanceof Date) return formatDateCell(cell);
+  if (isDate(cell)) return formatDateCell(cell);
   if (typeof cell !== 'number') return String(cell);
   if (!Number.isFinite(cell)) return '';
   return decimal === '.' ? String(cell) : String(cell).replace('.', decimal);

@@ -1,5 +1,6 @@
 // Converts a NumPy array of images, or of their labels, to an idx file. Unsigned bytes stay bytes; all other numbers
 // become f32, or f64 if they are labels with more digits.
+import { isUint8Array } from '../../../base/built-ins.ts';
 import type { OutputWriter } from '../output.ts';
 import { unsupportedFormatError } from '../errors.ts';
 import { countElements, type NumpyArray, type ArrayBytes } from './npy.ts';
@@ -100,7 +101,7 @@ export function writeIdx(
   let row = 0;
   for (const block of readBlocks(path, array, bytes, width)) {
     const values = order === undefined ? block : permute(block, order);
-    if (values instanceof Uint8Array) output.write(values);
+    if (isUint8Array(values)) output.write(values);
     else {
       const invalid = values.findIndex((value) => !Number.isFinite(Math.fround(value)));
       if (invalid >= 0) {

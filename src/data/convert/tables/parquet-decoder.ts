@@ -2,6 +2,7 @@
 // their memory. A new typed array for each page would cost more than decoding it.
 //
 //   │ work area of the module │ arrays, up to limits.decodingBufferBytes │ copies of other arrays, during a call │
+import { isErrorType } from '../../../base/built-ins.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { limits } from '../../../base/limits.ts';
 import { allocateNewArray, type AllocateArray } from '../../columns/buffers.ts';
@@ -70,7 +71,7 @@ export class PageDecoder {
         toBytes(output).set(view(numbers[last]!, output.byteLength));
       return result;
     } catch (cause) {
-      throw cause instanceof WebAssembly.RuntimeError
+      throw isErrorType(cause, WebAssembly.RuntimeError)
         ? new RangeError(DAMAGED_PAGE, { cause })
         : cause;
     }

@@ -1,4 +1,5 @@
 // Chooses how the values of a Parquet leaf are held in a typed column, and restores single values from that column.
+import { isDate } from '../../../base/built-ins.ts';
 import { convertJson } from '../../cells/logical-types.ts';
 import type { StringColumn } from '../../columns/batch.ts';
 import type { AllocateArray } from '../../columns/buffers.ts';
@@ -37,7 +38,7 @@ function decodeRareValues(leaf: SchemaNode, bytes: Uint8Array, count: number): S
   const cells = Array.from(convert(stored, options) as ArrayLike<unknown>, (raw) => {
     const value = converter === undefined ? raw : converter(raw);
     if (isJson) return JSON.stringify(value);
-    return typeof value === 'object' && !(value instanceof Date) ? null : (value as Cell);
+    return typeof value === 'object' && !isDate(value) ? null : (value as Cell);
   });
   return buildColumn(cells, isInstantType(element));
 }

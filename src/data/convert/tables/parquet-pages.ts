@@ -2,6 +2,7 @@
 // only when they are asked for.
 import { brotliDecompressSync, crc32, gunzipSync } from 'node:zlib';
 import type { ColumnMetaData, Compressors } from 'hyparquet';
+import { isFloat64Array } from '../../../base/built-ins.ts';
 import type { ByteReader } from '../../../base/files/bytes.ts';
 import { attempt } from '../../../base/attempt.ts';
 import type { Range } from '../../../base/ranges.ts';
@@ -141,7 +142,7 @@ function splitPage(chunk: ColumnChunk, page: StoredPage) {
 
 /** `takeRows`, by the decoder where that is faster. */
 function gatherRows(decoder: PageDecoder, column: SimpleColumn, rows: Int32Array): SimpleColumn {
-  const areFloats = column.type !== 'strings' && column.values instanceof Float64Array;
+  const areFloats = column.type !== 'strings' && isFloat64Array(column.values);
   const values = areFloats && decoder.gatherNumbers(column.values, rows);
   return values ? { ...column, values } : takeRows(column, rows, decoder.allocate);
 }

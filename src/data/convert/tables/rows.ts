@@ -1,4 +1,5 @@
 // Records and lists as rows of a table.
+import { isDate } from '../../../base/built-ins.ts';
 import { stripKeyMarks } from './json-text.ts';
 import type { Cell } from './cells.ts';
 import { createColumnMerger, type MergedColumns, type RecordVisitor } from './columns.ts';
@@ -50,7 +51,7 @@ export function flattenValue(
   put: (column: string, cell: Cell) => void,
   rules: FlatteningRules = {},
 ): void {
-  if (typeof value !== 'object' || value === null || value instanceof Date) {
+  if (typeof value !== 'object' || value === null || isDate(value)) {
     put(name, value as Cell);
     return;
   }

@@ -3,6 +3,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { isError } from '../../../base/built-ins.ts';
 import { makeTempFolder } from '../../../base/temp-folders.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
@@ -95,7 +96,7 @@ export function withSpill<R>(
     if (descriptor === undefined) file = openSync(path, modes[mode]);
     return body(createSpillIo(descriptor ?? file!, path, memory));
   } catch (error) {
-    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    if (!(isError(error) && 'syscall' in error)) throw error;
     throw toSpillError(path, mode, error);
   } finally {
     if (file !== undefined) closeSync(file);

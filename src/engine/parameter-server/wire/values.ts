@@ -1,4 +1,5 @@
 // Packs payloads from the current values of rows, or from the records of one delta log, without merging them.
+import { isInt32Array } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import { recordKind, type DeltaLog, type DeltaRecord } from '../delta-log.ts';
@@ -22,7 +23,7 @@ export function packValues(
     skipsEmptyRows: false,
     marks: undefined,
   };
-  if (rows instanceof Int32Array) packRowIds(writer, source, rows);
+  if (isInt32Array(rows)) packRowIds(writer, source, rows);
   else packRange(writer, source, rows.first, rows.last);
   return writer.finish();
 }

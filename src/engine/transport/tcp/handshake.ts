@@ -9,6 +9,7 @@
 // Nonces are fresh for every connection, which defeats replay attacks. With TLS, the TLS handshake has already proved
 // that the other end has the secret. Without TLS, an HMAC over both nonces proves it without revealing the secret.
 import { randomBytes } from 'node:crypto';
+import { isUint8Array } from '../../../base/built-ins.ts';
 import { limits } from '../../../base/limits.ts';
 import { decodeHeader, encodeHeader, type Frame, type FrameKind } from '../frame.ts';
 import { findJoinMismatch, parseJoin, type Join, type HostInfo } from '../rendezvous.ts';
@@ -40,7 +41,7 @@ function decodeFields(frame: Frame): Readonly<Record<string, unknown>> {
 }
 
 const isNonce = (value: unknown): value is Uint8Array =>
-  value instanceof Uint8Array && value.length === NONCE_BYTES;
+  isUint8Array(value) && value.length === NONCE_BYTES;
 
 const noProof = 'authentication failed: do both ends have the same secret?';
 

@@ -11,6 +11,7 @@ import {
   type SocketConstructorOpts,
 } from 'node:net';
 import { connect as connectSecure, createSecureContext, TLSSocket } from 'node:tls';
+import { isErrorType, isUint8Array } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { isLoopback } from '../../../base/cluster-config.ts';
@@ -123,7 +124,7 @@ export function acceptLink(raw: Socket, key: Buffer): PendingSocket {
 /** Text of a socket error, without OpenSSL's source locations. */
 export function formatSocketError(error: Error): string {
   // A name with several addresses fails with an error for each, and no message of its own.
-  if (error instanceof AggregateError) return error.errors.map(formatSocketError).join(', ');
+  if (isErrorType(error, AggregateError)) return error.errors.map(formatSocketError).join(', ');
   return 'reason' in error && typeof error.reason === 'string' ? error.reason : error.message;
 }
 
@@ -147,6 +148,6 @@ export function computeProof(
 /** True if `actual` is the expected proof. Without a key, anything is accepted. */
 export function isValidProof(expected: Buffer | undefined, actual: unknown): boolean {
   if (expected === undefined) return true;
-  const hasLength = actual instanceof Uint8Array && actual.length === expected.length;
+  const hasLength = isUint8Array(actual) && actual.length === expected.length;
   return hasLength && timingSafeEqual(expected, actual);
 }

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isError } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { helloMark } from './protocol.ts';
 
@@ -79,7 +80,7 @@ export function packCode(hostEntry: URL): Buffer {
     const block = Buffer.concat([u32(list.length), list, ...bodies]);
     return Buffer.concat([u32(block.length), block]);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = isError(cause) ? cause.message : String(cause);
     const rule = `the package cannot be read: ${reason}\nreinstall perpetuum, or run npm run build`;
     throw new SystemError('ERR_CONFIG', rule, { cause });
   }

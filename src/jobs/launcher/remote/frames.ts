@@ -3,6 +3,7 @@
 //
 // JSON has no bytes and no non-finite numbers, so they are written as { "$bytes": base64 } and { "$number": "NaN" }. No
 // message has keys that begin with $.
+import { isUint8Array } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 
 /** Real frames stay far below this limit: even predictions are sent in chunks of 64 KiB. */
@@ -12,7 +13,7 @@ const prefixBytes = 4;
 function toJson(this: Readonly<Record<string, unknown>>, key: string, value: unknown): unknown {
   // Reads the original value, because `value` has already been through a Buffer's toJSON.
   const bytes = this[key];
-  if (bytes instanceof Uint8Array) return { $bytes: Buffer.from(bytes).toString('base64') };
+  if (isUint8Array(bytes)) return { $bytes: Buffer.from(bytes).toString('base64') };
   if (typeof value === 'number' && !Number.isFinite(value)) return { $number: String(value) };
   return value;
 }

@@ -1,5 +1,6 @@
 // The launcher's end of the ssh connection to a remote host: see protocol.ts.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { isError } from '../../../base/built-ins.ts';
 import type { Fault } from '../../../base/errors.ts';
 import type { ToHost } from '../channel.ts';
 import { describeExit, OutputTail } from '../exit-diagnosis.ts';
@@ -119,7 +120,7 @@ class RemoteRank implements RankProcess {
       const greeting = this.#greeting.push(chunk);
       if (greeting) this.#greet(greeting);
     } catch (thrown) {
-      const reason = thrown instanceof Error ? thrown.message : String(thrown);
+      const reason = isError(thrown) ? thrown.message : String(thrown);
       const next = 'does its login shell print something? non-interactive logins must be silent';
       const message = `${this.#options.host}: the response is not from perpetuum: ${reason}\n${next}`;
       this.#refuse({ code: 'ERR_PEER_LOST', message });

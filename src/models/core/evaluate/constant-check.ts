@@ -1,5 +1,6 @@
 // Warns if a trained model does worse on its own training rows than the best constant. A small sample of the rows clears
 // nearly every model; a larger one decides about the others.
+import { isInt32Array } from '../../../base/built-ins.ts';
 import { collective } from '../../../base/collective.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
@@ -41,7 +42,7 @@ type Comparison = { readonly name: string; readonly own: number; readonly consta
 /** About `count` of this host's rows, equally many of each class, and the weight that each stands for. */
 function drawRows({ host: { arena } }: Session, data: Samples, count: number) {
   const [labels, weights] = [readLabels(arena, data), countWeights(arena, data)];
-  const hasClasses = labels instanceof Int32Array;
+  const hasClasses = isInt32Array(labels);
   const sizes = new Float64Array(hasClasses ? data.classes.length : 1);
   if (hasClasses) for (let row = 0; row < labels.length; row++) sizes[labels[row]!]!++;
   else sizes[0] = labels.length;

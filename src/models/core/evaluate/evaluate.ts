@@ -1,5 +1,6 @@
 // Evaluates a trained model on labelled rows. All classifiers and regressors share this report, which is computed from
 // their predictions alone.
+import { isInt32Array } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
@@ -74,7 +75,7 @@ export function createEvaluator(
   let numbers: NumberEvaluator | undefined;
   return {
     add(predictions, first) {
-      if (!(truth instanceof Int32Array)) {
+      if (!isInt32Array(truth)) {
         if (predictions.kind !== 'numbers') return;
         numbers ??= createNumberEvaluator(predictions, truth, weights);
         numbers.add(predictions, first);

@@ -1,5 +1,6 @@
 // Picks the sample of rows on which a model tunes an option or estimates a score. Evenly spaced rows represent a sorted
 // file well, but not a periodic one: if two classes alternate, every second row has the same class.
+import { isInt32Array } from '../../../base/built-ins.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -12,7 +13,7 @@ const deviationsMax = 4;
 /** The stratum of each row: its class, or for numbers whether it is above the mean. */
 function findStrata(arena: Arena, data: Samples): ArrayLike<number> & Iterable<number> {
   const labels = readLabels(arena, data);
-  if (labels instanceof Int32Array) return labels;
+  if (isInt32Array(labels)) return labels;
   const mean = labels.reduce((sum, label) => sum + label, 0) / labels.length;
   return labels.map((label) => Number(label > mean));
 }

@@ -1,5 +1,6 @@
 // The forms of options that take lists or objects. A program's value and the text of the command line or of a stored
 // file both become the same structured value, which is what a model reads.
+import { isMap } from '../../../base/built-ins.ts';
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { kebabCase } from '../../../base/name-case.ts';
@@ -26,7 +27,7 @@ export type FormValues = {
 export type Form = keyof FormValues;
 
 const listEntries = (value: object): [string, unknown][] =>
-  value instanceof Map
+  isMap(value)
     ? [...value].map(([key, item]: [unknown, unknown]) => [String(key), item])
     : Object.entries(value);
 

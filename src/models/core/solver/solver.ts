@@ -7,6 +7,7 @@
 // A task sees only the buffers that it declares, and those are sent to all hosts first. The numbers that it returns,
 // and its vector, are summed in a fixed order. So results are bit-identical on any number of threads and hosts.
 // A single pass over the rows needs no driver: see `localProgram` and `workerProgram`.
+import { isFloat32Array, isFloat64Array } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
@@ -325,8 +326,7 @@ export class Solver<
         return results;
       }
       const into = (ctx.buffers as Arrays<Layout>)[sums]!;
-      const type =
-        into instanceof Float64Array ? 'f64' : into instanceof Float32Array ? 'f32' : 'i32';
+      const type = isFloat64Array(into) ? 'f64' : isFloat32Array(into) ? 'f32' : 'i32';
       const length = access.length?.(ctx.shape, argument) ?? into.length;
       const allocate = createTermAllocator(ctx, into, length);
       const terms = sumPartitions(ctx, { type, length, range, allocate }, (index, at) =>

@@ -7,6 +7,7 @@
 //                                   thus keeps its distance from the others.
 //
 // Neither changes a prediction for the batch.
+import { isFloat64Array } from '../../../base/built-ins.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { featureWidth } from '../../../engine/dataset/schema.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -41,7 +42,7 @@ function viewLinearModel(
 }
 
 const interceptFact = ({ intercepts }: LinearModel) =>
-  intercepts instanceof Float64Array && { intercept: intercepts[0]! };
+  isFloat64Array(intercepts) && { intercept: intercepts[0]! };
 
 async function measureBatch(session: Session, data: Samples, hasIntercept: boolean) {
   const mark = session.host.arena.mark();

@@ -1,5 +1,6 @@
 // Maps user and item ids to a model's rows. Small integers are used directly as row indices. Other ids are numbered
 // in order of appearance.
+import { isUint8Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import type { NamedTensor } from '../../store/tensors.ts';
 import type { IdFacts, SharedFacts } from '../../core/model/facts.ts';
@@ -77,7 +78,7 @@ export function readIdMaps({ facts, tensors }: SavedIds): IdMaps {
   const { users, items, userBase, itemBase } = facts as IdFacts;
   const readIdMap = (name: string, size: number, base: number): IdMap => {
     const bytes = tensors.find((tensor) => tensor.name === name)?.values;
-    if (!(bytes instanceof Uint8Array)) return createIntegerIdMap(size, base);
+    if (!isUint8Array(bytes)) return createIntegerIdMap(size, base);
     const texts = new TextDecoder().decode(bytes).split('\n').slice(0, size);
     return createListedIdMap(texts, facts.legacyTypes === true && areRounded(texts));
   };

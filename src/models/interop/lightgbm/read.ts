@@ -1,5 +1,6 @@
 // Converts models of LightGBM: the text of its save_model (text.ts), or the JSON of its dump_model (json.ts), which
 // have the same contents.
+import { isError } from '../../../base/built-ins.ts';
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import {
   collectTrees,
@@ -104,7 +105,7 @@ export function readLightgbm(path: string, text: string): ImportedTrees {
   } catch (cause) {
     if (cause instanceof SystemError) throw cause;
     const rule = `${path} must be a LightGBM model file`;
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = isError(cause) ? cause.message : String(cause);
     throw new SystemError('ERR_DATA', `${rule}: ${why}`, { cause });
   }
 }

@@ -4,6 +4,7 @@
 //   version=v4                   num_leaves=3
 //   max_feature_idx=1            split_feature=0 1          inner nodes from 0 on; a child below 0 is leaf −1 − child
 //   …                            …
+import { isError } from '../../../base/built-ins.ts';
 import type { ForeignTree } from '../foreign-trees.ts';
 import type { ColumnInfo } from './categories.ts';
 import type { ParsedLightgbm } from './parsed-model.ts';
@@ -125,7 +126,7 @@ export function readText(text: string): ParsedLightgbm<number> {
       try {
         return parseTree(parseLines(part));
       } catch (cause) {
-        throw new Error(`tree ${i}: ${cause instanceof Error ? cause.message : String(cause)}`);
+        throw new Error(`tree ${i}: ${isError(cause) ? cause.message : String(cause)}`);
       }
     }),
   };

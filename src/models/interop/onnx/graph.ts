@@ -1,4 +1,5 @@
 // Builds an ONNX graph: nodes, and their constants. Field numbers follow onnx.proto.
+import { isFloat32Array } from '../../../base/built-ins.ts';
 import { encodeMessage, encodePacked, type Fields } from './protobuf.ts';
 
 /** Types of tensors, and of attributes. */
@@ -39,7 +40,7 @@ export const tableDomain = 'ai.onnx.ml';
 function encodeAttribute(value: Attribute): Fields {
   if (typeof value === 'number') return { 3: value, 20: attributeTypes.integer };
   if (typeof value === 'string') return { 4: value, 20: attributeTypes.text };
-  if (value instanceof Float32Array) {
+  if (isFloat32Array(value)) {
     const bytes = new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
     return { 7: bytes, 20: attributeTypes.singles };
   }

@@ -1,6 +1,7 @@
 // Writes and reads messages of Protocol Buffers, as far as ONNX and TensorBoard need them.
 //
 //   field │ its number and kind, a varint │ a varint, or a length and as many bytes
+import { isFloat32Array, isFloat64Array } from '../../../base/built-ins.ts';
 
 /** A message's values, keyed by field number. A list is written as a repeated field. */
 export type Fields = Readonly<Record<number, Value | readonly Value[]>>;
@@ -19,8 +20,8 @@ function varint(value: number): Uint8Array {
 function encodeField(number: number, value: Value): Uint8Array[] {
   const head = (kind: keyof typeof kinds) => varint(number * 8 + kinds[kind]);
   if (typeof value === 'number') return [head('varint'), varint(value)];
-  if (value instanceof Float32Array) return [head('float'), new Uint8Array(value.buffer)];
-  if (value instanceof Float64Array) return [head('double'), new Uint8Array(value.buffer)];
+  if (isFloat32Array(value)) return [head('float'), new Uint8Array(value.buffer)];
+  if (isFloat64Array(value)) return [head('double'), new Uint8Array(value.buffer)];
   const bytes = typeof value === 'string' ? new TextEncoder().encode(value) : value;
   return [head('bytes'), varint(bytes.length), bytes];
 }

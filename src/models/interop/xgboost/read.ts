@@ -1,4 +1,5 @@
 // Converts XGBoost's JSON to a model of this library.
+import { isError } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import {
   collectTrees,
@@ -129,7 +130,7 @@ function decodeCategories(enc: readonly JsonCategories[]): ReadonlyMap<number, r
   return new Map([...columns.entries()].filter(([, texts]) => texts.length > 0));
 }
 
-const errorMessage = (cause: unknown) => (cause instanceof Error ? cause.message : String(cause));
+const errorMessage = (cause: unknown) => (isError(cause) ? cause.message : String(cause));
 
 const earlyStopNote = (path: string, { kept, all }: Rounds) =>
   `${path}: only the first ${kept} of its ${all} rounds are used, up to its best iteration`;

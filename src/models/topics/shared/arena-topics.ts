@@ -1,5 +1,6 @@
 // Trained topics in the arena, where kernels can read them, with the plan that assembly/topics/plan.ts describes.
 // The supervisor places them once; threads get the address of the plan.
+import { isInt32Array } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Context } from '../../../engine/program/program.ts';
@@ -24,7 +25,7 @@ export type ArenaTopics = {
 export function ensureInArena({ arena }: KernelMemory, values: Int32Array | Float64Array): number {
   if (values.buffer === arena.memory.buffer) return values.byteOffset;
   const at = arena.allocate(values.byteLength + 16);
-  const cells = values instanceof Int32Array ? arena.i32 : arena.f64;
+  const cells = isInt32Array(values) ? arena.i32 : arena.f64;
   cells.set(values, at / values.BYTES_PER_ELEMENT);
   return at;
 }

@@ -1,4 +1,5 @@
 // Uses the last records of a trace to find the line where a kernel failed, or the loop that it is stuck in.
+import { isErrorType } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { SiteMap, Site, Step } from '../../../engine/wasm/sites.ts';
 import type { Event } from '../../../engine/wasm/trace.ts';
@@ -7,7 +8,7 @@ type Trap = WebAssembly.RuntimeError | RangeError;
 
 /** True for a WebAssembly trap or a stack overflow. */
 export const isTrap = (thrown: unknown): thrown is Trap =>
-  thrown instanceof WebAssembly.RuntimeError || thrown instanceof RangeError;
+  isErrorType(thrown, WebAssembly.RuntimeError) || isErrorType(thrown, RangeError);
 
 type TraceTail = {
   /** The last events of the call, the last one first. */
@@ -80,7 +81,7 @@ export function kernelFault(kernel: string, thrown: unknown, tail: TraceTail): u
   if (!isTrap(thrown) || tail.lastEvents.length === 0) return thrown;
   const error = (text: string) => new SystemError('ERR_PROGRAM', text, { cause: thrown });
   const { message } = thrown;
-  if (thrown instanceof RangeError) {
+  if (isErrorType(thrown, RangeError)) {
     return error(`${kernel} recurses infinitely in ${formatLocation(findTrapSite(tail, false))}`);
   }
   const isAccess = message.includes('out of bounds');

@@ -1,10 +1,11 @@
 // Reads the trees of ONNX's TreeEnsembleClassifier and TreeEnsembleRegressor. Their attributes are parallel lists: one
 // set with an element per node, and one with an element per contribution of a leaf to a score.
+import { isMap } from '../../../../base/built-ins.ts';
 import { nextFloat } from '../../foreign-trees.ts';
 import type { Attributes } from './file.ts';
 import type { Leaf, Branch, Tree } from './columns.ts';
 
-export const isLeaf = (node: Leaf | Branch): node is Leaf => node instanceof Map;
+export const isLeaf = (node: Leaf | Branch): node is Leaf => isMap(node);
 
 type Comparison = (value: number) => Pick<Branch, 'most' | 'only'> & { readonly swapped?: true };
 

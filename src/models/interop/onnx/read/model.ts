@@ -4,6 +4,7 @@
 //
 // If an operator or an output has no equivalent in this library, the model is refused with the operator's name:
 // nothing is guessed.
+import { isErrorType } from '../../../../base/built-ins.ts';
 import { getMessage, throwConfigError, SystemError } from '../../../../base/errors.ts';
 import { msg } from '../../../../base/message.ts';
 import type { Schema } from '../../../../engine/dataset/schema.ts';
@@ -328,7 +329,7 @@ export function readOnnx(path: string, bytes: Uint8Array): ImportedModel {
   } catch (cause) {
     if (cause instanceof SystemError)
       throw new SystemError(cause.code, msg`${path}: ${getMessage(cause)}`);
-    if (!(cause instanceof RangeError)) throw cause;
+    if (!isErrorType(cause, RangeError)) throw cause;
     const rule = `${path} must be an ONNX model: ${cause.message}`;
     throw new SystemError('ERR_DATA', rule, { cause });
   }

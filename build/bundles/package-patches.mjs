@@ -1,0 +1,47 @@
+// Edits the code of bundled packages as esbuild loads it.
+import { readFileSync } from 'node:fs';
+import { resolveSource } from '../setup.mjs';
+
+/** Replaces `instanceof` by the checks of src/base/built-ins.ts. The import comes last, so lines keep their numbers. */
+function acceptEveryRealm(source) {
+  const check = /\b(\w[\w.[\]]*) instanceof (Error|Date|ArrayBuffer|Uint8Array|Int32Array)\b/g;
+  const edited = source.replace(check, '__builtIns.is$2($1)');
+  const path = JSON.stringify(resolveSource('src/base/built-ins.ts'));
+  return edited === source ? source : `${edited}\nimport * as __builtIns from ${path};\n`;
+}
+
+/** Edits that must change their files. */
+const patches = [
+  // src/data/convert/tables/parquet-pages.ts takes only LZ4 from this package.
+  [/hyparquet-compressors.src.index\.js$/, () => "export * from './lz4.js';"],
+  // DuckDB writes the first value of a UINT32 page in DELTA_BINARY_PACKED as an unsigned number, whose zigzag code has
+  // 33 bits. hyparquet reads that many only for the deltas.
+  [
+    /hyparquet.src.delta\.js$/,
+    (source) => source.replace('value = readZigZag(', 'value = readZigZagInt33('),
+  ],
+  // The image decoders are given their modules, but name files for them, which webpack would look for.
+  [
+    /@jsquash.*_dec\.js$/,
+    (source) =>
+      source
+        .replace(/new URL\(("\w+\.wasm"),import\.meta\.url\)\.href/, '$1')
+        .replace(/if\(import\.meta\.url===undefined\)\{[^}]*\}/, '')
+        .replace('import.meta.url', '""'),
+  ],
+];
+
+export const packagePatches = {
+  name: 'package-patches',
+  setup({ onLoad }) {
+    const filter = /node_modules.(hyparquet|@jsquash|@uwdata|@msgpack|comlink).*\.m?js$/;
+    onLoad({ filter }, ({ path }) => {
+      const source = readFileSync(path, 'utf8');
+      const patch = patches.find(([file]) => file.test(path))?.[1];
+      const patched = patch?.(source) ?? source;
+      if (patch && patched === source) throw new Error(`${path} has changed: review its patch`);
+      const contents = acceptEveryRealm(patched);
+      return contents === source ? undefined : { contents };
+    });
+  },
+};
