@@ -1,8 +1,16 @@
-// The solvers that dml and pca had in earlier releases.
+// The solvers that dml, nmf and pca had in earlier releases.
 import type { Upgrader } from './upgrade.ts';
 
 export const upgradeDml: Upgrader<unknown, object> = (_, __, old) =>
   old.predates('centred') ? { preconditions: false } : {};
+
+/** Without --tol, the squared error also stopped at a gain that was small beside the data's sum of squares. */
+export const upgradeNmf: Upgrader<unknown, { readonly betaLoss: string }> = (_, request, old) => {
+  const { tolerance, options } = request;
+  const hadMinGain = tolerance === undefined && options.betaLoss === 'frobenius';
+  if (!hadMinGain || !old.predates('storedSettings')) return {};
+  return { minGain: old.predates('occurring') ? 1e-7 : 1e-8 };
+};
 
 export const upgradePca: Upgrader<unknown, object> = (_, __, old) =>
   old.predates('labelScaling') ? { usesCovariance: false } : {};

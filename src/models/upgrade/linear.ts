@@ -8,7 +8,8 @@ import { computeLabelStdDev } from '../linear/shared/regression.ts';
 import { keepHuberDelta } from './shared.ts';
 import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 
-type Options = Partial<Record<'C' | 'alpha' | 'epsilon', number>> & { readonly loss?: string };
+type Options = Partial<Record<'C' | 'alpha' | 'epsilon', number>> &
+  Partial<Record<'loss' | 'kernel', string>>;
 type LinearUpgrader = Upgrader<Samples, Options>;
 
 /** The columns that the weights of a state belong to. */
@@ -18,6 +19,12 @@ const describeColumns = (old: OldCheckpoint) => ({
 });
 
 export const upgradeLinear: LinearUpgrader = (_, __, old) => describeColumns(old);
+
+/** The trial of an RBF kernel began with one more width. Its candidates have run numbers. */
+export const upgradeSvm: LinearUpgrader = (_, { options }, old) => ({
+  ...describeColumns(old),
+  ...(options.kernel === 'rbf' && old.predates('storedSettings') && { firstWidth: 0.3 }),
+});
 
 export const upgradeMlr: LinearUpgrader = (_, { data, options }, old) => {
   const hasOldPenalty = old.predates('validatedDefaults') && options.C === undefined;

@@ -4,8 +4,8 @@ import { withTarget } from '../../engine/dataset/targets.ts';
 import type { LooseModel, Session, TrainRequest } from '../core/model.ts';
 import { kebabCase, resolveOptions, type OptionTable } from '../core/options/options.ts';
 import type { SettingMap } from '../core/settings/settings.ts';
-import { upgradeElasticNet, upgradeLinear, upgradeMlr, upgradeSvr } from './linear.ts';
-import { upgradeDml, upgradePca } from './factors.ts';
+import { upgradeElasticNet, upgradeLinear, upgradeMlr, upgradeSvm, upgradeSvr } from './linear.ts';
+import { upgradeDml, upgradeNmf, upgradePca } from './factors.ts';
 import { upgradeNet } from './nets.ts';
 import { upgradeLda } from './topics.ts';
 import { listSharedSettings, upgradeRows } from './shared.ts';
@@ -22,8 +22,9 @@ const upgraders: Readonly<Record<string, Upgrader<never, never>>> = {
   lda: upgradeLda,
   logistic: upgradeLinear,
   mlr: upgradeMlr,
+  nmf: upgradeNmf,
   pca: upgradePca,
-  svm: upgradeLinear,
+  svm: upgradeSvm,
   svr: upgradeSvr,
   boosting: upgradeBoosting,
   'extra-trees': upgradeForest,

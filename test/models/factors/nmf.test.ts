@@ -112,11 +112,11 @@ test('training stops at a small error if the data factorizes exactly', async () 
     const shares = parts.map(() => prng.uniform());
     return parts[0]!.map((_, j) => parts.reduce((sum, part, k) => sum + shares[k]! * part[j]!, 0));
   });
-  const usual = await new Nmf({ rank: 8 }).fit(X);
-  const exact = await new Nmf({ rank: 8, tolerance: 1e-5 }).fit(X);
-  const [a, b] = [usual, exact].map(({ summary }) => summary);
-  assert.ok(a!.converged && a!.passes < b!.passes, `${a!.passes} and ${b!.passes} passes`);
-  assert.ok(a!.metrics['error']! < 0.01, `error ${a!.metrics['error']}`);
+  const { summary } = await new Nmf({ rank: 8 }).fit(X);
+  const explicit = await new Nmf({ rank: 8, tolerance: 1e-5 }).fit(X);
+  assert.ok(summary.converged && summary.passes < 150, `${summary.passes} passes`);
+  assert.is(summary.passes, explicit.summary.passes);
+  assert.ok(summary.metrics['error']! < 0.01, `error ${summary.metrics['error']}`);
 });
 
 test('byte, float and sparse storage give the same components, on threads and hosts', async () => {

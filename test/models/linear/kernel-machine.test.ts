@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { load } from '../../../src/apps/api/fitted/load.ts';
+import { createPrng } from '../../../src/base/prng.ts';
 import { Svm } from '../../../src/apps/api/deprecated.ts';
 
 const ring = Array.from({ length: 400 }, (_, i) => {
@@ -48,6 +49,18 @@ test('svm --kernel rbf: separates a ring, also after saving and for single rows'
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+test('svm --kernel rbf: the tuned width is narrow enough for a checkerboard of 6 × 6 squares', async () => {
+  const prng = createPrng(3);
+  const rows = Array.from({ length: 1500 }, () => {
+    const [a, b] = [6 * prng.uniform(), 6 * prng.uniform()];
+    return { a, b, colour: (Math.floor(a) + Math.floor(b)) % 2 === 0 ? 'black' : 'white' };
+  });
+  const options = { kernel: 'rbf', landmarks: 150, calibrationFolds: 0, threads: 1 } as const;
+  const model = await new Svm(options).fit(rows.slice(0, 1000), 'colour');
+  const { accuracy = 0 } = await model.score(rows.slice(1000));
+  assert.ok(accuracy > 0.83, `accuracy ${accuracy}`);
 });
 
 test.run();

@@ -92,7 +92,6 @@ const cases: readonly (readonly [string, Place, ModelOptions, trials: readonly s
   ['neighbours', placeRows(60), {}, ['neighbours-scaling', 'neighbours-count']],
   ['neighbours', placeWeighted, { standardize: true }, ['neighbours-count']],
   ['dml', placeRows(60), { pairs: 200 }, ['dml-blend']],
-  ['nmf', placeRows(60), { 'n-components': 2 }, []],
   ['pca', placeRows(60), {}, []],
   ['naive-bayes', placeRows(60), {}, []],
   ['mf', placeStars, {}, []],

@@ -219,6 +219,18 @@ test('a tree grows until its rows are separated, however many leaves are open', 
   assert.ok(rmse < 0.1, `rmse ${rmse} of 12,000 numbers, a leaf each`);
 });
 
+test('a default classifier learns an interaction of its only two features', async () => {
+  const prng = createPrng(12);
+  const rows = Array.from({ length: 600 }, () => {
+    const [a, b] = [prng.uniform(), prng.uniform()];
+    return { a, b, y: a < 0.5 === b < 0.5 ? 'same' : 'other' };
+  });
+  // A tree that samples half of the features sees only one, and learns nothing.
+  const model = await new Boosting({ threads: 1 }).fit(rows.slice(0, 200), 'y');
+  const { accuracy } = await model.score(rows.slice(200));
+  assert.ok(accuracy > 0.9, `${accuracy}`);
+});
+
 test('tree depth is tuned automatically on a small table', async () => {
   const prng = createPrng(12);
   const rows = Array.from({ length: 900 }, () => {

@@ -30,8 +30,6 @@ type State = {
   isSmall?: boolean;
   /** Passes since the momentum was last restarted. Checkpoints of releases without momentum lack it. */
   streak?: number;
-  /** The value of the option `leastGain` when the run began. Checkpoints of version 0.1.0 lack it. */
-  readonly leastGain?: number;
 };
 
 /** True if the training should end: the last pass has hardly lowered the objective. */
@@ -42,9 +40,9 @@ const hasConverged = ({ fall, isSmall = false }: Omit<State, 'value'>, tolerance
 function recordPass(
   state: State,
   objective: number,
-  { parts, squares }: Readonly<Record<'parts' | 'squares', number>>,
+  { parts, squares, leastGain }: Readonly<Record<'parts' | 'squares' | 'leastGain', number>>,
 ): void {
-  const { pass, value, leastGain = 0 } = state;
+  const { pass, value } = state;
   // With batches the objective may rise, too.
   const gain = parts > 1 ? Math.abs(value - objective) : Math.max(0, value - objective);
   state.fall = pass > 0 ? gain / Math.max(Math.abs(value), Number.MIN_VALUE) : 1;
@@ -203,7 +201,7 @@ function* updateWithMomentum(
   let { streak = 0 } = state;
   let objective = yield* encode(computeMomentum(streak));
   const trial = { ...state };
-  recordPass(trial, objective, { parts: 1, squares });
+  recordPass(trial, objective, { parts: 1, squares, leastGain: ctx.options.leastGain });
   if (streak > 0 && hasConverged(trial, ctx.options.tolerance))
     [objective, streak] = [yield* encode('undo'), 0];
   // The first pass leaves arbitrary initial codes, which is no direction to follow.
@@ -250,7 +248,7 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
     *begin() {
       yield* initializeColumns(ctx, mean);
       if (parts > 1) clear(ctx, kept);
-      return { pass: 0, value: Infinity, fall: 1, leastGain };
+      return { pass: 0, value: Infinity, fall: 1 };
     },
     *pass(state) {
       const { pass } = state;
@@ -266,7 +264,7 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
       const objective = yield* hasMomentum
         ? updateWithMomentum(ctx, state, update)
         : updateInBatches(ctx, update);
-      recordPass(state, objective, { parts, squares });
+      recordPass(state, objective, { parts, squares, leastGain });
       ctx.report({ pass: state.pass, objective });
       return false;
     },

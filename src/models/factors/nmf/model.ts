@@ -26,7 +26,7 @@ import {
   type OptionValues,
 } from '../../core/options/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
-import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
+import { getReplayed } from '../../core/settings/settings.ts';
 import { countEntries, resolveLimits, run } from '../../core/train/run.ts';
 import { checkConvergence } from '../factorize/convergence.ts';
 import { lanczosBytes, lanczosProgram } from '../pca/lanczos/program.ts';
@@ -39,12 +39,6 @@ import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 500, tolerance: 1e-5 };
-/**
- * Without --tol, training also stops when a pass gains at most this share of Σ x²/2. If the parts fit nearly all
- * of the data, the objective is tiny, and its relative decrease would stay large for hundreds of passes. On six public
- * tables, stopping at ten times this share raised the relative error ‖X − Y‖ / ‖X‖ by at most 0.0002.
- */
-const defaultGain = 1e-8;
 
 const options = {
   nComponents: integer('number of components', { default: 10, min: 1, max: 1000 }),
@@ -160,15 +154,7 @@ const computeErrorMetric = (loss: NmfFacts['loss'], lossValue: number, squares: 
     ? { divergence: lossValue }
     : { error: relativeError(lossValue, squares) };
 
-type Values = OptionValues<typeof options>;
-type Chosen = { readonly minGain: number };
-type Request<Options = Resolved<Values, Chosen>> = TrainRequest<Samples, Options>;
-
-const resolveStop = (_: Session, request: Request<Values>, resolver: Resolver<Chosen>) =>
-  resolver.applyRule('nmf-stop', {
-    minGain:
-      request.tolerance === undefined && request.options.betaLoss === 'frobenius' ? defaultGain : 0,
-  });
+type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
 async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
   const { data, options: modelOptions, seed, from } = request;
@@ -180,7 +166,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult<
   let first = fresh ? 0 : tensorAddress(from, 'parts');
   if (fresh && modelOptions.init !== 'random')
     first = await initializeNndsvd(session, data, { rank, seed, partitions });
-  const leastGain = modelOptions.minGain;
+  const leastGain = Number(getReplayed(request, 'minGain') ?? 0);
   const solverOptions = { rank, loss, solver, first, fresh, batchSize: 0, ...limits, leastGain };
   const result = await factorize(session, data, {
     seed,
@@ -256,11 +242,8 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
   keptOptions: () => ({ init: 'because it begins with the saved components' }),
   axes: () => ({ tensors: { parts: { column: 1 } } }),
   sampleWeights: { scale: 'given' },
-  linkedSettings: [
-    ['tol', 'minGain'],
-    ['betaLoss', 'minGain'],
-  ],
-  train: resolveThenTrain(resolveStop, trainRows),
+  linkedSettings: [['tol', 'minGain']],
+  train: trainRows,
   ...defineCoding({ name: 'part', count: 'rank', tensor: 'parts', solve: computeCodes }),
   async evaluate(session, trained, data) {
     const sums = await sumOverParts(session, data, async (part) => {

@@ -10,6 +10,7 @@ import type { OptionValues } from '../../../core/options/options.ts';
 import { computeScales } from '../../../core/parallel/moments.ts';
 import type { Scaling } from '../../../core/parallel/points.ts';
 import type { Resolver } from '../../../core/settings/resolver.ts';
+import { getReplayed } from '../../../core/settings/settings.ts';
 import { runTrial } from '../../../core/settings/trial.ts';
 import { resampleSamples } from '../../../resample.ts';
 import { getDefaultC } from '../../shared/default-penalty.ts';
@@ -28,7 +29,7 @@ type Request = TrainRequest<Samples, OptionValues<typeof svmOptions>>;
 /** Number of rows and of landmarks in the trial. */
 export const tuningSizes = { rows: 2000, landmarks: 200 } as const;
 /** The candidates: γ times the rows' total variance, and C as a multiple of its default. */
-const grid = { widths: [0.3, 1, 3, 9], factors: [1, 10] } as const;
+const grid = { widths: [1, 3, 9], factors: [1, 10] } as const;
 /** A tighter gap hardly changes held-out scores. */
 const tolerance = 0.05;
 
@@ -73,7 +74,9 @@ export async function resolveKernel(session: Session, request: Request, tuner: T
   const mark = arena.mark();
   const fixedGamma = await resolveGamma(session, request, scaling);
   const { train, holdout, landmarks, variance } = await splitSample(session, request, scaling);
-  const gammas = fixedGamma ? [fixedGamma] : grid.widths.map((width) => width / variance);
+  const firstWidth = getReplayed(request, 'firstWidth');
+  const widths = typeof firstWidth === 'number' ? [firstWidth, ...grid.widths] : grid.widths;
+  const gammas = fixedGamma ? [fixedGamma] : widths.map((width) => width / variance);
   const Cs = fixedC ? [fixedC] : grid.factors.map((factor) => factor * getDefaultC(data));
   const { best } = await runTrial(session, {
     name: 'rbf-grid',
