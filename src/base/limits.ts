@@ -439,6 +439,12 @@ export const limits = {
   /** Limits of one thread's profile: runs of consecutive equal stacks, and distinct stacks. */
   profileRunsMax: 65_536,
   profileNodesMax: 65_536,
+  /** Memory of the custom kernels' calls that a profiled thread captures. Its profile must fit into a frame of 16 MiB. */
+  captureBytesMax: 12 * MiB,
+  /** Captured calls of one kernel. */
+  capturedCallsMax: 3,
+  /** Times that the accesses of a captured call move to another block of memory. It bounds the time of a capture. */
+  captureTouchesMax: 2 ** 23,
   /** Approximate size of a core's private cache. Kernel data up to this size counts as cached. */
   cacheBytes: 1 * MiB,
   /** Number of custom kernels that the live view times separately. */

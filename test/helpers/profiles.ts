@@ -42,6 +42,7 @@ export function createThreadProfile(thread: Thread, stacks: readonly Stack[] = [
     scheduling: 0,
     mailbox: 0,
     collecting: 0,
+    capturing: 0,
     other: 0,
     idle: 0,
   };

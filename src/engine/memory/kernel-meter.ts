@@ -30,6 +30,9 @@ export type InstrumentedKernel = {
   readonly work: () => Work;
 };
 
+/** Called before each sampled call, with the call's number from 1. The first call is always sampled. */
+export type SampleListener = (name: string, args: readonly number[], number: number) => void;
+
 /** Kernels that take longer are timed at every call: reading the clock costs them less than 1 %. */
 const shortMs = 0.05;
 /** A short kernel's call counts as interrupted if it takes over `interruptMs`, and over `interruptFactor` × the mean. */
@@ -67,6 +70,7 @@ export type WatchOptions = {
   readonly findCostFunction?: (name: string) => CostFunction | undefined;
   /** Creates the instrumented copy of a kernel that has no cost function. */
   readonly instrument?: (name: string) => InstrumentedKernel | undefined;
+  readonly onSample?: SampleListener | undefined;
 };
 
 /** Time that reading the clock takes: every measured time includes it. */
@@ -141,7 +145,7 @@ export class KernelMeter {
       isKernel(entry[1]),
     );
     entries.forEach(([name, kernel], i) => {
-      watched[name] = this.#wrap(kernel, () => this.#register(name, i, options));
+      watched[name] = this.#wrap(kernel, () => this.#register(name, i, options), options);
     });
     return watched as typeof kernels;
   }
@@ -162,12 +166,13 @@ export class KernelMeter {
   }
 
   /** Most kernels are never called, so the entry is created at the first call. */
-  #wrap(kernel: Kernel, createEntry: () => KernelStats): Kernel {
+  #wrap(kernel: Kernel, createEntry: () => KernelStats, { onSample }: WatchOptions): Kernel {
     let stats: KernelStats | undefined;
     return (...args) => {
       stats ??= createEntry();
       stats.untilSample -= 1;
       if (stats.untilSample > 0) return kernel(...args);
+      onSample?.(stats.name, args, stats.calls + stats.interval);
       return shouldInstrument(stats)
         ? this.#callInstrumented(kernel, stats, args)
         : this.#callTimed(kernel, stats, args);

@@ -11,12 +11,16 @@ declare namespace WebAssembly {
     static imports(module: Module): { module: string; name: string; kind: string }[];
     static customSections(module: Module, name: string): ArrayBuffer[];
   }
+  class Table {
+    set(index: number, value: unknown): void;
+  }
+  /** `env`: kernels, and src/engine/wasm/capture.ts. `kernel`: src/engine/wasm/repeat.ts. `a`: Emscripten modules. */
+  type Imports =
+    | { env: { memory: Memory } | { touch: unknown } }
+    | { kernel: { call: unknown } }
+    | { a: object };
   class Instance {
-    constructor(
-      module: Module,
-      // `env`: built-in and users' kernels. `kernel`: the module of src/engine/wasm/repeat.ts. `a`: Emscripten modules.
-      imports?: { env: { memory: Memory } } | { kernel: { call: unknown } } | { a: object },
-    );
+    constructor(module: Module, imports?: Imports);
     readonly exports: Record<string, unknown>;
   }
   class RuntimeError extends Error {}

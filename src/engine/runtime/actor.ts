@@ -105,7 +105,7 @@ export function createActor<Summary, Program>(
         const userKernels = instantiateUserKernels(
           userModule,
           memory,
-          meter && ((instance) => meter.ownKernels(instance, userModule!, arena)),
+          meter && ((instance) => meter.ownKernels(instance, { module: userModule!, arena, plan })),
         );
         const onTicket = plan.tickets && recordLockOrder(arena, plan.tickets, thread);
         const lock = createLock(arena, control, { thread, onTicket });

@@ -5,7 +5,7 @@
 //   (import "env" "memory" (memory 2))              an imported memory that is not shared
 //   (import "env" "memory" (memory 1 65536 shared)) an imported shared memory
 import { SystemError } from '../../base/errors.ts';
-import { encodeVector, Reader, prefixLength, encodeUnsigned } from './bytes.ts';
+import { encodeName, encodeSection, Reader, encodeUnsigned } from './bytes.ts';
 import { readModule, readSections, type Module, type Section } from './module.ts';
 import { writesStatic, type Range } from './statics.ts';
 
@@ -116,7 +116,6 @@ function findRefusal(module: Module, read: SectionReader, constants: Range): Ref
 
 type SectionReader = <T>(id: number, read: (reader: Reader) => T) => T | undefined;
 
-const encodeName = (word: string) => prefixLength([...Buffer.from(word)]);
 const sharedMemory = [
   ...encodeName('env'),
   ...encodeName('memory'),
@@ -133,7 +132,7 @@ function withSharedMemory(bytes: Uint8Array, sections: readonly Section[]): Uint
   // Only the type section and custom sections may precede the imports.
   const retained = sections.filter(isRetained);
   const at = retained.findIndex(({ id }) => id > 1);
-  const imports = Uint8Array.from([ids.imports, ...prefixLength(encodeVector([sharedMemory]))]);
+  const imports = Uint8Array.from(encodeSection(ids.imports, [sharedMemory]));
   return Buffer.concat([
     bytes.subarray(0, 8),
     ...parts.toSpliced(at === -1 ? parts.length : at, 0, imports),

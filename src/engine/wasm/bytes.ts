@@ -74,3 +74,13 @@ export const prefixLength = (bytes: readonly number[]): number[] => [
   ...encodeUnsigned(bytes.length),
   ...bytes,
 ];
+
+export const encodeName = (name: string): number[] => prefixLength([...Buffer.from(name)]);
+
+export const encodeSection = (id: number, items: readonly (readonly number[])[]): number[] => [
+  id,
+  ...prefixLength(encodeVector(items)),
+];
+
+/** The first bytes of every module. */
+export const moduleHeader = [0, 97, 115, 109, 1, 0, 0, 0] as const;

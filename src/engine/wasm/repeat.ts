@@ -3,15 +3,18 @@
 //
 //   (func $repeat (param $times i32)
 //     (loop (call $kernel <arguments>) (drop) (br_if 0 (local.tee $times (i32.sub … 1)))))
-import { encodeVector, encodeSigned, prefixLength, encodeUnsigned } from './bytes.ts';
+import {
+  encodeName,
+  encodeSection,
+  encodeVector,
+  encodeSigned,
+  moduleHeader,
+  prefixLength,
+  encodeUnsigned,
+} from './bytes.ts';
 import type { Type } from './module.ts';
 import { valueTypeCodes, type ValueType } from './opcodes.ts';
 
-const section = (id: number, items: readonly (readonly number[])[]) => [
-  id,
-  ...prefixLength(encodeVector(items)),
-];
-const encodeName = (word: string) => prefixLength([...Buffer.from(word)]);
 const functionType = ({ takes, results }: Type) => [
   0x60,
   ...encodeVector(takes.map((letter) => [valueTypeCodes[letter]])),
@@ -20,18 +23,16 @@ const functionType = ({ takes, results }: Type) => [
 
 const toBytes = (values: Float32Array | Float64Array) => [...new Uint8Array(values.buffer)];
 
-function encodeConstant(letter: ValueType, value: number): number[] {
-  if (letter === 'f') return [0x43, ...toBytes(Float32Array.of(value))];
-  if (letter === 'F') return [0x44, ...toBytes(Float64Array.of(value))];
-  return letter === 'I'
-    ? [0x42, ...encodeSigned(BigInt(value))]
-    : [0x41, ...encodeSigned(value | 0)];
+function encodeConstant(letter: ValueType, value: number | bigint): number[] {
+  if (letter === 'I') return [0x42, ...encodeSigned(BigInt.asIntN(64, BigInt(value)))];
+  if (letter === 'f') return [0x43, ...toBytes(Float32Array.of(Number(value)))];
+  if (letter === 'F') return [0x44, ...toBytes(Float64Array.of(Number(value)))];
+  return [0x41, ...encodeSigned(Number(value) | 0)];
 }
 
 const repeatType: Type = { takes: ['i'], results: [] };
-const head = [0, 97, 115, 109, 1, 0, 0, 0];
 
-function buildRepeatModule(type: Type, values: readonly number[]): Uint8Array {
+function buildRepeatModule(type: Type, values: readonly (number | bigint)[]): Uint8Array {
   const argumentCode = type.takes.flatMap((letter, i) => encodeConstant(letter, values[i]!));
   const code = [
     ...[0x03, 0x40], // loop
@@ -41,12 +42,12 @@ function buildRepeatModule(type: Type, values: readonly number[]): Uint8Array {
     ...[0x0d, 0x00, 0x0b, 0x0b], // br_if 0, end, end
   ];
   return Uint8Array.from([
-    ...head,
-    ...section(1, [functionType(type), functionType(repeatType)]),
-    ...section(2, [[...encodeName('kernel'), ...encodeName('call'), 0x00, 0x00]]),
-    ...section(3, [[1]]),
-    ...section(7, [[...encodeName('repeat'), 0x00, 0x01]]),
-    ...section(10, [prefixLength([...encodeUnsigned(0), ...code])]),
+    ...moduleHeader,
+    ...encodeSection(1, [functionType(type), functionType(repeatType)]),
+    ...encodeSection(2, [[...encodeName('kernel'), ...encodeName('call'), 0x00, 0x00]]),
+    ...encodeSection(3, [[1]]),
+    ...encodeSection(7, [[...encodeName('repeat'), 0x00, 0x01]]),
+    ...encodeSection(10, [prefixLength([...encodeUnsigned(0), ...code])]),
   ]);
 }
 
@@ -54,7 +55,7 @@ function buildRepeatModule(type: Type, values: readonly number[]): Uint8Array {
 export function createRepeater(
   kernel: (...args: number[]) => unknown,
   type: Type,
-  values: readonly number[],
+  values: readonly (number | bigint)[],
 ): (times: number) => void {
   const module = new WebAssembly.Module(buildRepeatModule(type, values));
   const { exports } = new WebAssembly.Instance(module, { kernel: { call: kernel } });

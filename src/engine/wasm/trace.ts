@@ -22,14 +22,14 @@ export const lineBytes = 64;
 const sizes: Readonly<Record<ValueType, number>> = { i: 4, f: 4, I: 8, F: 8, v: 16 };
 
 /** Bytes of a load or store; 0 for other instructions. */
-function accessBytes({ opcode: { name, takes, gives } }: Instruction): number {
+export function accessBytes({ opcode: { name, takes, gives } }: Instruction): number {
   const [, verb, bits] = /\.(load|store)(\d+)?(?:x\d+)?(?:_\w+)?$/.exec(name) ?? [];
   if (verb === undefined || takes === undefined) return 0;
   if (bits !== undefined) return /load\d+x\d+_/.test(name) ? 8 : Number(bits) / 8;
   return sizes[verb === 'load' ? gives[0]! : takes[1]!];
 }
 
-const local = (verb: 'get' | 'set' | 'tee', index: number) => [
+export const local = (verb: 'get' | 'set' | 'tee', index: number): number[] => [
   { get: 0x20, set: 0x21, tee: 0x22 }[verb],
   ...encodeUnsigned(index),
 ];

@@ -21,7 +21,7 @@ export const namesByFolder = {
   record: /^host-\d+$/,
   spill: /^perpetuum-[0-9a-f]{12}$/,
   log: /^events(-\d+)?(\.attempt-\d+)?\.jsonl$|^run\.(json|lock)|^events\.out\.tfevents/,
-  profile: /^(index\.html|threads\.(cpuprofile|speedscope\.json)|host-\d+)$/,
+  profile: /^(index\.html|threads\.(cpuprofile|speedscope\.json)|kernel-calls\.bin|host-\d+)$/,
 } as const;
 
 /** A file, or with `folder` the entries of that kind in a folder. Undefined if its option is not given. */

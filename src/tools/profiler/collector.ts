@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { toWriteError } from '../../base/files/failure.ts';
 import { makeFolder, writeFileAtomic } from '../../base/files/atomic-file.ts';
 import type { Watcher } from '../../jobs/launcher/watcher.ts';
+import { reportCaptures } from './capture-report.ts';
 import { toCpuProfile } from './files/cpuprofile.ts';
 import { toSpeedscope } from './files/speedscope.ts';
 import { profilePage } from './html.ts';
@@ -89,8 +90,13 @@ export async function createProfileCollector(options: CollectorOptions): Promise
     async end() {
       if (threads.length === 0) return warn('no profile: the run did not finish');
       const profile = buildProfile(threads, hosts, machine);
-      print(`${profileText(profile)}\nFlame graph: ${join(directory, pageName)}\n`, profile);
-      await writeFiles(options, profile, threads);
+      const captures = threads.flatMap((thread) => thread.captures ?? []);
+      const { text, saved } = reportCaptures(captures, directory);
+      const capture = saved && { capture: { file: saved.file, command: saved.command } };
+      const page = `Flame graph: ${join(directory, pageName)}\n`;
+      print(`${profileText(profile)}\n${page}${text}`, { ...profile, ...capture });
+      await writeFiles(options, { ...profile, ...capture }, threads);
+      if (saved) await writeFileAtomic(saved.file, saved.file, [saved.bytes]);
     },
   };
 }

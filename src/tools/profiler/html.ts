@@ -54,6 +54,9 @@ function body({ profile, tracks, model }: PageOptions): string {
   const threads = tracks.lanes.map(
     ({ name }, i) => `<option value="${i}">${escapeHtml(name)}</option>`,
   );
+  const next = profile.capture
+    ? `<p class="note">For line timings of the custom kernels, run <code>${escapeHtml(profile.capture.command)}</code></p>`
+    : '';
   return `<div id="page">
 <header><h1>Profile of ${escapeHtml(fileName(model))}${where}: ${formatSeconds(seconds)}</h1>
 <p>${escapeHtml(largestParts(times) + describeSlowestKernel(kernels))}</p></header>
@@ -72,7 +75,7 @@ function body({ profile, tracks, model }: PageOptions): string {
 <section><h2>Time breakdown by thread</h2>
 ${renderHtmlTable('Time', timeHeads(profile), timeCells(profile))}</section>
 <section><h2>Kernels, summed over threads</h2>
-${renderHtmlTable('Kernels', kernelHeads, kernelCells(profile))}</section>
+${renderHtmlTable('Kernels', kernelHeads, kernelCells(profile))}${next}</section>
 </div>
 <h2>Thread timeline</h2>
 <p class="note">Each lane shows the function that was running. Click a thread's name for its full stacks; all lanes zoom together.</p>

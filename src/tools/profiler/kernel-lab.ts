@@ -38,10 +38,13 @@ export class KernelLab {
   readonly #f64: Float64Array;
   #kernels: Kernels | undefined;
   #probes: Probes | undefined;
-  #next = firstByte;
+  readonly #from: number;
+  #next: number;
   #state = 1;
 
-  constructor(bytes = labBytes) {
+  /** `from`: the address at which allocations begin. */
+  constructor(bytes = labBytes, from = firstByte) {
+    this.#from = this.#next = from;
     this.memory = createMemory(bytes);
     const { buffer } = this.memory;
     this.#u8 = new Uint8Array(buffer);
@@ -67,7 +70,7 @@ export class KernelLab {
 
   /** Frees all data. */
   reset(): void {
-    this.#next = firstByte;
+    this.#next = this.#from;
     this.#state = 1;
   }
 

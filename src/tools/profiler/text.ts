@@ -12,6 +12,8 @@ export type Profile = {
   readonly hosts: number;
   readonly times: readonly TimeColumn[];
   readonly kernels: readonly KernelRow[];
+  /** The captured calls of custom kernels, and the command that replays them. */
+  readonly capture?: { readonly file: string; readonly command: string };
 };
 
 /** Kernels and causes with a smaller share of the time are left out or combined. */

@@ -33,6 +33,9 @@ const options = {
   failAbove: text('kernel: exit with code 1 if it is slower by more than this, such as 5%', {
     placeholder: 'PERCENT',
   }),
+  capture: text('kernel: replay the calls that a profiled training has captured in this folder', {
+    placeholder: 'DIR',
+  }),
   set: repeatable(
     text('kernel: set an argument, such as rows=1000 or x=f32[rows]', {
       placeholder: 'ARGUMENT=VALUE',
@@ -49,7 +52,7 @@ export type KernelsRequest = Pick<ProfileValues, 'list' | 'json'> & {
 };
 
 /** Profiles kernels of a user's program. */
-export type UserKernelRequest = Pick<ProfileValues, 'watch' | 'against'> &
+export type UserKernelRequest = Pick<ProfileValues, 'watch' | 'against' | 'capture'> &
   JsonFlags & {
     readonly file: string;
     readonly names: readonly string[];
@@ -75,7 +78,7 @@ function parsePercent(value: string): number {
 
 function parseUserKernel(
   [file, ...names]: readonly string[],
-  { set, against, failAbove, watch }: ProfileValues,
+  { set, against, failAbove, watch, capture }: ProfileValues,
 ): Omit<UserKernelRequest, 'noColor' | keyof JsonFlags> {
   if (file === undefined || !/\.(ts|wasm)$/.test(file)) {
     const rule = `perpetuum profile kernel needs a file that ends in .ts or .wasm, got "${file ?? ''}"`;
@@ -99,7 +102,13 @@ function parseUserKernel(
   if (against !== undefined && watch) {
     throw usageError('--watch and --against are mutually exclusive', 'remove one of them');
   }
-  return { file, names, annotations: new Map(notes), watch, against, failAbove: share };
+  if (capture !== undefined && set.length > 0) {
+    throw usageError(
+      '--set and --capture are mutually exclusive: a captured call has all its arguments',
+      'remove one of them',
+    );
+  }
+  return { file, names, annotations: new Map(notes), watch, against, capture, failAbove: share };
 }
 
 /** Index at which a training command begins; the length of `args` if there is none. */
@@ -117,7 +126,7 @@ export const profile: Command = {
     'profile [options] -- train MODEL …',
     'profile [options] -- launch HOSTS -- train MODEL …',
     'profile kernels [NAME…]',
-    'profile kernel FILE [NAME…] [--watch]',
+    'profile kernel FILE [NAME…] [--capture DIR] [--watch]',
   ],
   about: [
     'Training runs as usual, then prints where each thread spent its time and how close the ' +
@@ -127,13 +136,14 @@ export const profile: Command = {
       'against their scalar versions and the roofline. NAME is a kernel name or a substring, ' +
       'such as f32; without one, all kernels are timed, one line each.',
     'profile kernel benchmarks a custom kernel, shows per-line timings and suggests ' +
-      'optimizations. FILE is its source, or a .wasm file from another compiler. Input data ' +
+      'optimizations. FILE is its source, or a .wasm file from another compiler. With ' +
+      '--capture, it replays calls of a profiled training; otherwise input data ' +
       'is generated from the argument names and annotations (docs/kernels/profiling.md).',
   ],
   examples: [
     'profile -- train mlr a9a.gz',
     'profile kernels f32_dot mf_block',
-    'profile kernel program.kernel.ts --watch',
+    'profile kernel program.kernel.ts --capture profile --watch',
   ],
   options: toOptionList(options),
   read(args, { grammar, parse }) {

@@ -6,7 +6,7 @@
 import type { Profiler } from 'node:inspector';
 import { limits } from '../../../base/limits.ts';
 import { addRun, halveRuns } from './runs.ts';
-import type { Frame, Samples } from './thread-profile.ts';
+import { causeNames, type Frame, type Samples } from './thread-profile.ts';
 import type { Pause, Wait } from './time-sheet.ts';
 
 type CallFrame = Profiler.ProfileNode['callFrame'];
@@ -15,6 +15,7 @@ const none = -1;
 const labelFrame = (name: string): Frame => [name, '', 0, 0];
 const garbage = labelFrame('garbage collection');
 const idle = labelFrame('idle');
+const capturing = labelFrame(causeNames.capturing);
 
 /** The kernel compiler prefixes a function's name with its file: `folder/file/f32_dot`. */
 function kernelFrame(name: string): Frame {
@@ -113,6 +114,9 @@ export class Stacks {
   }
 
   #resolveNode({ functionName: name, url, lineNumber, columnNumber }: CallFrame, parent: number) {
+    // The copy of a kernel that makes a captured call has the kernel's name, but none of its time.
+    if (this.#frames[this.#nodes[2 * parent + 1]!] === capturing) return parent;
+    if (name === 'whileCapturing' && this.#hidden(url)) return this.#child(parent, capturing);
     if (name === '(root)' || isEntry(name) || this.#hidden(url)) return parent;
     if (name === '(garbage collector)') return none;
     if (name === '(program)') return this.#child(parent, labelFrame('native code'));

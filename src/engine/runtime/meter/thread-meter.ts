@@ -3,7 +3,8 @@
 //
 //   kernels ─ kernel-meter ─┐
 //   control, lock, tasks ───┼─ time-sheet ─┐
-//   V8 ─ sampler ─ stacks ──┘              └─▶ ThreadProfile ─▶ the host (src/engine/supervisor/meters.ts)
+//   V8 ─ sampler ─ stacks ──┘              ├─▶ ThreadProfile ─▶ the host (src/engine/supervisor/meters.ts)
+//   custom kernels ─ captures ─────────────┘
 import { BroadcastChannel } from 'node:worker_threads';
 import { limits } from '../../../base/limits.ts';
 import type { Arena } from '../../memory/arena.ts';
@@ -12,6 +13,7 @@ import { KernelMeter } from '../../memory/kernel-meter.ts';
 import type { MeterKernels } from '../../memory/kernels.ts';
 import type { Activity, Control } from '../../parameter-server/control.ts';
 import type { RunPlan } from '../plan.ts';
+import { Captures } from './captures.ts';
 import { createInstrumenter } from './counting.ts';
 import { LookupThrottle } from './lookup-throttle.ts';
 import { createSampler } from './sampler.ts';
@@ -43,10 +45,16 @@ export type MeteredControl = {
   }) => void;
 };
 
+type CustomKernelRun = {
+  readonly module: WebAssembly.Module;
+  readonly arena: Arena;
+  readonly plan: RunPlan;
+};
+
 export type ThreadMeter = {
   /** Wraps the library's kernels to count and time them; `ownKernels` does so with the program's. */
   readonly kernels: MeterKernels;
-  ownKernels<K extends object>(kernels: K, module: WebAssembly.Module, arena: Arena): K;
+  ownKernels<K extends object>(kernels: K, run: CustomKernelRun): K;
   /** Wraps the control, to record the thread's activities and waits. */
   follow(control: Control, plan: RunPlan, thread: number): MeteredControl;
   /** Runs a task that reads data, between runs, and counts its time as loading. */
@@ -167,6 +175,13 @@ function createTrack(
     enter,
     step,
     onIdle,
+    /** Counts the time of `capture` apart. stacks.ts knows this function by its name. */
+    whileCapturing(capture: () => void): void {
+      const { cause } = sheet;
+      enter('capturing');
+      capture();
+      enter(cause);
+    },
     /** Stops sampling stacks. The time sheet keeps counting. */
     end(): Samples {
       clearInterval(idleTimer);
@@ -222,7 +237,8 @@ export function createThreadMeter(config: Omit<MeterConfig, 'channel' | 'opened'
   const nowMs = () => performance.now() + originMs;
   const meter = new KernelMeter(new Float64Array(config.slots), nowMs);
   const track = createTrack(config, { nowMs, meter });
-  const { sheet, enter } = track;
+  const { sheet, enter, whileCapturing } = track;
+  const captures = new Captures();
 
   return {
     kernels: (kernels, memory) =>
@@ -231,11 +247,15 @@ export function createThreadMeter(config: Omit<MeterConfig, 'channel' | 'opened'
         findSlot: (name) => findKernelSlot(name, undefined),
         findCostFunction: createCostLookup(memory),
       }),
-    ownKernels(kernels, module, arena) {
+    ownKernels(kernels, { module, arena, plan }) {
+      // The first worker is representative of the others. A capture in the mailbox would hold up other hosts.
+      const isCapturing = number === 0 && role !== 'mailbox' && (plan.cluster?.rank ?? 0) === 0;
+      const watched = { module, url: plan.userKernels, memory: arena.memory, whileCapturing };
       return meter.watch(kernels, {
         isCustom: true,
         findSlot: findKernelSlot,
         instrument: createInstrumenter(module, arena),
+        onSample: isCapturing ? captures.watch(watched) : undefined,
       });
     },
     follow(control, plan, thread) {
@@ -268,16 +288,9 @@ export function createThreadMeter(config: Omit<MeterConfig, 'channel' | 'opened'
       const samples = track.end();
       const kernels = meter.rows();
       const now = track.moment();
-      return {
-        kind: 'profile',
-        role,
-        number,
-        beganMs: startedMs,
-        endedMs: now.nowMs,
-        ...sheet.end(now),
-        kernels,
-        samples,
-      };
+      const times = { beganMs: startedMs, endedMs: now.nowMs, ...sheet.end(now) };
+      const records = { kernels, samples, captures: captures.end(kernels) };
+      return { kind: 'profile', role, number, ...times, ...records };
     },
   };
 }

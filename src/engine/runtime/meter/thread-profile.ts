@@ -1,5 +1,6 @@
 // Report of a thread at the end of a profiled run: its time by cause, and its stack every millisecond or so.
 import type { KernelTimes } from '../../memory/kernel-meter.ts';
+import type { CapturedCall, CaptureProblem } from '../../wasm/capture.ts';
 
 /** Causes of time outside kernels. */
 export type Cause =
@@ -13,6 +14,8 @@ export type Cause =
   | 'mailbox'
   /** Garbage collection. */
   | 'collecting'
+  /** The profiler captures a call of a custom kernel. */
+  | 'capturing'
   /** All other TypeScript and JavaScript: pushes of programs, the supervisor. */
   | 'other'
   /** Nothing to do. */
@@ -26,6 +29,7 @@ export const causeNames: Readonly<Record<Exclude<Cause, 'waiting'>, string>> = {
   scheduling: 'scheduler',
   mailbox: 'mailbox',
   collecting: 'garbage collection',
+  capturing: 'capturing calls',
   other: 'other TypeScript',
   idle: 'idle',
 };
@@ -50,6 +54,18 @@ export type Samples = {
   readonly runs: Uint8Array;
 };
 
+/** The captured calls of a custom kernel, in the order of time. */
+export type KernelCapture = {
+  readonly name: string;
+  /** A letter for the type of each parameter: see wasm/opcodes.ts. */
+  readonly types: string;
+  /** The kernel's module, if it is a file. */
+  readonly moduleUrl?: string;
+  readonly calls: readonly CapturedCall[];
+  /** Set if the latest attempt captured nothing. */
+  readonly problem?: CaptureProblem;
+};
+
 /** Each thread sends one such event before its host ends. */
 export type ThreadProfile = ThreadName & {
   readonly kind: 'profile';
@@ -62,4 +78,5 @@ export type ThreadProfile = ThreadName & {
   readonly waits: readonly { readonly target: string; readonly ms: number }[];
   readonly kernels: readonly KernelTimes[];
   readonly samples: Samples;
+  readonly captures?: readonly KernelCapture[];
 };

@@ -38,6 +38,7 @@ export class TimeSheet {
     scheduling: 0,
     mailbox: 0,
     collecting: 0,
+    capturing: 0,
     other: 0,
     idle: 0,
   };

@@ -3,7 +3,12 @@ import { formatColumns, formatSignificant, formatDataSize } from '../format.ts';
 import { loadWarning } from '../load.ts';
 import { comparisonRuns } from './against.ts';
 import type { FileComparison, KernelChange, SizeChange, MedianInterval } from './against.ts';
-import { kernelTitle } from './report.ts';
+import {
+  formatUncapturedAccess,
+  formatUncapturedKernels,
+  getCountHead,
+  kernelTitle,
+} from './report.ts';
 
 /** Formats a change as `+7.1 %` or `−7.1 %`. */
 const percent = (share: number): string =>
@@ -15,10 +20,18 @@ function formatInterval({ median, low, high }: MedianInterval, size: number): st
   return `${formatSignificant(median / size)} ± ${Number(Math.max(off, 0.01).toPrecision(1))}`;
 }
 
-function sizeCells({ bytes, size = 1, beforeNs, afterNs, by, verdict }: SizeChange): string[] {
+function sizeCells({
+  bytes,
+  size = 1,
+  call,
+  beforeNs,
+  afterNs,
+  by,
+  verdict,
+}: SizeChange): string[] {
   return [
     formatDataSize(bytes),
-    String(size),
+    String(call ?? size),
     formatInterval(beforeNs, size),
     formatInterval(afterNs, size),
     percent(by.median),
@@ -28,8 +41,8 @@ function sizeCells({ bytes, size = 1, beforeNs, afterNs, by, verdict }: SizeChan
 }
 
 function changeTable({ kernel, sizes }: KernelChange): string {
-  const unit = kernel.args.find(({ kind }) => kind === 'size')?.name ?? 'calls';
-  const head = ['data', unit, 'ns before', 'ns/element', 'change', 'between', ''];
+  const [count, time] = getCountHead(kernel);
+  const head = ['data', count, 'ns before', time, 'change', 'between', ''];
   return formatColumns([head, ...sizes.map(sizeCells)], 1);
 }
 
@@ -40,7 +53,7 @@ function resultText({ comparison }: KernelChange, against: string): string {
 }
 
 export function formatComparison(
-  { kernels, fresh, others }: FileComparison,
+  { kernels, fresh, uncaptured = [], others }: FileComparison,
   against: string,
 ): string {
   const warning = loadWarning(
@@ -50,9 +63,15 @@ export function formatComparison(
   return [
     ...kernels.map((change) => {
       const title = `\n${kernelTitle(change.kernel)}, against ${against}: medians of ${comparisonRuns} runs\n`;
-      return title + changeTable(change) + resultText(change, against);
+      return (
+        title +
+        changeTable(change) +
+        formatUncapturedAccess(change.uncapturedLine) +
+        resultText(change, against)
+      );
     }),
     fresh.length > 0 ? `\nNot in ${against}, or with other arguments: ${fresh.join(', ')}.\n` : '',
+    formatUncapturedKernels(uncaptured),
     warning === undefined ? '' : `\n${warning}\n`,
   ].join('');
 }
@@ -61,7 +80,7 @@ export function toComparisonEvents(
   { kernels, others }: FileComparison,
   against: string,
 ): readonly object[] {
-  return kernels.map(({ kernel: { name }, sizes, comparison }) => {
+  return kernels.map(({ kernel: { name }, sizes, comparison, uncapturedLine }) => {
     const changes = sizes.map(({ by, ...rest }) => ({ ...rest, change: by }));
     return {
       event: 'comparison',
@@ -70,6 +89,7 @@ export function toComparisonEvents(
       runs: comparisonRuns,
       sizes: changes,
       comparison,
+      ...(uncapturedLine !== undefined && { uncapturedLine }),
       busyCores: others,
     };
   });

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { runInProfiler } from '../process.ts';
+import type { InputLabel } from './bench.ts';
 import type { Comparison } from './compare.ts';
 import { compileCustomKernels, loadKernelFile, type CompiledKernels } from './compiler.ts';
 import { listDeclarations } from './declarations.ts';
@@ -48,24 +49,26 @@ export function classifyChange(ratios: readonly number[]): Change {
   return { by, verdict: by.median < 0 ? 'faster' : 'slower' };
 }
 
-/** Nanoseconds per call, before and after, on about `bytes` bytes of data. */
-export type SizeChange = Change & {
-  readonly bytes: number;
-  readonly size: number | undefined;
-  readonly beforeNs: MedianInterval;
-  readonly afterNs: MedianInterval;
-};
+/** Nanoseconds per call, before and after. */
+export type SizeChange = Change &
+  InputLabel & {
+    readonly beforeNs: MedianInterval;
+    readonly afterNs: MedianInterval;
+  };
 
 export type KernelChange = {
   readonly kernel: CustomKernel;
   readonly sizes: readonly SizeChange[];
   readonly comparison: Comparison;
+  readonly uncapturedLine?: number | undefined;
 };
 
 export type FileComparison = {
   readonly kernels: readonly KernelChange[];
   /** Kernels that the other version lacks, or declares with different parameters. */
   readonly fresh: readonly string[];
+  /** Kernels that the capture has no calls of. */
+  readonly uncaptured?: readonly string[];
   /** Number of processors that other programs used. */
   readonly others: number;
 };
@@ -104,10 +107,8 @@ function sizeChange(runs: readonly PairRun[], kernel: number, at: number): SizeC
   const times = runs.map(({ kernels }) => kernels[kernel]!.sizes[at]);
   const complete = times.filter((time) => time !== undefined);
   if (complete.length < runs.length) return undefined;
-  const { bytes, size } = complete[0]!;
   return {
-    bytes,
-    size,
+    ...complete[0]!.label,
     beforeNs: medianInterval(complete.map(({ before }) => before)),
     afterNs: medianInterval(complete.map(({ after }) => after)),
     ...classifyChange(complete.map(({ before, after }) => after / before)),
@@ -122,7 +123,7 @@ export async function compareFiles(
 ): Promise<FileComparison> {
   const { file } = request;
   const after = await loadKernelFile(file);
-  const all = selectKernels(after, request);
+  const { kernels: all, uncaptured } = selectKernels(after, request);
   const before = await loadBaseline(file, against);
   const [current, old] = [after, before].map(listSignatures);
   const isShared = ({ name }: CustomKernel) =>
@@ -138,11 +139,12 @@ export async function compareFiles(
   const runs = await timeRuns({ kind: 'pair', ...pair }, runCount);
   return {
     kernels: kernels.map((kernel, i) => {
-      const { sizes, comparison } = runs[0]!.kernels[i]!;
+      const { sizes, comparison, uncapturedLine } = runs[0]!.kernels[i]!;
       const changes = sizes.flatMap((_, at) => sizeChange(runs, i, at) ?? []);
-      return { kernel, sizes: changes, comparison };
+      return { kernel, sizes: changes, comparison, uncapturedLine };
     }),
     fresh: unmatched,
+    uncaptured,
     others: runs.reduce((sum, { others }) => sum + others, 0) / runs.length,
   };
 }

@@ -8,6 +8,8 @@
 // arguments. Without an annotation, the name decides: a pointer named like a field of a program's row blocks has that
 // field's meaning, and any other pointer is f32.
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
+import type { CapturedCall } from '../../../engine/wasm/capture.ts';
+import { captureCommand } from './capture-file.ts';
 
 export type Element = 'f32' | 'f64' | 'i32' | 'u16' | 'u8';
 
@@ -27,7 +29,18 @@ export type KernelArgument = { readonly name: string } & (
     }
 );
 
-export type CustomKernel = { readonly name: string; readonly args: readonly KernelArgument[] };
+/** Calls of a real run. There is at least one. */
+export type Replay = {
+  readonly parameters: readonly Parameter[];
+  readonly calls: readonly CapturedCall[];
+};
+
+/** A kernel and its input: `args` describes data to generate, and is empty if there are calls to `replay`. */
+export type CustomKernel = {
+  readonly name: string;
+  readonly args: readonly KernelArgument[];
+  readonly replay?: Replay;
+};
 
 export type Parameter = {
   readonly name: string;
@@ -176,7 +189,7 @@ export function resolveArguments(
     if (widthNames.includes(name)) return { name, kind: 'number', value: '64' };
     if (/^f(32|64)$/.test(type)) return { name, kind: 'number', value: '0.5' };
     const example = type === 'word' ? `1, or an array such as ${name}=f32[${rows}]` : '1';
-    const next = `add @profile ${name}=1 above it, or pass --set ${name}=${example}`;
+    const next = `add @profile ${name}=1 above it, or pass --set ${name}=${example}\nor capture the arguments of a real run: ${captureCommand}`;
     throw new SystemError(
       'ERR_CONFIG',
       `no value is specified for argument ${name} of ${kernel}\n${next}`,

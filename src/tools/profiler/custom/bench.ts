@@ -1,27 +1,19 @@
-// Runs a user's kernel in a Lab's memory: generates its input, traces a call, and checks that two versions of the
-// kernel give the same results.
-import { SystemError } from '../../../base/errors.ts';
-import type { KernelLab } from '../kernel-lab.ts';
-import { dataSizes } from '../sizes.ts';
-import { readModule, type Body, type Module } from '../../../engine/wasm/module.ts';
-import { compareOutcomes, type Comparison, type Outcome } from './compare.ts';
-import { isTrap, kernelFault } from './fault.ts';
-import {
-  analyzeTrace,
-  type Access,
-  type TraceAnalysis,
-} from '../../../engine/wasm/trace-analysis.ts';
-import { generateInputs, findSize, type Inputs } from './inputs.ts';
-import type { CustomKernel } from './annotations.ts';
-import { mapSites, findReachable, type SiteMap } from '../../../engine/wasm/sites.ts';
-import { lastEvents, readTrace, traceBytes, instrumentModule } from '../../../engine/wasm/trace.ts';
+// Runs a user's kernel in a lab's memory, on the inputs of a workload: generated.ts or replay.ts.
 import type { SourceMapPayload } from 'node:module';
+import { SystemError } from '../../../base/errors.ts';
+import { readModule, type Body, type Module } from '../../../engine/wasm/module.ts';
+import { mapSites, findReachable, type SiteMap } from '../../../engine/wasm/sites.ts';
+import type { TraceAnalysis } from '../../../engine/wasm/trace-analysis.ts';
+import { lastEvents, readTrace, instrumentModule } from '../../../engine/wasm/trace.ts';
+import type { KernelLab } from '../kernel-lab.ts';
+import type { CustomKernel } from './annotations.ts';
+import type { Comparison } from './compare.ts';
+import { describeInput, isTrap, kernelFault } from './fault.ts';
 
 export type Call = (...args: (number | bigint)[]) => number | bigint;
 
-/** Capacity of a trace, in records. A call that overflows it is repeated with less data. */
-const records = 2 ** 18;
-const tracedBytes = dataSizes[0];
+/** A kernel of a module. */
+export type Version = { readonly bytes: Uint8Array; readonly name: string };
 
 /** Everything that the measurements of one kernel need. */
 export type Bench = {
@@ -30,137 +22,131 @@ export type Bench = {
   readonly module: Module;
   readonly body: Body;
   readonly placed: SiteMap;
+  /** The version that results and times are compared with: a plain form, or an earlier version. */
+  readonly reference: Version | undefined;
 };
 
-/** Instantiates a module over the memory of a lab. */
-export function instantiateInLab(
-  bytes: Uint8Array,
-  { memory }: KernelLab,
-): Readonly<Record<string, Call>> {
+/** The arguments of a call whose data is in the lab. */
+export type BenchData = {
+  readonly values: readonly (number | bigint)[];
+  /** Memory for the measurement itself. */
+  readonly room: number;
+  /** Memory that a call may change, and that a comparison restores between its samples. */
+  readonly written: readonly (readonly [at: number, bytes: number])[];
+  /** Restores the data, if that must be done before every call. */
+  readonly again?: (() => void) | undefined;
+};
+
+/** A traced call. The input's call does `growth` times its work. */
+export type Traced = {
+  readonly facts: TraceAnalysis;
+  readonly growth: number;
+  /** The first site at which a replayed call accesses memory that was not captured. */
+  readonly uncapturedSite?: number | undefined;
+};
+
+/** What identifies an input in a table of times. */
+export type InputLabel = {
+  /** Size of the data, as a power of 2. */
+  readonly bytes: number;
+  /** Value of the argument that grows with generated data. */
+  readonly size: number | undefined;
+  /** The number of a captured call. */
+  readonly call?: number;
+};
+
+export type Input = {
+  readonly label: InputLabel;
+  /** Writes the data to the lab. `scratchBytes`: the size of `room`. */
+  load(scratchBytes?: number): BenchData;
+  /** @throws ERR_PROGRAM, naming the source line, if the call fails or does not terminate */
+  trace(): Traced;
+  /** Repeats a call that has trapped. @throws ERR_PROGRAM with the cause, unless the kernel now succeeds */
+  diagnose(trap: Error): void;
+};
+
+export type Workload = {
+  readonly inputs: readonly Input[];
+  /** The input for line timings and hints. */
+  readonly main: Input;
+  /** Compares the kernel's results with those of the reference. */
+  compare(reference: Version): Comparison;
+};
+
+/** Instantiates a version in a lab. This overwrites the constants of other modules. */
+export function instantiateInLab({ bytes, name }: Version, { memory }: KernelLab): Call {
   const instance = new WebAssembly.Instance(new WebAssembly.Module(bytes), { env: { memory } });
-  return instance.exports as Record<string, Call>;
+  return instance.exports[name] as Call;
 }
 
+/** The version that is measured. */
+export const getVersion = ({ module, kernel }: Bench): Version => ({
+  bytes: module.bytes,
+  name: kernel.name,
+});
+
+export type BenchTask = {
+  readonly kernel: CustomKernel;
+  readonly compiled: { readonly bytes: Uint8Array; readonly map: SourceMapPayload };
+  readonly reference?: Version | undefined;
+};
+
 /** @throws ERR_CONFIG when the module does not export the kernel */
-export function createBench(
-  lab: KernelLab,
-  kernel: CustomKernel,
-  { bytes, map }: { readonly bytes: Uint8Array; readonly map: SourceMapPayload },
-): Bench {
-  const module = readModule(bytes);
+export function createBench(lab: KernelLab, { kernel, compiled, reference }: BenchTask): Bench {
+  const module = readModule(compiled.bytes);
   const index = module.exports.get(kernel.name);
   if (index === undefined) {
     throw new SystemError('ERR_CONFIG', `the module does not export ${kernel.name}`);
   }
   const body = module.bodies[index]!;
-  return { lab, kernel, module, body, placed: mapSites(findReachable(module, body), map) };
+  const placed = mapSites(findReachable(module, body), compiled.map);
+  return { lab, kernel, module, body, placed, reference };
 }
-
-export type BenchData = Inputs & {
-  readonly size: number | undefined;
-  /** Memory for the measurement itself. */
-  readonly room: number;
-};
 
 /**
- * Arguments for about `bytes` bytes of data, and the corresponding size. `scratchBytes`: memory for the measurement
- * itself. It is placed before the arrays, since faulty kernels mostly write past the end of an array.
- */
-export function generateData(
-  { lab, kernel }: Pick<Bench, 'lab' | 'kernel'>,
-  bytes: number,
-  scratchBytes = 0,
-): BenchData {
-  lab.reset();
-  const scratch = lab.allocate(scratchBytes);
-  const size = findSize(kernel.args, bytes);
-  return { ...generateInputs(lab, kernel.args, size ?? 0), size, room: scratch };
-}
-
-/** Converts the arguments for i64 parameters to BigInt. */
-const toCallArguments = ({ type }: Body, values: readonly number[]) =>
-  values.map((value, i) => (type.takes[i] === 'I' ? BigInt(value) : value));
-
-/** The data sizes to measure. If the kernel's data has a fixed size, only that size, rounded up to a power of 2. */
-export function listDataSizes(bench: Pick<Bench, 'lab' | 'kernel'>): readonly number[] {
-  const { regions, size } = generateData(bench, 0);
-  if (size !== undefined) return dataSizes;
-  const bytes = regions.reduce((sum, region) => sum + region.bytes, 0);
-  return [Math.min(dataSizes[3], Math.max(dataSizes[0], 2 ** Math.ceil(Math.log2(bytes))))];
-}
-
-export type Traced = { readonly facts: TraceAnalysis; readonly size: number | undefined };
-
-/**
- * Records the memory accesses of one call. Retries with half the data if the trace overflows.
+ * Records the memory accesses of one call in its `room`. Returns the last `records` of them, and their total number.
  * @throws ERR_PROGRAM, naming the source line, if the call fails or does not terminate
  */
-export function traceKernel(bench: Bench, bytes: number = tracedBytes): Traced {
-  const { lab, module, placed: siteMap, kernel } = bench;
-  const doubled = generateData(bench, 2 * bytes).regions;
-  const data = generateData(bench, bytes, traceBytes(records));
-  const { values, size, room } = data;
-  const regions = data.regions.map((region, i) => {
-    const isNear = region.bytes <= dataSizes[0] && region.bytes === doubled[i]!.bytes;
-    return { ...region, isNear };
-  });
+export function recordCall(
+  { lab, module, placed: siteMap, kernel }: Bench,
+  { values, room }: Pick<BenchData, 'values' | 'room'>,
+  records: number,
+) {
   const buffer = { at: room, records };
-  const traced = instrumentModule(module, siteMap, buffer);
-  const call = instantiateInLab(traced.bytes, lab)[kernel.name]!;
+  const { bytes, events } = instrumentModule(module, siteMap, buffer);
   try {
-    call(...toCallArguments(bench.body, values));
+    instantiateInLab({ bytes, name: kernel.name }, lab)(...values);
   } catch (thrown) {
-    const last = lastEvents(lab.memory, buffer).map((event) => traced.events[event]!);
-    throw kernelFault(kernel.name, thrown, { lastEvents: last, siteMap });
+    const last = lastEvents(lab.memory, buffer).map((event) => events[event]!);
+    throw kernelFault(kernel, thrown, { lastEvents: last, siteMap });
   }
-  const { total, cells } = readTrace(lab.memory, buffer);
-  if (total > records && size !== undefined && bytes > 1024) return traceKernel(bench, bytes / 2);
-  const from = room + traceBytes(records);
-  return { facts: analyzeTrace(traced.events, cells, { regions, from }), size };
+  return { events, ...readTrace(lab.memory, buffer) };
 }
 
-/**
- * Runs `measure`. If it traps, repeats the call on about `bytes` bytes with tracing, to find the failing line.
- * @throws ERR_PROGRAM
- */
-export function withTrapDiagnosis<T>(bench: Bench, bytes: number, measure: () => T): T {
+/** Runs `measure`, which calls the kernel on `input`, and explains a trap. @throws ERR_PROGRAM */
+export function withTrapDiagnosis<T>({ kernel }: Bench, input: Input, measure: () => T): T {
   try {
     return measure();
   } catch (thrown) {
     if (!isTrap(thrown)) throw thrown;
-    traceKernel(bench, bytes);
+    input.diagnose(thrown);
     // The traced kernel ran without a trap, so the trap came from a version that it is compared with.
-    const what = `the reference version of ${bench.kernel.name} failed: ${thrown.message}`;
-    throw new SystemError('ERR_PROGRAM', what, { cause: thrown });
+    const what = `the reference version of ${kernel.name} failed: ${thrown.message}`;
+    throw new SystemError('ERR_PROGRAM', `${what}\n${describeInput(kernel)}`, { cause: thrown });
   }
 }
 
-function captureOutcome(bench: Bench, call: Call): Outcome {
-  const { lab } = bench;
-  const { values, regions } = generateData(bench, tracedBytes);
-  const result = Number(call(...toCallArguments(bench.body, values)));
-  const memory = new Uint8Array(lab.memory.buffer);
-  const arrays = regions.map(({ name, element, at, bytes }) => {
-    return { name, element, bytes: memory.slice(at, at + bytes) };
-  });
-  return { result, arrays };
+/** Mean number of operations for each value that a traced call wrote. */
+export function countTerms({ work, accesses }: TraceAnalysis): number {
+  const counts = accesses.filter(({ writes }) => writes).map(({ count }) => count);
+  return work.operations / Math.max(1, ...counts);
 }
 
-/** Number of values that a call wrote. */
-const countWrites = (accesses: readonly Access[]): number =>
-  accesses.filter(({ writes }) => writes).reduce((max, { count }) => Math.max(max, count), 1);
-
-/** Compares the kernel's results with the results of a reference implementation. */
-export function compareWithReference(
-  bench: Bench,
-  reference: Call,
-  { work, accesses }: TraceAnalysis,
-): Comparison {
-  const kernelCall = instantiateInLab(bench.module.bytes, bench.lab)[bench.kernel.name]!;
-  const terms = work.operations / Math.max(1, countWrites(accesses));
-  return compareOutcomes(
-    captureOutcome(bench, reference),
-    captureOutcome(bench, kernelCall),
-    terms,
-  );
+/** The first line at which the call of any input accesses memory that was not captured. */
+export function findUncapturedLine(
+  { placed }: Bench,
+  inputs: readonly Input[],
+): number | undefined {
+  const site = inputs.map((input) => input.trace().uncapturedSite).find((one) => one !== undefined);
+  return site === undefined ? undefined : placed.sites[site]!.line;
 }

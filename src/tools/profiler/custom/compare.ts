@@ -6,9 +6,10 @@ import type { Element } from './annotations.ts';
 export type Outcome = {
   readonly result: number;
   readonly arrays: readonly {
-    readonly name: string;
     readonly element: Element;
     readonly bytes: Uint8Array;
+    /** Names the element with index `i`. */
+    readonly locate: (i: number) => string;
   }[];
 };
 
@@ -41,17 +42,17 @@ export function compareOutcomes(want: Outcome, got: Outcome, terms: number): Com
   const tolerance = Math.min(maxTolerance, unitRoundoff * Math.max(1, terms) ** 1.5);
   let difference = 0;
   const values = ({ result, arrays }: Outcome) => [
-    { name: 'the result', numbers: [result] as ArrayLike<number>, exact: false },
-    ...arrays.map(({ name, element, bytes }) => {
+    { locate: () => 'the result', numbers: [result] as ArrayLike<number>, exact: false },
+    ...arrays.map(({ locate, element, bytes }) => {
       return {
-        name,
+        locate,
         numbers: new kinds[element](bytes.slice().buffer),
         exact: !element.startsWith('f'),
       };
     }),
   ];
   const [expected, actual] = [values(want), values(got)];
-  for (const [k, { name, numbers, exact }] of expected.entries()) {
+  for (const [k, { locate, numbers, exact }] of expected.entries()) {
     const other = actual[k]!.numbers;
     let largest = 0;
     for (let i = 0; i < numbers.length; i++)
@@ -60,10 +61,8 @@ export function compareOutcomes(want: Outcome, got: Outcome, terms: number): Com
       const [a, b] = [numbers[i]!, other[i]!];
       if (Object.is(a, b)) continue;
       const off = Math.abs(a - b) / Math.max(largest, Number.MIN_VALUE);
-      if (!(off <= (exact ? 0 : tolerance))) {
-        const location = numbers.length === 1 && k === 0 ? name : `${name}[${i}]`;
-        return { same: false, location, actual: b, expected: a };
-      }
+      if (!(off <= (exact ? 0 : tolerance)))
+        return { same: false, location: locate(i), actual: b, expected: a };
       difference = Math.max(difference, off);
     }
   }

@@ -3,6 +3,8 @@ import { isErrorType } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { SiteMap, Site, Step } from '../../../engine/wasm/sites.ts';
 import type { Event } from '../../../engine/wasm/trace.ts';
+import type { CustomKernel } from './annotations.ts';
+import { captureCommand } from './capture-file.ts';
 
 type Trap = WebAssembly.RuntimeError | RangeError;
 
@@ -76,10 +78,20 @@ function findTrapSite({ lastEvents, siteMap: { sites } }: TraceTail, isAccess: b
 
 const formatLocation = ({ line, source }: Site) => `line ${line} of ${source}`;
 
+/** Says where the input of a failed call came from: the fault may lie there, and not in the kernel. */
+export const describeInput = ({ replay }: CustomKernel): string =>
+  replay
+    ? `the input was captured in a run; if the kernel now needs other data, capture it again: ${captureCommand}`
+    : 'the input was generated from the names of the arguments, and may be invalid for this kernel\n' +
+      `capture real input with ${captureCommand}, and run the command that it prints\n` +
+      'or describe the arguments with @profile or --set; a list of addresses needs a capture';
+
 /** The error for a call that has ended with `thrown`. */
-export function kernelFault(kernel: string, thrown: unknown, tail: TraceTail): unknown {
+export function kernelFault(source: CustomKernel, thrown: unknown, tail: TraceTail): unknown {
   if (!isTrap(thrown) || tail.lastEvents.length === 0) return thrown;
-  const error = (text: string) => new SystemError('ERR_PROGRAM', text, { cause: thrown });
+  const kernel = source.name;
+  const error = (text: string) =>
+    new SystemError('ERR_PROGRAM', `${text}\n${describeInput(source)}`, { cause: thrown });
   const { message } = thrown;
   if (isErrorType(thrown, RangeError)) {
     return error(`${kernel} recurses infinitely in ${formatLocation(findTrapSite(tail, false))}`);
@@ -97,9 +109,11 @@ export function kernelFault(kernel: string, thrown: unknown, tail: TraceTail): u
   const isUnreachable = stop.code.some(({ opcode }) => opcode.name === 'unreachable');
   const loop = commonLoop(tail);
   if (message.includes('unreachable') && !isUnreachable && loop !== undefined) {
-    const next = 'if the loop is only slow, profile it on less data: --set ARGUMENT=VALUE';
+    const next = source.replay
+      ? ''
+      : '\nif the loop is only slow, profile it on less data: --set ARGUMENT=VALUE';
     const where = formatLocation(findLoopHead(tail.siteMap, loop));
-    return error(`${kernel} does not terminate: it is stuck in the loop in ${where}\n${next}`);
+    return error(`${kernel} does not terminate: it is stuck in the loop in ${where}${next}`);
   }
   return error(`${kernel} trapped in ${formatLocation(stop)}: ${message}`);
 }

@@ -6,10 +6,9 @@
 // A line's share of its loop's time is only an estimate: processors overlap several lines, the marks add overhead to
 // short lines, and compilers move divisions and square roots to other lines. So the share is reported as a range
 // that covers three estimates: by samples, by instruction count and by arithmetic instructions.
-import { dataSizes } from '../sizes.ts';
 import { isSlow } from '../../../engine/wasm/opcodes.ts';
 import { createRepeater } from '../../../engine/wasm/repeat.ts';
-import { generateData, instantiateInLab, type Bench } from './bench.ts';
+import { instantiateInLab, type Bench, type Input } from './bench.ts';
 import { listSiteLoops, addLoopMarkers, addLineMarkers } from './markers.ts';
 import { samplerBytes, sampleWhile, type Samples } from './sampler.ts';
 import type { Site } from '../../../engine/wasm/sites.ts';
@@ -22,8 +21,6 @@ export type Share = {
   readonly isEstimate: boolean;
 };
 
-/** Lines are sampled with data of this size, which fits into the L2 cache. */
-const sampledBytes = dataSizes[1];
 const batchNs = 1e6;
 
 /** Calls shorter than this overlap in the processor's pipeline, which makes the samples unreliable. */
@@ -32,19 +29,31 @@ const overlappingNs = 1000;
 /** Starts a thread that samples the cells at `at`. */
 export type StartSampler = (at: number) => void;
 
+/** The input to sample, and the time of a call with it. */
+type Sampled = { readonly input: Input; readonly callNs: number };
+
 function sampleCopy(
   bench: Bench,
-  copy: { readonly mark: typeof addLineMarkers; readonly sites: number; readonly callNs: number },
+  copy: Sampled & { readonly mark: typeof addLineMarkers; readonly sites: number },
   startSampler: StartSampler,
 ): Samples {
   const { lab, kernel, module, placed } = bench;
-  const { mark, sites, callNs } = copy;
-  const { values, room: at } = generateData(bench, sampledBytes, samplerBytes(sites));
-  const marked = instantiateInLab(mark(module, placed, at), lab)[kernel.name]!;
+  const { mark, sites, input, callNs } = copy;
+  const { values, room: at, again } = input.load(samplerBytes(sites));
+  const marked = instantiateInLab({ bytes: mark(module, placed, at), name: kernel.name }, lab);
   const call = createRepeater(marked, bench.body.type, values);
   const calls = Math.max(1, Math.ceil(batchNs / callNs));
-  const [start, run] = [() => startSampler(at), () => call(calls)];
-  return sampleWhile(lab.memory, at, { sites, start, run });
+  return sampleWhile(lab.memory, at, {
+    sites,
+    start: () => startSampler(at),
+    run(unsampled) {
+      if (again === undefined) return call(calls);
+      for (let i = 0; i < calls; i++) {
+        unsampled(again);
+        call(1);
+      }
+    },
+  });
 }
 
 /** A division or square root costs as much as this many other instructions. */
@@ -110,18 +119,18 @@ export function computeSiteShares(
   return shares;
 }
 
-/** Samples a kernel whose calls take `callNs`. */
+/** Each site's share of the kernel's time, by sampling. */
 export function lineShares(
   bench: Bench,
-  callNs: number,
+  sampled: Sampled,
   startSampler: StartSampler,
 ): readonly Share[] {
   const { sites, parentLoops } = bench.placed;
-  const loops = { mark: addLoopMarkers, sites: parentLoops.size + 1, callNs };
+  const loops = { mark: addLoopMarkers, sites: parentLoops.size + 1, ...sampled };
   const byLoop = sampleCopy(bench, loops, startSampler);
-  const lines = { mark: addLineMarkers, sites: sites.length, callNs };
+  const lines = { mark: addLineMarkers, sites: sites.length, ...sampled };
   const byLine = sampleCopy(bench, lines, startSampler);
-  const isReliable = byLoop.isReliable && callNs >= overlappingNs;
+  const isReliable = byLoop.isReliable && sampled.callNs >= overlappingNs;
   return computeSiteShares(sites, listSiteLoops(bench.placed), {
     byLoop: { ...byLoop, isReliable },
     byLine,

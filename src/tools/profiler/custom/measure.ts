@@ -1,50 +1,22 @@
 // Profiles one kernel of a user's module, in a thread of the profiling process. Measures its time at each data size,
 // each line's share of that time, and its memory accesses, and checks its results against a reference.
-import type { SourceMapPayload } from 'node:module';
-import { SystemError } from '../../../base/errors.ts';
-import { KernelLab } from '../kernel-lab.ts';
+import { createRepeater } from '../../../engine/wasm/repeat.ts';
+import { scalarizeKernel } from '../../../engine/wasm/scalar.ts';
+import { countLoopIterations } from '../../../engine/wasm/trace-analysis.ts';
+import type { Access, TraceAnalysis, Work } from '../../../engine/wasm/trace-analysis.ts';
 import { watchLoad } from '../load.ts';
 import { findCoreBottleneck, findLimit, scaleWork, timesAndRates } from '../roofline.ts';
 import type { Cause, InnerWork, Limit } from '../roofline.ts';
-import { dataSizes, pickL2Measurement } from '../sizes.ts';
-import { createRepeater } from '../../../engine/wasm/repeat.ts';
-import { scalarizeKernel } from '../../../engine/wasm/scalar.ts';
-import {
-  compareWithReference,
-  generateData,
-  withTrapDiagnosis,
-  instantiateInLab,
-  createBench,
-  listDataSizes,
-  traceKernel,
-} from './bench.ts';
-import type { Bench, Call, Traced } from './bench.ts';
+import { findUncapturedLine, getVersion, instantiateInLab, withTrapDiagnosis } from './bench.ts';
+import type { Bench, BenchTask, Input, InputLabel } from './bench.ts';
 import { findChains, type Chains } from './chains.ts';
 import type { Comparison } from './compare.ts';
-import {
-  countLoopIterations,
-  type Access,
-  type TraceAnalysis,
-  type OutOfBounds,
-  type Work,
-} from '../../../engine/wasm/trace-analysis.ts';
-import { isTrap } from './fault.ts';
-import { growthFactor } from './inputs.ts';
 import { lineShares, type Share } from './lines.ts';
-import type { CustomKernel } from './annotations.ts';
+import { openWorkload } from './workload.ts';
 
-export type CustomKernelTask = {
-  readonly kind: 'own';
-  readonly kernel: CustomKernel;
-  readonly compiled: { readonly bytes: Uint8Array; readonly map: SourceMapPayload };
-  /** The reference kernel for checking results: a plain form, or an earlier version. */
-  readonly reference?: { readonly bytes: Uint8Array; readonly name: string };
-};
+export type CustomKernelTask = BenchTask & { readonly kind: 'own' };
 
-export type SizeMeasurement = {
-  readonly bytes: number;
-  /** Value of the argument that grows with the data. */
-  readonly size: number | undefined;
+export type SizeMeasurement = InputLabel & {
   /** Time of a call. */
   readonly ns: number;
   /** Time of the form without vectors; undefined if the kernel has no vectors. */
@@ -66,6 +38,8 @@ export type SiteStats = Share & {
 
 export type CustomKernelProfile = {
   readonly sizes: readonly SizeMeasurement[];
+  /** The one of `sizes` whose input the sites were measured on. */
+  readonly main: SizeMeasurement;
   readonly sites: readonly SiteStats[];
   readonly accesses: readonly Access[];
   /** Loop-carried dependencies of each innermost loop, keyed by the loop's code offset. */
@@ -73,6 +47,8 @@ export type CustomKernelProfile = {
   /** Iterations of each loop per call, keyed by the loop's code offset. */
   readonly iterations: ReadonlyMap<number, number>;
   readonly outside: TraceAnalysis['outside'];
+  /** The first line at which a replayed call accesses memory that was not captured. */
+  readonly uncapturedLine: number | undefined;
   readonly comparison: Comparison | undefined;
   /** Number of processors that other programs used. */
   readonly others: number;
@@ -81,43 +57,32 @@ export type CustomKernelProfile = {
 /** Time budget for measuring one data size. */
 const timesMs = 25;
 
-type Measured = {
-  readonly traced: Traced;
-  readonly inner: InnerWork;
-  readonly reference: Call | undefined;
-};
-
 /** Times of the kernel, of its form without vectors, and of its reference, on the same data. */
 function measureSize(
   bench: Bench,
-  bytes: number,
-  { traced, inner, reference }: Measured,
+  input: Input,
+  chains: ReadonlyMap<number, Chains>,
 ): SizeMeasurement {
-  const { lab, kernel, module, body } = bench;
-  const { values, size } = generateData(bench, bytes);
-  const kernelCall = instantiateInLab(module.bytes, lab)[kernel.name]!;
-  const scalar = scalarizeKernel(module, kernel.name);
-  const others = [scalar && instantiateInLab(scalar, lab)[kernel.name], reference];
-  const calls = [kernelCall, ...others.filter((call) => call !== undefined)].map((call) => {
-    return { run: createRepeater(call, body.type, values) };
-  });
-  const { times, rates } = timesAndRates(lab, bytes, { calls, budgetMs: timesMs });
-  const [ns = 0, ...rest] = times;
-  const [scalarNs, referenceNs] = others.map((call) => call && rest.shift());
-  const isFixed = size === undefined || traced.size === undefined;
-  const growth = isFixed ? 1 : growthFactor(kernel.args, traced.size, size);
-  const work = scaleWork(traced.facts.work, growth);
+  const { lab, kernel, module, body, reference } = bench;
+  const { facts, growth } = input.trace();
+  const { values, again } = input.load();
+  const scalarBytes = scalarizeKernel(module, kernel.name);
+  const scalar = scalarBytes && { bytes: scalarBytes, name: kernel.name };
+  // The kernel comes last, so that its constants are those in the memory.
+  const versions = [reference, scalar, getVersion(bench)];
+  const calls = versions
+    .filter((version) => version !== undefined)
+    .map((version) => {
+      return { run: createRepeater(instantiateInLab(version, lab), body.type, values), again };
+    });
+  const { times, rates } = timesAndRates(lab, input.label.bytes, { calls, budgetMs: timesMs });
+  const remaining = [...times];
+  const [referenceNs, scalarNs, ns = 0] = versions.map((version) => version && remaining.shift());
+  const work = scaleWork(facts.work, growth);
+  const inner = countInnerWork(facts.accesses, chains, countLoopIterations(facts, bench.placed));
   const limit = findLimit(work, ns, rates);
-  return {
-    bytes,
-    size,
-    ns,
-    scalarNs,
-    referenceNs,
-    work,
-    limit,
-    cause: findCoreBottleneck(inner, ns / growth, rates),
-  };
+  const cause = findCoreBottleneck(inner, ns / growth, rates);
+  return { ...input.label, ns, scalarNs, referenceNs, work, limit, cause };
 }
 
 const listSiteStats = ({ placed }: Bench, shares: readonly Share[]): SiteStats[] =>
@@ -154,56 +119,33 @@ function countInnerWork(
   };
 }
 
-/** The error for a kernel that accesses memory outside its arrays, and traps on larger data. */
-function outOfBoundsError(
-  { name }: CustomKernel,
-  { region, writes }: OutOfBounds,
-  cause: unknown,
-): Error {
-  const what = `${name} ${writes ? 'writes' : 'reads'} far outside ${region.name}`;
-  const next = `specify its length: --set ${region.name}=f32[…]`;
-  return new SystemError('ERR_PROGRAM', `${what}, and fails on more data\n${next}`, { cause });
-}
-
 /** Profiles a kernel. `startSampler` starts a thread that samples a cell of the memory. */
 export function profileCustomKernel(
-  { kernel, compiled, reference }: CustomKernelTask,
+  task: CustomKernelTask,
   startSampler: (memory: WebAssembly.Memory, at: number) => void,
 ): CustomKernelProfile {
   const othersSince = watchLoad();
-  const lab = new KernelLab();
-  const bench = createBench(lab, kernel, compiled);
-  const plain = reference && instantiateInLab(reference.bytes, lab)[reference.name];
-  const traced = traceKernel(bench);
-  const { facts } = traced;
-  const [chains, iterations] = [findLoopChains(bench), countLoopIterations(facts, bench.placed)];
-  const inner = countInnerWork(facts.accesses, chains, iterations);
-  const measured = { traced, inner, reference: plain };
-  /** Runs `measure` and explains a trap. A known out-of-bounds access counts as the cause: it may trap in any call. */
-  const diagnose = <T>(bytes: number, measure: () => T): T => {
-    if (facts.outside === undefined) return withTrapDiagnosis(bench, bytes, measure);
-    try {
-      return measure();
-    } catch (thrown) {
-      throw isTrap(thrown) ? outOfBoundsError(kernel, facts.outside, thrown) : thrown;
-    }
-  };
-  const sizes = listDataSizes(bench).map((bytes) =>
-    diagnose(bytes, () => measureSize(bench, bytes, measured)),
+  const { bench, inputs, main: input, compare } = openWorkload(task);
+  const { lab, placed, reference } = bench;
+  const { facts } = input.trace();
+  const chains = findLoopChains(bench);
+  const sizes = inputs.map((each) =>
+    withTrapDiagnosis(bench, each, () => measureSize(bench, each, chains)),
   );
-  const { ns, bytes: sampled } = pickL2Measurement(sizes);
-  const startAt = (at: number) => startSampler(lab.memory, at);
-  const shares = diagnose(sampled, () => lineShares(bench, ns, startAt));
-  const [smallest] = dataSizes;
-  const comparison = plain && diagnose(smallest, () => compareWithReference(bench, plain, facts));
+  const main = sizes[inputs.indexOf(input)]!;
+  const shares = withTrapDiagnosis(bench, input, () =>
+    lineShares(bench, { input, callNs: main.ns }, (at) => startSampler(lab.memory, at)),
+  );
   return {
     sizes,
+    main,
     sites: listSiteStats(bench, shares),
     accesses: facts.accesses,
     chains,
-    iterations,
+    iterations: countLoopIterations(facts, placed),
     outside: facts.outside,
-    comparison,
+    uncapturedLine: findUncapturedLine(bench, inputs),
+    comparison: reference && withTrapDiagnosis(bench, inputs[0]!, () => compare(reference)),
     others: othersSince(),
   };
 }

@@ -2,22 +2,15 @@
 // process, since the memory layout of code and data varies between processes and affects the times.
 //
 // Samples measure processor time, so time that goes to other programs does not count.
-import { KernelLab } from '../kernel-lab.ts';
-import { processorMs, watchLoad } from '../load.ts';
+import { userConstants } from '../../../engine/memory/layout.ts';
 import { createRepeater } from '../../../engine/wasm/repeat.ts';
-import {
-  compareWithReference,
-  generateData,
-  withTrapDiagnosis,
-  instantiateInLab,
-  createBench,
-  listDataSizes,
-  traceKernel,
-} from './bench.ts';
-import type { Bench, Call } from './bench.ts';
+import { processorMs, watchLoad } from '../load.ts';
+import { findUncapturedLine, getVersion, instantiateInLab, withTrapDiagnosis } from './bench.ts';
+import type { Bench, Input, InputLabel } from './bench.ts';
 import type { Comparison } from './compare.ts';
 import type { CompiledKernels } from './compiler.ts';
 import type { CustomKernel } from './annotations.ts';
+import { openWorkload } from './workload.ts';
 
 export type PairTask = {
   readonly kind: 'pair';
@@ -26,10 +19,9 @@ export type PairTask = {
   readonly before: Uint8Array;
 };
 
-/** Nanoseconds of a call with data of about `bytes` bytes. */
+/** Nanoseconds of a call. */
 export type PairTimes = {
-  readonly bytes: number;
-  readonly size: number | undefined;
+  readonly label: InputLabel;
   readonly before: number;
   readonly after: number;
 };
@@ -39,6 +31,7 @@ export type PairRun = {
     readonly name: string;
     readonly sizes: readonly PairTimes[];
     readonly comparison: Comparison;
+    readonly uncapturedLine: number | undefined;
   }[];
   /** Number of processors that other programs used. */
   readonly others: number;
@@ -48,63 +41,79 @@ export type PairRun = {
 const sampleMs = 2;
 /** Samples of each version. */
 const samples = 6;
-/** A data size is skipped if a call takes longer than this. The smallest size is always timed. */
+/** A generated data size is skipped if a call takes longer than this. The smallest size is always timed. */
 const maxCallMs = 100;
 
-/** Processor time of a call in milliseconds, averaged over `times` calls. */
-function sample(run: (times: number) => void, times: number): number {
+/** Two readings of the processor time may be this much closer than the truth. */
+const resolutionMs = 0.002;
+
+/** Makes the given number of calls, and returns the milliseconds of one. */
+type Sample = (times: number) => number;
+
+function sampleMean(run: (times: number) => void, times: number): number {
   const began = processorMs();
   run(times);
   return (processorMs() - began) / times;
 }
 
+/**
+ * Times calls one by one, with `again` in between, and returns the fastest. The wall clock is exact for a short call,
+ * and processor time for one that was interrupted.
+ */
+function sampleFastest(run: (times: number) => void, again: () => void, times: number): number {
+  let fastestMs = Infinity;
+  for (let i = 0; i < times; i++) {
+    again();
+    const [beganProcessorMs, beganMs] = [processorMs(), performance.now()];
+    run(1);
+    const [wallMs, usedMs] = [performance.now() - beganMs, processorMs() - beganProcessorMs];
+    fastestMs = Math.min(fastestMs, wallMs, usedMs > 0 ? usedMs + resolutionMs : Infinity);
+  }
+  return fastestMs;
+}
+
 /** Finds how many calls fill a sample (at least 1), and the time per call. */
-function calibrateCalls(run: (times: number) => void): { calls: number; ms: number } {
+function calibrateCalls(sample: Sample): { calls: number; ms: number } {
   for (let times = 1; ; times *= 4) {
-    const ms = sample(run, times);
+    const ms = sample(times);
     if (ms * times >= sampleMs / 4) return { calls: Math.max(1, Math.round(sampleMs / ms)), ms };
   }
 }
 
-type Pair = {
-  readonly bench: Bench;
-  readonly versions: readonly Call[];
-  /** Names of the arrays that a call changes. */
-  readonly changed: ReadonlySet<string | undefined>;
-};
-
 /** The minimum time of each version; undefined if a call takes longer than `maxMs`. */
-function timeSize(
-  { bench, versions, changed }: Pair,
-  bytes: number,
-  maxMs: number,
-): PairTimes | undefined {
-  const { values, regions, size } = generateData(bench, bytes);
-  const written = regions.filter(({ name }) => changed.has(name));
-  const restore = bench.lab.snapshot(
-    ...written.map(({ at, bytes: length }) => [at, length] as const),
-  );
-  const runs = versions.map((version) => createRepeater(version, bench.body.type, values));
-  const counts = runs.map(calibrateCalls);
+function timeInput(bench: Bench, input: Input, maxMs: number): PairTimes | undefined {
+  const { lab, body } = bench;
+  const { values, written, again } = input.load();
+  const restoreData = lab.snapshot(...written);
+  const versions = [bench.reference!, getVersion(bench)].map((version): Sample => {
+    const run = createRepeater(instantiateInLab(version, lab), body.type, values);
+    const { from, to } = userConstants;
+    const restoreConstants = lab.snapshot([from, to - from]);
+    return (times) => {
+      restoreConstants();
+      return again ? sampleFastest(run, again, times) : sampleMean(run, times);
+    };
+  });
+  const counts = versions.map(calibrateCalls);
   if (counts.some(({ ms }) => ms > maxMs)) return undefined;
   // Both versions get the same number of calls: a kernel that changes its data then computes with the same numbers.
   const times = Math.min(...counts.map((count) => count.calls));
-  const minMs = runs.map(() => Infinity);
+  const minMs = versions.map(() => Infinity);
   for (let round = 0; round < samples; round++) {
     for (const i of round % 2 === 0 ? [0, 1] : [1, 0]) {
-      restore();
-      minMs[i] = Math.min(minMs[i]!, sample(runs[i]!, times));
+      restoreData();
+      minMs[i] = Math.min(minMs[i]!, versions[i]!(times));
     }
   }
   const [before = 0, after = 0] = minMs.map((ms) => ms * 1e6);
-  return { bytes, size, before, after };
+  return { label: input.label, before, after };
 }
 
-function timeAllSizes(pair: Pair): readonly PairTimes[] {
+function timeInputs(bench: Bench, inputs: readonly Input[]): readonly PairTimes[] {
   const sizes: PairTimes[] = [];
-  for (const bytes of listDataSizes(pair.bench)) {
-    const maxMs = sizes.length === 0 ? Infinity : maxCallMs;
-    const times = withTrapDiagnosis(pair.bench, bytes, () => timeSize(pair, bytes, maxMs));
+  for (const input of inputs) {
+    const maxMs = sizes.length === 0 || bench.kernel.replay ? Infinity : maxCallMs;
+    const times = withTrapDiagnosis(bench, input, () => timeInput(bench, input, maxMs));
     if (times === undefined) break;
     sizes.push(times);
   }
@@ -112,19 +121,14 @@ function timeAllSizes(pair: Pair): readonly PairTimes[] {
 }
 
 export function timePair({ kernels, before, after }: PairTask): PairRun {
-  const lab = new KernelLab();
   const othersSince = watchLoad();
-  const [old, current] = [before, after.bytes].map((bytes) => instantiateInLab(bytes, lab));
   const timed = kernels.map((kernel) => {
     const { name } = kernel;
-    const bench = createBench(lab, kernel, after);
-    const versions = [old![name]!, current![name]!];
-    const { facts } = traceKernel(bench);
-    const written = facts.accesses.filter(({ writes }) => writes);
-    const changed = new Set(written.map(({ region }) => region));
-    const compare = () => compareWithReference(bench, versions[0]!, facts);
-    const comparison = withTrapDiagnosis(bench, listDataSizes(bench)[0]!, compare);
-    return { name, sizes: timeAllSizes({ bench, versions, changed }), comparison };
+    const reference = { bytes: before, name };
+    const { bench, inputs, main, compare } = openWorkload({ kernel, compiled: after, reference });
+    const uncapturedLine = findUncapturedLine(bench, [main]);
+    const comparison = withTrapDiagnosis(bench, inputs[0]!, () => compare(reference));
+    return { name, sizes: timeInputs(bench, inputs), comparison, uncapturedLine };
   });
   return { kernels: timed, others: othersSince() };
 }

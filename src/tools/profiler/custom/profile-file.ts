@@ -5,12 +5,13 @@ import { limits } from '../../../base/limits.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import { readModule } from '../../../engine/wasm/module.ts';
 import { runInProfiler } from '../process.ts';
-import { pickL2Measurement } from '../sizes.ts';
+import { captureCommand, readCaptures } from './capture-file.ts';
+import { attachCapture } from './captured-kernel.ts';
 import { loadKernelFile, type CompiledKernels } from './compiler.ts';
 import { listDeclarations } from './declarations.ts';
 import { loadMachineCode } from './machine-code.ts';
-import { resolveArguments, type CustomKernel } from './annotations.ts';
-import { toKernelEvent, formatKernelReport } from './report.ts';
+import { resolveArguments, type CustomKernel, type KernelDeclaration } from './annotations.ts';
+import { toKernelEvent, formatKernelReport, formatUncapturedKernels } from './report.ts';
 import type { KernelReport } from './kernel-report.ts';
 
 const plainSuffix = '_plain';
@@ -21,6 +22,8 @@ export type ProfileRequest = {
   readonly names: readonly string[];
   /** Annotations that override those in the source: see annotations.ts. */
   readonly annotations: ReadonlyMap<string, string>;
+  /** The folder of a profiled run, whose captured calls replace generated data. */
+  readonly capture?: string | undefined;
   readonly columns: number;
 };
 
@@ -31,17 +34,44 @@ export type FileProfile = {
   readonly text: string;
   /** The results in `text` as objects, one for each kernel. */
   readonly events: readonly object[];
-  /** Nanoseconds per call at the L2 data size, by kernel. */
+  /** Nanoseconds per call on the input of the line timings, by kernel. */
   readonly ns: ReadonlyMap<string, number>;
   readonly compiled: CompiledKernels;
   readonly kernels: readonly CustomKernel[];
 };
 
-/** The kernels of a file. @throws ERR_CONFIG for names that it does not export. */
+/** `uncaptured`: the kernels that are left out, because the capture has no calls of them. */
+type Selection = {
+  readonly kernels: readonly CustomKernel[];
+  readonly uncaptured: readonly string[];
+};
+
+/** The kernels that have calls in `folder`. @throws ERR_CONFIG if none has, or one that the user has named */
+function selectCaptured(
+  { bytes }: CompiledKernels,
+  chosen: readonly KernelDeclaration[],
+  { folder, isNamed }: { readonly folder: string; readonly isNamed: boolean },
+): Selection {
+  const captures = new Map(readCaptures(folder).map((capture) => [capture.name, capture]));
+  const uncaptured = chosen.map(({ name }) => name).filter((name) => !captures.has(name));
+  if (uncaptured.length >= (isNamed ? 1 : chosen.length)) {
+    const problem = `--capture ${folder} has no calls of ${uncaptured.join(', ')}, only of ${[...captures.keys()].join(', ')}`;
+    const next = `profile a program that calls it: ${captureCommand}; without --capture, input is generated`;
+    throw new SystemError('ERR_CONFIG', `${problem}\n${next}`);
+  }
+  const { bodies, exports } = readModule(bytes);
+  const kernels = chosen.flatMap((kernel) => {
+    const capture = captures.get(kernel.name);
+    return capture ? [attachCapture(kernel, bodies[exports.get(kernel.name)!]!.type, capture)] : [];
+  });
+  return { kernels, uncaptured };
+}
+
+/** The kernels of a file, with their inputs. @throws ERR_CONFIG for names that it does not export. */
 export function selectKernels(
   compiled: CompiledKernels,
-  { file, names, annotations }: Omit<ProfileRequest, 'columns'>,
-): CustomKernel[] {
+  { file, names, annotations, capture }: Omit<ProfileRequest, 'columns'>,
+): Selection {
   const declared = listDeclarations(compiled);
   const all = declared.filter(({ name }) => !name.endsWith(plainSuffix));
   if (all.length === 0) {
@@ -54,11 +84,16 @@ export function selectKernels(
     throw new SystemError('ERR_CONFIG', `${rule}\nit exports ${exported.join(', ')}`);
   }
   const chosen = all.filter(({ name }) => names.length === 0 || names.includes(name));
-  return chosen.map((kernel) => resolveArguments(kernel, annotations));
+  if (capture !== undefined)
+    return selectCaptured(compiled, chosen, { folder: capture, isNamed: names.length > 0 });
+  return { kernels: chosen.map((kernel) => resolveArguments(kernel, annotations)), uncaptured: [] };
 }
 
+/** A new capture may have other parameters than the one that the first version ran on. */
+const formatArguments = ({ args, replay }: CustomKernel) =>
+  JSON.stringify(replay?.parameters ?? args);
 const sameArguments = (a: CustomKernel, b: CustomKernel) =>
-  JSON.stringify(a.args) === JSON.stringify(b.args);
+  formatArguments(a) === formatArguments(b);
 
 /** Profiles the kernels of a file. @throws ERR_CONFIG when it does not compile. */
 export async function profileFile(
@@ -66,7 +101,7 @@ export async function profileFile(
   first: ReadonlyMap<string, FirstVersion>,
 ): Promise<FileProfile> {
   const compiled = await loadKernelFile(request.file);
-  const kernels = selectKernels(compiled, request);
+  const { kernels, uncaptured } = selectKernels(compiled, request);
   const { bytes, map } = compiled;
   const exported = readModule(bytes).exports;
   const getMachineCode = await loadMachineCode(compiled);
@@ -87,7 +122,7 @@ export async function profileFile(
       ...(reference && { reference: { bytes: reference.bytes, name: reference.name } }),
     } as const;
     const [profile] = await runInProfiler(task, limits.kernelTimesMs);
-    ns.set(kernel.name, pickL2Measurement(profile!.sizes).ns);
+    ns.set(kernel.name, profile!.main.ns);
     const sources = new Map(
       map.sources.map((name, i) => {
         return [name, (map.sourcesContent?.[i] ?? '').split('\n')];
@@ -105,6 +140,6 @@ export async function profileFile(
       columns,
     });
   }
-  const text = reports.map(formatKernelReport).join('');
+  const text = reports.map(formatKernelReport).join('') + formatUncapturedKernels(uncaptured);
   return { text, events: reports.map(toKernelEvent), ns, compiled, kernels };
 }

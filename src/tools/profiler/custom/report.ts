@@ -8,9 +8,10 @@ import {
   formatDataSize,
 } from '../format.ts';
 import { loadWarning } from '../load.ts';
-import { pickL2Measurement } from '../sizes.ts';
 import type { OutOfBounds } from '../../../engine/wasm/trace-analysis.ts';
 import { isBulk } from '../../../engine/wasm/opcodes.ts';
+import { captureCommand } from './capture-file.ts';
+import { formatCapturedScalars, pickMainCall } from './captured-kernel.ts';
 import { suggestHints, type Hint, type HotLoop } from './hints.ts';
 import { evaluateScalars } from './inputs.ts';
 import type { CustomKernelProfile, SizeMeasurement, SiteStats } from './measure.ts';
@@ -44,7 +45,7 @@ function hotLoops({ sites, accesses, chains, iterations }: CustomKernelProfile):
 
 /** Hints for a kernel, from the measurements of its loops. Hints on the hottest lines come first. */
 function rankHints({ profile }: KernelReport): readonly Hint[] {
-  const { limit } = pickL2Measurement(profile.sizes);
+  const { limit } = profile.main;
   const hints = suggestHints({ loops: hotLoops(profile), limit });
   const lines = [...sourceLines(profile.sites).values()];
   const lineShare = (hint: Hint) => lines.find(({ line }) => line === hint.line)?.share ?? 0;
@@ -54,6 +55,7 @@ function rankHints({ profile }: KernelReport): readonly Hint[] {
 function sizeRow({
   bytes,
   size,
+  call,
   ns,
   referenceNs,
   work,
@@ -62,7 +64,7 @@ function sizeRow({
 }: SizeMeasurement): readonly string[] {
   return [
     formatDataSize(bytes),
-    size === undefined ? '1' : String(size),
+    String(call ?? size ?? 1),
     formatSignificant(ns / (size ?? 1)),
     referenceNs === undefined ? '' : `× ${(referenceNs / ns).toFixed(1)}`,
     ...formatRates(work, ns),
@@ -71,12 +73,16 @@ function sizeRow({
   ];
 }
 
+/** Heads of the columns that tell the inputs apart, and that have their times. */
+export const getCountHead = ({ args, replay }: CustomKernel): readonly [string, string] =>
+  replay
+    ? ['call', 'ns/call']
+    : [args.find(({ kind }) => kind === 'size')?.name ?? 'calls', 'ns/element'];
+
 function timesTable({ kernel, profile, reference }: KernelReport): string {
-  const size = kernel.args.find(({ kind }) => kind === 'size')?.name ?? 'calls';
   const head = [
     'data',
-    size,
-    'ns/element',
+    ...getCountHead(kernel),
     reference ?? '',
     'GB/s',
     'GFLOP/s',
@@ -107,8 +113,18 @@ function formatOutOfBounds(outside: OutOfBounds | undefined, sites: readonly Sit
   const size = `which has ${region.bytes} bytes`;
   const where = `${by} bytes ${isBefore ? 'before' : 'after'} ${region.name}, ${size}`;
   const next = `  if the array should be larger, specify its length: --set ${region.name}=f32[…]`;
-  return `WRONG: line ${sites[site]!.line} ${does} ${where}.\n${next}\n`;
+  const real = `  the input was generated; to capture real input, run ${captureCommand}`;
+  return `WRONG: line ${sites[site]!.line} ${does} ${where}.\n${next}\n${real}\n`;
 }
+
+export const formatUncapturedAccess = (line: number | undefined): string =>
+  line === undefined
+    ? ''
+    : `${line > 0 ? `Line ${line}` : 'The kernel'} accesses memory that the captured version did not touch, so the replay lacks its values.\n` +
+      `  if that is intended, build the kernel, and capture its calls again: ${captureCommand}\n`;
+
+export const formatUncapturedKernels = (names: readonly string[]): string =>
+  names.length === 0 ? '' : `\nNot in the capture: ${names.join(', ')}.\n`;
 
 const estimatesText =
   'Per-line shares are ranges where the CPU overlaps several lines of a loop.\n';
@@ -119,7 +135,14 @@ const noMachineText = 'This Node.js does not print machine code.\n';
 const hintText = ({ line, text }: Hint) => `  ${line > 0 ? `line ${line}: ` : ''}${text}\n`;
 
 /** `hinge, columns 64`: the kernel's name and its scalar arguments. */
-export function kernelTitle({ name, args }: CustomKernel): string {
+export function kernelTitle({ name, args, replay }: CustomKernel): string {
+  if (replay) {
+    return [
+      name,
+      `captured call ${pickMainCall(replay).number}`,
+      ...formatCapturedScalars(replay),
+    ].join(', ');
+  }
   const numbers = evaluateScalars(args, 0);
   const scalars = args.flatMap((arg) =>
     arg.kind === 'number' ? [`${arg.name} ${numbers.get(arg.name)}`] : [],
@@ -142,6 +165,7 @@ export function formatKernelReport(report: KernelReport): string {
     report.machineCode === undefined ? noMachineText : '',
     formatWidening(report),
     formatOutOfBounds(profile.outside, profile.sites),
+    formatUncapturedAccess(profile.uncapturedLine),
     comparisonText(report),
     hints.length > 0 ? `Optimization hints:\n${hints.map(hintText).join('')}` : 'No hints.\n',
     warning === undefined ? '' : `${warning}\n`,
@@ -151,7 +175,7 @@ export function formatKernelReport(report: KernelReport): string {
 /** The object that `--json` prints. Times are in nanoseconds per call; shares are between 0 and 1. */
 export function toKernelEvent(report: KernelReport): object {
   const { kernel, profile, reference } = report;
-  const { sizes, sites, outside, comparison, others } = profile;
+  const { sizes, sites, outside, uncapturedLine, comparison, others } = profile;
   const lines = [...sourceLines(sites).values()]
     .filter(({ share, isEstimate }) => share > 0 || isEstimate)
     .map(({ source, line, share, between, isEstimate }) => {
@@ -174,6 +198,7 @@ export function toKernelEvent(report: KernelReport): object {
     hints: rankHints(report),
     ...(reference !== undefined && { reference, comparison }),
     ...(violation && { outOfBounds: violation }),
+    ...(uncapturedLine !== undefined && { uncapturedLine }),
     busyCores: others,
   };
 }

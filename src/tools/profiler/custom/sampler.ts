@@ -74,8 +74,8 @@ export type Samples = {
 type SamplingOptions = {
   readonly sites: number;
   readonly start: () => void;
-  /** Runs a batch: calls for about a millisecond. */
-  readonly run: () => void;
+  /** Runs a batch: calls for about a millisecond. Work that it passes to `unsampled` does not count. */
+  readonly run: (unsampled: (work: () => void) => void) => void;
 };
 
 /** Runs a marked kernel while another thread samples it. `at`: address of the zeroed cells. */
@@ -88,8 +88,14 @@ export function sampleWhile(
   Atomics.store(cells, endCell + 2, sites);
   start();
   Atomics.wait(cells, startedCell, 0);
-  // Batch 0 does not count: its first call compiles the kernel.
-  run();
+  // Batch 0 does not count.
+  const unsampled = (work: () => void) => {
+    const batch = Atomics.exchange(cells, batchCell, 0);
+    work();
+    Atomics.store(cells, batchCell, batch);
+  };
+  // The first call compiles the kernel.
+  run(unsampled);
   const batches: Batch[] = [];
   const sumBatches = (numbers: readonly number[]): readonly number[] =>
     Array.from({ length: sites }, (_, site) =>
@@ -109,7 +115,7 @@ export function sampleWhile(
   while (batches.length + 1 < maxBatches) {
     Atomics.store(cells, batchCell, batches.length + 1);
     const from = performance.now();
-    run();
+    run(unsampled);
     const now = performance.now();
     Atomics.store(cells, batchCell, 0);
     const before = delay;

@@ -26,6 +26,7 @@ test('time sheet: categories sum to the elapsed time minus kernel time', () => {
       scheduling: 0,
       mailbox: 0,
       collecting: 0,
+      capturing: 0,
       other: 5 + 14,
       idle: 0,
     },
