@@ -56,6 +56,7 @@ export * from './apps/api/estimators/dummy-classifier.ts';
 export * from './apps/api/datasets.ts';
 export * from './base/compat/unavailable.ts';
 export type { AnyLabel, Label } from './apps/api/inputs/labels.ts';
+export type { AbortOptions } from './apps/api/options/abort-options.ts';
 export type { PredictOptions } from './apps/api/options/predict-options.ts';
 export type { RowChecks } from './apps/api/fitted/strict.ts';
 export {

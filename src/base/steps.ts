@@ -10,6 +10,12 @@ export function runToCompletion<T>(steps: Iterator<void, T>): T {
   }
 }
 
+/** A result that needs no further work. */
+export function* toSteps<T>(result: T): Steps<T> {
+  yield;
+  return result;
+}
+
 /** Numbers that a step handles: well below a millisecond of work. */
 export const STEP_NUMBERS = 1 << 15;
 
@@ -24,6 +30,28 @@ export function* forEachRange(
     step(first, Math.min(count, first + size));
     yield;
   }
+}
+
+/** Reading or writing a cell of a JavaScript object or list takes as long as copying this many numbers. */
+export const cellCost = 16;
+
+/** Calls `step` with 0 … count − 1. `width`: numbers per index. */
+export const forEachInSteps = (count: number, width: number, step: (index: number) => void) =>
+  forEachRange(count, width, (first, last) => {
+    for (let index = first; index < last; index++) step(index);
+  });
+
+/** The list of `create(0)` … `create(count − 1)`. `width`: numbers per index. */
+export function* mapInSteps<T>(
+  count: number,
+  width: number,
+  create: (index: number) => T,
+): Steps<T[]> {
+  const list: T[] = [];
+  yield* forEachRange(count, width, (first, last) => {
+    for (let index = first; index < last; index++) list.push(create(index));
+  });
+  return list;
 }
 
 /** Sorts like `values.sort()`, in place: short runs at once, and then merged. */

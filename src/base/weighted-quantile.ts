@@ -1,4 +1,6 @@
 // Order statistics of weighted values. A value of weight 2 counts like two values, and one of weight 0 not at all.
+import { runToCompletion, sortInSteps, cellCost, forEachInSteps, type Steps } from './steps.ts';
+import { lowerBound } from './lists.ts';
 
 /** The sorted values, as if each were repeated by its weight. */
 export type OrderStatistics = {
@@ -9,20 +11,43 @@ export type OrderStatistics = {
 };
 
 /** `weights`: one for each value, on the scale of row counts; default 1. */
-export function sortWeighted(
+export const sortWeighted = (
   values: ArrayLike<number>,
   weights?: ArrayLike<number>,
-): OrderStatistics {
+): OrderStatistics => runToCompletion(sortWeightedInSteps(values, weights));
+
+/** The indices of the values of positive weight, by ascending value. Equal values keep their order, and NaN comes last. */
+function* orderValues(values: ArrayLike<number>, weights: ArrayLike<number>): Steps<Int32Array> {
+  const kept = new Float64Array(values.length);
+  let [count, numbers] = [0, 0];
+  yield* forEachInSteps(values.length, 4, (i) => {
+    if (!(weights[i]! > 0)) return;
+    kept[count++] = values[i]!;
+    numbers += Number(!Number.isNaN(values[i]));
+  });
+  const sorted = (yield* sortInSteps(kept.subarray(0, count))).subarray(0, numbers);
+  const [order, ties] = [new Int32Array(count), new Int32Array(count)];
+  yield* forEachInSteps(values.length, cellCost, (i) => {
+    if (!(weights[i]! > 0)) return;
+    const first = Number.isNaN(values[i]) ? numbers : lowerBound(sorted, values[i]!);
+    order[first + ties[first]!++] = i;
+  });
+  return order;
+}
+
+export function* sortWeightedInSteps(
+  values: ArrayLike<number>,
+  weights?: ArrayLike<number>,
+): Steps<OrderStatistics> {
   if (weights === undefined) {
-    const sorted = Float64Array.from(values).sort();
+    const sorted = yield* sortInSteps(new Float64Array(values));
     const at = (rank: number) => sorted[Math.max(0, Math.min(Math.floor(rank), sorted.length - 1))];
     return { count: sorted.length, at: (rank) => at(rank) ?? NaN };
   }
-  const order = Int32Array.from({ length: values.length }, (_, i) => i)
-    .filter((i) => weights[i]! > 0)
-    .sort((a, b) => values[a]! - values[b]!);
+  const order = yield* orderValues(values, weights);
+  const ends = new Float64Array(order.length);
   let count = 0;
-  const ends = Float64Array.from(order, (i) => (count += weights[i]!));
+  yield* forEachInSteps(order.length, 4, (i) => (ends[i] = count += weights[order[i]!]!));
   // Rescaled weights are inexact: a sum that should be 3 must not reach beyond rank 3.
   const rounding = 1e-12 * count;
   return {

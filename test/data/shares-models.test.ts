@@ -29,6 +29,7 @@ import { reasons, values, closeShares } from '../helpers/shares.ts';
 import { all } from '../helpers/long.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
+import { runToCompletion } from '../../src/base/steps.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-shares-'));
 test.after(async () => {
@@ -138,13 +139,17 @@ for (const [kind, textOf] of [
           { audit: false, passes: 2 },
         );
         const { trained } = await mlr.train(session, request);
-        const copy = copyModelFromHost(host, trained);
+        const copy = runToCompletion(copyModelFromHost(host, trained));
         const scored = await loadInto(host, world, test, data);
         return [copy, await mlr.evaluate(session, trained, scored)] as const;
       });
       const metrics = await onHosts([1, 2, 1], path, async ({ session, data, world }) => {
         const scored = await loadInto(session.host, world, test, data);
-        return mlr.evaluate(session, copyModelToHost(session.host, fitted), scored);
+        return mlr.evaluate(
+          session,
+          runToCompletion(copyModelToHost(session.host, fitted)),
+          scored,
+        );
       });
       for (const own of metrics) {
         assert.is(own['accuracy'], alone['accuracy']);

@@ -49,9 +49,13 @@ import {
   type ProgramData,
   type Target,
 } from './inputs/program-data.ts';
-import { declareNoOptions, resolveCallOptions, warnOnce } from './options/resolve-options.ts';
+import { resolveCallOptions, warnOnce } from './options/resolve-options.ts';
 import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
 import { resolveSynonyms } from './options/option-values.ts';
+import { declareAbortable, addSignal, type AbortOptions } from './options/abort-options.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { runToCompletion, mapInSteps, cellCost } from '../../base/steps.ts';
+import { isShort } from './inputs/row-list.ts';
 
 /** Options of `run`. */
 export type RunOptions = FitOptions & {
@@ -115,8 +119,9 @@ function withProgramHost<T>(
     hasCustomMetrics: true,
     ...(here && { threads: 1 }),
   };
-  // Arrays are captured already. Row objects are read only when the job starts.
-  const rows = Array.isArray(input.data) && options.copy !== false ? input : undefined;
+  // Arrays are captured already. Row objects are read only when the job starts; a copy of many would take long.
+  const rows =
+    Array.isArray(input.data) && isShort(input.data) && options.copy !== false ? input : undefined;
   return runOnSharedHost(job, hostOptions, rows, (host, session, snapshot) =>
     body(here ? { ...session, host: createInlineHost(host) } : session, snapshot ?? input),
   );
@@ -157,17 +162,12 @@ export class ProgramModel {
   }
 
   /** Predictions of the program for each row: a number, or a label. */
-  async predict(data: ProgramData): Promise<AnyLabel[]> {
+  async predict(data: ProgramData, options: AbortOptions = {}): Promise<AnyLabel[]> {
     if (Array.isArray(data) && data.length === 0) return [];
-    return this.#withData({ data }, async (session, trained, loaded) => {
-      const options = { probabilities: false };
-      const predictions = await predictRows(
-        session,
-        this.#runnable.model,
-        trained,
-        loaded,
-        options,
-      );
+    return this.#withData({ data }, options, async (session, trained, loaded) => {
+      const predictions = await predictRows(session, this.#runnable.model, trained, loaded, {
+        probabilities: false,
+      });
       if (predictions.kind === 'numbers') return Array.from(predictions.values);
       const { classes } = this;
       return predictions.kind === 'classes' ? Array.from(predictions.best, (i) => classes[i]!) : [];
@@ -178,7 +178,7 @@ export class ProgramModel {
    * Class probabilities of each row, in the order of `classes`.
    * @throws ERR_CONFIG unless the program declares `probabilities: true`
    */
-  async predictProba(data: ProgramData): Promise<number[][]> {
+  async predictProba(data: ProgramData, options: AbortOptions = {}): Promise<number[][]> {
     const { model } = this.#runnable;
     if (typeof model.noProbabilities === 'string') {
       throw new SystemError(
@@ -187,39 +187,49 @@ export class ProgramModel {
       );
     }
     if (Array.isArray(data) && data.length === 0) return [];
-    return this.#withData({ data }, async (session, trained, loaded) => {
+    return this.#withData({ data }, options, async (session, trained, loaded) => {
       const predictions = await model.predict(session, trained, loaded, { probabilities: true });
       if (predictions.kind !== 'classes') return [];
       const { best, probabilities, classes } = predictions;
-      return Array.from(best, (_, row) =>
-        classes.map((__, k) => probabilities![row * classes.length + k]!),
+      const readRow = (row: number) =>
+        classes.map((_, k) => probabilities![row * classes.length + k]!);
+      return runCooperatively(
+        mapInSteps(best.length, cellCost * classes.length, readRow),
+        session.signal,
       );
     });
   }
 
   /** Evaluates the model on labelled rows: rmse and r2, or accuracy. With probabilities, also log loss and ROC AUC. */
-  score(data: ProgramData, target?: Target): Promise<Metrics> {
+  score(data: ProgramData, target?: Target, options: AbortOptions = {}): Promise<Metrics> {
     const { model } = this.#runnable;
-    return this.#withData({ data, target, compared: true }, async (session, trained, loaded) =>
-      model.noProbabilities === undefined
-        ? (await evaluateModel(session, model, trained, loaded)).metrics
-        : model.evaluate(session, trained, loaded),
+    return this.#withData(
+      { data, target, compared: true },
+      options,
+      async (session, trained, loaded) =>
+        model.noProbabilities === undefined
+          ? (await evaluateModel(session, model, trained, loaded)).metrics
+          : model.evaluate(session, trained, loaded),
     );
   }
 
   /** Saves the model in a directory, as `--out` does on the command line. */
-  save(directory: string): Promise<void> {
-    return saveFitted(directory, this.#fitted);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return saveFitted(directory, this.#fitted, options);
   }
 
   #withData<T>(
     input: ProgramInput,
+    { signal }: AbortOptions,
     body: (session: Session, trained: TrainedModel, data: never) => Promise<T>,
   ): Promise<T> {
     const { model } = this.#runnable;
-    const call = { options: this.#options, input: captureProgramInput(input, this.#options) };
+    const call = {
+      options: addSignal(this.#options, signal),
+      input: captureProgramInput(input, this.#options),
+    };
     return withProgramHost('predict', this.#runnable, call, async (session, snapshot) => {
-      const trained = copyModelToHost(session.host, this.#fitted);
+      const trained = runToCompletion(copyModelToHost(session.host, this.#fitted));
       checkPredicts(model, trained);
       const known = { fitted: this.#fitted, trained };
       const { data } = await loadProgramData({ session, model }, { ...snapshot, known });
@@ -231,7 +241,7 @@ export class ProgramModel {
   declare readonly predictProbabilities: ProgramModel['predictProba'];
 }
 
-declareNoOptions(ProgramModel, ['predict', 'predictProba', 'score', 'save']);
+declareAbortable(ProgramModel, ['predict', 'predictProba', 'score', 'save']);
 addRenamedMembers(ProgramModel, renamedMembers.ProgramModel);
 
 function extractTables({ tensors }: Fitted): TrainedTables {
@@ -304,10 +314,13 @@ async function trainProgram(
 export async function loadProgramModel(
   directory: string,
   program: ProgramOrModule,
+  signal: AbortSignal | undefined,
 ): Promise<ProgramModel> {
   return new ProgramModel(
     await createRunnable(program),
-    await loadFitted(directory, (path, arena) => loadModel(path, arena, undefined, true)),
+    await loadFitted(directory, signal, (path, arena) =>
+      loadModel(path, arena, undefined, { isLongLived: true, signal }),
+    ),
     {},
   );
 }

@@ -3,6 +3,7 @@
 import { findFitted, serializeFitted } from '../api/fitted/fitted.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ModelFiles } from '../../models/store/weights.ts';
+import { readAbortOptions, type AbortOptions } from '../api/options/abort-options.ts';
 
 export * from '../api/estimators.ts';
 export * from '../api/deprecated.ts';
@@ -14,8 +15,9 @@ export type { ModelFiles };
  * and `perpetuum/anywhere` open them.
  * @throws ERR_CONFIG if `model` is not a fitted model
  */
-export async function filesOf(model: object): Promise<ModelFiles> {
+export async function filesOf(model: object, options: AbortOptions = {}): Promise<ModelFiles> {
   const fitted = findFitted(model);
-  if (fitted !== undefined) return serializeFitted(fitted);
+  if (fitted !== undefined)
+    return serializeFitted(fitted, readAbortOptions('filesOf', [options]).signal);
   throw new SystemError('ERR_CONFIG', 'filesOf takes a model that fit has returned');
 }

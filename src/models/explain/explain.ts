@@ -275,7 +275,7 @@ export async function computeShapValues(
     features: listShapFeatures(explainer),
     scale: explainer.unit,
     baseValue: parts[0]!.baseValue,
-    values: parts.flatMap(({ values }) => values),
+    values: ([] as Float64Array[]).concat(...parts.map(({ values }) => values)),
   };
 }
 

@@ -7,6 +7,9 @@ import { buildRowIndex, storageCode, unpackBytes } from '../core/parallel/rows.t
 import { allocateArray, f32, viewRecord } from '../core/solver/buffers.ts';
 import type { Explainer, ScoreUnit } from './explanation.ts';
 import { orderByColumn } from './fields.ts';
+import { throwIfAborted } from '../../base/abort.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { mapInSteps, cellCost } from '../../base/steps.ts';
 
 /** The SHAP values of some rows. A row's values and the base value add up to its raw score. */
 export type ShapValues = {
@@ -47,7 +50,7 @@ async function explainEachRow(
   let baseValue = NaN;
   for (let i = 0; i < data.rows; i++) {
     if (i % rowsPerTurn === rowsPerTurn - 1) await setImmediate();
-    signal.throwIfAborted();
+    throwIfAborted(signal);
     host.kernels.row_dense(
       storageCode[data.storage],
       at + 16 * i,
@@ -78,7 +81,10 @@ export async function* iterateShapValues(
     yield {
       flat,
       baseValue,
-      values: Array.from({ length: part.rows }, (_, i) => viewRecord(flat, i, width)),
+      values: await runCooperatively(
+        mapInSteps(part.rows, cellCost, (i) => viewRecord(flat, i, width)),
+        session.signal,
+      ),
     };
   }
 }

@@ -33,7 +33,7 @@ import {
   weightsName,
   type ModelDestination,
 } from './model-folder.ts';
-import { withHostGroup, writeWeights, type CardFields } from './weights.ts';
+import { stopOnAbort, withHostGroup, writeWeights, type CardFields } from './weights.ts';
 import { createLibraryOnlyError, pipelineCardName } from './library-models.ts';
 import { loadLatest } from './reload.ts';
 import type { HostGroup } from './host-group.ts';
@@ -83,20 +83,28 @@ async function withFolder<T>(
 /**
  * Saves a model, replaces an older one at `path`, and returns the hash. `world`: the hosts that save it together, each
  * with its shard or with a copy of the whole. All of them call this function, and rank 0 gets the hash.
- * @throws ERR_CONFIG or ERR_LIMIT, on all hosts; the older model then stays
+ * @throws ERR_CONFIG, ERR_LIMIT or ERR_ABORTED, on all hosts; the older model then stays
  */
 export const saveModel = (
   path: string,
   arena: Arena,
   trained: TrainedModel,
-  { world, ...card }: CardFields & { readonly world?: World | undefined },
+  {
+    world,
+    signal,
+    ...card
+  }: CardFields & { readonly world?: World | undefined; readonly signal?: AbortSignal | undefined },
 ): Promise<string> =>
   withHostGroup(arena, world, async (group) => {
     const withDestination = isAddress(path)
       ? (await import('./remote-model.ts')).withBucket
       : withFolder;
     return withDestination(path, group, async (destination) => {
-      const weights = await writeWeights(group, trained, destination);
+      const weights = await writeWeights(
+        group,
+        trained,
+        destination && stopOnAbort(destination, signal),
+      );
       const { model, facts } = trained;
       const text = serializeCard({ model, ...card, facts, ...weights });
       if (group.rank === 0) await destination!.complete(text, weights);
@@ -128,6 +136,7 @@ type ReadOptions = {
   readonly staysOnDisk: (tensor: Tensor, all: readonly Tensor[]) => boolean;
   /** Tensors that stay on disk are read from a private copy of the file. */
   readonly needsCopy: boolean;
+  readonly signal: AbortSignal | undefined;
 };
 
 /** Parts need no copy: they are named by their content, so another model does not overwrite them. */
@@ -151,7 +160,7 @@ async function readWeights(
   parsed: Card,
   options: ReadOptions,
 ): Promise<LoadedModel> {
-  const { arena, staysOnDisk } = options;
+  const { arena, staysOnDisk, signal } = options;
   const { model, modelHash, parts } = parsed.card;
   const facts = readCardMetadata(parsed.card);
   const { files, tensors } = await openWeights(directory, parsed, options);
@@ -164,10 +173,10 @@ async function readWeights(
         loaded.push(tensor);
         continue;
       }
-      loaded.push(await runCooperatively(loadTensor(arena, tensor), undefined));
+      loaded.push(await runCooperatively(loadTensor(arena, tensor), signal));
     }
     // A model in parts needs no hash of a whole file: each block was checked when it was read.
-    const hash = parts ? modelHash : await runCooperatively(hashFile(files[0]!), undefined);
+    const hash = parts ? modelHash : await runCooperatively(hashFile(files[0]!), signal);
     if (hash === modelHash) return { ...parsed, trained: { model, facts, tensors: loaded } };
     const rule = `${directory}: ${weightsName} does not match ${cardName}`;
     throw new SystemError('ERR_CHECKPOINT', `${rule}: train and save the model again`);
@@ -218,7 +227,7 @@ export async function loadModel(
   directory: string,
   arena: Arena,
   selectOnDisk = hasProgram,
-  isLongLived = false,
+  { isLongLived = false, signal }: { isLongLived?: boolean; signal?: AbortSignal | undefined } = {},
 ): Promise<LoadedModel> {
   const load = async (folder: string) => {
     const parsed = await readCard(folder);
@@ -233,7 +242,7 @@ export async function loadModel(
     // A downloaded model is a private copy already.
     const needsCopy = isLongLived && folder === directory;
     const mark = arena.mark();
-    return readWeights(folder, parsed, { arena, staysOnDisk, needsCopy }).catch(
+    return readWeights(folder, parsed, { arena, staysOnDisk, needsCopy, signal }).catch(
       (thrown: unknown) => {
         arena.release(mark);
         throw thrown;

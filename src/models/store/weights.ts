@@ -3,7 +3,7 @@ import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import { collective } from '../../base/collective.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
-import { writeSafetensors } from './safetensors.ts';
+import { encodeSafetensorsHeader, writeSafetensors } from './safetensors.ts';
 import { tensorBytes, type TensorType, type TensorValues } from './tensors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { serializeCard, type ModelCard } from './card.ts';
@@ -17,6 +17,8 @@ import {
 } from './model-folder.ts';
 import { streamTensor } from './windows.ts';
 import type { HostGroup } from './host-group.ts';
+import { throwIfAborted } from '../../base/abort.ts';
+import { copyBytes } from '../../base/copy.ts';
 
 /** Content of a card besides the model itself. */
 export type CardFields = Omit<ModelCard, 'format' | 'model' | 'facts' | 'modelHash'>;
@@ -75,6 +77,17 @@ export async function writeWeights(
   }
 }
 
+/** A destination whose writes fail once the signal has fired. */
+export const stopOnAbort = (
+  destination: WeightsDestination,
+  signal: AbortSignal | undefined,
+): WeightsDestination => ({
+  async open() {
+    const file = await destination.open();
+    return { ...file, write: (chunk) => file.write(chunk).then(() => throwIfAborted(signal)) };
+  },
+});
+
 /** The hash that identifies a model: SHA-256 of its weights.safetensors, or of its parts. `world`: see saveModel. */
 export const hashModel = (arena: Arena, trained: TrainedModel, world?: World): Promise<string> =>
   withHostGroup(arena, world, async (group) => {
@@ -91,20 +104,26 @@ export type ModelFiles = {
 export async function serializeModelFiles(
   arena: Arena,
   trained: TrainedModel,
-  card: CardFields,
+  { signal, ...card }: CardFields & { readonly signal?: AbortSignal | undefined },
 ): Promise<ModelFiles> {
-  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  const header = encodeSafetensorsHeader(
+    trained.tensors.map((tensor) => ({ ...tensor, type: tensor.type ?? 'F32' })),
+  );
+  const bytes = new Uint8Array(header.length + sumBy(trained.tensors, tensorBytes));
+  const file = await nullDestination.open();
+  let length = 0;
   const write = (chunk: Uint8Array) => {
-    chunks.push(Uint8Array.from(chunk));
-    return Promise.resolve();
+    copyBytes(chunk, bytes, length);
+    length += chunk.length;
+    return file.write(chunk);
   };
-  const destination = { open: async () => ({ ...(await nullDestination.open()), write }) };
+  const destination = stopOnAbort({ open: () => Promise.resolve({ ...file, write }) }, signal);
   const weights = await withHostGroup(arena, undefined, (group) =>
     writeWeights(group, trained, destination),
   );
   const { model, facts } = trained;
   return {
     [cardName]: serializeCard({ model, ...card, facts, ...weights }),
-    [weightsName]: new Uint8Array(await new Blob(chunks).arrayBuffer()),
+    [weightsName]: bytes,
   };
 }

@@ -14,6 +14,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import { getTensorReader } from '#node/models/store/on-disk-rows';
 import type { Tensor, TrainedModel } from '../core/model.ts';
 import type { HostGroup } from './host-group.ts';
+import { runToCompletion, type Steps } from '../../base/steps.ts';
 
 /** True if a tensor may be distributed over hosts, so that none has all of its rows. */
 export const isShardedTensor = ({ own, isScattered = false }: Tensor) =>
@@ -117,13 +118,17 @@ export function* iterateRowRuns(tensor: Tensor): Generator<Range & { readonly at
 }
 
 /** A copy of a tensor that is on this host. */
-export function copyTensor(arena: Arena, tensor: Tensor): TensorValues {
+export const copyTensor = (arena: Arena, tensor: Tensor): TensorValues =>
+  runToCompletion(copyTensorInSteps(arena, tensor));
+
+export function* copyTensorInSteps(arena: Arena, tensor: Tensor): Steps<TensorValues> {
   const { rows, rowBytes } = tensorSize(tensor);
   const out = new Uint8Array(rows * rowBytes);
   for (const window of iterateWindows(tensor)) {
     const bytes = assembleRows([readLocalRows(arena, tensor, window)], tensor, window);
     out.set(bytes, window.first * rowBytes);
     freeBuffer(bytes);
+    yield;
   }
   return new tensorTypes[tensor.type ?? 'F32'](out.buffer);
 }

@@ -1,12 +1,14 @@
 // A model is the same after `toBytes` and `load`, and after `save`.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { strToU8, zipSync } from 'fflate';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createZip, readZip } from '../../../src/base/zip.ts';
 import * as P from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { assertRefused } from '../../helpers/refused-calls.ts';
+import { runToCompletion } from '../../../src/base/steps.ts';
 
 test.after(P.close);
 
@@ -100,19 +102,33 @@ test('a loaded model or pipeline clones into its own class, with the options tha
   assert.equal({ ...changed.params }, { 'model.alpha': 10 });
 });
 
+test('the zip file has the bytes that fflate writes', () => {
+  const files = {
+    'model.json': strToU8('{}'),
+    'größe/empty': new Uint8Array(0),
+    long: new Uint8Array(100_000).map((_, i) => i),
+  };
+  assert.equal(
+    runToCompletion(createZip(files)),
+    zipSync(files, { level: 0, mtime: new Date(1980, 0, 1) }),
+  );
+});
+
 test('damaged bytes and other values are refused', async () => {
   const bytes = await P.toBytes(await new P.GaussianNB(one).fit(X, y));
   const files = readZip(bytes);
   const weights = files['weights.safetensors']!;
-  const changed = createZip({
-    ...files,
-    'weights.safetensors': weights.with(-1, weights.at(-1) ^ 1),
-  });
+  const changed = runToCompletion(
+    createZip({
+      ...files,
+      'weights.safetensors': weights.with(-1, weights.at(-1) ^ 1),
+    }),
+  );
   for (const damaged of [
     changed,
     bytes.slice(0, 200),
     new Uint8Array(0),
-    createZip({ other: 'text' }),
+    runToCompletion(createZip({ other: 'text' })),
   ])
     await assertRefused(() => P.load(damaged), 'damaged', 'ERR_CHECKPOINT');
   await assertRefused(() => P.load(bytes, P.MultinomialNB), 'GaussianNB');

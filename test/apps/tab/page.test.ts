@@ -18,6 +18,7 @@ import { packageFolder } from '../../helpers/command.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { all, longTest } from '../../helpers/long.ts';
 import { createWebContext } from '../../helpers/web-context.ts';
+import { runToCompletion } from '../../../src/base/steps.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-table-page-'));
 const path = join(packageFolder, 'build/page/index.html');
@@ -174,7 +175,7 @@ for (const [name, table] of Object.entries(tables)) {
 
 test('table page: a zip file has the files of the model', async () => {
   const files = { 'ä/model.json': '{}', 'ä/weights.safetensors': Uint8Array.of(1, 2, 3) };
-  const archive = readZipArchive(createZip(files));
+  const archive = readZipArchive(runToCompletion(createZip(files)));
   assert.equal(archive.names, Object.keys(files));
   const pieces: Uint8Array[] = [];
   for await (const piece of archive.read('ä/weights.safetensors')) pieces.push(piece);

@@ -20,16 +20,17 @@ import type { MLPOptions } from './predicting.ts';
 import { Predictor } from '../fitted/predictor.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
 import type { RowChecks } from '../fitted/strict.ts';
-import { declareNoOptions } from '../options/resolve-options.ts';
 import type { Transformer } from './estimator-types.ts';
 import { countIterations, listFeatureNames } from '../fitted/attributes.ts';
 import type { WithReleased } from '../../../base/compat/option-types.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
-function copyCodes(predictions: Predictions): number[][] {
+function copyCodes(predictions: Predictions): Steps<number[][]> {
   assert(predictions.kind === 'codes', 'an autoencoder turns rows into numbers');
   const { columns, values } = predictions;
-  return Array.from({ length: values.length / columns }, (_, row) =>
+  return mapInSteps(values.length / columns, cellCost * (1 + columns), (row) =>
     Array.from(values.subarray(row * columns, (row + 1) * columns)),
   );
 }
@@ -47,8 +48,8 @@ export class AutoencoderModel {
   }
 
   /** Encodes every row as its latent vector. @throws ERR_CONFIG when X lacks columns. */
-  transform<R extends AnyRow>(X: Data<R>): Promise<number[][]> {
-    return this.#predictor.predict(X);
+  transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number[][]> {
+    return this.#predictor.predict(X, options);
   }
 
   /** Encodes one row as its latent vector, synchronously in the caller's thread. */
@@ -60,13 +61,13 @@ export class AutoencoderModel {
   }
 
   /** Reconstructs rows from their codes, with a number for each column. */
-  inverseTransform(codes: Numbers): Promise<number[][]> {
-    return this.#predictor.restore(codes);
+  inverseTransform(codes: Numbers, options: AbortOptions = {}): Promise<number[][]> {
+    return this.#predictor.restore(codes, options);
   }
 
   /** Computes the reconstruction `loss`: 0 for a perfect reconstruction, and 0.5 for predicting the mean. */
-  async score<R extends AnyRow>(X: Data<R>): Promise<Metrics> {
-    return (await this.#predictor.evaluate(X)).metrics;
+  async score<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<Metrics> {
+    return (await this.#predictor.evaluate(X, undefined, options)).metrics;
   }
 
   /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
@@ -100,12 +101,12 @@ export class AutoencoderModel {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string): Promise<void> {
-    return this.#predictor.save(directory);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return this.#predictor.save(directory, options);
   }
 }
 
-declareNoOptions(AutoencoderModel, ['transform', 'inverseTransform', 'score', 'save']);
+declareAbortable(AutoencoderModel, ['transform', 'inverseTransform', 'score', 'save']);
 
 /**
  * A neural network that encodes each row as a latent vector, from which it reconstructs the row.

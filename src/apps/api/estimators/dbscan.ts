@@ -19,14 +19,16 @@ import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { trainingLabels } from './fit-and-apply.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { mapInSteps, type Steps } from '../../../base/steps.ts';
 
 /** Options of `DBSCAN`. */
 export type DBSCANOptions = CommonOptions & NaturalSettings<typeof dbscan> & FixedOptions<'dbscan'>;
 
-function readLabels(found: Predictions): number[] {
+function readLabels(found: Predictions): Steps<number[]> {
   assert(found.kind === 'classes', 'the model predicts clusters');
   const labels = found.classes.map(Number);
-  return Array.from(found.best, (k) => labels[k]!);
+  return mapInSteps(found.best.length, 4, (row) => labels[found.best[row]!]!);
 }
 
 const readLists = cachePerModel(({ tensors }) => {
@@ -74,13 +76,19 @@ export class DBSCANModel {
   }
 
   /** The fraction of the rows that are noise. To judge the clusters, use `silhouetteScore`. */
-  async score<R extends AnyRow>(X: Data<R>): Promise<{ readonly noiseRate: number }> {
-    return (await this.#predictor.evaluate(X)).metrics as { readonly noiseRate: number };
+  async score<R extends AnyRow>(
+    X: Data<R>,
+    options: AbortOptions = {},
+  ): Promise<{ readonly noiseRate: number }> {
+    return (await this.#predictor.evaluate(X, undefined, options)).metrics as {
+      readonly noiseRate: number;
+    };
   }
 }
 
 export interface DBSCANModel extends FittedModel {}
 addFittedMembers(DBSCANModel);
+declareAbortable(DBSCANModel, ['score']);
 
 /**
  * Density-based clustering, which needs no number of clusters and leaves out noise.

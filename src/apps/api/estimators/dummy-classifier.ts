@@ -1,9 +1,8 @@
 // DummyClassifier: a baseline that ignores the features. It is scored like any other classifier.
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { configError } from '../../../base/errors.ts';
-import { findIndices, sumBy, upTo } from '../../../base/lists.ts';
 import { createPrng, drawIndex, type Prng } from '../../../base/prng.ts';
-import { evaluatePredictions } from '../../../models/core/evaluate/evaluate.ts';
+import { evaluateInSteps } from '../../../models/core/evaluate/evaluate.ts';
 import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
 import { extractMetrics } from '../../../models/metrics/report.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
@@ -18,7 +17,7 @@ import {
   type AnyLabel,
   type LabelList,
 } from '../inputs/labels.ts';
-import { withRowList } from '../inputs/row-list.ts';
+import { withRowList, computeFromRows } from '../inputs/row-list.ts';
 import { requirePositiveWeight, type WeightOptions } from '../inputs/row-values.ts';
 import { checkTarget, type AnyData } from '../inputs/rows.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
@@ -26,6 +25,10 @@ import type { ClassificationScores } from '../metrics/scores.ts';
 import { rejectUnknownOptions } from '../options/resolve-options.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
 import { definePlainEstimator } from './plain-estimator.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { captureLabels, captureRowOptions } from '../inputs/capture-input.ts';
 
 const strategies = ['prior', 'most_frequent', 'constant', 'stratified', 'uniform'] as const;
 
@@ -51,17 +54,36 @@ type DummyState = {
 };
 
 /** The labels and weights of the rows that have a label. */
-function readLabelled(X: Data, y: string | LabelList | undefined, call: WeightOptions = {}) {
+function* readLabelled(X: Data, y: string | LabelList | undefined, call: WeightOptions = {}) {
   checkTarget(y);
   if (isLabelMatrix(y)) throw configError('y must have one label for each row', y[0]);
-  rejectUnknownOptions('DummyClassifier', call, { sampleWeight: true });
-  const [cells, { weights }] = [readValues(X, y!, 'y'), readRowValues(X, call)];
-  const rows = findIndices(cells, (cell) => !isMissing(cell));
-  if (rows.length === 0) throw configError('at least one row must have a label', 'none');
+  rejectUnknownOptions('DummyClassifier', call, { sampleWeight: true, signal: true });
+  const [cells, { weights }] = [yield* readValues(X, y!, 'y'), yield* readRowValues(X, call)];
+  const [labels, kept] = [[] as AnyLabel[], new Float64Array(cells.length)];
+  const distinct = new Set<AnyLabel>();
+  yield* forEachInSteps(cells.length, cellCost, (row) => {
+    if (isMissing(cells[row])) return;
+    kept[labels.length] = weights?.[row] ?? 1;
+    labels.push(cells[row] as AnyLabel);
+    distinct.add(cells[row] as AnyLabel);
+  });
+  if (labels.length === 0) throw configError('at least one row must have a label', 'none');
   return {
-    labels: rows.map((row) => cells[row]) as LabelList,
-    weights: requirePositiveWeight(Float64Array.from(rows, (row) => weights?.[row] ?? 1)),
+    labels,
+    distinct: [...distinct],
+    weights: requirePositiveWeight(kept.subarray(0, labels.length)),
   };
+}
+
+/** The class of each label, given those of the distinct ones. */
+function* expandTargets(
+  { labels, distinct }: Record<'labels' | 'distinct', readonly AnyLabel[]>,
+  targets: Int32Array,
+) {
+  const byLabel = new Map(distinct.map((label, i) => [label, targets[i]!]));
+  const all = new Int32Array(labels.length);
+  yield* forEachInSteps(labels.length, cellCost, (row) => (all[row] = byLabel.get(labels[row]!)!));
+  return all;
 }
 
 /** A fitted `DummyClassifier`. Of the rows, it uses only their number. */
@@ -93,73 +115,95 @@ export class DummyClassifierModel {
       );
   }
 
-  /** The class and the probabilities of each of so many rows. Every call draws the same, unless it passes `prng`. */
-  #draw(rows: number, prng = createPrng(this.#state.params.randomState ?? 1)) {
+  /** Returns a function that draws the class and the probabilities of the next row. Each draws the same, unless it gets `prng`. */
+  #createDrawer(prng = createPrng(this.#state.params.randomState ?? 1)) {
     const { strategy = 'prior' } = this.#state.params;
     const shares = Float64Array.from(this.classPrior, (share) =>
       strategy === 'uniform' ? 1 / this.classes.length : share,
     );
     const isRandom = strategy === 'stratified' || strategy === 'uniform';
     const isCertain = strategy !== 'prior' && strategy !== 'uniform';
-    return upTo(rows).map(() => {
+    return () => {
       const best = isRandom ? drawIndex(prng, shares) : this.#chosen;
       return {
         best,
-        shares: Array.from(shares, (share, k) => (isCertain ? Number(k === best) : share)),
+        shares: this.classes.map((_, k) => (isCertain ? Number(k === best) : shares[k]!)),
       };
-    });
+    };
+  }
+
+  #mapDraws<T>(
+    X: AnyData,
+    { signal }: AbortOptions,
+    read: (draw: { best: number; shares: number[] }) => T,
+  ): Promise<T[]> {
+    const draw = this.#createDrawer();
+    return withRowList(X, signal, (rows) =>
+      runCooperatively(
+        mapInSteps(countRows(rows), cellCost * this.classes.length, () => read(draw())),
+        signal,
+      ),
+    );
   }
 
   /** A label for every row. */
-  predict(X: AnyData): Promise<AnyLabel[]> {
-    return withRowList(X, undefined, (rows) =>
-      this.#draw(countRows(rows)).map(({ best }) => this.classes[best]!),
-    );
+  predict(X: AnyData, options: AbortOptions = {}): Promise<AnyLabel[]> {
+    return this.#mapDraws(X, { ...options }, ({ best }) => this.classes[best]!);
   }
 
   /** Class probabilities of every row, in the order of `classes`. */
-  predictProba(X: AnyData): Promise<number[][]> {
-    return withRowList(X, undefined, (rows) =>
-      this.#draw(countRows(rows)).map(({ shares }) => shares),
-    );
+  predictProba(X: AnyData, options: AbortOptions = {}): Promise<number[][]> {
+    return this.#mapDraws(X, { ...options }, ({ shares }) => shares);
   }
 
   /** The logarithms of `predictProba`. */
-  async predictLogProba(X: AnyData): Promise<number[][]> {
-    return (await this.predictProba(X)).map((row) => row.map(Math.log));
+  predictLogProba(X: AnyData, options: AbortOptions = {}): Promise<number[][]> {
+    return this.#mapDraws(X, { ...options }, ({ shares }) => shares.map(Math.log));
   }
 
   /** A label for one row, synchronously. */
   predictOne(_row?: object): AnyLabel {
-    return this.classes[this.#draw(1, this.#rowPrng)[0]!.best]!;
+    return this.classes[this.#createDrawer(this.#rowPrng)().best]!;
   }
 
   /** Class probabilities of one row, synchronously. */
   predictProbaOne(_row?: object): number[] {
-    return this.#draw(1, this.#rowPrng)[0]!.shares;
+    return this.#createDrawer(this.#rowPrng)().shares;
   }
 
   /** The metrics of `ClassificationModel.score`. Labels come from `y`, or from the column that was named to `fit`. */
   score(X: AnyData, y?: LabelList, options?: WeightOptions): Promise<ClassificationScores> {
-    return withRowList(X, undefined, (rows) => {
-      const { labels, weights } = readLabelled(rows, y ?? this.#state.target, options);
-      const known = this.classes.map(String);
-      const classes = appendLabels(known, labels);
-      const drawn = this.#draw(labels.length);
-      const predictions = {
-        kind: 'classes',
-        classes,
-        wanted: choosePositiveClass(known, this.classPrior),
-        best: Int32Array.from(drawn, ({ best }) => best),
-        probabilities: Float32Array.from(
-          drawn.flatMap(({ shares }) => classes.map((_, k) => shares[k] ?? 0)),
-        ),
-      } as const;
-      const truth = Int32Array.from(encodeLabels(labels, classes).targets);
-      return extractMetrics(
-        evaluatePredictions(predictions, truth, weights)!,
-      ) as ClassificationScores;
+    const [labels, call] = [
+      captureLabels(y ?? this.#state.target),
+      options && captureRowOptions(options),
+    ];
+    return computeFromRows(X, options?.signal, (rows) =>
+      this.#score(readLabelled(rows, labels, call)),
+    );
+  }
+
+  *#score(reading: ReturnType<typeof readLabelled>): Steps<ClassificationScores> {
+    const labelled = yield* reading;
+    const [{ distinct, weights }, known] = [labelled, this.classes.map(String)];
+    const classes = appendLabels(known, distinct);
+    const truth = yield* expandTargets(labelled, encodeLabels(distinct, classes).targets);
+    const [best, probabilities] = [
+      new Int32Array(truth.length),
+      new Float32Array(truth.length * classes.length),
+    ];
+    const draw = this.#createDrawer();
+    yield* forEachInSteps(truth.length, cellCost * classes.length, (row) => {
+      const drawn = draw();
+      best[row] = drawn.best;
+      probabilities.set(drawn.shares, row * classes.length);
     });
+    const wanted = choosePositiveClass(known, this.classPrior);
+    const report = yield* evaluateInSteps(
+      { kind: 'classes', classes, wanted, best, probabilities },
+      truth,
+      weights,
+    );
+    return extractMetrics(report!) as ClassificationScores;
   }
 
   /** Empty: the model uses no feature. */
@@ -184,12 +228,25 @@ export interface DummyClassifier extends BuiltInEstimator<DummyClassifierOptions
 export const DummyClassifier = definePlainEstimator<DummyClassifier>({
   name: 'DummyClassifier',
   keys: { strategy: true, constant: true, randomState: 'number' },
-  fit: (params, X: AnyData, y: string | LabelList, call: WeightOptions | undefined) =>
-    withRowList(X, undefined, (rows) => {
-      const { labels, weights } = readLabelled(rows, y, call);
-      const { classes, targets } = indexLabels(labels);
-      const [sums, total] = [classes.map(() => 0), sumBy([...weights])];
-      weights.forEach((weight, row) => (sums[targets[row]!]! += weight));
+  fit(
+    params,
+    {
+      X,
+      y,
+      call,
+      signal,
+    }: { X: AnyData; y: string | LabelList; call: WeightOptions | undefined } & AbortOptions,
+  ) {
+    const [given, options] = [captureLabels(y), call && captureRowOptions(call)];
+    return computeFromRows(X, signal, function* (rows) {
+      const labelled = yield* readLabelled(rows, given, options);
+      const [{ weights }, { classes, targets: codes }] = [labelled, indexLabels(labelled.distinct)];
+      const targets = yield* expandTargets(labelled, codes);
+      const [sums, total] = [
+        classes.map(() => 0),
+        weights.reduce((sum, weight) => sum + weight, 0),
+      ];
+      yield* forEachInSteps(weights.length, 4, (row) => (sums[targets[row]!]! += weights[row]!));
       return new DummyClassifierModel({
         params,
         // A card cannot hold BigInts.
@@ -197,5 +254,6 @@ export const DummyClassifier = definePlainEstimator<DummyClassifier>({
         classPrior: sums.map((sum) => sum / total),
         target: typeof y === 'string' ? y : undefined,
       });
-    }),
+    });
+  },
 });

@@ -9,6 +9,7 @@ import type { Fitted } from '../fitted/fitted.ts';
 import {
   checkExtraArguments,
   rejectUnknownOptions,
+  copyOptions,
   type KeyTree,
 } from '../options/resolve-options.ts';
 import { transientOptions } from '../options/saved-params.ts';
@@ -16,6 +17,7 @@ import type { Batches } from './partial-fit.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import { findAdvice } from '../options/option-advice.ts';
 import type { FitOptions } from './estimator.ts';
+import { splitSignal, type AbortOptions } from '../options/abort-options.ts';
 
 /** The members that all estimators have. */
 export interface BaseEstimator<Params> {
@@ -145,10 +147,14 @@ export function createEstimatorClass<
         snapshot: () =>
           this.constructor === Estimator ? Object.assign(new Estimator(params), this) : this,
       });
-      for (const [name, fit] of Object.entries(
-        createMembers(options as never, check, this.#batches),
-      )) {
-        const method: FitMethod = async (...data) => {
+      const bind = (own: object) => createMembers(own as never, check, this.#batches);
+      for (const [name, usual] of Object.entries(bind(options))) {
+        const method: FitMethod = async (...args) => {
+          const [data, signal] = splitSignal(args, (options as AbortOptions).signal);
+          const fit =
+            signal === options.signal
+              ? usual
+              : bind(copyOptions(options, { ...options, signal }))[name]!;
           const extra = data.slice(fit.length);
           for (const argument of extra) check(argument, {});
           checkExtraArguments(name, extra);

@@ -62,7 +62,7 @@ export type CommonOptions = {
   readonly copy?: boolean;
   /** Has no effect: use `onProgress`. */
   readonly verbose?: boolean | number;
-  /** Cancels the fit, which then rejects with ERR_ABORTED. */
+  /** Cancels every fit of this estimator, which then rejects with ERR_ABORTED. `fit` also takes a signal of its own. */
   readonly signal?: AbortSignal;
   /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. */
   onProgress?(values: Metrics): void;

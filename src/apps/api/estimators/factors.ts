@@ -45,6 +45,9 @@ import { addRenamedMembers, renamedMembers } from '../../../base/compat/members.
 import { addOffsets } from '../../../data/offsets/saved.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 
 /** Options of `MetricLearning`. */
 export type MetricLearningOptions = CommonOptions & NaturalSettings<typeof dml>;
@@ -62,9 +65,12 @@ export type TruncatedSVDOptions = CommonOptions &
   FixedOptions<'truncated-svd'>;
 
 /** Copies the numbers of each row out of the host's memory. */
-function copyCodes(predictions: Predictions): Float32Array[] {
+function copyCodes(predictions: Predictions): Steps<Float32Array[]> {
   assert(predictions.kind === 'codes', 'the model turns rows into numbers');
-  return splitRows(predictions.values.slice() as Float32Array, predictions.columns);
+  const [values, { columns }] = [predictions.values.slice() as Float32Array, predictions];
+  return mapInSteps(values.length / columns, cellCost, (row) =>
+    values.subarray(row * columns, (row + 1) * columns),
+  );
 }
 
 /** A fitted decomposition or learned metric. `transform` maps rows to their embeddings. */
@@ -206,8 +212,8 @@ export class FactorModel {
   }
 
   /** Encodes each row as one number per factor. @throws ERR_CONFIG when X lacks columns */
-  transform<R extends AnyRow>(X: Data<R>): Promise<Float32Array[]> {
-    return this.#predictor.predict(X);
+  transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<Float32Array[]> {
+    return this.#predictor.predict(X, options);
   }
 
   /** Encodes one row synchronously, in the caller's thread. */
@@ -219,23 +225,34 @@ export class FactorModel {
    * Approximately reconstructs rows from their codes, with a number for each of `columns`.
    * @throws ERR_CONFIG for a learned distance, which cannot be inverted
    */
-  inverseTransform(codes: Numbers, options: { readonly dtype: 'float64' }): Promise<Float64Array[]>;
+  inverseTransform(
+    codes: Numbers,
+    options: AbortOptions & { readonly dtype: 'float64' },
+  ): Promise<Float64Array[]>;
   /** The default, float32, rounds a column that is far from zero. */
   inverseTransform(
     codes: Numbers,
-    options?: { readonly dtype?: 'float32' },
+    options?: AbortOptions & { readonly dtype?: 'float32' },
   ): Promise<Float32Array[]>;
-  async inverseTransform(codes: Numbers, options?: { readonly dtype?: string }) {
-    const dtype = resolveOptions('inverseTransform', options, { dtype: true })?.dtype;
-    const rows = await this.#predictor.restore(codes);
-    return dtype === 'float64'
-      ? rows.map((row): Float64Array => Float64Array.from(row))
-      : rows.map(toFloat32);
+  async inverseTransform(
+    codes: Numbers,
+    options?: AbortOptions & { readonly dtype?: string },
+  ): Promise<(Float32Array | Float64Array)[]> {
+    const { dtype, signal } =
+      resolveOptions('inverseTransform', options, { dtype: true, signal: true }) ?? {};
+    const rows = await this.#predictor.restore(codes, { signal });
+    const convert = (i: number) =>
+      dtype === 'float64' ? Float64Array.from(rows[i]!) : toFloat32(rows[i]!);
+    return runCooperatively(mapInSteps(rows.length, cellCost * this.nFeaturesIn, convert), signal);
   }
 
   /** Evaluates the reconstruction error, like `perpetuum evaluate`. A learned distance needs the labels y. */
-  async score<R extends AnyRow>(X: Data<R>, y?: string | LabelList): Promise<Metrics> {
-    return (await this.#predictor.evaluate(X, y)).metrics;
+  async score<R extends AnyRow>(
+    X: Data<R>,
+    y?: string | LabelList,
+    options: AbortOptions = {},
+  ): Promise<Metrics> {
+    return (await this.#predictor.evaluate(X, y, options)).metrics;
   }
 
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
@@ -254,12 +271,13 @@ export class FactorModel {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string): Promise<void> {
-    return this.#predictor.save(directory);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return this.#predictor.save(directory, options);
   }
 }
 
-declareNoOptions(FactorModel, ['transform', 'transformOne', 'score', 'save']);
+declareNoOptions(FactorModel, ['transformOne']);
+declareAbortable(FactorModel, ['transform', 'score', 'save']);
 addRenamedMembers(FactorModel, renamedMembers.FactorModel);
 
 /**

@@ -3,6 +3,8 @@ import { withCallerStack } from '../caller-stack.ts';
 import { captureData } from '../inputs/capture-input.ts';
 import type { FitOptions } from './estimator.ts';
 import { withRowList } from '../inputs/row-list.ts';
+import { splitSignal } from '../options/abort-options.ts';
+import { passSignal } from '../fitted/library-model.ts';
 
 /** What `predict` would return for the training rows, of the models that know it. */
 export const trainingLabels = new WeakMap<object, number[]>();
@@ -15,10 +17,14 @@ export const fitAndApply =
     options: FitOptions,
   ) =>
   (X: unknown, y: never, call: never): Promise<object> =>
-    withCallerStack(() =>
-      withRowList(captureData(X, options), options.signal, async (rows) => {
+    withCallerStack(() => {
+      const [, signal] = splitSignal([X, call ?? y], options.signal);
+      return withRowList(captureData(X, options), signal, async (rows) => {
         const model = await fit(rows as never, y, call);
         if (method === 'predict' && trainingLabels.has(model)) return trainingLabels.get(model)!;
-        return (model as Record<typeof method, (X: unknown) => Promise<object>>)[method](rows);
-      }),
-    );
+        return (model as Record<typeof method, (...args: unknown[]) => Promise<object>>)[method](
+          rows,
+          ...passSignal(model, signal),
+        );
+      });
+    });

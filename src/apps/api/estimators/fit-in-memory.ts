@@ -117,7 +117,7 @@ export async function fitInMemory<Read extends Loaded>(
     async save(outcome) {
       const warning = session.host.endedBy ? undefined : warnIfUnconverged(model.name, outcome);
       if (warning !== undefined) session.warn(warning);
-      const fitted = extractFitted(session, outcome, {
+      const fitted = await extractFitted(session, outcome, {
         fit: params,
         options: request.options,
         read,

@@ -23,7 +23,7 @@ export const toColumnOptions = ({
 });
 
 /** `call`: the options of `fit`. In the result, `time` is a feature that has the times. @throws ERR_CONFIG */
-export function resolveRoles(
+export function* resolveRoles(
   model: Pick<Model<never>, 'name' | 'groupBy' | 'weightRules'>,
   options: ModelOptions,
   { X, ...call }: Parameters<typeof parseRowValues>[0] & { readonly X: unknown },
@@ -35,7 +35,10 @@ export function resolveRoles(
         : option === 'groups' && isMatrix(X);
     return isRead ? readValues(X as Data, name, option) : undefined;
   };
-  const { weights, ...dependence } = { ...findRowValues(X), ...parseRowValues(call, readColumn) };
+  const { weights, ...dependence } = {
+    ...findRowValues(X),
+    ...(yield* parseRowValues(call, readColumn)),
+  };
   const takesWeights = model.weightRules !== undefined;
   if (!takesWeights && (weights ?? call.sampleWeight) !== undefined) {
     warnOnce(`${model.name} is fitted without the sample weights, which it does not support`);
@@ -71,5 +74,5 @@ export const resolveWeightOptions = (
   caller: string,
   options: WeightOptions | undefined,
 ): WeightOptions => ({
-  sampleWeight: resolveOptions(caller, options, { sampleWeight: true })?.sampleWeight,
+  sampleWeight: resolveOptions(caller, options, { sampleWeight: true, signal: true })?.sampleWeight,
 });

@@ -37,10 +37,13 @@ import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import { resolveRoles, toColumnOptions } from './fit-roles.ts';
 import { findRowValues, type DependenceOptions, type WeightOptions } from '../inputs/row-values.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
-import { captureInput } from '../inputs/capture-input.ts';
+import { captureInput, captureRowOptions } from '../inputs/capture-input.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
 import { muteSession } from '../../../models/core/holdout/fold-model.ts';
 import { applyReplay, type ResolvedParams } from '../options/replay.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runToCompletion } from '../../../base/steps.ts';
+import { isShort } from '../inputs/row-list.ts';
 
 /** A model, with what an estimator class decides only when it has the data. */
 export type Learner = Defined<Samples, OptionTable> & {
@@ -197,12 +200,12 @@ type Training = Pick<FitCall, 'fit' | 'labels'> & {
 };
 
 /** The options for loading the rows, and the weights, groups and times that are no columns of them. */
-function planLoading(
+function* planLoading(
   model: Learner | Chooser,
   { fit, options, saved, labels }: Training,
   { roles, ...input }: InputData & { readonly roles: FitInput['roles'] },
 ) {
-  const { values, time, columns } = resolveRoles(model, options, {
+  const { values, time, columns } = yield* resolveRoles(model, options, {
     ...roles,
     X: input.X,
     dayFirst: fit.table?.dayFirst,
@@ -258,38 +261,51 @@ export async function fitRows(
     ...fit,
     ...toColumnOptions(roles),
   });
-  const { values, loadOptions } = planLoading(
+  // Groups and times take much longer to parse than to copy.
+  const isSlow =
+    (roles?.groups ?? roles?.time) !== undefined &&
+    ![input.X, roles!.groups, roles!.time].every(isShort);
+  const source = isSlow ? captureInput(input, fit) : input;
+  const planning = planLoading(
     model,
     { fit, options, saved, labels },
-    { ...input, roles },
+    { ...source, roles: isSlow ? captureRowOptions(roles!) : roles },
   );
+  const { values, loadOptions } = isSlow
+    ? await runCooperatively(planning, fit.signal)
+    : runToCompletion(planning);
   const call = { job: 'fit', options: fit } as const;
-  return withCachedInput(call, { ...input, values }, loadOptions, async (session, read, reload) => {
-    if (saved && fit.classes) placeClasses(read.data.classes, fit.classes);
-    const declared = saved ? undefined : fit.classes;
-    const loaded = declared ? declareClasses(session.host.arena, read, declared) : read;
-    const { data, classes } = loaded;
-    if (!saved && !declared && !fit.replay && labels === 'class') checkTask(model, data);
-    const request = createTrainRequest(session.host, fit);
-    const fitted = await fitInMemory<LoadedInput>(session, {
-      ...selectVariant(model, fit, options, data),
-      params: fit,
-      classRules: fit,
-      loaded,
-      request,
-      ...(reload &&
-        !declared && {
-          reload: ({ table }) => reload({ table }),
-          readCoded: (_, table) => reload({ table, coded: true, manyCategories: true }),
-        }),
-      async prepare(resolved) {
-        // Training may take hours, and needs the memory.
-        await reload?.release?.();
-        return prepareRows(session, resolved, { fit, labels, validation, request });
-      },
-    });
-    return labels === 'class' && loaded.labelsByTarget
-      ? restoreLabelTypes(fitted, loaded.labelsByTarget)
-      : addLabelTypes(fitted, saved, classes);
-  });
+  return withCachedInput(
+    call,
+    { ...source, values },
+    loadOptions,
+    async (session, read, reload) => {
+      if (saved && fit.classes) placeClasses(read.data.classes, fit.classes);
+      const declared = saved ? undefined : fit.classes;
+      const loaded = declared ? declareClasses(session.host.arena, read, declared) : read;
+      const { data, classes } = loaded;
+      if (!saved && !declared && !fit.replay && labels === 'class') checkTask(model, data);
+      const request = createTrainRequest(session.host, fit);
+      const fitted = await fitInMemory<LoadedInput>(session, {
+        ...selectVariant(model, fit, options, data),
+        params: fit,
+        classRules: fit,
+        loaded,
+        request,
+        ...(reload &&
+          !declared && {
+            reload: ({ table }) => reload({ table }),
+            readCoded: (_, table) => reload({ table, coded: true, manyCategories: true }),
+          }),
+        async prepare(resolved) {
+          // Training may take hours, and needs the memory.
+          await reload?.release?.();
+          return prepareRows(session, resolved, { fit, labels, validation, request });
+        },
+      });
+      return labels === 'class' && loaded.labelsByTarget
+        ? restoreLabelTypes(fitted, loaded.labelsByTarget)
+        : addLabelTypes(fitted, saved, classes);
+    },
+  );
 }

@@ -33,10 +33,12 @@ import type { Explanation } from '../results.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
-import { declareNoOptions, rejectUnknownOptions } from '../options/resolve-options.ts';
+import { rejectUnknownOptions } from '../options/resolve-options.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 
 /** Options of `GaussianMixture`. */
 export type GaussianMixtureOptions = CommonOptions &
@@ -55,9 +57,11 @@ export type MixtureScores = {
 
 const createReader =
   <T>(read: (found: ClassPredictions, row: number) => T) =>
-  (found: Predictions): T[] => {
+  (found: Predictions): Steps<T[]> => {
     assert(found.kind === 'classes', 'the model predicts components');
-    return Array.from(found.best, (_, row) => read(found, row));
+    return mapInSteps(found.best.length, cellCost * found.classes.length, (row) =>
+      read(found, row),
+    );
   };
 
 const getScorer = cachePerModel(({ facts, tensors }) =>
@@ -112,23 +116,23 @@ export class GaussianMixtureModel {
   }
 
   /** The mean log-likelihood of the rows, and both information criteria. */
-  async score<R extends AnyRow>(X: Data<R>): Promise<MixtureScores> {
-    return (await this.#predictor.evaluate(X)).metrics as MixtureScores;
+  async score<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<MixtureScores> {
+    return (await this.#predictor.evaluate(X, undefined, options)).metrics as MixtureScores;
   }
 
   /** The `aic` of `score`. */
-  async aic<R extends AnyRow>(X: Data<R>): Promise<number> {
-    return (await this.score(X)).aic;
+  async aic<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number> {
+    return (await this.score(X, options)).aic;
   }
 
   /** The `bic` of `score`, by which to choose `nComponents`. */
-  async bic<R extends AnyRow>(X: Data<R>): Promise<number> {
-    return (await this.score(X)).bic;
+  async bic<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number> {
+    return (await this.score(X, options)).bic;
   }
 
   /** Describes each component: its mean in the columns' units, and its size in `X` or in the training data. */
-  explain<R extends AnyRow>(X?: Data<R>): Promise<Explanation> {
-    return this.#predictor.explain(X, {});
+  explain<R extends AnyRow>(X?: Data<R>, options: AbortOptions = {}): Promise<Explanation> {
+    return this.#predictor.explain(X, options);
   }
 
   /** The weight of each component; they sum to 1. */
@@ -216,7 +220,7 @@ export class GaussianMixtureModel {
 export interface GaussianMixtureModel extends FittedModel {}
 addFittedMembers(GaussianMixtureModel);
 
-declareNoOptions(GaussianMixtureModel, ['score', 'aic', 'bic']);
+declareAbortable(GaussianMixtureModel, ['score', 'aic', 'bic', 'explain']);
 
 /**
  * A Gaussian mixture: soft clusters, and a density for the rows.

@@ -18,10 +18,11 @@ import type { RowChecks } from '../fitted/strict.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
-import { declareNoOptions } from '../options/resolve-options.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { mapInSteps } from '../../../base/steps.ts';
 
 /** Options of `IsolationForest`. */
 export type IsolationForestOptions = CommonOptions & NaturalSettings<typeof isolationForest>;
@@ -40,18 +41,16 @@ export interface OutlierDetector<Params, Model> extends BuiltInEstimator<Params>
    * Fits a model to the rows and returns it as a new object. `y` is ignored, as in scikit-learn.
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit(X: AnyData, y?: unknown): Promise<Model>;
+  fit(X: AnyData, y?: unknown, options?: AbortOptions): Promise<Model>;
   /** Fits a model, and returns −1 for each anomaly and 1 for each other row. To keep the model, call `fit`. */
-  fitPredict(X: AnyData, y?: unknown): Promise<number[]>;
+  fitPredict(X: AnyData, y?: unknown, options?: AbortOptions): Promise<number[]>;
 }
 
 /** Copies a number for each row out of the host. */
 const createReader = (select: (label: number, score: number) => number) => (found: Predictions) => {
   assert(found.kind === 'codes', 'the model predicts a label and a score');
   const { values } = found;
-  return Array.from({ length: values.length / 2 }, (_, row) =>
-    select(values[2 * row]!, values[2 * row + 1]!),
-  );
+  return mapInSteps(values.length / 2, 4, (row) => select(values[2 * row]!, values[2 * row + 1]!));
 };
 
 /** A fitted isolation forest. */
@@ -104,8 +103,8 @@ export class IsolationForestModel {
   }
 
   /** The mean anomaly score of the rows, and the fraction of anomalies among them. */
-  async score<R extends AnyRow>(X: Data<R>): Promise<AnomalyScores> {
-    return (await this.#predictor.evaluate(X)).metrics as AnomalyScores;
+  async score<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<AnomalyScores> {
+    return (await this.#predictor.evaluate(X, undefined, options)).metrics as AnomalyScores;
   }
 
   /** Rows whose `scoreSamples` is below this are anomalies: −0.5, or the `contamination` quantile of the training rows. */
@@ -144,12 +143,12 @@ export class IsolationForestModel {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string): Promise<void> {
-    return this.#predictor.save(directory);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return this.#predictor.save(directory, options);
   }
 }
 
-declareNoOptions(IsolationForestModel, ['score', 'save']);
+declareAbortable(IsolationForestModel, ['score', 'save']);
 
 /**
  * An isolation forest, which finds anomalies without labels.

@@ -26,6 +26,8 @@ import { countIterations, listFeatureNames, throwMissingMember } from '../fitted
 import { createDistanceScorer } from '../../../models/explain/raw-scores.ts';
 import type { Explanation } from '../results.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { mapInSteps } from '../../../base/steps.ts';
 
 /** Options of `KMeans`. */
 export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans> & FixedOptions<'kmeans'>;
@@ -41,7 +43,10 @@ export class KMeansModel {
     this.summary = fitted.summary;
     this.#predictor = new Predictor(this, fitted, options, {
       labels: 'none',
-      read: (predictions) => (predictions.kind === 'classes' ? Array.from(predictions.best) : []),
+      read: (predictions) =>
+        predictions.kind === 'classes'
+          ? mapInSteps(predictions.best.length, 4, (row) => predictions.best[row]!)
+          : [],
     });
   }
 
@@ -67,8 +72,8 @@ export class KMeansModel {
   }
 
   /** The cluster of every row, from 0. @throws ERR_CONFIG when X lacks columns. */
-  predict<R extends AnyRow>(X: Data<R>): Promise<number[]> {
-    return this.#predictor.predict(X);
+  predict<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number[]> {
+    return this.#predictor.predict(X, options);
   }
 
   /** The cluster of one row, computed synchronously in the caller's thread. */
@@ -77,19 +82,19 @@ export class KMeansModel {
   }
 
   /** The distance of every row to each center; between standardized rows if the model standardizes. */
-  transform<R extends AnyRow>(X: Data<R>): Promise<number[][]> {
-    return this.#predictor.mapRows(X, {}, createDistanceScorer(this.#predictor.fitted));
+  transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<number[][]> {
+    return this.#predictor.mapRows(X, options, createDistanceScorer(this.#predictor.fitted));
   }
 
   /** Evaluates the clusters. `inertia` is the sum of squared distances to the centres; `meanDistance` is their mean. */
-  async score<R extends AnyRow>(X: Data<R>): Promise<ClusteringScores> {
-    return (await this.#predictor.evaluate(X)).metrics as ClusteringScores;
+  async score<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<ClusteringScores> {
+    return (await this.#predictor.evaluate(X, undefined, options)).metrics as ClusteringScores;
   }
 
   /** Describes each cluster: its centre in the columns' units, and its size in `X` or in the training data. */
   explain<R extends AnyRow>(
     X?: Data<R>,
-    options: Pick<ExplainOptions, 'show' | 'page'> = {},
+    options: Pick<ExplainOptions, 'show' | 'page' | 'signal'> = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);
   }
@@ -144,12 +149,13 @@ export class KMeansModel {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string): Promise<void> {
-    return this.#predictor.save(directory);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return this.#predictor.save(directory, options);
   }
 }
 
-declareNoOptions(KMeansModel, ['predict', 'predictOne', 'transform', 'score', 'save']);
+declareNoOptions(KMeansModel, ['predictOne']);
+declareAbortable(KMeansModel, ['predict', 'transform', 'score', 'save']);
 
 /**
  * k-means clustering.

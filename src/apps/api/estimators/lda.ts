@@ -43,12 +43,14 @@ import {
 import type { TopicScores } from '../metrics/scores.ts';
 import type { TextOptions } from '../../../data/corpus/options.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
-import { declareNoOptions } from '../options/resolve-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import { cachePerModel, countIterations } from '../fitted/attributes.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import { applyReplay } from '../options/replay.ts';
+import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { mapInSteps, cellCost } from '../../../base/steps.ts';
 
 /** Options of `LatentDirichletAllocation`. */
 export type LatentDirichletAllocationOptions = Omit<CommonOptions, 'table' | 'tol'> &
@@ -106,7 +108,11 @@ async function inferTopics(session: Session, trained: TrainedModel, documents: D
   const data = await loadTexts(session.host, texts, { like, signal: session.signal });
   const predictions = await lda.predict(session, trained, data, { probabilities: true });
   assert(predictions.kind === 'topics', 'the model predicts topics');
-  return documents.map((_, document) => predictions.of(document).map(({ share }) => share));
+  const readShares = (document: number) => predictions.of(document).map(({ share }) => share);
+  return runCooperatively(
+    mapInSteps(documents.length, 4 * cellCost * Number(trained.facts['topics']), readShares),
+    session.signal,
+  );
 }
 
 /** A fitted topic model. */
@@ -126,16 +132,16 @@ export class TopicModel {
   }
 
   /** The topic distribution of each text. Words outside the vocabulary are ignored. */
-  transform(texts: Texts): Promise<number[][]> {
-    return this.#withModel(texts, inferTopics);
+  transform(texts: Texts, options: AbortOptions = {}): Promise<number[][]> {
+    return this.#withModel(texts, options, inferTopics);
   }
 
   /**
    * Evaluates the topics on texts. `perplexity`: how well they predict the words; lower is better. `coherence`: how
    * often the words of a topic occur in the same texts, as NPMI from −1 to 1.
    */
-  score(texts: Texts): Promise<TopicScores> {
-    return this.#withModel(texts, async (session, trained, snapshot) => {
+  score(texts: Texts, options: AbortOptions = {}): Promise<TopicScores> {
+    return this.#withModel(texts, options, async (session, trained, snapshot) => {
       const like = extractPreprocessing('corpus', trained);
       const data = await loadTexts(session.host, snapshot, { like, signal: session.signal });
       return (await lda.evaluate(session, trained, data)) as TopicScores;
@@ -143,16 +149,19 @@ export class TopicModel {
   }
 
   /** The `perplexity` of `score`. It is estimated by document completion, not by scikit-learn's variational bound. */
-  async perplexity(texts: Texts): Promise<number> {
-    return (await this.score(texts)).perplexity;
+  async perplexity(texts: Texts, options: AbortOptions = {}): Promise<number> {
+    return (await this.score(texts, options)).perplexity;
   }
 
   #withModel<T>(
     texts: Texts,
+    { signal }: AbortOptions,
     body: (session: Session, trained: TrainedModel, texts: Documents) => Promise<T>,
   ): Promise<T> {
-    const call = { fitted: this.#fitted, options: this.#options };
-    return withTextList(texts, undefined, (data) => withModelOnHost({ ...call, data }, body));
+    const call = { fitted: this.#fitted, options: addSignal(this.#options, signal) };
+    return withTextList(texts, signal, (list) =>
+      withModelOnHost(call, (...model) => body(...model, list)),
+    );
   }
 
   /** For each topic, the count of each word of `vocabulary`, plus the prior. Normalize a row for its word distribution. */
@@ -196,12 +205,12 @@ export class TopicModel {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string): Promise<void> {
-    return saveFitted(directory, this.#fitted);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return saveFitted(directory, this.#fitted, options);
   }
 }
 
-declareNoOptions(TopicModel, ['transform', 'score', 'perplexity', 'save']);
+declareAbortable(TopicModel, ['transform', 'score', 'perplexity', 'save']);
 
 /** @throws ERR_CONFIG for documents that are neither strings nor word counts, ERR_DATA for texts without words */
 async function fitLda(
@@ -212,10 +221,10 @@ async function fitLda(
   const { stopWords, minDf, maxDf, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
   const words = { stopWords, minDf, maxDf, minLength, phrases };
-  return runOnSharedHost('fit', fit, texts, async (host, session, snapshot) => {
+  return runOnSharedHost('fit', fit, undefined, async (host, session) => {
     const saved = findWarmStart(fit, lda.name);
     const batch = saved && { like: extractPreprocessing('corpus', saved), extend: true };
-    const data = await loadTexts(host, snapshot, { ...words, ...batch, signal: session.signal });
+    const data = await loadTexts(host, texts, { ...words, ...batch, signal: session.signal });
     let topics: readonly Topic[] = [];
     const complete = async (_: Fitted, { trained }: TrainOutcome) => {
       topics = await listTopics(session, trained);
@@ -242,9 +251,9 @@ export interface TopicEstimator<
    * @example const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(texts);
    * @throws ERR_CONFIG for documents that are neither strings nor word counts, ERR_DATA for texts without words
    */
-  fit(texts: Texts): Promise<TopicModel>;
+  fit(texts: Texts, options?: AbortOptions): Promise<TopicModel>;
   /** Fits a topic model, and returns the topic distribution of each text. */
-  fitTransform(texts: Texts): Promise<number[][]>;
+  fitTransform(texts: Texts, options?: AbortOptions): Promise<number[][]>;
 }
 
 /**
@@ -260,7 +269,10 @@ export const LatentDirichletAllocation = createEstimatorClass<TopicEstimator>(
       fitTransform: (texts: Texts) =>
         withTextList(texts, params.signal, async (data) => {
           const fitted = findFitted(await fitLda(params, data))!;
-          return withModelOnHost({ fitted, options: predictionOptions(params), data }, inferTopics);
+          return withModelOnHost(
+            { fitted, options: addSignal(predictionOptions(params), params.signal) },
+            (...model) => inferTopics(...model, data),
+          );
         }),
     }),
     open: async (fitted) =>

@@ -45,7 +45,6 @@ import {
   findWarmStart,
   readFloatTensor,
   registerFitted,
-  createLazyModel,
   withModelOnHost,
   saveFitted,
   createTrainRequest,
@@ -75,12 +74,13 @@ import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
 import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
 import { applyReplay } from '../options/replay.ts';
+import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
 
 /** Options of `MatrixFactorizationModel.recommend`. */
-export type RecommendOptions = {
+export type RecommendOptions = AbortOptions & {
   /** Number of items; default 10. */
   readonly top?: number;
   /** Items to leave out, such as items that the user already has. */
@@ -90,7 +90,7 @@ export type RecommendOptions = {
 };
 
 /** Options of `MatrixFactorizationModel.score`. */
-export type ScoreOptions = {
+export type ScoreOptions = AbortOptions & {
   /** Ratings or pairs of the training data. */
   readonly exclude?: AnyPairs;
   /** Number of items that are recommended to each user; default 10. */
@@ -137,10 +137,11 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   }
 
   /** Predicted ratings, clipped to the range of the training ratings. Unknown ids get the mean. */
-  async predict(pairs: AnyPairs): Promise<number[]> {
-    const arrays = await readRatings(pairs, { ...this.#options, withRatings: false });
+  async predict(pairs: AnyPairs, options: AbortOptions = {}): Promise<number[]> {
+    const { signal } = options;
+    const arrays = await readRatings(pairs, { ...this.#options, signal, withRatings: false });
     if (arrays.users.length === 0 && arrays.items.length === 0) return [];
-    return this.#withModel(async (session, trained) => {
+    return this.#withModel(signal, async (session, trained) => {
       const { data } = await loadRatings(session, arrays, { known: this.#sides });
       return copyNumbers(await mf.predict(session, trained, data, { probabilities: false }));
     });
@@ -157,15 +158,19 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
    * precision, recall and NDCG of each user's `top` recommendations, with the most popular items as a baseline.
    */
   async score(ratings: Ratable, options: ScoreOptions = {}): Promise<RatingScores> {
-    const { exclude, top = 10 } = resolveOptions('score', options, { exclude: true, top: true });
+    const {
+      exclude,
+      top = 10,
+      signal,
+    } = resolveOptions('score', options, { exclude: true, top: true, signal: true });
     checkCounts({ top });
     const [arrays, known] = await awaitAllSettled([
-      readRatings(ratings, { ...this.#options, withRatings: true }),
+      readRatings(ratings, { ...this.#options, signal, withRatings: true }),
       ...(exclude === undefined
         ? []
-        : [readRatings(exclude, { ...this.#options, withRatings: false })]),
+        : [readRatings(exclude, { ...this.#options, signal, withRatings: false })]),
     ]);
-    const scores = await this.#withModel(async (session, trained) => {
+    const scores = await this.#withModel(signal, async (session, trained) => {
       const offset = getLabelOffset(trained.facts);
       const { data } = await loadRatings(session, arrays!, { known: this.#sides, offset });
       const errors = await mf.evaluate(session, trained, data);
@@ -197,8 +202,8 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string): Promise<void> {
-    return saveFitted(directory, this.#fitted);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return saveFitted(directory, this.#fitted, options);
   }
 
   /**
@@ -212,8 +217,13 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   ): Promise<Recommendation<Item>[]> {
     if (typeof options === 'number')
       warnOnce('recommend ignores a number as its options: write { top: 5 }');
-    resolveOptions('recommend', options, { top: true, exclude: true, minRatings: true });
-    const { top = 10, exclude = [], minRatings = 1 } = options;
+    resolveOptions('recommend', options, {
+      top: true,
+      exclude: true,
+      minRatings: true,
+      signal: true,
+    });
+    const { top = 10, exclude = [], minRatings = 1, signal } = options;
     checkCounts({ top, minRatings });
     requireType('exclude', exclude, optionTypes.iterable);
     const { users, items } = this.#sides;
@@ -223,7 +233,7 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
       : [];
     const [row = -1] = isNew ? [] : mapIdsToRows([user], users, 'user');
     const known = [...mapIdsToRows([...exclude], items, 'exclude')].filter((item) => item >= 0);
-    const call = { fitted: this.#fitted, options: this.#options, put: createLazyModel };
+    const call = { fitted: this.#fitted, options: addSignal(this.#options, signal), isLazy: true };
     return withModelOnHost(call, async (session, trained) => {
       const query = { users: [{ user: row, known, ratings }], top, leastRatings: minRatings };
       const [result] = await recommend(session, trained, query);
@@ -262,8 +272,8 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     item: AnyId,
     options: Omit<RecommendOptions, 'exclude'> = {},
   ): Promise<Recommendation<Item>[]> {
-    resolveOptions('similarItems', options, { top: true, minRatings: true });
-    const { top = 10, minRatings = 1 } = options;
+    resolveOptions('similarItems', options, { top: true, minRatings: true, signal: true });
+    const { top = 10, minRatings = 1, signal } = options;
     checkCounts({ top, minRatings });
     const { items } = this.#sides;
     const [row = -1] = mapIdsToRows([item], items, 'item');
@@ -274,7 +284,7 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
         typeof id === 'string' ? `"${id}"` : id,
       );
     }
-    return this.#withModel(async (session, trained) => {
+    return this.#withModel(signal, async (session, trained) => {
       const query = { items: [row], top, leastRatings: minRatings };
       const [similar = []] = await findSimilarItems(session, trained, query);
       return similar.map((neighbour) => ({
@@ -285,13 +295,18 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   }
 
   #withModel<T>(
+    signal: AbortSignal | undefined,
     body: (session: Session, trained: TrainedModel<MfFacts>) => Promise<T>,
   ): Promise<T> {
-    return withModelOnHost({ fitted: this.#fitted, options: this.#options }, body);
+    return withModelOnHost(
+      { fitted: this.#fitted, options: addSignal(this.#options, signal) },
+      body,
+    );
   }
 }
 
-declareNoOptions(MatrixFactorizationModel, ['predict', 'predictOne', 'save']);
+declareNoOptions(MatrixFactorizationModel, ['predictOne']);
+declareAbortable(MatrixFactorizationModel, ['predict', 'save']);
 
 function checkCounts(counts: Readonly<Record<string, number>>): void {
   for (const [name, value] of Object.entries(counts)) {
@@ -389,7 +404,10 @@ export interface RatingEstimator<
    * @example const model = await new MatrixFactorization().fit([{ user: 'ann', item: 'tea', rating: 5 }]);
    * @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges
    */
-  fit<R extends Ratable>(ratings: R): Promise<MatrixFactorizationModel<ItemOf<R>>>;
+  fit<R extends Ratable>(
+    ratings: R,
+    options?: AbortOptions,
+  ): Promise<MatrixFactorizationModel<ItemOf<R>>>;
 }
 
 /**

@@ -24,6 +24,9 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { UnsupervisedEstimator } from './estimator-types.ts';
 import { copyNumbers, type CommonOptions, type FitOptions } from './estimator.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { mapInSteps, cellCost } from '../../../base/steps.ts';
 
 /** Options of `NearestNeighbors`. */
 export type NearestNeighborsOptions = CommonOptions &
@@ -56,7 +59,7 @@ export class NearestNeighborsModel {
   /** The nearest training rows of every row. A training row finds itself. @throws ERR_CONFIG if there are fewer than `nNeighbors` */
   async kneighbors<R extends AnyRow>(
     X: Data<R>,
-    query: NeighborsQuery | number = {},
+    query: (NeighborsQuery & AbortOptions) | number = {},
   ): Promise<Neighbors<number[][]>> {
     if (typeof X !== 'object' || X === null)
       throw configError('kneighbors needs the rows whose neighbours it finds', X);
@@ -66,12 +69,14 @@ export class NearestNeighborsModel {
         data,
         kept,
       });
-      return Array.from({ length: data.rows }, (_, row) => read(row));
+      return runCooperatively(mapInSteps(data.rows, 2 * cellCost * kept, read), session.signal);
     });
-    return toNamedTuple({
-      distances: lists.map(({ distances }) => distances),
-      indices: lists.map(({ indices }) => indices),
-    });
+    const pick = (name: 'distances' | 'indices') =>
+      runCooperatively(
+        mapInSteps(lists.length, cellCost, (row) => lists[row]![name]),
+        (checks as AbortOptions).signal,
+      );
+    return toNamedTuple({ distances: await pick('distances'), indices: await pick('indices') });
   }
 
   /** `kneighbors` for one row, computed synchronously in the caller's thread. */

@@ -1,15 +1,20 @@
 // Makes the estimator classes that have no model in the registry: their `fit` is a function on the calling thread.
+import type { FitOptions } from './estimator.ts';
 import { withCallerStack } from '../caller-stack.ts';
 import { registerEstimator } from '../fitted/fitted-params.ts';
 import { rejectUnknownOptions, type KeyTree } from '../options/resolve-options.ts';
 import { estimatorInfos, snapshotEstimator, type EstimatorInfo } from './estimator-info.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { unfittedPrototype } from './unfitted.ts';
+import { splitSignal, type AbortOptions } from '../options/abort-options.ts';
 
 type PlainSpec<Params> = {
   readonly name: string;
   readonly keys: KeyTree;
-  readonly fit: (params: Params, X: never, y: never, call: never) => Promise<object>;
+  readonly fit: (
+    params: Params,
+    args: { X: never; y: never; call: never } & AbortOptions,
+  ) => Promise<object>;
   /** Its models have `transform`, so the class has `fitTransform`. */
   readonly transforms?: boolean;
   /** `fit` returns the model of another class, whose options it keeps. */
@@ -24,10 +29,12 @@ export function definePlainEstimator<Instance extends { readonly params: object 
   const { name, keys, delegates = false } = spec;
   class Estimator {
     params: Params;
+    #signal: AbortSignal | undefined;
 
     constructor(options = {} as Params) {
       // Cross-validations set these in every step of a pipeline.
-      const { threads: _threads, signal: _signal, ...own } = options as Record<string, unknown>;
+      const { threads: _threads, signal, ...own } = options as FitOptions;
+      this.#signal = signal;
       rejectUnknownOptions(name, own, keys);
       this.params = delegates ? options : own;
       estimatorInfos.set(this, {
@@ -40,11 +47,16 @@ export function definePlainEstimator<Instance extends { readonly params: object 
     }
 
     clone(changes?: Params): Estimator {
-      return new Estimator({ ...this.params, ...changes });
+      return new Estimator({
+        ...(this.#signal && { signal: this.#signal }),
+        ...this.params,
+        ...changes,
+      });
     }
 
     setParams(changes: Params): this {
-      this.params = this.clone(changes).params;
+      const changed = this.clone(changes);
+      [this.params, this.#signal] = [changed.params, changed.#signal];
       return this;
     }
 
@@ -52,9 +64,15 @@ export function definePlainEstimator<Instance extends { readonly params: object 
       return { ...this.params };
     }
 
-    async fit(X: never, y: never, call: never): Promise<object> {
+    async fit(X: never, second: never, third: never): Promise<object> {
       const { params } = this;
-      const model = await withCallerStack(() => spec.fit(params, X, y, call));
+      const [[, y, call], signal] = splitSignal(
+        third === undefined ? [X, second] : [X, second, third],
+        this.#signal,
+      );
+      const model = await withCallerStack(() =>
+        spec.fit(params, { X, y: y!, call: call!, signal }),
+      );
       return delegates ? model : registerEstimator(model, new Estimator(params));
     }
   }

@@ -13,6 +13,7 @@ import { isMatrix } from '../inputs/rows.ts';
 import { readRoleColumns } from '../inputs/selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { isList } from '../../../data/cells/values.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** Rows with their labels, or with the name of their label column. */
 export type LabelledData = {
@@ -40,6 +41,7 @@ export type FitCallOptions = WeightOptions &
 
 export const fitCallKeys = {
   evalSet: true,
+  signal: true,
   verbose: true,
   validation: true,
   sampleWeight: true,
@@ -147,7 +149,10 @@ export async function loadValidationSet(
       const named = typeof validation.y === 'string' && { label: validation.y };
       const inputOptions = { ...loadOptions, ...named, like: data, compared: true };
       const { X } = validation;
-      const values = { ...(!isTable && readRoleColumns(X, { weights })), ...findRowValues(X) };
+      const values = {
+        ...(!isTable && (await runCooperatively(readRoleColumns(X, { weights }), session.signal))),
+        ...findRowValues(X),
+      };
       const loaded = await loadInput(session, { ...validation, values }, inputOptions);
       if (loaded.data.unlabelled !== true) return loaded.data;
       throw configError('the rows must have the label column', 'none');

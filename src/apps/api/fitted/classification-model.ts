@@ -20,12 +20,10 @@ import type { ClassLabel, Label, LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
-import { forEachCooperatively } from '../hosts/slices.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import type { RowChecks } from './strict.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
-import { declareNoOptions } from '../options/resolve-options.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import {
   computeFeatureImportances,
@@ -52,20 +50,17 @@ import { toPublicResult, type ClassificationReport, type Explanation } from '../
 import { listForestTrees, predictStages } from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
 import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
-async function copyRows<T>(
+function copyRows<T>(
   predictions: Predictions,
   read: (predictions: ClassPredictions, row: number) => T,
-): Promise<T[]> {
+): Steps<T[]> {
   assert(predictions.kind === 'classes', 'the model predicts classes');
-  const rows: T[] = [];
-  await forEachCooperatively(
-    predictions.best.length,
-    1,
-    (row) => void rows.push(read(predictions, row)),
-  );
-  return rows;
+  const { best, classes } = predictions;
+  return mapInSteps(best.length, cellCost + classes.length, (row) => read(predictions, row));
 }
 
 /** @throws ERR_CONFIG for a support vector machine that was not calibrated */
@@ -181,11 +176,15 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     checks: PredictOptions = {},
   ): Promise<number[][]> {
     checkCalibrated(this.#predictor.fitted);
+    return this.#mapProbabilities(X, checks, (probability) => probability);
+  }
+
+  #mapProbabilities(X: AnyData, checks: PredictOptions, convert: (probability: number) => number) {
     const { length } = this.classes;
     return this.#predictor.predictWith(X, { probabilities: true, checks }, (predictions) =>
       copyRows(predictions, ({ probabilities }, row) => {
         const copy = new Array<number>(length);
-        for (let k = 0; k < length; k++) copy[k] = probabilities![row * length + k]!;
+        for (let k = 0; k < length; k++) copy[k] = convert(probabilities![row * length + k]!);
         return copy;
       }),
     );
@@ -200,7 +199,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     const calibration = this.#predictor.findFloatTensor('calibration');
     return (
       this.#mapScores(X, checks, (scores) => toLogProbabilities(scores, calibration)) ??
-      (await this.predictProba(X, checks)).map((row) => row.map(Math.log))
+      this.#mapProbabilities(X, checks, Math.log)
     );
   }
 
@@ -422,10 +421,10 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string): Promise<void> {
-    return this.#predictor.save(directory);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return this.#predictor.save(directory, options);
   }
 }
 
-declareNoOptions(ClassificationModel, ['save']);
+declareAbortable(ClassificationModel, ['save']);
 addRenamedMembers(ClassificationModel, renamedMembers.ClassificationModel);

@@ -5,9 +5,10 @@ import type { explainModel } from '../../../models/explain/explain.ts';
 import type { Fitted } from './fitted.ts';
 import type { NestedKeys, OptionKeys } from '../options/resolve-options.ts';
 import type { ColumnFacts } from '../../../models/core/model/facts.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
 
 /** Options of `explain`. */
-export type ExplainOptions = {
+export type ExplainOptions = AbortOptions & {
   /** The 1-based index of a row to explain. The result has the contribution of each feature (SHAP values). */
   readonly row?: number;
   /** The class whose score is explained; by default the positive class, else the predicted class of the row. */
@@ -21,12 +22,13 @@ export type ExplainOptions = {
 };
 
 /** Options of a classifier's `shapValues`. */
-export type ShapOptions = {
+export type ShapOptions = AbortOptions & {
   /** The class whose score is explained; by default the positive class, else the last class. */
   readonly label?: string | number | boolean;
 };
 
 export const explainOptionKeys: OptionKeys<ExplainOptions> = {
+  signal: true,
   row: true,
   label: true,
   show: true,

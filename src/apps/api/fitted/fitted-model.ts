@@ -1,5 +1,4 @@
 // The members that fitted models share. A class declares them by merging with `FittedModel`, and gets them from `addFittedMembers`.
-import { checkExtraArguments } from '../options/resolve-options.ts';
 import { listFeatureNames } from './attributes.ts';
 import {
   copyParams,
@@ -8,6 +7,7 @@ import {
   type Hyperparameters,
 } from './fitted-params.ts';
 import { findFitted, saveFitted, type FitSummary } from './fitted.ts';
+import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
 
 /** The members that fitted models share. */
 export interface FittedModel {
@@ -24,7 +24,7 @@ export interface FittedModel {
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
   clone(changes?: Hyperparameters): EstimatorOf<this>;
   /** Saves the model in a directory, from which `load` reads it. */
-  save(directory: string): Promise<void>;
+  save(directory: string, options?: AbortOptions): Promise<void>;
 }
 
 const members: FittedModel = {
@@ -46,9 +46,8 @@ const members: FittedModel = {
   clone(changes) {
     return getEstimator(this).clone(changes);
   },
-  save(directory, ...extra: unknown[]) {
-    checkExtraArguments('save', extra);
-    return saveFitted(directory, findFitted(this)!);
+  async save(directory, ...extra: unknown[]) {
+    return saveFitted(directory, findFitted(this)!, readAbortOptions('save', extra));
   },
 };
 

@@ -24,6 +24,8 @@ export function registerEstimator<Model extends object>(model: Model, estimator:
   return model;
 }
 
+export const hasEstimator = (model: object): boolean => estimatorsByModel.has(model);
+
 /** The estimator that fitted `model`. @throws ERR_CONFIG unless an estimator or `load` made the model */
 export function getEstimator<Model extends object>(model: Model): EstimatorOf<Model> {
   const estimator = estimatorsByModel.get(model);

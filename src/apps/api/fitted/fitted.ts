@@ -28,7 +28,7 @@ import {
   viewTensorValues,
   type ModelFiles,
 } from '../../../models/store/weights.ts';
-import { copyTensor } from '../../../models/store/windows.ts';
+import { copyTensorInSteps } from '../../../models/store/windows.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
@@ -42,6 +42,9 @@ import type { LoadedSamples } from '../../../data/load/sample-options.ts';
 import { toPublicResult, type FitSummary } from '../results.ts';
 import { resultShapes, translateResult } from '../../../base/compat/results.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
+import { addSignal, checkSignal, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runToCompletion, forEachRange, type Steps } from '../../../base/steps.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -99,13 +102,13 @@ export type Fitted<Facts extends AnyFacts = AnyFacts> = {
 };
 
 /** Copies a model out of the host. */
-export function copyModelFromHost(host: JobHost, { model, facts, tensors }: TrainedModel) {
-  const copies = tensors.map((tensor) => {
+export function* copyModelFromHost(host: JobHost, { model, facts, tensors }: TrainedModel) {
+  const copies: Fitted['tensors'][number][] = [];
+  for (const tensor of tensors) {
     const { name, shape, type, files } = tensor;
-    const named = { name, shape, ...(type && { type }) };
-    if (files) return { ...named, files, values: new Float32Array(0) };
-    return { ...named, values: copyTensor(host.arena, tensor) };
-  });
+    const values = files ? new Float32Array(0) : yield* copyTensorInSteps(host.arena, tensor);
+    copies.push({ name, shape, ...(type && { type }), ...(files && { files }), values });
+  }
   return { model, facts, tensors: copies };
 }
 
@@ -117,15 +120,18 @@ type FitContext = {
 };
 
 /** Copies the result of a training out of its host. */
-export function extractFitted(
+export async function extractFitted(
   session: Session,
   outcome: TrainOutcome,
   { fit, options, read }: FitContext,
-): Fitted {
+): Promise<Fitted> {
   const { host } = session;
   const texts = [...(read?.notes ?? []), ...(read?.warnings ?? []), ...listWarnings(session)];
   const notes = [...new Set(texts.map(formatForLibrary))];
-  const { facts, ...copy } = copyModelFromHost(host, outcome.trained);
+  const { facts, ...copy } = await runCooperatively(
+    copyModelFromHost(host, outcome.trained),
+    undefined,
+  );
   const schema = facts.schema ?? read?.schema;
   const given = fit.givenParams && toStoredParams(fit.givenParams);
   return {
@@ -145,23 +151,30 @@ export function extractFitted(
   };
 }
 
-function copyToArena({ arena }: JobHost, values: TensorValues, type: Tensor['type']): number {
+function* copyToArena(
+  { arena }: JobHost,
+  values: TensorValues,
+  type: Tensor['type'],
+): Steps<number> {
   // Kernels read texts 8 bytes at a time, so the buffer needs 8 bytes of padding.
   const address = arena.allocate(values.byteLength + 8);
-  viewTensorValues(arena, address, values.length, type).set(values);
+  const copy = viewTensorValues(arena, address, values.length, type);
+  yield* forEachRange(values.length, 1 / 8, (first, last) =>
+    copy.set(values.subarray(first, last), first),
+  );
   return address;
 }
 
 type ModelContents<Facts extends AnyFacts> = Pick<Fitted<Facts>, 'model' | 'facts' | 'tensors'>;
 
 /** Copies a model's tensors into a host. */
-export function copyModelToHost<Facts extends AnyFacts>(
+export function* copyModelToHost<Facts extends AnyFacts>(
   host: JobHost,
   { model, facts, tensors }: ModelContents<Facts>,
-): TrainedModel<Facts> {
-  const copies = tensors.map(({ values, ...tensor }) => {
-    return { ...tensor, at: copyToArena(host, values, tensor.type) };
-  });
+): Steps<TrainedModel<Facts>> {
+  const copies: Tensor[] = [];
+  for (const { values, ...tensor } of tensors)
+    copies.push({ ...tensor, at: yield* copyToArena(host, values, tensor.type) });
   return { model, facts, tensors: copies };
 }
 
@@ -184,14 +197,17 @@ class LazyTensor implements Tensor {
   }
 
   get at(): number {
-    return (this.#address ??= copyToArena(this.#host, this.#values, this.type));
+    return (this.#address ??= runToCompletion(copyToArena(this.#host, this.#values, this.type)));
   }
 
   readonly lay = ({ first, last }: Range) => {
     const width = this.#values.length / tensorSize(this).rows;
     const slice = this.#values.subarray(first * width, last * width);
     if (slice.length > this.#buffer.length) {
-      this.#buffer = { at: copyToArena(this.#host, slice, this.type), length: slice.length };
+      this.#buffer = {
+        at: runToCompletion(copyToArena(this.#host, slice, this.type)),
+        length: slice.length,
+      };
     } else viewTensorValues(this.#host.arena, this.#buffer.at, slice.length, this.type).set(slice);
     return this.#buffer;
   };
@@ -202,7 +218,7 @@ class LazyTensor implements Tensor {
  * The first read of `tensor.at` copies the whole tensor. The caller must not release arena memory while it uses the
  * model.
  */
-export function createLazyModel<Facts extends AnyFacts>(
+function createLazyModel<Facts extends AnyFacts>(
   host: JobHost,
   { model, facts, tensors }: ModelContents<Facts>,
 ): TrainedModel<Facts> {
@@ -212,21 +228,25 @@ export function createLazyModel<Facts extends AnyFacts>(
   return { model, facts, tensors: lazyTensors };
 }
 
-/** Arguments of `withModelOnHost`. `copyModel` copies the model into the host: `copyModelToHost` (the default) or `createLazyModel`. */
-type ModelCall<D, Facts extends AnyFacts> = {
+type ModelCall<Facts extends AnyFacts> = {
   readonly fitted: Fitted<Facts>;
   readonly options?: FitOptions;
-  readonly data?: D;
-  readonly put?: typeof copyModelToHost;
+  /** See `createLazyModel`. */
+  readonly isLazy?: boolean;
 };
 
-/** Runs `body` with the model copied into a host. `data` is captured at the time of the call. */
-export const withModelOnHost = <T, D = undefined, Facts extends AnyFacts = AnyFacts>(
-  { fitted, options = {}, data, put = copyModelToHost }: ModelCall<D, Facts>,
-  body: (session: Session, trained: TrainedModel<Facts>, data: D) => Promise<T>,
+/** Runs `body` with the model copied into a host. */
+export const withModelOnHost = <T, Facts extends AnyFacts = AnyFacts>(
+  { fitted, options = {}, isLazy = false }: ModelCall<Facts>,
+  body: (session: Session, trained: TrainedModel<Facts>) => Promise<T>,
 ): Promise<T> =>
-  runOnSharedHost('predict', options, data as D, (host, session, snapshot) =>
-    body(session, put(host, fitted), snapshot),
+  runOnSharedHost('predict', options, undefined, async (host, session) =>
+    body(
+      session,
+      isLazy
+        ? createLazyModel(host, fitted)
+        : await runCooperatively(copyModelToHost(host, fitted), session.signal),
+    ),
   );
 
 const fittedByModel = new WeakMap<object, Fitted>();
@@ -275,7 +295,7 @@ function copyWarmStart(
   if (fitted !== undefined)
     return {
       from: {
-        ...copyModelToHost(host, loadServedTensors(fitted)),
+        ...runToCompletion(copyModelToHost(host, loadServedTensors(fitted))),
         options: fitted.options,
         settings: fitted.summary.settings,
       },
@@ -334,18 +354,26 @@ const createModelCard = ({ model, facts, options, summary, training }: Fitted) =
 });
 
 /** Saves a model like `perpetuum train --out`. @throws ERR_CONFIG, ERR_LIMIT */
-export async function saveFitted(directory: string, fitted: Fitted): Promise<void> {
+export async function saveFitted(
+  directory: string,
+  fitted: Fitted,
+  { signal }: AbortOptions,
+): Promise<void> {
+  checkSignal(signal);
   const save = () =>
-    withModelOnHost({ fitted }, ({ host }, trained) =>
-      saveModel(directory, host.arena, trained, createModelCard(fitted)),
+    withModelOnHost({ fitted, options: addSignal({}, signal) }, ({ host }, trained) =>
+      saveModel(directory, host.arena, trained, { ...createModelCard(fitted), signal }),
     );
   await withCallbacks(undefined, () => withReservedFolder(directory, save));
 }
 
 /** The files of a saved model, in memory. */
-export const serializeFitted = (fitted: Fitted): Promise<ModelFiles> =>
-  withModelOnHost({ fitted }, ({ host }, trained) =>
-    serializeModelFiles(host.arena, trained, createModelCard(fitted)),
+export const serializeFitted = (
+  fitted: Fitted,
+  signal: AbortSignal | undefined,
+): Promise<ModelFiles> =>
+  withModelOnHost({ fitted, options: addSignal({}, signal) }, ({ host }, trained) =>
+    serializeModelFiles(host.arena, trained, { ...createModelCard(fitted), signal }),
   );
 
 /** Adds what the card of the saved model `name` says about its training, and warns if that was stopped early. */
@@ -372,10 +400,12 @@ export function restoreFitted(
 /** Reads a saved model; `open` checks its kind. @throws ERR_CHECKPOINT */
 export function loadFitted(
   directory: string,
+  signal: AbortSignal | undefined,
   open: (directory: string, arena: Arena) => Promise<LoadedModel & { readonly model?: AnyModel }>,
 ): Promise<Fitted> {
-  return runOnSharedHost('predict', {}, undefined, async (host) => {
+  return runOnSharedHost('predict', addSignal({}, signal), undefined, async (host) => {
     const { trained, card, model: code } = await open(directory, host.arena);
-    return restoreFitted(copyModelFromHost(host, trained), { name: directory, card }, code);
+    const contents = await runCooperatively(copyModelFromHost(host, trained), signal);
+    return restoreFitted(contents, { name: directory, card }, code);
   });
 }

@@ -38,7 +38,8 @@ import { isPlainModel } from '../../../models/store/library-models.ts';
 import type { RowChecks } from './strict.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
-import { checkExtraArguments } from '../options/resolve-options.ts';
+import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
+import { throwIfAborted } from '../../../base/abort.ts';
 
 const isProgram = (type: unknown): type is ProgramOrModule =>
   typeof type === 'string' ||
@@ -180,33 +181,45 @@ type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
  * @example const model = await load('churn-model');
  * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
  */
-export function load(directory: Saved): Promise<SupervisedModel>;
+export function load(directory: Saved, options?: AbortOptions): Promise<SupervisedModel>;
 /** Reads a saved model of the estimator class `type`, such as `KMeans`, with the type that its `fit` returns. */
 export function load<Model extends object>(
   directory: Saved,
   type: EstimatorClass<Model>,
+  options?: AbortOptions,
 ): Promise<Model>;
 /** Reads a model of several targets. */
-export function load(directory: Saved, type: typeof TargetsModel): Promise<TargetsModel>;
+export function load(
+  directory: Saved,
+  type: typeof TargetsModel,
+  options?: AbortOptions,
+): Promise<TargetsModel>;
 /** Reads the model of a two-dimensional `y`. */
 export function load<Output = number>(
   directory: Saved,
   type: typeof MultiOutputModel,
+  options?: AbortOptions,
 ): Promise<MultiOutputModel<Output>>;
 /** Reads a saved pipeline. */
 export function load(
   directory: Saved,
   type: typeof PipelineModel | typeof Pipeline,
+  options?: AbortOptions,
 ): Promise<PipelineModel>;
 /** Reads a model trained by a custom algorithm. Pass the program, or its module. */
-export function load(directory: string, program: ProgramOrModule): Promise<ProgramModel>;
+export function load(
+  directory: string,
+  program: ProgramOrModule,
+  options?: AbortOptions,
+): Promise<ProgramModel>;
 export async function load(saved: Saved, ...rest: unknown[]): Promise<object> {
   const hasType = typeof rest[0] !== 'object' || isProgram(rest[0]);
   const type = hasType ? rest.shift() : undefined;
-  checkExtraArguments('load', rest);
+  const { signal } = readAbortOptions('load', rest);
+  throwIfAborted(signal);
   const isBytes = isUint8Array(saved) || isArrayBuffer(saved);
-  if (isProgram(type) && !isBytes) return loadProgramModel(saved, type);
-  const source = isBytes ? await openBytes(saved) : openFolder(saved);
+  if (isProgram(type) && !isBytes) return loadProgramModel(saved, type, signal);
+  const source = isBytes ? await openBytes(saved, signal) : openFolder(saved, signal);
   const { name: directory } = source;
   // Checked first, so that missing package files are not reported as an error in the options.
   await findPackageFiles();

@@ -1,5 +1,6 @@
 // A model as bytes: its saved folder as a zip file without compression. Unpacked, it is a model for the command line.
 import { createHash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { isFloat32Array, isInt32Array, isUint8Array } from '../../../base/built-ins.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
@@ -17,15 +18,18 @@ import {
 } from '../pipelines/pipeline-model.ts';
 import { findFitted, restoreFitted, serializeFitted, type Fitted } from './fitted.ts';
 import type { ModelSource } from './model-source.ts';
+import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachRange, type Steps } from '../../../base/steps.ts';
 
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
-async function collectFiles(model: object): Promise<Files> {
+async function collectFiles(model: object, signal: AbortSignal | undefined): Promise<Files> {
   if (model instanceof PipelineModel) {
     const { parts, card } = listPipelineParts(model);
     const files: Record<string, string | Uint8Array> = { [pipelineCardName]: card };
     for (const [name, part] of parts) {
-      for (const [path, file] of Object.entries(await collectFiles(part)))
+      for (const [path, file] of Object.entries(await collectFiles(part, signal)))
         files[`${name}/${path}`] = file;
     }
     return files;
@@ -40,7 +44,7 @@ async function collectFiles(model: object): Promise<Files> {
     sumBy(fitted.tensors, ({ shape }) => shape.reduce((all, size) => all * size, 4)) <=
     limits.partBytes
   )
-    return serializeFitted(fitted);
+    return serializeFitted(fitted, signal);
   throw new SystemError(
     'ERR_LIMIT',
     `toBytes takes models of up to ${limits.partBytes} bytes: use model.save(directory)`,
@@ -52,9 +56,16 @@ async function collectFiles(model: object): Promise<Files> {
  * @example const copy = await load(await toBytes(model));
  * @throws ERR_CONFIG for any other value, ERR_LIMIT above 1 GiB
  */
-export async function toBytes(model: object): Promise<Uint8Array<ArrayBuffer>> {
-  const files = await collectFiles(model);
-  return (await import('../../../base/zip.ts')).createZip(files);
+export function toBytes(model: object, options: AbortOptions): Promise<Uint8Array<ArrayBuffer>>;
+/** Without options, it can be passed to `map`. */
+export function toBytes(model: object): Promise<Uint8Array<ArrayBuffer>>;
+export async function toBytes(
+  model: object,
+  ...extra: unknown[]
+): Promise<Uint8Array<ArrayBuffer>> {
+  const { signal } = readAbortOptions('toBytes', extra);
+  const files = await collectFiles(model, signal);
+  return runCooperatively((await import('../../../base/zip.ts')).createZip(files), signal);
 }
 
 const name = 'the byte array';
@@ -68,13 +79,22 @@ function throwDamaged(): never {
 
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
+function* hashBytes(bytes: Uint8Array): Steps<string> {
+  const hash = createHash('sha256');
+  yield* forEachRange(bytes.length, 1 / 8, (first, last) =>
+    hash.update(bytes.subarray(first, last)),
+  );
+  return hash.digest('hex');
+}
+
 async function readFitted(
   text: Uint8Array | undefined,
   weights: Uint8Array | undefined,
+  signal: AbortSignal | undefined,
 ): Promise<Fitted> {
   if (text === undefined || weights === undefined) throwDamaged();
   const { card, sealed } = parseCard(name, decode(text));
-  if (!sealed || createHash('sha256').update(weights).digest('hex') !== card.modelHash)
+  if (!sealed || (await runCooperatively(hashBytes(weights), signal)) !== card.modelHash)
     throwDamaged();
   const tensors = readTensors(weights).map((tensor) => {
     if (isFloat32Array(tensor.values)) return tensor;
@@ -88,10 +108,15 @@ async function readFitted(
 }
 
 /** @throws ERR_CHECKPOINT unless `toBytes` has made the bytes */
-export async function openBytes(bytes: Uint8Array | ArrayBuffer): Promise<ModelSource> {
+export async function openBytes(
+  bytes: Uint8Array | ArrayBuffer,
+  signal?: AbortSignal,
+): Promise<ModelSource> {
   // The caller may reuse its array once the call has returned.
   const copy = new Uint8Array(isUint8Array(bytes) ? bytes : bytes.slice(0));
   const { readZip } = await import('../../../base/zip.ts');
+  // Unpacking is another copy of the whole, so it gets a turn of its own.
+  await setImmediate();
   const files = attempt(() => readZip(copy)) ?? throwDamaged();
   const open = (folder: string): ModelSource => ({
     name,
@@ -100,7 +125,7 @@ export async function openBytes(bytes: Uint8Array | ArrayBuffer): Promise<ModelS
       return card && parsePipelineCard(name, () => decode(card));
     },
     selectPart: (part) => open(`${folder}${part}/`),
-    readFitted: () => readFitted(files[folder + cardName], files[folder + weightsName]),
+    readFitted: () => readFitted(files[folder + cardName], files[folder + weightsName], signal),
   });
   return open('');
 }

@@ -22,14 +22,17 @@ export type ModelSource = {
   readFitted(onDisk?: typeof servesByRows): Promise<Fitted>;
 };
 
-export const openFolder = (directory: string): ModelSource => ({
+export const openFolder = (directory: string, signal: AbortSignal | undefined): ModelSource => ({
   name: directory,
   readPipelineCard: () => readPipelineCard(directory),
   readPipelineVersion: () => readPipelineVersion(directory),
-  selectPart: (part) => openFolder(locatePipelineEntry(directory, part)),
+  selectPart: (part) => openFolder(locatePipelineEntry(directory, part), signal),
   readFitted: (onDisk) =>
-    loadFitted(directory, async (_, arena) => {
-      const loaded = await loadModel(directory, arena, onDisk, onDisk !== undefined);
+    loadFitted(directory, signal, async (_, arena) => {
+      const loaded = await loadModel(directory, arena, onDisk, {
+        isLongLived: onDisk !== undefined,
+        signal,
+      });
       return isPlainModel(loaded.trained) ? loaded : attachCode(directory, arena, loaded);
     }),
 });

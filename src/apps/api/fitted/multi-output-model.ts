@@ -15,6 +15,9 @@ import { addFittedMembers, type FittedModel } from './fitted-model.ts';
 import { findFitted, registerFitted, type Fitted } from './fitted.ts';
 import { RegressionModel } from './regression-model.ts';
 import type { TargetModel } from './targets-model.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { mapInSteps, cellCost } from '../../../base/steps.ts';
 
 /** The columns of `y`, by the names of their targets. @throws ERR_CONFIG unless all rows have the same length */
 export function splitOutputs(y: LabelMatrix, width = y[0]?.length || 1): Record<string, LabelList> {
@@ -54,9 +57,13 @@ export class MultiOutputModel<Output = number> {
   }
 
   /** Rows × outputs. */
-  async predict(X: Numbers): Promise<Output[][]> {
-    const columns = await this.#callAll('predict', X);
-    return columns[0]!.map((_, row) => columns.map((column) => column[row] as Output));
+  async predict(X: Numbers, options: AbortOptions = {}): Promise<Output[][]> {
+    const columns = await this.#callAll('predict', X, options);
+    const readRow = (row: number) => columns.map((column) => column[row] as Output);
+    return runCooperatively(
+      mapInSteps(columns[0]!.length, cellCost * columns.length, readRow),
+      options.signal,
+    );
   }
 
   /** The outputs of one row, computed synchronously in the caller's thread. */
@@ -65,29 +72,34 @@ export class MultiOutputModel<Output = number> {
   }
 
   /** Outputs × rows × classes. @throws ERR_CONFIG for a regressor */
-  predictProba(X: Numbers): Promise<number[][][]> {
-    return this.#callAll('predictProba', X) as Promise<number[][][]>;
+  predictProba(X: Numbers, options: AbortOptions = {}): Promise<number[][][]> {
+    return this.#callAll('predictProba', X, options) as Promise<number[][][]>;
   }
 
   /** The logarithms of `predictProba`. */
-  predictLogProba(X: Numbers): Promise<number[][][]> {
-    return this.#callAll('predictLogProba', X) as Promise<number[][][]>;
+  predictLogProba(X: Numbers, options: AbortOptions = {}): Promise<number[][][]> {
+    return this.#callAll('predictLogProba', X, options) as Promise<number[][][]>;
   }
 
   /**
    * For every row, the index of its leaf in each tree, which all outputs share. A decision tree gives one number per row.
    * @throws ERR_CONFIG unless this is a forest or a decision tree
    */
-  async apply<Leaves extends number | number[] = number[]>(X: Numbers): Promise<Leaves[]> {
+  async apply<Leaves extends number | number[] = number[]>(
+    X: Numbers,
+    options: AbortOptions = {},
+  ): Promise<Leaves[]> {
     const [first] = this.estimators;
     const fitted = findFitted(first!)!;
     if (fitted.model === 'boosting')
       throwMissingMember(fitted, 'trees that all outputs share', 'use estimators[i].apply');
-    return (first as RegressionModel).apply<Leaves>(X);
+    return (first as RegressionModel).apply<Leaves>(X, options);
   }
 
-  #callAll(method: string, X: Numbers) {
-    return awaitAllSettled(this.estimators.map((model) => callMethod(model, method, X)));
+  #callAll(method: string, X: Numbers, { signal }: AbortOptions) {
+    return awaitAllSettled(
+      this.estimators.map((model) => callMethod(model, method, { X, signal })),
+    );
   }
 
   /** The mean of each metric over the outputs. */
@@ -103,3 +115,4 @@ export class MultiOutputModel<Output = number> {
 // oxlint-disable-next-line no-unused-vars -- merged declarations must have the same parameters
 export interface MultiOutputModel<Output = number> extends FittedModel {}
 addFittedMembers(MultiOutputModel);
+declareAbortable(MultiOutputModel, ['predict', 'predictProba', 'predictLogProba', 'apply']);

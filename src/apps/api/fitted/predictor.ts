@@ -11,7 +11,7 @@ import {
 import { createEncoder, hasNamedFeatures } from '../../../models/anywhere/samples.ts';
 import { storeDenseRow } from '../../../models/explain/sample.ts';
 import { assert } from '../../../base/assert.ts';
-import { formatTruncatedList } from '../../../base/lists.ts';
+import { formatTruncatedList, sumBy } from '../../../base/lists.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import {
   type Labelling,
@@ -73,11 +73,16 @@ import { resolveOptions } from '../options/resolve-options.ts';
 import { predictOptionKeys, type PredictOptions } from '../options/predict-options.ts';
 import { isLinear } from './attributes.ts';
 import { sampleRows, type SampleRow } from '../../../engine/dataset/rows/samples.ts';
-import { forEachCooperatively } from '../hosts/slices.ts';
 import { toPublicResult, type Explanation } from '../results.ts';
+import { addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { mapInSteps, cellCost, STEP_NUMBERS, type Steps } from '../../../base/steps.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
-type PredictionReader<T> = (predictions: Predictions) => T[] | Promise<T[]>;
+type PredictionReader<T> = (predictions: Predictions) => T[] | Steps<T[]>;
+
+const finishReading = <T>(rows: T[] | Steps<T[]>, { signal }: Session) =>
+  Array.isArray(rows) ? rows : runCooperatively(rows, signal);
 
 type Command = 'predict' | 'evaluate';
 
@@ -166,7 +171,10 @@ export class Predictor<P> {
     read: PredictionReader<T>,
   ): Promise<T[]> {
     return this.mapParts(X, checks, async (session, trained, part) =>
-      read(await predictRows(session, this.#model, trained, part, { probabilities })),
+      finishReading(
+        read(await predictRows(session, this.#model, trained, part, { probabilities })),
+        session,
+      ),
     );
   }
 
@@ -176,15 +184,19 @@ export class Predictor<P> {
     checks: PredictOptions,
     compute: (row: SampleRow) => T,
   ): Promise<T[]> {
-    return this.mapParts(X, checks, async ({ host }, _, part) => {
+    return this.mapParts(X, checks, ({ host, signal }, _, part) => {
       const rows = sampleRows(host.arena, part, { first: 0, last: part.rows })[Symbol.iterator]();
-      const results: T[] = [];
-      await forEachCooperatively(
-        part.rows,
-        1,
-        () => void results.push(compute(rows.next().value as SampleRow)),
+      // A row may visit every parameter of the model.
+      const width =
+        cellCost +
+        Math.min(
+          STEP_NUMBERS / 16,
+          sumBy(this.fitted.tensors, ({ values }) => values.length),
+        );
+      return runCooperatively(
+        mapInSteps(part.rows, width, () => compute(rows.next().value as SampleRow)),
+        signal,
       );
-      return results;
     });
   }
 
@@ -197,6 +209,7 @@ export class Predictor<P> {
     this.#checkOptions(checks);
     const inputOptions = {
       copy: checks.copy,
+      signal: checks.signal,
       check: createRowCheck(this.fitted, checks),
       ifEmpty: [],
       command: 'predict' as const,
@@ -215,17 +228,20 @@ export class Predictor<P> {
   /** The prediction for a row, or a promise of it for an image file. */
   predictOne<R extends OneRow>(row: R, checks: RowChecks): Answer<R, P> {
     const prediction = isImageFile(row, this.fitted)
-      ? this.#predictImage(row)
+      ? this.#predictImage(row, checks)
       : this.prepareRowModel(row, checks).predict(row);
     return prediction as Answer<R, P>;
   }
 
-  #predictImage(file: ImageFile): Promise<P | undefined> {
+  #predictImage(file: ImageFile, { signal }: RowChecks & AbortOptions): Promise<P | undefined> {
     const { labels, read } = this.#spec;
-    const call = { fitted: this.fitted, options: this.options };
+    const call = { fitted: this.fitted, options: addSignal(this.options, signal) };
     return withImageOnHost(call, file, labels, async (session, trained, data) => {
       const options = { probabilities: false };
-      const [first] = await read(await predictRows(session, this.#model, trained, data, options));
+      const [first] = await finishReading(
+        read(await predictRows(session, this.#model, trained, data, options)),
+        session,
+      );
       return first;
     });
   }
@@ -267,7 +283,7 @@ export class Predictor<P> {
   }
 
   /** Reconstructs rows from codes. @throws ERR_CONFIG if the codes have the wrong length, or cannot be inverted */
-  async restore(codes: Numbers): Promise<P[]> {
+  async restore(codes: Numbers, { signal }: AbortOptions): Promise<P[]> {
     if (isMatrix(codes) && countMatrixRows(codes) === 0) return [];
     const { fitted } = this;
     const { codes: coding } = this.#model;
@@ -276,18 +292,16 @@ export class Predictor<P> {
     const { of, restore } = coding;
     const { columns } = of(fitted.facts);
     const like = { storage: 'f32', columns, base: 0, classes: [], scale: 1 } as const;
-    const call = { job: 'predict', options: this.options } as const;
+    const call = { job: 'predict', options: addSignal(this.options, signal) } as const;
     return withInputOnHost(
       call,
       { X: codes },
       { labels: 'none', like },
-      async (session, { data }) =>
-        this.#spec.read(
-          restoreUnits(
-            await restore(session, copyModelToHost(session.host, fitted), data),
-            fitted.facts,
-          ),
-        ),
+      async (session, { data }) => {
+        const trained = await runCooperatively(copyModelToHost(session.host, fitted), signal);
+        const rows = restoreUnits(await restore(session, trained, data), fitted.facts);
+        return finishReading(this.#spec.read(rows), session);
+      },
     );
   }
 
@@ -299,17 +313,25 @@ export class Predictor<P> {
   ): Promise<Evaluation> {
     return withScoringValues(X, options, (rows, { weights, groups }) => {
       // NDCG is a mean over queries, which have no weights.
-      return this.#evaluate({
-        X: rows,
-        y,
-        values: this.#group === undefined ? { weights } : { groups },
-      });
+      return this.#evaluate(
+        {
+          X: rows,
+          y,
+          values: this.#group === undefined ? { weights } : { groups },
+        },
+        options?.signal,
+      );
     });
   }
 
-  #evaluate({ X, y, values }: InputData): Promise<Evaluation> {
+  #evaluate({ X, y, values }: InputData, signal: AbortSignal | undefined): Promise<Evaluation> {
     const { labels } = this.#spec;
-    const inputOptions = { compared: true, group: this.#group, command: 'evaluate' as const };
+    const inputOptions = {
+      compared: true,
+      group: this.#group,
+      signal,
+      command: 'evaluate' as const,
+    };
     return this.#withInput({ X, y, values }, inputOptions, (session, trained, data) => {
       if (labels !== 'none' && data.unlabelled === true) {
         const rule = !isMatrix(X)
@@ -326,7 +348,10 @@ export class Predictor<P> {
     X: InputData['X'] | undefined,
     given: ExplainOptions & Pick<InputData, 'y'>,
   ): Promise<Explanation> {
-    const { y, ...options } = resolveOptions('explain', given, { ...explainOptionKeys, y: true });
+    const { y, signal, ...options } = resolveOptions('explain', given, {
+      ...explainOptionKeys,
+      y: true,
+    });
     const request = createExplainRequest(this.fitted, options, X !== undefined);
     const explain = async (session: Session, trained: TrainedModel, data?: Samples) => {
       await guardExplainFiles(options);
@@ -336,19 +361,23 @@ export class Predictor<P> {
       );
     };
     if (X === undefined) {
-      return withModelOnHost({ fitted: this.fitted, options: this.options }, explain);
+      return withModelOnHost(
+        { fitted: this.fitted, options: addSignal(this.options, signal) },
+        explain,
+      );
     }
     // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
     const compared = options.row === undefined && options.rows === undefined;
     return this.#withInput(
       { X, y: y ?? undefined },
-      { compared, keepsLabels: true, group: this.#group },
+      { compared, keepsLabels: true, group: this.#group, signal },
       explain,
     );
   }
 
   async shapValues(X: InputData['X'], given: ShapOptions = {}): Promise<ShapValues> {
-    const options = resolveOptions('shapValues', given, { label: true });
+    const options = resolveOptions('shapValues', given, { label: true, signal: true });
+    const { signal } = options;
     const { label } = createExplainRequest(this.fitted, options, true);
     const explain = (session: Session, trained: TrainedModel, data: Samples) =>
       computeShapValues({ session, ...this.#pairWith(trained) }, { data, label });
@@ -356,16 +385,18 @@ export class Predictor<P> {
     const { schema, scale } = extractPreprocessing('samples', fitted);
     const isOneRecord =
       Array.isArray(X) && X.length === 1 && !isMatrix(X) && hasNamedFeatures(schema);
-    if (!isOneRecord) return this.#withInput({ X }, {}, explain);
+    if (!isOneRecord) return this.#withInput({ X }, { signal }, explain);
     // Loading a table would take longer than explaining its only row.
     const row = (this.#encode ??= createEncoder(fitted.facts))(X[0]);
-    return withModelOnHost({ fitted, options: this.options }, (session, trained) =>
-      explain(session, trained, { ...storeDenseRow(session.host, row), scale }),
+    return withModelOnHost(
+      { fitted, options: addSignal(this.options, signal) },
+      (session, trained) =>
+        explain(session, trained, { ...storeDenseRow(session.host, row), scale }),
     );
   }
 
-  save(directory: string): Promise<void> {
-    return saveFitted(directory, this.fitted);
+  save(directory: string, options: AbortOptions): Promise<void> {
+    return saveFitted(directory, this.fitted, options);
   }
 
   #checkOptions(options: PredictOptions): void {
@@ -395,12 +426,14 @@ export class Predictor<P> {
       ifEmpty,
       command,
       copy,
+      signal,
       ...inputOptions
-    }: Pick<InputOptions, 'compared' | 'keepsLabels' | 'check' | 'group'> & {
-      readonly ifEmpty?: T;
-      readonly command?: Command;
-      readonly copy?: boolean | undefined;
-    },
+    }: AbortOptions &
+      Pick<InputOptions, 'compared' | 'keepsLabels' | 'check' | 'group'> & {
+        readonly ifEmpty?: T;
+        readonly command?: Command;
+        readonly copy?: boolean | undefined;
+      },
     body: (session: Session, trained: TrainedModel, data: Samples) => Promise<T>,
   ): Promise<T> {
     const like = extractPreprocessing('samples', this.fitted);
@@ -408,7 +441,11 @@ export class Predictor<P> {
     const hasExtraLabels = this.#spec.labels === 'none' && input.y !== undefined;
     const labels = hasExtraLabels ? 'class' : this.#spec.labels;
     const isInline = command === 'predict' && isSmallBatch(this.fitted, input.X);
-    const options = { ...this.options, isInline, ...(copy !== undefined && { copy }) };
+    const options = {
+      ...addSignal(this.options, signal),
+      isInline,
+      ...(copy !== undefined && { copy }),
+    };
     const call = { job: 'predict', options, ...(ifEmpty && { ifEmpty }) } as const;
     // Only predictions and evaluations go through the rows part by part.
     const spilling = command &&
@@ -421,7 +458,12 @@ export class Predictor<P> {
       call,
       encoded ? { X: encoded } : input,
       { ...inputOptions, ...spilling, labels, like, coded: this.#model.coded === true },
-      (session, { data }) => body(session, copyModelToHost(session.host, this.fitted), data),
+      async (session, { data }) =>
+        body(
+          session,
+          await runCooperatively(copyModelToHost(session.host, this.fitted), signal),
+          data,
+        ),
     );
   }
 }

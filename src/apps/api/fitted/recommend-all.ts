@@ -1,7 +1,7 @@
 // Recommendations for many users, streamed in batches. The threads are held only while a batch is computed, so the
 // consumer may be slow, may use the library in between, and may stop at any time.
 import { setImmediate } from 'node:timers/promises';
-import { configError, SystemError } from '../../../base/errors.ts';
+import { configError } from '../../../base/errors.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { toCell } from '../../../data/cells/values.ts';
@@ -13,8 +13,10 @@ import {
 import { checkId, isId, type Id, type IdMaps } from '../../../models/factors/mf/ids.ts';
 import { mf } from '../../../models/factors/mf/model.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
-import { createLazyModel, withModelOnHost, type Fitted } from './fitted.ts';
+import { withModelOnHost, type Fitted } from './fitted.ts';
 import { readRatings, type AnyId, type AnyPairs, type Pairs } from '../inputs/rating-rows.ts';
+import { throwIfAborted } from '../../../base/abort.ts';
+import { addSignal } from '../options/abort-options.ts';
 
 /** An item, and its predicted rating. */
 export type Recommendation<Item = Id> = {
@@ -150,7 +152,7 @@ export async function* streamRecommendations<User, Item>(
     signal,
   }: RecommendAllOptions<User> & Readonly<Record<'top' | 'minRatings', number>>,
 ): AsyncGenerator<UserRecommendations<User, Item>, void, undefined> {
-  const call = { fitted, options: { ...options, ...(signal && { signal }) }, put: createLazyModel };
+  const call = { fitted, options: addSignal(options, signal), isLazy: true };
   const findExcluded = await runCooperatively(
     indexExcluded(await readExcluded(exclude, signal), sides),
     signal,
@@ -176,7 +178,7 @@ export async function* streamRecommendations<User, Item>(
     for (const [i, { known, items }] of lists.entries()) {
       // Promises alone would starve timers and I/O while the consumer works through a batch.
       if (i % listsPerTurn === 0) await setImmediate();
-      if (signal?.aborted) throw new SystemError('ERR_ABORTED', 'the recommendations were stopped');
+      throwIfAborted(signal, 'the recommendations were stopped');
       const named = items.map(({ item, score }) => ({
         item: sides.items.idOf(item) as Item,
         score,

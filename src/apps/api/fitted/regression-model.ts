@@ -21,7 +21,7 @@ import type { RowChecks } from './strict.ts';
 import type { RegressionScores } from '../metrics/scores.ts';
 import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
-import { declareNoOptions, type OptionKeys } from '../options/resolve-options.ts';
+import type { OptionKeys } from '../options/resolve-options.ts';
 import { predictOptionKeys, type PredictOptions } from '../options/predict-options.ts';
 import {
   computeFeatureImportances,
@@ -46,17 +46,20 @@ import {
 import { listForestTrees, predictStages } from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
 import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
+import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 
 /** Options of a prediction that also returns its interval. */
 export type WithInterval = PredictOptions & { readonly interval: true };
 
 const optionKeys: OptionKeys<WithInterval> = { ...predictOptionKeys, interval: true };
 
-function copyIntervals(predictions: Predictions): PredictionInterval[] {
+function copyIntervals(predictions: Predictions): Steps<PredictionInterval[]> {
   const { ends } = predictions.kind === 'numbers' ? predictions : {};
   if (ends === undefined) throw configError(missingIntervalRule, 'none');
-  return copyNumbers(predictions).map((value, row) => {
-    return { value, low: ends.low[row]!, high: ends.high[row]! };
+  const values = copyNumbers(predictions);
+  return mapInSteps(values.length, 3 * cellCost, (row) => {
+    return { value: values[row]!, low: ends.low[row]!, high: ends.high[row]! };
   });
 }
 
@@ -235,8 +238,8 @@ export class RegressionModel {
   }
 
   /** Computes the SHAP values of every row. @throws ERR_CONFIG unless this is a tree or linear model */
-  shapValues<R extends AnyRow>(X: Data<R>): Promise<ShapValues> {
-    return this.#predictor.shapValues(X);
+  shapValues<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<ShapValues> {
+    return this.#predictor.shapValues(X, options);
   }
 
   /**
@@ -346,12 +349,12 @@ export class RegressionModel {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string): Promise<void> {
-    return this.#predictor.save(directory);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return this.#predictor.save(directory, options);
   }
 }
 
-declareNoOptions(RegressionModel, ['save', 'shapValues']);
+declareAbortable(RegressionModel, ['save', 'shapValues']);
 
 // `load` has the type of both kinds of model, so the compiler cannot catch these calls.
 for (const name of ['predictProba', 'predictLogProba', 'predictProbaOne', 'decisionFunction']) {

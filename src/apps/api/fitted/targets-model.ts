@@ -20,13 +20,14 @@ import { createRowCheck, type RowChecks } from './strict.ts';
 import { awaitAllSettled } from '../../../base/lists.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import type { InputData, InputOptions } from '../inputs/input-types.ts';
-import { forEachCooperatively } from '../hosts/slices.ts';
 import { withSharedTable } from '../inputs/table-input.ts';
 import { isStream } from '../tables/sources.ts';
-import { declareNoOptions } from '../options/resolve-options.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import { captureData } from '../inputs/capture-input.ts';
 import { predictionOptions, type FitOptions } from '../estimators/estimator.ts';
+import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { mapInSteps, cellCost } from '../../../base/steps.ts';
 
 /** A model of one target, such as `ClassificationModel` and `RegressionModel`. */
 export type TargetModel = {
@@ -35,7 +36,7 @@ export type TargetModel = {
   /** The prediction for one row. */
   predictOne(row: never, checks?: RowChecks): unknown;
   /** Evaluates the model on labelled rows. */
-  score(X: never, y?: never): Promise<Metrics>;
+  score(X: never, y?: never, options?: AbortOptions): Promise<Metrics>;
 };
 
 /** A prediction for each target, by its name. */
@@ -83,13 +84,12 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
       this.#mapTargets((model) => model.predict(data as never, checks));
     const check = createRowCheck(splitTargets(this.#fitted)[0]!.trained, checks);
     const predictions = await (isStream(X)
-      ? this.#share({ X }, { check }, predict)
+      ? this.#share({ X }, { check, signal: checks.signal }, predict)
       : predict(captureData(X, { ...this.#options, ...checks })));
-    const rows: unknown[] = [];
-    await forEachCooperatively(predictions[0]![1].length, 1, (row) => {
-      rows.push(Object.fromEntries(predictions.map(([name, all]) => [name, all[row]])));
-    });
-    return rows as PredictedTargets<Name, Model>[];
+    const readRow = (row: number) =>
+      Object.fromEntries(predictions.map(([name, all]) => [name, all[row]]));
+    const rows = mapInSteps(predictions[0]![1].length, 4 * cellCost * predictions.length, readRow);
+    return (await runCooperatively(rows, checks.signal)) as PredictedTargets<Name, Model>[];
   }
 
   /** The predictions for one row, computed synchronously in the caller's thread. */
@@ -108,12 +108,15 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   async score<R extends AnyRow>(
     X: Data<R>,
     y?: Readonly<Record<Name, LabelList>>,
+    options: AbortOptions = {},
   ): Promise<Readonly<Record<Name, Metrics>>> {
     const score = (data: unknown, lists?: typeof y) =>
-      this.#mapTargets((model, name) => model.score(data as never, lists?.[name] as never));
+      this.#mapTargets((model, name) =>
+        model.score(data as never, lists?.[name] as never, options),
+      );
     const input = { X, ...(y && { targets: y }) };
     const scores = await (isStream(X)
-      ? this.#share(input, { compared: true }, score)
+      ? this.#share(input, { compared: true, ...options }, score)
       : score(captureData(X, this.#options), y));
     return Object.fromEntries(scores) as Record<Name, Metrics>;
   }
@@ -121,12 +124,12 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   /** A stream can be read only once, so the models of all targets share one copy of it. */
   #share<T>(
     input: InputData,
-    options: Pick<InputOptions, 'check' | 'compared'>,
+    { signal, ...options }: Pick<InputOptions, 'check' | 'compared'> & AbortOptions,
     use: (data: object) => Promise<T>,
   ): Promise<T> {
     const like = extractPreprocessing('samples', this.#fitted);
     return withSharedTable(
-      { job: 'predict', options: {} },
+      { job: 'predict', options: addSignal({}, signal) },
       input,
       { ...options, labels: 'none', like },
       use,
@@ -162,9 +165,9 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string): Promise<void> {
-    return saveFitted(directory, this.#fitted);
+  save(directory: string, options: AbortOptions = {}): Promise<void> {
+    return saveFitted(directory, this.#fitted, options);
   }
 }
 
-declareNoOptions(TargetsModel, ['score', 'save']);
+declareAbortable(TargetsModel, ['score', 'save']);

@@ -1,12 +1,22 @@
 // Runs the user's callbacks during a job. They are called from timers and message handlers, where an exception would
 // end the process. This wrapper catches the exception, and fails the job with it instead.
 import { isError, isPromise } from '../../../base/built-ins.ts';
-import { applyWording } from '../../../base/errors.ts';
+import { applyWording, SystemError } from '../../../base/errors.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { libraryWording } from '../options/option-names.ts';
+import { onAbort, createAbortError } from '../../../base/abort.ts';
 
 /** Calls a user callback, and catches its errors. */
 export type SafeCall = (callback: () => unknown) => void;
+
+/** An error from a thread or a queue does not know the caller's signal, and the platform throws only its reason. */
+function addAbortCause(thrown: unknown, signal: AbortSignal | undefined): unknown {
+  if (!signal?.aborted) return thrown;
+  if (thrown === signal.reason) return createAbortError(signal);
+  if (!(thrown instanceof SystemError) || thrown.code !== 'ERR_ABORTED') return thrown;
+  const value: unknown = signal.reason;
+  return Object.defineProperty(thrown, 'cause', { value, writable: true, configurable: true });
+}
 
 /**
  * Runs `body` with a signal that fires when `signal` does or when a callback fails.
@@ -18,14 +28,13 @@ export async function withCallbacks<T>(
   wording = libraryWording,
 ): Promise<T> {
   if (signal) requireType('signal', signal, optionTypes.signal);
-  const failed = new AbortController();
-  // `AbortSignal.any` avoids `addEventListener`, which makes Node warn of a leak if many fits share one signal.
-  const combined = signal ? AbortSignal.any([signal, failed.signal]) : failed.signal;
+  const stop = new AbortController();
+  const stopListening = onAbort(signal, () => stop.abort(signal!.reason));
   const errors: unknown[] = [];
   let finished = false;
   const fail = (error: unknown) => {
     errors.push(error);
-    failed.abort();
+    stop.abort();
   };
   const call: SafeCall = (callback) => {
     if (errors.length > 0) return;
@@ -42,12 +51,13 @@ export async function withCallbacks<T>(
     }
   };
   try {
-    const result = await body(combined, call);
+    const result = await body(stop.signal, call);
     if (errors.length === 0) return result;
   } catch (error) {
-    if (errors.length === 0) throw applyWording(error, wording);
+    if (errors.length === 0) throw applyWording(addAbortCause(error, signal), wording);
   } finally {
     finished = true;
+    stopListening();
   }
   throw errors[0];
 }

@@ -6,11 +6,18 @@ import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
 import { takeRowValues, type RowValues } from './row-values.ts';
 import { clearWeightColumn } from '../../../engine/dataset/rows/columns.ts';
 import type { Session } from '../../../models/core/model.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { sortInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 /** Splits need only the order of the times. Their ranks keep it in single precision. */
-function rankTimes(times: Float64Array): Float32Array {
-  const sorted = times.toSorted();
-  return Float32Array.from(times, (time) => lowerBound(sorted, time));
+function* rankTimes(times: Float64Array): Steps<Float32Array> {
+  const [sorted, ranks] = [yield* sortInSteps(times.slice()), new Float32Array(times.length)];
+  yield* forEachInSteps(
+    times.length,
+    cellCost,
+    (row) => (ranks[row] = lowerBound(sorted, times[row]!)),
+  );
+  return ranks;
 }
 
 /** `values`: those of the rows that were loaded. Groups that the loader has read, as for a ranking, take precedence. */
@@ -22,7 +29,7 @@ export async function applyRowValues(
   const all = {
     ...(groups && { groups }),
     ...loaded.data,
-    ...(times && { times: rankTimes(times) }),
+    ...(times && { times: await runCooperatively(rankTimes(times), undefined) }),
   };
   if (weights === undefined) return { ...loaded, data: all };
   const data = await addWeights(arena, all, { weights, fixedClasses: like !== undefined });

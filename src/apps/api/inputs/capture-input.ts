@@ -3,7 +3,7 @@
 import { isFloat32Array, isInt32Array } from '../../../base/built-ins.ts';
 import { isPlain } from '../../../data/cells/records.ts';
 import { isList } from '../../../data/cells/values.ts';
-import { copyArray } from './caller-arrays.ts';
+import { copyArray, isFloats } from './caller-arrays.ts';
 import type { InputData } from './input-types.ts';
 import {
   copyMatrix,
@@ -17,26 +17,38 @@ import { isMatrix } from './rows.ts';
 import { isArrowBatch } from '../tables/arrow.ts';
 import { isStream } from '../tables/sources.ts';
 import { attachRowValues, findRowValues } from './row-values.ts';
+import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
+import { copyOptions } from '../options/resolve-options.ts';
 
 type CopyOption = { readonly copy?: boolean | undefined };
 
 /** Copies that only the library holds. A nested call need not copy them again. */
 const captured = new WeakSet<object>();
 
+function copyRow(
+  row: ArrayLike<unknown> | undefined,
+  data: Float32Array | Float64Array,
+  at: number,
+  columns: number,
+): boolean {
+  if (row?.length !== columns) return false;
+  for (let j = 0; j < columns; j++) {
+    const value = row[j];
+    if (typeof value !== 'number') return false;
+    data[at + j] = value;
+  }
+  return true;
+}
+
 /** The rows in one array outside the JavaScript heap; undefined if they are not all numbers, or differ in length. */
 function flattenRows(rows: Matrix): FlatMatrix | undefined {
   const columns = rows[0]!.length;
-  if (rows.findIndex((row) => row?.length !== columns) >= 0) return undefined;
+  if (rows.at(-1)?.length !== columns) return undefined;
   const isFloat32 = rows.every((row) => isFloat32Array(row));
   const data = new (isFloat32 ? Float32Array : Float64Array)(rows.length * columns);
-  for (let i = 0; i < rows.length; i++) {
-    const row = rows[i]!;
-    for (let j = 0; j < columns; j++) {
-      const value = row[j];
-      if (typeof value !== 'number') return undefined;
-      data[i * columns + j] = value;
-    }
-  }
+  // V8 optimizes a function that is called often sooner and better than one long loop.
+  for (let i = 0; i < rows.length; i++)
+    if (!copyRow(rows[i], data, i * columns, columns)) return undefined;
   return { data, shape: [rows.length, columns] };
 }
 
@@ -88,6 +100,12 @@ export const canCaptureInHost = (X: Numbers, { copy }: CopyOption): boolean =>
 /** Marks data that nobody changes, so that it is never copied. */
 export const markCaptured = (data: object): void => void captured.add(data);
 
+/** Returns `copy`, a shallow one, which is captured if `original` is. */
+export function keepCaptured<Copy>(original: unknown, copy: Copy): Copy {
+  if (captured.has(original as object)) captured.add(copy as object);
+  return copy;
+}
+
 export const captureInput = (input: InputData, options?: CopyOption): InputData => ({
   ...input,
   X: captureData(input.X, options),
@@ -95,17 +113,46 @@ export const captureInput = (input: InputData, options?: CopyOption): InputData 
   ...(input.targets && { targets: captureLabels(input.targets, options) }),
 });
 
-/** For a call that reads its data many times. Rows keep their form, since a user's estimator or scorer may get them. */
-export function captureForEstimator<X, Y>(
-  estimator: { readonly params?: unknown },
-  X: X,
-  y: Y,
-): readonly [X, Y] {
-  const params = Object.entries(estimator.params ?? {});
-  if (params.some(([name, value]) => /^(\w+\.)*copy$/.test(name) && value === false)) return [X, y];
-  const isRowList = Array.isArray(X) && isList(X[0]);
-  return [
-    isRowList ? attachRowValues(copyMatrix(X) as X, findRowValues(X)) : captureData(X),
-    captureLabels(y),
+/** Captures a list of rows in one array, which is fast, and returns the steps that make a list of the same kind from it. */
+function captureRowList(rows: Matrix): Steps<Matrix> {
+  const { constructor } = rows[0]!;
+  const isUniform =
+    (Array.isArray(rows[0]) || isFloats(rows[0])) &&
+    rows.every((row) => row?.constructor === constructor);
+  const flat = isUniform ? flattenRows(rows) : undefined;
+  if (flat === undefined) return toSteps(copyMatrix(rows) as Matrix);
+  const [data, [count, columns], isTyped] = [
+    flat.data as Float64Array,
+    flat.shape,
+    isFloats(rows[0]),
   ];
+  return mapInSteps(count, cellCost * columns, (row) => {
+    if (isTyped) return data.slice(row * columns, (row + 1) * columns);
+    const cells = Array<number>(columns);
+    for (let j = 0; j < columns; j++) cells[j] = data[row * columns + j]!;
+    return cells;
+  });
+}
+
+/** Like `captureData`, but the steps return rows of the same form, since a user's estimator or scorer may get them. */
+export function captureRows<X>(X: X): Steps<X> {
+  if (!Array.isArray(X) || !isList(X[0]) || captured.has(X)) return toSteps(captureData(X));
+  const [values, steps] = [findRowValues(X), captureRowList(X as Matrix)];
+  return (function* () {
+    const rows = attachRowValues(yield* steps, values);
+    captured.add(rows);
+    return rows as X;
+  })();
+}
+
+/** The options of a call, with their lists of weights, groups and times as they are now. */
+export function captureRowOptions<Options extends object>(options: Options): Options {
+  const lists = Object.entries(options ?? {}).filter(
+    ([name, value]) => /^(sampleWeight|groups?|time)$/.test(name) && isList(value),
+  );
+  if (lists.length === 0) return options;
+  const copies = Object.fromEntries(
+    lists.map(([name, list]) => [name, copyArray(list as unknown[])]),
+  );
+  return copyOptions(options, { ...options, ...copies });
 }

@@ -1,32 +1,55 @@
 // Reads a dense matrix or a numeric table as float64 rows, for the functions that run outside a host.
 import { configError, throwConfigError } from '../../../base/errors.ts';
-import { upTo } from '../../../base/lists.ts';
 import { toRecord } from '../../../data/cells/records.ts';
 import { toNumber } from '../../../data/cells/values.ts';
 import { isMissing } from './labels.ts';
 import { resolveWeightOptions } from '../estimators/fit-roles.ts';
-import { withRowList } from './row-list.ts';
+import { computeFromRows } from './row-list.ts';
 import { requirePositiveWeight, type WeightOptions } from './row-values.ts';
 import {
   checkColumns,
   checkShape,
   countMatrixColumns,
   isSparse,
-  takeRows,
-  type Matrix,
+  isFlat,
+  readDenseRow,
+  checkFlatLength,
 } from './matrix.ts';
-import { isMatrix, isRows } from './rows.ts';
-import { countRows, readRowValues, readValues, type Data } from './selection.ts';
+import { isMatrix, isRows, type AnyRow } from './rows.ts';
+import { countRows, readRowValues, readValues, measureRowCost, type Data } from './selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
+import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { captureRowOptions } from './capture-input.ts';
 
 /** The columns of a table; undefined for a matrix. */
-export function listColumnNames(X: Data): readonly string[] | undefined {
+export function* listColumnNames(X: Data): Steps<readonly string[] | undefined> {
   if (isDataTable(X)) return X.columns;
-  return isRows(X) ? [...new Set(X.flatMap((row) => Object.keys(toRecord(row))))] : undefined;
+  if (!isRows(X)) return undefined;
+  const names = new Set<string>();
+  yield* forEachInSteps(X.length, measureRowCost(X), (row) => {
+    for (const name of Object.keys(toRecord(X[row]!))) names.add(name);
+  });
+  return [...names];
+}
+
+/** The rows of a table, as a list of objects. */
+export function listRecords(X: Data): Steps<AnyRow[]> {
+  const rows = (X as Iterable<AnyRow>)[Symbol.iterator]();
+  return mapInSteps(
+    countRows(X),
+    cellCost * (isDataTable(X) ? X.columns.length : 1),
+    () => rows.next().value as AnyRow,
+  );
 }
 
 /** A copy of the rows, with NaN for missing values. `names`: the columns to read of a table. @throws ERR_CONFIG */
-export function readDenseRows(caller: string, X: Data, names = listColumnNames(X)): number[][] {
+export function* readDenseRows(
+  caller: string,
+  X: Data,
+  given?: readonly string[],
+): Steps<number[][]> {
+  const names = given ?? (yield* listColumnNames(X));
   const readCell = (cell: unknown, row: number, column: number) => {
     const value = isMissing(cell) && typeof cell !== 'number' ? NaN : toNumber(cell);
     if (Number.isFinite(value) || (Number.isNaN(value) && isMissing(cell))) return value;
@@ -39,8 +62,11 @@ export function readDenseRows(caller: string, X: Data, names = listColumnNames(X
     );
   };
   if (names && (isDataTable(X) || isRows(X))) {
-    const columns = names.map((name) => readValues(X, name, `each feature of ${caller}`));
-    return upTo(X.length).map((row) => columns.map((cells, j) => readCell(cells[row], row, j)));
+    const columns: (readonly unknown[])[] = [];
+    for (const name of names) columns.push(yield* readValues(X, name, `each feature of ${caller}`));
+    return yield* mapInSteps(X.length, cellCost * (1 + names.length), (row) =>
+      columns.map((cells, j) => readCell(cells[row], row, j)),
+    );
   }
   if (!isMatrix(X) || isSparse(X))
     throw configError(
@@ -48,9 +74,13 @@ export function readDenseRows(caller: string, X: Data, names = listColumnNames(X
       'sparse or streamed data',
     );
   const width = countMatrixColumns(X);
-  return (takeRows(X, upTo(countRows(X))) as Matrix).map((cells, row) => {
+  if (isFlat(X)) checkFlatLength(X);
+  return yield* mapInSteps(countRows(X), cellCost * (1 + width), (row) => {
+    const cells = readDenseRow(X, row);
     if (cells?.length !== width) throw configError(`row ${row} must have ${width} numbers`, cells);
-    return Array.from(cells, (cell, j) => readCell(cell, row, j));
+    const numbers = Array<number>(width);
+    for (let j = 0; j < width; j++) numbers[j] = readCell(cells[j], row, j);
+    return numbers;
   });
 }
 
@@ -68,33 +98,40 @@ export function withFeatureRows<T>(
     X,
     y,
     call,
-  }: { readonly X: unknown; readonly y: unknown; readonly call: WeightOptions | undefined },
-  use: (features: FeatureRows) => T,
+    signal,
+  }: {
+    readonly X: unknown;
+    readonly y: unknown;
+    readonly call: WeightOptions | undefined;
+  } & AbortOptions,
+  use: (features: FeatureRows) => Steps<T>,
 ): Promise<T> {
-  return withRowList(X, undefined, (data) => {
-    const { sampleWeight } = {
-      ...resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined)),
-    };
-    const { weights } = readRowValues(data, { sampleWeight });
-    const names = listColumnNames(data)?.filter((name) => name !== sampleWeight && name !== y);
-    const rows = readDenseRows(caller, data, names);
+  const { sampleWeight } = captureRowOptions(
+    resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined)),
+  );
+  return computeFromRows(X, signal, function* (data) {
+    const { weights } = yield* readRowValues(data, { sampleWeight });
+    const names = (yield* listColumnNames(data))?.filter(
+      (name) => name !== sampleWeight && name !== y,
+    );
+    const rows = yield* readDenseRows(caller, data, names);
     checkShape(rows);
-    return use({ rows, names, weights: weights && requirePositiveWeight(weights) });
+    return yield* use({ rows, names, weights: weights && requirePositiveWeight(weights) });
   });
 }
 
 /** Reads new rows for a transformer. @throws ERR_CONFIG unless they have the columns that it was fitted to */
-export function readFittedColumns(
+export function* readFittedColumns(
   caller: string,
   X: Data,
   { names, width }: Pick<FeatureRows, 'names'> & { readonly width: number },
-): number[][] {
+): Steps<number[][]> {
   if (names === undefined && !isMatrix(X))
     throw configError(
       `this ${caller} was fitted to a matrix: X must be rows of numbers`,
       'a table',
     );
-  const rows = readDenseRows(caller, X, names);
+  const rows = yield* readDenseRows(caller, X, names);
   checkColumns(rows, width);
   return rows;
 }

@@ -29,6 +29,7 @@ import { checkRowLimit, collectInput, hasDisk, loadCollected, type Call } from '
 import type { CollectedTable } from '../tables/collect.ts';
 import { finishMatrix } from './apply-row-values.ts';
 import { canCaptureInHost, captureInput } from './capture-input.ts';
+import { checkSignal } from '../options/abort-options.ts';
 
 export type { InputData, InputOptions, LoadedInput, Reload };
 
@@ -143,6 +144,7 @@ export async function withInputOnHost<T>(
   inputOptions: InputOptions,
   body: Body<T>,
 ): Promise<T> {
+  checkSignal(call.options.signal, input.X);
   input = sparseTables.get(input.X)?.(input, inputOptions) ?? input;
   const { X } = input;
   const { ifEmpty } = call;

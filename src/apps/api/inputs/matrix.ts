@@ -3,6 +3,7 @@ import { isFloat32Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import { copyArray } from './caller-arrays.ts';
 import { upTo } from '../../../base/lists.ts';
+import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 /** A dense matrix as a list of rows. */
 export type Matrix = readonly ArrayLike<number>[];
@@ -43,19 +44,23 @@ export function countMatrixColumns(X: Numbers): number {
   return isSparse(X) ? X.columns : (X[0]?.length ?? 0);
 }
 
-export function takeRows(X: Numbers, rows: readonly number[]): Matrix | SparseMatrix {
+export const readDenseRow = (X: Matrix | FlatMatrix, row: number): ArrayLike<number> =>
+  isFlat(X) ? viewFlatRow(X, row) : X[row]!;
+
+export function* takeRows(X: Numbers, rows: Int32Array): Steps<Matrix | SparseMatrix> {
   if (!isSparse(X)) {
     if (isFlat(X)) checkFlatLength(X);
-    return rows.map((row) => (isFlat(X) ? viewFlatRow(X, row) : X[row]!));
+    return yield* mapInSteps(rows.length, cellCost, (i) => readDenseRow(X, rows[i]!));
   }
-  const rowStart = [0];
-  const entries: number[] = [];
-  for (const row of rows) {
-    for (let at = X.rowStart[row]!; at < X.rowStart[row + 1]!; at++) entries.push(at);
-    rowStart.push(entries.length);
-  }
-  const take = (cells: ArrayLike<number>) => entries.map((at) => cells[at]!);
-  return { columns: X.columns, rowStart, index: take(X.index), value: take(X.value) };
+  const [rowStart, index, value]: [number[], number[], number[]] = [[0], [], []];
+  yield* forEachInSteps(rows.length, cellCost * (1 + X.index.length / X.rowStart.length), (i) => {
+    for (let at = X.rowStart[rows[i]!]!; at < X.rowStart[rows[i]! + 1]!; at++) {
+      index.push(X.index[at]!);
+      value.push(X.value[at]!);
+    }
+    rowStart.push(index.length);
+  });
+  return { columns: X.columns, rowStart, index, value };
 }
 
 /** Reads single cells of X, before it is checked. `candidates`: the columns that may have a value in most rows. */
@@ -94,7 +99,7 @@ export function checkColumns(X: Numbers, columns: number): void {
   );
 }
 
-function checkFlatLength({ data, shape: [rows, columns] }: FlatMatrix): void {
+export function checkFlatLength({ data, shape: [rows, columns] }: FlatMatrix): void {
   if (data.length === rows * columns) return;
   throw configError(`data must have ${rows} × ${columns} numbers, its shape`, data.length);
 }

@@ -1,6 +1,7 @@
 // Copies some rows of typed arrays into typed arrays of the same kinds, without an object or a boxed number for each row.
 import { isNumberArray } from './caller-arrays.ts';
 import { checkShape, isFlat, isSparse, type Numbers, type SparseMatrix } from './matrix.ts';
+import { forEachRange, type Steps } from '../../../base/steps.ts';
 
 const createLike = (values: Float64Array, length: number) =>
   new (values.constructor as Float64ArrayConstructor)(length);
@@ -9,18 +10,24 @@ const createLike = (values: Float64Array, length: number) =>
 const viewCost = 64;
 
 /** `width`: values per row. */
-export function takeValues(values: Float64Array, rows: Int32Array, width = 1): Float64Array {
+export function* takeValues(
+  values: Float64Array,
+  rows: Int32Array,
+  width = 1,
+): Steps<Float64Array> {
   const taken = createLike(values, rows.length * width);
-  for (let i = 0; i < rows.length; i++) {
-    const from = rows[i]! * width;
-    if (width >= viewCost) taken.set(values.subarray(from, from + width), i * width);
-    else for (let j = 0; j < width; j++) taken[i * width + j] = values[from + j]!;
-  }
+  yield* forEachRange(rows.length, width, (first, last) => {
+    for (let i = first; i < last; i++) {
+      const from = rows[i]! * width;
+      if (width >= viewCost) taken.set(values.subarray(from, from + width), i * width);
+      else for (let j = 0; j < width; j++) taken[i * width + j] = values[from + j]!;
+    }
+  });
   return taken;
 }
 
 /** Undefined if `rowStart` is invalid. */
-function packSparseRows(
+function* packSparseRows(
   X: SparseMatrix & Record<'index' | 'value', Float64Array>,
   rows: Int32Array,
 ) {
@@ -36,31 +43,33 @@ function packSparseRows(
   return {
     columns: X.columns,
     rowStart,
-    index: takeEntries(X.index, layout),
-    value: takeEntries(X.value, layout),
+    index: yield* takeEntries(X.index, layout),
+    value: yield* takeEntries(X.value, layout),
   };
 }
 
 /** `from` and `to`: the starts of the rows in `values` and in the result. */
-function takeEntries(
+function* takeEntries(
   values: Float64Array,
   { rows, from, to }: Record<'rows' | 'from' | 'to', ArrayLike<number>>,
 ) {
   const taken = createLike(values, to[rows.length]!);
-  for (let i = 0, next = 0; i < rows.length; i++) {
-    for (let at = from[rows[i]!]!, end = to[i + 1]!; next < end;) taken[next++] = values[at++]!;
-  }
+  yield* forEachRange(rows.length, taken.length / Math.max(1, rows.length), (first, last) => {
+    for (let i = first, next = to[first]!; i < last; i++) {
+      for (let at = from[rows[i]!]!, end = to[i + 1]!; next < end;) taken[next++] = values[at++]!;
+    }
+  });
   return taken;
 }
 
 /** Undefined unless X is a flat or sparse matrix of typed arrays. @throws ERR_CONFIG for an invalid shape */
-export function packRows(X: Numbers, rows: Int32Array): Numbers | undefined {
+export function* packRows(X: Numbers, rows: Int32Array): Steps<Numbers | undefined> {
   if (isSparse(X)) {
     const { columns, rowStart, index, value } = X;
     const isTyped = isNumberArray(index) && isNumberArray(value);
-    return isTyped ? packSparseRows({ columns, rowStart, index, value }, rows) : undefined;
+    return isTyped ? yield* packSparseRows({ columns, rowStart, index, value }, rows) : undefined;
   }
   if (!isFlat(X) || !isNumberArray(X.data)) return undefined;
   checkShape(X);
-  return { data: takeValues(X.data, rows, X.shape[1]), shape: [rows.length, X.shape[1]] };
+  return { data: yield* takeValues(X.data, rows, X.shape[1]), shape: [rows.length, X.shape[1]] };
 }

@@ -22,6 +22,7 @@ import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import { captureData, captureLabels } from './capture-input.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { tableInternals } from '../tables/data-table.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** A file, or rows as objects, rows of numbers, ratings, or texts. */
 export type ProgramData = string | Numbers | readonly Row[] | Ratable | readonly string[];
@@ -126,7 +127,7 @@ async function loadPairs(
   });
   const warmStart =
     from?.facts.legacyTypes === true
-      ? readIdMaps(copyModelFromHost(session.host, from))
+      ? readIdMaps(await runCooperatively(copyModelFromHost(session.host, from), session.signal))
       : undefined;
   const encoding = known ? { known: readIdMaps(known.fitted) } : { warmStart };
   const { data } = await loadRatings(session, arrays, encoding);

@@ -2,14 +2,20 @@
 // table that is no list as one, in memory.
 import { isDate, isMap, isSet } from '../../../base/built-ins.ts';
 import { isMatrix, type AnyRow } from './rows.ts';
-import type { Numbers } from './matrix.ts';
+import { countStoredNumbers, type Numbers } from './matrix.ts';
 import { forEachRow } from '../tables/sources.ts';
 import { isPlain, toRecord, listGetters } from '../../../data/cells/records.ts';
-import { isRecord } from '../../../data/cells/values.ts';
+import { isRecord, isList } from '../../../data/cells/values.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
 import { findRowValues, parseRowValues, type RowValues, type WeightOptions } from './row-values.ts';
 import { readRowValues } from './selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
+import { checkSignal, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
+import { captureData, captureLabels, captureRows } from './capture-input.ts';
+import { limits } from '../../../base/limits.ts';
+import { attempt } from '../../../base/attempt.ts';
 
 /**
  * A copy of a row or a cell, because a source may reuse its objects and buffers for all rows. `seen`: the copies so far, for
@@ -49,6 +55,7 @@ export async function withRowList<T>(
   signal: AbortSignal | undefined,
   use: (rows: Numbers | readonly AnyRow[]) => T | Promise<T>,
 ): Promise<T> {
+  checkSignal(signal, X);
   if (Array.isArray(X) || isDataTable(X) || isMatrix(X)) return use(X as Numbers);
   const rows: unknown[] = [];
   await forEachRow(X as object, signal, (row) => {
@@ -59,14 +66,75 @@ export async function withRowList<T>(
   return use(rows as AnyRow[]);
 }
 
+/** False for a list, a matrix or a DataTable that is too long to read before a call returns. */
+export function isShort(X: unknown): boolean {
+  if (isDataTable(X)) return X.length * X.columns.length <= limits.capturedCells;
+  if (isList(X)) {
+    const first: unknown = X[0];
+    const width = isList(first) ? first.length : isRecord(first) ? Object.keys(first).length : 1;
+    return X.length * width <= limits.capturedCells;
+  }
+  return !attempt(() => isMatrix(X) && countStoredNumbers(X) > limits.capturedCells);
+}
+
+/** Runs steps that read `X`: at once if it is short, and else in time slices. `X` must be captured, or documented as not. */
+export const readInSlices = <T>(
+  X: unknown,
+  steps: Steps<T>,
+  signal: AbortSignal | undefined,
+): T | Promise<T> => (isShort(X) ? runToCompletion(steps) : runCooperatively(steps, signal));
+
+type RowList = Numbers | readonly AnyRow[];
+
+/** For the models that run on the calling thread: computes a result from the rows as they are at the call. */
+export const computeFromRows = <T>(
+  X: unknown,
+  signal: AbortSignal | undefined,
+  compute: (rows: RowList) => Steps<T>,
+): Promise<T> =>
+  withRowList(X, signal, (rows) => {
+    if (isShort(rows)) return runToCompletion(compute(rows));
+    const flat = captureData(rows);
+    if (flat !== rows) return runCooperatively(compute(flat), signal);
+    const steps = captureRows(rows);
+    return runCooperatively(
+      (function* () {
+        return yield* compute(yield* steps);
+      })(),
+      signal,
+    );
+  });
+
+/** `withRowList` for a call that reads its data many times. It captures them, unless the estimator has `copy: false`. */
+export async function withCapturedRows<Y, T>(
+  estimator: { readonly params?: unknown },
+  { X, y, signal }: { readonly X: unknown; readonly y: Y } & AbortOptions,
+  use: (rows: RowList, y: Y) => T | Promise<T>,
+): Promise<T> {
+  checkSignal(signal, X);
+  const params = Object.entries(estimator.params ?? {});
+  const copy = !params.some(([name, value]) => /^(\w+\.)*copy$/.test(name) && value === false);
+  const labels = captureLabels(y, { copy });
+  const rows = !copy
+    ? X
+    : isShort(X)
+      ? runToCompletion(captureRows(X))
+      : await runCooperatively(captureRows(X), signal);
+  return withRowList(rows, signal, (list) => use(list, labels));
+}
+
 /** Calls `use` with the rows to score, and with their values: those that they carry, and the weights of `options`. */
 export async function withScoringValues<X, T>(
   X: X,
   options: WeightOptions,
   use: (rows: X, values: RowValues) => Promise<T>,
 ): Promise<T> {
-  const { sampleWeight } = { ...resolveOptions('score', options, { sampleWeight: true }) };
-  return typeof sampleWeight === 'string'
-    ? withRowList(X, undefined, (rows) => use(rows as X, readRowValues(rows, { sampleWeight })))
-    : use(X, { ...findRowValues(X), ...parseRowValues({ sampleWeight }) });
+  const { sampleWeight, signal } = {
+    ...resolveOptions('score', options, { sampleWeight: true, signal: true }),
+  };
+  if (typeof sampleWeight !== 'string')
+    return use(X, { ...findRowValues(X), ...runToCompletion(parseRowValues({ sampleWeight })) });
+  return computeFromRows(X, signal, function* (rows) {
+    return use(rows as X, yield* readRowValues(rows, { sampleWeight }));
+  });
 }

@@ -12,14 +12,23 @@ import { openList } from '../tables/sources.ts';
 import { isPlain } from '../../../data/cells/records.ts';
 import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
 import { isDataTable } from '../tables/data-table.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
+import {
+  runToCompletion,
+  mapInSteps,
+  cellCost,
+  forEachInSteps,
+  toSteps,
+  type Steps,
+} from '../../../base/steps.ts';
 
 /** A non-negative weight for each row. */
 export type WeightList = object & ArrayLike<Cell | DriverValue>;
 
 type ValueList = ArrayLike<Cell | DriverValue>;
 
-/** The sample weights of a call. */
-export type WeightOptions = {
+/** The sample weights of a call, and its signal. */
+export type WeightOptions = AbortOptions & {
   /** The column with each row's weight, or a list of these weights. A row of weight 2 counts as two rows. */
   readonly sampleWeight?: string | WeightList | undefined;
 };
@@ -43,18 +52,14 @@ export type RowValues = {
   readonly times?: Float64Array | undefined;
 };
 
-const toCells = (list: ArrayLike<unknown>) => {
-  const { read } = openList(list);
-  return Array.from({ length: list.length }, (_, row) => toCell(read(row)));
-};
-
 /** @throws ERR_CONFIG for a missing or negative weight */
 export function parseWeights(list: ArrayLike<unknown>): Float64Array {
   const { read } = openList(list);
   const weights = new Float64Array(list.length);
   for (let row = 0; row < weights.length; row++) {
-    const cell = toCell(read(row));
-    weights[row] = toNumber(cell);
+    const value = read(row);
+    const cell = typeof value === 'number' ? value : toCell(value);
+    weights[row] = typeof cell === 'number' ? cell : toNumber(cell);
     if (isWeight(weights[row]!)) continue;
     throw configError(`the sample weight of row ${row} must be a non-negative number`, cell);
   }
@@ -68,26 +73,30 @@ export function requirePositiveWeight(weights: Float64Array): Float64Array {
 }
 
 /** Numbers the groups in order of appearance. @throws ERR_CONFIG for a row without one */
-function parseGroups(list: ArrayLike<unknown>): Int32Array {
-  const numbers = new Map<string, number>();
-  return Int32Array.from(toCells(list), (value, row) => {
+function* parseGroups(list: ArrayLike<unknown>): Steps<Int32Array> {
+  const [{ read }, numbers] = [openList(list), new Map<string, number>()];
+  const groups = new Int32Array(list.length);
+  yield* forEachInSteps(list.length, 2 * cellCost, (row) => {
+    const value = toCell(read(row));
     if (value === null || value === undefined || !isCell(value)) {
       throw configError('groups must have a string or a number for each row', `none in row ${row}`);
     }
     const name = trimZeroFraction(formatPlainCell(value, '.'));
     numbers.set(name, numbers.get(name) ?? numbers.size);
-    return numbers.get(name)!;
+    groups[row] = numbers.get(name)!;
   });
+  return groups;
 }
 
 /** Days and months above 12 decide their order in a column, as in a file. Without any, the day comes first. */
-function inferDayFirst(values: readonly unknown[], fallback = true): boolean {
+function* inferDayFirst(values: readonly unknown[], fallback = true): Steps<boolean> {
   let votes = 0;
-  for (const value of values) {
+  yield* forEachInSteps(values.length, cellCost, (row) => {
+    const value = values[row];
     const [, first = 0, second = 0] =
       (typeof value === 'string' && /\b(\d\d?)[-/](\d\d?)[-/]\d/.exec(value)) || [];
     votes += Number(Number(first) > 12) - Number(Number(second) > 12);
-  }
+  });
   return votes === 0 ? fallback : votes > 0;
 }
 
@@ -99,37 +108,51 @@ function toTimestamp(value: unknown, dayFirst: boolean): number {
   return Number.isNaN(days) ? Date.parse(value) : days * DAY_MS;
 }
 
-function parseTimes(list: ArrayLike<unknown>, preferred: boolean | undefined): Float64Array {
-  const values = toCells(list);
-  const dayFirst = inferDayFirst(values, preferred);
-  return Float64Array.from(values, (value) => {
-    const timestamp = toTimestamp(value, dayFirst);
-    if (Number.isFinite(timestamp)) return timestamp;
-    throw configError('time must have a number, a Date or YYYY-MM-DD for each row', value);
+function* parseTimes(
+  list: ArrayLike<unknown>,
+  preferred: boolean | undefined,
+): Steps<Float64Array> {
+  const { read } = openList(list);
+  const values = yield* mapInSteps(list.length, cellCost, (row) => toCell(read(row)));
+  const [dayFirst, times] = [
+    yield* inferDayFirst(values, preferred),
+    new Float64Array(list.length),
+  ];
+  yield* forEachInSteps(values.length, 4 * cellCost, (row) => {
+    times[row] = toTimestamp(values[row], dayFirst);
+    if (!Number.isFinite(times[row]))
+      throw configError('time must have a number, a Date or YYYY-MM-DD for each row', values[row]);
   });
+  return times;
 }
 
 /**
  * Parses the values that options give. `readColumn` returns a named column, or undefined to leave it to the loader.
  * `dayFirst`: the estimator's `table.dayFirst`. @throws ERR_CONFIG
  */
-export function parseRowValues(
+export function* parseRowValues(
   options: WeightOptions & DependenceOptions & { readonly dayFirst?: boolean | undefined },
-  readColumn?: (name: string, option: string) => ArrayLike<unknown> | undefined,
-): RowValues {
-  const [weights, groups, times] = (['sampleWeight', 'groups', 'time'] as const).map((option) => {
+  readColumn?: (name: string, option: string) => Steps<ArrayLike<unknown>> | undefined,
+): Steps<RowValues> {
+  function* readList(option: 'sampleWeight' | 'groups' | 'time') {
     const source = options[option] ?? undefined;
-    if (typeof source === 'string') return readColumn?.(source, option);
+    if (typeof source === 'string')
+      return yield* readColumn?.(source, option) ?? toSteps(undefined);
     if (source === undefined || typeof source.length === 'number') return source;
     throw configError(
       `${option} must name a column, or be a list with a value for each row`,
       source,
     );
-  });
+  }
+  const [weights, groups, times] = [
+    yield* readList('sampleWeight'),
+    yield* readList('groups'),
+    yield* readList('time'),
+  ];
   return {
     ...(weights && { weights: parseWeights(weights) }),
-    ...(groups && { groups: parseGroups(groups) }),
-    ...(times && { times: parseTimes(times, options.dayFirst) }),
+    ...(groups && { groups: yield* parseGroups(groups) }),
+    ...(times && { times: yield* parseTimes(times, options.dayFirst) }),
   };
 }
 
@@ -152,9 +175,9 @@ export const takeRowValues = (
   { weights, groups, times }: RowValues,
   rows: Int32Array,
 ): RowValues => ({
-  ...(weights && { weights: takeValues(weights, rows) }),
+  ...(weights && { weights: runToCompletion(takeValues(weights, rows)) }),
   ...(groups && { groups: rows.map((row) => groups[row]!) }),
-  ...(times && { times: takeValues(times, rows) }),
+  ...(times && { times: runToCompletion(takeValues(times, rows)) }),
 });
 
 const attached = new WeakMap<

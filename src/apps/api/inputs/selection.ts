@@ -1,7 +1,7 @@
 // Selects rows and columns of the lists and matrices that splits, folds and pipelines work on.
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
-import { isRecord, toCell, toNumber } from '../../../data/cells/values.ts';
+import { isRecord, toCell, toNumber, isList } from '../../../data/cells/values.ts';
 import { configError } from '../../../base/errors.ts';
 import { isNumberArray } from './caller-arrays.ts';
 import { packRows, takeValues } from './pack-rows.ts';
@@ -16,32 +16,38 @@ import {
   type RowValues,
   attachRowValues,
 } from './row-values.ts';
-import { upTo } from '../../../base/lists.ts';
 import type { RoleColumns } from '../estimators/estimator-info.ts';
 import { warnOnce } from '../options/resolve-options.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
 import { isDataTable, tableInternals, type DataTable } from '../tables/data-table.ts';
+import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
+import { keepCaptured } from './capture-input.ts';
 
 export type Data = Numbers | readonly AnyRow[] | DataTable;
 export type Target = string | LabelList;
 
 export const countRows = (X: Data) => (isDataTable(X) || isRows(X) ? X.length : countMatrixRows(X));
 
+/** The cost of copying one of these rows, for `mapInSteps`. */
+export const measureRowCost = (rows: readonly object[]): number =>
+  cellCost * (4 + Object.keys(rows[0] ?? {}).length);
+
 /** Values of a column, or the given list. */
-export function readValues<T>(
+export function* readValues<T>(
   X: Data,
   source: string | ArrayLike<T>,
   option: string,
-): readonly unknown[] {
+): Steps<readonly unknown[]> {
   const n = countRows(X);
   if (typeof source !== 'string') {
     if (source.length !== n) throw configError(`${option} must have ${n} values`, source.length);
-    return Array.from(source, toCell);
+    const cells = isList(source) ? source : Array.from(source);
+    return yield* mapInSteps(n, cellCost, (row) => toCell(cells[row]));
   }
   if (isDataTable(X)) return X.column(source);
   if (!isRows(X)) throw configError(`${option} must have a value for each row`, source);
-  const values = X.map((row) => lookUpColumn(row as Row, source));
+  const values = yield* mapInSteps(n, cellCost, (row) => lookUpColumn(X[row] as Row, source));
   if (values.every((value) => value === undefined)) {
     throw configError(`${option} must name a column of the rows`, source);
   }
@@ -49,8 +55,11 @@ export function readValues<T>(
 }
 
 /** The weights, groups and times of the rows: those that options give, and else those that the rows carry. @throws ERR_CONFIG */
-export function readRowValues(X: Data, options: Parameters<typeof parseRowValues>[0]): RowValues {
-  const values = parseRowValues(options, (name, option) => readValues(X, name, option));
+export function* readRowValues(
+  X: Data,
+  options: Parameters<typeof parseRowValues>[0],
+): Steps<RowValues> {
+  const values = yield* parseRowValues(options, (name, option) => readValues(X, name, option));
   checkRowCount(values, countRows(X));
   return { ...findRowValues(X), ...values };
 }
@@ -82,7 +91,7 @@ export function carryRowValues<T>(output: T, values: RowValues): T {
       ? countRows(output as Data)
       : undefined;
   if (rows === undefined || Object.values(values).every((list) => !list || list.length === rows))
-    return attachRowValues(output, values);
+    return keepCaptured(output, attachRowValues(output, values));
   warnOnce(
     'a step of the pipeline changes the number of rows, so their weights, groups and times do not reach the model',
     'ROW_VALUES',
@@ -90,8 +99,8 @@ export function carryRowValues<T>(output: T, values: RowValues): T {
   return output;
 }
 
-function readMatrixColumn(X: Numbers, column: number): readonly unknown[] {
-  return upTo(countRows(X)).map((row) => {
+function readMatrixColumn(X: Numbers, column: number): Steps<readonly unknown[]> {
+  return mapInSteps(countRows(X), cellCost, (row) => {
     if (isFlat(X)) return X.data[row * X.shape[1] + column];
     if (!isSparse(X)) return X[row]![column];
     for (let entry = X.rowStart[row]!; entry < X.rowStart[row + 1]!; entry++) {
@@ -105,16 +114,23 @@ function readMatrixColumn(X: Numbers, column: number): readonly unknown[] {
  * The weights and groups in the columns that an estimator's options name. Its fit reports invalid ones, so here an invalid
  * weight is 0, and a row without a group stands alone.
  */
-export function readRoleColumns(X: unknown, { weights, group }: RoleColumns = {}): RowValues {
+export function* readRoleColumns(
+  X: unknown,
+  { weights, group }: RoleColumns = {},
+): Steps<RowValues> {
   const read = (name: unknown) => {
     if (hasColumn(X, name)) return readValues(X as Data, name, name);
-    return isPosition(name) && isNumbers(X) ? readMatrixColumn(X, Number(name)) : undefined;
+    return isPosition(name) && isNumbers(X)
+      ? readMatrixColumn(X, Number(name))
+      : toSteps(undefined);
   };
-  const sampleWeight = read(weights)?.map((cell) =>
+  const sampleWeight = (yield* read(weights))?.map((cell) =>
     isWeight(toNumber(cell)) ? toNumber(cell) : 0,
   );
-  const groups = read(group)?.map((cell, row) => cell ?? `\0${row}`) as string[] | undefined;
-  return parseRowValues({
+  const groups = (yield* read(group))?.map((cell, row) => cell ?? `\0${row}`) as
+    | string[]
+    | undefined;
+  return yield* parseRowValues({
     ...(sampleWeight?.some(Boolean) && { sampleWeight }),
     ...(groups && { groups }),
   });
@@ -132,34 +148,43 @@ function omitColumn(row: Row, column: string): Row {
 }
 
 /** The rows without those of `columns` that they have. */
-export function omitColumns<T>(X: T, columns: readonly unknown[]): T {
+export function* omitColumns<T>(X: T, columns: readonly unknown[]): Steps<T> {
   const present = columns.filter((name) => hasColumn(X, name));
   if (present.length === 0) return X;
-  return isDataTable(X)
-    ? (X.drop(present) as T)
-    : ((X as Row[]).map((row) => present.reduce(omitColumn, row)) as T);
+  if (isDataTable(X)) return X.drop(present) as T;
+  const rows = X as Row[];
+  return (yield* mapInSteps(rows.length, measureRowCost(rows), (row) =>
+    present.reduce(omitColumn, rows[row]!),
+  )) as T;
 }
 
-function selectLabels(y: Target | undefined, rows: Int32Array) {
+function* selectLabels(y: Target | undefined, rows: Int32Array) {
   if (typeof y !== 'object') return y;
   const { read } = openList(y);
-  const labels = Array<unknown>(rows.length);
-  for (let i = 0; i < rows.length; i++) labels[i] = read(rows[i]!);
-  return labels as LabelList;
+  return (yield* mapInSteps(rows.length, 4, (i) => read(rows[i]!))) as LabelList;
 }
 
-export const selectRows = (X: Data, y: Target | undefined, rows: Int32Array) => ({
-  X: (isDataTable(X)
+/** The rows and labels of one side of a split. */
+export type RowSubset = { readonly X: Data; readonly y: Target | undefined };
+
+export function* selectRows(X: Data, y: Target | undefined, rows: Int32Array): Steps<RowSubset> {
+  const taken = isDataTable(X)
     ? tableInternals.get(X)!.take(rows)
-    : isRows(X)
-      ? Array.from(rows, (row) => X[row]!)
-      : takeRows(X, Array.from(rows))) as Data,
-  y: selectLabels(y, rows),
-});
+    : yield* (
+        isRows(X) ? mapInSteps(rows.length, 4, (i) => X[rows[i]!]!) : takeRows(X, rows)
+      ) as Steps<Data>;
+  return { X: taken, y: yield* selectLabels(y, rows) };
+}
 
 /** Like `selectRows`, but typed arrays stay typed arrays. Undefined for other data. */
-export function selectPackedRows(X: Data, y: Target | undefined, rows: Int32Array) {
-  const packed = isDataTable(X) || isRows(X) ? undefined : packRows(X, rows);
+export function* selectPackedRows(
+  X: Data,
+  y: Target | undefined,
+  rows: Int32Array,
+): Steps<RowSubset | undefined> {
+  const packed = isDataTable(X) || isRows(X) ? undefined : yield* packRows(X, rows);
   const isTyped = typeof y === 'object' && isNumberArray(y);
-  return packed && { X: packed, y: isTyped ? takeValues(y, rows) : selectLabels(y, rows) };
+  return (
+    packed && { X: packed, y: isTyped ? yield* takeValues(y, rows) : yield* selectLabels(y, rows) }
+  );
 }

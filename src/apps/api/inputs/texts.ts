@@ -16,12 +16,15 @@ import {
   countMatrixColumns,
   countMatrixRows,
   isSparse,
-  takeRows,
-  type Matrix,
+  countStoredNumbers,
+  readDenseRow,
   type Numbers,
 } from './matrix.ts';
 import { isMatrix } from './rows.ts';
 import { isList } from '../../../data/cells/values.ts';
+import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
+import { checkSignal } from '../options/abort-options.ts';
+import { computeFromRows } from './row-list.ts';
 
 /** Texts in a list, in a table with one column of strings, or in an iterable or async iterable, which is read once. Node also takes a dense or sparse matrix of word counts. */
 export type Texts =
@@ -63,7 +66,7 @@ function roundCount(count: number): number {
 }
 
 /** @throws ERR_CONFIG unless the rows have one length, and only non-negative numbers */
-function copyCounts(X: Numbers): Documents {
+function copyCounts(X: Numbers): Steps<Documents> {
   const words = countMatrixColumns(X);
   if (countMatrixRows(X) > 0) checkShape(X);
   const readEntries = (row: number): [number, number][] | undefined => {
@@ -71,28 +74,33 @@ function copyCounts(X: Numbers): Documents {
       const [first, last] = [X.rowStart[row]!, X.rowStart[row + 1]!];
       return upTo(last - first).map((i) => [X.index[first + i]!, X.value[first + i]!]);
     }
-    const [cells] = takeRows(X, [row]) as Matrix;
+    const cells = readDenseRow(X, row);
     if (!isList(cells) || cells.length !== words) return undefined;
     return findIndices(cells, (count) => count !== 0).map((word) => [word, cells[word]!]);
   };
   const isWord = (word: number) => Number.isInteger(word) && word >= 0 && word < words;
   const isEntry = ([word, count]: [number, number]) =>
     isWord(word) && Number.isFinite(count) && count >= 0;
-  return upTo(countMatrixRows(X)).map((row) => {
-    const entries = readEntries(row);
-    if (entries?.every(isEntry)) {
-      const present = entries.filter(([, count]) => count > 0);
-      return { words, entries: present.map(([word, count]) => [word, roundCount(count)]) };
-    }
-    const found = entries?.find((entry) => !isEntry(entry));
-    if (found && !isWord(found[0]))
-      throw configError(
-        `each index of row ${row} must be a column from 0 to ${words - 1}`,
-        found[0],
-      );
-    const rule = `row ${row} must have ${words} word counts, which are non-negative numbers`;
-    throw configError(rule, found ? `${found[1]} in column ${found[0]}` : 'another length');
-  });
+  const rows = countMatrixRows(X);
+  return mapInSteps(
+    rows,
+    4 * cellCost * (1 + countStoredNumbers(X) / (rows || 1)),
+    (row): Counts => {
+      const entries = readEntries(row);
+      if (entries?.every(isEntry)) {
+        const present = entries.filter(([, count]) => count > 0);
+        return { words, entries: present.map(([word, count]) => [word, roundCount(count)]) };
+      }
+      const found = entries?.find((entry) => !isEntry(entry));
+      if (found && !isWord(found[0]))
+        throw configError(
+          `each index of row ${row} must be a column from 0 to ${words - 1}`,
+          found[0],
+        );
+      const rule = `row ${row} must have ${words} word counts, which are non-negative numbers`;
+      throw configError(rule, found ? `${found[1]} in column ${found[0]}` : 'another length');
+    },
+  );
 }
 
 /** A document of the same kind with one known word. */
@@ -108,10 +116,11 @@ export async function withTextList<T>(
   signal: AbortSignal | undefined,
   use: (list: Documents) => Promise<T>,
 ): Promise<T> {
+  checkSignal(signal, texts);
   const areCounts = Array.isArray(texts)
     ? isList(texts[0]) && typeof texts[0][0] === 'number'
     : typeof texts === 'object' && !tableInternals.has(texts) && isMatrix(texts);
-  if (areCounts) return use(copyCounts(texts as Numbers));
+  if (areCounts) return use(await computeFromRows(texts, signal, (X) => copyCounts(X as Numbers)));
   let list = tableInternals.get(texts)?.listTexts() ?? (texts as string[]);
   if (isStream(texts)) {
     list = [];
@@ -139,7 +148,7 @@ async function formatTexts(header: string, texts: Documents, signal: AbortSignal
       chunks.push(encoder.encode(chunk));
       chunk = '';
     }
-    return pace(1 + line.length / 64);
+    return pace(8 + line.length / 16);
   });
   chunks.push(encoder.encode(chunk));
   const shared = new SharedArrayBuffer(chunks.reduce((sum, { length }) => sum + length, 0));

@@ -7,6 +7,7 @@ import { checkCount } from '../fitted/explain-request.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { rejectUnknownOptions } from '../options/resolve-options.ts';
 import { readValues, type Data } from '../inputs/selection.ts';
+import { runToCompletion } from '../../../base/steps.ts';
 
 /** Options of `silhouetteScore`. */
 export type SilhouetteOptions = {
@@ -35,11 +36,11 @@ function readClusters(
   [X, labels]: readonly [Data, LabelList],
   { sampleSize, randomState: seed = 1 }: SilhouetteOptions = {},
 ): Point[][] {
-  const points = readDenseRows(caller, X);
+  const points = runToCompletion(readDenseRows(caller, X));
   const incomplete = points.findIndex((point) => point.some(Number.isNaN));
   if (incomplete >= 0)
     throw configError(`${caller} needs rows without missing values`, `one in row ${incomplete}`);
-  const names = readValues<unknown>(X, labels ?? [], 'labels');
+  const names = runToCompletion(readValues<unknown>(X, labels ?? [], 'labels'));
   const [order] = sampleSize
     ? drawShuffles(points.length, { seed, column: 0, repeats: 1 })
     : [upTo(points.length)];

@@ -1,11 +1,17 @@
 // The options of predictions.
 import type { OptionKeys } from './resolve-options.ts';
 import type { RowChecks } from '../fitted/strict.ts';
+import type { AbortOptions } from './abort-options.ts';
 
 /** Options of a prediction for many rows. */
-export type PredictOptions = RowChecks & {
-  /** With `false`, the input arrays are not copied, and must not change until the call has settled. Default: as in the estimator. */
-  readonly copy?: boolean;
-};
+export type PredictOptions = RowChecks &
+  AbortOptions & {
+    /** With `false`, the input arrays are not copied, and must not change until the call has settled. Default: as in the estimator. */
+    readonly copy?: boolean;
+  };
 
-export const predictOptionKeys: OptionKeys<PredictOptions> = { strict: 'boolean', copy: 'boolean' };
+export const predictOptionKeys: OptionKeys<PredictOptions> = {
+  strict: 'boolean',
+  copy: 'boolean',
+  signal: true,
+};

@@ -42,7 +42,7 @@ export function warnOnce(message: string, code = 'UNKNOWN_OPTION'): void {
 }
 
 /** False for lists of labels, and for what `map` passes after an element: its index and the array. */
-const isOptionsObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isOptionsObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !(Symbol.iterator in value || 0 in value);
 
 /** Advice about an unknown option that only the caller can give. */

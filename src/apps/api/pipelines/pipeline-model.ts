@@ -30,7 +30,7 @@ import {
 } from '../fitted/fitted-params.ts';
 import { findFitted } from '../fitted/fitted.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import { withRowList, withScoringValues } from '../inputs/row-list.ts';
+import { withRowList, withScoringValues, isShort } from '../inputs/row-list.ts';
 import {
   readValues,
   type Data,
@@ -38,15 +38,25 @@ import {
   hasColumn,
   readRoleColumns,
 } from '../inputs/selection.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
-import type { RoleColumns } from '../estimators/estimator-info.ts';
-import { checkExtraArguments, declareNoOptions } from '../options/resolve-options.ts';
-import { captureLabels } from '../inputs/capture-input.ts';
+import type { WeightOptions, RowValues } from '../inputs/row-values.ts';
+import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
+import { captureLabels, captureData, markCaptured } from '../inputs/capture-input.ts';
 import {
   addRenamedMembers,
   findClassifierMember,
   renamedMembers,
 } from '../../../base/compat/members.ts';
+import {
+  declareAbortable,
+  readAbortOptions,
+  checkSignal,
+  type AbortOptions,
+} from '../options/abort-options.ts';
+import { passSignal, isLibraryModel } from '../fitted/library-model.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
+import { throwIfAborted } from '../../../base/abort.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -66,7 +76,19 @@ const stagingName = '.pipeline.partial';
 const entryNames = ['step', 'model', pipelineCardName];
 
 export const readLabelColumn = (X: unknown, name: string) =>
-  readValues(X as Data, name, 'y') as LabelList;
+  readValues(X as Data, name, 'y') as Steps<LabelList>;
+
+/** Applies a fitted step. No user's code sees what a step of the library returns, so the next one need not copy it. */
+export async function applyStep(
+  step: { transform(X: never, options?: AbortOptions): Promise<unknown> },
+  X: unknown,
+  { signal, next }: AbortOptions & { readonly next: object },
+): Promise<unknown> {
+  const output = await step.transform(X as never, ...passSignal(step, signal));
+  if (findFitted(step) && (isLibraryModel(next) || estimatorInfos.has(next)))
+    markCaptured(output as object);
+  return output;
+}
 
 type FittedSteps = readonly (readonly [name: string, model: object])[];
 
@@ -94,26 +116,33 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** The prediction of the final model for every row. */
-  readonly predict: (X: Input) => Promise<P[]> = async (X, ...extra: unknown[]) => {
-    checkExtraArguments('predict', extra);
-    return this.model.predict(await this.step.transform(X));
-  };
+  readonly predict: { (X: Input, options: AbortOptions): Promise<P[]>; (X: Input): Promise<P[]> } =
+    async (X: Input, ...extra: unknown[]) =>
+      this.#callFinal('predict', X, readAbortOptions('predict', extra), 'model with predict');
 
   /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
   readonly score = async (X: Input, y?: Y, options: WeightOptions = {}): Promise<Metrics> => {
     const target = y === undefined || y === targets.get(this) ? targets.get(this) : undefined;
     const { group } = (this.model as { readonly params?: RoleColumns }).params ?? {};
-    const given = captureLabels(y);
+    const [given, signal, { step, model }] = [captureLabels(y), options?.signal, this];
+    checkSignal(signal, X);
+    function* readColumns(rows: Input, values: RowValues) {
+      const labels = target === undefined ? given : ((yield* readLabelColumn(rows, target)) as Y);
+      const carried = {
+        ...values,
+        ...(hasColumn(rows, group) && (yield* readRoleColumns(rows, { group }))),
+      };
+      const score = (output: unknown) =>
+        model.score(carryRowValues(output, carried), labels, ...(passSignal(model, signal) as []));
+      return applyStep(step, rows, { signal, next: model }).then(score);
+    }
     const scoreRows = (all: unknown) =>
-      withScoringValues(all as Input, options, async (rows, values) => {
-        const labels = target === undefined ? given : (readLabelColumn(rows, target) as Y);
-        const carried = {
-          ...values,
-          ...(hasColumn(rows, group) && readRoleColumns(rows, { group })),
-        };
-        return this.model.score(carryRowValues(await this.step.transform(rows), carried), labels);
-      });
-    return target === undefined ? scoreRows(X) : withRowList(X, undefined, scoreRows);
+      withScoringValues(all as Input, options, async (rows, values) =>
+        target === undefined || isShort(rows)
+          ? runToCompletion(readColumns(rows, values))
+          : runCooperatively(readColumns(captureData(rows), values), signal),
+      );
+    return target === undefined ? scoreRows(X) : withRowList(X, signal, scoreRows);
   };
 
   /** The names and the fitted steps, in order. Those of `pipeline()` are `step` and `model`. */
@@ -132,8 +161,8 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** Passes rows through all steps. @throws ERR_CONFIG unless the final model is a transformer */
-  transform(X: Input): Promise<ArrayLike<number>[]> {
-    return this.#callFinal('transform', X, 'transformer');
+  transform(X: Input, options: AbortOptions = {}): Promise<ArrayLike<number>[]> {
+    return this.#callFinal('transform', X, options, 'transformer');
   }
 
   /** The class labels, in the order of the predicted probabilities. Empty unless the final model is a classifier. */
@@ -142,13 +171,13 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** Class probabilities of every row. @throws ERR_CONFIG unless the final model is a classifier */
-  predictProba(X: Input): Promise<number[][]> {
-    return this.#callFinal('predictProba', X);
+  predictProba(X: Input, options: AbortOptions = {}): Promise<number[][]> {
+    return this.#callFinal('predictProba', X, options);
   }
 
   /** The logarithms of `predictProba`. @throws as `predictProba` */
-  predictLogProba(X: Input): Promise<number[][]> {
-    return this.#callFinal('predictLogProba', X);
+  predictLogProba(X: Input, options: AbortOptions = {}): Promise<number[][]> {
+    return this.#callFinal('predictLogProba', X, options);
   }
 
   /** The prediction for one row, computed synchronously. @throws ERR_CONFIG unless every transformer has `transformOne` */
@@ -177,15 +206,24 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   declare readonly predictProbabilities: PipelineModel<Input>['predictProba'];
 
   /** The raw scores of the final classifier for every row. @throws ERR_CONFIG if it has none */
-  decisionFunction<Score extends number | number[] = number>(X: Input): Promise<Score[]> {
-    return this.#callFinal('decisionFunction', X);
+  decisionFunction<Score extends number | number[] = number>(
+    X: Input,
+    options: AbortOptions = {},
+  ): Promise<Score[]> {
+    return this.#callFinal('decisionFunction', X, options);
   }
 
-  async #callFinal<T>(name: string, X: Input, kind = 'classifier'): Promise<T> {
+  async #callFinal<T>(
+    name: string,
+    X: Input,
+    { signal }: AbortOptions,
+    kind = 'classifier',
+  ): Promise<T> {
     const method = findClassifierMember(this.model, name);
     if (typeof method !== 'function')
       throw configError(`${name} needs a pipeline that ends in a ${kind}`, 'another model');
-    return method.call(this.model, await this.step.transform(X)) as Promise<T>;
+    const output = await applyStep(this.step, X, { signal, next: this.model });
+    return method.call(this.model, output, ...passSignal(this.model, signal)) as Promise<T>;
   }
 
   /** The hyperparameters of both parts, with the prefixes `step.` and `model.`. */
@@ -210,11 +248,13 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
    * Saves both parts in a directory, from which `load` reads them.
    * @throws ERR_CONFIG if a part is not a model of the library, or the directory holds other files
    */
-  async save(directory: string): Promise<void> {
+  async save(directory: string, options: AbortOptions = {}): Promise<void> {
     const { parts, card } = listPipelineParts(this);
+    throwIfAborted(options.signal);
     const staging = prepareDirectory(directory);
     try {
-      for (const [name, part] of parts) await (part as PipelineModel).save(join(staging, name));
+      for (const [name, part] of parts)
+        await (part as PipelineModel).save(join(staging, name), options);
       writeFileSync(join(staging, pipelineCardName), card);
       swapEntries(directory, staging, entryNames);
     } finally {
@@ -223,9 +263,8 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 }
 
-declareNoOptions(PipelineModel, [
-  'predictOne',
-  'predictProbaOne',
+declareNoOptions(PipelineModel, ['predictOne', 'predictProbaOne']);
+declareAbortable(PipelineModel, [
   'predictProba',
   'predictLogProba',
   'decisionFunction',

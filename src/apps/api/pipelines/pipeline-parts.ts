@@ -7,8 +7,8 @@ import {
   type RoleColumns,
 } from '../estimators/estimator-info.ts';
 import { addHiddenEntries, registerEstimator } from '../fitted/fitted-params.ts';
-import { PipelineModel, readLabelColumn } from './pipeline-model.ts';
-import { withRowList } from '../inputs/row-list.ts';
+import { PipelineModel, readLabelColumn, applyStep } from './pipeline-model.ts';
+import { withRowList, readInSlices } from '../inputs/row-list.ts';
 import {
   readValidationRows,
   type FitCallOptions,
@@ -25,7 +25,17 @@ import {
   type Data,
 } from '../inputs/selection.ts';
 import { attachRowValues, findRowValues, parseRowValues } from '../inputs/row-values.ts';
-import { captureData, captureInput, captureLabels } from '../inputs/capture-input.ts';
+import {
+  captureData,
+  captureInput,
+  captureLabels,
+  captureRowOptions,
+  keepCaptured,
+} from '../inputs/capture-input.ts';
+import { throwIfAborted } from '../../../base/abort.ts';
+import { addSignal, checkSignal, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runToCompletion } from '../../../base/steps.ts';
 
 /** A part of a pipeline. A user's own part may lack `params` and `clone`. */
 export type Part = { readonly params?: object; clone?(changes: never): Part; fit?: unknown };
@@ -72,8 +82,11 @@ function cloneParts(parts: Parts, changes: object): Parts {
 type Fittable<Model> = { fit(X: unknown, y?: unknown, options?: FitCallOptions): Promise<Model> };
 
 /** The transformer reads the rows twice. A transformer of the user's may take any input, which is passed on as it is. */
-const withRows = <T>(parts: Parts, X: unknown, use: (rows: unknown) => Promise<T>) =>
-  estimatorInfos.has(parts.step) ? withRowList(X, undefined, use) : use(X);
+const withRows = <T>(
+  parts: Parts,
+  { X, signal }: { X: unknown } & AbortOptions,
+  use: (rows: unknown) => Promise<T>,
+) => (estimatorInfos.has(parts.step) ? withRowList(X, signal, use) : use(X));
 
 /** The columns with weights and groups that a part names. A position refers to the part's own input, so it is left out. */
 function findNamedColumns(part: Part): RoleColumns {
@@ -85,57 +98,82 @@ function findNamedColumns(part: Part): RoleColumns {
  * Takes the final model's weights, groups and times out of the rows, because the transformer's output has none of their
  * columns. A user's transformer gets the rows as they are, since it may pass the columns on.
  */
-function separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
+function* separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
   const { weights, group } = findNamedColumns(parts.model);
   const readColumn = (name: string, option: string) => readValues(X as Data, name, option);
-  const given = { ...findRowValues(X), ...parseRowValues(options, readColumn) };
+  const given = { ...findRowValues(X), ...(yield* parseRowValues(options, readColumn)) };
   const hidden = estimatorInfos.has(parts.step) ? [weights, group] : [];
   const { weights: stepWeights } = findNamedColumns(parts.step);
   const names = [...hidden, options.sampleWeight, options.groups].filter(
     (name) => name !== stepWeights,
   );
   /** The values for the output of the transformer, without those of columns that it still has. */
-  const selectValues = (output: unknown) => {
+  function* selectValues(output: unknown) {
     const isLost = (name: unknown): name is string =>
       hasColumn(X, name) && lacksColumn(output, name);
     const lost = {
       ...(isLost(weights) && { sampleWeight: weights }),
       ...(isLost(group) && { groups: group }),
     };
-    return { ...parseRowValues(lost, readColumn), ...given };
-  };
-  return { features: omitColumns(X, names), given, selectValues };
+    return { ...(yield* parseRowValues(lost, readColumn)), ...given };
+  }
+  return { features: yield* omitColumns(X, names), given, selectValues };
 }
 
 /** The second parameter of a user's transformer may be a setting with a default value, which labels must not replace. */
-const fitStep = <Model>(step: Fittable<Model>, X: unknown, labels: unknown) =>
-  estimatorInfos.has(step) || step.fit.length >= 2 ? step.fit(X, labels) : step.fit(X);
+function fitStep<Model>(
+  step: Fittable<Model>,
+  X: unknown,
+  { labels, signal }: { labels: unknown } & AbortOptions,
+) {
+  if (!estimatorInfos.has(step)) return step.fit.length >= 2 ? step.fit(X, labels) : step.fit(X);
+  return step.fit(X, labels, ...(signal ? [{ signal }] : []));
+}
 
 async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOptions) {
+  const { signal } = options;
   // The library's transformers would learn from the label column, and their output has no columns by name.
   const target = typeof y === 'string' && estimatorInfos.has(parts.step) ? y : undefined;
-  const labels = target === undefined ? y : readLabelColumn(X, target);
-  const { given, selectValues, ...separated } = separateRowValues(parts, X, options);
-  const features = attachRowValues(omitColumns(separated.features, [target]), given);
-  const step = await fitStep(parts.step as Fittable<PipelineModel['step']>, features, labels);
+  function* start() {
+    const labels = target === undefined ? y : yield* readLabelColumn(X, target);
+    const { given, selectValues, ...separated } = yield* separateRowValues(parts, X, options);
+    const features = keepCaptured(
+      X,
+      attachRowValues(yield* omitColumns(separated.features, [target]), given),
+    );
+    const fitting = fitStep(parts.step as Fittable<PipelineModel['step']>, features, {
+      labels,
+      signal,
+    });
+    return Promise.resolve(fitting).then((step) => ({ step, labels, features, selectValues }));
+  }
+  // A user's transformer gets rows that are not captured, so it must get them at once.
+  const { step, labels, features, selectValues } = await (estimatorInfos.has(parts.step)
+    ? readInSlices(X, start(), signal)
+    : runToCompletion(start()));
+  const transform = (data: unknown) => applyStep(step, data, { signal, next: parts.model });
   const rows = readValidationRows(options, y);
   const validation =
     rows &&
-    (await withRows(parts, rows.X, async (held) => ({
-      X: carryRowValues((await step.transform(held)) as object, {
-        ...readRoleColumns(held, findNamedColumns(parts.model)),
+    (await withRows(parts, { X: rows.X, signal }, async (held) => ({
+      X: carryRowValues((await transform(held)) as object, {
+        ...(await runCooperatively(readRoleColumns(held, findNamedColumns(parts.model)), signal)),
         ...findRowValues(held),
       }),
       y:
-        target !== undefined && typeof rows.y === 'string' ? readLabelColumn(held, rows.y) : rows.y,
+        target !== undefined && typeof rows.y === 'string'
+          ? await runCooperatively(readLabelColumn(held, rows.y), signal)
+          : rows.y,
     })));
   const final = parts.model as Fittable<PipelineModel['model']>;
-  const output = await step.transform(features);
-  const model = await final.fit(
-    carryRowValues(output, selectValues(output)),
-    labels,
-    ...(validation ? [{ validation }] : []),
+  const output = await transform(features);
+  const input = carryRowValues(output, await runCooperatively(selectValues(output), signal));
+  throwIfAborted(signal);
+  const call = addSignal(
+    { ...(validation && { validation }) },
+    estimatorInfos.has(final) ? signal : undefined,
   );
+  const model = await final.fit(input, labels, ...(Object.keys(call).length > 0 ? [call] : []));
   return new PipelineModel(step, model, target);
 }
 
@@ -158,13 +196,16 @@ export function createPipeline(parts: Parts): Chain {
     async fit(X, y, options) {
       // A user's own transformer gets its input as it is.
       const copying = estimatorInfos.has(parts.step) ? parts.step.params : { copy: false };
-      const call = resolveFitOptions(options);
+      const call = captureRowOptions(resolveFitOptions(options));
+      checkSignal(call.signal, X);
       const [labels, given] = [captureLabels(y), readValidationRows(call, y)];
       const validation = given && captureInput(given, copying);
       const current = cloneParts(parts, {});
       const fit = (rows: unknown) => fitParts(current, rows, labels, { ...call, validation });
       return registerEstimator(
-        await withCallerStack(() => withRows(parts, captureData(X, copying), fit)),
+        await withCallerStack(() =>
+          withRows(parts, { X: captureData(X, copying), signal: call.signal }, fit),
+        ),
         createPipeline(current),
       );
     },

@@ -17,10 +17,21 @@ import {
   isSparse,
   type SparseMatrix,
 } from '../inputs/matrix.ts';
-import { withRowList } from '../inputs/row-list.ts';
+import { withRowList, computeFromRows } from '../inputs/row-list.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import { isMatrix, type AnyData } from '../inputs/rows.ts';
 import type { Data } from '../inputs/selection.ts';
+import { checkSignal, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import {
+  runToCompletion,
+  mapInSteps,
+  cellCost,
+  forEachInSteps,
+  toSteps,
+  type Steps,
+} from '../../../base/steps.ts';
+import { captureData } from '../inputs/capture-input.ts';
 
 /** Options of `PolynomialFeatures`. */
 export type PolynomialFeaturesOptions = {
@@ -77,26 +88,30 @@ function checkCellCount(cells: number): void {
 }
 
 /** Multiplies only the stored entries of each row. `outputs`: the column of each term, by its joined inputs. */
-function expandSparse(
+function* expandSparse(
   X: SparseMatrix,
   state: PolynomialState,
   outputs: ReadonlyMap<string, number>,
-): SparseMatrix {
+): Steps<SparseMatrix> {
   const rows = countMatrixRows(X);
   if (rows !== 0) checkShape(X);
   checkColumns(X, state.width);
   const termsByWidth: ReturnType<typeof listTerms>[] = [];
   const rowStart = new Int32Array(rows + 1);
-  const termsByRow = upTo(rows).map((row) => {
-    checkSparseRow(X, row, true);
-    const width = X.rowStart[row + 1]! - X.rowStart[row]!;
-    const terms = (termsByWidth[width] ??= listTerms({ ...state, width }));
-    checkCellCount((rowStart[row + 1] = rowStart[row]! + terms.length));
-    return terms;
-  });
+  const termsByRow = yield* mapInSteps(
+    rows,
+    cellCost * (1 + X.index.length / (rows || 1)),
+    (row) => {
+      checkSparseRow(X, row, true);
+      const width = X.rowStart[row + 1]! - X.rowStart[row]!;
+      const terms = (termsByWidth[width] ??= listTerms({ ...state, width }));
+      checkCellCount((rowStart[row + 1] = rowStart[row]! + terms.length));
+      return terms;
+    },
+  );
   const [index, value] = [new Int32Array(rowStart[rows]!), new Float64Array(rowStart[rows]!)];
-  termsByRow.forEach((terms, row) => {
-    const [from, to] = [X.rowStart[row]!, rowStart[row]!];
+  yield* forEachInSteps(rows, 4 * cellCost * (1 + index.length / (rows || 1)), (row) => {
+    const [terms, from, to] = [termsByRow[row]!, X.rowStart[row]!, rowStart[row]!];
     terms.forEach((term, t) => {
       index[to + t] = outputs.get(term.map((i) => X.index[from + i]).join())!;
       value[to + t] = term.reduce((product, i) => product * X.value[from + i]!, 1);
@@ -123,28 +138,36 @@ export class PolynomialFeaturesModel {
   }
 
   /** A sparse matrix stays sparse. */
-  transform(X: SparseMatrix): Promise<SparseMatrix>;
+  transform(X: SparseMatrix, options?: AbortOptions): Promise<SparseMatrix>;
   /** The products of every row. @throws ERR_CONFIG unless the rows have the columns of the training data */
-  transform(X: AnyData): Promise<number[][]>;
-  transform(X: AnyData): Promise<number[][] | SparseMatrix> {
-    return withRowList(X, undefined, (rows) => {
-      if (!isSparseInput(rows)) return this.#expand(rows);
-      this.#outputs ??= new Map(this.#terms.map((term, column) => [term.join(), column]));
-      return expandSparse(rows, this.#state, this.#outputs);
-    });
+  transform(X: AnyData, options?: AbortOptions): Promise<number[][]>;
+  async transform(X: AnyData, options?: AbortOptions): Promise<number[][] | SparseMatrix> {
+    const signal = options?.signal;
+    checkSignal(signal, X);
+    // Few rows can have many products, so only the reading depends on their number.
+    if (!isSparseInput(X)) {
+      const rows = await computeFromRows(X, signal, (data) =>
+        readFittedColumns(name, data, this.#state),
+      );
+      return runCooperatively(this.#expand(rows), signal);
+    }
+    this.#outputs ??= new Map(this.#terms.map((term, column) => [term.join(), column]));
+    return runCooperatively(expandSparse(captureData(X), this.#state, this.#outputs), signal);
   }
 
   /** The products of one row, computed synchronously. */
   transformOne(row: object): number[] {
-    return this.#expand([row] as Data)[0]!;
+    const rows = runToCompletion(readFittedColumns(name, [row] as Data, this.#state));
+    return runToCompletion(this.#expand(rows))[0]!;
   }
 
-  #expand(data: Data): number[][] {
-    const [rows, terms] = [readFittedColumns(name, data, this.#state), this.#terms];
+  #expand(rows: readonly number[][]): Steps<number[][]> {
+    const terms = this.#terms;
     checkCellCount(rows.length * terms.length);
-    return rows.map((row) =>
-      terms.map((term) => term.reduce((product, j) => product * row[j]!, 1)),
-    );
+    return mapInSteps(rows.length, cellCost * terms.length, (i) => {
+      const row = rows[i]!;
+      return terms.map((term) => term.reduce((product, j) => product * row[j]!, 1));
+    });
   }
 
   /** Names of the columns; `x0`, `x1`, … for a matrix. */
@@ -199,17 +222,15 @@ export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({
   name,
   keys: { degree: true, interactionOnly: 'boolean', includeBias: 'boolean' },
   transforms: true,
-  fit: (params, X: AnyData, y: unknown, call: WeightOptions | undefined) =>
-    withRowList(X, undefined, (data) => {
+  fit: (params, { X, y, call, signal }) =>
+    withRowList(X, signal, (data) => {
       if (isSparseInput(data)) {
         checkShape(data);
         resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined));
         return new PolynomialFeaturesModel({ params, names: undefined, width: data.columns });
       }
-      return withFeatureRows(
-        name,
-        { X: data, y, call },
-        ({ rows, names }) => new PolynomialFeaturesModel({ params, names, width: rows[0]!.length }),
+      return withFeatureRows(name, { X: data, y, call, signal }, ({ rows, names }) =>
+        toSteps(new PolynomialFeaturesModel({ params, names, width: rows[0]!.length })),
       );
     }),
 });

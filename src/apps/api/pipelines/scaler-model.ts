@@ -6,9 +6,11 @@ import { areEqualButForRounding } from '../../../base/rounding-noise.ts';
 import { readFittedColumns } from '../inputs/dense-rows.ts';
 import { registerFitted, saveFitted, type Fitted } from '../fitted/fitted.ts';
 import { trivialSummary } from '../fitted/plain-models.ts';
-import { withRowList } from '../inputs/row-list.ts';
+import { computeFromRows } from '../inputs/row-list.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import type { Data } from '../inputs/selection.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
+import { runToCompletion, forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 export type ColumnStatistics = Readonly<Record<'mean' | 'variance' | 'min' | 'max', number>>;
 
@@ -104,8 +106,8 @@ export class ScalerModel {
   }
 
   /** Scales the rows. @throws ERR_CONFIG unless they have the columns of the training data */
-  transform(X: AnyData): Promise<number[][]> {
-    return withRowList(X, undefined, (rows) => this.#mapCells(rows, scaleCell));
+  transform(X: AnyData, options: AbortOptions = {}): Promise<number[][]> {
+    return computeFromRows(X, options?.signal, (rows) => this.#mapCells(rows, scaleCell));
   }
 
   /** Names for the columns of `transform`: those of the input. */
@@ -115,26 +117,30 @@ export class ScalerModel {
 
   /** Scales one row synchronously. */
   transformOne(row: object): number[] {
-    return this.#mapCells([row] as Data, scaleCell)[0]!;
+    return runToCompletion(this.#mapCells([row] as Data, scaleCell))[0]!;
   }
 
   /** Returns scaled rows to their original units. */
-  inverseTransform(X: AnyData): Promise<number[][]> {
-    return withRowList(X, undefined, (rows) => this.#mapCells(rows, restoreCell));
+  inverseTransform(X: AnyData, options: AbortOptions = {}): Promise<number[][]> {
+    return computeFromRows(X, options?.signal, (rows) => this.#mapCells(rows, restoreCell));
   }
 
-  #mapCells(data: Data, map: typeof scaleCell): number[][] {
+  *#mapCells(data: Data, map: typeof scaleCell): Steps<number[][]> {
     const { name, names, columns } = this.#state;
-    const rows = readFittedColumns(name, data, { names, width: columns.length });
-    return rows.map((row) => row.map((cell, j) => map(cell, columns[j]!)));
+    const rows = yield* readFittedColumns(name, data, { names, width: columns.length });
+    yield* forEachInSteps(rows.length, 4 * columns.length, (row) => {
+      const cells = rows[row]!;
+      for (let j = 0; j < cells.length; j++) cells[j] = map(cells[j]!, columns[j]!);
+    });
+    return rows;
   }
 
   /** Saves the scaler in a directory, from which `load` reads it. @throws ERR_CONFIG for more than 4,096 columns */
-  async save(directory: string): Promise<void> {
+  async save(directory: string, options: AbortOptions = {}): Promise<void> {
     if (this.nFeaturesIn > limits.savedScalerColumns) {
       const rule = `a saved scaler may have at most ${limits.savedScalerColumns} columns, got ${this.nFeaturesIn}`;
       throwConfigError(`${rule}\nremove the scaler, and pass standardize: true to the estimator`);
     }
-    await saveFitted(directory, this.#fitted);
+    await saveFitted(directory, this.#fitted, { ...options });
   }
 }

@@ -1,10 +1,9 @@
 // StandardScaler, MinMaxScaler and RobustScaler. They work in float64 on the calling thread.
 import { configError } from '../../../base/errors.ts';
-import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
 import { areEqualButForRounding, subtractWithoutNoise } from '../../../base/rounding-noise.ts';
 import {
   interpolateQuantile,
-  sortWeighted,
+  sortWeightedInSteps,
   type OrderStatistics,
 } from '../../../base/weighted-quantile.ts';
 import type { UnsupervisedEstimator } from '../estimators/estimator-types.ts';
@@ -19,6 +18,7 @@ import {
   type ColumnStatistics,
   type ScalerState,
 } from './scaler-model.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 /** Options of `StandardScaler`. */
 export type StandardScalerOptions = {
@@ -50,58 +50,72 @@ export interface Scaler<Params> extends UnsupervisedEstimator<Params, ScalerMode
   fitTransform(X: AnyData, y?: unknown, options?: WeightOptions): Promise<number[][]>;
 }
 
+type Column = { readonly cells: Float64Array; readonly weights: Float64Array | undefined };
+
 /** Skips missing values and rows of weight 0. */
-function describeColumn(
-  cells: readonly number[],
-  weights: Float64Array | undefined,
-): ColumnStatistics {
-  const weight = (row: number) => weights?.[row] ?? 1;
-  const rows = upTo(cells.length).filter((row) => !Number.isNaN(cells[row]) && weight(row) > 0);
-  if (rows.length === 0) return { mean: 0, variance: 0, min: 0, max: 0 };
-  const average = (term: (x: number) => number) =>
-    sumBy(rows, (row) => weight(row) * term(cells[row]!)) / sumBy(rows, weight);
-  const min = minBy(rows, (row) => cells[row]!);
-  const max = maxBy(rows, (row) => cells[row]!);
-  if (areEqualButForRounding(min, max)) return { mean: min, variance: 0, min, max };
-  const mean = min + average((x) => x - min);
-  return { mean, variance: average((x) => (x - mean) ** 2), min, max };
+function* readColumn(
+  rows: readonly number[][],
+  column: number,
+  given: Float64Array | undefined,
+): Steps<Column> {
+  const [cells, weights] = [new Float64Array(rows.length), given?.slice()];
+  let count = 0;
+  yield* forEachInSteps(rows.length, cellCost, (row) => {
+    if (Number.isNaN(rows[row]![column]) || given?.[row] === 0) return;
+    if (weights) weights[count] = given![row]!;
+    cells[count++] = rows[row]![column]!;
+  });
+  return { cells: cells.subarray(0, count), weights: weights?.subarray(0, count) };
 }
 
-/** Skips missing values. Weights below 1 are scaled up, so that every row has a rank. */
-function sortColumn(cells: readonly number[], weights: Float64Array | undefined): OrderStatistics {
-  const rows = upTo(cells.length).filter(
-    (row) => !Number.isNaN(cells[row]) && weights?.[row] !== 0,
-  );
-  if (rows.length === 0) return sortWeighted([0]);
-  const unit = Math.min(
-    1,
-    minBy(rows, (row) => weights?.[row] ?? 1),
-  );
-  return sortWeighted(
-    rows.map((row) => cells[row]!),
-    weights && rows.map((row) => weights[row]! / unit),
+function* describeColumn({ cells, weights }: Column): Steps<ColumnStatistics> {
+  if (cells.length === 0) return { mean: 0, variance: 0, min: 0, max: 0 };
+  function* fold(initial: number, add: (result: number, x: number, weight: number) => number) {
+    let result = initial;
+    yield* forEachInSteps(
+      cells.length,
+      4,
+      (i) => (result = add(result, cells[i]!, weights?.[i] ?? 1)),
+    );
+    return result;
+  }
+  const min = yield* fold(Infinity, (least, x) => Math.min(least, x));
+  const max = yield* fold(-Infinity, (most, x) => Math.max(most, x));
+  if (areEqualButForRounding(min, max)) return { mean: min, variance: 0, min, max };
+  const total = yield* fold(0, (sum, _, weight) => sum + weight);
+  const mean = min + (yield* fold(0, (sum, x, weight) => sum + weight * (x - min))) / total;
+  const squares = yield* fold(0, (sum, x, weight) => sum + weight * (x - mean) ** 2);
+  return { mean, variance: squares / total, min, max };
+}
+
+/** Weights below 1 are scaled up, so that every row has a rank. */
+function sortColumn({ cells, weights }: Column): Steps<OrderStatistics> {
+  if (cells.length === 0) return sortWeightedInSteps([0]);
+  const unit = weights?.reduce((least, weight) => Math.min(least, weight), 1) ?? 1;
+  return sortWeightedInSteps(
+    cells,
+    weights?.map((weight) => weight / unit),
   );
 }
 
 const defineScaler = <Params extends object>(
   name: ScalerState['name'],
   keys: OptionKeys<Params>,
-  createMap: (column: ColumnStatistics, params: Params, sort: () => OrderStatistics) => ColumnMap,
+  createMap: (column: ColumnStatistics, params: Params, sorted?: OrderStatistics) => ColumnMap,
 ) =>
   definePlainEstimator<Scaler<Params>>({
     name,
     keys,
     transforms: true,
-    fit: (params, X: AnyData, y: unknown, call: WeightOptions | undefined) =>
-      withFeatureRows(name, { X, y, call }, ({ rows, names, weights }) => {
-        const columns = rows[0]!.map((_, j) => {
-          const cells = rows.map((row) => row[j]!);
-          const statistics = describeColumn(cells, weights);
-          return {
-            ...statistics,
-            ...createMap(statistics, params, () => sortColumn(cells, weights)),
-          };
-        });
+    fit: (params, args) =>
+      withFeatureRows(name, args, function* ({ rows, names, weights }) {
+        const columns: ScalerState['columns'][number][] = [];
+        for (const j of rows[0]!.keys()) {
+          const column = yield* readColumn(rows, j, weights);
+          const statistics = yield* describeColumn(column);
+          const sorted = name === 'RobustScaler' ? yield* sortColumn(column) : undefined;
+          columns.push({ ...statistics, ...createMap(statistics, params, sorted) });
+        }
         return new ScalerModel({ name, params, names, columns });
       }),
   });
@@ -146,14 +160,14 @@ export const RobustScaler: new (options?: RobustScalerOptions) => Scaler<RobustS
   defineScaler<RobustScalerOptions>(
     'RobustScaler',
     { withCentering: 'boolean', withScaling: 'boolean', quantileRange: true },
-    (_, { withCentering = true, withScaling = true, quantileRange: range = [25, 75] }, sort) => {
+    (_, { withCentering = true, withScaling = true, quantileRange: range = [25, 75] }, sorted) => {
       if (!(range?.[0] >= 0 && range[0] <= range[1] && range[1] <= 100))
         throw configError(
           'quantileRange must be [low, high], two percentages in ascending order',
           range,
         );
-      const sorted = sort();
-      const at = (percent: number) => interpolateQuantile(sorted, percent / 100);
+
+      const at = (percent: number) => interpolateQuantile(sorted!, percent / 100);
       const unit = (withScaling && subtractWithoutNoise(at(range[1]), at(range[0]))) || 1;
       return { origin: withCentering ? at(50) : 0, unit, shift: 0, scale: unit };
     },

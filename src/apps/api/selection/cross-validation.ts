@@ -17,7 +17,7 @@ import {
 import { indexLabels, type ClassLabel, type LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { rejectUnknownOptions, resolveCallOptions, warnOnce } from '../options/resolve-options.ts';
-import { withRowList } from '../inputs/row-list.ts';
+import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
 import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
 import {
   callMethod,
@@ -29,9 +29,11 @@ import {
   type Scorings,
 } from './scoring.ts';
 import { countRows, type Target } from '../inputs/selection.ts';
-import { captureForEstimator } from '../inputs/capture-input.ts';
+import { captureRowOptions } from '../inputs/capture-input.ts';
 import { toThreadCount } from '../options/option-values.ts';
 import { tabulateFolds, type FoldColumns } from './scoring-columns.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 
 /** Options of `crossValidate`. */
 export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
@@ -74,9 +76,9 @@ async function fitFolds<Fitted extends Evaluated, T>(
 ) {
   const { signal } = options;
   const model = snapshotEstimator(given as Estimator<object, Fitted>);
-  const [data, labels] = captureForEstimator(model, X, y);
-  const folds = await withRowList(data, signal, (rows) =>
-    createFolds(model, { X: rows, y: labels }, options),
+  const rules = captureRowOptions(options);
+  const folds = await withCapturedRows(model, { X, y, signal }, (rows, labels) =>
+    readInSlices(rows, createFolds(model, { X: rows, y: labels }, rules), signal),
   );
   const threads = toThreadCount(options.nJobs);
   const settings = { ...setInAllParts(model, { signal, threads }), ...folds.settings };
@@ -87,7 +89,8 @@ async function fitFolds<Fitted extends Evaluated, T>(
     listScores(options.scoring as Scoring).every(({ metric }) => typeof metric !== 'function');
   const results: T[] = [];
   for (const fold of folds.splits.keys()) {
-    results.push(await use(await folds.fit(estimator, fold, folds.select(fold, isPrivate))));
+    const parts = await runCooperatively(folds.select(fold, isPrivate), signal);
+    results.push(await use(await folds.fit(estimator, fold, parts)));
   }
   return { folds, results };
 }
@@ -155,7 +158,7 @@ export async function crossValScore<
   resolveScoring(options.scoring);
   const { scoring } = options as CrossValScoreOptions<Evaluated, unknown>;
   const { results } = await mapFolds({ model, X, y }, options, (fold) =>
-    scoreFold(fold, { scoring }),
+    scoreFold(fold, { scoring, signal: options.signal }),
   );
   return tabulateFolds(results, scoring).testScore;
 }
@@ -191,17 +194,19 @@ export async function crossValPredict<
     { model, X, y },
     resolved,
     async ({ fitted, test }) => ({
-      rows: await callMethod(fitted, method, test.X),
+      rows: await callMethod(fitted, method, { X: test.X, signal: resolved.signal }),
       classes: (fitted as { readonly classes?: readonly ClassLabel[] }).classes ?? [],
     }),
   );
   // The training rows of a fold may lack a class.
   const allClasses = indexLabels(results.flatMap(({ classes }) => classes)).classes.map(String);
-  const predictions = Array.from<unknown>({ length: countRows(folds.features) });
-  results.forEach(({ rows, classes }, fold) => {
+  const predictions = Array<unknown>(countRows(folds.features)).fill(undefined);
+  for (const [fold, { rows, classes }] of results.entries()) {
     const columns = allClasses.map((name) => classes.map(String).indexOf(name));
     const hasColumns = /^predict_?proba/i.test(method) && classes.length > 0;
-    folds.splits[fold]!.holdout.forEach((row, i) => {
+    const { holdout } = folds.splits[fold]!;
+    const placing = forEachInSteps(holdout.length, cellCost * (1 + columns.length), (i) => {
+      const row = holdout[i]!;
       if (predictions[row] !== undefined)
         throw configError(
           'crossValPredict needs test sets that do not overlap',
@@ -209,6 +214,7 @@ export async function crossValPredict<
         );
       predictions[row] = hasColumns ? columns.map((k) => (rows[i] as number[])[k] ?? 0) : rows[i];
     });
-  });
+    await runCooperatively(placing, resolved.signal);
+  }
   return predictions as never;
 }

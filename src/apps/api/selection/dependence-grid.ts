@@ -2,9 +2,9 @@
 // cells: '4.5' may be a number, and 17 a category.
 import { isDate } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
-import { upTo } from '../../../base/lists.ts';
+import { upTo, lowerBound } from '../../../base/lists.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
-import { interpolateQuantile, sortWeighted } from '../../../base/weighted-quantile.ts';
+import { interpolateQuantile } from '../../../base/weighted-quantile.ts';
 import { createCellParser } from '../../../data/cells/parser.ts';
 import { toNumber } from '../../../data/cells/values.ts';
 import { listCodeSpellings } from '../../../data/table/codes.ts';
@@ -13,6 +13,7 @@ import { checkCount } from '../fitted/explain-request.ts';
 import { findFitted, type Fitted } from '../fitted/fitted.ts';
 import { isMissing } from '../inputs/labels.ts';
 import { fittedSteps, PipelineModel } from '../pipelines/pipeline-model.ts';
+import { sortInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 export type GridValue = number | string | boolean | Date;
 
@@ -85,15 +86,19 @@ function listCategories(cells: readonly GridValue[], { read }: ColumnType): Grid
 
 /** The distinct numbers if they are few, or else evenly spaced ones. */
 function spaceNumbers(sorted: Float64Array, count: number, [low, high]: readonly number[]) {
-  const distinct = [...new Set(sorted)];
-  if (distinct.length < count) return distinct;
-  const ranks = sortWeighted(sorted);
+  const distinct = new Set<number>();
+  for (let i = 0; i < sorted.length && distinct.size < count; i++) distinct.add(sorted[i]!);
+  if (distinct.size < count) return [...distinct];
+  const ranks = { count: sorted.length, at: (rank: number) => sorted[rank]! };
   const [first, last] = [interpolateQuantile(ranks, low!), interpolateQuantile(ranks, high!)];
   return upTo(count).map((i) => first + ((last - first) * i) / Math.max(1, count - 1));
 }
 
 /** @throws ERR_CONFIG for invalid options, and for more categories than `gridResolution` */
-export function createGrid({ model, place, cells }: Column, options: GridOptions): GridValue[] {
+export function* createGrid(
+  { model, place, cells }: Column,
+  options: GridOptions,
+): Steps<GridValue[]> {
   requireType('percentiles', options.percentiles, optionTypes.list);
   const { gridResolution, percentiles = [0.05, 0.95] } = options;
   const { gridResolution: count = 100 } = options;
@@ -103,9 +108,11 @@ export function createGrid({ model, place, cells }: Column, options: GridOptions
   const reader = findReader(model);
   const schema = reader?.facts.schema;
   const markers = new Set(schema?.missingValues?.flatMap(listCodeSpellings));
-  const known = (cells as GridValue[]).filter(
-    (cell) => !isMissing(cell) && !markers.has(String(cell)),
-  );
+  const known: GridValue[] = [];
+  yield* forEachInSteps(cells.length, 2 * cellCost, (row) => {
+    const cell = cells[row] as GridValue;
+    if (!isMissing(cell) && !(markers.size > 0 && markers.has(String(cell)))) known.push(cell);
+  });
   const type = (schema && findSchemaType(schema, place)) ?? inferType(known, reader !== undefined);
   if (type.kind === 'category' || type.kind === 'other') {
     const categories = listCategories(known, type);
@@ -116,15 +123,19 @@ export function createGrid({ model, place, cells }: Column, options: GridOptions
       categories.length,
     );
   }
-  const byNumber = new Map(known.map((cell) => [type.read(cell), cell]));
-  const sorted = Float64Array.from(known, type.read)
-    .filter((x) => !Number.isNaN(x))
-    .sort();
+  const [byNumber, numbers] = [new Map<number, GridValue>(), new Float64Array(known.length)];
+  let length = 0;
+  yield* forEachInSteps(known.length, 2 * cellCost, (row) => {
+    const x = type.read(known[row]!);
+    if (type.kind === 'date') byNumber.set(x, known[row]!);
+    if (!Number.isNaN(x)) numbers[length++] = x;
+  });
+  const sorted = yield* sortInSteps(numbers.subarray(0, length));
   const grid = spaceNumbers(sorted, count, percentiles);
   if (type.kind === 'number') return grid;
   if (type.isCalendar !== true && known.every((cell) => isDate(cell)))
     return grid.map((ms) => new Date(ms));
   // Only the cells are sure to have the spelling and the time zone that the model reads.
-  const snapped = grid.map((x) => sorted.find((day) => day >= x) ?? sorted.at(-1)!);
+  const snapped = grid.map((x) => sorted[lowerBound(sorted, x)] ?? sorted.at(-1)!);
   return [...new Set(snapped)].map((x) => byNumber.get(x)!);
 }

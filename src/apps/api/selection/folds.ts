@@ -1,5 +1,5 @@
 // The folds of cross-validations and searches. The rows of each fold carry their weights, groups and times (row-values.ts).
-import { runToCompletion } from '../../../base/steps.ts';
+import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { lookUpColumn } from '../../../data/cells/records.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
@@ -29,6 +29,7 @@ import {
   selectRows,
   type Data,
   type Target,
+  type RowSubset,
 } from '../inputs/selection.ts';
 import { isFoldSource, readSplits, type FoldSource } from './split-lists.ts';
 import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
@@ -37,6 +38,7 @@ import { markCaptured } from '../inputs/capture-input.ts';
 import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
 import { isList } from '../../../data/cells/values.ts';
 import { isDataTable } from '../tables/data-table.ts';
+import { throwIfAborted } from '../../../base/abort.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
@@ -76,8 +78,6 @@ export type FoldOptions = SplitRules &
     readonly folds?: number;
     /** Number of threads; -1: one per core. Default: the estimator's. */
     readonly nJobs?: number;
-    /** Cancels the fits, and the call then rejects with ERR_ABORTED. */
-    readonly signal?: AbortSignal;
   };
 
 export const foldKeys: CallKeys<FoldOptions> = {
@@ -92,11 +92,12 @@ export const foldKeys: CallKeys<FoldOptions> = {
 type LabelValues = readonly unknown[] | Float64Array;
 
 /** The labels that stratify the folds. */
-function readLabels(X: Data, y: Target | undefined): LabelValues | undefined {
+function* readLabels(X: Data, y: Target | undefined): Steps<LabelValues | undefined> {
   if (typeof y === 'string' && isDataTable(X)) return X.column(y);
-  if (typeof y === 'string' && isRows(X)) return X.map((row) => lookUpColumn(row as Row, y));
+  if (typeof y === 'string' && isRows(X))
+    return yield* mapInSteps(X.length, cellCost, (row) => lookUpColumn(X[row] as Row, y));
   if (typeof y !== 'object') return undefined;
-  return isNumberArray(y) && y.length === countRows(X) ? y : readValues(X, y, 'y');
+  return isNumberArray(y) && y.length === countRows(X) ? y : yield* readValues(X, y, 'y');
 }
 
 /**
@@ -121,22 +122,29 @@ function fitSingleClass(X: Data, y: Target, labels: LabelValues, { train }: Spli
  * The positive class of all rows, if the classifier of some fold would take the other one, because that is rarer in its
  * rows. The average precisions of the folds would then be those of different classes.
  */
-function findCommonPositive(labels: LabelValues, splits: readonly Split[], { weights }: RowValues) {
+function* findCommonPositive(
+  labels: LabelValues,
+  splits: readonly Split[],
+  { weights }: RowValues,
+) {
   const all = new Set<unknown>();
-  for (let row = 0; row < labels.length; row++) all.add(labels[row]);
-  const distinct = [...all].filter((label) => !isMissing(label));
+  yield* forEachInSteps(labels.length, cellCost, (row) => {
+    if (all.size < 3 && !isMissing(labels[row])) all.add(labels[row]);
+  });
+  const distinct = [...all];
   if (distinct.length !== 2) return undefined;
   const { classes } = indexLabels(distinct as Labels);
   const [first, second] = classes;
-  const counts = [undefined, ...splits.map(({ train }) => train)].map((rows) => {
+  const counts: number[][] = [];
+  for (const rows of [undefined, ...splits.map(({ train }) => train)]) {
     const sums: [number, number] = [0, 0];
-    for (let i = 0, { length } = rows ?? labels; i < length; i++) {
+    yield* forEachInSteps((rows ?? labels).length, 4, (i) => {
       const row = rows ? rows[i]! : i;
       if (labels[row] === first) sums[0] += weights?.[row] ?? 1;
       else if (labels[row] === second) sums[1] += weights?.[row] ?? 1;
-    }
-    return sums.slice(0, classes.length);
-  });
+    });
+    counts.push(sums.slice(0, classes.length));
+  }
   const choices = counts.map((rows) => choosePositiveClass(classes.map(String), rows));
   return new Set(choices).size > 1 && counts.flat().every(Boolean)
     ? classes[choices[0]!]
@@ -147,7 +155,7 @@ function createSplits(
   X: Data,
   attributes: RowAttributes & RowValues,
   options: FoldOptions,
-): readonly Split[] {
+): Steps<readonly Split[]> {
   const cv = options.cv ?? 5;
   if (isFoldSource(cv)) {
     if ((options.time ?? options.gap ?? options.shuffle) !== undefined)
@@ -158,60 +166,58 @@ function createSplits(
   const isIgnored = typeof cv === 'object';
   if (isIgnored)
     warnOnce('cv is ignored: it must be a number of folds, a splitter, or [train, test] pairs');
-  return runToCompletion(
-    createCrossValidationSplits(attributes, {
-      ...toSplitterOptions(options, attributes),
-      folds: isIgnored ? 5 : cv,
-    }),
-  );
+  return createCrossValidationSplits(attributes, {
+    ...toSplitterOptions(options, attributes),
+    folds: isIgnored ? 5 : cv,
+  });
 }
-
-/** The rows and labels of one side of a split. */
-export type Part = ReturnType<typeof selectRows>;
 
 /** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name. */
 export type FittedFold<Fitted> = {
   readonly fitted: Fitted;
   readonly fitTime: number;
-  readonly test: Part;
+  readonly test: RowSubset;
   readonly positive: unknown;
   /** The training rows, with their weights for scoring. */
-  selectTrain(): Part;
+  selectTrain(): Steps<RowSubset>;
 };
 
 /** The folds of a cross-validation. `features`: all rows, without columns that only the options name. */
-export function createFolds(
+export function* createFolds(
   estimator: { readonly params: unknown },
   { X, y }: { readonly X: Data; readonly y: Target | undefined },
   options: FoldOptions,
 ) {
   const { groups, sampleWeight, signal } = options;
-  const labels = readLabels(X, y);
+  const labels = yield* readLabels(X, y);
   const params = (estimator.params ?? {}) as FitOptions & { readonly group?: unknown };
   const { columns = { group: params.group }, positiveOption } = estimatorInfos.get(estimator) ?? {};
-  const given = readRowValues(X, {
+  const given = yield* readRowValues(X, {
     ...options,
     sampleWeight:
       sampleWeight ?? (isList(columns.weights) ? (columns.weights as WeightList) : undefined),
     dayFirst: params.table?.dayFirst,
   });
-  const values = { ...readRoleColumns(X, estimatorInfos.get(estimator)?.columns), ...given };
-  const splits = createSplits(X, { rows: countRows(X), labels, ...values }, options);
-  const features = omitColumns(
+  const values = {
+    ...(yield* readRoleColumns(X, estimatorInfos.get(estimator)?.columns)),
+    ...given,
+  };
+  const splits = yield* createSplits(X, { rows: countRows(X), labels, ...values }, options);
+  const features = yield* omitColumns(
     X,
     [groups, sampleWeight].filter((name) => !Object.values(columns).includes(name)),
   );
-  const select = (rows: Int32Array, carried: typeof values, isPrivate: boolean): Part => {
-    const packed = isPrivate ? selectPackedRows(features, y, rows) : undefined;
-    const part = packed ?? selectRows(features, y, rows);
+  function* select(rows: Int32Array, carried: typeof values, isPrivate: boolean): Steps<RowSubset> {
+    const packed = isPrivate ? yield* selectPackedRows(features, y, rows) : undefined;
+    const part = packed ?? (yield* selectRows(features, y, rows));
     const carrier = attachRowValues(part.X, takeRowValues(carried, rows));
-    if (packed) markCaptured(carrier);
+    if (isPrivate) markCaptured(carrier);
     return { ...part, X: carrier };
-  };
+  }
   const named = positiveOption && (params as Readonly<Record<string, unknown>>)[positiveOption];
   const positive =
     positiveOption && labels && named === undefined
-      ? findCommonPositive(labels, splits, values)
+      ? yield* findCommonPositive(labels, splits, values)
       : undefined;
   const classLabels = positiveOption === undefined ? undefined : labels;
   return {
@@ -222,17 +228,20 @@ export function createFolds(
     settings: positive === undefined ? {} : { [positiveOption!]: positive },
     features: attachRowValues(features, given),
     /** Copies the rows of a fold. A fit reads the columns that its estimator names by itself. `isPrivate`: no user's code gets them. */
-    select: (fold: number, isPrivate = false) => ({
-      train: select(splits[fold]!.train, given, isPrivate),
-      test: select(splits[fold]!.holdout, values, isPrivate),
-    }),
+    *select(fold: number, isPrivate = false) {
+      const { train, holdout } = splits[fold]!;
+      return {
+        train: yield* select(train, given, isPrivate),
+        test: yield* select(holdout, values, isPrivate),
+      };
+    },
     /** Fits a model to the training rows of a fold. */
     async fit<Fitted>(
       model: { fit(X: never, y: never): Promise<Fitted> },
       fold: number,
-      { train, test }: Readonly<Record<'train' | 'test', Part>>,
+      { train, test }: Readonly<Record<'train' | 'test', RowSubset>>,
     ): Promise<FittedFold<Fitted>> {
-      if (signal?.aborted) throw new SystemError('ERR_ABORTED', 'the cross-validation was aborted');
+      throwIfAborted(signal, 'the cross-validation was aborted');
       const startMs = performance.now();
       const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
         const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);

@@ -20,14 +20,17 @@ import {
 } from '../estimators/predicting.ts';
 import type { FitCallOptions } from '../estimators/validation-rows.ts';
 import type { RegressionModel } from '../fitted/regression-model.ts';
-import { captureForEstimator } from '../inputs/capture-input.ts';
+import { captureRowOptions } from '../inputs/capture-input.ts';
 import { isLabelMatrix, isMissing, type LabelList } from '../inputs/labels.ts';
-import { withRowList } from '../inputs/row-list.ts';
+import { withCapturedRows } from '../inputs/row-list.ts';
 import { checkTarget, isMatrix } from '../inputs/rows.ts';
 import { readValues, type Data } from '../inputs/selection.ts';
 import { toKeyTree } from '../options/resolve-options.ts';
 import type { FoldOptions } from './folds.ts';
 import { search } from './search.ts';
+import { addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 type SearchOptions = Pick<FoldOptions, 'cv'> & {
   /** The metric that compares the candidates. Default: the log loss for classes, and else the squared error. */
@@ -76,6 +79,7 @@ type Rows = {
   readonly X: object;
   readonly y: string | LabelList;
   readonly call: FitCallOptions | undefined;
+  readonly signal: AbortSignal | undefined;
 };
 
 /** So many values from `first` to `last`, with equal ratios. */
@@ -89,9 +93,9 @@ async function searchGrid(
 ) {
   // A given penalty would otherwise leave the columns of a table unscaled.
   const model = isMatrix(X) ? base : base.clone({ standardize: true, ...base.params });
-  const { cv = 5, scoring } = options;
+  const { cv = 5, scoring, signal } = options;
   const request = { model: model as never, space, X, y, isStrict: true };
-  return (await search('grid', request, { ...call, cv, scoring })).bestEstimator as object;
+  return (await search('grid', request, { ...call, cv, scoring, signal })).bestEstimator as object;
 }
 
 async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): Promise<object> {
@@ -115,9 +119,12 @@ async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): 
 }
 
 /** @throws ERR_CONFIG for a continuous target, before every candidate is fitted with a class for each row */
-function checkClassLabels({ X, y }: Rows): void {
-  const labels = typeof y === 'string' ? readValues(X as Data, y, 'y') : Array.from<unknown>(y);
-  const classes = [...new Set(labels)].filter((label) => !isMissing(label)).map(String);
+function* checkClassLabels({ X, y }: Rows): Steps {
+  const labels =
+    typeof y === 'string' ? yield* readValues(X as Data, y, 'y') : Array.from<unknown>(y);
+  const distinct = new Set<unknown>();
+  yield* forEachInSteps(labels.length, cellCost, (row) => distinct.add(labels[row]));
+  const classes = [...distinct].filter((label) => !isMissing(label)).map(String);
   if (classes.every((name) => Number.isInteger(Number(name)))) return;
   rejectNumericLabels({ classes, rows: labels.length }, 'RidgeCV or LassoCV');
 }
@@ -141,13 +148,20 @@ function defineSearching<Instance extends { readonly params: object }>(
     keys: toKeyTree([...own, ...loading.listKeys().filter((key) => key !== chosen)]),
     delegates: true,
     columns: (params) => ({ weights: (params as FitCallOptions).sampleWeight }),
-    fit(params, given: object, labels: Rows['y'], call: Rows['call']) {
+    fit(
+      params,
+      { X: given, y: labels, call: options, signal }: Omit<Rows, 'signal'> & AbortOptions,
+    ) {
       checkTarget(labels);
       if (!isMultiOutput && isLabelMatrix(labels))
         throw configError(`${Type.name}CV takes one target: fit each target alone`, 'several');
-      const base = createBase(params);
-      const [data, y] = captureForEstimator(base, given, labels);
-      return withRowList(data, undefined, (X) => choose(base, params, { X, y, call }));
+      const [base, call] = [
+        createBase(addSignal(params, signal)),
+        options && captureRowOptions(options),
+      ];
+      return withCapturedRows(base, { X: given, y: labels, signal }, (X, y) =>
+        choose(base, params, { X, y, call, signal }),
+      );
     },
   });
   // `load` opens its models as those of `Type`.
@@ -197,8 +211,8 @@ export const LogisticRegressionCV = defineSearching<
 >(
   LogisticRegression,
   { own: ['Cs', 'l1Ratios', 'cv', 'scoring'], chosen: 'C' },
-  (base, { Cs = 10, l1Ratios, cv, scoring = 'neg_log_loss' }, rows) => {
-    checkClassLabels(rows);
+  async (base, { Cs = 10, l1Ratios, cv, scoring = 'neg_log_loss' }, rows) => {
+    await runCooperatively(checkClassLabels(rows), rows.signal);
     const C = typeof Cs === 'number' ? spaceEvenly(1e-4, 1e4, Cs) : Cs;
     return searchGrid(
       base,

@@ -2,16 +2,19 @@
 import { configError } from '../../../base/errors.ts';
 import { oneOf } from '../../../base/option-types.ts';
 import { toRecord } from '../../../data/cells/records.ts';
-import { captureForEstimator } from '../inputs/capture-input.ts';
-import { listColumnNames, readDenseRows } from '../inputs/dense-rows.ts';
+import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
+import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
 import type { Numbers } from '../inputs/matrix.ts';
-import { withRowList } from '../inputs/row-list.ts';
+import { withCapturedRows } from '../inputs/row-list.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
-import type { AnyData, AnyRow } from '../inputs/rows.ts';
-import { readRowValues, readValues, type Data } from '../inputs/selection.ts';
+import type { AnyData } from '../inputs/rows.ts';
+import { readRowValues, readValues, measureRowCost, type Data } from '../inputs/selection.ts';
 import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
 import { createGrid, type GridOptions, type GridValue } from './dependence-grid.ts';
 import { callMethod } from './scoring.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { isLibraryModel } from '../fitted/library-model.ts';
 
 type Feature = string | number;
 
@@ -42,14 +45,15 @@ const keys: OptionKeys<Omit<PartialDependenceOptions, 'customValues'>> = {
   kind: oneOf('average', 'individual', 'both'),
   responseMethod: true,
   sampleWeight: true,
+  signal: true,
 };
 
 /** The cells of the features, and a function for the rows with other values in them. @throws ERR_CONFIG */
-function openFeatures(X: Data, features: readonly Feature[]) {
-  const columns = listColumnNames(X);
+function* openFeatures(X: Data, features: readonly Feature[]) {
+  const columns = yield* listColumnNames(X);
   const rows: readonly object[] = columns
-    ? Array.from(X as Iterable<AnyRow>, toRecord)
-    : readDenseRows('partialDependence', X);
+    ? yield* listRecords(X)
+    : yield* readDenseRows('partialDependence', X);
   const width = columns?.length ?? (rows[0] as number[] | undefined)?.length ?? 0;
   const places = features.map((feature) => {
     const isIndex = Number.isInteger(feature) && Number(feature) >= 0 && Number(feature) < width;
@@ -60,20 +64,34 @@ function openFeatures(X: Data, features: readonly Feature[]) {
       feature,
     );
   });
-  return {
-    places,
-    cells: places.map((at) =>
-      columns
+  const cells: (readonly unknown[])[] = [];
+  for (const at of places)
+    cells.push(
+      yield* columns
         ? readValues(X, at as string, 'features')
-        : rows.map((row) => (row as number[])[at as number]),
-    ),
-    replace(values: readonly GridValue[]) {
-      const changes = Object.fromEntries(places.map((at, i) => [at, values[i]]));
-      return rows.map((row) =>
-        columns ? { ...row, ...changes } : Object.assign([...(row as number[])], changes),
-      );
-    },
+        : mapInSteps(rows.length, cellCost, (i) => (rows[i] as number[])[at as number]),
+    );
+  const replace = (values: readonly GridValue[]) => {
+    const changes = Object.fromEntries(places.map((at, i) => [at, values[i]]));
+    return mapInSteps(rows.length, measureRowCost(rows), (i) =>
+      columns
+        ? { ...toRecord(rows[i]!), ...changes }
+        : Object.assign([...(rows[i] as number[])], changes),
+    );
   };
+  return { places, cells, replace };
+}
+
+/** The responses of all rows as lists, and their weighted means. Of two classes, only the second counts. */
+function* averageResponses(responses: readonly unknown[], weights: Float64Array, classes: number) {
+  const rows = yield* mapInSteps(responses.length, 4 * cellCost, (i) =>
+    ([responses[i]].flat() as number[]).slice(classes === 2 ? -1 : 0),
+  );
+  const [sums, total] = [rows[0]!.map(() => 0), weights.reduce((sum, weight) => sum + weight, 0)];
+  yield* forEachInSteps(rows.length, cellCost * sums.length, (i) => {
+    for (let k = 0; k < sums.length; k++) sums[k]! += weights[i]! * rows[i]![k]!;
+  });
+  return { rows, means: sums.map((sum) => sum / total) };
 }
 
 /**
@@ -95,34 +113,38 @@ export function partialDependence<
     Rows extends Numbers ? number : GridValue
   >
 > {
-  return withRowList(captureForEstimator({}, X, undefined)[0], undefined, async (data) => {
-    const { customValues = {}, ...named } = options;
+  const { customValues = {}, ...named } = captureRowOptions({ ...options });
+  const run = <T>(steps: Steps<T>) => runCooperatively(steps, named.signal);
+  return withCapturedRows({}, { X, y: undefined, signal: named.signal }, async (data) => {
     rejectUnknownOptions('partialDependence', named, keys);
     const list = [features].flat() as Feature[];
     if (list.length !== 1 && list.length !== 2)
       throw configError('features must be one or two features', list);
-    const { places, cells, replace } = openFeatures(data, list);
-    const gridValues = list.map((feature, i) => [
-      ...(customValues[feature] ??
-        createGrid({ model, place: places[i]!, cells: cells[i]! }, options)),
-    ]);
+    const { places, cells, replace } = await run(openFeatures(data, list));
+    const gridValues: GridValue[][] = [];
+    for (const [i, feature] of list.entries())
+      gridValues.push([
+        ...(customValues[feature] ??
+          (await run(createGrid({ model, place: places[i]!, cells: cells[i]! }, named)))),
+      ]);
     if (gridValues.some(({ length }) => length === 0))
       throw configError('each feature must have a value', list);
     const { classes = [] } = model as { readonly classes?: readonly unknown[] };
     const { responseMethod = classes.length > 0 ? 'predictProba' : 'predict', kind = 'average' } =
       options;
-    const { weights = new Float64Array(cells[0]!.length).fill(1) } = readRowValues(data, options);
-    const total = weights.reduce((sum, weight) => sum + weight, 0);
+    const { weights = new Float64Array(cells[0]!.length).fill(1) } = await run(
+      readRowValues(data, named),
+    );
     const [firsts, seconds] = gridValues as [GridValue[], GridValue[]?];
     const points: { means: number[]; rows: number[][] }[] = [];
     for (const values of firsts.flatMap((a) => seconds?.map((b) => [a, b]) ?? [[a]])) {
-      const responses = await callMethod(model, responseMethod, replace(values));
-      const rows = responses.map((each) =>
-        ([each].flat() as number[]).slice(classes.length === 2 ? -1 : 0),
-      );
-      const means = rows[0]!.map(
-        (_, k) => rows.reduce((sum, row, i) => sum + weights[i]! * row[k]!, 0) / total,
-      );
+      const changed = await run(replace(values));
+      if (isLibraryModel(model)) markCaptured(changed);
+      const responses = await callMethod(model, responseMethod, {
+        X: changed,
+        signal: named.signal,
+      });
+      const { rows, means } = await run(averageResponses(responses, weights, classes.length));
       points.push({ means, rows: kind === 'average' ? [] : rows });
     }
     const toCurve = (read: (point: (typeof points)[number]) => number) =>
@@ -131,13 +153,19 @@ export function partialDependence<
           seconds?.map((__, b) => read(points[a * seconds.length + b]!)) ?? read(points[a]!),
       );
     const { means: outputs, rows } = points[0]!;
+    const individual = [];
+    for (const k of rows.length === 0 ? [] : outputs.keys())
+      individual.push(
+        await run(
+          mapInSteps(rows.length, cellCost * points.length, (i) =>
+            toCurve((point) => point.rows[i]![k]!),
+          ),
+        ),
+      );
     return {
       gridValues,
       average: outputs.map((_, k) => toCurve(({ means }) => means[k]!)),
-      individual:
-        rows.length === 0
-          ? []
-          : outputs.map((_, k) => rows.map((__, i) => toCurve((point) => point.rows[i]![k]!))),
+      individual,
     } as never;
   });
 }

@@ -3,17 +3,17 @@ import { upTo } from '../../../base/lists.ts';
 import { toRecord } from '../../../data/cells/records.ts';
 import { drawShuffles } from '../../../models/explain/sample.ts';
 import { signedScore } from '../../../models/metrics/compare.ts';
-import { captureForEstimator } from '../inputs/capture-input.ts';
-import { listColumnNames, readDenseRows } from '../inputs/dense-rows.ts';
+import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
+import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
 import { checkCount } from '../fitted/explain-request.ts';
 import { getEstimator } from '../fitted/fitted-params.ts';
 import { findFitted } from '../fitted/fitted.ts';
 import type { Evaluated } from './folds.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
-import { withRowList } from '../inputs/row-list.ts';
-import { attachRowValues, type WeightOptions } from '../inputs/row-values.ts';
-import type { AnyData, AnyRow } from '../inputs/rows.ts';
+import { withCapturedRows } from '../inputs/row-list.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+import type { AnyData } from '../inputs/rows.ts';
 import { summarizeScores } from './scoring-columns.ts';
 import {
   chooseScore,
@@ -29,8 +29,13 @@ import {
   omitColumns,
   readRowValues,
   readValues,
+  measureRowCost,
+  carryRowValues,
   type Data,
 } from '../inputs/selection.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { mapInSteps, type Steps } from '../../../base/steps.ts';
+import { isLibraryModel } from '../fitted/library-model.ts';
 
 /** Options of `permutationImportance`. */
 export type PermutationImportanceOptions<Fitted = never> = WeightOptions & {
@@ -62,30 +67,37 @@ const keys: OptionKeys<PermutationImportanceOptions> = {
   randomState: 'number',
   nJobs: 'number',
   sampleWeight: true,
+  signal: true,
 };
 
-type Feature = { readonly name: string; reorder(order: ArrayLike<number>): Data };
+type Feature = { readonly name: string; reorder(order: ArrayLike<number>): Steps<Data> };
 
-function listFeatures(model: object, X: Data, excluded: readonly unknown[]): Feature[] {
-  const columns = listColumnNames(X);
+function* listFeatures(model: object, X: Data, excluded: readonly unknown[]): Steps<Feature[]> {
+  const columns = yield* listColumnNames(X);
   if (columns === undefined) {
-    const rows = readDenseRows('permutationImportance', X);
+    const rows = yield* readDenseRows('permutationImportance', X);
     return upTo(rows[0]!.length).map((j) => ({
       name: `x${j}`,
-      reorder: (order) => rows.map((row, i) => row.with(j, rows[order[i]!]![j]!)),
+      reorder: (order) =>
+        mapInSteps(rows.length, measureRowCost(rows), (i) =>
+          rows[i]!.with(j, rows[order[i]!]![j]!),
+        ),
     }));
   }
   const { featureNamesIn: used } = model as { readonly featureNamesIn?: readonly string[] };
   const names = used?.every((name) => hasColumn(X, name))
     ? used
     : columns.filter((name) => !excluded.includes(name));
-  const rows = [...(X as Iterable<AnyRow>)];
+  const rows = yield* listRecords(X);
   return names.map((name) => ({
     name,
-    reorder(order) {
-      const cells = readValues(rows, name, name);
-      return omitColumns(rows, [name]).map((row, i) => ({
-        ...toRecord(row),
+    *reorder(order) {
+      const [cells, others] = [
+        yield* readValues(rows, name, name),
+        yield* omitColumns(rows, [name]),
+      ];
+      return yield* mapInSteps(rows.length, measureRowCost(rows), (i) => ({
+        ...toRecord(others[i]!),
         [name]: cells[order[i]!],
       }));
     },
@@ -104,26 +116,40 @@ export async function permutationImportance<Fitted extends Evaluated>(
   options: PermutationImportanceOptions<NoInfer<Fitted>> = {},
 ): Promise<PermutationImportances> {
   rejectUnknownOptions('permutationImportance', options, keys);
-  const { nRepeats: repeats = 5, randomState: seed = 1, sampleWeight } = options;
+  const {
+    nRepeats: repeats = 5,
+    randomState: seed = 1,
+    sampleWeight,
+    signal,
+  } = captureRowOptions(options);
   checkCount('nRepeats', repeats);
   resolveScoring(options.scoring);
   warnIfMaximizingLoss(options.scoring);
   const scoring = options.scoring as Scoring;
   const positive = findFitted(model) && getEstimator(model).params['positive'];
-  const [data, target] = captureForEstimator({}, X, y ?? undefined);
-  return withRowList(data, undefined, async (rows) => {
-    const values = readRowValues(rows, { sampleWeight });
+  return withCapturedRows({}, { X, y: y ?? undefined, signal }, async (rows, target) => {
+    const values = await runCooperatively(readRowValues(rows, { sampleWeight }), signal);
     const score = (part: Data) =>
-      scorePart(model, { X: attachRowValues(part, values), y: target }, { scoring, positive });
+      scorePart(
+        model,
+        { X: carryRowValues(part, values), y: target },
+        { scoring, positive, signal },
+      );
     const baseline = await score(rows);
     const { key } = chooseScore([baseline], scoring);
-    const features = listFeatures(model, rows, [target, sampleWeight]);
+    const features = await runCooperatively(
+      listFeatures(model, rows, [target, sampleWeight]),
+      signal,
+    );
     const importances = features.map((): number[] => []);
     for (const [column, feature] of features.entries()) {
-      for (const order of drawShuffles(countRows(rows), { seed, column, repeats }))
+      for (const order of drawShuffles(countRows(rows), { seed, column, repeats })) {
+        const shuffled = await runCooperatively(feature.reorder(order), signal);
+        if (isLibraryModel(model) && typeof scoring !== 'function') markCaptured(shuffled);
         importances[column]!.push(
-          signedScore(baseline, key) - signedScore(await score(feature.reorder(order)), key),
+          signedScore(baseline, key) - signedScore(await score(shuffled), key),
         );
+      }
     }
     const summaries = importances.map(summarizeScores);
     return {

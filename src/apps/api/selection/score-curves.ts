@@ -3,14 +3,16 @@ import { configError, SystemError } from '../../../base/errors.ts';
 import { minBy } from '../../../base/lists.ts';
 import { createPrng, shuffle } from '../../../base/prng.ts';
 import { snapshotEstimator } from '../estimators/estimator-info.ts';
-import { captureForEstimator } from '../inputs/capture-input.ts';
+import { captureRowOptions } from '../inputs/capture-input.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import { withRowList } from '../inputs/row-list.ts';
+import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { toNamedTuple } from '../named-tuple.ts';
 import { rejectUnknownOptions, warnOnce } from '../options/resolve-options.ts';
 import { crossValidate, type CrossValScoreOptions } from './cross-validation.ts';
 import { createFolds, foldKeys, type AnyEstimator, type FittedBy } from './folds.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { sortInSteps, cellCost, forEachInSteps, toSteps, type Steps } from '../../../base/steps.ts';
 
 /** Options of `learningCurve`. */
 export type LearningCurveOptions<Fitted = never> = CrossValScoreOptions<Fitted> & {
@@ -33,7 +35,7 @@ type Pairs = readonly (readonly [train: ArrayLike<number>, test: ArrayLike<numbe
 /** `isSubset`: the point trains on a part of its folds' rows. */
 type Point = { readonly changes?: object; readonly cv: Pairs; readonly isSubset?: boolean };
 
-type Plan = (folds: Pairs, classLabels: ArrayLike<unknown> | undefined) => readonly Point[];
+type Plan = (folds: Pairs, classLabels: ArrayLike<unknown> | undefined) => Steps<readonly Point[]>;
 
 /** The scores of a point that has too few rows for the estimator. */
 function skipPoint({ cv, isSubset }: Point, error: unknown) {
@@ -59,13 +61,17 @@ function scorePoints(
   plan: Plan,
 ): Promise<CurveScores> {
   const model = snapshotEstimator(given);
-  const [data, labels] = captureForEstimator(model, X, y);
-  const { time: _time, gap: _gap, shuffle: _shuffle, ...others } = options;
-  return withRowList(data, options.signal, async (rows) => {
-    const { splits, classLabels } = createFolds(model, { X: rows, y: labels }, options);
+  const [rules, { signal }] = [captureRowOptions(options), options];
+  const { time: _time, gap: _gap, shuffle: _shuffle, ...others } = rules;
+  return withCapturedRows(model, { X, y, signal }, async (rows, labels) => {
+    const { splits, classLabels } = await readInSlices(
+      rows,
+      createFolds(model, { X: rows, y: labels }, rules),
+      signal,
+    );
     const scores: CurveScores = { trainScores: [], testScores: [] };
     const pairs = splits.map(({ train, holdout }) => [train, holdout] as const);
-    for (const point of plan(pairs, classLabels)) {
+    for (const point of await runCooperatively(plan(pairs, classLabels), signal)) {
       const { changes, cv } = point;
       const estimator = changes ? (model.clone(changes as never) as AnyEstimator) : model;
       const folds = await crossValidate(estimator, rows, labels as never, {
@@ -95,12 +101,24 @@ function resolveSizes(sizes: readonly number[], rows: number): number[] {
 }
 
 /** Moves the first row of each class to the front, so that every subset has every class. */
-function putClassesFirst(rows: Int32Array, labels: ArrayLike<unknown> | undefined): Int32Array {
+function* putClassesFirst(
+  rows: Int32Array,
+  labels: ArrayLike<unknown> | undefined,
+): Steps<Int32Array> {
   if (labels === undefined) return rows;
-  const firsts = new Set(
-    new Map(Array.from(rows.toReversed(), (row) => [labels[row], row])).values(),
+  const firstByLabel = new Map<unknown, number>();
+  yield* forEachInSteps(rows.length, cellCost, (i) =>
+    firstByLabel.set(labels[rows.at(-1 - i)!], rows.at(-1 - i)!),
   );
-  return Int32Array.from([...firsts, ...rows.filter((row) => !firsts.has(row))]);
+  const [firsts, ordered] = [new Set(firstByLabel.values()), new Int32Array(rows.length)];
+  let count = 0;
+  for (const row of firsts) ordered[count++] = row;
+  yield* forEachInSteps(
+    rows.length,
+    cellCost,
+    (i) => firsts.has(rows[i]!) || (ordered[count++] = rows[i]!),
+  );
+  return ordered.subarray(0, count);
 }
 
 /**
@@ -116,19 +134,23 @@ export async function learningCurve<Model>(
   rejectUnknownOptions('learningCurve', options, { ...foldKeys, scoring: true, trainSizes: true });
   const { trainSizes: sizes = [0.1, 0.325, 0.55, 0.775, 1], ...others } = options;
   let trainSizes: number[] = [];
-  const scores = await scorePoints({ model, X, y }, others, (folds, classLabels) => {
+  const scores = await scorePoints({ model, X, y }, others, function* (folds, classLabels) {
     trainSizes = resolveSizes(
       sizes,
       minBy(folds, ([train]) => train.length),
     );
     const prng = createPrng(options.randomState ?? 1);
-    const shuffled = folds.map(([train]) =>
-      putClassesFirst(shuffle(prng, Int32Array.from(train)), classLabels),
-    );
-    return trainSizes.map((size) => ({
+    const points = trainSizes.map((size) => ({
+      size,
       isSubset: size < trainSizes.at(-1)!,
-      cv: folds.map(([, test], fold) => [shuffled[fold]!.slice(0, size).sort(), test] as const),
+      cv: [] as Pairs[number][],
     }));
+    for (const [train, test] of folds) {
+      const shuffled = yield* putClassesFirst(shuffle(prng, Int32Array.from(train)), classLabels);
+      for (const { size, cv } of points)
+        cv.push([yield* sortInSteps(new Float64Array(shuffled.subarray(0, size))), test]);
+    }
+    return points;
   });
   return toNamedTuple({ trainSizes, ...scores });
 }
@@ -156,6 +178,6 @@ export async function validationCurve<Model>(
       options,
     );
   const plan = (cv: Pairs) =>
-    Array.from(paramRange, (value) => ({ changes: { [paramName]: value }, cv }));
+    toSteps(Array.from(paramRange, (value) => ({ changes: { [paramName]: value }, cv })));
   return toNamedTuple(await scorePoints({ model, X, y }, others as never, plan));
 }

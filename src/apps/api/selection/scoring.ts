@@ -2,7 +2,7 @@
 import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { configError } from '../../../base/errors.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
-import type { Evaluated, FittedFold, Part } from './folds.ts';
+import type { Evaluated, FittedFold } from './folds.ts';
 import type { AnyLabel } from '../inputs/labels.ts';
 import {
   f1Score,
@@ -25,9 +25,12 @@ import {
 import { camelCase } from '../../../base/name-case.ts';
 import { chooseSearchMetric } from '../../../models/search/metric.ts';
 import { findRowValues } from '../inputs/row-values.ts';
-import { readValues } from '../inputs/selection.ts';
+import { readValues, type RowSubset } from '../inputs/selection.ts';
 import { findDirection } from '../../../models/metrics/directions.ts';
 import { warnOnce } from '../options/resolve-options.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
+import { passSignal } from '../fitted/library-model.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
 export type Scorer<Fitted, Row> = {
@@ -101,10 +104,15 @@ export type ScorerOptions = Readonly<Record<string, unknown>> & {
 };
 
 /** Calls a method of a fitted model, named in camel case or snake case. @throws ERR_CONFIG */
-export function callMethod(model: object, name: string, X: unknown): Promise<unknown[]> {
+export function callMethod(
+  model: object,
+  name: string,
+  { X, signal }: { readonly X: unknown } & AbortOptions,
+): Promise<unknown[]> {
   const method: unknown =
     Reflect.get(model, name) ?? Reflect.get(model, camelCase(String(name).replaceAll('_', '-')));
-  if (typeof method === 'function') return method.call(model, X) as Promise<unknown[]>;
+  if (typeof method === 'function')
+    return method.call(model, X, ...passSignal(model, signal)) as Promise<unknown[]>;
   throw configError(
     'method must be a method of the fitted model, such as predict or predictProba',
     name,
@@ -121,7 +129,7 @@ export function makeScorer(
 ): Scorer<object, unknown> {
   const { greaterIsBetter = true, responseMethod = 'predict', ...fixed } = options;
   const scorer: Scorer<object, unknown> = async (model, X, y, weights) => {
-    let predicted = await callMethod(model, responseMethod, X);
+    let predicted = await callMethod(model, responseMethod, { X });
     const { classes } = model as Partial<Predicting>;
     if (classes?.length === 2) {
       const isFirst = classes[0] === (fixed['posLabel'] ?? fixed['positive']);
@@ -200,15 +208,25 @@ function findScorer(key: string, positive: unknown): Scorer<Predicting, unknown>
 /** The metrics of `score`, and those that `scoring` adds. A model knows the name of its label column. */
 export async function scorePart(
   fitted: Evaluated,
-  { X, y }: Part,
-  { scoring, positive }: { readonly scoring: Scoring; readonly positive: unknown },
+  { X, y }: RowSubset,
+  {
+    scoring,
+    positive,
+    signal,
+  }: AbortOptions & { readonly scoring: Scoring; readonly positive: unknown },
 ): Promise<Metrics> {
-  let metrics = await fitted.score(X as never, (typeof y === 'string' ? undefined : y) as never);
+  let metrics = await fitted.score(
+    X as never,
+    (typeof y === 'string' ? undefined : y) as never,
+    ...(passSignal(fitted, signal) as []),
+  );
   for (const { key, metric } of listScores(scoring)) {
     const scorer =
       typeof metric === 'function' ? metric : !(key in metrics) && findScorer(key, positive);
     if (!scorer) continue;
-    const labels = (y === undefined ? [] : readValues(X, y, 'y')) as AnyLabel[];
+    const labels = (
+      y === undefined ? [] : await runCooperatively(readValues(X, y, 'y'), signal)
+    ) as AnyLabel[];
     const { weights } = findRowValues(X);
     const score = await scorer(fitted as never, X as unknown[], labels, {
       ...(weights && { sampleWeight: weights }),
@@ -232,13 +250,18 @@ export async function scoreFold(
   {
     scoring,
     returnTrainScore,
-  }: { readonly scoring?: Scoring; readonly returnTrainScore?: boolean },
+    signal,
+  }: AbortOptions & { readonly scoring?: Scoring; readonly returnTrainScore?: boolean },
 ): Promise<FoldResult> {
   const startMs = performance.now();
-  const test = await scorePart(fitted, parts.test, { scoring, positive });
+  const test = await scorePart(fitted, parts.test, { scoring, positive, signal });
   const scoreTime = (performance.now() - startMs) / 1000;
   const train = returnTrainScore
-    ? await scorePart(fitted, parts.selectTrain(), { scoring, positive })
+    ? await scorePart(fitted, await runCooperatively(parts.selectTrain(), signal), {
+        scoring,
+        positive,
+        signal,
+      })
     : undefined;
   return { test, train, fitTime, scoreTime };
 }

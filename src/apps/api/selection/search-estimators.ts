@@ -16,6 +16,7 @@ import {
 } from './search.ts';
 import { unfittedPrototype } from '../estimators/unfitted.ts';
 import type { SearchResult } from '../results.ts';
+import { splitSignal, addSignal, type AbortOptions } from '../options/abort-options.ts';
 
 const delegated = [
   'predict',
@@ -41,7 +42,7 @@ type RefitOptions = {
 type SearchFit<Params, Fitted> = (
   X: AnyData,
   y?: string | LabelList,
-  options?: Pick<GridOptions, 'groups' | 'sampleWeight' | 'time'>,
+  options?: Pick<GridOptions, 'groups' | 'sampleWeight' | 'time' | 'signal'>,
 ) => Promise<FittedSearch<Params, Fitted>>;
 
 type SearchArguments = readonly [
@@ -69,15 +70,13 @@ function createFit<Params, Fitted>(
     );
   }
   rejectUnknownOptions(name, options, keys, (option) => findAdvice(option, Object.keys(keys)));
-  return async (X, y, call) => {
+  return async (X, y, given) => {
+    const [[, call], signal] = splitSignal([X, given] as const, (options as AbortOptions).signal);
     rejectUnknownOptions(`${name}.fit`, call, { groups: true, sampleWeight: true, time: true });
     const result = await search(
       kind,
       { model: estimator as never, space, X, y, refit, isStrict: true },
-      {
-        ...options,
-        ...call,
-      },
+      addSignal({ ...options, ...call }, signal),
     );
     const best = result.bestEstimator as Record<string, (() => unknown) | undefined> | undefined;
     for (const method of delegated) {

@@ -23,8 +23,8 @@ import { createInputCache } from '../inputs/input-cache.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
-import { withRowList } from '../inputs/row-list.ts';
-import { countRows, type Data, type Target } from '../inputs/selection.ts';
+import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
+import { countRows, type Data, type Target, type RowSubset } from '../inputs/selection.ts';
 import {
   createFolds,
   foldKeys,
@@ -43,9 +43,10 @@ import {
   type Scorings,
 } from './scoring.ts';
 import { resolveCallOptions, withStrictKeys, type CallKeys } from '../options/resolve-options.ts';
-import { captureForEstimator } from '../inputs/capture-input.ts';
+import { captureRowOptions } from '../inputs/capture-input.ts';
 import { toThreadCount } from '../options/option-values.ts';
 import { toPublicResult, type SearchResult } from '../results.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** The values to try for each option. */
 export type Grid<Params> = { readonly [Name in keyof Params]?: readonly Params[Name][] };
@@ -148,10 +149,10 @@ export async function search<Params, Fitted>(
   options: SearchOptions<Fitted, never>,
 ) {
   const model = snapshotEstimator(call.model);
-  const [data, y] = captureForEstimator(model, call.X, call.y);
+  const rules = captureRowOptions(options);
   return withCallerStack(() =>
-    withRowList(data, options.signal, (X) =>
-      searchRows<Params, Fitted>(method, { ...call, model, X, y }, options),
+    withCapturedRows(model, { ...call, signal: options.signal }, (X, y) =>
+      searchRows<Params, Fitted>(method, { ...call, model, X, y }, rules),
     ),
   );
 }
@@ -200,11 +201,11 @@ async function searchRows<Params, Fitted>(
   const sampling = { method, trials, seed, budgetSeconds: parseBudget('budget', options.budget) };
   const { candidates, space } = listUnionCandidates(readSpaces(model, call.space), sampling);
   const trialsByCandidate = new Map(candidates.map((params) => [params, [] as FoldResult[]]));
-  const folds = createFolds(model, { X, y }, options);
+  const folds = await readInSlices(X, createFolds(model, { X, y }, options), options.signal);
   const trialCount = candidates.length * folds.splits.length;
   const { lanes, settings, refitSettings } = planTrials(model, X, trialCount, options);
   const register = createInputCache();
-  const selected: ReturnType<typeof folds.select>[] = [];
+  const selected: Promise<Record<'train' | 'test', RowSubset>>[] = [];
   const summary = await tune(candidates, {
     ...sampling,
     space,
@@ -213,13 +214,14 @@ async function searchRows<Params, Fitted>(
     folds: folds.splits.length,
     lanes,
     async runTrial(params, fold) {
-      if (selected[fold] === undefined) {
-        selected[fold] = folds.select(fold);
-        Object.values(selected[fold]).forEach(register);
-      }
+      selected[fold] ??= runCooperatively(folds.select(fold), options.signal).then((parts) => {
+        Object.values(parts).forEach(register);
+        return parts;
+      });
+      const parts = await selected[fold];
       const clone = () => model.clone({ ...settings, ...folds.settings, ...params });
       const estimator = call.isStrict ? withStrictKeys(clone) : clone();
-      const fitted = await folds.fit(estimator, fold, selected[fold]).catch(reportDivergence);
+      const fitted = await folds.fit(estimator, fold, parts).catch(reportDivergence);
       if (typeof fitted === 'string') return fitted;
       const trial = await scoreFold(fitted, options);
       trialsByCandidate.get(params)![fold] = trial;

@@ -2,36 +2,53 @@
 import { configError } from '../../../base/errors.ts';
 import { isList } from '../../../data/cells/values.ts';
 import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
+import { forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 type IndexPairs = Iterable<readonly ArrayLike<number>[]>;
 
 /** A splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. */
 export type FoldSource = IndexPairs | { split(X: never, y: never, groups: never): IndexPairs };
 
+/** What `split` of the library's own splitters does, in steps. */
+export const splitterSteps = new WeakMap<
+  object,
+  (
+    X: object,
+    y: RowAttributes['labels'],
+    groups: RowAttributes['groups'],
+  ) => Steps<readonly Split[]>
+>();
+
 export const isFoldSource = (cv: unknown): cv is FoldSource =>
   typeof cv === 'object' && cv !== null && ('split' in cv || Symbol.iterator in cv);
 
 /** @throws ERR_CONFIG unless every fold has two non-empty lists of row indices */
-export function readSplits(
+export function* readSplits(
   cv: FoldSource,
   X: unknown,
   { rows, labels, groups }: RowAttributes,
-): Split[] {
-  const pairs = 'split' in cv ? cv.split(X as never, labels as never, groups as never) : cv;
-  const splits = Array.from(pairs ?? [], (pair, fold) => {
-    const readSide = (side: number) => {
-      if (pair?.length !== 2 || !isList(pair[side]) || pair[side].length === 0)
-        throw configError(
-          `cv[${fold}] must be [train, test], two non-empty lists of row indices`,
-          pair,
-        );
-      return Int32Array.from(pair[side] as ArrayLike<number>, (row) => {
-        if (Number.isInteger(row) && row >= 0 && row < rows) return row;
-        throw configError(`cv[${fold}] must have row indices from 0 to ${rows - 1}`, row);
-      });
-    };
-    return { train: readSide(0), holdout: readSide(1) };
-  });
+): Steps<readonly Split[]> {
+  const own = 'split' in cv ? splitterSteps.get(cv) : undefined;
+  const pairs = own
+    ? (yield* own(X as object, labels, groups)).map(({ train, holdout }) => [train, holdout])
+    : 'split' in cv
+      ? cv.split(X as never, labels as never, groups as never)
+      : cv;
+  const splits: Split[] = [];
+  function* readSide(pair: readonly ArrayLike<number>[], side: number) {
+    const place = `cv[${splits.length}]`;
+    if (pair?.length !== 2 || !isList(pair[side]) || pair[side].length === 0)
+      throw configError(`${place} must be [train, test], two non-empty lists of row indices`, pair);
+    const [list, indices] = [pair[side] as ArrayLike<number>, new Int32Array(pair[side].length)];
+    yield* forEachInSteps(list.length, 4, (i) => {
+      const row = (indices[i] = list[i]!);
+      if (!(Number.isInteger(row) && row >= 0 && row < rows))
+        throw configError(`${place} must have row indices from 0 to ${rows - 1}`, row);
+    });
+    return indices;
+  }
+  for (const pair of pairs ?? [])
+    splits.push({ train: yield* readSide(pair, 0), holdout: yield* readSide(pair, 1) });
   if (splits.length > 0) return splits;
   throw configError('cv must give at least one [train, test] pair', 'none');
 }

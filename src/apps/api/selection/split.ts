@@ -106,23 +106,25 @@ export function trainTestSplit(
   const { stratify = y ?? false } = options;
   const share = resolveTestShare(options, rows);
   const labels =
-    stratify === false || stratify === null ? undefined : readValues(X, stratify, 'stratify');
-  const values = readRowValues(X, { ...options, sampleWeight: undefined });
+    stratify === false || stratify === null
+      ? undefined
+      : runToCompletion(readValues(X, stratify, 'stratify'));
+  const values = runToCompletion(readRowValues(X, { ...options, sampleWeight: undefined }));
   const split = runToCompletion(
     createHoldoutSplit(
       { rows, labels, ...values },
       { ...toSplitterOptions(options, values), share },
     ),
   );
-  const train = selectRows(X, y as never, split.train);
-  const test = selectRows(X, y as never, split.holdout);
+  const train = runToCompletion(selectRows(X, y as never, split.train));
+  const test = runToCompletion(selectRows(X, y as never, split.holdout));
   if (y === undefined) return toNamedTuple({ train: train.X, test: test.X });
   const parts = lists.flatMap((list) => {
     const { length } = list as ArrayLike<unknown>;
     if (length !== rows) throw configError(`each list must have ${rows} values`, length);
     return [split.train, split.holdout].map((side) =>
       isDataTable(list)
-        ? selectRows(list, undefined, side).X
+        ? runToCompletion(selectRows(list, undefined, side)).X
         : Array.from(side, (row) => (list as ArrayLike<unknown>)[row]),
     );
   });

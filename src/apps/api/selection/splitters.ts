@@ -1,5 +1,5 @@
 // scikit-learn's splitter classes, as front ends of src/models/splits.
-import { runToCompletion } from '../../../base/steps.ts';
+import { runToCompletion, mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { isList } from '../../../data/cells/values.ts';
@@ -16,6 +16,7 @@ import { rejectUnknownOptions, warnOnce, type KeyTree } from '../options/resolve
 import type { DependenceOptions } from '../inputs/row-values.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
 import { createPrng } from '../../../base/prng.ts';
+import { splitterSteps } from './split-lists.ts';
 
 /** Options of `KFold` and its stratified and grouped variants. */
 export type KFoldOptions = {
@@ -76,7 +77,7 @@ type SplitterSpec = {
 
 function defineSplitter<Options extends { readonly nSplits?: number }>(
   { name, keys, isGrouped = false, folds = { min: 2, usual: 5 } }: SplitterSpec,
-  createSplits: (input: SplitInput, options: Options) => readonly Split[],
+  createSplits: (input: SplitInput, options: Options) => Steps<readonly Split[]>,
 ): SplitterClass<Options> {
   class NamedSplitter implements Splitter {
     readonly nSplits: number;
@@ -94,13 +95,22 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
           `nSplits of ${name} must be an integer of at least ${folds.min}`,
           this.nSplits,
         );
+      if (new.target === NamedSplitter) splitterSteps.set(this, (...data) => this.#split(...data));
     }
 
     getNSplits(): number {
       return this.nSplits;
     }
 
-    split(...[rows, y, third]: Parameters<Splitter['split']>): Fold[] {
+    split(...data: Parameters<Splitter['split']>): Fold[] {
+      return runToCompletion(this.#split(...data)).map(({ train, holdout }) => {
+        const pair = [[...train], [...holdout]];
+        const names = { train: { value: pair[0] }, test: { value: pair[1] } };
+        return Object.defineProperties(pair, names) as Fold;
+      });
+    }
+
+    *#split(...[rows, y, third]: Parameters<Splitter['split']>): Steps<readonly Split[]> {
       const X = rows as Data;
       if (typeof X !== 'object' || X === null || !(countRows(X) >= 0))
         throw configError(
@@ -108,7 +118,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
           X,
         );
       const given = typeof third === 'string' || isList(third) ? { groups: third } : { ...third };
-      const { groups } = readRowValues(X, given as DependenceOptions);
+      const { groups } = yield* readRowValues(X, given as DependenceOptions);
       if (isGrouped && !groups)
         throw configError(
           `${name} needs groups, as in split(X, y, groups) or { cv, groups }`,
@@ -117,26 +127,22 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
       if (groups && !isGrouped)
         warnOnce(`${name} ignores groups: use GroupKFold to keep them intact`);
       const input = { X, y, groups: isGrouped ? groups : undefined, folds: this.nSplits };
-      return createSplits(input, this.#options).map(({ train, holdout }) => {
-        const pair = [[...train], [...holdout]];
-        const names = { train: { value: pair[0] }, test: { value: pair[1] } };
-        return Object.defineProperties(pair, names) as Fold;
-      });
+      return yield* createSplits(input, this.#options);
     }
   }
   return Object.defineProperty(NamedSplitter, 'name', { value: name });
 }
 
 /** Names the classes so that they sort in order of appearance, which gives scikit-learn's unshuffled folds. */
-function readClasses(name: string, { X, y }: SplitInput): string[] {
+function* readClasses(name: string, { X, y }: SplitInput): Steps<string[]> {
   if (!y) throw configError(`${name} needs the labels, as in split(X, y)`, 'none');
   const codes = new Map<string, string>();
-  const classes = readValues(X, y, 'y')
-    .map(String)
-    .map((label) => {
-      if (!codes.has(label)) codes.set(label, String(codes.size).padStart(10, '0'));
-      return codes.get(label)!;
-    });
+  const labels = yield* readValues(X, y, 'y');
+  const classes = yield* mapInSteps(labels.length, cellCost, (row) => {
+    const label = String(labels[row]);
+    if (!codes.has(label)) codes.set(label, String(codes.size).padStart(10, '0'));
+    return codes.get(label)!;
+  });
   if (codes.size <= classes.length / 2) return classes;
   throw configError(
     `${name} needs class labels (for regression, use KFold or GroupKFold)`,
@@ -147,17 +153,13 @@ function readClasses(name: string, { X, y }: SplitInput): string[] {
 const defineKFold = (name: string, { isStratified = false, isGrouped = false } = {}) =>
   defineSplitter<KFoldOptions>(
     { name, isGrouped, keys: { shuffle: 'boolean', randomState: 'number' } },
-    (input, { shuffle = false, randomState }) =>
-      runToCompletion(
-        createCrossValidationSplits(
-          {
-            rows: countRows(input.X),
-            groups: input.groups,
-            labels: isStratified ? readClasses(name, input) : undefined,
-          },
-          { folds: input.folds, shuffle, seed: randomState ?? 1 },
-        ),
-      ),
+    function* (input, { shuffle = false, randomState }) {
+      const labels = isStratified ? yield* readClasses(name, input) : undefined;
+      return yield* createCrossValidationSplits(
+        { rows: countRows(input.X), groups: input.groups, labels },
+        { folds: input.folds, shuffle, seed: randomState ?? 1 },
+      );
+    },
   );
 
 /**
@@ -198,7 +200,7 @@ export const StratifiedGroupKFold: SplitterClass<KFoldOptions> = defineKFold(
 export const TimeSeriesSplit: SplitterClass<TimeSeriesSplitOptions> =
   defineSplitter<TimeSeriesSplitOptions>(
     { name: 'TimeSeriesSplit', keys: { testSize: true, maxTrainSize: true, gap: true } },
-    ({ X, folds }, { testSize, maxTrainSize, gap = 0 }) => {
+    function* ({ X, folds }, { testSize, maxTrainSize, gap = 0 }) {
       const rows = countRows(X);
       const size = testSize ?? Math.max(1, Math.floor(rows / (folds + 1)));
       checkCount('testSize', size);
@@ -209,19 +211,19 @@ export const TimeSeriesSplit: SplitterClass<TimeSeriesSplitOptions> =
           rows,
         );
       const attributes = { rows, times: upTo(rows) };
-      return upTo(folds).map((part) => {
+      const splits: Split[] = [];
+      for (const part of upTo(folds)) {
         const trainEnd = rows - 1 - (folds - part) * size;
-        const { train, holdout } = runToCompletion(
-          splitByTime(attributes, {
-            trainEnd,
-            testEnd: trainEnd + size,
-            gap,
-            part,
-            seed: 1,
-          }),
-        );
-        return { train: train.slice(-(maxTrainSize ?? rows)), holdout };
-      });
+        const { train, holdout } = yield* splitByTime(attributes, {
+          trainEnd,
+          testEnd: trainEnd + size,
+          gap,
+          part,
+          seed: 1,
+        });
+        splits.push({ train: train.slice(-(maxTrainSize ?? rows)), holdout });
+      }
+      return splits;
     },
   );
 
@@ -244,9 +246,9 @@ const defineShuffleSplit = (name: string, { isStratified = false } = {}) =>
       keys: { testSize: 'number', trainSize: 'number', randomState: 'number' },
       folds: { min: 1, usual: 10 },
     },
-    (input, { testSize, trainSize, randomState }) => {
+    function* (input, { testSize, trainSize, randomState }) {
       const rows = countRows(input.X);
-      const labels = isStratified ? readClasses(name, input) : undefined;
+      const labels = isStratified ? yield* readClasses(name, input) : undefined;
       const [
         trainShare,
         share = trainShare ? resolveTestShare({ trainSize: trainShare }, rows) : 0.1,
@@ -256,19 +258,20 @@ const defineShuffleSplit = (name: string, { isStratified = false } = {}) =>
       const kept = Math.round((1e9 * (trainShare ?? 1 - share)) / (1 - share)) / 1e9;
       if (kept > 1)
         throw configError('testSize and trainSize must not exceed all rows', [testSize, trainSize]);
-      return upTo(input.folds).map((split) => {
-        const seed = mix(randomState ?? 1, split);
-        const { train, holdout } = runToCompletion(
-          createHoldoutSplit({ rows, labels }, { share, seed }),
-        );
+      function* drawSplit(seed: number): Steps<Split> {
+        const { train, holdout } = yield* createHoldoutSplit({ rows, labels }, { share, seed });
         if (kept === 1) return { train, holdout };
         const rest = {
           rows: train.length,
-          labels: labels && Array.from(train, (row) => labels[row]!),
+          labels: labels && (yield* mapInSteps(train.length, 4, (i) => labels[train[i]!]!)),
         };
-        const sample = runToCompletion(createHoldoutSplit(rest, { share: kept, seed })).holdout;
+        const sample = (yield* createHoldoutSplit(rest, { share: kept, seed })).holdout;
         return { train: sample.map((i) => train[i]!), holdout };
-      });
+      }
+      const splits: Split[] = [];
+      for (const split of upTo(input.folds))
+        splits.push(yield* drawSplit(mix(randomState ?? 1, split)));
+      return splits;
     },
   );
 

@@ -9,10 +9,11 @@ import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { limits } from '../../../base/limits.ts';
 import { convertJson } from '../../../data/cells/logical-types.ts';
 import { callMethod, isList, TypedValue } from '../../../data/cells/values.ts';
-import { createAbortError, createPacer, forEachInTurn, type Pending } from '../hosts/slices.ts';
+import { createPacer, forEachInTurn, type Pending } from '../hosts/slices.ts';
 import { isArrowBatch, isArrowVector, listArrowChunks, openVector } from './arrow.ts';
 import { createRowReader, openArray, type ChunkColumn, type ColumnChunk } from './chunk.ts';
 import { isDataTable, tableInternals } from './data-table.ts';
+import { createAbortError, onAbort } from '../../../base/abort.ts';
 
 /** A visitor must copy what it needs before it returns, or its promise resolves: a source may reuse its objects. */
 export type TableVisitor = {
@@ -102,34 +103,33 @@ function visitItem(item: unknown, visitor: TableVisitor): Pending {
 /** Reads a stream to its end. It is closed if the visitor throws, or the signal fires, even while it waits. */
 async function visitStream(X: object, visitor: TableVisitor, signal: AbortSignal | undefined) {
   const iterator = openIterator(X);
-  // A derived signal: Node warns of a leak if many calls listen to a shared one.
   if (signal) requireType('signal', signal, optionTypes.signal);
-  const stop = AbortSignal.any(signal ? [signal] : []);
+
   // An endless run of empty batches must not block the event loop either.
   const pace = createPacer(signal);
   const drain = async () => {
-    while (!stop.aborted) {
+    while (!signal?.aborted) {
       const next = iterator.next();
       const { done, value } = 'then' in next ? await next : next;
-      if (stop.aborted) break;
+      if (signal?.aborted) break;
       if (done === true) return;
       const pending = visitItem(value, visitor) ?? pace(1);
       if (pending !== undefined) await pending;
     }
-    throw createAbortError();
   };
-  let onAbort = () => {};
+  let stopListening = () => {};
   try {
     await new Promise((resolve, reject) => {
-      onAbort = () => reject(createAbortError());
-      stop.addEventListener('abort', onAbort);
+      stopListening = onAbort(signal, () =>
+        reject(createAbortError(signal!, 'the call was stopped while it read its rows')),
+      );
       drain().then(resolve, reject);
     });
   } catch (error) {
     await closeStream(X, iterator);
     throw error;
   } finally {
-    stop.removeEventListener('abort', onAbort);
+    stopListening();
   }
 }
 

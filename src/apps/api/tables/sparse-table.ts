@@ -8,6 +8,7 @@ import type { SparseMatrix } from '../inputs/matrix.ts';
 import { parseRowValues } from '../inputs/row-values.ts';
 import type { DataTable } from './data-table.ts';
 import type { Segment } from './segments.ts';
+import { runToCompletion } from '../../../base/steps.ts';
 
 type SparseView = {
   readonly columns: number;
@@ -61,7 +62,8 @@ export function toMatrixInput(
   const { y = usesLabels ? 'label' : undefined } = input;
   if (typeof y === 'string' && y !== 'label')
     throw configError('the target of a LibSVM table must be its column "label"', y);
-  const groups = group === 'qid' && parseRowValues({ groups: table.column(group) });
+  const groups =
+    group === 'qid' && runToCompletion(parseRowValues({ groups: table.column(group) }));
   return {
     ...input,
     X,

@@ -22,10 +22,11 @@ import { createLibraryWording, formatForLibrary } from '../options/option-names.
 import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
 import { createLibraryJob } from './train-job.ts';
 import type { TrainCallOptions } from './train-options.ts';
-import { checkExtraArguments, warnOnce } from '../options/resolve-options.ts';
+import { warnOnce } from '../options/resolve-options.ts';
 import { resolveTrainOptions } from './train-option-keys.ts';
 import { toPublicResult, type TrainResult } from '../results.ts';
 import { getTrainedModel } from '../../../base/compat/results.ts';
+import { readAbortOptions, addSignal, type AbortOptions } from '../options/abort-options.ts';
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 
@@ -134,13 +135,13 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
  *
  * @throws ERR_CONFIG, or ERR_DATA for a file that is not a supported model
  */
-export function convert(from: string, to: string): Promise<void>;
+export function convert(from: string, to: string, options?: AbortOptions): Promise<void>;
 export async function convert(from: string, to: string, ...extra: unknown[]): Promise<void> {
-  checkExtraArguments('convert', extra);
+  const options = addSignal({ threads: 1 }, readAbortOptions('convert', extra).signal);
   const job = { command: 'convert', from, to } as const;
   await guardJob(job);
   const { convertJob } = await import('../../../jobs/apply/convert.ts');
-  await runOnSharedHost('predict', { threads: 1 }, undefined, (host, { signal }) => {
+  await runOnSharedHost('predict', options, undefined, (host, { signal }) => {
     const hooks = { signal, onEvent: emitProcessWarning, makeHost: () => host };
     return convertJob(job, hooks);
   });

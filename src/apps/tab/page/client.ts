@@ -20,6 +20,7 @@ import type { Schema } from '../../../engine/dataset/schema.ts';
 import type { WorkerMessage, Outcome, PageData, Task } from './messages.ts';
 import { createZip } from '../../../base/zip.ts';
 import type { SharedFacts } from '../../../models/core/model/facts.ts';
+import { runToCompletion } from '../../../base/steps.ts';
 
 const { worker: script, sample } = JSON.parse(byId('data').textContent) as PageData;
 const [statusLine, warnings, table, result] = ['said', 'warnings', 'table', 'result'].map(byId) as [
@@ -118,7 +119,11 @@ function renderDownloads({ files, isAtBaseline, page }: Outcome, name: string): 
     ([file, content]) => [`${name}/${file}`, content] as const,
   );
   const save = () =>
-    download(`${name}.zip`, 'application/zip', createZip(Object.fromEntries(entries)));
+    download(
+      `${name}.zip`,
+      'application/zip',
+      runToCompletion(createZip(Object.fromEntries(entries))),
+    );
   const children = [
     h('p', {}, button({ class: 'main' }, save, 'Download the model')),
     h('p', {}, 'Unzip it, then predict new rows:'),

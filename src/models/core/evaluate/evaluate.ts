@@ -3,7 +3,7 @@
 import { isInt32Array } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { runToCompletion, type Steps } from '../../../base/steps.ts';
+import { runToCompletion, forEachRange, type Steps } from '../../../base/steps.ts';
 import type { Corpus, Dataset, Ratings, Samples } from '../../../engine/dataset/dataset.ts';
 import { predictsDates } from '../../../engine/dataset/schema.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
@@ -102,16 +102,36 @@ export function createEvaluator(
   };
 }
 
+/** Sums over classes are exact, so the batches do not affect them. Numbers are only copied. */
+function* addInSteps(add: Evaluator['add'], predictions: Predictions, first: number): Steps {
+  if (predictions.kind !== 'classes' || predictions.best.length === 0)
+    return add(predictions, first);
+  const { best, probabilities, scores, classes } = predictions;
+  yield* forEachRange(best.length, classes.length, (from, to) => {
+    const cells = [from * classes.length, to * classes.length] as const;
+    const batch = {
+      best: best.subarray(from, to),
+      ...(probabilities && { probabilities: probabilities.subarray(...cells) }),
+      ...(scores && { scores: scores.subarray(...cells) }),
+    };
+    add({ ...predictions, ...batch }, first + from);
+  });
+}
+
 /** Compares predictions with labels. Undefined if there are no rows, or the predictions are not classes or numbers. */
-export function evaluatePredictions(
+export function* evaluateInSteps(
   predictions: Predictions,
   truth: TrueLabels,
   weights?: RowWeights,
-): Report | undefined {
-  const evaluator = createEvaluator(truth, { weights });
-  evaluator.add(predictions, 0);
-  return runToCompletion(evaluator.end())?.report;
+): Steps<Report | undefined> {
+  const { add, end } = createEvaluator(truth, { weights });
+  yield* addInSteps(add, predictions, 0);
+  return (yield* end())?.report;
 }
+
+export const evaluatePredictions = (
+  ...args: Parameters<typeof evaluateInSteps>
+): Report | undefined => runToCompletion(evaluateInSteps(...args));
 
 /** True if predictions of a model can be compared with the labels of these rows. */
 export function hasReport(
@@ -214,8 +234,9 @@ async function computeReport(
       unknownClasses: data.unknownClasses,
     });
     const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];
-    for (const [first, part] of parts) add(await predict(session, part), first);
-    result = await runCooperatively(end(), undefined);
+    for (const [first, part] of parts)
+      await runCooperatively(addInSteps(add, await predict(session, part), first), session.signal);
+    result = await runCooperatively(end(), session.signal);
     if (result !== undefined) onCurves?.(result.withCurves());
   }
   if (result?.isUnranked === true && world.rank === 0) session.say?.(unrankedNotice);

@@ -1,0 +1,15 @@
+// Pipelines, scorers and searches also call models of the user's, whose methods may have other parameters.
+import { hasEstimator } from './fitted-params.ts';
+import { throwIfAborted } from '../../../base/abort.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
+import { findFitted } from './fitted.ts';
+
+export const isLibraryModel = (model: object): boolean =>
+  hasEstimator(model) || findFitted(model) !== undefined;
+
+/** The last argument for a method of `model`; none for a user's model, which is not called once the signal has fired. @throws ERR_ABORTED */
+export function passSignal(model: object, signal: AbortSignal | undefined): [] | [AbortOptions] {
+  if (signal && isLibraryModel(model)) return [{ signal }];
+  throwIfAborted(signal);
+  return [];
+}

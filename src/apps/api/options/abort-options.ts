@@ -1,0 +1,74 @@
+// The option `signal`, which every asynchronous call takes.
+import { isList } from '../../../data/cells/values.ts';
+import { isOptionsObject, copyOptions, checkKeys } from './resolve-options.ts';
+import { throwIfAborted } from '../../../base/abort.ts';
+import { requireType, optionTypes } from '../../../base/option-types.ts';
+import { isStream } from '../tables/sources.ts';
+
+/** The option that every asynchronous call takes. */
+export type AbortOptions = {
+  /** Cancels the call, which then rejects with ERR_ABORTED. The error's `cause` is the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+};
+
+const requireSignal = (signal: AbortSignal | undefined) =>
+  signal && requireType('signal', signal, optionTypes.signal);
+
+/**
+ * Checks a signal before `X` is read. A stream is left to its reader, which also closes it.
+ * @throws ERR_CONFIG for another value than a signal, ERR_ABORTED if it has fired
+ */
+export function checkSignal(signal: AbortSignal | undefined, X?: unknown): void {
+  requireSignal(signal);
+  if (signal?.aborted && !(typeof X === 'object' && X !== null && isStream(X)))
+    throwIfAborted(signal);
+}
+
+/** The options of a model, for one call. */
+export const addSignal = <Options extends object>(
+  options: Options,
+  signal: AbortSignal | undefined,
+): Options => (signal ? { ...options, signal } : options);
+
+/** For a function without other options: the signal among the arguments beyond its parameters. @throws ERR_CONFIG for another value */
+export function readAbortOptions(caller: string, extra: readonly unknown[]): AbortOptions {
+  for (const options of extra) checkKeys(caller, options, { signal: true });
+  const { signal }: AbortOptions = extra.findLast(isOptionsObject) ?? {};
+  requireSignal(signal);
+  return signal ? { signal } : {};
+}
+
+/** Applies `readAbortOptions` to methods of a class, whose last parameter is `options: AbortOptions = {}`. */
+export function declareAbortable<Instance extends object>(
+  { prototype }: { readonly prototype: Instance },
+  names: readonly (keyof Instance & string)[],
+): void {
+  for (const name of names) {
+    const method = prototype[name] as (...args: unknown[]) => Promise<unknown>;
+    Object.assign(prototype, {
+      async [name](...args: unknown[]) {
+        const data = Array.from({ length: method.length }, (_, i) => args[i]);
+        return method.call(this, ...data, readAbortOptions(name, args.slice(method.length)));
+      },
+    });
+  }
+}
+
+/**
+ * Takes the signal out of the arguments of `fit` and its like, whose options come last. It is combined with the
+ * estimator's `own`. @throws ERR_CONFIG for another value
+ */
+export function splitSignal<Args extends readonly unknown[]>(
+  args: Args,
+  own?: AbortSignal,
+): readonly [args: Args, signal: AbortSignal | undefined] {
+  const last = args.at(-1);
+  // A target may be named `signal`.
+  if (args.length < 2 || !isOptionsObject(last) || !('signal' in last) || isList(last['signal']))
+    return [args, own];
+  const { signal, ...others } = last as AbortOptions;
+  requireSignal(signal);
+  const combined =
+    own && signal && own !== signal ? AbortSignal.any([own, signal]) : (signal ?? own);
+  return [args.with(-1, copyOptions(last, others)) as never, combined];
+}
