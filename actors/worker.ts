@@ -1,7 +1,8 @@
-// Thread code of the worker actor. The loop is in src/engine/runtime. Between runs a worker also runs loader tasks.
+// Thread code of the worker actor. The loop is in src/engine/runtime. Between runs a worker also runs loader tasks and conversions.
 import { createLoaderThread, type LoaderThread } from '../src/data/parse/thread.ts';
 import { runLoaderTask } from '../src/data/parse/run.ts';
 import type { LoaderTask } from '../src/data/tasks.ts';
+import type { ConversionTask } from '../src/models/interop/tasks.ts';
 import { findProgram } from '../src/models/programs.ts';
 import { createWorkerActor } from '../src/engine/runtime/actor.ts';
 import { serveActor, type ServeThread } from '../src/engine/supervisor/actor-entry.ts';
@@ -11,8 +12,17 @@ export const serve: ServeThread = (keep) =>
     const { meter } = boot;
     // Created lazily, on the first task: with many workers, only some of them read files.
     let loader: LoaderThread | undefined;
-    const runTask = (task: unknown) =>
-      runLoaderTask((loader ??= createLoaderThread(boot, boot.thread)), task as LoaderTask);
+    const runTask = (task: unknown): Promise<unknown> => {
+      const { conversion } = task as { readonly conversion?: ConversionTask };
+      if (conversion === undefined)
+        return runLoaderTask(
+          (loader ??= createLoaderThread(boot, boot.thread)),
+          task as LoaderTask,
+        );
+      return import('../src/models/interop/tasks.ts').then(({ runConversionTask }) =>
+        runConversionTask(conversion, boot.memory.buffer),
+      );
+    };
     const meteredTask = meter ? (task: unknown) => meter.loading(() => runTask(task)) : runTask;
     return createWorkerActor(boot, findProgram, meteredTask);
   }, keep);

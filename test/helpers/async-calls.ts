@@ -312,7 +312,7 @@ function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, mo
   let forest: Promise<library.ClassificationModel> | undefined;
   const fitForest = () =>
     (forest ??= invoke(
-      new library.ExtraTreesClassifier({ nEstimators: 4, minSamplesLeaf: 1 }),
+      new library.ExtraTreesClassifier({ nEstimators: 3, minSamplesLeaf: 1 }),
       'fit',
       forms.classes(),
     ) as never);
@@ -377,6 +377,14 @@ function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, mo
     convert: [
       ['to ONNX', () => exportForest('model.onnx')],
       ['to XGBoost', () => exportForest('model.json')],
+      [
+        'from XGBoost',
+        async () => {
+          const [from, to] = (await exportForest('model.json')) as [string, string];
+          await library.convert(from, to);
+          return [to, createFolder(), {}];
+        },
+      ],
     ],
   };
   const withValues = (form: 'classes' | 'records') => {

@@ -103,6 +103,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/upgrade/request.ts',
       'src/models/interop/export.ts',
       'src/models/interop/import.ts',
+      'src/models/interop/tasks.ts',
     ],
   },
   // The library has a class for each model, with the types of its options.

@@ -8,6 +8,7 @@ import { withHost } from '../host/job-host.ts';
 import { readSamples, createReadOptions, withLoaders, type ReadContext } from './input.ts';
 import type { InspectJob, JobDone, JobHooks } from '../job.ts';
 import { findLeakageWarnings } from '../resolve/leakage.ts';
+import { runToCompletion } from '../../base/steps.ts';
 
 /** Error codes for bad rows or options. `inspect` ignores them here, because a training reports them. */
 const trainingErrorCodes = ['ERR_CONFIG', 'ERR_DATA', 'ERR_LIMIT'];
@@ -23,7 +24,7 @@ async function checkLeakage(
   if (!isRereadable(path, { given: input.opening?.given, remote: hooks.remote })) return [];
   const mark = host.arena.mark();
   try {
-    return findLeakageWarnings(host.arena, await readSamples(reading, [path]));
+    return runToCompletion(findLeakageWarnings(host.arena, await readSamples(reading, [path])));
   } catch (error) {
     if (error instanceof SystemError && trainingErrorCodes.includes(error.code)) return [];
     throw error;

@@ -14,6 +14,8 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { readCategories, selectCellView, visitCells } from '../evaluate/row-groups.ts';
 import { readLabels } from '../../models/core/prepare/read-labels.ts';
+import { forEachInSteps, STEP_NUMBERS, type Steps } from '../../base/steps.ts';
+import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 
 /**
  * A column that is unrelated to the label would also be filled in rows of the other classes. At least this many such
@@ -52,12 +54,24 @@ type FilledLate = {
   readonly label: string;
 };
 
+/** Consecutive parts of the rows, each a step's work, with the number of its first row. */
+function* iterateSlices(arena: Arena, data: Samples): Generator<readonly [number, Samples]> {
+  const size = Math.ceil((STEP_NUMBERS * data.rows) / Math.max(1, data.rows, countCells(data)));
+  for (let first = 0; first < data.rows; first += size) {
+    const last = Math.min(data.rows, first + size);
+    yield [
+      first,
+      { ...data, rows: last - first, blocks: sliceSamples(arena, data, { first, last }) },
+    ];
+  }
+}
+
 /** Finds the columns of a training set that are filled (almost) only in rows of one class. */
-function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
+function* findFilledLate(arena: Arena, data: Samples): Steps<readonly FilledLate[]> {
   const { classes, columns, schema, rows } = data;
   const truth = readLabels(arena, data);
   const all = new Float64Array(classes.length);
-  for (const label of truth) all[label]! += 1;
+  yield* forEachInSteps(truth.length, 1, (row) => (all[truth[row]!]! += 1));
   const markers = (schema?.features ?? []).flatMap((feature) => {
     const marker = findMissingMarker(feature, data);
     return marker === undefined ? [] : [{ ...marker, name: feature.name, filled: all.slice() }];
@@ -68,14 +82,17 @@ function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
   // Most cells are not missing. A flat array tests that quickly; thousands of mark objects would not fit in cache.
   const sentinels = Float64Array.from(byColumn, (marker) => marker?.sentinel ?? NaN);
   const cells = selectCellView(arena, data);
-  visitCells(arena, data, { start: 0, width: columns }, (row, column, index) => {
-    const value = cells[index]!;
-    const sentinel = sentinels[column]!;
-    const isMissing =
-      sentinel === anyValue ? value !== 0 : value === sentinel || Number.isNaN(value);
-    const marker = isMissing ? byColumn[column] : undefined;
-    if (marker !== undefined) marker.filled[truth[row]!]! -= 1;
-  });
+  for (const [first, part] of iterateSlices(arena, data)) {
+    visitCells(arena, part, { start: 0, width: columns }, (row, column, index) => {
+      const value = cells[index]!;
+      const sentinel = sentinels[column]!;
+      const isMissing =
+        sentinel === anyValue ? value !== 0 : value === sentinel || Number.isNaN(value);
+      const marker = isMissing ? byColumn[column] : undefined;
+      if (marker !== undefined) marker.filled[truth[first + row]!]! -= 1;
+    });
+    yield;
+  }
   return markers.flatMap(({ name, filled }) => {
     const count = sum(filled);
     const topClass = filled.indexOf(Math.max(...filled));
@@ -89,32 +106,44 @@ function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
 /** Maximum mismatches of a column that restates the label, as a fraction of the rows outside the largest class. */
 const contradictionsMax = 0.01;
 
-/** The value of each row in a column; undefined if the column has more or fewer categories than there are classes. */
+/** False for a column that has no single value in a row, or more or fewer categories than there are classes. */
+const mayRestateLabel = (feature: FeatureColumn, { classes }: Samples) =>
+  feature.part === undefined &&
+  feature.aside !== true &&
+  feature.kind !== 'words' &&
+  (!('categories' in feature) || feature.categories.length === classes.length);
+
 function readColumnValues(arena: Arena, data: Samples, feature: FeatureColumn) {
-  if (feature.part !== undefined || feature.aside === true || feature.kind === 'words') return;
   if (!('categories' in feature)) return readColumn(arena, data, feature.to);
-  if (feature.categories.length !== data.classes.length) return;
   return Float32Array.from(readCategories(arena, data, feature), (category) =>
     category < 0 ? NaN : category,
   );
 }
 
 /** True if values and classes match one to one, with few exceptions. `sentinel`: value of missing cells, besides NaN. */
-function restatesLabel(
-  values: Float32Array,
-  truth: ArrayLike<number>,
-  { classes, sentinel }: Readonly<Record<'classes' | 'sentinel', number>>,
-): boolean {
+function* restatesLabel(
+  arena: Arena,
+  data: Samples,
+  {
+    feature,
+    truth,
+    sentinel,
+  }: { feature: FeatureColumn; truth: ArrayLike<number>; sentinel: number },
+): Steps<boolean> {
+  const classes = data.classes.length;
   const labels = new Map<number, number>();
   const rows = new Float64Array(classes);
   let wrong = 0;
-  for (const [row, value] of values.entries()) {
-    if (Number.isNaN(value) || value === sentinel) continue;
-    const label = truth[row]!;
-    if (!labels.has(value)) labels.set(value, label);
-    if (labels.size > classes) return false;
-    if (labels.get(value) !== label) wrong += 1;
-    rows[label]! += 1;
+  for (const [first, part] of iterateSlices(arena, data)) {
+    for (const [row, value] of readColumnValues(arena, part, feature).entries()) {
+      if (Number.isNaN(value) || value === sentinel) continue;
+      const label = truth[first + row]!;
+      if (!labels.has(value)) labels.set(value, label);
+      if (labels.size > classes) return false;
+      if (labels.get(value) !== label) wrong += 1;
+      rows[label]! += 1;
+    }
+    yield;
   }
   const expected = sum(rows) - Math.max(...rows);
   const hasAll = new Set(labels.values()).size === classes;
@@ -122,21 +151,22 @@ function restatesLabel(
 }
 
 /** Names of the columns that restate the label. */
-function findLabelCopies(arena: Arena, data: Samples, features: readonly FeatureColumn[]) {
+function* findLabelCopies(arena: Arena, data: Samples, features: readonly FeatureColumn[]) {
   // Skips large sparse data: extracting each column would scan all rows.
   if (data.storage === 'csr' && countCells(data) * features.length > limits.holdoutCellsMax)
     return [];
   const truth = readLabels(arena, data);
-  return features.flatMap((feature) => {
-    const values = readColumnValues(arena, data, feature);
-    if (values === undefined) return [];
+  const names: string[] = [];
+  for (const feature of features.filter((each) => mayRestateLabel(each, data))) {
     // A cell that equals the column's mean may be imputed, or a real value, so both readings are tried.
-    const candidates = 'mean' in feature ? [NaN, feature.mean] : [NaN];
-    const classes = data.classes.length;
-    return candidates.some((sentinel) => restatesLabel(values, truth, { classes, sentinel }))
-      ? [feature.name]
-      : [];
-  });
+    for (const sentinel of 'mean' in feature ? [NaN, feature.mean] : [NaN]) {
+      if (!(yield* restatesLabel(arena, data, { feature, truth, sentinel }))) continue;
+      names.push(feature.name);
+      break;
+    }
+    yield;
+  }
+  return names;
 }
 
 /** The leakage warning for the columns `names`, with the advice to --drop them. Empty if `names` is empty. */
@@ -153,16 +183,16 @@ function formatWarning(
 }
 
 /** Warnings about columns that leak the label. Only for a training set in this host's memory. */
-export function findLeakageWarnings(arena: Arena, data: Dataset): readonly Message[] {
+export function* findLeakageWarnings(arena: Arena, data: Dataset): Steps<readonly Message[]> {
   if (data.kind !== 'samples' || data.schema?.named !== true || data.spill !== undefined) return [];
   if (data.classes.length < 2 || countCells(data) > limits.holdoutCellsMax) return [];
-  const late = findFilledLate(arena, data);
+  const late = yield* findFilledLate(arena, data);
   const lateNames = late.map(({ name }) => name);
   const details = late.map(({ name, rows, labelRows, label }) => {
     return `${quoteExcerpt(name)} (${formatCount(labelRows)} of ${formatCount(rows)} rows are ${quoteExcerpt(label)})`;
   });
   const others = data.schema.features.filter(({ name }) => !lateNames.includes(name));
-  const synonyms = findLabelCopies(arena, data, others);
+  const synonyms = yield* findLabelCopies(arena, data, others);
   const label = data.schema.label === null ? 'the label' : quoteExcerpt(data.schema.label.name);
   const restatement = `restate ${label}: ${synonyms.map(quoteExcerpt).join(', ')}`;
   return [

@@ -13,6 +13,7 @@ import type { Message } from '../../base/message.ts';
 import { describeWinner } from './collect-settings.ts';
 import { listReplayWarnings, type ReplaySource } from './replay.ts';
 import { keepSavedOptions } from './warm-start.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
 
 export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'> & {
   readonly model: Trainable | Chooser;
@@ -34,16 +35,17 @@ export type ResolvedTraining<Read> = TrainingSetup<Read> & {
   readonly trials: readonly TrialReport[];
 };
 
-function warnOfInput<Read extends WithData>(
+async function warnOfInput<Read extends WithData>(
   { session, model, given, request, template, warnOfUnused }: ResolveContext<Read>,
   { options, read }: TrainingSetup<Read>,
-): void {
+): Promise<void> {
   // TypeScript cannot know that the data has the kind that the model reads.
   const usage = { typed: given, options, data: read.data as Samples, ...request.policy };
   listUnusedWarnings(model, usage).forEach((text) => warnOfUnused(text));
   if (template) listReplayWarnings(template, read.data).forEach((text) => session.warn(text));
   if (session.world.size > 1) return;
-  findLeakageWarnings(session.host.arena, read.data).forEach((text) => session.warn(text));
+  const leaks = findLeakageWarnings(session.host.arena, read.data);
+  (await runCooperatively(leaks, session.signal)).forEach((text) => session.warn(text));
 }
 
 /** The columns, their scaling, the penalty and the word weighting, as far as the model has rules or trials for them. */
@@ -100,7 +102,7 @@ export async function resolveTraining<Read extends WithData>(
   const onTrial = (trial: TrialReport) => void trials.push(trial);
   const context = { ...outer, session: { ...outer.session, onTrial } };
   const { model, reload } = context;
-  warnOfInput(context, initial);
+  await warnOfInput(context, initial);
   const setup = reload ? await resolveDataDefaults({ ...context, reload }, initial) : initial;
   const chosen =
     'choose' in model

@@ -7,52 +7,38 @@ import { listOffsets } from '../../data/offsets/saved.ts';
 import { sourceColumnName } from '../../engine/dataset/schema.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
-import type { TrainedModel, ColumnFacts } from '../core/model.ts';
+import type { TrainedModel } from '../core/model.ts';
 import { requireSingleTarget } from '../core/save/targets.ts';
 import { toStreamedTensor, writeSafetensors } from '../store/safetensors.ts';
-import { readTreeValues } from '../trees/one-row.ts';
-import { treeEnsembles, type TreesMetadata } from '../trees/stored.ts';
-import { writeXgboost } from './xgboost/write.ts';
+import { treeEnsembles } from '../trees/stored.ts';
+import { viewTensors, type ConversionTask } from './tasks.ts';
+import { throwIfAborted } from '../../base/abort.ts';
 
-declare const PERPETUUM_VERSION: string;
-
-/** The paths of the source and of the result. */
-export type Conversion = { readonly from: string; readonly to: string; warn(text: string): void };
-
-/** Looks up a model's tensors by name, as f32 or i32. A missing tensor is empty. */
-function createTensorLookup(arena: Arena, { tensors }: TrainedModel) {
-  const find = (name: string) => {
-    const { shape = [0], at = 0 } = tensors.find((tensor) => tensor.name === name) ?? {};
-    return { shape, from: at / 4, to: at / 4 + shape.reduce((all, size) => all * size, 1) };
-  };
-  const floats = (name: string) => {
-    const { shape, from, to } = find(name);
-    return { shape, values: arena.f32.subarray(from, to) };
-  };
-  const integers = (name: string) => {
-    const { from, to } = find(name);
-    return arena.i32.subarray(from, to);
-  };
-  return { floats, integers };
-}
+export type Conversion = {
+  /** The paths of the source and of the result. */
+  readonly from: string;
+  readonly to: string;
+  readonly signal: AbortSignal;
+  readonly warn: (text: string) => void;
+  readonly runTask: (task: ConversionTask) => Promise<unknown>;
+};
 
 /** Writes the file of an export that cannot be refused any more. */
 type FileWriter = (path: string) => Promise<void>;
 
 const createFileWriter =
-  (content: Uint8Array | string): FileWriter =>
+  (content: unknown): FileWriter =>
   async (path) =>
-    void (await writeFileAtomic(path, path, [content]));
+    void (await writeFileAtomic(path, path, [content as Uint8Array]));
+
+type Encoding = Pick<Conversion, 'runTask'> & { readonly arena: Arena };
 
 type Format = {
   readonly name: string;
   /** The models whose own score the format can give. All others are refused. */
   readonly models: readonly string[];
   /** @throws ERR_CONFIG for a part of the model that the format cannot express */
-  encode(
-    trained: TrainedModel,
-    tensors: ReturnType<typeof createTensorLookup>,
-  ): Promise<FileWriter>;
+  encode(trained: TrainedModel, context: Encoding): Promise<FileWriter>;
 };
 
 const linearModels = ['logistic', 'mlr', 'svm', 'lasso', 'elastic-net', 'svr'];
@@ -61,32 +47,28 @@ const networks = ['dnn', 'cnn'];
 const onnx: Format = {
   name: 'ONNX',
   models: [...linearModels, ...treeEnsembles, 'kmeans', ...networks],
-  async encode(trained, { floats, integers }) {
-    if (networks.includes(trained.model)) {
-      const { writeOnnx } = await import('./onnx/nets.ts');
-      const network = trained.facts as Parameters<typeof writeOnnx>[0];
-      return createFileWriter(writeOnnx(network, floats, PERPETUUM_VERSION));
-    }
-    const { writeTableModel } = await import('./onnx/table-models.ts');
-    const find = { floats: (name: string) => floats(name).values, integers };
-    return createFileWriter(writeTableModel(trained, find, PERPETUUM_VERSION));
+  async encode(trained, { runTask }) {
+    return createFileWriter(
+      await runTask({
+        format: networks.includes(trained.model) ? 'ONNX network' : 'ONNX',
+        trained,
+      }),
+    );
   },
 };
 
 const xgboost: Format = {
   name: 'XGBoost',
   models: treeEnsembles,
-  encode(trained, { floats, integers }) {
-    const facts = trained.facts as TreesMetadata & ColumnFacts;
-    const values = { ...readTreeValues(facts, { integers }), notes: floats('notes').values };
-    return Promise.resolve(createFileWriter(writeXgboost(facts, values)));
-  },
+  encode: async (trained, { runTask }) =>
+    createFileWriter(await runTask({ format: 'XGBoost', trained })),
 };
 
 const pytorch: Format = {
   name: 'PyTorch',
   models: networks,
-  async encode({ facts }, { floats }) {
+  async encode(trained, { arena }) {
+    const [{ facts }, { floats }] = [trained, viewTensors(arena, trained)];
     const { sequentialTensors } = await import('./pytorch.ts');
     const tensors = sequentialTensors(facts as Parameters<typeof sequentialTensors>[0], floats);
     return async (path) => {
@@ -102,7 +84,7 @@ const pytorch: Format = {
 };
 
 /** @throws ERR_CONFIG unless the format gives the model's own score */
-async function encodeModel(format: Format, arena: Arena, trained: TrainedModel) {
+async function encodeModel(format: Format, context: Encoding, trained: TrainedModel) {
   const { model, facts } = trained;
   const found =
     ('program' in facts && 'a custom algorithm') ||
@@ -110,7 +92,7 @@ async function encodeModel(format: Format, arena: Arena, trained: TrainedModel) 
     (!format.models.includes(model) && model);
   if (found)
     throwConfigError(`${format.name} export supports ${format.models.join(', ')}, got ${found}`);
-  return format.encode(trained, createTensorLookup(arena, trained));
+  return format.encode(trained, context);
 }
 
 /** The distance between neighbouring 32-bit floats near a number. */
@@ -153,22 +135,27 @@ function listOmittedSteps(format: Format, { model, facts }: TrainedModel, path: 
 export async function exportModel(
   arena: Arena,
   trained: TrainedModel,
-  { to, warn }: Conversion,
+  { to, warn, runTask, signal }: Conversion,
 ): Promise<string> {
   const { model, facts } = trained;
   requireSingleTarget(facts, 'convert');
   const format = to.endsWith('.onnx') ? onnx : to.endsWith('.safetensors') ? pytorch : xgboost;
-  const write = await encodeModel(format, arena, trained).catch(async (thrown: unknown) => {
-    const fitsOnnx =
-      format !== onnx && (await encodeModel(onnx, arena, trained).then(Boolean, () => false));
-    throw fitsOnnx ? editMessage(thrown, (text) => msg`${text}\nexport it to FILE.onnx`) : thrown;
-  });
+  const write = await encodeModel(format, { arena, runTask }, trained).catch(
+    async (thrown: unknown) => {
+      throwIfAborted(signal);
+      const fitsOnnx =
+        format !== onnx &&
+        (await encodeModel(onnx, { arena, runTask }, trained).then(Boolean, () => false));
+      throw fitsOnnx ? editMessage(thrown, (text) => msg`${text}\nexport it to FILE.onnx`) : thrown;
+    },
+  );
   if (format !== onnx) {
     const offset = getLabelOffset(facts);
     if (offset !== 0) warn(describeRounding(to, offset));
     for (const text of describeRoundedColumns(facts)) warn(text);
   }
   for (const text of listOmittedSteps(format, trained, to)) warn(text);
+  throwIfAborted(signal);
   await makeFolder(dirname(resolve(to)));
   await write(to);
   return model;

@@ -1,6 +1,7 @@
 // What the splitter knows about rows, and what it returns.
 import type { Range } from '../../base/ranges.ts';
 import { singleHostPeers, type Peers } from './peers.ts';
+import { forEachInSteps, STEP_NUMBERS, type Steps } from '../../base/steps.ts';
 
 /** The hosts that share the rows, and the rows of this one. */
 export type RowShard = { readonly peers: Peers; readonly own: Range };
@@ -46,22 +47,23 @@ export function filterRows(rows: number, holds: (row: number) => boolean): Int32
 export const areClasses = (distinct: number, rows: number): boolean => distinct <= rows / 2;
 
 /** Divides `order` into the rows of each class; without classes, into one stratum. `rows`: those of all hosts. */
-export function listStrata(
+export function* listStrata(
   labels: RowAttributes['labels'],
   order: Int32Array,
   rows = labels?.length ?? 0,
-): readonly (Int32Array | number[])[] {
+): Steps<readonly (Int32Array | number[])[]> {
   if (labels === undefined) return [order];
   const distinct = new Map<unknown, number>();
-  const codes = new Int32Array(labels.length);
+  const [codes, stepRows] = [new Int32Array(labels.length), STEP_NUMBERS / 4];
   for (let row = 0; row < codes.length; row++) {
     codes[row] = distinct.get(labels[row]) ?? distinct.set(labels[row], distinct.size).size - 1;
     if (!areClasses(distinct.size, rows)) return [order];
+    if (row % stepRows === stepRows - 1) yield;
   }
   // Labels with the same text, such as 1 and '1', are one class.
   const texts = Array.from(distinct.keys(), String);
   const strata = new Map(texts.toSorted().map((text) => [text, [] as number[]]));
   const byCode = texts.map((text) => strata.get(text)!);
-  for (let i = 0; i < order.length; i++) byCode[codes[order[i]!]!]!.push(order[i]!);
+  yield* forEachInSteps(order.length, 4, (i) => byCode[codes[order[i]!]!]!.push(order[i]!));
   return [...strata.values()].filter(({ length }) => length > 0);
 }

@@ -4,7 +4,7 @@
 //   totals of each group ─▶ merged on its owner ─▶ sorted over the hosts ─▶ greedy choice, host by host ─▶ back to the rows
 import { groupBy, incrementCount, sumBy } from '../../base/lists.ts';
 import { mix } from '../../base/mix.ts';
-import type { Steps } from '../../base/steps.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
 import { areClasses, findShard, listStrata, type RowAttributes } from './attributes.ts';
 import { countDistinct, lookUp, mergeOnOwners, numberItems, sortOverHosts } from './peers.ts';
 import type { Peers } from './peers.ts';
@@ -34,7 +34,7 @@ function* listClasses(attributes: RowAttributes) {
   const { peers } = findShard(attributes);
   const order = attributes.groups!.map((_, row) => row);
   if (peers.hosts === 1) {
-    const strata = listStrata(attributes.labels, order);
+    const strata = yield* listStrata(attributes.labels, order);
     return { strata: [...strata.entries()], classRows: strata.map(({ length }) => length) };
   }
   const given = attributes.labels as (ArrayLike<number> & Iterable<number>) | undefined;
@@ -66,7 +66,8 @@ export function* sumGroups(attributes: RowAttributes): Steps<GroupTotals> {
   const { strata, classRows } = yield* listClasses(attributes);
   const byId = new Map<number, Group>();
   for (const [index, rows] of strata) {
-    for (const row of rows) {
+    yield* forEachInSteps(rows.length, cellCost, (i) => {
+      const row = rows[i]!;
       const id = ids[row]!;
       let group = byId.get(id);
       if (group === undefined)
@@ -75,7 +76,7 @@ export function* sumGroups(attributes: RowAttributes): Steps<GroupTotals> {
       group.classes.at(-1)![1] += 1;
       group.rows += 1;
       if (times && times[row]! < group.start) group.start = times[row]!;
-    }
+    });
   }
   const owned = [...(yield* mergeOnOwners(peers, byId, mergeGroups)).values()];
   return { peers, owned, count: sumBy(yield* peers.gather(owned.length)), classRows, ids };

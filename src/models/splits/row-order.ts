@@ -3,7 +3,7 @@
 import { concatArrays } from '../../base/concat.ts';
 import { createPrng, skipDraws } from '../../base/prng.ts';
 import type { Range } from '../../base/ranges.ts';
-import type { Steps } from '../../base/steps.ts';
+import { forEachRange, forEachInSteps, type Steps } from '../../base/steps.ts';
 import { areClasses, findShard, listStrata, type RowAttributes } from './attributes.ts';
 import { countDistinct, cutBuckets, numberItems } from './peers.ts';
 
@@ -17,25 +17,30 @@ export function drawKeys(seed: number, { first, last }: Range): Uint32Array {
   return keys;
 }
 
-function sortByKey(keys: ArrayLike<number>): Int32Array {
-  // Packs each row with its key in the high 32 bits. Such 64-bit words sort without a comparator or objects.
-  const words = new Uint32Array(2 * keys.length);
-  for (let row = 0; row < keys.length; row++) {
-    words[2 * row] = row;
-    words[2 * row + 1] = keys[row]!;
+/** A radix sort of 32-bit keys, a byte at a time. Ties keep the order of the rows. */
+function* sortByKey(keys: ArrayLike<number>): Steps<Int32Array> {
+  let [order, next] = [new Int32Array(keys.length), new Int32Array(keys.length)];
+  for (let row = 0; row < order.length; row++) order[row] = row;
+  for (let shift = 0; shift < 32; shift += 8, [order, next] = [next, order]) {
+    const [from, to, starts] = [order, next, new Int32Array(257)];
+    yield* forEachRange(keys.length, 1, (first, last) => {
+      for (let row = first; row < last; row++) starts[((keys[row]! >>> shift) & 255) + 1]! += 1;
+    });
+    for (let byte = 1; byte < 256; byte++) starts[byte]! += starts[byte - 1]!;
+    yield* forEachRange(keys.length, 1, (first, last) => {
+      for (let i = first; i < last; i++)
+        to[starts[(keys[from[i]!]! >>> shift) & 255]!++] = from[i]!;
+    });
   }
-  new BigUint64Array(words.buffer).sort();
-  const order = new Int32Array(keys.length);
-  for (let i = 0; i < order.length; i++) order[i] = words[2 * i]!;
   return order;
 }
 
 /** The position of each of these rows among them. `rows`: those of all hosts. */
-function findLocalPositions({ keys, labels }: KeyedRows, rows: number): Int32Array {
+function* findLocalPositions({ keys, labels }: KeyedRows, rows: number): Steps<Int32Array> {
   const positions = new Int32Array(keys.length);
   let position = 0;
-  for (const stratum of listStrata(labels, sortByKey(keys), rows)) {
-    for (let i = 0; i < stratum.length; i++) positions[stratum[i]!] = position++;
+  for (const stratum of yield* listStrata(labels, yield* sortByKey(keys), rows)) {
+    yield* forEachInSteps(stratum.length, 4, (i) => (positions[stratum[i]!] = position++));
   }
   return positions;
 }
@@ -46,11 +51,12 @@ type Labels = Int32Array | Float32Array;
 export function* findPositions(attributes: RowAttributes, seed: number): Steps<Int32Array> {
   const [{ peers, own }, { rows }] = [findShard(attributes), attributes];
   const keys = drawKeys(seed, own);
-  if (peers.hosts === 1) return findLocalPositions({ keys, labels: attributes.labels }, rows);
+  if (peers.hosts === 1)
+    return yield* findLocalPositions({ keys, labels: attributes.labels }, rows);
   const given = attributes.labels as Labels | undefined;
   const isStratified = given && areClasses(yield* countDistinct(peers, given), rows);
   const labels = isStratified ? given : new Int32Array(keys.length);
-  const local = findLocalPositions({ keys, labels }, rows);
+  const local = yield* findLocalPositions({ keys, labels }, rows);
   const sorted = { keys: keys.slice(), labels: labels.slice() };
   for (let row = 0; row < local.length; row++) {
     sorted.keys[local[row]!] = keys[row]!;
@@ -68,7 +74,7 @@ export function* findPositions(attributes: RowAttributes, seed: number): Steps<I
     labels: concatArrays(yield* send(sorted.labels, buckets), Kind),
   };
   const { first: before } = yield* numberItems(peers, bucket.keys.length);
-  const positions = findLocalPositions(bucket, rows).map((position) => before + position);
+  const positions = (yield* findLocalPositions(bucket, rows)).map((position) => before + position);
   let end = 0;
   const senders = received.map(({ length }) => ({ first: end, last: (end += length) }));
   const returned = concatArrays(yield* send(positions, senders), Int32Array);

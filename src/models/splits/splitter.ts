@@ -4,7 +4,7 @@
 // which several hosts can take together (peers.ts). Pure.
 import { SystemError } from '../../base/errors.ts';
 import { lowerBound, upTo } from '../../base/lists.ts';
-import type { Steps } from '../../base/steps.ts';
+import { mapInSteps, forEachInSteps, type Steps } from '../../base/steps.ts';
 import { findShard, listStrata, type RowAttributes, type Split } from './attributes.ts';
 import { balanceGroups, drawGroups, sumGroups } from './groups.ts';
 import { countDistinct } from './peers.ts';
@@ -28,15 +28,20 @@ function checkFolds(folds: number, max: number, unit: string): void {
 }
 
 /** Cuts the rows of each class into consecutive folds, whose sizes are those of dealing them out. */
-function cutStrata({ rows, labels }: RowAttributes, folds: number): Int32Array {
+function* cutStrata({ rows, labels }: RowAttributes, folds: number): Steps<Int32Array> {
   const parts = new Int32Array(rows);
   let position = 0;
-  for (const stratum of listStrata(
+  for (const stratum of yield* listStrata(
     labels,
     parts.map((_, row) => row),
   )) {
-    const dealt = Int32Array.from(stratum, () => position++ % folds).sort();
-    dealt.forEach((fold, i) => (parts[stratum[i]!] = fold));
+    const sizes = new Int32Array(folds);
+    yield* forEachInSteps(stratum.length, 4, () => (sizes[position++ % folds]! += 1));
+    let fold = 0;
+    yield* forEachInSteps(stratum.length, 4, (i) => {
+      while (sizes[fold]!-- === 0) fold += 1;
+      parts[stratum[i]!] = fold;
+    });
   }
   return parts;
 }
@@ -70,7 +75,7 @@ export function* assignFolds(
   }
   checkFolds(folds, rows, 'rows');
   if (times !== undefined) return yield* assignPeriods(attributes, listLevels(folds));
-  if (shuffle === false) return cutStrata(attributes, folds);
+  if (shuffle === false) return yield* cutStrata(attributes, folds);
   return (yield* findPositions(attributes, seed)).map((position) => position % folds);
 }
 
@@ -135,7 +140,7 @@ export function* createCrossValidationSplits(
     return yield* splitForward(attributes, listLevels(folds + 1), options);
   }
   const parts = yield* assignFolds(attributes, options);
-  return upTo(folds).map((fold) => splitAt(parts, fold));
+  return yield* mapInSteps(folds, parts.length, (fold) => splitAt(parts, fold));
 }
 
 /** Holds out a share of the rows for testing; the latest ones if rows have times. @throws ERR_CONFIG */

@@ -13,6 +13,7 @@ import { partitionRows } from '../core/parallel/rows.ts';
 import { lowerBound, sumBy } from '../../base/lists.ts';
 import { shiftSeed } from '../../base/mix.ts';
 import { rankWorkBytes } from '../../engine/memory/bindings/trees/rank.ts';
+import { createSlicer } from '../../base/run-cooperatively.ts';
 
 /** The groups of this host, with its rows counted from 0. */
 export type Groups = {
@@ -77,8 +78,11 @@ export async function sortByGroup(
     throw new SystemError('ERR_CONFIG', `${rule}, or qid: entries of libsvm`);
   }
   return collective(world, 'groups', async (comm) => {
+    const endStep = createSlicer(undefined);
     checkGrades(host.arena, data);
+    await endStep();
     const { ids, sizes, indices } = countGroupRows(groups);
+    await endStep();
     const count = Math.max(...(await comm.allGather(findGroupLimit(data))));
     const owners = world.threads.map((_, rank) => splitRange(count, world.size, rank));
     const sendToOwners = (values: Int32Array) =>

@@ -23,6 +23,8 @@ import {
 } from './interval.ts';
 import { predictNumbers, rankCell, scoreRows, type ScoreInput } from './score.ts';
 import type { TreesMetadata } from './stored.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps } from '../../base/steps.ts';
 
 /** Adds up the first `count` sums of a scoring run over all hosts. */
 async function sumScores(session: Session, sums: Float64Array, count: number): Promise<number[]> {
@@ -158,7 +160,10 @@ async function predictIntervals(
   }
   const lows = await predictNumbers(session, extractBoundModel(trained, 'low'), data);
   const highs = await predictNumbers(session, extractBoundModel(trained, 'high'), data);
-  values.forEach((_, row) => put(row, [lows[row]!, highs[row]!]));
+  await runCooperatively(
+    forEachInSteps(values.length, cellCost, (row) => put(row, [lows[row]!, highs[row]!])),
+    session.signal,
+  );
   return { percent, low, high };
 }
 

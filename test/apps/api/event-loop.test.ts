@@ -128,12 +128,14 @@ test('an aborted save leaves the earlier model, or nothing, at whichever turn it
     const names = readdirSync(directory);
     for (let turns = 0, isSaved = false; !isSaved; turns = 2 * turns + 1) {
       const stop = new AbortController();
-      const saves = [directory, empty].map((path) =>
-        findAbortFault(changed.save(path, { signal: stop.signal }), stop.signal),
-      );
+      const saves = [directory, empty].map((path) => changed.save(path, { signal: stop.signal }));
+      const settled = Promise.allSettled(saves);
       for (let turn = 0; turn < turns; turn++) await setImmediate();
       stop.abort(reason);
-      const [fault, first] = await Promise.all(saves);
+      await settled;
+      const [fault, first] = await Promise.all(
+        saves.map((save) => findAbortFault(save, stop.signal)),
+      );
       isSaved = fault !== undefined || first !== undefined;
       for (const text of [fault, first]) assert.is(text ?? 'it has resolved', 'it has resolved');
       assert.equal(await (await P.load(directory)).predict(X), fault ? y.toReversed() : y);
@@ -167,14 +169,20 @@ test('small predictions do not wait behind a fit on all cores, whether they run 
   const stop = new AbortController();
   let onProgress = () => {};
   const isTraining = new Promise<void>((resolve) => (onProgress = resolve));
-  const endless = { maxIter: 1e6, nIterNoChange: 0, validationFraction: 0, hiddenLayerSizes: [2] };
+  const endless = {
+    maxIter: 100_000,
+    nIterNoChange: 0,
+    validationFraction: 0,
+    hiddenLayerSizes: [2],
+  };
   const estimator = new P.MLPClassifier({ ...endless, onProgress: () => onProgress() });
   const fits = [0, 1].map(() => estimator.fit(X, y, { signal: stop.signal }));
-  const faults = Promise.all(fits.map((fit) => findAbortFault(fit, AbortSignal.abort())));
-  await isTraining;
+  const settled = Promise.allSettled(fits);
+  await Promise.race([isTraining, ...fits]);
   for (const part of [X.slice(0, 1), X]) assert.is((await model.predict(part)).length, part.length);
   stop.abort(reason);
-  assert.equal(await faults, [undefined, undefined]);
+  await settled;
+  for (const fit of fits) assert.is(await findAbortFault(fit, stop.signal), undefined);
 });
 
 test('calls that read long arrays in slices see them as they were at the call', async () => {

@@ -11,6 +11,7 @@ import { dml } from '../../../src/models/factors/dml/model.ts';
 import { drawPairs } from '../../../src/models/factors/dml/pairs.ts';
 import { noData, withHost } from '../../helpers/hosts.ts';
 import { placeSamples, createTestSession } from '../../helpers/models.ts';
+import { runToCompletion } from '../../../src/base/steps.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-dml-'));
 test.after(async () => {
@@ -114,7 +115,9 @@ test('sampling dissimilar pairs stays fast on highly imbalanced classes', () =>
     const values = targets.map(() => []);
     const plain = { storage: 'f32', values, targets, columns: 0, classes: 2, scale: 1 } as const;
     const data = placeSamples(host.arena, plain);
-    const { far } = drawPairs(createTestSession(host), data, { count: 5000, seed: 1 });
+    const { far } = runToCompletion(
+      drawPairs(createTestSession(host), data, { count: 5000, seed: 1 }),
+    );
     const drawn = host.arena.i32.subarray(far.at / 4, far.at / 4 + far.count * (1 + far.choices));
     for (let at = 0; at < drawn.length; at += 1 + far.choices) {
       const [first = -1, ...others] = drawn.subarray(at, at + 1 + far.choices);

@@ -143,6 +143,6 @@ export async function convert(from: string, to: string, ...extra: unknown[]): Pr
   const { convertJob } = await import('../../../jobs/apply/convert.ts');
   await runOnSharedHost('predict', options, undefined, (host, { signal }) => {
     const hooks = { signal, onEvent: emitProcessWarning, makeHost: () => host };
-    return convertJob(job, hooks);
+    return convertJob(job, hooks, true);
   });
 }

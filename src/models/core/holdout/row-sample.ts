@@ -11,27 +11,32 @@ import { readLabels } from '../prepare/read-labels.ts';
 const deviationsMax = 4;
 
 /** The stratum of each row: its class, or for numbers whether it is above the mean. */
-function findStrata(arena: Arena, data: Samples): ArrayLike<number> & Iterable<number> {
+function findStrata(arena: Arena, data: Samples): Int32Array {
   const labels = readLabels(arena, data);
   if (isInt32Array(labels)) return labels;
-  const mean = labels.reduce((sum, label) => sum + label, 0) / labels.length;
-  return labels.map((label) => Number(label > mean));
+  let sum = 0;
+  for (let row = 0; row < labels.length; row++) sum += labels[row]!;
+  const strata = new Int32Array(labels.length);
+  for (let row = 0; row < labels.length; row++)
+    strata[row] = Number(labels[row]! > sum / labels.length);
+  return strata;
 }
 
-function countStrata(strata: Iterable<number>): ReadonlyMap<number, number> {
-  const counts = new Map<number, number>();
-  for (const stratum of strata) counts.set(stratum, (counts.get(stratum) ?? 0) + 1);
+function countStrata(strata: Int32Array): Readonly<Record<number, number>> {
+  const counts: Record<number, number> = {};
+  for (let row = 0; row < strata.length; row++)
+    counts[strata[row]!] = (counts[strata[row]!] ?? 0) + 1;
   return counts;
 }
 
 function isRepresentative(arena: Arena, data: Samples, rows: Int32Array): boolean {
   const strata = findStrata(arena, data);
   const sampled = countStrata(rows.map((row) => strata[row]!));
-  return [...countStrata(strata)].every(([stratum, count]) => {
+  return Object.entries(countStrata(strata)).every(([stratum, count]) => {
     const fraction = count / data.rows;
     const expected = fraction * rows.length;
     const deviation = Math.sqrt(expected * (1 - fraction));
-    return Math.abs((sampled.get(stratum) ?? 0) - expected) <= 1 + deviationsMax * deviation;
+    return Math.abs((sampled[Number(stratum)] ?? 0) - expected) <= 1 + deviationsMax * deviation;
   });
 }
 

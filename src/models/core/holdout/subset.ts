@@ -55,11 +55,9 @@ function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'in
 ) {
   const entryRange = ({ block, at }: (typeof locations)[number]) => {
     const start = block.rowStart / 4 + at;
-    return valuesAddress === undefined
-      ? ([0, 0] as const)
-      : ([i32[start]!, i32[start + 1]!] as const);
+    return [i32[start]!, i32[start + 1]!] as const;
   };
-  const nonzeros = locations.reduce((sum, location) => {
+  const nonzeros = (valuesAddress ? locations : []).reduce((sum, location) => {
     const [from, to] = entryRange(location);
     return sum + to - from;
   }, 0);
@@ -71,11 +69,12 @@ function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'in
     const { block, at } = location;
     i32[target / 4 + i] = i32[block.target / 4 + at]!;
     i32[rowStart / 4 + i] = entry;
+    if (valuesAddress === undefined) return;
     const [from, to] = entryRange(location);
     const take = (target: number, source: number) =>
       copy(target + entry * 4, source + from * 4, (to - from) * 4);
     take(index, block.index);
-    take(values, valuesAddress?.(block) ?? 0);
+    take(values, valuesAddress(block));
     entry += to - from;
   });
   i32[rowStart / 4 + locations.length] = entry;

@@ -38,6 +38,8 @@ import { dmlProgram } from './program.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { minPartitions } from '../../../base/world.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { limits } from '../../../base/limits.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
@@ -115,7 +117,8 @@ async function preparePairs(
     Record<'similar' | 'dissimilar', string | undefined> & Record<'count' | 'seed', number>
   >,
 ) {
-  if (similar === undefined && dissimilar === undefined) return drawPairs(session, data, draws);
+  if (similar === undefined && dissimilar === undefined)
+    return runCooperatively(drawPairs(session, data, draws), undefined);
   if (similar === undefined || dissimilar === undefined)
     return throwConfigError(msg`--similar and --dissimilar must be used together`);
   return {

@@ -7,6 +7,7 @@ import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import type { Pairs } from './program.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 function allocatePairs({ host }: Session, rows: ArrayLike<number>, choices = 1): Pairs {
   const at = host.arena.allocate(Math.max(16, rows.length * 4));
@@ -46,26 +47,32 @@ const pickRandom = (prng: Prng, rows: readonly number[]) => rows[prng.below(rows
 const maxClassShare = 0.99;
 
 /** Draws `count` same-class and `count` different-class pairs. @throws ERR_DATA if the labels allow no such pairs */
-export function drawPairs(
+export function* drawPairs(
   session: Session,
   data: Samples,
   { count, seed }: { readonly count: number; readonly seed: number },
-): { readonly near: Pairs; readonly far: Pairs } {
+): Steps<{ readonly near: Pairs; readonly far: Pairs }> {
   const groups = groupRowsByLabel(session, data);
+  yield;
   const multiRowGroups = groups.filter((group) => group.length > 1);
   if (groups.length < 2 || multiRowGroups.length === 0) {
     const rule = 'dml needs pairs of rows from the same class and from different classes';
     throw new SystemError('ERR_DATA', `${rule}: the labels have ${groups.length} with rows`);
   }
   const prng = createPrng(seed, 31);
-  const [rows, repeated] = [groups.flat(), multiRowGroups.flat()];
+  const [rows, repeated] = [
+    ([] as number[]).concat(...groups),
+    ([] as number[]).concat(...multiRowGroups),
+  ];
   const groupByRow = new Int32Array(data.rows);
   groups.forEach((group, g) => group.forEach((row) => (groupByRow[row] = g)));
+  yield;
   const dominantGroup = groups.findIndex(({ length }) => length > maxClassShare * rows.length);
   const minorityRows = rows.filter((row) => groupByRow[row] !== dominantGroup);
   const createList = () => new Int32Array(count * (1 + candidateCount));
   const [near, far] = [createList(), createList()];
-  for (let at = 0; at < near.length;) {
+  let at = 0;
+  yield* forEachInSteps(count, cellCost * candidateCount, () => {
     const row = pickRandom(prng, repeated);
     const first = pickRandom(prng, rows);
     const [sameClassRows, firstGroup] = [groups[groupByRow[row]!]!, groupByRow[first]!];
@@ -78,7 +85,7 @@ export function drawPairs(
       while (groupByRow[dissimilarRow] === firstGroup) dissimilarRow = pickRandom(prng, others);
       [near[at], far[at]] = [other, dissimilarRow];
     }
-  }
+  });
   return {
     near: allocatePairs(session, near, candidateCount),
     far: allocatePairs(session, far, candidateCount),

@@ -7,6 +7,9 @@ import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { InitialWeights } from '../../core/warm-start/warm-start-checks.ts';
 import { countOutputs, type Problem, type Solution } from '../solvers/problem.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachInSteps, toSteps, type Steps } from '../../../base/steps.ts';
+import { isSparse } from '../../../apps/api/inputs/matrix.ts';
 
 /** Kernels may read a vector beyond the last value. */
 function allocateZeros(arena: Arena, cells: number): number {
@@ -38,30 +41,41 @@ function extendSparse(
   return { ...block, nonzeros, rowStart, index, value };
 }
 
-function extendDense(
+function* extendDense(
   arena: Arena,
   data: Samples,
   block: SampleBlock,
   constant: number,
-): SampleBlock {
+): Steps<SampleBlock> {
   const { columns, scale } = data;
   const stride = align(columns + 1, 4);
   const x = allocateZeros(arena, block.rows * stride);
   const { f32, [data.storage as 'u8' | 'f32']: cells } = arena;
-  for (let row = 0; row < block.rows; row++) {
+  yield* forEachInSteps(block.rows, stride, (row) => {
     const [from, to] = [
       block.x / cells.BYTES_PER_ELEMENT + row * data.stride,
       x / 4 + row * stride,
     ];
     for (let j = 0; j < columns; j++) f32[to + j] = cells[from + j]! * scale;
     f32[to + columns] = constant;
-  }
+  });
   return { ...block, x };
 }
 
 /** A copy of rows in memory, with a constant last column. */
-function appendConstant(arena: Arena, { schema: _, ...data }: Samples, constant: number): Samples {
+function* appendConstant(
+  arena: Arena,
+  { schema: _, ...data }: Samples,
+  constant: number,
+): Steps<Samples> {
   const [isSparse, columns] = [data.storage === 'csr', data.columns + 1];
+  const blocks: SampleBlock[] = [];
+  for (const block of data.blocks)
+    blocks.push(
+      isSparse
+        ? yield* toSteps(extendSparse(arena, data, block, constant))
+        : yield* extendDense(arena, data, block, constant),
+    );
   return {
     ...data,
     ...(isSparse
@@ -70,9 +84,7 @@ function appendConstant(arena: Arena, { schema: _, ...data }: Samples, constant:
     columns,
     scale: 1,
     columnNames: [],
-    blocks: data.blocks.map((block) =>
-      (isSparse ? extendSparse : extendDense)(arena, data, block, constant),
-    ),
+    blocks,
   };
 }
 
@@ -107,11 +119,14 @@ export async function solveWithInterceptColumn<Result extends Solution>(
       arena.f32[at / 4 + cells + k] = arena.f32[intercept / 4 + k]! / scaling;
     return { weights: at, intercept: 0 };
   };
-  const solution = await solve(appendConstant(arena, data, scaling), {
-    ...problem,
-    intercept: false,
-    ...(problem.from && { from: join(problem.from) }),
-  });
+  const solution = await solve(
+    await runCooperatively(appendConstant(arena, data, scaling), undefined),
+    {
+      ...problem,
+      intercept: false,
+      ...(problem.from && { from: join(problem.from) }),
+    },
+  );
   for (const k of upTo(outputs)) arena.f32[solution.at / 4 + cells + k]! *= scaling;
   return solution;
 }

@@ -1,7 +1,7 @@
 // Trains the bounds of a prediction interval (../interval.ts): trees for a low and a high quantile. Held-out rows are
 // used for early stopping. They also determine how far both bounds must move outwards to reach the requested coverage
 // (conformalized quantile regression, Romano, Patterson and Candès 2019).
-import { sortWeighted } from '../../../base/weighted-quantile.ts';
+import { sortWeightedInSteps } from '../../../base/weighted-quantile.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
@@ -19,6 +19,8 @@ import {
   isHeldOut,
 } from '../../core/holdout/inner-splits.ts';
 import type { TreesMetadata } from '../stored.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 
 /** Held-out share of the rows, unless --validation-fraction or --validation is given. */
 const defaultHoldout = 0.2;
@@ -50,14 +52,21 @@ async function conformalWidth(
     predicted.push((await predictNumbers(session, toModel(end), data)).slice());
   arena.release(mark);
   const labels = readLabels(arena, data);
-  const rows = Array.from(labels.keys()).filter((row) => isHeldOut(arena, rule, row));
-  const gather = (read: (row: number) => number) =>
-    concatHosts(session.world, Float64Array.from(rows, read));
-  const scores = sortWeighted(
-    await gather((row) =>
-      Math.max(predicted[0]![row]! - labels[row]!, labels[row]! - predicted[1]![row]!),
-    ),
-    await gather((row) => readWeight(arena, options.weights, row)),
+  const [errors, weights] = [new Float64Array(labels.length), new Float64Array(labels.length)];
+  let count = 0;
+  const measuring = forEachInSteps(labels.length, cellCost, (row) => {
+    if (!isHeldOut(arena, rule, row)) return;
+    errors[count] = Math.max(
+      predicted[0]![row]! - labels[row]!,
+      labels[row]! - predicted[1]![row]!,
+    );
+    weights[count++] = readWeight(arena, options.weights, row);
+  });
+  await runCooperatively(measuring, undefined);
+  const gather = (values: Float64Array) => concatHosts(session.world, values.slice(0, count));
+  const scores = await runCooperatively(
+    sortWeightedInSteps(await gather(errors), await gather(weights)),
+    undefined,
   );
   return scores.at(Math.ceil((percent / 100) * (scores.count + 1)) - 1) || 0;
 }
