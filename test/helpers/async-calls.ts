@@ -309,12 +309,12 @@ function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, mo
       { ...cv, ...options },
     ]);
   const fitSample = async (form: Form) => invoke(createBayes(), 'fit', await sample.forms[form]());
-  let forest: Promise<library.ClassificationModel> | undefined;
+  let forest: Promise<library.RegressionModel> | undefined;
   const fitForest = () =>
     (forest ??= invoke(
-      new library.ExtraTreesClassifier({ nEstimators: 3, minSamplesLeaf: 1 }),
+      new library.ExtraTreesRegressor({ nEstimators: 3, minSamplesLeaf: 1 }),
       'fit',
-      forms.classes(),
+      forms.numbers(),
     ) as never);
   const saveForest = async () => {
     const folder = createFolder();
@@ -372,7 +372,7 @@ function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, mo
     toBytes: [['a forest', async () => [await fitForest(), {}]]],
     load: [
       ['bytes', async () => [await library.toBytes(await fitForest()), {}]],
-      ['a folder', async () => [await saveForest(), library.ExtraTreesClassifier, {}]],
+      ['a folder', async () => [await saveForest(), library.ExtraTreesRegressor, {}]],
     ],
     convert: [
       ['to ONNX', () => exportForest('model.onnx')],

@@ -39,7 +39,6 @@ import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { minPartitions } from '../../../base/world.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { limits } from '../../../base/limits.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 

@@ -9,7 +9,6 @@ import type { InitialWeights } from '../../core/warm-start/warm-start-checks.ts'
 import { countOutputs, type Problem, type Solution } from '../solvers/problem.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachInSteps, toSteps, type Steps } from '../../../base/steps.ts';
-import { isSparse } from '../../../apps/api/inputs/matrix.ts';
 
 /** Kernels may read a vector beyond the last value. */
 function allocateZeros(arena: Arena, cells: number): number {
