@@ -13,7 +13,6 @@ import { listAsyncCalls, type AsyncCall } from '../../helpers/async-calls.ts';
 import { createInputs } from '../../helpers/async-inputs.ts';
 import { measureLongestTurn } from '../../helpers/event-loop.ts';
 import { all, longTest } from '../../helpers/long.ts';
-import { attempt } from '../../../src/base/attempt.ts';
 
 const turnMaxMs = 50;
 /** A call may still resolve this soon after its signal has fired. */
@@ -72,7 +71,7 @@ test('every call rejects a signal that has fired, with its reason as the cause',
 
 /** A collection of garbage that another call has left can lengthen a turn, so a call has three attempts. */
 async function findLongTurn({ prepare }: AsyncCall, size = rows) {
-  const turns = [];
+  const turns: number[] = [];
   for (let attempt = 0; attempt < 3; attempt++) {
     const [start, { signal }] = [await prepare(size), new AbortController()];
     turns.push(Math.round(await measureLongestTurn(() => start({ signal }))));

@@ -109,6 +109,30 @@ const createCallCheck =
     );
   };
 
+type MethodContext = {
+  readonly bind: (options: object) => Readonly<Record<string, FitMethod>>;
+  readonly check: CallCheck;
+  readonly register: (fitted: object) => object;
+};
+
+/** The public methods, such as `fit`. A call with a signal of its own runs as if the estimator had that signal. */
+function createMethods(options: object, { bind, check, register }: MethodContext) {
+  const { signal: own } = options as AbortOptions;
+  const methods = Object.entries(bind(options)).map(([name, usual]) => {
+    const method: FitMethod = async (...args) => {
+      const [data, signal] = splitSignal(args, own);
+      const fit =
+        signal === own ? usual : bind(copyOptions(options, { ...options, signal }))[name]!;
+      const extra = data.slice(fit.length);
+      for (const argument of extra) check(argument, {});
+      checkExtraArguments(name, extra);
+      return register(await withCallerStack(() => fit(...data)));
+    };
+    return [name, method] as const;
+  });
+  return Object.fromEntries(methods);
+}
+
 /** Builds an estimator class. */
 export function createEstimatorClass<
   Instance extends BaseEstimator<object> & { readonly fit: unknown },
@@ -148,21 +172,9 @@ export function createEstimatorClass<
           this.constructor === Estimator ? Object.assign(new Estimator(params), this) : this,
       });
       const bind = (own: object) => createMembers(own as never, check, this.#batches);
-      for (const [name, usual] of Object.entries(bind(options))) {
-        const method: FitMethod = async (...args) => {
-          const [data, signal] = splitSignal(args, (options as AbortOptions).signal);
-          const fit =
-            signal === options.signal
-              ? usual
-              : bind(copyOptions(options, { ...options, signal }))[name]!;
-          const extra = data.slice(fit.length);
-          for (const argument of extra) check(argument, {});
-          checkExtraArguments(name, extra);
-          const fitted = await withCallerStack(() => fit(...data));
-          return registerEstimator(fitted, new Estimator(listLastingParams(params, fitted)));
-        };
-        Object.assign(this, { [name]: method });
-      }
+      const register = (fitted: object) =>
+        registerEstimator(fitted, new Estimator(listLastingParams(params, fitted)));
+      Object.assign(this, createMethods(options, { bind, check, register }));
     }
 
     clone(changes?: object): Estimator {

@@ -226,7 +226,7 @@ export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({
     withRowList(X, signal, (data) => {
       if (isSparseInput(data)) {
         checkShape(data);
-        resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined));
+        resolveWeightOptions('fit', call ?? y);
         return new PolynomialFeaturesModel({ params, names: undefined, width: data.columns });
       }
       return withFeatureRows(name, { X: data, y, call, signal }, ({ rows, names }) =>

@@ -172,6 +172,19 @@ function createSplits(
   });
 }
 
+/** Copies some rows, which carry their part of `carried`. `isPrivate`: no user's code gets them. */
+function* selectCarrying(
+  { X, y }: RowSubset,
+  rows: Int32Array,
+  { carried, isPrivate }: { readonly carried: RowValues; readonly isPrivate: boolean },
+): Steps<RowSubset> {
+  const packed = isPrivate ? yield* selectPackedRows(X, y, rows) : undefined;
+  const part = packed ?? (yield* selectRows(X, y, rows));
+  const carrier = attachRowValues(part.X, takeRowValues(carried, rows));
+  if (isPrivate) markCaptured(carrier);
+  return { ...part, X: carrier };
+}
+
 /** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name. */
 export type FittedFold<Fitted> = {
   readonly fitted: Fitted;
@@ -207,13 +220,8 @@ export function* createFolds(
     X,
     [groups, sampleWeight].filter((name) => !Object.values(columns).includes(name)),
   );
-  function* select(rows: Int32Array, carried: typeof values, isPrivate: boolean): Steps<RowSubset> {
-    const packed = isPrivate ? yield* selectPackedRows(features, y, rows) : undefined;
-    const part = packed ?? (yield* selectRows(features, y, rows));
-    const carrier = attachRowValues(part.X, takeRowValues(carried, rows));
-    if (isPrivate) markCaptured(carrier);
-    return { ...part, X: carrier };
-  }
+  const select = (rows: Int32Array, carried: RowValues, isPrivate: boolean) =>
+    selectCarrying({ X: features, y }, rows, { carried, isPrivate });
   const named = positiveOption && (params as Readonly<Record<string, unknown>>)[positiveOption];
   const positive =
     positiveOption && labels && named === undefined
