@@ -70,7 +70,7 @@ export function definePlainEstimator<Instance extends { readonly params: object 
         third === undefined ? [X, second] : [X, second, third],
         this.#signal,
       );
-      const model = await withCallerStack(() => spec.fit(params, { X, y, call, signal }));
+      const model = await withCallerStack(() => spec.fit(params, { X, y, call: call!, signal }));
       return delegates ? model : registerEstimator(model, new Estimator(params));
     }
   }

@@ -237,11 +237,8 @@ export function* createFolds(
     features: attachRowValues(features, given),
     /** Copies the rows of a fold. A fit reads the columns that its estimator names by itself. `isPrivate`: no user's code gets them. */
     *select(fold: number, isPrivate = false) {
-      const { train, holdout } = splits[fold]!;
-      return {
-        train: yield* select(train, given, isPrivate),
-        test: yield* select(holdout, values, isPrivate),
-      };
+      const train = yield* select(splits[fold]!.train, given, isPrivate);
+      return { train, test: yield* select(splits[fold]!.holdout, values, isPrivate) };
     },
     /** Fits a model to the training rows of a fold. */
     async fit<Fitted>(
