@@ -75,6 +75,7 @@ import { allModels } from '../../../models/anywhere/all-models.ts';
 import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
 import { applyReplay } from '../options/replay.ts';
 import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { createSlicer } from '../../../base/run-cooperatively.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
@@ -363,10 +364,13 @@ async function fitMf(
     const mayShift = mode === 'mean' && explainOrigin(mf, options) === undefined;
     const offset = saved ? getLabelOffset(saved.facts) : mayShift ? 'fit' : 0;
     const warmStart = saved && idsByModel.get(saved)!;
+    const endStep = createSlicer(session.signal);
     const { data: copied, sides } = await loadRatings(session, arrays, { offset, warmStart });
+    await endStep();
     const mark = host.arena.mark();
     const mergeResult = mergePairs(host, { data: copied, mode });
     host.arena.release(mark);
+    await endStep();
     const merged = mergeResult === 'refused' ? undefined : mergeResult.merged;
     if (merged) describeMerge(merged, mode).forEach((note) => session.say?.(note));
     const batch = { ...copied, ...merged, ...(events && { areEvents: true }) };

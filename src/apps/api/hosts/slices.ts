@@ -31,11 +31,11 @@ const CHECK_CELLS = 1 << 10;
  */
 export function createPacer(signal: AbortSignal | undefined): (cells: number) => Pending {
   let untilCheck: number = limits.capturedCells;
-  let endStep: (() => Pending) | undefined;
+  const endStep = createSlicer(signal);
   return (cells) => {
     untilCheck -= cells;
     if (untilCheck >= 0) return undefined;
     untilCheck = CHECK_CELLS;
-    return (endStep ??= createSlicer(signal))();
+    return endStep();
   };
 }

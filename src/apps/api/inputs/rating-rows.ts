@@ -147,7 +147,7 @@ function createRatingReader({ signal, withRatings }: ReadOptions) {
       if (role < 2 || hasRatings) lists[role]!.push(value);
     }
     count += 1;
-    return pace(1);
+    return pace(keys!.length);
   };
   return {
     addRow(row: unknown) {

@@ -10,7 +10,7 @@ import type { TextOptions } from '../../../data/corpus/options.ts';
 import { corpusOptions, wordOptions } from '../../../jobs/options/input-options.ts';
 import { toOptionKeys, warnOnce, type OptionKeys } from '../options/resolve-options.ts';
 import { tableInternals, type DataTable } from '../tables/data-table.ts';
-import { findIndices, sumBy, upTo } from '../../../base/lists.ts';
+import { findIndices, upTo } from '../../../base/lists.ts';
 import {
   checkShape,
   countMatrixColumns,
@@ -22,9 +22,10 @@ import {
 } from './matrix.ts';
 import { isMatrix } from './rows.ts';
 import { isList } from '../../../data/cells/values.ts';
-import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
+import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { checkSignal } from '../options/abort-options.ts';
 import { computeFromRows } from './row-list.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** Texts in a list, in a table with one column of strings, or in an iterable or async iterable, which is read once. Node also takes a dense or sparse matrix of word counts. */
 export type Texts =
@@ -190,7 +191,9 @@ export async function loadTexts(
       : 'texts';
     throw configError(`the documents must be like those of fit: ${kind}`, `${words} counts`);
   }
-  const entries = sumBy(texts as readonly Counts[], (row) => row.entries.length);
+  let entries = 0;
+  const count = (row: number) => (entries += (texts[row] as Counts).entries.length);
+  await runCooperatively(forEachInSteps(texts.length, cellCost, count), options.signal);
   const header = `%%MatrixMarket matrix coordinate integer general\n${texts.length} ${words} ${entries}`;
   return { ...(await load(header, { format: 'mtx', stopWords: 'none' })), vocabulary, base: 0 };
 }

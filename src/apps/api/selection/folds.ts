@@ -204,7 +204,8 @@ export function* createFolds(
   const { groups, sampleWeight, signal } = options;
   const labels = yield* readLabels(X, y);
   const params = (estimator.params ?? {}) as FitOptions & { readonly group?: unknown };
-  const { columns = { group: params.group }, positiveOption } = estimatorInfos.get(estimator) ?? {};
+  const info = estimatorInfos.get(estimator);
+  const { columns = { group: params.group }, positiveOption } = info ?? {};
   const given = yield* readRowValues(X, {
     ...options,
     sampleWeight:
@@ -212,7 +213,7 @@ export function* createFolds(
     dayFirst: params.table?.dayFirst,
   });
   const values = {
-    ...(yield* readRoleColumns(X, estimatorInfos.get(estimator)?.columns)),
+    ...(yield* readRoleColumns(X, info?.columns)),
     ...given,
   };
   const splits = yield* createSplits(X, { rows: countRows(X), labels, ...values }, options);

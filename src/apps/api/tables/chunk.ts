@@ -37,7 +37,8 @@ export function createRowReader({ names, open }: Omit<ColumnChunk, 'rows'>) {
 
 /** A column of an array or a typed array. */
 export function openArray(values: ArrayLike<unknown>): ChunkColumn {
-  const read = (row: number) => values[row];
+  // An index expression that has seen other arrays makes V8 box all numbers of this one at once.
+  const read = (row: number): unknown => (Array.isArray(values) ? values.at(row) : values[row]);
   const tag = readArrayTag(values) ?? '';
   if (!/^(Float(32|64)|(Int|Uint)(8|16|32)|Big(Int|Uint)64)Array$/.test(tag)) return { read };
   const type = tag.startsWith('Big') ? 'int64' : 'numbers';

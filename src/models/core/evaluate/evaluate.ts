@@ -125,6 +125,7 @@ export function* evaluateInSteps(
   weights?: RowWeights,
 ): Steps<Report | undefined> {
   const { add, end } = createEvaluator(truth, { weights });
+  yield;
   yield* addInSteps(add, predictions, 0);
   return (yield* end())?.report;
 }
