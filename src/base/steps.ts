@@ -81,3 +81,20 @@ function mergeRuns(runs: Float64Array, middle: number, out: Float64Array): Steps
     }
   });
 }
+
+/** Like `items.toSorted(compare)`. */
+export function* sortListInSteps<T>(
+  items: readonly T[],
+  compare: (a: T, b: T) => number,
+): Steps<T[]> {
+  if (items.length * Math.log2(1 + items.length) * cellCost <= STEP_NUMBERS)
+    return yield* toSteps(items.toSorted(compare));
+  const left = yield* sortListInSteps(items.slice(0, items.length >> 1), compare);
+  const right = yield* sortListInSteps(items.slice(items.length >> 1), compare);
+  let [i, j] = [0, 0];
+  return yield* mapInSteps(items.length, cellCost, () =>
+    j === right.length || (i < left.length && compare(left[i]!, right[j]!) <= 0)
+      ? left[i++]!
+      : right[j++]!,
+  );
+}

@@ -1,12 +1,15 @@
 // The inputs of async-calls.ts: the same number of rows in each form that the library takes.
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createPrng } from '../../src/base/prng.ts';
 import { readTable } from '../../src/index.ts';
 
 const columns = 8;
-const list = <T>(length: number, create: (index: number) => T) =>
-  Array.from({ length }, (_, index) => create(index));
+function list<T>(length: number, create: (index: number) => T): T[] {
+  const items = [];
+  for (let index = 0; index < length; index++) items.push(create(index));
+  return items;
+}
 
 /** Each function makes its input anew, so that only the input of one call is on the heap. */
 export function createInputs(rows: number, folder: string) {
@@ -19,16 +22,17 @@ export function createInputs(rows: number, folder: string) {
   const classes = () => numbers().map((sum) => Number(sum > 1.5));
   const flat = () => ({ data, shape: [rows, columns] as const });
   const nested = () => list(rows, (row) => list(columns, (column) => cell(row, column)));
-  const numericRecords = () =>
-    nested().map(([a, b, c, d, e, f, g], row) => {
-      return { a, b, c, d, e, f, g, y: Number(a! + b! + cell(row, 7) > 1.5) };
+  const createRecords = <G>(readLast: (row: number) => G) =>
+    list(rows, (row) => {
+      const [a, b, c] = [cell(row, 0), cell(row, 1), cell(row, 2)];
+      const y = Number(a + b + cell(row, 7) > 1.5);
+      return { a, b, c, d: cell(row, 3), e: cell(row, 4), f: cell(row, 5), g: readLast(row), y };
     });
-  const records = () =>
-    numericRecords().map((record, row) => {
-      return Object.assign(record, { g: ['free', 'basic', 'pro'][draw(row, 6, 3)] });
-    });
+  const plans = ['free', 'basic', 'pro'];
+  const records = () => createRecords((row) => plans[draw(row, 6, 3)]);
   const file = () => {
     const path = join(folder, `${rows}.csv`);
+    if (existsSync(path)) return path;
     const lines = records().map((record) => Object.values(record).join());
     writeFileSync(path, ['a,b,c,d,e,f,g,y', ...lines, ''].join('\n'));
     return path;
@@ -69,8 +73,8 @@ export function createInputs(rows: number, folder: string) {
       nested: () => [nested(), classes()],
       sparse: () => [sparse(), classes()],
       records: () => [records(), 'y'],
-      numericRecords: () => [numericRecords(), 'y'],
-      queries: () => [records().map((record, row) => ({ ...record, g: `q${row >> 4}` })), 'y'],
+      numericRecords: () => [createRecords((row) => cell(row, 6)), 'y'],
+      queries: () => [createRecords((row) => `q${row >> 4}`), 'y'],
       columns: () => [byColumn(), 'y'],
       table: async () => [await readTable(file()), 'y'],
       texts: () => [texts()],

@@ -22,6 +22,7 @@ import type { SamplesOptions } from './sample-options.ts';
 import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
+import { createSlicer } from '../../base/run-cooperatively.ts';
 
 export type RowColumnOptions = Pick<
   SamplesOptions,
@@ -119,7 +120,9 @@ async function storeWeights(
   rawWeights: Float64Array,
   keepsScale = false,
 ) {
+  const endStep = createSlicer(undefined);
   const { weights, unit } = await rescaleWeights(rawWeights, gather);
+  await endStep();
   const counts = keepsScale ? rawWeights : weights;
   const sum = await sumWeights(counts, gather);
   const areWhole = (await gather(weights.every(Number.isInteger))).every(Boolean);
@@ -221,7 +224,9 @@ export async function addWeights(
   data: Samples,
   { weights, fixedClasses }: { readonly weights: Float64Array; readonly fixedClasses: boolean },
 ): Promise<Samples> {
+  const endStep = createSlicer(undefined);
   const rows = listPositiveRows(weights);
+  await endStep();
   if (rows.length === 0) throw new SystemError('ERR_DATA', allZeroRule);
   const remaining =
     rows.length === data.rows

@@ -10,7 +10,6 @@
 // rows of the final training. If the budget suffices for everything, the same seed gives the same model.
 //
 // On several hosts every trial runs on all of them, and they follow the clock of the slowest.
-import { runToCompletion } from '../../base/steps.ts';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -52,6 +51,7 @@ import { listCandidates, formatCandidate, capFolds, type Candidate } from './can
 import { orderCandidates, extrapolateSeconds } from './trials.ts';
 import { createFeasibleSplits } from '../splits/splitter.ts';
 import type { Split } from '../splits/attributes.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
 
 const table = {
   budget: text('time budget: 60s, 10m, 2h', { placeholder: 'TIME', defaultText: '60s' }),
@@ -149,8 +149,8 @@ async function runTrials(search: Search, entries: readonly Entry[]) {
   const { data, seed } = request;
   const { rows } = data;
   const { sample, facts } = await drawSample(session, request, sampleRows);
-  const { train, holdout: test } = runToCompletion(
-    createFeasibleSplits(facts, { share: 0.2, seed }),
+  const { train, holdout: test } = (
+    await runCooperatively(createFeasibleSplits(facts, { share: 0.2, seed }), undefined)
   )[0]!;
   const [largeSample, testSample] = [train, test].map((indices) =>
     indices.map((i) => sample[i]!),

@@ -100,8 +100,9 @@ export function* balanceGroups(
   ]);
   const foldById = new Map<number, number>();
   const empty = [new Float64Array(folds), new Float64Array(classRows.length * folds)] as const;
-  yield* peers.passAlong(empty, ([sizes, classSizes]) => {
-    for (const { id, rows, classes } of order) {
+  yield* peers.passAlong(empty, ([sizes, classSizes]) =>
+    forEachInSteps(order.length, cellCost * folds, (i) => {
+      const { id, rows, classes } = order[i]!;
       let [best, minCost] = [0, Infinity];
       for (let fold = 0; fold < folds; fold++) {
         let cost = (rows * sizes[fold]!) / total;
@@ -112,10 +113,11 @@ export function* balanceGroups(
       foldById.set(id, best);
       sizes[best]! += rows;
       for (const [k, count] of classes) classSizes[k * folds + best]! += count;
-    }
-  });
-  const own = yield* lookUp(peers, foldById, ids);
-  return ids.map((id) => own.get(id)!);
+    }),
+  );
+  const [own, parts] = [yield* lookUp(peers, foldById, ids), new Int32Array(ids.length)];
+  yield* forEachInSteps(ids.length, cellCost, (row) => (parts[row] = own.get(ids[row]!)!));
+  return parts;
 }
 
 /**
@@ -163,14 +165,15 @@ export function* drawGroups(
     ({ lead }) => lead,
   ]);
   const held = new Map<number, number>();
-  yield* peers.passAlong({ missing: share * sumBy(classRows), taken: 0 }, (state) => {
-    for (const { id, rows } of order) {
-      if (rows >= 2 * state.missing || state.taken === count - 1) continue;
+  yield* peers.passAlong({ missing: share * sumBy(classRows), taken: 0 }, (state) =>
+    forEachInSteps(order.length, cellCost, (i) => {
+      const { id, rows } = order[i]!;
+      if (rows >= 2 * state.missing || state.taken === count - 1) return;
       held.set(id, 1);
       state.taken += 1;
       state.missing -= rows;
-    }
-  });
+    }),
+  );
   if ((yield* numberItems(peers, held.size)).total === 0) {
     const pickSmallest = (groups: typeof order) =>
       groups.reduce((a, b) => (b.rows < a.rows ? b : a));

@@ -6,7 +6,7 @@
 import { sumBy, upTo } from '../../base/lists.ts';
 import { mix } from '../../base/mix.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
-import type { Steps } from '../../base/steps.ts';
+import { sortListInSteps, type Steps } from '../../base/steps.ts';
 
 export type Peers = {
   readonly hosts: number;
@@ -16,7 +16,7 @@ export type Peers = {
   /** Takes a value for each host, and returns one from each. */
   allToAll<T>(values: readonly T[]): Steps<readonly T[]>;
   /** Each host in turn changes `state`, as the rank before has left it. */
-  passAlong<T>(state: T, update: (state: T) => void): Steps;
+  passAlong<T>(state: T, update: (state: T) => Steps): Steps;
 };
 
 export const singleHostPeers: Peers = {
@@ -30,9 +30,7 @@ export const singleHostPeers: Peers = {
     yield;
     return values;
   },
-  *passAlong(state, update) {
-    yield update(state);
-  },
+  passAlong: (state, update) => update(state),
 };
 
 /** Numbers the items of all hosts, of which this one has `count`. `first`: the number of its first item. */
@@ -141,7 +139,7 @@ export function* sortOverHosts<Item>(
     }
     return 0;
   };
-  const sorted = items.toSorted(compare);
+  const sorted = yield* sortListInSteps(items, compare);
   if (peers.hosts === 1) return sorted;
   const buckets = yield* cutBuckets(peers, sorted.length, (i) =>
     fields.map((read) => read(sorted[i]!)),

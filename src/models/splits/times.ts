@@ -2,7 +2,7 @@
 import { concatArrays } from '../../base/concat.ts';
 import { SystemError, configError } from '../../base/errors.ts';
 import { lowerBound, sumBy } from '../../base/lists.ts';
-import type { Steps } from '../../base/steps.ts';
+import { sortInSteps, type Steps } from '../../base/steps.ts';
 import { filterRows, findShard, type RowAttributes, type Split } from './attributes.ts';
 import { cutBuckets, lookUp, mergeOnOwners, numberItems, sortOverHosts } from './peers.ts';
 import type { Peers } from './peers.ts';
@@ -11,8 +11,8 @@ import { drawKeys } from './row-order.ts';
 /** Distinct times, ascending, and the number of rows with each. */
 type Histogram = Readonly<Record<'times' | 'rows', Float64Array>>;
 
-function countTimes(all: ArrayLike<number>): Histogram {
-  const sorted = Float64Array.from(all).sort();
+function* countTimes(all: ArrayLike<number>): Steps<Histogram> {
+  const sorted = yield* sortInSteps(new Float64Array(all));
   const rows = new Float64Array(sorted.length);
   let count = 0;
   for (let i = 0; i < sorted.length && !Number.isNaN(sorted[i]); i++) {
@@ -24,7 +24,7 @@ function countTimes(all: ArrayLike<number>): Histogram {
 
 /** This host's range of the distinct times of all hosts. */
 function* sortTimes(peers: Peers, ownTimes: ArrayLike<number>): Steps<Histogram> {
-  const own = countTimes(ownTimes);
+  const own = yield* countTimes(ownTimes);
   if (peers.hosts === 1) return own;
   const buckets = yield* cutBuckets(peers, own.times.length, (i) => [own.times[i]!]);
   const parts = yield* peers.allToAll(
@@ -33,7 +33,7 @@ function* sortTimes(peers: Peers, ownTimes: ArrayLike<number>): Steps<Histogram>
     }),
   );
   const lists = parts.map((part) => part.times);
-  const { times, rows } = countTimes(concatArrays(lists, Float64Array));
+  const { times, rows } = yield* countTimes(concatArrays(lists, Float64Array));
   rows.fill(0);
   for (const part of parts)
     part.times.forEach((time, i) => (rows[lowerBound(times, time)]! += part.rows[i]!));

@@ -45,7 +45,7 @@ export function* readValues<T>(
     const cells = isList(source) ? source : Array.from(source);
     return yield* mapInSteps(n, cellCost, (row) => toCell(cells[row]));
   }
-  if (isDataTable(X)) return X.column(source);
+  if (isDataTable(X)) return yield* tableInternals.get(X)!.readColumn(source);
   if (!isRows(X)) throw configError(`${option} must have a value for each row`, source);
   const values = yield* mapInSteps(n, cellCost, (row) => lookUpColumn(X[row] as Row, source));
   if (values.every((value) => value === undefined)) {

@@ -93,7 +93,7 @@ type LabelValues = readonly unknown[] | Float64Array;
 
 /** The labels that stratify the folds. */
 function* readLabels(X: Data, y: Target | undefined): Steps<LabelValues | undefined> {
-  if (typeof y === 'string' && isDataTable(X)) return X.column(y);
+  if (typeof y === 'string' && isDataTable(X)) return yield* readValues(X, y, 'y');
   if (typeof y === 'string' && isRows(X))
     return yield* mapInSteps(X.length, cellCost, (row) => lookUpColumn(X[row] as Row, y));
   if (typeof y !== 'object') return undefined;

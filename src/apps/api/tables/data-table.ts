@@ -3,6 +3,7 @@
 import type { DataType, TableContents } from '../../../data/read/contents.ts';
 import type { ColumnChunk } from './chunk.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
+import type { Steps } from '../../../base/steps.ts';
 
 /** The type of column K if the rows are declared; otherwise V, which the place of the call may imply. */
 type ColumnValue<R, K extends keyof R, V> = string extends keyof R ? V : R[K];
@@ -51,6 +52,8 @@ type TableInternals = {
   readonly origin: TableContents['origin'];
   listChunks(): readonly ColumnChunk[];
   take(rows: Int32Array): DataTable;
+  /** `column`, in steps. */
+  readColumn(name: string): Steps<unknown[]>;
   /** The only column of strings. @throws ERR_CONFIG if there are several, or none */
   listTexts(): string[];
 };

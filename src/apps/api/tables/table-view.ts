@@ -15,6 +15,7 @@ import { tableInternals, type DataTable } from './data-table.ts';
 import { formatTable } from './format-table.ts';
 import { listIndices, takeSegments, type Segment } from './segments.ts';
 import { toMatrixInput } from './sparse-table.ts';
+import { runToCompletion, forEachRange, cellCost, type Steps } from '../../../base/steps.ts';
 
 type Names = (string | readonly string[])[];
 
@@ -36,6 +37,7 @@ class TableView implements DataTable {
       origin,
       listChunks: () => segments.map((segment) => this.#toChunk(segment)),
       take: (rows) => this.#take(rows),
+      readColumn: (name) => this.#readColumn(name),
       listTexts: () => this.#listTexts(),
     });
     if (sparse)
@@ -98,13 +100,19 @@ class TableView implements DataTable {
   }
 
   column<V = Value>(name: string): V[] {
+    return runToCompletion(this.#readColumn(name)) as V[];
+  }
+
+  *#readColumn(name: string): Steps<Value[]> {
     const [field] = this.#findFields([[name]], 'column');
     const values: Value[] = [];
     for (const { batch, rows } of this.#segments) {
       const read = batch.openValues(field!);
-      for (let i = 0; i < rows.length; i++) values.push(read(rows[i]!));
+      yield* forEachRange(rows.length, cellCost, (first, last) => {
+        for (let i = first; i < last; i++) values.push(read(rows[i]!));
+      });
     }
-    return values as V[];
+    return values;
   }
 
   row(index: number): Row {

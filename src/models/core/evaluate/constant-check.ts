@@ -19,6 +19,7 @@ import { countWeights } from '../prepare/sample-weights.ts';
 import { hasEndedEarly } from '../train/run.ts';
 import { evaluatePredictions, fetchLocalModel, hasReport } from './evaluate.ts';
 import type { EvaluableModel } from './evaluate.ts';
+import { createSlicer } from '../../../base/run-cooperatively.ts';
 
 const sampleRows = [200, 20_000] as const;
 /** A model without any signal is as good as the constant only up to its smoothing and its held-out rows. */
@@ -68,8 +69,11 @@ function scoreClass({ classes, best, probabilities }: ClassPredictions, row: num
 
 async function scoreSample(session: Session, fitted: Fitted, count: number): Promise<Sample> {
   const [{ host, world }, { model, trained, data }] = [session, fitted];
+  const endStep = createSlicer(undefined);
   const { rows, shares } = drawRows(session, data, count / world.size);
+  await endStep();
   const sample = takeSamples(host.arena, data, rows);
+  await endStep();
   const local = await fetchLocalModel(session, model, trained, sample);
   if (rows.length === 0) return { rows: [] };
   const alone = { ...session, world: singleHostWorld(host.threads) };

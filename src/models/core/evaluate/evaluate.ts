@@ -2,7 +2,7 @@
 // their predictions alone.
 import { isInt32Array } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
-import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runCooperatively, createSlicer } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, forEachRange, type Steps } from '../../../base/steps.ts';
 import type { Corpus, Dataset, Ratings, Samples } from '../../../engine/dataset/dataset.ts';
 import { predictsDates } from '../../../engine/dataset/schema.ts';
@@ -223,7 +223,9 @@ async function computeReport(
 ): Promise<Report | undefined> {
   const { host, world } = session;
   const truth = readTrueLabels(host.arena, data);
+  const endStep = createSlicer(undefined);
   const weights = data.kind === 'samples' ? countWeights(host.arena, data) : undefined;
+  await endStep();
   let result;
   if (world.size > 1) {
     const { evaluateShards } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');

@@ -2,7 +2,7 @@
 import { deserialize, serialize } from 'node:v8';
 import { collective, passAlong, type Communicator } from '../../../base/collective.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import type { Steps } from '../../../base/steps.ts';
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { World } from '../../../base/world.ts';
 import type { Peers } from '../../splits/peers.ts';
 
@@ -20,11 +20,11 @@ export function createHostPeers(world: World, comm: Communicator) {
     rank: world.rank,
     gather: (value) => receive(comm.gather(serialize(value))),
     allToAll: (values) => receive(comm.allToAll(values.map((value) => serialize(value)))),
-    *passAlong<T>(initial: T, update: (state: T) => void) {
+    *passAlong<T>(initial: T, update: (state: T) => Steps) {
       pending = passAlong(world, (received) => {
         // The state is changed in place, and hosts of one process may share a message.
         const state = received ? (deserialize(new Uint8Array(received)) as T) : initial;
-        update(state);
+        runToCompletion(update(state));
         return serialize(state);
       });
       yield;

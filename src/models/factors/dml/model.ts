@@ -39,6 +39,7 @@ import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { minPartitions } from '../../../base/world.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachInSteps, cellCost } from '../../../base/steps.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
@@ -204,9 +205,9 @@ async function computeMappedAccuracy(
   const projected = allocateDenseRows(session.host, template, rows);
   const { x, target } = projected.blocks[0]!;
   arena.i32.set(readLabels(arena, data), target / 4);
-  for (let i = 0; i < rows; i++) {
+  const copyRow = (i: number) =>
     arena.f32.set(values.subarray(i * columns, (i + 1) * columns), x / 4 + i * projected.stride);
-  }
+  await runCooperatively(forEachInSteps(rows, cellCost + columns, copyRow), undefined);
   return computeNearestAccuracy(session, projected);
 }
 

@@ -4,6 +4,8 @@ import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { readBlockLabels } from '../../../data/exact-labels.ts';
 import type { Session } from '../../core/model.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachInSteps } from '../../../base/steps.ts';
 
 /** The distance of a label from the median counts as ordinary up to this many scales. */
 export const ORDINARY_SCALES = 30;
@@ -17,18 +19,19 @@ const MIN_FRACTION = 2 ** -30;
 export async function computeInlierFraction(session: Session, data: Samples): Promise<number> {
   const { arena } = session.host;
   const { labelMedian = 0, labelScale = 1, weights } = data;
-  let [ordinary, all, row] = [0, 0, 0];
+  const sums = { ordinary: 0, all: 0 };
+  let row = 0;
   for (const block of data.blocks) {
-    for (const label of readBlockLabels(arena, data, block)) {
+    const labels = readBlockLabels(arena, data, block);
+    const adding = forEachInSteps(labels.length, 4, (i) => {
       const weight = weights === undefined ? 1 : arena.f64[weights.at / 8 + row++]!;
-      const distance = Math.abs(label - labelMedian);
-      ordinary += weight * Math.min(distance, ORDINARY_SCALES * labelScale);
-      all += weight * distance;
-    }
+      const distance = Math.abs(labels[i]! - labelMedian);
+      sums.ordinary += weight * Math.min(distance, ORDINARY_SCALES * labelScale);
+      sums.all += weight * distance;
+    });
+    await runCooperatively(adding, undefined);
   }
-  const hosts = await collective(session.world, 'outliers', (comm) =>
-    comm.allGather({ ordinary, all }),
-  );
+  const hosts = await collective(session.world, 'outliers', (comm) => comm.allGather(sums));
   const sum = (name: 'ordinary' | 'all') => hosts.reduce((total, host) => total + host[name], 0);
   return Math.max(MIN_FRACTION, 2 ** Math.ceil(Math.log2(sum('ordinary') / sum('all'))) || 1);
 }
