@@ -11,6 +11,7 @@ import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { put, startHost } from '../helpers/loading.ts';
 import type { TableOptions } from '../../src/data/load/sample-options.ts';
 import { toTexts } from '../helpers/messages.ts';
+import { runToCompletion } from '../../src/base/steps.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-telling-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -41,7 +42,7 @@ for (const [kind, cellOf] of Object.entries(cells)) {
     const collectWarnings = async (isFilled: (i: number, left: boolean) => boolean) => {
       const path = customers((i, left) => (isFilled(i, left) ? cellOf(i) : ''));
       const data = await loadSamples([path], { coded, label: 'churned' }, host);
-      return toTexts(findLeakageWarnings(host.arena, data)).join();
+      return toTexts(runToCompletion(findLeakageWarnings(host.arena, data))).join();
     };
 
     test(`leakage: warns if a column is filled in for only one class (${name})`, async () => {
@@ -70,7 +71,7 @@ for (const [name, words] of Object.entries({
     const collectWarnings = async (isRight: (i: number) => boolean) => {
       const path = customers((i, left) => words[Number(left !== isRight(i))]!);
       const data = await loadSamples([path], { coded, label: 'churned' }, host);
-      return toTexts(findLeakageWarnings(host.arena, data)).join();
+      return toTexts(runToCompletion(findLeakageWarnings(host.arena, data))).join();
     };
 
     test(`leakage: warns if a column restates the label as ${name}${coded ? ' for trees' : ''}`, async () => {
@@ -90,7 +91,10 @@ for (const coded of [false, true]) {
     const rows = Array.from({ length: 150 }, (_, i) => `${(i * 7) % 31},${i % 3},${kinds[i % 3]}`);
     const path = put(host, ['width,target,species', ...rows, ''].join('\n'));
     const data = await loadSamples([path], { coded, label: 'species' }, host);
-    assert.match(toTexts(findLeakageWarnings(host.arena, data)).join(), ': "target"');
+    assert.match(
+      toTexts(runToCompletion(findLeakageWarnings(host.arena, data))).join(),
+      ': "target"',
+    );
   });
 }
 

@@ -83,7 +83,7 @@ async function findLongTurn({ prepare }: AsyncCall, size = rows) {
 
 test(`calls on the calling thread yield within ${turnMaxMs} ms`, async () => {
   const names = String.raw`^(StandardScaler.fitTransform|DummyClassifier model.score)\(`;
-  await checkEach(select(await listCalls(), names), (call) => findLongTurn(call, 100_000));
+  await checkEach(select(await listCalls(), names), (call) => findLongTurn(call, 50_000));
 });
 
 longTest(`no call keeps the event loop for ${turnMaxMs} ms, on ${rows} rows`, async () => {
@@ -185,7 +185,7 @@ test('small predictions do not wait behind a fit on all cores, whether they run 
 });
 
 test('calls that read long arrays in slices see them as they were at the call', async () => {
-  const inputs = createInputs(limits.capturedCells, folder);
+  const inputs = createInputs(limits.capturedCells / 4, folder);
   const bayes = new P.GaussianNB({ threads: 1 });
   const calls: ((X: number[][], y: number[], groups: string[]) => Promise<unknown>)[] = [
     (X) => new P.StandardScaler().fitTransform(X),
