@@ -15,6 +15,7 @@ import {
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { listOpenFiles } from '../helpers/platform.ts';
 import { SystemError } from '../../src/base/errors.ts';
 import { limits } from '../../src/base/limits.ts';
 import { singleHostWorld } from '../../src/base/world.ts';
@@ -466,6 +467,7 @@ for (const [name, damage, words] of damages) {
       await saveModel(directory, arena, placeModel(arena), card);
       damage(directory);
       const { code, message } = await failure(loadModel(directory, newArena()));
+      assert.equal(listOpenFiles(directory), []);
       assert.is(code, 'ERR_CHECKPOINT', message);
       assert.ok(message.includes(directory), `names the file: ${message}`);
       assert.match(message, words);

@@ -7,6 +7,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import {
+  closeFile,
   detectChange,
   hashFile,
   openFirst,
@@ -162,10 +163,14 @@ export const shardingInfoKey = 'DCP_SHARDING_INFO';
 type ShardingInfo = Readonly<Record<string, { readonly saved_offsets: readonly number[] }>>;
 
 /** Opens a part file, and finds which rows of each tensor it holds. @throws ERR_CHECKPOINT */
-function openPart(directory: string, { file: name, bytes, sha256 }: WeightsPart) {
+function openPart(
+  directory: string,
+  { file: name, bytes, sha256 }: WeightsPart,
+  open: typeof openFirst,
+) {
   const path = join(directory, name);
   if (!isLeftover(name)) throw corruptFileError(path, 'no part has such a name');
-  const file = openFirst([path]);
+  const file = open([path]);
   if (file.size !== bytes)
     throw corruptFileError(path, `it must have ${bytes} bytes, and has ${file.size}`);
   const hashes = Buffer.from(sha256, 'base64');
@@ -192,10 +197,14 @@ type OpenTensors = {
   readonly tensors: readonly OnDiskTensor[];
 };
 
-function openParts(directory: string, parts: readonly WeightsPart[]): OpenTensors {
+function openParts(
+  directory: string,
+  parts: readonly WeightsPart[],
+  open: typeof openFirst,
+): OpenTensors {
   const byName = new Map<string, OnDiskTensor & { readonly files: OnDiskRows[] }>();
   const files = parts.map((part) => {
-    const { file, tensors } = openPart(directory, part);
+    const { file, tensors } = openPart(directory, part, open);
     for (const { name, type, shape, rows } of tensors) {
       const tensor = byName.get(name) ?? { name, type, shape, at: 0, files: [] };
       byName.set(name, tensor);
@@ -210,14 +219,9 @@ function openParts(directory: string, parts: readonly WeightsPart[]): OpenTensor
   return { files, tensors };
 }
 
-/** Opens the tensors of the model in a folder without loading their values. @throws ERR_CHECKPOINT */
-export function openTensors(
-  directory: string,
-  { parts, modelHash }: Pick<ModelCard, 'parts' | 'modelHash'>,
-): OpenTensors {
-  if (parts !== undefined) return openParts(directory, parts);
+function openWhole(directory: string, modelHash: string, open: typeof openFirst): OpenTensors {
   const paths = [pendingWeightsName(modelHash), weightsName].map((name) => join(directory, name));
-  const file = openFirst(paths);
+  const file = open(paths);
   const tensors = readFileHeader(file).tensors.map(({ name, type, shape, from }) => {
     const { rows } = tensorSize({ type, shape });
     return {
@@ -229,4 +233,24 @@ export function openTensors(
     };
   });
   return { files: [file], tensors };
+}
+
+/** Opens the tensors of the model in a folder without loading their values. @throws ERR_CHECKPOINT */
+export function openTensors(
+  directory: string,
+  { parts, modelHash }: Pick<ModelCard, 'parts' | 'modelHash'>,
+): OpenTensors {
+  const opened: OpenFile[] = [];
+  const open: typeof openFirst = (paths) => {
+    const file = openFirst(paths);
+    opened.push(file);
+    return file;
+  };
+  try {
+    return parts ? openParts(directory, parts, open) : openWhole(directory, modelHash, open);
+  } catch (error) {
+    // On Windows an open file would keep its folder from being removed.
+    opened.forEach(closeFile);
+    throw error;
+  }
 }
