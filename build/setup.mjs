@@ -34,13 +34,20 @@ export function defineVersion() {
 
 /** File with the process id of `npm start`, from the end of its first training on. */
 export const startPidFile = join(root, 'build/wasm/starting.pid');
-const minimum = [20, 19];
+
+/** True if `version` is in `engines` of package.json, whose ranges are ^MAJOR.MINOR or >=MAJOR.MINOR. */
+function isInEngines(version, engines) {
+  const [major, minor] = version.split('.').map(Number);
+  return [...engines.matchAll(/(\^|>=)(\d+)\.(\d+)/g)].some(([, sign, first, second]) =>
+    major === Number(first) ? minor >= Number(second) : sign === '>=' && major > Number(first),
+  );
+}
 
 function requireNode() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  if (major > minimum[0] || (major === minimum[0] && minor >= minimum[1])) return;
+  const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  if (isInEngines(process.versions.node, engines.node)) return;
   console.error(
-    `perpetuum needs Node ${minimum.join('.')} or newer, this is ${process.versions.node}. ` +
+    `perpetuum needs Node ${engines.node}, this is ${process.versions.node}. ` +
       'Install a current Node and run the same command again.',
   );
   process.exit(2);
@@ -105,9 +112,10 @@ export function setupTests() {
   if (!existsSync(link)) symlinkSync('..', link, 'junction');
 }
 
-/** Installs the database drivers that only the long tests use. */
-export function setupDrivers() {
+/** Installs the database drivers and the toolchains that only the long tests use. */
+export function setupLongTests() {
   install(join(root, 'test/drivers'));
+  install(join(root, 'test/toolchains'));
 }
 
 /** Runs a program of an installed package with Node; returns its exit status. */

@@ -6,14 +6,23 @@
 //   --engine         the types and tests of src/engine
 //   --only A,B       the files with A or B in their names; builds only what they need
 //   --changed        likewise, the files that are closest to the uncommitted changes, or to those --since COMMIT
+//   --wine           runs the selected files on Node.js for Windows, under Wine; --all does so for a few
 //   --record         also writes the files' processor times to test/durations.json
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { root, setup, setupDrivers, setupTests } from './setup.mjs';
+import { root, setup, setupLongTests, setupTests } from './setup.mjs';
 import { engineCheck, listChecks } from './tests/checks.mjs';
 import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './tests/process.mjs';
-import { checkTiers, isQuick, recordDurations, runsAlone, sortByDuration } from './tests/tiers.mjs';
+import {
+  checkTiers,
+  isAboutPlatforms,
+  isQuick,
+  recordDurations,
+  runsAlone,
+  sortByDuration,
+} from './tests/tiers.mjs';
+import { withWindowsNode } from './tests/wine.mjs';
 
 const fileTimeoutMs = 420_000;
 
@@ -24,6 +33,7 @@ const { values: options } = parseArgs({
     rest: flag,
     all: flag,
     engine: flag,
+    wine: flag,
     record: flag,
     changed: flag,
     since: { type: 'string', default: 'HEAD' },
@@ -37,7 +47,7 @@ if (!options.all) delete process.env.NODE_EXTRA_CA_CERTS;
 
 setup();
 setupTests();
-if (options.all) setupDrivers();
+if (options.all) setupLongTests();
 const { buildKernels } = await import('./kernels/modules.mjs');
 const { bundlePackage } = await import('./bundles/dist.mjs');
 const { writeDeclarations } = await import('./bundles/declarations.mjs');
@@ -62,7 +72,7 @@ function selectTests(tests) {
 }
 
 function selectChecks() {
-  if (isEditLoop || options.rest) return [];
+  if (isEditLoop || options.rest || options.wine) return [];
   return options.engine ? [engineCheck] : listChecks();
 }
 
@@ -92,9 +102,20 @@ async function runFile(test) {
   const result = await (options.all
     ? runNode(name, arguments_, 20 * fileTimeoutMs, { TEST_ALL: '1' })
     : runNode(name, arguments_, fileTimeoutMs));
+  durations.set(name, result.cpuSeconds);
+  reportFile(name, result);
+}
+
+function runUnderWine(tests) {
+  const obstacle = withWindowsNode(fileTimeoutMs, (run) => {
+    for (const test of tests) reportFile(`${test.name} (Wine)`, run(listTestArguments(test)));
+  });
+  if (obstacle !== undefined) console.log(`SKIPPED: the tests under Wine: ${obstacle}`);
+}
+
+function reportFile(name, result) {
   const counts = countTests(result);
   for (const key of Object.keys(totals)) totals[key] += counts[key];
-  durations.set(name, result.cpuSeconds);
   const head = `${counts.failed > 0 ? 'FAIL' : 'ok  '} ${name} ${counts.passed} passed`;
   const skipped = counts.skipped > 0 ? `, ${counts.skipped} skipped` : '';
   console.log(`${head}${skipped} ${result.seconds.toFixed(1)} s`);
@@ -121,13 +142,18 @@ if (tests.length === 0) {
 }
 await build(tests);
 takeChildCpuSeconds();
+const nativeTests = options.wine ? [] : tests;
 const jobs = [
   ...selectChecks().map((check) => () => runCheck(...check)),
-  ...tests.filter((test) => !runsAlone(test)).map((test) => () => runFile(test)),
+  ...nativeTests.filter((test) => !runsAlone(test)).map((test) => () => runFile(test)),
 ];
 // One more process than there are cores, at most four: some files wait for most of their time.
 await runConcurrently(jobs, Math.min(4, availableParallelism() + 1));
-for (const test of tests.filter(runsAlone)) await runFile(test);
+for (const test of nativeTests.filter(runsAlone)) await runFile(test);
+const wineTests = options.wine
+  ? tests
+  : tests.filter((test) => options.all && isAboutPlatforms(test));
+if (wineTests.length > 0) runUnderWine(wineTests);
 if (options.record) recordDurations(allNames, durations);
 if (!isEditLoop && !options.engine && !options.rest && tests.length < allNames.length) {
   console.log(`${allNames.length - tests.length} slower files are left to npm run test:full`);

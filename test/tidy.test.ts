@@ -259,7 +259,10 @@ const banned: readonly (readonly [string, RegExp, string, readonly string[]])[] 
     'process.exit',
     /\bprocess\.exit\(/,
     'process.exitCode, or a fault',
-    ['src/apps/cli/streams.ts'], // after the last words are flushed
+    [
+      'src/apps/cli/main.ts', // before anything has started
+      'src/apps/cli/streams.ts', // after the last words are flushed
+    ],
   ],
 ];
 
@@ -279,6 +282,18 @@ test('tidy: src recognizes the built-in classes of every realm', () => {
     sources.flatMap(({ path, text }) => {
       const found = path === rule ? undefined : check.exec(text)?.[0];
       return found ? [`${path} uses ${found}, which fails in Jest and jsdom: use ${rule}`] : [];
+    }),
+  );
+});
+
+test('tidy: advice that needs a POSIX system is in one file, beside that for Windows', () => {
+  const posixOnly =
+    /TMPDIR|ulimit|NODE_OPTIONS=|\/dev\/urandom|eval "|unzip -|sed -|curl -|ssh-copy-id/;
+  const rule = 'src/base/platform-advice.ts';
+  none(
+    sources.flatMap(({ path, text }) => {
+      const found = posixOnly.exec(text.replace(/^\s*(\/\/|\/?\*).*/gm, ''))?.[0];
+      return found && path !== rule ? [`${path} advises ${found}: use ${rule}`] : [];
     }),
   );
 });

@@ -2,13 +2,13 @@
 // ES modules for `require` too (`exports` in package.json), so that a program has one instance of the library.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { build, transform } from 'esbuild';
-import { asCommonJs } from './node-options.mjs';
+import { asCommonJs, withNodeGlobals } from './node-options.mjs';
 import { withSeparateFiles } from './node.mjs';
 
 /** `options`: from `createNodeOptions`. */
 export const bundleCommonJsLibrary = (options) =>
   build({
-    ...withSeparateFiles(asCommonJs(options)),
+    ...withSeparateFiles(asCommonJs(withNodeGlobals(options))),
     entryPoints: ['src/index.ts'],
     sourcemap: false,
   });

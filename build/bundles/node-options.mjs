@@ -2,7 +2,7 @@
 import { catalogueData } from './catalogue.mjs';
 import { packagePatches } from './package-patches.mjs';
 import { pageText } from './page-text.mjs';
-import { defineVersion, root } from '../setup.mjs';
+import { defineVersion, resolveSource, root } from '../setup.mjs';
 
 // The bundled CommonJS dependencies (piscina) still ask for `require` and `__dirname`. A bundler that
 // makes CommonJS of this again leaves nothing in import.meta, and has a `__filename`. webpack
@@ -44,6 +44,12 @@ export function createNodeOptions(outdir) {
     plugins: [pageText, catalogueData, packagePatches],
   };
 }
+
+/** For code that runs in the caller's realm. */
+export const withNodeGlobals = (options) => ({
+  ...options,
+  inject: [resolveSource('build/bundles/node-globals.mjs')],
+});
 
 export const asEsModule = (options) => ({
   ...options,

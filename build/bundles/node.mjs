@@ -14,7 +14,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { build } from 'esbuild';
 import { resolveImport, resolveSource } from '../setup.mjs';
-import { asCommonJs, asEsModule } from './node-options.mjs';
+import { asCommonJs, asEsModule, withNodeGlobals } from './node-options.mjs';
 
 /** What the bundles are made from, apart from the kernels that some of them embed. */
 export const bundleInputs = [
@@ -107,7 +107,8 @@ export const bundleCommand = (options) =>
   Promise.all([
     bundleScripts(options),
     build({ ...asEsModule(options), entryPoints: modules }),
-    build({ ...asCommonJs(options), entryPoints: [...actors, ...separate] }),
+    build({ ...asCommonJs(options), entryPoints: actors }),
+    build({ ...asCommonJs(withNodeGlobals(options)), entryPoints: separate }),
     ...['worker', 'scheduler', 'mailbox'].map((role) => bundleThreadEntry(options, role)),
   ]);
 
@@ -118,7 +119,11 @@ const markRuntimeImports = (code) =>
 /** Bundles the library as an ES module. It contains the separate files, since bundlers would not follow a `require`. */
 export async function bundleLibrary(options) {
   const entryPoints = ['src/index.ts'];
-  const { outputFiles } = await build({ ...asEsModule(options), entryPoints, write: false });
+  const { outputFiles } = await build({
+    ...asEsModule(withNodeGlobals(options)),
+    entryPoints,
+    write: false,
+  });
   mkdirSync(options.outdir, { recursive: true });
   for (const { path, text, contents } of outputFiles) {
     writeFileSync(path, path.endsWith('.map') ? contents : markRuntimeImports(text));

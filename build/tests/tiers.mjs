@@ -71,6 +71,7 @@ const essential = Object.values({
     'jobs-writers-formats',
   ],
   'the standard names and options of the library': [
+    'apps-api-realms',
     'apps-api-scikit-learn',
     'apps-api-standard-classes',
     'apps-api-unknown-options',
@@ -79,6 +80,7 @@ const essential = Object.values({
   'the commands, as processes': [
     'apps-cli-new',
     'apps-cli-output',
+    'apps-cli-platform',
     'apps-cli-status',
     'jobs-end-to-end',
     'tools-dashboard-runs',
@@ -91,7 +93,7 @@ const matches = (name, entry) => (entry.endsWith('-') ? name.startsWith(entry) :
 
 /** @throws if a name in this file is not that of a test file, so that a renamed file cannot drop out unnoticed */
 export function checkTiers(names) {
-  const missing = [...essential, ...longest, ...waiting, ...exclusive].filter(
+  const missing = [...essential, ...longest, ...waiting, ...exclusive, ...platforms].filter(
     (entry) => !names.some((name) => matches(name, entry)),
   );
   if (missing.length > 0)
@@ -109,6 +111,7 @@ const longest = [
   'jobs-larger-than-memory',
   'bench',
   'apps-api-installed',
+  'apps-api-toolchains',
   'docs-start',
   'jobs-launcher-control-plane',
   'jobs-launcher-spot-market',
@@ -128,6 +131,16 @@ export function sortByDuration(tests) {
 const exclusive = ['jobs-gigabytes', 'tools-profiler-custom-kernel'];
 
 export const runsAlone = ({ name }) => exclusive.includes(name);
+
+/** Files that `npm run test:all` also runs on Node.js for Windows, under Wine. */
+const platforms = [
+  'apps-cli-node-versions',
+  'apps-cli-outputs',
+  'apps-cli-platform',
+  'jobs-identity',
+];
+
+export const isAboutPlatforms = ({ name }) => platforms.includes(name);
 
 /** Merges measured times into the record, and drops files that no longer exist. */
 export function recordDurations(names, measured) {

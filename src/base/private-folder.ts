@@ -2,6 +2,7 @@
 import { lstatSync, mkdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { advice } from './platform-advice.ts';
 import { SystemError } from './errors.ts';
 
 /** Makes the folder if it does not exist. @throws ERR_CONFIG when somebody else has made it */
@@ -14,5 +15,8 @@ export function ensurePrivateFolder(directory = tmpdir()): string {
   const isOurs = uid < 0 || (stats.uid === uid && (stats.mode & 0o077) === 0);
   if (stats.isDirectory() && isOurs) return path;
   const rule = `${path} must be a folder that only you can access`;
-  throw new SystemError('ERR_CONFIG', `${rule}\nremove it, or set TMPDIR to another folder`);
+  throw new SystemError(
+    'ERR_CONFIG',
+    `${rule}\nremove it, or set ${advice.tempVariable} to another folder`,
+  );
 }

@@ -1,6 +1,7 @@
 // Measures input files, to detect jobs so small that they finish faster than a process or a thread starts.
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { dropSystemFiles } from './files/system-files.ts';
 import { limits } from './limits.ts';
 import { isGzip, detectPackedFormat } from './packed-formats.ts';
 
@@ -28,7 +29,7 @@ function estimateUnpackedBytes(path: string, size: number): number {
 /** The file itself, or a folder's files: at most `smallJobFiles` + 1, enough to see that there are too many. */
 function listFiles(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path];
-  return readdirSync(path)
+  return dropSystemFiles(readdirSync(path))
     .slice(0, limits.smallJobFiles + 1)
     .map((name) => join(path, name));
 }

@@ -4,10 +4,13 @@ import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { toPosixPath } from './convert/paths.ts';
+import { isHiddenName } from '../base/files/system-files.ts';
 import { estimateInputBytes } from '../base/small-files.ts';
 import { listNamedPaths, type PartSources } from './convert/part-files.ts';
 
 export { isReadFromFolder } from './folder-inputs.ts';
+export { expandArguments, isPattern } from './convert/wildcards.ts';
 export { verifyCopies } from './input-copies.ts';
 
 export type DataFile = {
@@ -18,12 +21,26 @@ export type DataFile = {
   readonly sha256: string | null;
 };
 
+/**
+ * What the hash of a folder covers. `data`: the files that may be read, by names with forward slashes. `all`: also hidden
+ * and system files, by this system's names, as in the checkpoints and logs of earlier releases.
+ */
+export type HashScope = 'data' | 'all';
+
+/** The name of a file within a folder, as it is hashed. */
+export const toHashedName = (name: string, scope: HashScope) =>
+  scope === 'data' ? toPosixPath(name) : name;
+
 /** The regular files of a path, in an order that does not depend on the system. */
-export async function* walkFiles(path: string): AsyncGenerator<{ path: string; bytes: number }> {
+export async function* walkFiles(
+  path: string,
+  scope: HashScope = 'data',
+): AsyncGenerator<{ path: string; bytes: number; mtimeMs: number }> {
   const stats = await stat(path);
-  if (stats.isFile()) yield { path, bytes: stats.size };
+  if (stats.isFile()) yield { path, bytes: stats.size, mtimeMs: stats.mtimeMs };
   if (!stats.isDirectory()) return;
-  for (const name of (await readdir(path)).sort()) yield* walkFiles(join(path, name));
+  for (const name of (await readdir(path)).sort())
+    if (scope === 'all' || !isHiddenName(name)) yield* walkFiles(join(path, name), scope);
 }
 
 /** The bytes of the parts that `paths` stand for: unpacked if a local file states that, else as they are stored. */
@@ -46,12 +63,13 @@ async function hashFile(path: string, signal: AbortSignal): Promise<string> {
 }
 
 /** Computes the size and SHA-256 of `path`. For a folder, it hashes a list with each file's hash and name. */
-async function fingerprint(path: string, signal: AbortSignal): Promise<DataFile> {
+async function fingerprint(path: string, signal: AbortSignal, scope: HashScope): Promise<DataFile> {
   let bytes = 0;
   const hashes: string[] = [];
-  for await (const file of walkFiles(path)) {
+  for await (const file of walkFiles(path, scope)) {
     bytes += file.bytes;
-    hashes.push(`${await hashFile(file.path, signal)} ${file.path.slice(path.length)}\n`);
+    const name = toHashedName(file.path.slice(path.length), scope);
+    hashes.push(`${await hashFile(file.path, signal)} ${name}\n`);
   }
   const [first] = hashes;
   if (first === undefined) return { path, bytes: null, sha256: null };
@@ -66,10 +84,13 @@ async function fingerprint(path: string, signal: AbortSignal): Promise<DataFile>
 export async function fingerprintFiles(
   paths: readonly string[],
   signal: AbortSignal,
+  scope: HashScope = 'data',
 ): Promise<readonly DataFile[]> {
   const files: DataFile[] = [];
   for (const path of paths) {
-    files.push(await fingerprint(path, signal).catch(() => ({ path, bytes: null, sha256: null })));
+    files.push(
+      await fingerprint(path, signal, scope).catch(() => ({ path, bytes: null, sha256: null })),
+    );
   }
   return files;
 }

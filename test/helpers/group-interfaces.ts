@@ -145,6 +145,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/jobs/options/',
       'src/jobs/checkpoint/in-memory.ts',
       'src/jobs/read/job-files.ts',
+      'src/jobs/read/job-wildcards.ts',
       'src/jobs/resolve/',
       'src/jobs/train/',
       'src/jobs/apply/',

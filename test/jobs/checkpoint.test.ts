@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { posixTest } from '../helpers/platform.ts';
 import { createBreakpoint } from '../helpers/breakpoint.ts';
 import { lastEvent, packageFolder, perpetuum, start, withFolder } from '../helpers/command.ts';
 import { listChildProcesses } from '../../src/tools/report/run-command.ts';
@@ -101,7 +102,7 @@ test('checkpoint: a graceful stop saves a checkpoint and a model', () =>
     assert.is(lastEvent(ended)['modelHash'], await referenceHash);
   }));
 
-test('checkpoint: an incompatible checkpoint falls back to the saved model', () =>
+posixTest('checkpoint: an incompatible checkpoint falls back to the saved model', () =>
   withFolder(async (folder) => {
     const saved = [...often, '--out', 'model'];
     const state = join(folder, 'state');
@@ -128,7 +129,8 @@ test('checkpoint: an incompatible checkpoint falls back to the saved model', () 
     assert.not(existsSync(state));
     const same = await perpetuum([...line, '--warm-start', left], folder);
     assert.is(lastEvent(ended)['modelHash'], lastEvent(same)['modelHash']);
-  }));
+  }),
+);
 
 test('checkpoint: SIGUSR1 writes one, and the run continues', () =>
   withFolder(async (folder) => {

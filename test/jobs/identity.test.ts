@@ -1,12 +1,16 @@
 // A checkpoint resumes only a run with the same options and the same file contents.
 import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { RemoteFiles } from '../../src/base/files/address.ts';
 import { singleHostWorld } from '../../src/base/world.ts';
-import { diffIdentities, prepareIdentity } from '../../src/jobs/checkpoint/identity.ts';
+import {
+  diffIdentities,
+  prepareIdentity,
+  type Identity,
+} from '../../src/jobs/checkpoint/identity.ts';
 import { withFolder } from '../helpers/command.ts';
 import { parseTrainJob } from '../helpers/resumed.ts';
 import { fakeWorlds } from '../helpers/worlds.ts';
@@ -59,6 +63,41 @@ test('identity: a checkpoint with whole-file SHA-256 hashes still detects change
     assert.equal(await compare(), []);
     writeFileSync(path, '1,3\n');
     assert.equal(await compare(), ['the data has changed']);
+  }));
+
+test('identity: hidden and system files are not data, and states that hashed them still fit', () =>
+  withFolder(async (folder) => {
+    const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
+    const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
+    const hashBlock = (name: string, text: string) =>
+      BigInt(`0x${sha256(`${name}\0${0}\0${text}`)}`);
+    mkdirSync(join(folder, 'a=1'));
+    write('a=1/part-0.csv', '1,2\n');
+    const line = `kmeans ${folder}`;
+    const clean = await identify(line);
+    assert.equal(clean.data, [
+      { bytes: 4, blockHash: hashBlock('a=1/part-0.csv', '1,2\n').toString(16) },
+    ]);
+    write('.crc', 'x');
+    write('desktop.ini', 'y');
+    assert.equal(await identify(line), clean);
+    assert.equal(await identify(`${line} ${join(folder, 'desktop.ini')}`), clean);
+    const files = Object.entries({
+      '.crc': 'x',
+      [join('a=1', 'part-0.csv')]: '1,2\n',
+      'desktop.ini': 'y',
+    });
+    const blockHash = files.reduce((all, file) => all ^ hashBlock(...file), 0n).toString(16);
+    const list = files.map(([name, text]) => `${sha256(text)} ${sep}${name}\n`).join('');
+    const states = [[{ bytes: 6, blockHash }], [{ bytes: 6, sha256: sha256(list) }]].map(
+      (data) => ({ ...clean, data }),
+    );
+    const compare = async (saved: Identity) =>
+      listDifferences(saved, await (await prepare(line))(saved));
+    for (const saved of states) assert.equal(await compare(saved), []);
+    write('a=1/part-0.csv', '1,3\n');
+    for (const saved of [clean, ...states])
+      assert.equal(await compare(saved), ['the data has changed']);
   }));
 
 test('identity: files given in options are compared by content, not path', () =>

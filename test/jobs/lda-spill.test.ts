@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
+import { isWindows } from '../helpers/platform.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { trainOn } from '../helpers/models.ts';
 import { plantedDocuments } from '../helpers/topics.ts';
@@ -48,7 +49,9 @@ test('train lda --spill matches in-memory training and uses an unlinked file', a
   assert.is(filed.objective, memory.objective);
   assert.equal(filed.topics?.rows, memory.topics?.rows);
   assert.ok(said.some((text) => text.endsWith('kept on disk')));
-  assert.ok(seen.length > 0 && seen.every((names) => names.length === 0));
+  // Windows may list a removed file until it is closed.
+  if (!isWindows) assert.ok(seen.length > 0 && seen.every((names) => names.length === 0));
+  assert.equal(readdirSync(spill), []);
   assert.ok(readdirSync(out).includes('model.json'));
 });
 

@@ -60,7 +60,7 @@ test.before(() => {
   writeCheckpointData(work);
   cpSync(join(releases, 'd6218617/checkpoints/optimizer.mjs'), join(work, 'optimizer.mjs'));
   mkdirSync(join(work, 'node_modules'));
-  symlinkSync(packageFolder, join(work, 'node_modules/perpetuum'));
+  symlinkSync(packageFolder, join(work, 'node_modules/perpetuum'), 'junction');
   process.chdir(work);
 });
 test.before.each(() => rmSync(directory, { recursive: true, force: true }));

@@ -1,6 +1,7 @@
 // Runs a command line, from its arguments to its exit code. main.ts passes the real environment; tests pass other
 // models and another host.
 import { hostname } from 'node:os';
+import { expandJobWildcards } from '../../jobs/read/job-wildcards.ts';
 import { exitCodeOf, toFault, type Fault } from '../../base/errors.ts';
 import { formatBindingWarning, computeCoreShare } from '../../jobs/launcher/rank-cores.ts';
 import { findCoreAssigner, jobUidVariable } from '../../jobs/launcher/environment.ts';
@@ -134,16 +135,19 @@ async function runJob(
   return relaunchSharded(train, { command, fault: memoryFault, renderer }, environment);
 }
 
-/** @throws ERR_CONFIG if an output would replace an input */
-function guardRequest({ job, watch, join }: JobRequest, launch?: Launch): Promise<void> {
+/** Expands the wildcards of a request. @throws ERR_CONFIG if an output would replace an input */
+async function prepareRequest<R extends JobRequest>(request: R, launch?: Launch): Promise<R> {
+  const { watch, join } = request;
+  const job = await expandJobWildcards(request.job);
   const hostFile = launch?.hosts.kind === 'file' ? launch.hosts.path : undefined;
-  return guardMonitoredJob(job, {
+  await guardMonitoredJob(job, {
     inputs: [hostFile, launch?.secret, join?.secret, watch?.tokenFile].map((path) => ({ path })),
     outputs: [
       { option: '--log', path: watch?.log, folder: 'log' },
       { option: '--profile', path: watch?.profile, folder: 'profile' },
     ],
   });
+  return { ...request, job };
 }
 
 /** Executes a request; returns its exit code. `line`: all arguments, as they were typed. */
@@ -165,13 +169,15 @@ export async function executeRequest(
     case 'own':
       return request.run(environment);
     case 'job':
-      await guardRequest(request);
-      return runJob(request, environment, line);
+      return runJob(await prepareRequest(request), environment, line);
     case 'launch': {
-      if (request.launch.hosts.kind !== 'kubernetes')
-        await guardRequest(request.wrapped, request.launch);
+      // Pods run the command line themselves, on their own files.
+      const wrapped =
+        request.launch.hosts.kind === 'kubernetes'
+          ? request.wrapped
+          : await prepareRequest(request.wrapped, request.launch);
       const { runLaunch } = await import('./commands/launch.ts');
-      return runLaunch(request, environment, line);
+      return runLaunch({ ...request, wrapped }, environment, line);
     }
   }
 }

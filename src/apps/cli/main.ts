@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 // Entry point of the command `perpetuum`. It starts a job's host process first; the rest of the command line is
 // loaded and parsed while that process starts.
-import { existsSync } from 'node:fs';
+import { existsSync, writeSync } from 'node:fs';
+import { isSupportedNode, supportedNodeVersions } from '../../base/node-versions.ts';
 import { warningSignals } from '../../base/signals.ts';
 import { loadCompiled } from '../../base/code-cache.ts';
 import { listRevectorizerFlags } from '../../base/revectorizer.ts';
@@ -9,6 +10,12 @@ import { isInputSmall } from '../../base/small-files.ts';
 import { gainsFromWideTiles } from '../../jobs/host/dense.ts';
 import { computeInlineBytesLimit } from '../../jobs/host/small.ts';
 import { preforkHosts, forkHost } from '../../jobs/launcher/fork-host.ts';
+
+if (!isSupportedNode(process.versions.node)) {
+  const rule = `Node.js must be ${supportedNodeVersions}, found ${process.versions.node}`;
+  writeSync(2, `perpetuum: ERR_CONFIG ${rule}\n  install a current one: see nodejs.org\n`);
+  process.exit(2);
+}
 
 // Ignore the warning signals of batch systems first of all: unhandled, they open Node's debugger or end the process.
 // Long commands handle these signals (src/jobs/launcher/terminal.ts).

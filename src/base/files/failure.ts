@@ -1,4 +1,5 @@
 // Explains why a file cannot be written, with accurate advice.
+import { advice } from '../platform-advice.ts';
 import { isError } from '../built-ins.ts';
 import { SystemError, type ErrorCode } from '../errors.ts';
 import { msg, type Message } from '../message.ts';
@@ -9,8 +10,12 @@ type Reason = readonly [code: ErrorCode, why: string, next?: string];
 const reasons: Readonly<Record<string, Reason>> = {
   ENOSPC: ['ERR_LIMIT', 'the disk is full', 'free up space, or'],
   EDQUOT: ['ERR_LIMIT', 'the disk quota is exceeded', 'free up space, or'],
-  EFBIG: ['ERR_LIMIT', 'the file would be larger than this system allows', 'see ulimit -f, or'],
-  EMFILE: ['ERR_LIMIT', 'this process has too many open files', 'see ulimit -n, or'],
+  EFBIG: [
+    'ERR_LIMIT',
+    'the file would be larger than this system allows',
+    `${advice.fileSize}, or`,
+  ],
+  EMFILE: ['ERR_LIMIT', 'this process has too many open files', `${advice.openFiles}, or`],
   ENFILE: ['ERR_LIMIT', 'this system has too many open files', 'close other programs, or'],
   EROFS: ['ERR_CONFIG', 'the file system is read-only'],
   EACCES: ['ERR_CONFIG', 'permission denied', 'change its permissions, or'],
@@ -40,6 +45,6 @@ export function toWriteError(
 
 /** The error for a temporary file that cannot be written in `folder`, the system's temporary folder. */
 export function toTempFileError(folder: string, cause: unknown): SystemError {
-  const elsewhere = 'set the environment variable TMPDIR to another folder';
+  const elsewhere = `set the environment variable ${advice.tempVariable} to another folder`;
   return toWriteError(`a temporary file in ${folder}`, cause, elsewhere);
 }

@@ -1,6 +1,7 @@
 // Writes the output file of a conversion in chunks. Stops when disk space runs out or the load is cancelled.
 import { closeSync, openSync, statfsSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { advice } from '../../base/platform-advice.ts';
 import { SystemError } from '../../base/errors.ts';
 import { formatBytes } from '../../base/format.ts';
 import { toTempFileError } from '../../base/files/failure.ts';
@@ -38,7 +39,7 @@ export async function withOutput<R>(
     bytes += chunk.length;
     if (bytes > capacity) {
       const rule = `${path}: its text needs more than the ${formatBytes(capacity)} available`;
-      const remedy = 'set the environment variable TMPDIR to a folder with more space';
+      const remedy = `set the environment variable ${advice.tempVariable} to a folder with more space`;
       throw new SystemError('ERR_LIMIT', `${rule} for temporary files; ${remedy}`);
     }
     try {

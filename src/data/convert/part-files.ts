@@ -1,6 +1,7 @@
 // Expands the paths of a load to files: a folder, a prefix or a wildcard that holds one table stands for its parts.
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { dropSystemFiles, isSystemFile } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { FileList, FileLists, PartFile, RemoteFiles } from '../../base/files/address.ts';
 import { imageNamePattern } from '../images/header.ts';
@@ -26,7 +27,7 @@ async function rejectLakeTable(path: string, folders: readonly string[]): Promis
 
 const disk: Store = {
   list: (folder) =>
-    readdir(folder).catch(({ code, message }: NodeJS.ErrnoException) =>
+    readdir(folder).then(dropSystemFiles, ({ code, message }: NodeJS.ErrnoException) =>
       code === 'ENOENT' || code === 'ENOTDIR' ? [] : { refusal: message },
     ),
   read: (path) => readFile(path, 'utf8').catch(({ message }: Error) => ({ refusal: message })),
@@ -90,9 +91,10 @@ export async function listNamedPaths(
   named: readonly string[],
   { remote, fileLists = new Map() }: PartSources,
 ): Promise<readonly FileList[]> {
-  const skipsMarkers = !named.every(isMarkerFile);
+  const isSkipped = (path: string) => isMarkerFile(path) || isSystemFile(path);
+  const skipsMarkers = !named.every(isSkipped);
   const expand = async (path: string): Promise<FileList | undefined> => {
-    if (skipsMarkers && isMarkerFile(path)) return { parts: [] };
+    if (skipsMarkers && isSkipped(path)) return { parts: [] };
     const file = remote?.get(path);
     if (file === undefined && path !== '-') return listPartFiles(path);
     return { parts: file?.parts ?? [{ path }], warnings: [file?.warning] };

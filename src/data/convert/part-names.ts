@@ -5,6 +5,7 @@
 // Any other folder, such as one with train.csv and test.csv, is not a table. The same rules hold for local folders
 // (part-files.ts) and for prefixes in a bucket (remote/parts.ts).
 import { basename } from 'node:path';
+import { isSystemFile } from '../../base/files/system-files.ts';
 import type { PartFile } from '../../base/files/address.ts';
 import { imageNamePattern } from '../images/header.ts';
 import { findPartitionColumns, isPartitionFolder } from './hive-partitions.ts';
@@ -39,9 +40,11 @@ export const isOwnPart = (name: string): boolean =>
 export const isMarkerFile = (path: string): boolean =>
   MARKER.test(basename(path)) || isStaged(basename(path));
 
-/** False for markers, logs, unfinished output and documentation. */
+/** False for markers, logs, unfinished output, system files and documentation. */
 export const isDataFile = ({ name }: Named): boolean =>
-  !name.split('/').some((step) => /^[_.]/.test(step) && !isPartitionFolder(step)) &&
+  !name
+    .split('/')
+    .some((step) => isSystemFile(step) || (/^[_.]/.test(step) && !isPartitionFolder(step))) &&
   !isMarkerFile(name) &&
   !/(^|\/)(readme[^/]*|licen[cs]e(\.\w+)?|manifest)$/i.test(name);
 

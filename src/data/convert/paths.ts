@@ -1,6 +1,7 @@
 // Expands paths to files: a folder stands for all files under it.
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
+import { dropSystemPaths, isHiddenName } from '../../base/files/system-files.ts';
 
 /** A file that was named directly, or found in a named folder. */
 export type NamedFile = {
@@ -15,7 +16,7 @@ export type NamedFile = {
 export const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** Uses forward slashes, so that names and their order are the same on every system. */
-const toPosixPath = (path: string) => (sep === '/' ? path : path.replaceAll(sep, '/'));
+export const toPosixPath = (path: string) => (sep === '/' ? path : path.replaceAll(sep, '/'));
 
 /** True for a folder. False if `stat` fails; reading the path will report that error. */
 export async function isFolder(path: string): Promise<boolean> {
@@ -27,12 +28,12 @@ export async function isFolder(path: string): Promise<boolean> {
 
 type Entry = { readonly name: string; readonly isFolder: boolean };
 
-/** Entries of a folder without hidden ones. A link to a folder counts as a folder. */
+/** Entries of a folder without hidden and system files. A link to a folder counts as a folder. */
 export async function listFolder(folder: string): Promise<readonly Entry[]> {
   const entries = await readdir(folder, { withFileTypes: true });
   return Promise.all(
     entries
-      .filter(({ name }) => !name.startsWith('.'))
+      .filter(({ name }) => !isHiddenName(name))
       .map(async (entry) => {
         const isLinked = entry.isSymbolicLink() && (await isFolder(join(folder, entry.name)));
         return { name: entry.name, isFolder: isLinked || entry.isDirectory() };
@@ -69,7 +70,7 @@ export async function expandPaths(
   resolvePath = (path: string) => path,
 ): Promise<readonly NamedFile[]> {
   const named: Omit<NamedFile, 'bytes'>[] = [];
-  for (const path of paths) {
+  for (const path of dropSystemPaths(paths)) {
     const folder = await isFolder(path);
     const files = folder ? await listFilesRecursively(path) : [path];
     for (const file of files) {

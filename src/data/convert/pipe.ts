@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { advice } from '../../base/platform-advice.ts';
 import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -65,7 +66,7 @@ function readNow(fd: number, into: Buffer): number | undefined {
 function openStandardInput(path: string): Readable {
   if (!isatty(0)) return process.stdin;
   const rule = `${path}: standard input is the terminal`;
-  const remedy = 'pipe the data in: unzip -p data.zip a.csv | perpetuum train mlr -';
+  const remedy = `pipe the data in: ${advice.pipeData}`;
   throw new SystemError('ERR_DATA', `${rule}; ${remedy}`);
 }
 

@@ -2,7 +2,7 @@
 // when the load ends, or at the latest when the process exits. A table may have one for each of its parts, so a file is
 // open only while it is read or written.
 import { rmSync, writeFileSync } from 'node:fs';
-import { mkdir, open, rm } from 'node:fs/promises';
+import { mkdir, open, rm, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { makeTempFolder } from '../../base/temp-folders.ts';
@@ -28,6 +28,15 @@ export async function writeScratchBytes(
     throw toTempFileError(dirname(place), cause);
   }
 }
+
+/**
+ * Gives an existing temporary file its full size, to be filled in any order. Unwritten ranges take no disk space, except
+ * on Windows, where Node cannot make a file sparse. @throws ERR_LIMIT if the disk is full
+ */
+export const reserveScratchBytes = (place: string, bytes: number): Promise<void> =>
+  truncate(place, bytes).catch((cause: unknown) =>
+    Promise.reject(toTempFileError(dirname(place), cause)),
+  );
 
 /** `parent`: the parent folder, created if needed. `tmpdir()` is called lazily, because browsers have none. */
 export function createScratchFiles(parent?: string) {

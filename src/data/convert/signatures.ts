@@ -1,5 +1,6 @@
 // Recognises files by their first bytes: formats that are read, and formats that another program must convert
 // first.
+import { advice } from '../../base/platform-advice.ts';
 import { detectPackedFormat } from '../../base/packed-formats.ts';
 import { isImage, detectUnsupportedImage } from '../images/header.ts';
 import type { UnsupportedFormat } from './errors.ts';
@@ -30,10 +31,7 @@ const signatures: readonly Signature[] = [
     '\x1f\x9d',
     { description: 'compressed by compress', remedy: 'unpack it: gzip -dc FILE > data' },
   ],
-  [
-    '\x5d\0\0',
-    { description: 'compressed by lzma', remedy: 'unpack it: xz --format=lzma -dc FILE > data' },
-  ],
+  ['\x5d\0\0', { description: 'compressed by lzma', remedy: `unpack it: ${advice.unpackLzma}` }],
   [
     '\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1',
     { description: 'a legacy (xls) or password-protected workbook', remedy: spreadsheetHint },

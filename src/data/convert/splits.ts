@@ -45,7 +45,7 @@ const auxiliaryFile = /\.(json|xml|csv|tsv|ya?ml|md|pdf|py|ipynb|mat|pkl|h5)$/i;
 type FolderSummary = { readonly folders: readonly string[]; readonly files: number };
 
 async function summarizeFolder(path: string): Promise<FolderSummary> {
-  const visible = (await listFolder(path)).filter(({ name }) => name !== '__MACOSX');
+  const visible = await listFolder(path);
   const folders = visible.filter(({ isFolder }) => isFolder).map(({ name }) => name);
   const files = visible.filter(({ name, isFolder }) => !isFolder && !auxiliaryFile.test(name));
   return { folders: folders.sort(), files: files.length };

@@ -1,6 +1,7 @@
 // Explains why a named file cannot be read.
 import { readdirSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { formatNoMatch } from './wildcards.ts';
 import { didYouMean } from '../../base/suggest.ts';
 
 /** In a folder with more files than this, no similar name is suggested. */
@@ -18,6 +19,7 @@ function listSiblingNames(path: string): readonly string[] {
 /** The error message: the path and its problem, then advice. */
 export function formatReadError(path: string, error: Error): string {
   if ('code' in error && error.code === 'ENOENT') {
+    if (/[*?]/.test(path)) return formatNoMatch(path);
     return `${path}: no such file${didYouMean(basename(path), listSiblingNames(path))}`;
   }
   return `${path}: cannot be read (${error.message})\ncheck the path and its permissions`;

@@ -5,7 +5,7 @@ import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { isAddress } from '../../base/files/address.ts';
 import { isDataFile } from './part-names.ts';
-import { compareText, expandPaths, isFolder, listFolder } from './paths.ts';
+import { compareText, expandPaths, isFolder, listFolder, toPosixPath } from './paths.ts';
 
 export const WILDCARD = /\*\*\/|\*+|\?|\[[^\]/]+\]|\{[^{}]*,[^{}]*\}/;
 
@@ -21,13 +21,22 @@ export function translateWildcard(pattern: string): string {
   });
 }
 
+/** Names on Windows ignore case. */
+const caseFlag = sep === '/' ? '' : 'i';
+
 async function matchSegments(folder: string, segments: readonly string[]): Promise<string[]> {
   const [segment, ...rest] = segments;
   if (segment === undefined) return [folder];
   if (!(await isFolder(folder))) return [];
+  if (!WILDCARD.test(segment))
+    return existsSync(join(folder, segment)) ? matchSegments(join(folder, segment), rest) : [];
   const isDeep = segment.includes('**');
   const pattern = attempt(
-    () => new RegExp(`^${translateWildcard(isDeep ? segments.join('/') : segment)}$`),
+    () =>
+      new RegExp(
+        `^${translateWildcard(isDeep ? segments.filter(Boolean).join('/') : segment)}$`,
+        caseFlag,
+      ),
   );
   const entries: readonly { readonly name: string }[] = await (isDeep
     ? expandPaths([folder])
@@ -40,16 +49,39 @@ async function matchSegments(folder: string, segments: readonly string[]): Promi
     : (await Promise.all(paths.map((path) => matchSegments(path, rest)))).flat();
 }
 
-/** The sorted paths that a pattern matches. An existing path or a URL stands for itself. @throws ERR_DATA for no match */
-export async function expandWildcard(path: string): Promise<readonly string[]> {
-  if (isAddress(path) || !WILDCARD.test(path) || existsSync(path)) return [path];
-  const pattern = path.replaceAll(sep, '/');
+/** An existing path or a URL stands for itself. */
+export const isPattern = (path: string) =>
+  !isAddress(path) && WILDCARD.test(path) && !existsSync(path);
+
+/** The sorted paths that a pattern matches, with forward slashes. */
+async function listMatches(path: string): Promise<readonly string[]> {
+  if (!isPattern(path)) return [path];
+  const pattern = toPosixPath(path);
   const start = pattern.lastIndexOf('/', pattern.search(WILDCARD)) + 1;
   const folder = pattern.slice(0, start) || '.';
-  const paths = await matchSegments(folder, pattern.slice(start).split('/').filter(Boolean));
-  const data = paths.filter((match) =>
-    isDataFile({ name: relative(folder, match).replaceAll(sep, '/') }),
-  );
-  if (paths.length > 0) return (data.length > 0 ? data : paths).sort(compareText);
-  throw new SystemError('ERR_DATA', `${path}: no file matches this pattern`);
+  const paths = await matchSegments(folder, pattern.slice(start).split(/\/+/));
+  const data = paths.filter((match) => isDataFile({ name: toPosixPath(relative(folder, match)) }));
+  return (data.length > 0 ? data : paths).map(toPosixPath).sort(compareText);
+}
+
+export const formatNoMatch = (pattern: string) => `${pattern}: no file matches this pattern`;
+
+/** The sorted paths that `path` stands for. @throws ERR_DATA for no match */
+export async function expandWildcard(path: string): Promise<readonly string[]> {
+  const paths = await listMatches(path);
+  if (paths.length > 0) return paths;
+  throw new SystemError('ERR_DATA', formatNoMatch(path));
+}
+
+/** Expands words as a shell does: the alternatives in braces in their order, and a pattern without a match stays. */
+export async function expandArguments(words: readonly string[]): Promise<readonly string[]> {
+  const lists: (readonly string[])[] = [];
+  for (const word of words) {
+    const braces = isPattern(word) ? /\{([^{}]*,[^{}]*)\}/.exec(word) : null;
+    const matches = await (braces
+      ? expandArguments(braces[1]!.split(',').map((text) => word.replace(braces[0], () => text)))
+      : listMatches(word));
+    lists.push(matches.length > 0 ? matches : [word]);
+  }
+  return lists.flat();
 }

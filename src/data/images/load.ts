@@ -3,6 +3,7 @@
 //   rank 0: list the files ──> measure them ──> one size for all      every host: decode the images of its own rows
 import { existsSync } from 'node:fs';
 import { extname, join } from 'node:path';
+import { dropSystemPaths } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
@@ -180,7 +181,7 @@ async function listLabelledFiles(
 ): Promise<readonly ListedImage[]> {
   const { like, labels, compared } = options;
   const files: ListedImage[] = [];
-  for (const path of paths) {
+  for (const path of dropSystemPaths(paths)) {
     const parts = (await isFolder(path)) ? await findSplits(path) : undefined;
     // If labels are needed, the path must be a single split of a data set, such as train.
     const allowsSplits = labels === 'none' || (like !== undefined && compared !== true);

@@ -1,11 +1,11 @@
 // Maps the files of a load to local paths. A file that is at a URL, or on another host, is mirrored in a local sparse
 // file. Before a task runs, the bytes that it reads are fetched into that file.
-import { stat, truncate } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { isError } from '../../base/built-ins.ts';
 import type { SparseFile } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import type { HostFile, World } from '../../base/world.ts';
-import { createScratchFiles } from '../convert/scratch.ts';
+import { createScratchFiles, reserveScratchBytes } from '../convert/scratch.ts';
 import {
   toLocalPath,
   type FileLists,
@@ -108,7 +108,7 @@ export function createFileResolver(
     async mirror(path: string, bytes: number, from: HostFile) {
       if (sparse.get(resolvePath(path))?.remote === from.path) return;
       const place = await scratch.create();
-      await truncate(place, bytes);
+      await reserveScratchBytes(place, bytes);
       sparse.set(place, {
         place,
         bytes,

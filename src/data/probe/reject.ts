@@ -1,4 +1,5 @@
 // Rejects files in unknown formats at once, before they are read as a table of one column.
+import { advice } from '../../base/platform-advice.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import { isNumber, splitCells } from './cells.ts';
@@ -137,7 +138,7 @@ const foreignFormats = [
   [
     isFieldAware,
     "libffm's format, `label field:index:value …`",
-    "convert it to libsvm with sed -E 's/,/ /g; s/[0-9]+:([0-9]+:)/\\1/g' FILE > FILE.libsvm",
+    `convert it to libsvm ${advice.convertFfm}`,
   ],
   [
     hasNamedEntries,

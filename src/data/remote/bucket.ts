@@ -1,7 +1,8 @@
 // Opens an s3:// address: an object or, if there is none of that name, the parts under a prefix or a wildcard. Parts
 // are sparse files in one temporary folder. No request is made for a part until its bytes are needed.
-import { mkdir, open } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { reserveScratchBytes } from '../convert/scratch.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { RemoteFile } from '../../base/files/address.ts';
 import { sumBy } from '../../base/lists.ts';
@@ -24,8 +25,8 @@ async function createPart(
   { place, bytes, version }: Pick<RemoteFile, 'place' | 'bytes' | 'version'>,
 ): Promise<RemoteFile> {
   const createEmpty = async () => {
-    const created = await open(place, 'w', 0o600);
-    await created.truncate(bytes).finally(() => created.close());
+    await writeFile(place, '', { mode: 0o600 });
+    await reserveScratchBytes(place, bytes);
   };
   await createEmpty();
   const openPart = async () => {

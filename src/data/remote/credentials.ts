@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { advice } from '../../base/platform-advice.ts';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { defaultRegion, type Endpoint } from './amazon-hosts.ts';
@@ -107,7 +108,7 @@ export function resolveAwsAccount(env: Environment, read: ReadFile): AwsAccount 
     throw new SystemError('ERR_CONFIG', `${rule}\naws configure list-profiles names them`);
   }
   const profileFlag = named ? ` --profile ${named}` : '';
-  const exportCommand = `eval "$(aws configure export-credentials${profileFlag} --format env)"`;
+  const exportCommand = advice.exportCredentials(`aws configure export-credentials${profileFlag}`);
   const sources = {
     env,
     profile,

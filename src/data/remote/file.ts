@@ -1,7 +1,7 @@
 // Mirrors a remote file in a local sparse file. Parts are fetched on demand, several at a time. If the server does not
 // support range requests, the whole file is downloaded at once.
 import { createReadStream } from 'node:fs';
-import { rm, truncate, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress, createInflate, createInflateRaw } from 'node:zlib';
 import { SystemError } from '../../base/errors.ts';
@@ -13,7 +13,7 @@ import type { Connection, HttpReply } from './connection.ts';
 import type { RetryPolicy } from './retry.ts';
 import { toDamagedFileError } from '../convert/errors.ts';
 import { assertUnpackedSize } from '../convert/compression/size-limit.ts';
-import { writeScratchBytes } from '../convert/scratch.ts';
+import { reserveScratchBytes, writeScratchBytes } from '../convert/scratch.ts';
 
 /** The offset at which a response body starts, and the size of the whole file if the server reports it. */
 type Extent = { readonly first: number; readonly bytes: number | undefined };
@@ -208,7 +208,7 @@ export async function openRemoteFile(
     };
   }
   if (usesRanges && hasRanges && bytes !== undefined) {
-    await truncate(to, bytes);
+    await reserveScratchBytes(to, bytes);
     return { place: to, bytes, version, fetchRange: createPartFetcher(download) };
   }
   const all = bytes === 0 ? 0 : await fetchBytes(download, 0);

@@ -1,6 +1,7 @@
 // Finds the parts of a table in a bucket: under a prefix, s3://lake/events/, or by a wildcard, s3://lake/2026-*/*.gz.
 import { basename } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
+import { quoteForShell } from '../../base/format.ts';
 import { isError } from '../../base/built-ins.ts';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -126,7 +127,7 @@ async function listPrefix(connection: Connection, address: string) {
   if (files.length > 1 && !isTableFolder(address, { all, files }, evidence)) {
     const rule = `${address}: the files under a prefix must be the parts of one table`;
     const actual = formatTruncatedList(files.map(({ name }) => name));
-    const remedy = `select them with a wildcard, as in '${bucket}/${prefix}**/*.parquet'`;
+    const remedy = `select them with a wildcard, as in ${quoteForShell(`${bucket}/${prefix}**/*.parquet`)}`;
     throw new SystemError('ERR_DATA', `${rule}; found ${actual}\n${remedy}`);
   }
   const parts = files.map(({ path, name, bytes, version }) => ({

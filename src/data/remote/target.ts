@@ -1,6 +1,7 @@
 // The server behind an address: where its requests go, who signs them, and what to do when it refuses.
 import type { IncomingHttpHeaders } from 'node:http';
 import { AwsV4Signer } from 'aws4fetch';
+import { advice } from '../../base/platform-advice.ts';
 import { SystemError } from '../../base/errors.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
 import { limits } from '../../base/limits.ts';
@@ -43,7 +44,7 @@ function requireSecureUrl(url: URL, name: string): void {
   const isLocalhost = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/.test(url.hostname);
   if (url.protocol === 'https:' || (url.protocol === 'http:' && isLocalhost)) return;
   const rule = `${name}: http:// is only allowed for servers on this machine`;
-  const remedy = `use https://, or pipe the data in: curl -s ${name} | perpetuum train mlr -`;
+  const remedy = `use https://, or ${advice.download(name)}`;
   throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
 }
 

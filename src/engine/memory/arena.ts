@@ -1,6 +1,6 @@
 // The shared memory of a host and its allocator. Allocation is one atomic add on a shared cell, so any thread may
 // allocate. Single allocations are not freed: between runs, everything above a mark is freed at once.
-import { addressSpaceRemedy } from '../../base/address-space.ts';
+import { advice } from '../../base/platform-advice.ts';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
@@ -55,7 +55,7 @@ export function createMemory(bytes: number): WebAssembly.Memory {
     return new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
   } catch (cause) {
     const problem = `${bytes / 2 ** 30} GiB of shared memory cannot be reserved`;
-    throw new SystemError('ERR_LIMIT', `${problem}\n${addressSpaceRemedy}`, { cause });
+    throw new SystemError('ERR_LIMIT', `${problem}\n${advice.addressSpace}`, { cause });
   }
 }
 

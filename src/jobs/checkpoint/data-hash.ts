@@ -6,12 +6,14 @@
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { dropSystemPaths } from '../../base/files/system-files.ts';
 import type { Communicator } from '../../base/collective.ts';
 import { toLocalPath } from '../../base/files/address.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { World } from '../../base/world.ts';
-import { walkFiles } from '../../data/data-files.ts';
+import { toHashedName, walkFiles, type HashScope } from '../../data/data-files.ts';
 import type { JobHooks } from '../job.ts';
 
 /** `blockHash` is null for a pipe, or if a file is unreadable. */
@@ -24,12 +26,16 @@ type Block = Range & { readonly name: string; readonly start: number };
 /** Part of the checkpoint format. */
 const blockBytes = 2 ** 20;
 
-async function listBlocks(path: string, { remote }: Access): Promise<readonly Block[]> {
+async function listBlocks(
+  path: string,
+  { remote }: Access,
+  scope: HashScope,
+): Promise<readonly Block[]> {
   const blocks: Block[] = [];
   const localPath = toLocalPath(remote, path);
   let start = 0;
-  for await (const file of walkFiles(localPath)) {
-    const name = relative(localPath, file.path);
+  for await (const file of walkFiles(localPath, scope)) {
+    const name = toHashedName(relative(localPath, file.path), scope);
     const { bytes } = file;
     for (let first = 0; first < bytes; first += blockBytes) {
       blocks.push({ name, start, first, last: Math.min(bytes, first + blockBytes) });
@@ -38,6 +44,9 @@ async function listBlocks(path: string, { remote }: Access): Promise<readonly Bl
   }
   return blocks;
 }
+
+const listBlocksByPath = (paths: readonly string[], access: Access, scope: HashScope) =>
+  Promise.all(paths.map((path) => listBlocks(path, access, scope).catch(() => [])));
 
 async function hashBlock(
   path: string,
@@ -75,6 +84,11 @@ async function hashBlocks(path: string, blocks: readonly Block[], { signal, remo
   return combineHashes(hashes);
 }
 
+const toDataHash = (blocks: readonly Block[], hash: string | null): DataHash => ({
+  bytes: sumBy(blocks, ({ first, last }) => last - first),
+  blockHash: blocks.length === 0 ? null : hash,
+});
+
 /**
  * Divides the blocks among the hosts that have the same files as rank 0. Returns a function that gives rank 0 the hashes.
  * If no other host has the files, only that function reads them, so that training need not wait. All hosts must call this.
@@ -84,7 +98,7 @@ export async function hashData(
   { world, comm }: { readonly world: World; readonly comm: Communicator },
   access: Access,
 ): Promise<() => Promise<readonly DataHash[]>> {
-  const blocks = await Promise.all(paths.map((path) => listBlocks(path, access).catch(() => [])));
+  const blocks = await listBlocksByPath(paths, access, 'data');
   const listings = await comm.allGather(
     createHash('sha256').update(JSON.stringify(blocks)).digest('hex'),
   );
@@ -108,9 +122,19 @@ export async function hashData(
   const gathered = isDivided ? await comm.allGather(await hashShare()) : undefined;
   return async () => {
     const shares = gathered?.filter((_, rank) => weights[rank]! > 0) ?? [await hashShare()];
-    return blocks.map((list, i) => ({
-      bytes: sumBy(list, ({ first, last }) => last - first),
-      blockHash: list.length === 0 ? null : combineHashes(shares.map((share) => share[i]!)),
-    }));
+    return blocks.map((list, i) =>
+      toDataHash(list, combineHashes(shares.map((share) => share[i]!))),
+    );
   };
+}
+
+/** The hashes with the scope `all`, computed by this host alone. Undefined if they are those of `hashData`. */
+export async function hashAllFiles(paths: readonly string[], access: Access) {
+  const blocks = await listBlocksByPath(paths, access, 'all');
+  if (isDeepStrictEqual(blocks, await listBlocksByPath(dropSystemPaths(paths), access, 'data')))
+    return undefined;
+  const hashes: DataHash[] = [];
+  for (const [i, path] of paths.entries())
+    hashes.push(toDataHash(blocks[i]!, await hashBlocks(path, blocks[i]!, access)));
+  return hashes;
 }

@@ -1,6 +1,7 @@
 // Identity of a training: options, data and kernels. A state fits only a training with the same identity.
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { dropSystemPaths } from '../../base/files/system-files.ts';
 import {
   downgradeJob,
   toStoredOptions,
@@ -10,7 +11,7 @@ import {
 import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import { isProgramPath } from '../../base/program-path.ts';
-import { fingerprintFiles, type DataFile } from '../../data/data-files.ts';
+import { fingerprintFiles, type DataFile, type HashScope } from '../../data/data-files.ts';
 import { toLocalPath } from '../../base/files/address.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { catalogue } from '../../models/catalogue.ts';
@@ -22,7 +23,7 @@ import {
   mapJobPaths,
   listValidationFiles,
 } from '../read/job-files.ts';
-import { hashData, type DataHash } from './data-hash.ts';
+import { hashAllFiles, hashData, type DataHash } from './data-hash.ts';
 
 /** Identifies files by content, not by path. */
 type Content = readonly Pick<DataFile, 'bytes' | 'sha256'>[];
@@ -76,13 +77,17 @@ const normalizeJson = (value: unknown): unknown => JSON.parse(JSON.stringify(val
 type Access = Pick<JobHooks, 'signal' | 'remote'>;
 
 /** @throws the reason of `signal` if it stops the run meanwhile */
-async function hashFiles(paths: readonly string[], { signal, remote }: Access): Promise<Content> {
+async function hashFiles(
+  paths: readonly string[],
+  { signal, remote }: Access,
+  scope?: HashScope,
+): Promise<Content> {
   for (const path of paths) {
     const file = remote?.get(path);
     await file?.fetchRange(0, file.bytes);
   }
   const localPaths = paths.map((path) => toLocalPath(remote, path));
-  const files = await fingerprintFiles(localPaths, signal);
+  const files = await fingerprintFiles(localPaths, signal, scope);
   // After a stop the hashes may be incomplete, and the files would seem to have changed.
   signal.throwIfAborted();
   return files.map(({ bytes, sha256 }) => ({ bytes, sha256 }));
@@ -160,7 +165,7 @@ export async function prepareIdentity(
     'data hash',
     async (comm) =>
       [
-        await hashData(job.data, { world, comm }, access),
+        await hashData(dropSystemPaths(job.data), { world, comm }, access),
         await hashData(validation, { world, comm }, access),
         // Hashed at once, since the program may be edited before its first state is saved.
         world.rank === 0 ? await describeProgram(job.model, access) : { program: [] },
@@ -173,10 +178,19 @@ export async function prepareIdentity(
   });
   const compute = async () => complete([...(await hashTraining()), ...(await hashValidation())]);
   let identity: Promise<Identity> | undefined;
-  return async (saved) =>
-    saved?.data.some((file) => 'sha256' in file)
-      ? complete(await hashFiles([...job.data, ...validation], access))
-      : (identity ??= compute());
+  return async (saved) => {
+    const paths = [...job.data, ...validation];
+    const hasWholeFiles = saved?.data.some((file) => 'sha256' in file);
+    const now = await (hasWholeFiles
+      ? complete(await hashFiles(paths, access))
+      : (identity ??= compute()));
+    if (saved === undefined || isDeepStrictEqual(saved.data, now.data)) return now;
+    // The state may be of a release that hashed every file.
+    const data = await (hasWholeFiles
+      ? hashFiles(paths, access, 'all')
+      : hashAllFiles(paths, access));
+    return { ...now, data: data ?? now.data };
+  };
 }
 
 const formatValue = (value: unknown) => (value === undefined ? 'not given' : JSON.stringify(value));

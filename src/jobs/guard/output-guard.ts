@@ -12,7 +12,13 @@ import { isProgramPath } from '../../base/program-path.ts';
 import { hasModelName, identifyModelFile } from '../../models/store/model-signatures.ts';
 import { groupJobPaths } from '../read/job-files.ts';
 import type { Job } from '../job.ts';
-import { listJobOutputs, namesByFolder, type FileUse, type Output } from './own-files.ts';
+import {
+  listJobOutputs,
+  namesByFolder,
+  stdoutPath,
+  type FileUse,
+  type Output,
+} from './own-files.ts';
 
 export type FileUses = { readonly inputs: readonly FileUse[]; readonly outputs: readonly Output[] };
 
@@ -38,7 +44,10 @@ function refuse(
 const refuseModel = (output: WithPath<Output>) =>
   refuse(output, 'would overwrite a model', 'choose another name, or remove that file first');
 
-const statPath = (path: string) => stat(path, { bigint: true }).catch(() => undefined);
+const statStream = (file: number) => attempt(() => fstatSync(file, { bigint: true }));
+
+const statPath = async (path: string) =>
+  path === stdoutPath ? statStream(1) : await stat(path, { bigint: true }).catch(() => undefined);
 
 /** An absolute path without links, with forward slashes. Its last steps need not exist. */
 async function locate(path: string): Promise<string> {
@@ -61,7 +70,7 @@ type Walk = { readonly mayMatch: (name: string) => boolean; readonly visited: Se
 
 /** The nonempty regular files at or below a path. In folders, only links and the names of `mayMatch` are examined. */
 async function* walk(path: string, how: Walk): AsyncGenerator<Omit<Replaced, 'output'>> {
-  const stats = path === '-' ? attempt(() => fstatSync(0, { bigint: true })) : await statPath(path);
+  const stats = path === '-' ? statStream(0) : await statPath(path);
   if (stats?.isFile() && stats.size > 0) yield { path, stats };
   if (!stats?.isDirectory() || how.visited.size === how.visited.add(await locate(path)).size)
     return;
@@ -72,7 +81,10 @@ async function* walk(path: string, how: Walk): AsyncGenerator<Omit<Replaced, 'ou
 async function listReplaced(output: WithPath<Output>): Promise<Replaced[]> {
   const files: Replaced[] = [];
   // No file replaces a folder.
-  if (output.folder === undefined && !(await statPath(output.path))?.isFile()) return files;
+  const own = await statPath(output.path);
+  if (output.folder === undefined && !own?.isFile()) return files;
+  if (output.path === stdoutPath)
+    return own?.size ? [{ path: await locate(stdoutPath), stats: own, output }] : files;
   for (const entry of await listEntries(output)) {
     for await (const { path, stats } of walk(await locate(entry), {
       mayMatch: () => true,
@@ -94,8 +106,11 @@ async function isSameFile(file: Omit<Replaced, 'output'>, { path, stats, output 
 /** @throws ERR_CONFIG */
 async function protectInputs(inputs: readonly WithPath<FileUse>[], replaced: readonly Replaced[]) {
   const names = new Set(replaced.map(({ path }) => basename(path).toLowerCase()));
-  const hasLinks = replaced.some(({ stats }) => stats.nlink > 1);
-  const mayMatch = (name: string) => hasLinks || names.has(name.toLowerCase());
+  // Only Linux tells the name of the file behind standard output.
+  const hasOtherNames = replaced.some(
+    ({ stats, output }) => stats.nlink > 1 || output.path === stdoutPath,
+  );
+  const mayMatch = (name: string) => hasOtherNames || names.has(name.toLowerCase());
   const isRead = async (input: WithPath<FileUse>, path: string, { output }: Replaced) => {
     // A warm start may update its model.
     if (input.folder === 'model' && output.folder === 'model' && path !== input.path)

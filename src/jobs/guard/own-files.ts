@@ -11,6 +11,9 @@ import type { Job, TrainJob } from '../job.ts';
 /** The subfolder for a model that was stopped early: see ../save/unfinished-model.ts. */
 export const unfinishedModelName = 'unfinished-model';
 
+/** Stands for standard output. Windows has no path for it, and allows no file of this name. */
+export const stdoutPath = process.platform === 'win32' ? '<stdout>' : '/dev/stdout';
+
 /** The entries that each kind of folder gets, including the temporary files of unfinished writes. */
 export const namesByFolder = {
   model: /^(model\.json|weights(-[\da-f]{16})?\.safetensors)$/,
@@ -54,7 +57,7 @@ export function listJobOutputs(job: Job): readonly Output[] {
       return listTrainingOutputs(job.train);
     case 'predict':
     case 'recommend':
-      if (job.out === undefined) return [{ option: 'the output', path: '/dev/stdout' }];
+      if (job.out === undefined) return [{ option: 'the output', path: stdoutPath }];
       return [
         { option: msg`--out`, path: job.out, folder: isFolderPath(job.out) ? 'parts' : undefined },
       ];

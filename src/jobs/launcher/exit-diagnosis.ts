@@ -1,5 +1,5 @@
 // Keeps the last output of a process, to explain why it died.
-import { addressSpaceRemedy } from '../../base/address-space.ts';
+import { advice } from '../../base/platform-advice.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import type { Message } from '../../base/message.ts';
 import { findLimitRemedy } from '../../base/system-limits.ts';
@@ -79,11 +79,11 @@ export function suggestRemedy(end: SilentEnd, isCustomProgram: boolean): Message
     const more = 'give the machine, or this container, more memory';
     return `out of memory: ${more}, or use less data; perpetuum doctor shows free memory`;
   }
-  if (isOutOfAddressSpace(end)) return addressSpaceRemedy;
+  if (isOutOfAddressSpace(end)) return advice.addressSpace;
   const remedy = findThreadRemedy(end);
   if (remedy !== undefined) return remedy;
   const heap = outputTail.some((line) => line.includes('heap out of memory'));
-  if (heap) return 'a thread ran out of JavaScript heap: NODE_OPTIONS=--max-old-space-size=8192';
+  if (heap) return `a thread ran out of JavaScript heap: ${advice.largerHeap}`;
   if (signal === 'SIGKILL')
     return 'it may have been the out-of-memory killer; perpetuum doctor shows free memory';
   if (isCustomProgram && signal === null)

@@ -1,6 +1,7 @@
 // Lets `perpetuum train` join, as one rank, a run that another program starts. The rank comes from the options or from
 // a launcher's environment. If neither gives the address of rank 0, the ranks find it through rendezvous.ts.
 import { createHmac } from 'node:crypto';
+import { advice } from '../../base/platform-advice.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
@@ -153,9 +154,8 @@ export function chooseDiscovery(
 
 function missingSecretError({ size, source }: RankInfo): SystemError {
   const rule = msg`a run of ${size} hosts (${source}) needs --secret FILE, the same on all of them`;
-  const make = 'head -c 32 /dev/urandom > secret; chmod 600 secret';
   const other = source === 'Slurm' ? msg`srun --mpi=pmi2` : msg`--insecure on a private network`;
-  return usageError(rule, msg`${make}; or ${other}`);
+  return usageError(rule, msg`${advice.createSecret}; or ${other}`);
 }
 
 /** Combines the user's secret with the secret of the rendezvous. */

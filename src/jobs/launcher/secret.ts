@@ -1,6 +1,7 @@
 // The secret of a run, known only to its hosts. It is never on a command line, in an environment or in a message.
 import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync, statSync, type Stats } from 'node:fs';
+import { advice } from '../../base/platform-advice.ts';
 import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -18,6 +19,7 @@ export function generateSecret(): Uint8Array {
  * @throws ERR_CONFIG if the file cannot be read, or is too short
  */
 export function readSecret(path: string): { secret: Uint8Array; warning: Message | undefined } {
+  const next = `create one: ${advice.createSecret}`;
   let bytes: Buffer;
   let stats: Stats;
   try {
@@ -26,12 +28,10 @@ export function readSecret(path: string): { secret: Uint8Array; warning: Message
     bytes = readFileSync(path);
   } catch (cause) {
     const reason = isError(cause) ? cause.message : String(cause);
-    const next = 'create one: head -c 32 /dev/urandom > secret; chmod 600 secret';
     throw new SystemError('ERR_CONFIG', msg`--secret ${path} cannot be read: ${reason}\n${next}`);
   }
   if (bytes.length < secretBytesMin) {
     const rule = msg`--secret must be a file of at least ${secretBytesMin} bytes`;
-    const next = 'create one: head -c 32 /dev/urandom > secret; chmod 600 secret';
     throw new SystemError('ERR_CONFIG', msg`${rule}, ${path} has ${bytes.length}\n${next}`);
   }
   // Group access is fine if root owns the file: it was granted on purpose, as Kubernetes does.

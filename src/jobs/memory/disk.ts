@@ -1,6 +1,7 @@
 // Rows on disk: the folder for them, its free space, and the rules that send rows there.
 import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
+import { advice } from '../../base/platform-advice.ts';
 import { SystemError } from '../../base/errors.ts';
 import { formatBytes } from '../../base/format.ts';
 import type { SpillPolicy, SizeEstimate } from '../../data/load/spill-policy.ts';
@@ -26,7 +27,7 @@ export async function checkDisk(directory: string, bytes: number): Promise<void>
   const free = await readFreeBytes(directory);
   if (free > bytes) return;
   const rule = `the rows need ${formatBytes(bytes)} of disk in ${directory}`;
-  const remedy = 'free up space, or set TMPDIR to a folder on a larger disk';
+  const remedy = `free up space, or set ${advice.tempVariable} to a folder on a larger disk`;
   throw new SystemError('ERR_LIMIT', `${rule}, ${formatBytes(free)} are free\n${remedy}`);
 }
 

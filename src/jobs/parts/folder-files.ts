@@ -1,5 +1,6 @@
 // The files of an output folder, on a disk or in a bucket. `out` ends with a slash.
 import { readdir, readFile, rm } from 'node:fs/promises';
+import { dropSystemFiles } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
 import { isAddress } from '../../base/files/address.ts';
 import { replaceFile } from '../../base/files/atomic-file.ts';
@@ -12,13 +13,13 @@ import { fetchText, listFiles, moveFile, removeFile } from '../../data/remote/fo
 
 export async function listNames(out: string): Promise<readonly string[]> {
   if (!isAddress(out)) {
-    return readdir(out).catch((cause: unknown) =>
+    return readdir(out).then(dropSystemFiles, (cause: unknown) =>
       Promise.reject(toWriteError(msg`--out ${out}`, cause)),
     );
   }
   const names = await listFiles(out);
   // Some tools create an empty object for a folder.
-  if (names !== undefined) return names.filter((name) => name !== '');
+  if (names !== undefined) return dropSystemFiles(names).filter((name) => name !== '');
   const rule = msg`--out ${out} cannot be listed, so parts of an earlier run cannot be ruled out`;
   throw new SystemError(
     'ERR_CONFIG',

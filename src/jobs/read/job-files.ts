@@ -45,9 +45,12 @@ function mapInputPaths(input: InputOptions, rename: Rename): InputOptions {
   return { ...input, corpus: { ...corpus, ...files } };
 }
 
-/** Applies `rename` to the path of every file that the job reads. */
-export function mapJobPaths<J extends Job>(job: J, rename: Rename): J {
-  const list = (paths: readonly string[]) => paths.map((path) => rename(path));
+/** Applies `rename` to the path of every file that the job reads, or `list` to the lists of such paths. */
+export function mapJobPaths<J extends Job>(
+  job: J,
+  rename: Rename,
+  list = (paths: readonly string[]): readonly string[] => paths.map((path) => rename(path)),
+): J {
   return {
     ...job,
     ...('data' in job && { data: list(job.data) }),
@@ -83,7 +86,7 @@ export function listOptionPaths(job: Job): ReadonlyMap<string, string> {
 }
 
 /** Local files that a built-in model opens itself. */
-function listModelFiles(job: Job): readonly string[] {
+export function listModelFiles(job: Job): readonly string[] {
   if (job.command !== 'train' || isProgramPath(job.model)) return [];
   const select = (...names: readonly string[]) =>
     names.map((name) => job.options[name]).filter((value) => typeof value === 'string');

@@ -3,6 +3,8 @@
 import { rmdirSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { formatTruncatedList } from '../../base/lists.ts';
+import { dropSystemFiles } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
@@ -79,7 +81,7 @@ export async function checkUsable(
   entries: readonly string[],
   { isOwn, readCard }: Reservation & { readonly readCard: () => Promise<string> },
 ): Promise<void> {
-  const names = entries.filter((name) => !isOurs(name) && !isOwn?.(name));
+  const names = dropSystemFiles(entries).filter((name) => !isOurs(name) && !isOwn?.(name));
   const rule = msg`--out ${directory} must be a new directory or one with a saved model`;
   if (names.includes(cardName)) {
     const text = await readCard();
@@ -87,7 +89,10 @@ export async function checkUsable(
     throw new SystemError('ERR_CONFIG', msg`${rule}; its ${cardName} belongs to another program`);
   }
   if (names.length === 0) return;
-  throw new SystemError('ERR_CONFIG', msg`${rule}; it has other files`);
+  throw new SystemError(
+    'ERR_CONFIG',
+    msg`${rule}; it has other files (${formatTruncatedList(names)})`,
+  );
 }
 
 /** Removes `directory` and its parents while they are empty, up to and including the ancestor `first`. */

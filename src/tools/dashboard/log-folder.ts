@@ -5,6 +5,7 @@ import { readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { isDeepStrictEqual } from 'node:util';
+import { dropSystemFiles } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
 import { makeFolder } from '../../base/files/atomic-file.ts';
 import { acquireLock, type Lock } from '../../base/files/lock.ts';
@@ -68,7 +69,7 @@ function refuse(directory: string, names: readonly string[]): SystemError {
 
 /** True if the folder has an earlier attempt of the run. @throws ERR_CONFIG if it has another run, or other files */
 async function checkFolder({ directory, facts, rank }: LogClaim): Promise<boolean> {
-  const names = await readdir(directory);
+  const names = dropSystemFiles(await readdir(directory));
   for (const { name } of listEvents(names).filter((file) => file.rank === rank)) {
     const before = await readStartLine(join(directory, name));
     if (before === undefined) continue;

@@ -1,5 +1,4 @@
 // The library works when installed and when bundled into an application. Each test starts in an empty folder.
-import { spawnSync } from 'node:child_process';
 import {
   cpSync,
   existsSync,
@@ -13,6 +12,7 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { installArchive, node, npmInstall, run } from '../../helpers/installed.ts';
 import { packageFolder, startScript, withFolder } from '../../helpers/command.ts';
 import { all } from '../../helpers/long.ts';
 
@@ -81,17 +81,6 @@ test('a bundle without the embedded files suggests marking the package external'
   });
 });
 
-/** Runs a program to its end; `npm` and the like are scripts on Windows. */
-function run(cwd: string, command: string, ...args: string[]): string {
-  const shell = process.platform === 'win32' && command === 'npm';
-  const done = spawnSync(command, args, { cwd, shell, encoding: 'utf8', timeout: 1_200_000 });
-  assert.is(done.status, 0, `${command} ${args.join(' ')}: ${done.stderr}`);
-  return done.stdout;
-}
-
-const node = (cwd: string, ...args: string[]) => run(cwd, process.execPath, ...args);
-const npmInstall = ['install', '--no-audit', '--no-fund', '--loglevel=error'];
-
 test('the shipped files replace those of an earlier release, and a run adds only code caches', () =>
   withFolder((folder) => {
     const listing = run(packageFolder, 'npm', 'pack', '--dry-run', '--json', '--ignore-scripts');
@@ -150,42 +139,6 @@ async function main(): Promise<void> {
 }
 void main();
 `;
-
-/** Trains on threads, whose results come from another realm than Jest's, as do Node's errors. */
-const jestJob = `
-const { readFileSync } = require('node:fs');
-const { close, train } = require('perpetuum');
-module.exports = async () => {
-  const data = 'node_modules/perpetuum/examples/data/a9a.t.gz';
-  await train({ model: 'boosting', data, nJobs: 2, options: { nEstimators: 3 }, out: 'trees' });
-  const missing = await train({ model: 'logistic', data: 'none.csv' }).catch(({ message }) => message);
-  await close();
-  return [missing, readFileSync('trees/weights.safetensors', 'base64')];
-};
-`;
-
-function testJest(folder: string): void {
-  const project = installArchive(folder, 'jest@30');
-  writeFileSync(join(project, 'job.js'), jestJob);
-  const expected = node(
-    project,
-    '--eval',
-    "require('./job.js')().then(JSON.stringify).then(console.log)",
-  );
-  const text = `test('job', () => expect(require('./job.js')()).resolves.toEqual(${expected}), 120000);`;
-  writeFileSync(join(project, 'job.test.js'), text);
-  node(project, 'node_modules/jest/bin/jest.js', '--no-watchman');
-}
-
-/** Creates a project that has the packed archive and `tools` installed. */
-function installArchive(folder: string, ...tools: string[]): string {
-  const project = join(folder, 'project');
-  mkdirSync(project);
-  writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
-  const archive = run(project, 'npm', 'pack', packageFolder, '--ignore-scripts', '--silent');
-  run(project, 'npm', ...npmInstall, `./${archive.trim()}`, ...tools);
-  return project;
-}
 
 /** Copies the examples out of the package, and runs each as its header says. */
 function testExamples(folder: string): void {
@@ -251,7 +204,6 @@ function testInstalled(): Promise<void> {
 }
 
 if (all) {
-  test('the library gives the same results in Jest as in Node', () => withFolder(testJest));
   test('every example runs against an installed copy', () => withFolder(testExamples));
   test(
     'the installed tarball works with the CLI, ESM, CommonJS, tsx, Deno, Bun and Vite',

@@ -5,6 +5,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import {
   compileFunction,
+  constants,
   createContext,
   runInContext,
   runInThisContext,
@@ -17,12 +18,15 @@ import { packageFolder, withFolder } from '../../helpers/command.ts';
 const entry = join(packageFolder, 'build/dist/index.cjs');
 const require = createRequire(entry);
 
-/** A realm that borrows Node's globals, as Jest's does. */
+const hiddenByJsdom = /^(Text..coder|structuredClone|\w+Channel|\w+Immediate|\w+Storage)$/;
+
+/** A realm that borrows most of Node's globals, as Jest's does. */
 function createRealm(): Context {
-  const realm = createContext();
+  // With an ordinary global object, on which names are found quickly.
+  const realm = createContext(constants.DONT_CONTEXTIFY);
   const own = new Set<string>(runInContext('Object.getOwnPropertyNames(globalThis)', realm));
   for (const name of Object.getOwnPropertyNames(globalThis)) {
-    if (!own.has(name) && !name.endsWith('Storage')) realm[name] = Reflect.get(globalThis, name);
+    if (!own.has(name) && !hiddenByJsdom.test(name)) realm[name] = Reflect.get(globalThis, name);
   }
   return realm;
 }
@@ -46,7 +50,7 @@ const program = `async (P, { folder, parquet }) => {
   const copies = [Buffer.from(bytes), new Uint8Array(bytes), new Uint8Array(bytes).buffer];
   const X = { data: Float32Array.from(rows, ({ x }) => x), shape: [40, 1] };
   const labels = Int32Array.from(rows, ({ x }) => Number(x > 3));
-  const forest = await new P.RandomForestClassifier({ nEstimators: 2, nJobs: 2 }).fit(X, labels);
+  const forest = await new P.RandomForestClassifier({ nEstimators: 2, nJobs: 1 }).fit(X, labels);
   const search = new P.GridSearchCV(new P.Ridge({ nJobs: 1 }), { alpha: new Set([1, 2]) }, { cv: 2 });
   const results = {
     row: model.predictOne(rows[3]),
@@ -58,7 +62,6 @@ const program = `async (P, { folder, parquet }) => {
     unwritable: await fail(model.save(folder + '/file/model')),
     unreadable: await fail(P.readTable(folder + '/none.csv')),
   };
-  await P.close();
   return JSON.stringify(results, (_, value) => (typeof value === 'bigint' ? String(value) : value));
 }`;
 

@@ -1,7 +1,7 @@
 // Every way a run can end, as inputs and outputs of the monitor's state machine.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { addressSpaceRemedy } from '../../../src/base/address-space.ts';
+import { advice } from '../../../src/base/platform-advice.ts';
 import { threadsRemedy } from '../../../src/base/system-limits.ts';
 import type { FromHost } from '../../../src/jobs/launcher/channel.ts';
 import { MonitorMachine } from '../../../src/jobs/launcher/monitor-machine.ts';
@@ -476,7 +476,7 @@ const paths: readonly Path[] = [
       'sendJob',
       'failure 2 ERR_LIMIT the host process was killed by SIGTRAP while loading; last ' +
         'output: # Fatal process OOM in Failed to reserve memory\n' +
-        addressSpaceRemedy,
+        advice.addressSpace,
       'exit 2',
     ],
   ],

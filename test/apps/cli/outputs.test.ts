@@ -1,9 +1,11 @@
 // No output of any command replaces an input or a model.
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
+import { devNull } from 'node:os';
 import { dirname } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { canMakeSymlinks, posixTest } from '../../helpers/platform.ts';
 import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { executeRequest } from '../../../src/apps/cli/command-line.ts';
@@ -16,6 +18,7 @@ import { runInProcess } from '../../helpers/jobs-in-process.ts';
 import { formatEvents } from '../../helpers/part-folders.ts';
 import { trainable } from '../../helpers/registry.ts';
 
+const hasSymlinks = canMakeSymlinks();
 const rows = formatEvents(0, 60);
 const read = (path: string) => fs.readFileSync(path, 'utf8');
 
@@ -105,11 +108,11 @@ for (const [command, cases] of Object.entries(collisions)) {
     `${command} refuses each collision, also through a link`,
     inFolder(async () => {
       write('f.csv');
-      fs.symlinkSync('f.csv', 'link.csv');
+      if (hasSymlinks) fs.symlinkSync('f.csv', 'link.csv');
       for (const [names, rest] of Object.entries(cases)) {
         for (const name of names.split(' ')) {
           const more = name === 'fallback-out' ? ' --out m' : '';
-          for (const path of ['./f.csv', 'link.csv'])
+          for (const path of ['./f.csv', ...(hasSymlinks ? ['link.csv'] : [])])
             await assertRefused(
               `${command} --${name}=${path} ${rest.replace('F', 'f.csv')}${more}`,
             );
@@ -135,13 +138,13 @@ test(
     write('xgb.json', '{"learner":{}}');
     write('b.csv');
     fs.linkSync('t/part-0.csv', 'hard.csv');
-    fs.symlinkSync('../b.csv', 't/part-1.csv');
-    fs.symlinkSync('t', 'alias');
+    if (hasSymlinks) {
+      fs.symlinkSync('../b.csv', 't/part-1.csv');
+      fs.symlinkSync('t', 'alias');
+    }
     for (const out of [
       'hard.csv',
-      'b.csv',
-      'alias/part-0.csv',
-      'alias/scores/',
+      ...(hasSymlinks ? ['b.csv', 'alias/part-0.csv', 'alias/scores/'] : []),
       'm/model.json',
       'xgb.json',
     ])
@@ -180,7 +183,7 @@ test(
         out: 'run/model',
         threads: 1,
       });
-      for (const out of ['p.csv', 'm/p.csv', 't/_p.csv', '/dev/null'])
+      for (const out of ['p.csv', 'm/p.csv', 't/_p.csv', devNull])
         await run(`predict m t --out ${out}`);
       for (const to of ['model.json', 'model.onnx']) await convert('run/model', to);
       await convert('net', 'net.safetensors');
@@ -188,7 +191,7 @@ test(
   }),
 );
 
-test(
+posixTest(
   'redirected standard streams are guarded, and /dev/stdout appends',
   inFolder(async () => {
     await run('train logistic a.csv --out m');

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { posixTest } from '../../helpers/platform.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { startScript } from '../../helpers/command.ts';
 import { some } from '../../helpers/long.ts';
@@ -174,7 +175,7 @@ for (const [name, exitCode] of [
   ['SIGHUP', 129],
 ] as const) {
   for (const job of some(['endless', 'deaf', 'blocked'], name === 'SIGTERM' ? 2 : 1)) {
-    test(`${name} to the monitor (${job}): exit ${exitCode}, no process left`, async () => {
+    posixTest(`${name} to the monitor (${job}): exit ${exitCode}, no process left`, async () => {
       const run = fake(`train mlr ${job} --json`);
       await run.seen('10 rows');
       run.child.kill(name);
@@ -188,7 +189,7 @@ for (const [name, exitCode] of [
   }
 }
 
-test('a second Ctrl-C kills an unresponsive host', async () => {
+posixTest('a second Ctrl-C kills an unresponsive host', async () => {
   const run = fake('train mlr blocked');
   await run.seen('10 rows');
   run.child.kill('SIGINT');
@@ -199,7 +200,7 @@ test('a second Ctrl-C kills an unresponsive host', async () => {
   await noOrphan(run.hostPid());
 });
 
-test('SIGTERM also ends a host that never responds', async () => {
+posixTest('SIGTERM also ends a host that never responds', async () => {
   const run = fake('train mlr good', { FAKE_HOST: 'mute' });
   await run.seen('pid ');
   run.child.kill('SIGTERM');
@@ -220,7 +221,7 @@ for (const job of ['endless', 'deaf', 'flood']) {
   });
 }
 
-test('the monitor handles a Ctrl-C sent to the whole process group', async () => {
+posixTest('the monitor handles a Ctrl-C sent to the whole process group', async () => {
   const run = fake('train mlr endless');
   await run.seen('pid ');
   await run.seen('10 rows');

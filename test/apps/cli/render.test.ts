@@ -1,6 +1,7 @@
 // The output of a run: on a terminal, on a pipe, as JSON, and for errors.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { withShellQuotes } from '../../helpers/platform.ts';
 import {
   formatBytes,
   formatMetric,
@@ -236,8 +237,12 @@ test('the training summary is readable and suggests the next command', () => {
   const job = trainJob('train mlr a --test t.csv --format csv --no-header --delimiter tab');
   assert.equal(formatResult({ command: 'train', result }, job, detailed).split('\n'), [
     'Trained in 12.8 s. Saved to my model.',
-    "Next:  perpetuum explain 'my model'                         feature importance",
-    "       perpetuum predict 'my model' FILE --format csv --delimiter tab --no-header   predict new rows",
+    withShellQuotes(
+      "Next:  perpetuum explain 'my model'                         feature importance",
+    ),
+    withShellQuotes(
+      "       perpetuum predict 'my model' FILE --format csv --delimiter tab --no-header   predict new rows",
+    ),
     '',
     'mlr on 2 threads, essp, staleness 1, seed 1',
     '  objective     0.324512',
@@ -351,7 +356,8 @@ test('doctor: available memory on macOS includes reclaimable pages', () => {
 test('doctor: prints a verdict and advice', () => {
   assert.is(checkNode('20.18.3').state, 'bad');
   assert.is(checkNode('20.19.0').state, 'ok');
-  assert.is(checkNode('22.1.0').state, 'ok');
+  assert.is(checkNode('22.1.0').state, 'bad');
+  assert.is(checkNode('22.3.0').state, 'ok');
   assert.is(checkHugePages('[always] madvise never').state, 'ok');
   assert.is(checkHugePages('always [madvise] never').state, 'advice');
   assert.is(checkHugePages(undefined).state, 'ok');

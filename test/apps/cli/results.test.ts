@@ -1,6 +1,7 @@
 // Human-readable results, compared in full at 80 columns.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { withShellQuotes } from '../../helpers/platform.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { formatResult } from '../../../src/apps/cli/result.ts';
 import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
@@ -207,10 +208,16 @@ test("train: warns if time order, groups or duplicates inflate a random split's 
     return train({ test: holdout }).replaceAll('\n', ' ');
   };
   assert.match(renderSplit('time'), 'by time ("sold on") scores worse than a random split. On the');
-  assert.match(renderSplit('time'), "future rows. Use --time 'sold on' to split this way.");
+  assert.match(
+    renderSplit('time'),
+    withShellQuotes("future rows. Use --time 'sold on' to split this way."),
+  );
   assert.match(renderSplit('copies'), '1,200 of 4,000 rows are duplicates. On test rows');
   assert.match(renderSplit('group'), `Rows with the same "sold on" leak the label`);
-  assert.match(renderSplit('group'), "new groups. Use --group 'sold on' to split this way.");
+  assert.match(
+    renderSplit('group'),
+    withShellQuotes("new groups. Use --group 'sold on' to split this way."),
+  );
 });
 
 test('train: warns if the test set contains training rows', () => {
@@ -236,7 +243,7 @@ test('--quiet prints the scores, but no advice or output paths', () => {
     [{ command: 'convert', model: 'mlr', to: 'm.onnx' }, /^written: m.onnx\n$/],
     [
       { command: 'evaluate', model: 'mlr', rows: 9, metrics: {}, page: 'an e.html' },
-      /\n\npage: open 'an e.html' in a browser\n$/,
+      /\n\npage: open ['"]an e.html['"] in a browser\n$/,
     ],
   ] as const) {
     const [said = '', silent = ''] = both(result);

@@ -3,6 +3,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { posixTest } from '../../helpers/platform.ts';
 import { SystemError } from '../../../src/base/errors.ts';
 import { formatMessage } from '../../../src/base/message.ts';
 import { readRankEnvironment } from '../../../src/jobs/launcher/environment.ts';
@@ -219,7 +220,7 @@ test('join: a secret file yields a deterministic 32-byte key', () =>
     assert.not.equal(await readJoinSecret(one), await readJoinSecret(two));
   }));
 
-test('join: a secret file that others can read raises a warning', () =>
+posixTest('join: a secret file that others can read raises a warning', () =>
   withFolder((folder) => {
     const secret = join(folder, 'secret');
     writeFileSync(secret, 'sixteen bytes ok', { mode: 0o600 });
@@ -227,7 +228,8 @@ test('join: a secret file that others can read raises a warning', () =>
     chmodSync(secret, 0o640);
     const warning = formatMessage(joinRun({ ...far, secret }, {}, 'me')?.warning ?? '');
     assert.is(warning, `--secret ${secret} is readable by other users: chmod 600 ${secret}`);
-  }));
+  }),
+);
 
 test('join: a missing or short secret file is rejected', () =>
   withFolder((folder) => {

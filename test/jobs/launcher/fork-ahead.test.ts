@@ -73,7 +73,7 @@ test('prefork: a process that has exited is replaced', async () => {
 });
 
 test('prefork: a process that fails to spawn is replaced', async () => {
-  const none = forkHost(new URL('file:///'));
+  const none = forkHost(new URL('./none/', import.meta.url));
   const { hosts, fork } = forking();
   const queue = [spawn('no-such-program'), none];
   const ahead = preforkHosts(() => queue.shift() ?? fork());

@@ -17,6 +17,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { dropSystemFiles } from '../../../base/files/system-files.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { requireLocalPath } from '../../../base/files/address.ts';
@@ -331,7 +332,7 @@ function prepareDirectory(directory: string): string {
       `${directory} cannot be created: ${(cause as Error).message}`,
     );
   }
-  const names = readdirSync(directory);
+  const names = dropSystemFiles(readdirSync(directory));
   // Invalid JSON may be a damaged card.
   const card = attempt(
     () =>

@@ -1,4 +1,5 @@
 // Jobs over files: the commands of the command line, as functions.
+import { expandJobWildcards } from '../../../jobs/read/job-wildcards.ts';
 import { withCallerStack } from '../caller-stack.ts';
 import { hostname } from 'node:os';
 import {
@@ -114,7 +115,10 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
       const shown = () => toPublicResult('event', formatEvent(event, wording), request.model);
       call(() => callOption(options, 'onEvent', shown()));
     };
-    const run = { job: await createLibraryJob(request), hooks: { signal, onEvent } };
+    const run = {
+      job: await expandJobWildcards(await createLibraryJob(request)),
+      hooks: { signal, onEvent },
+    };
     await guardMonitoredJob(run.job, {
       inputs: [{ path: request.secret }],
       outputs: [{ option: 'log', path: request.log, folder: 'log' }],

@@ -1,4 +1,5 @@
 // Commands that inspect trainings: status and why read this machine's list of runs; view, diff and rerun read logs.
+import { isPattern } from '../../../data/data-files.ts';
 import { text } from '../../../models/core/options/options.ts';
 import {
   defineCommand,
@@ -105,6 +106,12 @@ export const view = defineCommand({
   },
 });
 
+/** @throws ERR_CONFIG */
+export function requireTwoRuns({ length }: readonly string[]): void {
+  const next = 'pass two log folders from perpetuum train --log; perpetuum view compares more';
+  if (length !== 2) throw usageError(`perpetuum diff needs two runs, got ${length}`, next);
+}
+
 export const diff = defineCommand({
   name: 'diff',
   summary: 'compares two runs',
@@ -115,11 +122,8 @@ export const diff = defineCommand({
   ],
   examples: ['diff runs/a runs/b'],
   options: { json: switchFlag('print the differences as one JSON line') },
-  read({ words: directories, given, context }) {
-    if (directories.length !== 2) {
-      const next = 'pass two log folders from perpetuum train --log; perpetuum view compares more';
-      throw usageError(`${context} needs two runs, got ${directories.length}`, next);
-    }
+  read({ words: directories, given }) {
+    if (!directories.some(isPattern)) requireTwoRuns(directories);
     return createStandaloneRequest(
       { directories, ...parseJsonFlags(given) },
       async () => (await import('../commands/diff.ts')).runDiff,

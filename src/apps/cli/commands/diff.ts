@@ -1,5 +1,7 @@
 // perpetuum diff: the differences between the settings of two runs, and their results side by side.
 import { join } from 'node:path';
+import { requireTwoRuns } from '../arguments/runs.ts';
+import { expandArguments } from '../../../data/data-files.ts';
 import { alignColumns } from '../../../base/format.ts';
 import { printable } from '../../../base/printable.ts';
 import { isLockHeld } from '../../../base/files/lock.ts';
@@ -77,9 +79,15 @@ function formatDiff(directories: readonly string[], runs: readonly [LoggedRun, L
 
 /** @throws ERR_DATA */
 export async function runDiff(
-  { directories, json, jsonVersion }: JsonFlags & { readonly directories: readonly string[] },
+  {
+    directories: words,
+    json,
+    jsonVersion,
+  }: JsonFlags & { readonly directories: readonly string[] },
   { streams }: Environment,
 ): Promise<number> {
+  const directories = await expandArguments(words);
+  requireTwoRuns(directories);
   const runs = (await Promise.all(directories.map(load))) as [LoggedRun, LoggedRun];
   const text = json
     ? formatJsonLine(

@@ -2,8 +2,9 @@
 import { execFileSync } from 'node:child_process';
 import { statfsSync } from 'node:fs';
 import { cpus, freemem } from 'node:os';
+import { isSupportedNode, supportedNodeVersions } from '../../../base/node-versions.ts';
 import { readSystemFile } from '../../../base/resource-limits.ts';
-import { addressSpaceRemedy } from '../../../base/address-space.ts';
+import { advice as platformAdvice } from '../../../base/platform-advice.ts';
 import { SystemError, toFault, type Fault } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { formatBytes } from '../../../base/format.ts';
@@ -34,7 +35,6 @@ export type Check = {
   readonly advice?: string;
 };
 
-const nodeMinimum = [20, 19] as const;
 const freeDiskBytes = 1e9;
 const freeMemoryBytes = 1e9;
 
@@ -47,11 +47,9 @@ function runProbe(what: string, advice: string, probe: () => string): Check {
 }
 
 export function checkNode(version: string): Check {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const enough = major > nodeMinimum[0] || (major === nodeMinimum[0] && minor >= nodeMinimum[1]);
   const what = 'Node.js';
-  if (enough) return { state: 'ok', what, found: version };
-  const advice = `install Node.js ${nodeMinimum.join('.')} or newer`;
+  if (isSupportedNode(version)) return { state: 'ok', what, found: version };
+  const advice = `install Node.js ${supportedNodeVersions}`;
   return { state: 'bad', what, found: version, advice };
 }
 
@@ -141,7 +139,7 @@ function checkKernels(): Check {
 }
 
 function checkSharedMemory(): Check {
-  return runProbe('shared memory', addressSpaceRemedy, () => {
+  return runProbe('shared memory', platformAdvice.addressSpace, () => {
     const pages = limits.memoryBytes / 65536;
     // Pages take no memory until they are written, and the space is freed at once.
     const memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });

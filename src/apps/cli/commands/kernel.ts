@@ -1,6 +1,7 @@
 // perpetuum kernel build: compiles the kernels of a program by the same rules as the package's own kernels.
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { expandArguments } from '../../../data/data-files.ts';
 import { compileWith, userVariants } from '../../../../build/kernels/compile.mjs';
 import { SystemError } from '../../../base/errors.ts';
 import { writeFilesAtomic } from '../../../base/files/atomic-file.ts';
@@ -51,7 +52,7 @@ export async function buildUserKernels({
   readonly sources: readonly string[];
 }): Promise<string> {
   const written: string[] = [];
-  for (const source of sources) {
+  for (const source of await expandArguments(sources)) {
     const output = await build(source);
     if (output !== undefined) written.push(`compiled ${output}\n`);
   }

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { expandOneArgument } from '../../../jobs/read/job-wildcards.ts';
 import { openAny } from '../../../models/anywhere/all-models.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
@@ -61,7 +62,8 @@ export async function writeModelPage(
   request: ModelPageRequest,
   warn: (text: string) => void,
 ): Promise<string> {
-  const { modelDirectory, file, isConfirmed } = request;
+  const { file, isConfirmed } = request;
+  const modelDirectory = await expandOneArgument(request.modelDirectory);
   await guardOutputs({
     inputs: [{ path: modelDirectory, folder: 'model' }],
     outputs: [{ option: '--page', path: file }],

@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:f
 import { renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { dropSystemFiles } from '../../../base/files/system-files.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { toWriteError } from '../../../base/files/failure.ts';
@@ -76,7 +77,7 @@ function checkEmptyFolder(path: string): void {
   if (!existsSync(path)) return;
   let entries: string[];
   try {
-    entries = readdirSync(path);
+    entries = dropSystemFiles(readdirSync(path));
   } catch (cause) {
     throw new SystemError('ERR_CONFIG', `${path} is a file\npass a new folder`, {
       cause,

@@ -1,9 +1,10 @@
 // perpetuum rerun: repeats the job of a logged run, and checks whether the model is the same.
+import { expandOneArgument } from '../../../jobs/read/job-wildcards.ts';
 import { upgradeJob } from '../../../base/compat/options.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
 import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
-import { fingerprintFiles } from '../../../data/data-files.ts';
+import { fingerprintFiles, type HashScope } from '../../../data/data-files.ts';
 import type { LogLine } from '../../../tools/dashboard/log-line.ts';
 import { readLog } from '../../../tools/dashboard/read-log.ts';
 import { readCard, type RunCard } from '../../../tools/dashboard/run-card.ts';
@@ -29,13 +30,16 @@ type Rerun = {
 
 /** Changes of data, programs and versions since the first run. */
 async function listChanges({ version, files }: RunCard): Promise<readonly string[]> {
-  const paths = files.map(({ path }) => path);
-  const measured = await fingerprintFiles(paths, new AbortController().signal);
-  const changed = files.flatMap(({ path, sha256 }, i) => {
-    const current = measured[i]?.sha256 ?? null;
-    if (sha256 === null) return [`${path} was read from a pipe, or changed during the run`];
-    return current === null || current === sha256 ? [] : [`${path} has changed since the run`];
-  });
+  const changed: string[] = [];
+  for (const { path, sha256 } of files) {
+    const differs = async (scope: HashScope) => {
+      const [now] = await fingerprintFiles([path], new AbortController().signal, scope);
+      return (now?.sha256 ?? sha256) !== sha256;
+    };
+    if (sha256 === null) changed.push(`${path} was read from a pipe, or changed during the run`);
+    else if ((await differs('data')) && (await differs('all')))
+      changed.push(`${path} has changed since the run`);
+  }
   return [
     ...changed,
     ...(version === PERPETUUM_VERSION
@@ -98,7 +102,8 @@ function explainDifference(
 
 /** @throws ERR_DATA if there is no log of a run */
 async function prepareRerun(options: RerunRequest): Promise<Rerun> {
-  const { directory, log, out } = options;
+  const { log, out } = options;
+  const directory = await expandOneArgument(options.directory);
   await guardOutputs({
     inputs: [{ path: directory, folder: 'log' }],
     outputs: [

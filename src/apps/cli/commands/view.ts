@@ -1,6 +1,7 @@
 // perpetuum view: shows finished runs on a page, served until Ctrl-C or written to a file.
 import type { ServerResponse } from 'node:http';
 import { basename, resolve } from 'node:path';
+import { expandArguments } from '../../../data/data-files.ts';
 import { stopSignals } from '../../../base/signals.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
 import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
@@ -36,9 +37,10 @@ const waitForStop = () =>
 
 /** @throws ERR_DATA, ERR_CONFIG */
 export async function runView(
-  { directories, out, port = 0, quiet }: ViewRequest,
+  { directories: words, out, port = 0, quiet }: ViewRequest,
   { streams }: Environment,
 ): Promise<number> {
+  const directories = await expandArguments(words);
   await guardOutputs({
     inputs: directories.map((path) => ({ path, folder: 'log' })),
     outputs: [{ option: '--out', path: out }],

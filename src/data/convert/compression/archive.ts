@@ -1,5 +1,7 @@
 // Converts a zip file that is a workbook, NumPy arrays, or a single file to extract. With several files, the user must
 // choose.
+import { isSystemFile } from '../../../base/files/system-files.ts';
+import { advice } from '../../../base/platform-advice.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { withOutput } from '../output.ts';
 import { unsupportedFormatError } from '../errors.ts';
@@ -23,9 +25,8 @@ const documents: readonly (readonly [entry: string, what: string, next: string])
   ['Index/Document.iwa', 'a Numbers or Pages document', 'export it as CSV or plain text'],
 ];
 
-/** False for folders and for macOS metadata. */
-const isFile = ({ name }: ZipEntry) =>
-  !name.endsWith('/') && !/(^|\/)(__MACOSX\/|\._|\.DS_Store$)/.test(name);
+/** False for folders and for what an operating system has added. */
+const isFile = ({ name }: ZipEntry) => !name.endsWith('/') && !name.split('/').some(isSystemFile);
 
 /** Zip-bomb check. It uses the file size rather than the entries' packed sizes, because entries may overlap. */
 function assertNoZipBomb(path: string, { file, entries }: Zip): void {
@@ -43,7 +44,7 @@ async function extractSingleFile(
   if (entry === undefined) throw new SystemError('ERR_DATA', `${path}: the zip archive is empty`);
   if (others.length > 0) {
     const list = formatTruncatedList(files.map(({ name }) => name));
-    const remedy = 'extract it, or pipe one file in: unzip -p FILE NAME | perpetuum … -';
+    const remedy = advice.extractZip;
     throw unsupportedFormatError(path, {
       description: `a zip of ${files.length} files (${list})`,
       remedy,

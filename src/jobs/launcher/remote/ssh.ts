@@ -1,4 +1,6 @@
 // The ssh command, and explanations of its failures.
+import { isSupportedNode, supportedNodeVersions } from '../../../base/node-versions.ts';
+import { advice } from '../../../base/platform-advice.ts';
 import type { Fault } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { remoteCommand } from './bootstrap.ts';
@@ -28,15 +30,10 @@ export function sshCommand(
   return [...ssh, '-T', ...settings.flatMap((setting) => ['-o', setting]), host, command];
 }
 
-/** The oldest Node that the package runs on, as in its package.json. */
-const nodeMin = { major: 20, minor: 19 } as const;
-
-/** The error for a host whose Node is too old; undefined if the version is fine. */
+/** The error for a host whose Node is not supported; undefined if the version is fine. */
 export function nodeFault(host: string, version: string): Fault | undefined {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const { major: minMajor, minor: minMinor } = nodeMin;
-  if (major > minMajor || (major === minMajor && minor >= minMinor)) return undefined;
-  const rule = `${host}: Node must be ${minMajor}.${minMinor} or newer, found ${version}`;
+  if (isSupportedNode(version)) return undefined;
+  const rule = `${host}: Node must be ${supportedNodeVersions}, found ${version}`;
   return { code: 'ERR_CONFIG', message: `${rule}\ninstall a newer one there: see nodejs.org` };
 }
 
@@ -60,7 +57,7 @@ const diagnoses: readonly Diagnosis[] = [
     pattern: /permission denied|too many authentication/i,
     code: 'ERR_CONFIG',
     what: 'it rejected the SSH key',
-    next: 'ssh HOST true must work without a password: ssh-copy-id HOST',
+    next: `ssh HOST true must work without a password: ${advice.copySshKey}`,
   },
   {
     pattern: /could not resolve hostname|name or service not known/i,
@@ -72,7 +69,7 @@ const diagnoses: readonly Diagnosis[] = [
     pattern: /node: (command )?not found|not found: node|node.*no such file/i,
     code: 'ERR_CONFIG',
     what: 'Node.js is not on its PATH for SSH commands',
-    next: 'ssh HOST node --version must print 20.19 or newer',
+    next: `ssh HOST node --version must print ${supportedNodeVersions}`,
   },
   {
     pattern: /refused|timed out|no route|unreachable|reset by peer/i,
