@@ -10,8 +10,8 @@ const exceptions = Object.values({
   'dashes of another kind': ['base/message.ts', 'data/convert/mail.ts'],
   'the flags of other programs': [
     'base/package-files.ts',
+    'base/platform-advice.ts',
     'base/revectorizer.ts',
-    'data/convert/signatures.ts',
     'data/probe/reject.ts',
     'data/remote/credentials.ts',
     'engine/wasm/adopt.ts',

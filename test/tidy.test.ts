@@ -288,7 +288,7 @@ test('tidy: src recognizes the built-in classes of every realm', () => {
 
 test('tidy: advice that needs a POSIX system is in one file, beside that for Windows', () => {
   const posixOnly =
-    /TMPDIR|ulimit|NODE_OPTIONS=|\/dev\/urandom|eval "|unzip -|sed -|curl -|ssh-copy-id/;
+    /TMPDIR|ulimit|NODE_OPTIONS=|\/dev\/urandom|eval "|unzip -|\bsed -|curl -|ssh-copy-id/;
   const rule = 'src/base/platform-advice.ts';
   none(
     sources.flatMap(({ path, text }) => {

@@ -3,6 +3,7 @@ import { existsSync, fstatSync, mkdtempSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { posixTest } from '../helpers/platform.ts';
 import { loadCorpus } from '../../src/data/load-corpus.ts';
 import type { LoaderPool } from '../../src/data/loader-pool.ts';
 import { closeSpill } from '../../src/engine/dataset/spill/file.ts';
@@ -85,7 +86,7 @@ test('spill: the token count may exceed the int32 range', async () => {
   assert.is(got.tokens, 140 * 16777216);
 });
 
-test('spill: the file is unlinked and has mode 0600', async () => {
+posixTest('spill: the file is unlinked and has mode 0600', async () => {
   const directory = join(freshFolder(), 'not', 'there', 'yet');
   const path = put(host, '0:1\n');
   const loads = [1, 2].map(() => loadCorpus([path], spillOptions(directory), host));

@@ -2,7 +2,7 @@
 // back as plain rows.
 import { closeSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { createLoaderPool, type LoaderPool } from '../../src/data/loader-pool.ts';
 import { loadRatings, type LoadedRatings } from '../../src/data/load-ratings.ts';
@@ -212,7 +212,12 @@ export async function captureLoadError(host: TestHost, load: () => Promise<unkno
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     const code = 'code' in error ? String(error.code) : error.name;
-    return { code, message: error.message.replaceAll(`${host.folder}/`, ''), stack: error.stack };
+    const prefix = host.folder + sep;
+    const message = error.message
+      .replaceAll(prefix, '')
+      .replaceAll(JSON.stringify(prefix).slice(1, -1), '');
+    const withSlashes = sep === '/' ? message : message.replace(/(?<=[\w*])\\(?=[\w*])/g, '/');
+    return { code, message: withSlashes, stack: error.stack };
   }
   return { code: 'none', message: 'the file was accepted', stack: '' };
 }

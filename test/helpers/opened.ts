@@ -2,6 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import * as assert from 'uvu/assert';
+import { listOpenFiles } from './platform.ts';
 import { runConversion } from '../../src/data/convert/convert.ts';
 import { CONTROL_BYTES, type OpenTask } from '../../src/data/tasks.ts';
 import { formatMessage } from '../../src/base/message.ts';
@@ -30,7 +32,9 @@ export async function openAsText(
       notes: notes.map((note) => formatMessage(note.text)),
     };
   } finally {
+    const leaked = listOpenFiles(folder);
     rmSync(folder, { recursive: true });
+    assert.equal(leaked, [], 'open files');
   }
 }
 

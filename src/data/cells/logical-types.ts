@@ -7,6 +7,7 @@
 //     uuid                        its canonical text
 //     binary                      its text if it is UTF-8; else 1 byte is a number, 16 are a UUID, and others base64
 //     json                        the parsed value
+import { decodeUtf8 } from '../../base/utf8.ts';
 import { DAY_MS } from '../../base/format-day.ts';
 import { formatTimeCell } from '../convert/tables/cells.ts';
 
@@ -57,11 +58,9 @@ export function convertDecimal(unscaled: Integer, scale: number): Integer {
 export const convertInterval = ({ months, days, ms }: Interval): string =>
   formatTimeCell((30 * months + days) * DAY_MS + ms);
 
-const utf8 = /* @__PURE__ */ new TextDecoder();
-
 export function convertBinary(bytes: Uint8Array): string | number {
   if (bytes.length === 1 && (bytes[0]! < 32 || bytes[0]! > 126)) return bytes[0]!;
-  const text = utf8.decode(bytes);
+  const text = decodeUtf8(bytes);
   // Control characters other than white space, or the replacement of an invalid byte.
   if (!/[^\s -\ufffc]/.test(text)) return text;
   // Polars and MySQL have no type for UUIDs.

@@ -4,19 +4,24 @@ import { SystemError } from '../../base/errors.ts';
 
 export type UnsupportedFormat = {
   readonly description: string;
-  /** Advice; FILE stands for the path. */
+  /** Advice; FILE stands for the path in a shell command, and "FILE" for it in Python. */
   readonly remedy: string;
 };
+
+/** Double quotes serve the shells of every system, unless these would expand a character in them. */
+function quotePath(path: string): string {
+  if (/^[\w@%+=:,./-]+$/.test(path)) return path;
+  return /["$`!]/.test(path) ? `'${path.replaceAll("'", `'\\''`)}'` : `"${path}"`;
+}
 
 export function unsupportedFormatError(
   path: string,
   { description, remedy }: UnsupportedFormat,
 ): SystemError {
-  const shellPath = /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
-  return new SystemError(
-    'ERR_DATA',
-    `${path}: this is ${description}; ${remedy.replaceAll('FILE', shellPath)}`,
+  const advice = remedy.replace(/"FILE"|FILE/g, (word) =>
+    word === 'FILE' ? quotePath(path) : JSON.stringify(path),
   );
+  return new SystemError('ERR_DATA', `${path}: this is ${description}; ${advice}`);
 }
 
 /** For decoders, which do not know the path: the file is valid, but they cannot read it. */

@@ -1,4 +1,5 @@
 // Reads weights.safetensors from bytes in memory; src/models/store/safetensors.ts reads it from a file.
+import { decodeUtf8 } from '../../base/utf8.ts';
 import { corruptFileError, readHeader, tensorTypes, type NamedTensor } from '../store/tensors.ts';
 
 const PREFIX_BYTES = 8;
@@ -13,7 +14,7 @@ export function readTensors(file: ArrayBuffer | Uint8Array): readonly NamedTenso
   const prefix = bytes.subarray(0, PREFIX_BYTES);
   const first = PREFIX_BYTES + prefix.reduceRight((length, byte) => 256 * length + byte, 0);
   if (first > bytes.length) throw corruptFileError(what, 'header longer than file');
-  const header = new TextDecoder().decode(bytes.subarray(PREFIX_BYTES, first));
+  const header = decodeUtf8(bytes.subarray(PREFIX_BYTES, first));
   return readHeader(what, header, bytes.length - first).map(
     ({ name, shape, type, from, count }) => {
       const Values = tensorTypes[type];

@@ -13,6 +13,7 @@ import {
 } from 'node:vm';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type * as anywhere from '../../../src/models/anywhere/index.ts';
 import { packageFolder, withFolder } from '../../helpers/command.ts';
 
 const entry = join(packageFolder, 'build/dist/index.cjs');
@@ -44,12 +45,13 @@ function requireInRealm(path: string, parsingContext: Context): unknown {
 /** The text of a function, so that each realm makes its own values. */
 const program = `async (P, { folder, parquet }) => {
   const fail = (promise) => promise.then(() => 'no error', (error) => error.message);
-  const rows = Array.from({ length: 40 }, (_, i) => ({ x: i % 7, day: new Date(i * 864e5), y: i }));
+  const rows = Array.from({ length: 40 }, (_, i) => ({ größe: i % 7, day: new Date(i * 864e5), y: i }));
   const model = await new P.Ridge({ nJobs: 1 }).fit(rows, 'y');
+  await model.save(folder + '/model');
   const bytes = await P.toBytes(model);
   const copies = [Buffer.from(bytes), new Uint8Array(bytes), new Uint8Array(bytes).buffer];
-  const X = { data: Float32Array.from(rows, ({ x }) => x), shape: [40, 1] };
-  const labels = Int32Array.from(rows, ({ x }) => Number(x > 3));
+  const X = { data: Float32Array.from(rows, ({ größe }) => größe), shape: [40, 1] };
+  const labels = Int32Array.from(rows, ({ größe }) => Number(größe > 3));
   const forest = await new P.RandomForestClassifier({ nEstimators: 2, nJobs: 1 }).fit(X, labels);
   const search = new P.GridSearchCV(new P.Ridge({ nJobs: 1 }), { alpha: new Set([1, 2]) }, { cv: 2 });
   const results = {
@@ -78,6 +80,10 @@ test('realms: results do not depend on the realm of the library or of the values
     const realm = createRealm();
     assert.equal(await run(require(entry), realm), expected, 'values of another realm');
     assert.equal(await run(requireInRealm(entry, realm), realm), expected, 'as in Jest');
+    const { open } = requireInRealm(require.resolve('./anywhere.cjs'), realm) as typeof anywhere;
+    const read = (name: string) => readFileSync(join(folder, 'model', name));
+    const model = open<number>(JSON.parse(String(read('model.json'))), read('weights.safetensors'));
+    assert.is(model.predict({ größe: 3, day: new Date(3 * 864e5) }), expected.row);
   }));
 
 test.run();

@@ -78,7 +78,8 @@ test(
       'predict d/b* d/a* --out O',
       'evaluate d/b* d/a* --top 3 --exclude-known d/a* --page O',
       'recommend d/b* --users d/C* --out O',
-      'simulate -- train kmeans d/a* --centers d/b* --out O',
+      'train kmeans d/a* --centers d/b* --out O',
+      'simulate -- train lda d/a* --page O',
       'convert d/b* O',
     ]) {
       const job = await expandLine(line.replace(/O$/, 'd/?.csv'));

@@ -2,6 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { unsupportedFormatError } from '../../../src/data/convert/errors.ts';
 import { encryptedZip, createNpy, createWorkbook, createZip } from '../../helpers/archives.ts';
 import { captureLoadError, put, loadPlainSamples } from '../../helpers/loading.ts';
 import {
@@ -102,7 +103,7 @@ const wrapped: Readonly<Record<string, string | Uint8Array>> = {
 const loadWithNotes = async (content: string | Uint8Array, options: SamplesOptions = {}) => {
   const notes: string[] = [];
   const onNote = ({ text }: LoadNote) =>
-    void notes.push(formatMessage(text).replace(/^.*\/file\d+/, 'FILE'));
+    void notes.push(formatMessage(text).replace(/^.*[/\\]file\d+/, 'FILE'));
   const data = await loadPlainSamples(host(), [put(host(), content)], { ...options, onNote });
   return { data, notes };
 };
@@ -170,7 +171,7 @@ async function assertRefused(bytes: Uint8Array, rule: RegExp): Promise<void> {
 }
 
 const refused: readonly (readonly [name: string, begins: string, rule: RegExp])[] = [
-  ['7z', '7z\xbc\xaf\x27\x1c', /a 7z archive; unpack it: 7z x file\d+$/],
+  ['7z', '7z\xbc\xaf\x27\x1c', /a 7z archive; unpack it: 7z x "?file\d+"?$/],
   ['rar', 'Rar!\x1a\x07\x01', /a rar archive; unpack it: unrar x/],
   ['a legacy workbook', '\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1', /xls.*save it as xlsx or CSV/],
   ['HDF5', '\x89HDF\r\n\x1a\n', /an HDF5 file; .*pandas\.read_hdf\("file\d+"\)/],
@@ -189,6 +190,12 @@ for (const [name, content, rule] of refused) {
     }
   });
 }
+
+test('advice quotes the path for the shell, or for Python', () => {
+  const remedy = 'read("FILE"), or unpack FILE';
+  const { message } = unsupportedFormatError('a b\\c', { description: 'odd', remedy });
+  assert.match(message, 'read("a b\\\\c"), or unpack "a b\\c"');
+});
 
 test('rows are found inside a JSON envelope object', async () => {
   const rows = [

@@ -31,7 +31,10 @@ sso_session = corporate
 `,
 };
 const account = (variables: Environment) =>
-  resolveAwsAccount({ HOME: '/ada', ...variables }, (path) => files[path] ?? '');
+  resolveAwsAccount(
+    { HOME: '/ada', ...variables },
+    (path) => files[path.replaceAll('\\', '/')] ?? '',
+  );
 
 test('credentials: environment variables take precedence over the profile', () => {
   const own = { AWS_ACCESS_KEY_ID: 'OWN', AWS_SECRET_ACCESS_KEY: 'three', AWS_PROFILE: 'work' };

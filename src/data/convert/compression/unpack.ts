@@ -30,12 +30,14 @@ const unpackers: Readonly<Record<string, Unpacker>> = {
 export async function unpack(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
   const { path, place, control, wrapping } = task;
   let bytes = 0;
+  const chunks = readFileChunks({ path: place, control });
   await withOutput(task, (output) => {
     const write = (chunk: Uint8Array) => {
       assertUnpackedSize(path, file.size, (bytes += chunk.length));
       output.write(chunk);
     };
-    return unpackers[wrapping]!(readFileChunks({ path: place, control }), write, file);
-  });
+    return unpackers[wrapping]!(chunks, write, file);
+    // A decoder that fails may leave the file open.
+  }).finally(() => chunks.return(undefined));
   return { content: 'bytes', was: wrapping, notes: [] };
 }

@@ -1,5 +1,6 @@
 // Maps user and item ids to a model's rows. Small integers are used directly as row indices. Other ids are numbered
 // in order of appearance.
+import { decodeUtf8 } from '../../../base/utf8.ts';
 import { isUint8Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import type { NamedTensor } from '../../store/tensors.ts';
@@ -79,7 +80,7 @@ export function readIdMaps({ facts, tensors }: SavedIds): IdMaps {
   const readIdMap = (name: string, size: number, base: number): IdMap => {
     const bytes = tensors.find((tensor) => tensor.name === name)?.values;
     if (!isUint8Array(bytes)) return createIntegerIdMap(size, base);
-    const texts = new TextDecoder().decode(bytes).split('\n').slice(0, size);
+    const texts = decodeUtf8(bytes).split('\n').slice(0, size);
     return createListedIdMap(texts, facts.legacyTypes === true && areRounded(texts));
   };
   return {
