@@ -144,7 +144,9 @@ longTest('webpack: no warning, and the bundle runs without the package', () =>
 
 longTest('a route of Next.js', async () => {
   const expected = prepare();
-  write('next.config.mjs', `export default { ${readSetting('Next.js')} };`);
+  // Next.js would take the repository for the root of the project.
+  const root = `turbopack: { root: ${JSON.stringify(toolchains)} }`;
+  write('next.config.mjs', `export default { ${readSetting('Next.js')}, ${root} };`);
   const route = `export const POST = async () => new Response(await job(${inputs}));`;
   write('app/job/route.js', asModule(route));
   const next = locateTool('next/dist/bin/next');

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { posixTest } from '../../helpers/platform.ts';
 import { readLog } from '../../../src/tools/dashboard/read-log.ts';
 import type { LogLine, PageData } from '../../../src/tools/dashboard/log-line.ts';
 import { perpetuum, start, withFolder } from '../../helpers/command.ts';
@@ -41,7 +42,7 @@ test('view --out writes several runs to one page under distinct names', () =>
     assert.equal(data.runs[1]!.lines, completeLog);
   }));
 
-test('view: the page is served until Ctrl-C', () =>
+posixTest('view: the page is served until Ctrl-C', () =>
   withFolder(async (folder) => {
     const run = write(join(folder, 'a'), formatJsonLines(completeLog));
     const { child, ended, waitForText } = start(['view', run]);
@@ -50,7 +51,8 @@ test('view: the page is served until Ctrl-C', () =>
     const { code, out } = await ended;
     assert.is(code, 0);
     assert.match(out, /^http:\/\/127\.0\.0\.1:\d+\/[\w-]{22}\n$/);
-  }));
+  }),
+);
 
 const refused = async (folder: string) => {
   const error = await readLog(folder).then(
