@@ -66,6 +66,7 @@ function body({ profile, tracks, model }: PageOptions): string {
 <label>Search <input type="search" id="search" placeholder="name or file"></label>
 <label>Threads <select id="thread"><option value="">all</option>${threads.join('')}</select></label>
 <label><input type="checkbox" id="busy" checked> busy time only</label>
+<label><input type="checkbox" id="fold" checked> fold library frames</label>
 <button class="field" id="whole">Show all</button>
 <p id="said" aria-live="polite"></p>
 </div>
@@ -78,7 +79,7 @@ ${renderHtmlTable('Time', timeHeads(profile), timeCells(profile))}</section>
 ${renderHtmlTable('Kernels', kernelHeads, kernelCells(profile))}${next}</section>
 </div>
 <h2>Thread timeline</h2>
-<p class="note">Each lane shows the function that was running. Click a thread's name for its full stacks; all lanes zoom together.</p>
+<p class="note">Each lane shows the function that was running. Click a thread's name for its stacks; all lanes zoom together.</p>
 <div id="lanes"></div>
 </main>
 <noscript><p>The flame graph requires JavaScript, which is disabled in this browser.</p></noscript>

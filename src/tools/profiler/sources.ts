@@ -1,14 +1,16 @@
-// Maps frames from bundled files to their sources, by the source map beside each file.
+// Gives frames their source names, and marks those of the user's code. A bundled file's frames get their location from
+// the source map beside it. The installed package has no such maps, but its names are still restored.
 import { existsSync, readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Frame } from '../../engine/runtime/meter/thread-profile.ts';
+import { anonymous } from './tracks.ts';
 
-/** Maps a frame's URL to the local copy of the file: remote hosts may have the package in another folder. */
-function toLocalUrl(url: string): URL {
+/** The local copy of a file of the library: remote hosts may have the package in another folder. */
+function findLibraryFile(url: string): URL | undefined {
   const local = new URL(url.slice(url.lastIndexOf('/') + 1), import.meta.url);
-  return /\/build\/(dist|test)\/[^/]+$/.test(url) && existsSync(local) ? local : new URL(url);
+  return /\/build\/(dist|test)\/[^/]+$/.test(url) && existsSync(local) ? local : undefined;
 }
 
 function readSourceMap(file: URL): SourceMap | undefined {
@@ -27,9 +29,20 @@ function mapFrame([name, , line, column]: Frame, map: SourceMap | undefined): Fr
   const { originalSource: source, originalLine, originalColumn } = entry;
   // Code that a bundler has added has no source.
   if (typeof originalLine !== 'number') return undefined;
-  // A bundler may have changed the name.
-  const { name: original = name } = entry as { readonly name?: string };
-  return [original, source.replace(/^(\.\.\/)+/, ''), originalLine + 1, originalColumn + 1];
+  return [name, source.replace(/^(\.\.\/)+/, ''), originalLine + 1, originalColumn + 1];
+}
+
+/**
+ * The source name of a function of the library. Where names collide, esbuild numbers them: `push`, `push2`, `push3`.
+ * The library's own names end in digits only for widths, formats and versions.
+ */
+export const restoreLibraryName = (name: string): string =>
+  name.replace(/(16|32|64|96|256|^u8|Utf8|Bzip2|Format\d|[A-Z]\d$)?\d*$/, '$1');
+
+/** The source name of a function in a user's bundle, whose map lists the names that were numbered. */
+function restoreMappedName(name: string, map: SourceMap | undefined): string {
+  const stem = name.replace(/\d+$/, '');
+  return map?.payload.names?.includes(stem) ? stem : name;
 }
 
 /** Names an anonymous function after its file and line. */
@@ -39,15 +52,29 @@ function nameAnonymous([name, file, line, column]: Frame): Frame {
   return [`function at ${short}:${line}`, file, line, column];
 }
 
+function createFileResolver(url: string, folder: string): (frame: Frame) => Frame {
+  const library = findLibraryFile(url);
+  const file = library ?? new URL(url);
+  const [map, path] = [readSourceMap(file), relative(folder, fileURLToPath(file))];
+  return ([bundledName, , line, column]) => {
+    const name = library ? restoreLibraryName(bundledName) : restoreMappedName(bundledName, map);
+    const mapped = mapFrame([name, path, line, column], map);
+    // A line of the library's bundle tells the user nothing.
+    if (library) return mapped ? nameAnonymous(mapped) : [name || anonymous, path, line, column];
+    const [sourceName, source, sourceLine, sourceColumn] = nameAnonymous(
+      mapped ?? [name, path, line, column],
+    );
+    return [sourceName, source, sourceLine, sourceColumn, true];
+  };
+}
+
 /** Finds the source of frames; `folder`: base of relative paths. */
 export function createFrameResolver(folder: string): (frame: Frame) => Frame {
-  const maps = new Map<string, SourceMap | undefined>();
+  const resolvers = new Map<string, (frame: Frame) => Frame>();
   return (frame) => {
-    const [name, url, line, column] = frame;
+    const [, url] = frame;
     if (!url.startsWith('file://')) return nameAnonymous(frame);
-    const file = toLocalUrl(url);
-    if (!maps.has(url)) maps.set(url, readSourceMap(file));
-    const path = relative(folder, fileURLToPath(file));
-    return nameAnonymous(mapFrame(frame, maps.get(url)) ?? [name, path, line, column]);
+    if (!resolvers.has(url)) resolvers.set(url, createFileResolver(url, folder));
+    return resolvers.get(url)!(frame);
   };
 }

@@ -58,7 +58,10 @@ function threadName(thread: ThreadName & { readonly rank: number }, hosts: numbe
 
 const toInt32Array = (bytes: Uint8Array) => new Int32Array(bytes.slice().buffer);
 
-class Tree {
+/** The name of a function that has neither a name nor a known source. */
+export const anonymous = '(anonymous)';
+
+export class Tree {
   readonly frames: Frame[] = [];
   readonly parents: number[] = [-1];
   readonly frameOf: number[] = [0];
@@ -79,6 +82,11 @@ class Tree {
       nodeIds.push(this.#child(parent, frameNumbers[pairs[2 * node + 1]!] ?? 0));
     }
     return nodeIds;
+  }
+
+  /** Adds a stack, outermost frame first. Returns its node. */
+  add(stack: readonly Frame[]): number {
+    return stack.reduce((parent, frame) => this.#child(parent, this.#frame(frame)), 0);
   }
 
   #frame(frame: Frame): number {

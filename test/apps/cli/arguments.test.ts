@@ -251,11 +251,12 @@ test('profile kernel: parses --against and --fail-above, and rejects invalid use
   const line = 'profile kernel a.ts --against HEAD~1';
   const common = { file: 'a.ts', names: [], annotations: new Map() };
   const told = { watch: false, json: false, noColor: false, failAbove: undefined };
-  const against = { ...common, ...told, against: 'HEAD~1' };
+  const against = { ...common, ...told, against: 'HEAD~1', capture: undefined };
   assert.equal(parseStandalone(line), against);
   assert.equal(parseStandalone(`${line} --fail-above 2.5%`), { ...against, failAbove: 0.025 });
   assert.throws(() => request(`${line} --fail-above much`), /must be a percentage, got "much"/);
   assert.throws(() => request('profile kernel a.ts --fail-above 5'), /needs --against/);
+  assert.throws(() => request(`${line} --capture p --set n=1`), /--set and --capture are mutually/);
   assert.throws(() => request(`${line} --watch`), /are mutually exclusive/);
 });
 

@@ -6,6 +6,8 @@ import { toCpuProfile } from '../../../src/tools/profiler/files/cpuprofile.ts';
 import { toSpeedscope } from '../../../src/tools/profiler/files/speedscope.ts';
 import { buildTracks, resolveSources } from '../../../src/tools/profiler/tracks.ts';
 import { mergeStacks, overTime, sumNodeTimes } from '../../../src/tools/profiler/page/levels.ts';
+import { foldLibrary } from '../../../src/tools/profiler/page/fold.ts';
+import { restoreLibraryName } from '../../../src/tools/profiler/sources.ts';
 import type { Frame } from '../../../src/engine/runtime/meter/thread-profile.ts';
 import { requirePackage } from '../../helpers/packages.ts';
 import { createThreadProfile } from '../../helpers/profiles.ts';
@@ -70,6 +72,52 @@ test('flame graph: the merged view sums all threads, and a track shows only its 
     'one box, though a kernel begins in it',
   );
   assert.equal([top!.from, top!.to], [[2500], [4000]]);
+});
+
+test("flame graph: with the library folded, the user's code comes first and no time is lost", () => {
+  const library = (...names: string[]) => names.map((name): Frame => [name, 'threads.cjs', 9, 1]);
+  const [own, loop]: [Frame, Frame[]] = [['push', 'p.mjs', 3, 5, true], library('run', 'steps')];
+  const wait: Frame = ['waiting for worker 1', '', 0, 0];
+  const thread = createThreadProfile({ rank: 0, role: 'worker', number: 0, beganMs: 0 }, [
+    [[...loop, own], 1],
+    [[...loop, own, ...library('(anonymous)', 'locate', 'check'), kernel!], 2],
+    [[...loop, ...library('fold'), kernel!], 40],
+    [[...loop, ...library('setClock', '(anonymous)'), ['now', 'node:perf', 1, 1]], 30],
+    [[...loop, ...library('sleep'), wait], 20],
+    [[['load', 'node:esm', 1, 1]], 10],
+    [[['starting threads', '', 0, 0]], 5],
+  ]);
+  const folded = foldLibrary(buildTracks([thread], 1));
+  const levels = mergeStacks(
+    folded,
+    sumNodeTimes(folded, folded.lanes, () => true),
+  );
+  const getName = (node: number) => folded.frames[folded.nodeFrames[node]!]![0];
+  assert.equal(
+    levels.map(({ from, to, nodes }) =>
+      nodes.map((node, i) => `${getName(node)} ${to[i]! - from[i]!}`),
+    ),
+    [
+      ['all 108'],
+      ['push 3', 'Perpetuum 90', 'Node.js 10', 'starting threads 5'],
+      ['locate 2', 'f32_dot 40', 'setClock 30', 'waiting for worker 1 20', 'load 10'],
+      ['f32_dot 2'],
+    ],
+  );
+});
+
+test("frames: the bundler's numbers are removed from names, and other digits stay", () => {
+  const names = ['push2', 'steps15', 'sha256', 'toF32', 'toF322', 'toUtf8', 'readMemoryV2', ''];
+  assert.equal(names.map(restoreLibraryName), [
+    'push',
+    'steps',
+    'sha256',
+    'toF32',
+    'toF32',
+    'toUtf8',
+    'readMemoryV2',
+    '',
+  ]);
 });
 
 type Schema = {

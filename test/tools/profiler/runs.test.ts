@@ -159,6 +159,10 @@ test('profile: samples resolve to function names and source files', () => {
   assert.is(find('runLoop'), 'src/engine/runtime/loop.ts', 'of a bundled file');
   const own = lanes.frames.find((frame) => frame[1] === 'planted.mjs');
   assert.is(own?.[0], 'push', 'of the user');
+  const users = lanes.frames.filter((frame) => classifyFrame(frame) === 'user');
+  assert.equal([...new Set(users.map(([, file]) => file))], ['planted.mjs']);
+  const numbered = lanes.frames.filter(([name]) => /^(push|steps|run)\d+$/.test(name));
+  assert.equal(numbered, [], 'names that the bundler has changed');
   assert.is(find('f32_dot'), 'assembly/linalg/vector.ts');
 });
 

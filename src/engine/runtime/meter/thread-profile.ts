@@ -42,8 +42,14 @@ export type ThreadName = {
   readonly number: number;
 };
 
-/** Line and column count from 1; 0 means unknown. */
-export type Frame = readonly [name: string, url: string, line: number, column: number];
+/** Line and column count from 1; 0 means unknown. `isUserCode` is set when the frame's source is resolved. */
+export type Frame = readonly [
+  name: string,
+  url: string,
+  line: number,
+  column: number,
+  isUserCode?: true,
+];
 
 /** Stacks as a tree, and their times. */
 export type Samples = {

@@ -2,19 +2,23 @@
 import { byId, h, setStyles } from '../../../base/page/dom.ts';
 import type { Frame } from '../../../engine/runtime/meter/thread-profile.ts';
 import { formatTimeSpan } from '../../dashboard/reading/format.ts';
-import type { Track, Tracks } from '../tracks.ts';
+import type { Tracks } from '../tracks.ts';
 import { Axis, Flame, type FlameOptions } from './flame.ts';
+import { foldLibrary } from './fold.ts';
 import { classifyFrame, kinds, type Kind } from './kinds.ts';
 import { mergeStacks, overTime, topOverTime, sumNodeTimes } from './levels.ts';
+import { renderRuler } from './ruler.ts';
 
-const profile = JSON.parse(byId('data').textContent ?? '') as Tracks;
-const frames = profile.nodeFrames.map((frame) => profile.frames[frame]!);
-const getFrame = (node: number): Frame => frames[node]!;
+const unfolded = JSON.parse(byId('data').textContent ?? '') as Tracks;
+const folded = foldLibrary(unfolded);
+let profile = folded;
+const getFrame = (node: number): Frame => profile.frames[profile.nodeFrames[node]!]!;
 
 const status = byId('said');
 const search = byId('search') as HTMLInputElement;
 const thread = byId('thread') as HTMLSelectElement;
 const busyOnly = byId('busy') as HTMLInputElement;
+const folds = byId('fold') as HTMLInputElement;
 
 const timeText = (us: number) => formatTimeSpan(us / 1e6);
 const formatLocation = ([, file, line]: Frame) =>
@@ -58,11 +62,11 @@ function showMatchShare(): void {
     status.textContent = `${timeText(totals[0]!)} in total`;
     return;
   }
-  const inside = [matchesSearch(frames[0]!) === true];
+  const inside = [matchesSearch(getFrame(0)) === true];
   let us = 0;
-  for (let node = 1; node < frames.length; node++) {
+  for (let node = 1; node < profile.parents.length; node++) {
     const parent = inside[profile.parents[node]!]!;
-    const isMatch = matchesSearch(frames[node]!) === true;
+    const isMatch = matchesSearch(getFrame(node)) === true;
     if (isMatch && !parent) us += totals[node]!;
     inside.push(parent || isMatch);
   }
@@ -70,21 +74,33 @@ function showMatchShare(): void {
 }
 
 /** A strip with the activity of a thread, which opens to show all of its stacks. */
-function renderTrack(track: Track): HTMLElement {
+function createLane(name: string, index: number) {
   const flame = graph({
-    label: track.name,
+    label: name,
     axis: axes.time,
     describe: (node, us) =>
-      `${track.name}: ${getFrame(node)[0]} for ${timeText(us)}${formatLocation(getFrame(node))}`,
+      `${name}: ${getFrame(node)[0]} for ${timeText(us)}${formatLocation(getFrame(node))}`,
   });
-  const button = h('button', { 'aria-expanded': 'false' }, track.name);
+  const button = h('button', { 'aria-expanded': 'false' }, name);
+  let isOpen = false;
+  const draw = () => {
+    const track = profile.lanes[index]!;
+    flame.show(isOpen ? overTime(profile, track) : topOverTime(track));
+  };
   button.addEventListener('click', () => {
-    const opens = button.getAttribute('aria-expanded') !== 'true';
-    button.setAttribute('aria-expanded', String(opens));
-    flame.show(opens ? overTime(profile, track) : topOverTime(track));
+    isOpen = !isOpen;
+    button.setAttribute('aria-expanded', String(isOpen));
+    draw();
   });
-  flame.show(topOverTime(track));
-  return h('div', { class: 'lane' }, button, flame.element);
+  return { element: h('div', { class: 'lane' }, button, flame.element), draw };
+}
+
+const lanes = profile.lanes.map(({ name }, index) => createLane(name, index));
+
+function drawAll(): void {
+  profile = folds.checked ? folded : unfolded;
+  lanes.forEach((lane) => lane.draw());
+  drawStacks();
 }
 
 const key = Object.entries(kinds).map(([kind, name]) =>
@@ -92,14 +108,16 @@ const key = Object.entries(kinds).map(([kind, name]) =>
 );
 
 byId('stacks').append(stacks.element);
-byId('lanes').append(...profile.lanes.map(renderTrack));
+const ruler = h('div', { class: 'lane axis' }, h('span', {}, 'time'), renderRuler(axes.time));
+byId('lanes').append(ruler, ...lanes.map((lane) => lane.element));
 byId('key').append(...key);
 const lasts = profile.lanes.map(({ beganUs, runs }) =>
   runs.reduce((sum, value, i) => (i % 2 === 0 ? sum : sum + value), beganUs),
 );
 axes.time.measure(Math.max(1, ...lasts));
-drawStacks();
+drawAll();
 
+folds.addEventListener('change', drawAll);
 thread.addEventListener('change', drawStacks);
 busyOnly.addEventListener('change', drawStacks);
 search.addEventListener('input', () => {

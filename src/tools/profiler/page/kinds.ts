@@ -2,8 +2,9 @@
 import { causeNames, type Frame } from '../../../engine/runtime/meter/thread-profile.ts';
 
 export const kinds = {
+  user: 'your code',
   kernel: 'kernels',
-  script: 'TypeScript and JavaScript',
+  script: 'Perpetuum, or not sampled',
   engine: 'Node.js',
   garbage: 'garbage collection',
   wait: 'waiting',
@@ -11,15 +12,19 @@ export const kinds = {
 } as const;
 export type Kind = keyof typeof kinds;
 
-/** Names of activities that are not sampled. */
-const causes: ReadonlySet<string> = new Set(Object.values(causeNames));
+/** The box that stands for the library's folded frames. */
+export const libraryName = 'Perpetuum';
 
-export function classifyFrame([name, file, line]: Frame): Kind {
+/** Names of that box, and of activities that are not sampled. */
+const scriptLabels: ReadonlySet<string> = new Set([libraryName, ...Object.values(causeNames)]);
+
+export function classifyFrame([name, file, line, , isUserCode]: Frame): Kind {
+  if (isUserCode) return 'user';
   if (name.startsWith('waiting for ')) return 'wait';
   if (name === 'idle') return 'idle';
   if (name === 'kernels') return 'kernel';
   if (name === 'garbage collection') return 'garbage';
-  if (file === '' && causes.has(name)) return 'script';
+  if (file === '' && scriptLabels.has(name)) return 'script';
   if (file === '' || file.startsWith('node:')) return 'engine';
   // Frames of kernels have no lines.
   return line === 0 ? 'kernel' : 'script';

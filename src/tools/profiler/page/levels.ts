@@ -4,6 +4,7 @@
 //   depth 1   │ push          │ idle  │
 //   depth 2   │ mlr_gradient │
 import type { Track, Tracks } from '../tracks.ts';
+import { classifyFrame } from './kinds.ts';
 
 /** Boxes of one depth: beginning, end and node of each. */
 export type Level = {
@@ -70,8 +71,18 @@ export function sumNodeTimes(
   return totals;
 }
 
-/** One flame graph of all tracks. Equal stacks merge into one box; siblings are sorted by time, largest first. */
-export function mergeStacks({ parents }: Tracks, totals: readonly number[]): readonly Level[] {
+/**
+ * One flame graph of all tracks. Equal stacks merge into one box. Siblings are sorted by time, largest first, but the
+ * stacks that begin in the user's code come before all others.
+ */
+export function mergeStacks(
+  { parents, frames, nodeFrames }: Tracks,
+  totals: readonly number[],
+): readonly Level[] {
+  const isUserRoot = (node: number) =>
+    Number(parents[node] === 0 && classifyFrame(frames[nodeFrames[node]!]!) === 'user');
+  const compare = (a: number, b: number) =>
+    isUserRoot(b) - isUserRoot(a) || totals[b]! - totals[a]!;
   const children = parents.map((): number[] => []);
   for (let node = 1; node < parents.length; node++) {
     if (totals[node]! > 0) children[parents[node]!]!.push(node);
@@ -83,7 +94,7 @@ export function mergeStacks({ parents }: Tracks, totals: readonly number[]): rea
     for (const { node, from } of row) {
       addBox(levels, depth, [from, from + totals[node]!, node]);
       let at = from;
-      for (const child of children[node]!.sort((a, b) => totals[b]! - totals[a]!)) {
+      for (const child of children[node]!.sort(compare)) {
         next.push({ node: child, from: at });
         at += totals[child]!;
       }
