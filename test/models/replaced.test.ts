@@ -14,7 +14,7 @@ const arena = createArena();
 
 /** Loads a model that stays on disk. The result reads the first value of a row in each block. */
 async function openRows(path: string, isLongLived: boolean) {
-  const { trained } = await loadModel(path, arena, () => true, isLongLived);
+  const { trained } = await loadModel(path, arena, () => true, { isLongLived });
   const { readRow } = getTensorReader(trained.tensors[0] as OnDiskTensor);
   return () => [5, 300, rows - 2].map((row) => new Float32Array(readRow(row).buffer)[0]);
 }
