@@ -23,6 +23,7 @@ export const bundleInputs = [
   'build/bundles',
   'build/setup.mjs',
   'build/kernels/compile.mjs',
+  'build/wasm/distances.release.wasm',
   'build/wasm/pages.release.wasm',
   'package.json',
   'package-lock.json',

@@ -28,11 +28,17 @@ function defineModule(name, source, flags) {
 const defineVariants = (name, source, names) =>
   names.map((variant) => defineModule(`${name}.${variant}`, source, variants[variant]));
 
-/** The modules for training and prediction, for `perpetuum profile`, for Parquet files, and of the examples. */
+/** For a memory that is not shared, and may start with one page. */
+const privateMemoryFlags = variants.release
+  .filter((flag) => flag !== '--sharedMemory')
+  .map((flag, i, flags) => (flags[i - 1] === '--initialMemory' ? '1' : flag));
+
+/** The modules for training and prediction, for `perpetuum profile`, for Parquet files, for synchronous calls, and of the examples. */
 const listModules = () => [
   ...defineVariants('kernels', mainSource, Object.keys(variants)),
   ...defineVariants('limits', 'assembly/profile/limits.ts', ['release', 'relaxed']),
   ...defineVariants('pages', 'assembly/pages/index.ts', ['release']),
+  defineModule('distances.release', 'assembly/distances/index.ts', privateMemoryFlags),
   ...listFiles('examples')
     .filter((path) => path.endsWith('.kernel.ts'))
     .map((path) => defineModule(basename(path, '.ts'), path, userVariants.release)),

@@ -1,5 +1,5 @@
 // Finds the cluster of one row, in the caller's thread: that of the nearest core point, if it is within `eps`.
-import { createPointFinder } from '../neighbours/one-row.ts';
+import { createPointFinder, type DenseScan } from '../neighbours/one-row.ts';
 import type { PointFacts } from '../neighbours/stored.ts';
 import type { Tensors } from '../store/tensors.ts';
 
@@ -18,8 +18,9 @@ export const isWithin = (distance: number, eps: number): boolean =>
 export function createDbscanPredictor(
   facts: DbscanFacts & { readonly scale: number },
   tensors: Tensors,
+  scan?: DenseScan,
 ): (row: ArrayLike<number>) => number[] {
-  const [find, clusters] = [createPointFinder(facts, tensors), tensors.integers('targets')];
+  const [find, clusters] = [createPointFinder(facts, tensors, scan), tensors.integers('targets')];
   return (row) => {
     const { distances, indices } = find(row, 1);
     return [isWithin(distances[0] ?? Infinity, facts.eps) ? clusters[indices[0]!]! : noise];

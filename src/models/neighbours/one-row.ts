@@ -54,16 +54,30 @@ function createDistanceFunction(
   };
 }
 
+/** Returns the distances of some points, from `first` on. */
+type ChunkReader = (first: number) => Float32Array;
+
+/** Stands in for `createDistanceFunction` on dense points, where there are kernels. */
+export type DenseScan = (
+  query: Float32Array,
+  points: Float32Array,
+  isManhattan: boolean,
+) => ChunkReader;
+
 /** The `k` points with the smallest distances, the nearest first. */
-function findNearest(distanceTo: (point: number) => number, rows: number, k: number) {
+function findNearest(readChunk: ChunkReader, rows: number, k: number) {
   const near: Neighbour[] = [];
-  for (let point = 0; point < rows; point++) {
-    const distance = distanceTo(point);
-    if (near.length === k && distance >= near[k - 1]!.distance) continue;
-    let index = near.length;
-    while (index > 0 && near[index - 1]!.distance > distance) index -= 1;
-    near.splice(index, 0, { distance, point });
-    if (near.length > k) near.pop();
+  for (let point = 0, limit = NaN; point < rows;) {
+    const distances = readChunk(point);
+    for (let i = 0; i < distances.length; i++, point++) {
+      const distance = distances[i]!;
+      if (distance >= limit) continue;
+      let index = near.length;
+      while (index > 0 && near[index - 1]!.distance > distance) index -= 1;
+      near.splice(index, 0, { distance, point });
+      if (near.length > k) near.pop();
+      limit = near[k - 1]?.distance ?? NaN;
+    }
   }
   return near;
 }
@@ -77,7 +91,7 @@ function normalize(query: Float32Array): void {
 type RowFacts = PointFacts & { readonly scale: number };
 
 /** Returns a function for the `k` nearest points of a row, with their squared distances. */
-function createSearch(facts: RowFacts, { floats, integers }: Tensors) {
+function createSearch(facts: RowFacts, { floats, integers }: Tensors, scan?: DenseScan) {
   const { rows, features, scale, metric = 'euclidean' } = facts;
   const stored = {
     // A DBSCAN model may have no core point.
@@ -93,7 +107,12 @@ function createSearch(facts: RowFacts, { floats, integers }: Tensors) {
       query[j] = fround(fround(row[j]! * scale) - centres[j]!) * scales[j]!;
     }
     if (metric === 'cosine') normalize(query);
-    const near = findNearest(createDistanceFunction(query, stored, addTerm), rows, k);
+    const distanceTo = createDistanceFunction(query, stored, addTerm);
+    const readChunk =
+      scan && !stored.starts.length
+        ? scan(query, stored.points, metric === 'manhattan')
+        : () => new Float32Array(rows).map((_, point) => distanceTo(point));
+    const near = findNearest(readChunk, rows, k);
     if (metric === 'euclidean') return near;
     const square = (x: number) => fround((metric === 'cosine' ? Math.min(x / 2, 2) : x) ** 2);
     return near.map(({ distance, point }) => ({ distance: square(distance), point }));
@@ -101,8 +120,8 @@ function createSearch(facts: RowFacts, { floats, integers }: Tensors) {
 }
 
 /** Returns a function for the `k` nearest points of a row. */
-export function createPointFinder(facts: RowFacts, tensors: Tensors) {
-  const search = createSearch(facts, tensors);
+export function createPointFinder(facts: RowFacts, tensors: Tensors, scan?: DenseScan) {
+  const search = createSearch(facts, tensors, scan);
   return (row: ArrayLike<number>, k: number): NearestPoints => {
     const near = search(row, k);
     return {
@@ -128,10 +147,11 @@ const sum = (values: readonly number[]) => values.reduce((a, b) => fround(a + b)
 export function createNeighboursPredictor(
   facts: NeighboursFacts & RowFacts,
   tensors: Tensors,
+  scan?: DenseScan,
 ): (row: ArrayLike<number>) => number[] {
   const { classes, neighbours, rows, votes = 'equal' } = facts;
   const { floats, integers } = tensors;
-  const search = createSearch(facts, tensors);
+  const search = createSearch(facts, tensors, scan);
   const labels = integers('targets');
   const targets = labels.length > 0 ? labels : floats('targets');
   // Weight of each point's vote; empty if all are 1.

@@ -9,6 +9,7 @@ import {
   type RowModel,
 } from '../../../models/anywhere/row-model.ts';
 import { createEncoder, hasNamedFeatures } from '../../../models/anywhere/samples.ts';
+import { kernelModels } from '#node/models/neighbours/kernel-search';
 import { storeDenseRow } from '../../../models/explain/sample.ts';
 import { assert } from '../../../base/assert.ts';
 import { formatTruncatedList, sumBy } from '../../../base/lists.ts';
@@ -92,6 +93,8 @@ type PredictorSpec<P> = {
   /** The options of a prediction, if the model has more than the common ones. */
   readonly optionKeys?: typeof predictOptionKeys;
 };
+
+const rowModels = { ...allModels, ...kernelModels };
 
 /** Remedy in the error of a model that was trained without `interval`. */
 export const missingIntervalRule = 'the model must be trained with the interval option, such as 90';
@@ -249,7 +252,7 @@ export class Predictor<P> {
   /** Applies `checks` to the row, and returns the model that predicts single rows in the caller's thread. */
   prepareRowModel(row: object, checks: RowChecks): RowModel {
     this.#checkRow(row, checks);
-    return (this.#rowModel ??= openModel(addRowReaders(dropDateLabel(this.fitted)), allModels));
+    return (this.#rowModel ??= openModel(addRowReaders(dropDateLabel(this.fitted)), rowModels));
   }
 
   /** Applies `checks` to the row, and returns the numbers that the model reads. */

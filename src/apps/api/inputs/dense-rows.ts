@@ -43,12 +43,19 @@ export function listRecords(X: Data): Steps<AnyRow[]> {
   );
 }
 
-/** A copy of the rows, with NaN for missing values. `names`: the columns to read of a table. @throws ERR_CONFIG */
-export function* readDenseRows(
+type DenseRows = {
+  readonly rows: number;
+  readonly width: number;
+  /** Copies a row to `into`, from index `at` on. Returns false if it has missing values, which become NaN. @throws ERR_CONFIG */
+  copyRow(row: number, into: number[] | Float64Array, at: number): boolean;
+};
+
+/** `given`: the columns to read of a table. @throws ERR_CONFIG */
+export function* openDenseRows(
   caller: string,
   X: Data,
   given?: readonly string[],
-): Steps<number[][]> {
+): Steps<DenseRows> {
   const names = given ?? (yield* listColumnNames(X));
   const readCell = (cell: unknown, row: number, column: number) => {
     const value = isMissing(cell) && typeof cell !== 'number' ? NaN : toNumber(cell);
@@ -61,12 +68,26 @@ export function* readDenseRows(
       `${message}\nselect the numeric columns; estimators encode and standardize tables themselves`,
     );
   };
+  const open = (width: number, readRow: (row: number) => ArrayLike<unknown> | undefined) => ({
+    rows: countRows(X),
+    width,
+    copyRow(row: number, into: number[] | Float64Array, at: number) {
+      const cells = readRow(row);
+      if (cells?.length !== width)
+        throw configError(`row ${row} must have ${width} numbers`, cells);
+      let isComplete = true;
+      for (let j = 0; j < width; j++) {
+        const cell = cells[j];
+        if (Number.isFinite(cell)) into[at + j] = cell as number;
+        else if (Number.isNaN((into[at + j] = readCell(cell, row, j)))) isComplete = false;
+      }
+      return isComplete;
+    },
+  });
   if (names && (isDataTable(X) || isRows(X))) {
     const columns: (readonly unknown[])[] = [];
     for (const name of names) columns.push(yield* readValues(X, name, `each feature of ${caller}`));
-    return yield* mapInSteps(X.length, cellCost * (1 + names.length), (row) =>
-      columns.map((cells, j) => readCell(cells[row], row, j)),
-    );
+    return open(names.length, (row) => columns.map((cells) => cells[row]));
   }
   if (!isMatrix(X) || isSparse(X))
     throw configError(
@@ -75,11 +96,15 @@ export function* readDenseRows(
     );
   const width = countMatrixColumns(X);
   if (isFlat(X)) checkFlatLength(X);
-  return yield* mapInSteps(countRows(X), cellCost * (1 + width), (row) => {
-    const cells = readDenseRow(X, row);
-    if (cells?.length !== width) throw configError(`row ${row} must have ${width} numbers`, cells);
-    const numbers = Array<number>(width);
-    for (let j = 0; j < width; j++) numbers[j] = readCell(cells[j], row, j);
+  return open(width, (row) => readDenseRow(X, row));
+}
+
+/** A copy of the rows, with NaN for missing values. @throws ERR_CONFIG */
+export function* readDenseRows(...args: Parameters<typeof openDenseRows>): Steps<number[][]> {
+  const dense = yield* openDenseRows(...args);
+  return yield* mapInSteps(dense.rows, cellCost * (1 + dense.width), (row) => {
+    const numbers = Array<number>(dense.width);
+    dense.copyRow(row, numbers, 0);
     return numbers;
   });
 }

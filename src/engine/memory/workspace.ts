@@ -1,0 +1,48 @@
+// The kernels of synchronous calls (assembly/distances), with a private memory on the caller's thread. A call copies its
+// input there, and keeps nothing in it.
+import bytesOfModule from '../../../build/wasm/distances.release.wasm';
+import { addressSpaceRemedy } from '../../base/address-space.ts';
+import { SystemError } from '../../base/errors.ts';
+import type { Kernels } from './signatures.ts';
+
+export type WorkspaceKernels = Pick<Kernels, 'f64_axpy' | 'f64_dot' | 'f64_scale' | 'f64_sum'> &
+  Readonly<Record<'measurePairs' | 'measurePoints', (...args: number[]) => void>>;
+
+type Workspace = { readonly memory: WebAssembly.Memory; readonly kernels: WorkspaceKernels };
+
+const PAGE_BYTES = 2 ** 16;
+
+let compiled: WebAssembly.Module | undefined;
+/** A memory cannot shrink, so it is left to the garbage collector between calls. */
+let last: WeakRef<Workspace> | undefined;
+
+/** Growing a memory would detach its buffer, which slows down all typed arrays of the process. */
+function createWorkspace(bytes: number): Workspace {
+  const pages = Math.max(1, Math.ceil(bytes / PAGE_BYTES));
+  compiled ??= new WebAssembly.Module(bytesOfModule);
+  const memory = new WebAssembly.Memory({ initial: pages, maximum: 2 ** 16 });
+  const { exports } = new WebAssembly.Instance(compiled, { env: { memory } });
+  const workspace = { memory, kernels: exports as WorkspaceKernels };
+  last = new WeakRef(workspace);
+  return workspace;
+}
+
+/**
+ * Returns the kernels, and at least `bytes` bytes from address 0. They may hold old data, and are valid until the next call.
+ * @throws ERR_LIMIT if the system does not grant them
+ */
+export function openWorkspace(bytes: number) {
+  try {
+    const kept = last?.deref();
+    const keptBytes = kept?.memory.buffer.byteLength ?? 0;
+    const { memory, kernels } =
+      kept && keptBytes >= bytes
+        ? kept
+        : createWorkspace(Math.max(bytes, Math.min(2 * keptBytes, 2 ** 32)));
+    return { kernels, buffer: memory.buffer };
+  } catch (cause) {
+    const problem = `${Math.ceil(bytes / 2 ** 20)} MiB of WebAssembly memory cannot be reserved`;
+    const remedy = bytes > 2 ** 32 ? 'the limit is 4 GiB: use fewer rows' : addressSpaceRemedy;
+    throw new SystemError('ERR_LIMIT', `${problem}\n${remedy}`, { cause });
+  }
+}
