@@ -4,7 +4,7 @@
 export type ExactSum = number[];
 
 /** The rounding error of `sum` = a + b, by Knuth's two-sum. */
-function findError(a: number, b: number, sum: number): number {
+export function findRoundingError(a: number, b: number, sum: number): number {
   const added = sum - a;
   return a - (sum - added) + (b - added);
 }
@@ -14,7 +14,7 @@ export function addExactly(terms: ExactSum, value: number): void {
     if (i === terms.length) return void terms.push(carry);
     const term = terms[i]!;
     const sum = (terms[i] = term + carry);
-    carry = Number.isFinite(sum) ? findError(term, carry, sum) : 0;
+    carry = Number.isFinite(sum) ? findRoundingError(term, carry, sum) : 0;
   }
 }
 
@@ -34,7 +34,7 @@ export function roundSum(terms: ExactSum): number {
     if (sum === high) continue;
     if (!Number.isFinite(sum)) return sum;
     terms[i - 1] = sum;
-    terms[i] = findError(high, low, sum);
+    terms[i] = findRoundingError(high, low, sum);
     i = terms.length;
   }
   const [first = 0, second = 0, third = 0] = terms;

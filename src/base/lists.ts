@@ -14,9 +14,16 @@ export const maxBy = <T>(items: readonly T[], select: Selector<T>, floor = -Infi
 
 /** The numbers from 0 to `count` − 1. A loop is many times as fast as `Array.from`. */
 export function upTo(count: number): number[] {
-  const numbers: number[] = [];
-  for (let i = 0; i <= count - 1; i++) numbers.push(i);
+  const numbers = new Array<number>(count >= 1 ? Math.floor(count) : 0);
+  for (let i = 0; i < numbers.length; i++) numbers[i] = i;
   return numbers;
+}
+
+/** Like `[...indices]`, which takes several times as long. */
+export function copyIndices(indices: Int32Array): number[] {
+  const copy = new Array<number>(indices.length);
+  for (let i = 0; i < copy.length; i++) copy[i] = indices[i]!;
+  return copy;
 }
 
 /** Indices of the items that pass a test. */

@@ -75,11 +75,27 @@ export type MakeCirclesOptions = MakeMoonsOptions & {
 
 type BlobSettings = Required<Omit<MakeBlobsOptions, 'shuffle' | 'randomState'>>;
 
-const drawRow = (prng: Prng, length: number) => Array.from({ length }, () => drawNormal(prng));
+/** Adds normal noise to a row, in place. */
+function addNoise(prng: Prng, row: number[], deviation: number): number[] {
+  for (let j = 0; j < row.length; j++) row[j]! += deviation * drawNormal(prng);
+  return row;
+}
+
+function drawRow(prng: Prng, length: number): number[] {
+  const row = new Array<number>(length);
+  for (let j = 0; j < length; j++) row[j] = drawNormal(prng);
+  return row;
+}
+
 const drawMatrix = (prng: Prng, rows: number, length: number) =>
   upTo(rows).map(() => Array.from({ length }, () => 2 * prng.uniform() - 1));
-const dot = (a: readonly number[], b: readonly number[]) =>
-  a.reduce((sum, x, j) => sum + x * b[j]!, 0);
+
+function dot(a: readonly number[], b: readonly number[]): number {
+  let sum = 0;
+  for (let j = 0; j < a.length; j++) sum += a[j]! * b[j]!;
+  return sum;
+}
+
 const order = (prng: Prng, count: number, isShuffled: boolean) =>
   isShuffled ? shuffle(prng, upTo(count)) : upTo(count);
 
@@ -95,8 +111,12 @@ function divideRows(rows: number, shares: readonly number[]): number[] {
 }
 
 /** The group of each row. */
-const listGroups = (sizes: readonly number[]) =>
-  sizes.flatMap((size, group) => new Array<number>(size).fill(group));
+function listGroups(sizes: readonly number[]): number[] {
+  const groups = new Array<number>(sumBy(sizes));
+  let end = 0;
+  sizes.forEach((size, group) => groups.fill(group, end, (end += size)));
+  return groups;
+}
 
 /** Distinct vertices of the hypercube from −1 to 1. */
 function drawVertices(prng: Prng, count: number, dimensions: number): number[][] {
@@ -161,12 +181,15 @@ export function makeClassification(options: MakeClassificationOptions = {}): Dat
   const drawn = order(prng, groups.length, rest.shuffle).map((row) => groups[row]!);
   const X = drawn.map((cluster) => {
     const noise = drawRow(prng, nInformative);
-    const informative = shapes[cluster]!.map(
+    const known = shapes[cluster]!.map(
       (shape, j) => dot(shape, noise) + rest.classSep * centers[cluster]![j]!,
     );
-    const known = [...informative, ...mixes.map((mix) => dot(mix, informative))];
-    const row = [...known, ...copied.map((j) => known[j]!)];
-    return columns.map((j) => row[j] ?? drawNormal(prng));
+    for (const mix of mixes) known.push(dot(mix, known));
+    for (const j of copied) known.push(known[j]!);
+    const row = new Array<number>(nFeatures);
+    for (let j = 0; j < nFeatures; j++)
+      row[j] = columns[j]! < known.length ? known[columns[j]!]! : drawNormal(prng);
+    return row;
   });
   const y = drawn.map((cluster) =>
     prng.uniform() < rest.flipY ? prng.below(nClasses) : cluster % nClasses,
@@ -245,7 +268,7 @@ export function makeBlobs(options: MakeBlobsOptions = {}): Dataset & { centers: 
     );
   const groups = listGroups(divideRows(sumBy([nSamples].flat()), sizes!));
   const y = order(prng, groups.length, rest.shuffle).map((row) => groups[row]!);
-  const X = y.map((k) => centers[k]!.map((x) => x + deviations![k]! * drawNormal(prng)));
+  const X = y.map((k) => addNoise(prng, centers[k]!.slice(), deviations![k]!));
   return toNamedTuple({ X, y, centers });
 }
 
@@ -263,7 +286,7 @@ function sampleCurves(
     row < half ? locate(0, row, half) : locate(1, row - half, nSamples - half),
   );
   return toNamedTuple({
-    X: points.map((point) => point.map((x) => x + noise * drawNormal(prng))),
+    X: points.map((point) => addNoise(prng, point, noise)),
     y: rows.map((row) => Number(row >= half)),
   });
 }

@@ -2,6 +2,7 @@
 // same for many rows.
 import type { Tensors } from '../store/tensors.ts';
 import { computeWhiteningFactors, type WhitenFacts } from './pca/whiten.ts';
+import { multiplyRows } from './row-products.ts';
 
 type ProjectionFacts = Readonly<Record<'features' | 'scale', number>>;
 
@@ -11,14 +12,12 @@ function createProjector(
   vectors: Float32Array,
 ) {
   const [scales, means] = [floats('scales', features), floats('means')];
+  const centered = new Float64Array(features);
+  const projected = new Float64Array(vectors.length / features);
   return (row: ArrayLike<number>): number[] => {
-    const projected = new Array<number>(vectors.length / features).fill(0);
-    for (let j = 0; j < features; j++) {
-      const centered = scales[j]! * (row[j]! * scale - (means[j] ?? 0));
-      for (let t = 0; t < projected.length; t++)
-        projected[t]! += vectors[t * features + j]! * centered;
-    }
-    return projected;
+    for (let j = 0; j < features; j++)
+      centered[j] = scales[j]! * (row[j]! * scale - (means[j] ?? 0));
+    return [...multiplyRows(vectors, centered, projected)];
   };
 }
 

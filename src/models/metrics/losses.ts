@@ -38,10 +38,16 @@ function tweedie(y: number, mean: number, power: number): number {
   return 2 * (labelTerm - (y * mean ** p) / p + mean ** q / q);
 }
 
+export const computePoissonDeviance = (y: number, predicted: number): number =>
+  2 * (predicted - y + (y > 0 ? y * Math.log(y / predicted) : 0));
+
+export const computePinballLoss = (quantile: number, y: number, predicted: number): number =>
+  Math.max(quantile * (y - predicted), (1 - quantile) * (predicted - y));
+
 export function computeRowLoss(loss: RegressionLoss, y: number, predicted: number): number {
   switch (loss.kind) {
     case 'poisson':
-      return 2 * (predicted - y + (y > 0 ? y * Math.log(y / predicted) : 0));
+      return computePoissonDeviance(y, predicted);
     case 'gamma':
       return 2 * (y / predicted - 1 - Math.log(y / predicted));
     case 'tweedie':
@@ -51,9 +57,7 @@ export function computeRowLoss(loss: RegressionLoss, y: number, predicted: numbe
       return error <= loss.delta ? error ** 2 / 2 : loss.delta * (error - loss.delta / 2);
     }
     case 'quantile':
-      return y > predicted
-        ? loss.quantile * (y - predicted)
-        : (1 - loss.quantile) * (predicted - y);
+      return computePinballLoss(loss.quantile, y, predicted);
   }
 }
 

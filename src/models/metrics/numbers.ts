@@ -4,6 +4,7 @@
 import { isFloat32Array } from '../../base/built-ins.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { addExactly } from '../../base/exact-sum.ts';
+import { mix } from '../../base/mix.ts';
 import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
 import { evaluateLoss, type RegressionLoss } from './losses.ts';
 import { meanMargin } from './margins.ts';
@@ -18,6 +19,42 @@ const square = (value: number) => value * value;
 function* computeMedian({ bracket }: LabelledRows, getValue: RowValue): Steps<number> {
   const [low = 0, high = low] = yield* bracket(getValue, 0.5);
   return (low + high) / 2;
+}
+
+/** The value at an index of the sorted order, by Hoare's selection with scattered pivots. It reorders the values. */
+function selectRank(values: Float64Array, rank: number): number {
+  for (let low = 0, high = values.length - 1; low < high;) {
+    const pivot = values[low + (mix(low, high) % (high - low + 1))]!;
+    let i = low;
+    let j = high;
+    while (i <= j) {
+      while (values[i]! < pivot) i++;
+      while (values[j]! > pivot) j--;
+      if (i > j) break;
+      const value = values[i]!;
+      values[i++] = values[j]!;
+      values[j--] = value;
+    }
+    if (j < rank) low = i;
+    if (rank < i) high = j;
+  }
+  return values[rank]!;
+}
+
+/** The median absolute error alone, of rows that all have a true value. */
+export function computeMedianError({
+  truth,
+  values,
+  weights,
+}: Readonly<Record<'truth' | 'values', ArrayLike<number>> & { weights: RowWeights }>): number {
+  const errors = new Float64Array(truth.length);
+  for (let row = 0; row < errors.length; row++) errors[row] = Math.abs(values[row]! - truth[row]!);
+  if (weights === undefined)
+    return (
+      (selectRank(errors, (errors.length - 1) >> 1) + selectRank(errors, errors.length >> 1)) / 2
+    );
+  const rows = runToCompletion(createLabelledRows(truth, weights));
+  return runToCompletion(computeMedian(rows, (row) => errors[row]!));
 }
 
 /** Divides the rows into deciles of their true values. Equal values stay together. */

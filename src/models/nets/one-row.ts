@@ -16,7 +16,7 @@ const activationFunctions: Readonly<Record<Activation, (x: number) => number>> =
 };
 
 /** Layout: height × width × channels. */
-type Values = ArrayLike<number>;
+type Values = Float64Array;
 type LayerWeights = { readonly weights: Float32Array; readonly bias: Float32Array };
 
 /** Calls `visit` for each position in a pixel's window that is inside the image. `at` indexes its first channel. */
@@ -37,37 +37,52 @@ function forEachWindowPixel(
   }
 }
 
-/** Adds products of inputs and weights to the sums, from a given row of the weights on. */
-function createAccumulator(
-  sums: Float64Array,
-  to: number,
-  units: number,
-  { weights }: LayerWeights,
-) {
-  return (x: Values, at: number, count: number, row: number) => {
-    for (let j = 0; j < count; j++) {
-      const value = x[at + j]!;
-      const rowStart = (row + j) * units;
-      for (let k = 0; value !== 0 && k < units; k++)
-        sums[to + k]! += value * weights[rowStart + k]!;
+/** Adds the products of the inputs and their rows of weights to the sums. Four rows at a time save loads and stores of the sums. */
+function addProducts(x: Values, weights: Float32Array, sums: Float64Array): void {
+  const units = sums.length;
+  const nonzero: number[] = [];
+  for (let j = 0; j < x.length; j++) if (x[j] !== 0) nonzero.push(j);
+  let i = 0;
+  for (; i + 4 <= nonzero.length; i += 4) {
+    const a = x[nonzero[i]!]!;
+    const b = x[nonzero[i + 1]!]!;
+    const c = x[nonzero[i + 2]!]!;
+    const d = x[nonzero[i + 3]!]!;
+    const rowA = nonzero[i]! * units;
+    const rowB = nonzero[i + 1]! * units;
+    const rowC = nonzero[i + 2]! * units;
+    const rowD = nonzero[i + 3]! * units;
+    for (let k = 0; k < units; k++) {
+      const half = sums[k]! + a * weights[rowA + k]! + b * weights[rowB + k]!;
+      sums[k] = half + c * weights[rowC + k]! + d * weights[rowD + k]!;
     }
-  };
+  }
+  for (; i < nonzero.length; i++) {
+    const value = x[nonzero[i]!]!;
+    for (let k = 0, row = nonzero[i]! * units; k < units; k++)
+      sums[k]! += value * weights[row + k]!;
+  }
 }
 
 function computeSums(layer: Layer, x: Values, parameters: LayerWeights): Float64Array {
   const { kind, units, inputs, pixels, window } = layer;
   const sums = new Float64Array(pixels * units);
+  // The inputs of one pixel, in the order of the weights.
+  const patch = window
+    ? new Float64Array(window.across * window.down * window.image.channels)
+    : x.subarray(0, inputs);
   for (let pixel = 0; pixel < pixels; pixel++) {
     const to = pixel * units;
     if (inputs > 0) {
       sums.set(parameters.bias, to);
-      const add = createAccumulator(sums, to, units, parameters);
-      const channels = window?.image.channels ?? 0;
-      if (window === undefined) add(x, 0, inputs, 0);
-      else
-        forEachWindowPixel(layer, pixel, (position, at) =>
-          add(x, at, channels, position * channels),
-        );
+      if (window !== undefined) {
+        const { channels } = window.image;
+        patch.fill(0);
+        forEachWindowPixel(layer, pixel, (position, at) => {
+          for (let c = 0; c < channels; c++) patch[position * channels + c] = x[at + c]!;
+        });
+      }
+      addProducts(patch, parameters.weights, sums.subarray(to, to + units));
       continue;
     }
     for (let k = 0; k < units; k++) {
@@ -100,14 +115,13 @@ export function createNetPredictor(
     return { weights: floats(`weights${number}`), bias: floats(`bias${number}`) };
   });
   return (row) => {
-    const columns = Float64Array.from(means, (m, j) => scales[j]! * (row[j]! * scale - m));
+    const columns = new Float64Array(means).map((m, j) => scales[j]! * (row[j]! * scale - m));
     const layerOutputs: Float64Array[] = [];
     for (const [l, layer] of net.layers.entries()) {
       const sums = computeSums(layer, layerOutputs[layer.from] ?? columns, parameters[l]!);
       const shortcut = layer.plus === undefined ? undefined : layerOutputs[layer.plus]!;
-      layerOutputs.push(
-        sums.map((z, i) => activationFunctions[layer.activation](z + (shortcut?.[i] ?? 0))),
-      );
+      const activate = activationFunctions[layer.activation];
+      layerOutputs.push(sums.map((z, i) => activate(z + (shortcut?.[i] ?? 0))));
       if (l === code) return [...layerOutputs[l]!];
     }
     const result = [...lastItem(layerOutputs)];

@@ -76,7 +76,9 @@ export function* assignFolds(
   checkFolds(folds, rows, 'rows');
   if (times !== undefined) return yield* assignPeriods(attributes, listLevels(folds));
   if (shuffle === false) return yield* cutStrata(attributes, folds);
-  return (yield* findPositions(attributes, seed)).map((position) => position % folds);
+  const parts = yield* findPositions(attributes, seed);
+  for (let row = 0; row < parts.length; row++) parts[row]! %= folds;
+  return parts;
 }
 
 /** 1 for about `share` of the rows, and 0 for the others. @throws ERR_CONFIG for fewer than two units */
@@ -99,13 +101,24 @@ export function* markHoldout(
     // The tolerance keeps a share of k / rows at exactly k rows.
     return new Int32Array(rows).fill(1, Math.max(1, rows - Math.ceil(share * rows * (1 - 1e-12))));
   }
-  return (yield* findPositions(attributes, seed)).map((at) => Number(at % (1 / share) < 1));
+  return markEvery(yield* findPositions(attributes, seed), 1 / share);
+}
+
+/** Replaces each position by 1 if it is the first from a multiple of `step` on, and else by 0. */
+function markEvery(positions: Int32Array, step: number): Int32Array {
+  for (let row = 0; row < positions.length; row++) {
+    const at = positions[row]!;
+    // The exact remainder is slow, and needed only where the rounded one is near 0 or 1.
+    const rest = at - Math.floor(at / step) * step;
+    positions[row] = rest > 1.5 ? 0 : Number(at % step < 1);
+  }
+  return positions;
 }
 
 /** Holds out the rows of one part, and trains on the others. */
 export function splitAt(parts: Int32Array, held: number): Split {
   let count = 0;
-  for (let row = 0; row < parts.length; row++) count += Number(parts[row] === held);
+  for (let row = 0; row < parts.length; row++) if (parts[row] === held) count++;
   const [train, holdout] = [new Int32Array(parts.length - count), new Int32Array(count)];
   for (let row = 0, next = 0; row < parts.length; row++) {
     if (parts[row] === held) holdout[next++] = row;

@@ -98,17 +98,23 @@ export function* cutPeriods(attributes: RowAttributes, levels: readonly number[]
   );
 }
 
-/** The earliest time of the last `gap` rows up to `trainEnd`. @throws ERR_CONFIG if no row is earlier */
-function* findGapStart(attributes: RowAttributes, trainEnd: number, gap: number): Steps<number> {
+/** `isEmptied`: true if the gap covers all `past` rows. @throws ERR_CONFIG then, and for a gap that is no number of rows */
+export function checkGap(gap: number, past: number, isEmptied = gap >= past): void {
   if (!Number.isInteger(gap) || gap < 0)
     throw configError('the gap must be a number of rows, 0 or more', gap);
+  if (!isEmptied) return;
+  const rule = `a gap of ${gap} rows leaves none of the ${past} earlier rows to train on`;
+  throw new SystemError('ERR_CONFIG', `${rule}\nuse a smaller gap, or fewer folds`);
+}
+
+/** The earliest time of the last `gap` rows up to `trainEnd`. @throws as `checkGap` */
+function* findGapStart(attributes: RowAttributes, trainEnd: number, gap: number): Steps<number> {
   if (gap === 0) return Infinity;
   const { countRowsUntil, findIndices, readTimes } = yield* openTimeline(attributes);
   const past = yield* countRowsUntil(trainEnd);
   const [index = 0] = yield* findIndices([past - gap]);
-  if (index > 0) return (yield* readTimes([index]))[0]!;
-  const rule = `a gap of ${gap} rows leaves none of the ${past} earlier rows to train on`;
-  throw new SystemError('ERR_CONFIG', `${rule}\nuse a smaller gap, or fewer folds`);
+  checkGap(gap, past, index === 0);
+  return (yield* readTimes([index]))[0]!;
 }
 
 /**

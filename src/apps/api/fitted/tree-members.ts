@@ -14,10 +14,9 @@ export interface TreeMembers {
   getNLeaves(): number;
 }
 
-function measure(model: object) {
-  const { facts, tensors } = findFitted(model)!;
-  return measureTree(facts as never, createTensorLookup(tensors));
-}
+const measure = cachePerModel(({ facts, tensors }) =>
+  measureTree(facts as never, createTensorLookup(tensors)),
+);
 
 const readTree = cachePerModel(({ facts, tensors }) =>
   describeTree(facts as never, createTensorLookup(tensors)),
@@ -28,9 +27,9 @@ export const treeMembers: TreeMembers = {
     return readTree(findFitted(this) as never);
   },
   getDepth() {
-    return measure(this).maxDepth;
+    return measure(findFitted(this) as never).maxDepth;
   },
   getNLeaves() {
-    return measure(this).nLeaves;
+    return measure(findFitted(this) as never).nLeaves;
   },
 };

@@ -29,6 +29,7 @@ export const isLabelRow = (value: unknown): value is ArrayLike<unknown> =>
 export const isLabelMatrix = (y: unknown): y is LabelMatrix => Array.isArray(y) && isLabelRow(y[0]);
 
 export function isMissing(value: unknown): boolean {
+  if (typeof value === 'number') return Number.isNaN(value);
   const label = toCell(value);
   if (typeof label === 'string') return isMissingLabel(label.trim());
   return label === null || label === undefined || Number.isNaN(label);
@@ -50,7 +51,24 @@ export function checkLabel(label: unknown, i: number, labels: 'class' | 'number'
   throw configError(`y[${i}] must be a string, number or boolean`, label);
 }
 
-const listDistinct = (y: Labels) => [...new Set(Array.from(y, toCell))] as ClassLabel[];
+/** The distinct values of a list in order of appearance, and the index of each item among them. */
+export function factorize<T>(list: ArrayLike<T>, convert?: (item: T) => unknown) {
+  const indices = new Map<unknown, number>();
+  const codes = new Int32Array(list.length);
+  for (let row = 0; row < codes.length; row++) {
+    const value = convert ? convert(list[row]!) : list[row];
+    codes[row] = indices.get(value) ?? indices.set(value, indices.size).size - 1;
+  }
+  return { distinct: [...indices.keys()], codes };
+}
+
+/** Replaces each code by its entry of `table`, in place. */
+export function recode(codes: Int32Array, table: ArrayLike<number>): Int32Array {
+  for (let row = 0; row < codes.length; row++) codes[row] = table[codes[row]!]!;
+  return codes;
+}
+
+const listDistinct = (y: Labels) => factorize(y, toCell).distinct as ClassLabel[];
 
 /** One label for each class: 1, '1', '1.0' and true are one. The order is that of files: by value, else by text. */
 function listClasses(y: Labels): ClassLabel[] {
@@ -111,10 +129,11 @@ export function createLabelMetadata(
 /** The index of each label among `names`, mapped by `toTarget`. */
 function mapLabels(y: Labels, names: readonly string[], toTarget = (index: number) => index) {
   const indices = indexCategories(names);
-  const targets = new Map<unknown, number>(
-    listDistinct(y).map((label) => [label, toTarget(findCategory(indices, String(label))!)]),
+  const { distinct, codes } = factorize(y, toCell);
+  return recode(
+    codes,
+    distinct.map((label) => toTarget(findCategory(indices, String(label))!)),
   );
-  return Int32Array.from(y, (label) => targets.get(toCell(label))!);
 }
 
 /** The classes of labels, and the class index of each label. */

@@ -75,15 +75,20 @@ export function requirePositiveWeight(weights: Float64Array): Float64Array {
 /** Numbers the groups in order of appearance. @throws ERR_CONFIG for a row without one */
 function* parseGroups(list: ArrayLike<unknown>): Steps<Int32Array> {
   const [{ read }, numbers] = [openList(list), new Map<string, number>()];
-  const groups = new Int32Array(list.length);
+  const [groups, byValue] = [new Int32Array(list.length), new Map<unknown, number>()];
   yield* forEachInSteps(list.length, 2 * cellCost, (row) => {
     const value = toCell(read(row));
     if (value === null || value === undefined || !isCell(value)) {
       throw configError('groups must have a string or a number for each row', `none in row ${row}`);
     }
-    const name = trimZeroFraction(formatPlainCell(value, '.'));
-    numbers.set(name, numbers.get(name) ?? numbers.size);
-    groups[row] = numbers.get(name)!;
+    let group = byValue.get(value);
+    if (group === undefined) {
+      const name = trimZeroFraction(formatPlainCell(value, '.'));
+      group = numbers.get(name) ?? numbers.set(name, numbers.size).size - 1;
+      // A Date is never met twice.
+      if (typeof value !== 'object') byValue.set(value, group);
+    }
+    groups[row] = group;
   });
   return groups;
 }

@@ -1,6 +1,5 @@
 // The points of ROC and precision-recall curves, from the threshold sweep behind `rocAucScore`.
 import { configError } from '../../../base/errors.ts';
-import { sumBy, upTo } from '../../../base/lists.ts';
 import { splitScoresByClass } from '../../../models/metrics/classes.ts';
 import { sweepThresholds } from '../../../models/metrics/ranking.ts';
 import type { LabelList } from '../inputs/labels.ts';
@@ -87,13 +86,15 @@ export function auc(x: ArrayLike<number>, y: ArrayLike<number>): number {
       `${x?.length} and ${y?.length}`,
     );
   const direction = Math.sign(x[x.length - 1]! - x[0]!) || 1;
-  return sumBy(upTo(x.length - 1), (i) => {
+  let area = 0;
+  for (let i = 0; i < x.length - 1; i++) {
     const width = direction * (x[i + 1]! - x[i]!);
     if (width < 0)
       throw configError(
         'x of auc must be sorted (for labels and scores, use rocAucScore)',
         `${x[i]} before ${x[i + 1]}`,
       );
-    return (width * (y[i]! + y[i + 1]!)) / 2;
-  });
+    area += (width * (y[i]! + y[i + 1]!)) / 2;
+  }
+  return area;
 }

@@ -1,14 +1,16 @@
 // Checks and encodes the arguments of the metric functions. Rows without a true label are left out, as `score` does.
 import { configError } from '../../../base/errors.ts';
-import { formatTruncatedList, upTo } from '../../../base/lists.ts';
-import { toNumber } from '../../../data/cells/values.ts';
+import { findIndices, formatTruncatedList } from '../../../base/lists.ts';
+import { toCell, toNumber } from '../../../data/cells/values.ts';
 import { findYesClass } from '../../../models/metrics/positive-class.ts';
 import {
   appendLabels,
   checkLabel,
   encodeLabels,
+  factorize,
   indexLabels,
   isMissing,
+  recode,
   type ClassLabel,
   type Labels,
   type LabelList,
@@ -70,13 +72,30 @@ export function resolveClassOptions<Options extends ClassMetricOptions>(
   ) as Options;
 }
 
-/** The rows that have a true label, and their weights. @throws ERR_CONFIG if there is none, or if the lists differ in length */
-export function listLabelledRows(
+const isList = (list: unknown) => typeof list === 'object' && list !== null && 'length' in list;
+
+/** Undefined if all rows have a true label. */
+function findLabelledRows(actual: Labels, others: readonly ArrayLike<unknown>[]) {
+  const distinct = typeof actual[0] === 'string' ? factorize(actual).distinct : actual;
+  if (findIndices(distinct, isMissing).length === 0) return undefined;
+  // "NA" is a class like any other if it is predicted or listed.
+  const names = new Set(
+    others.flatMap((list) => Array.from(list).filter((label) => typeof label === 'string')),
+  );
+  return findIndices(actual, (label) => names.has(label as string) || !isMissing(label));
+}
+
+/**
+ * Both lists and the weights, without the rows that lack a true label. `findRow` gives a row's index before that.
+ * `isComplete`: the caller knows that no label is missing.
+ * @throws ERR_CONFIG if no row is left, or if the lists differ in length
+ */
+export function selectLabelledRows<Prediction>(
   actual: Labels,
-  predicted: ArrayLike<unknown>,
+  predicted: ArrayLike<Prediction>,
   { sampleWeight, classes = [] }: ClassMetricOptions,
+  isComplete = false,
 ) {
-  const isList = (list: unknown) => typeof list === 'object' && list !== null && 'length' in list;
   if (!isList(actual)) throw configError('the true values must be a list', actual);
   if (!isList(predicted)) throw configError('the predictions must be a list', predicted);
   if (!isList(classes)) throw configError('classes must be a list', classes);
@@ -86,27 +105,32 @@ export function listLabelledRows(
       predicted.length,
     );
   }
-  // "NA" is a class like any other if it is predicted or listed.
-  const names = new Set<unknown>(
-    [...classes, ...Array.from(predicted)].filter((label) => typeof label === 'string'),
-  );
-  const rows = upTo(actual.length).filter(
-    (row) => names.has(actual[row]) || !isMissing(actual[row]),
-  );
-  if (rows.length === 0) throw configError('there must be a row with a true value', 'none');
-  if (sampleWeight === undefined || sampleWeight === null) return { rows, weights: undefined };
+  const rows = isComplete ? undefined : findLabelledRows(actual, [classes, predicted]);
+  if ((rows ?? actual).length === 0)
+    throw configError('there must be a row with a true value', 'none');
+  const select = <T>(list: ArrayLike<T>) => rows?.map((row) => list[row] as T) ?? list;
+  const lists = {
+    actual: select(actual),
+    predicted: select(predicted),
+    findRow: (index: number) => rows?.[index] ?? index,
+  };
+  if (sampleWeight === undefined || sampleWeight === null) return { ...lists, weights: undefined };
   if (!isList(sampleWeight) || sampleWeight.length !== actual.length) {
     throw configError(`sampleWeight must be a list of ${actual.length} numbers`, sampleWeight);
   }
   const all = parseWeights(sampleWeight);
-  return { rows, weights: requirePositiveWeight(Float64Array.from(rows, (row) => all[row]!)) };
+  return { ...lists, weights: requirePositiveWeight(rows ? new Float64Array(select(all)) : all) };
 }
 
-function selectLabels(list: Labels, rows: readonly number[]) {
-  return rows.map((row) => {
-    checkLabel(list[row], row, 'class');
-    return list[row];
-  });
+/** The rules for classes then need only the distinct labels. @throws ERR_CONFIG for a value that is no label */
+function factorizeLabels(list: Labels, findRow: (index: number) => number) {
+  const { distinct, codes } = factorize(list, toCell);
+  for (let index = 0, checked = 0; checked < distinct.length; index++) {
+    if (codes[index] !== checked) continue;
+    checkLabel(list[index], findRow(index), 'class');
+    checked++;
+  }
+  return { distinct: distinct as ClassLabel[], codes };
 }
 
 /** @throws ERR_CONFIG for a label that is none of the classes */
@@ -181,16 +205,16 @@ export function encodePredictions(
   options: ClassMetricOptions,
   caller?: string,
 ) {
-  const { rows, weights } = listLabelledRows(actual, predicted, options);
-  const lists = [selectLabels(actual, rows), selectLabels(predicted, rows)] as const;
-  const listed = listClasses(lists.flat(), options, (caller ?? options.positive) !== undefined);
-  const classes = appendLabels(listed.map(String), lists.flat());
+  const { findRow, weights, ...rows } = selectLabelledRows(actual, predicted, options);
+  const lists = [rows.actual, rows.predicted].map((list) => factorizeLabels(list, findRow));
+  const labels = lists.flatMap(({ distinct }) => distinct);
+  const listed = listClasses(labels, options, (caller ?? options.positive) !== undefined);
+  const classes = appendLabels(listed.map(String), labels);
   const all = [...listed, ...classes.slice(listed.length)];
   const wanted = findPositive(all, { ...options, rule: 'one', caller });
-  const [truth, best] = [
-    encodeLabels(lists[0], classes).targets,
-    encodeLabels(lists[1], classes).targets,
-  ];
+  const [truth, best] = lists.map(({ distinct, codes }) =>
+    recode(codes, encodeLabels(distinct, classes).targets),
+  ) as [Int32Array, Int32Array];
   return { classes, listed: listed.length, wanted, truth, best, weights };
 }
 
@@ -218,56 +242,80 @@ export function encodeScores(
   scores: ClassScores,
   options: ClassMetricOptions & { rule: PositiveRule; caller: string },
 ) {
-  const { rows, weights } = listLabelledRows(actual, scores, options);
-  const labels = selectLabels(actual, rows);
-  const first = scores[rows[0]!];
+  const { findRow, weights, ...rows } = selectLabelledRows<ClassScores[number]>(
+    actual,
+    scores,
+    options,
+  );
+  const { distinct: labels, codes } = factorizeLabels(rows.actual, findRow);
+  const first = rows.predicted[0];
   const isSingle = typeof first === 'number';
   const listed = listClasses(labels, options, isSingle || first?.length === 2);
   // The column of a class is unknown if the other class is.
   const classes = listed.map(String).filter((name) => isSingle || name !== '');
   if (options.classes === undefined && !isSingle) warnOfTextOrder(classes, options.caller);
-  const truth = encodeKnown(labels, classes, 'a label');
+  const truth = recode(codes, encodeKnown(labels, classes, 'a label'));
   // With a column for each class, only average precision depends on which is positive.
   const wanted = findPositive(listed, {
     ...options,
     ...(!isSingle && options.rule === 'greater' && { caller: undefined }),
   });
   const K = classes.length;
-  const values = new Float64Array(rows.length * K);
-  rows.forEach((row, i) => {
-    const score = scores[row]!;
-    const pair =
-      typeof score === 'number' && (wanted === 0 ? [score, 1 - score] : [1 - score, score]);
-    const all = pair || Array.from((score ?? []) as ArrayLike<number>);
+  const values = new Float64Array(truth.length * K);
+  const pair = new Float64Array(2);
+  for (let i = 0; i < truth.length; i++) {
+    const score = rows.predicted[i];
+    if (typeof score === 'number') {
+      pair[wanted === 0 ? 0 : 1] = score;
+      pair[wanted === 0 ? 1 : 0] = 1 - score;
+    }
+    const all = typeof score === 'number' ? pair : isList(score) ? score : Array.from(score ?? []);
     if (all.length !== K) {
-      const rule = `row ${row} must have a score for each of the ${K} classes; name all classes with the option classes`;
+      const rule = `row ${findRow(i)} must have a score for each of the ${K} classes; name all classes with the option classes`;
       throw configError(rule, score);
     }
-    if (!all.every(Number.isFinite))
-      throw configError(`the scores of row ${row} must be finite numbers`, score);
-    values.set(all, i * K);
-  });
+    for (let k = 0; k < K; k++) {
+      if (!Number.isFinite(all[k]))
+        throw configError(`the scores of row ${findRow(i)} must be finite numbers`, score);
+      values[i * K + k] = all[k]!;
+    }
+  }
   return { classes, wanted, truth, weights, values };
 }
 
-/** The true and predicted numbers of the labelled rows, and their weights. */
+/** True if a list has only numbers below `limit` in magnitude. It then needs no further check, and no copy. */
+function areNumbers(list: ArrayLike<unknown> | undefined, limit: number): boolean {
+  for (let row = 0, length = list?.length ?? 0; row < length; row++) {
+    const item = list![row];
+    if (typeof item !== 'number' || !(Math.abs(item) < limit)) return false;
+  }
+  return true;
+}
+
+export type NumberRows = Readonly<Record<'truth' | 'values', ArrayLike<number>>> & {
+  readonly weights: Float64Array | undefined;
+};
+
+/** The true and predicted numbers of the labelled rows, and their weights. They may be the caller's lists. */
 export function encodeNumbers(
   caller: string,
-  [actual, predicted]: readonly [LabelList, ArrayLike<number>],
+  lists: readonly [LabelList, ArrayLike<number>],
   options: MetricOptions,
-) {
-  const { rows, weights } = listLabelledRows(
-    actual,
-    predicted,
+): NumberRows {
+  // A true value must fit into a 32-bit float.
+  const isPlain = areNumbers(lists[0], 2 ** 127);
+  const { actual, predicted, findRow, weights } = selectLabelledRows(
+    ...lists,
     resolveMetricOptions(caller, options),
+    isPlain,
   );
-  const truth = Float64Array.from(rows, (row) => {
-    checkLabel(actual[row], row, 'number');
-    return toNumber(actual[row]);
-  });
-  const values = Float64Array.from(rows, (row) => {
-    if (Number.isFinite(predicted[row])) return predicted[row]!;
-    throw configError(`prediction ${row} must be a finite number`, predicted[row]);
-  });
-  return { truth, values, weights };
+  const truth = isPlain
+    ? (actual as ArrayLike<number>)
+    : Float64Array.from(actual, (label, i) => {
+        checkLabel(label, findRow(i), 'number');
+        return toNumber(label);
+      });
+  if (areNumbers(predicted, Infinity)) return { truth, values: predicted, weights };
+  const invalid = Array.from(predicted).findIndex((value) => !Number.isFinite(value));
+  throw configError(`prediction ${findRow(invalid)} must be a finite number`, predicted[invalid]);
 }

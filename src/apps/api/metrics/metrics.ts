@@ -1,10 +1,10 @@
-// Metric functions for lists of true and predicted values. They equal scikit-learn's, and use the code behind `score` and
-// `report` of fitted models.
+// Metric functions for lists of true and predicted values. They equal scikit-learn's, and those of `score` and `report` of
+// fitted models.
 import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import { splitScoresByClass } from '../../../models/metrics/classes.ts';
-import { evaluateNumbers } from '../../../models/metrics/numbers.ts';
+import { computeMedianError, evaluateNumbers } from '../../../models/metrics/numbers.ts';
 import { rankInSteps } from '../../../models/metrics/ranking.ts';
 import type * as reports from '../../../models/metrics/report.ts';
 import { summarizeWeights } from '../../../models/metrics/weights.ts';
@@ -18,6 +18,7 @@ import {
   type ClassMetricOptions,
   type ClassScores,
   type MetricOptions,
+  type NumberRows,
   sortLabelsOption,
 } from './inputs.ts';
 import {
@@ -27,6 +28,7 @@ import {
   type AverageOptions,
   type PerClassOptions,
 } from './averages.ts';
+import { averageRows, sumRows } from './error-terms.ts';
 import { warnOnce } from '../options/resolve-options.ts';
 import { limits } from '../../../base/limits.ts';
 import { toPublicResult, type RegressionReport } from '../results.ts';
@@ -249,14 +251,8 @@ export function brierScore(
   return reportProbabilities('brierScore', [actual, probabilities], options).brier!;
 }
 
-function reportNumbers(
-  caller: string,
-  [actual, predicted]: readonly [LabelList, ArrayLike<number>],
-  options: MetricOptions,
-): reports.RegressionReport {
-  const { truth, values, weights } = encodeNumbers(caller, [actual, predicted], options);
-  return evaluateNumbers(truth, values, { weights })!;
-}
+const computeRmse = (rows: NumberRows) =>
+  Math.sqrt(averageRows(rows, { kind: 'squaredError', center: 0 }));
 
 /**
  * RMSE, MAE, R², and the errors in each decile of the true values.
@@ -267,8 +263,12 @@ export function regressionReport(
   predicted: ArrayLike<number>,
   options: MetricOptions = {},
 ): RegressionReport {
-  const report = reportNumbers('regressionReport', [actual, predicted], options);
-  return toPublicResult('report', report) as RegressionReport;
+  const { truth, values, weights } = encodeNumbers(
+    'regressionReport',
+    [actual, predicted],
+    options,
+  );
+  return toPublicResult('report', evaluateNumbers(truth, values, { weights })!) as RegressionReport;
 }
 
 /** The root mean squared error (RMSE). */
@@ -277,10 +277,8 @@ export function rootMeanSquaredError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs(
-    [actual, predicted],
-    options,
-    (column) => reportNumbers('rootMeanSquaredError', column, options).rmse,
+  return averageOutputs([actual, predicted], options, (column) =>
+    computeRmse(encodeNumbers('rootMeanSquaredError', column, options)),
   );
 }
 
@@ -293,7 +291,7 @@ export function meanSquaredError(
   return averageOutputs(
     [actual, predicted],
     options,
-    (column) => reportNumbers('meanSquaredError', column, options).rmse ** 2,
+    (column) => computeRmse(encodeNumbers('meanSquaredError', column, options)) ** 2,
   );
 }
 
@@ -303,10 +301,8 @@ export function meanAbsoluteError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs(
-    [actual, predicted],
-    options,
-    (column) => reportNumbers('meanAbsoluteError', column, options).meanAbsoluteError,
+  return averageOutputs([actual, predicted], options, (column) =>
+    averageRows(encodeNumbers('meanAbsoluteError', column, options), { kind: 'absolute' }),
   );
 }
 
@@ -316,10 +312,8 @@ export function medianAbsoluteError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs(
-    [actual, predicted],
-    options,
-    (column) => reportNumbers('medianAbsoluteError', column, options).medianAbsoluteError,
+  return averageOutputs([actual, predicted], options, (column) =>
+    computeMedianError(encodeNumbers('medianAbsoluteError', column, options)),
   );
 }
 
@@ -330,7 +324,11 @@ export function r2Score(
   options: MetricOptions = {},
 ): number {
   return averageOutputs([actual, predicted], options, (column) => {
-    const { rows, r2, rmse } = reportNumbers('r2Score', column, options);
-    return rows < 2 ? NaN : (r2 ?? Number(rmse === 0));
+    const rows = encodeNumbers('r2Score', column, options);
+    if (rows.truth.length < 2) return NaN;
+    const center = averageRows(rows, { kind: 'value' });
+    const total = sumRows(rows, { kind: 'squaredValue', center });
+    const residual = sumRows(rows, { kind: 'squaredError', center: 0 });
+    return total > 0 ? 1 - residual / total : Number(residual === 0);
   });
 }

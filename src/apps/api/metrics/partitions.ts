@@ -1,7 +1,13 @@
 // Metrics that compare two clusterings of the same rows, whatever the names of their clusters.
 import { countOccurrences, sumBy } from '../../../base/lists.ts';
-import type { LabelList } from '../inputs/labels.ts';
-import { listLabelledRows } from './inputs.ts';
+import { factorize, recode, type LabelList, type Labels } from '../inputs/labels.ts';
+import { selectLabelledRows } from './inputs.ts';
+
+/** Numbers the clusters. Labels with the same text, such as 1 and '1', are one. */
+function numberClusters(labels: Labels): Int32Array {
+  const { distinct, codes } = factorize(labels);
+  return recode(codes, factorize(distinct, (label) => String((label as string) ?? '')).codes);
+}
 
 /** Sums a term over the sizes of the classes, of the clusters, and of their intersections. */
 function sumOverSizes(
@@ -9,18 +15,17 @@ function sumOverSizes(
   predicted: LabelList,
   term: (size: number, rows: number) => number,
 ) {
-  const { rows } = listLabelledRows(actual, predicted, {});
-  const sum = (...lists: LabelList[]) => {
-    const sizes = countOccurrences(
-      rows.map((row) => lists.map((list) => list[row] as string | number).join('\0')),
-    );
-    return sumBy([...sizes.values()], (size) => term(size, rows.length));
-  };
+  const lists = selectLabelledRows(actual, predicted, {});
+  const [classes, clusters] = [numberClusters(lists.actual), numberClusters(lists.predicted)];
+  const rows = classes.length;
+  const pairs = new Float64Array(rows).map((_, row) => classes[row]! * rows + clusters[row]!);
+  const sum = (keys: Iterable<number>) =>
+    sumBy([...countOccurrences(keys).values()], (size) => term(size, rows));
   return {
-    classes: sum(actual),
-    clusters: sum(predicted),
-    joint: sum(actual, predicted),
-    whole: sum(),
+    classes: sum(classes),
+    clusters: sum(clusters),
+    joint: sum(pairs),
+    whole: term(rows, rows),
   };
 }
 

@@ -1,22 +1,9 @@
 // Regression metrics that reports do not have.
 import { configError } from '../../../base/errors.ts';
-import { maxBy, upTo } from '../../../base/lists.ts';
-import { averageTerms } from './averages.ts';
+import { averageRows } from './error-terms.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { encodeNumbers, type MetricOptions } from './inputs.ts';
-import { computeRowLoss } from '../../../models/metrics/losses.ts';
 import { averageOutputs, type Outputs, type TrueOutputs } from './outputs.ts';
-
-const averageRows = (
-  { truth, values, weights }: ReturnType<typeof encodeNumbers>,
-  term: (actual: number, predicted: number) => number,
-) =>
-  averageTerms(
-    Array.from(truth, (actual, i) => ({
-      value: term(actual, values[i]!),
-      weight: weights?.[i] ?? 1,
-    })),
-  );
 
 /** The mean absolute percentage error (MAPE), as a fraction. It is huge if a true value is 0. */
 export function meanAbsolutePercentageError(
@@ -26,7 +13,7 @@ export function meanAbsolutePercentageError(
 ): number {
   return averageOutputs([actual, predicted], options, (column) => {
     const rows = encodeNumbers('meanAbsolutePercentageError', column, options);
-    return averageRows(rows, (y, p) => Math.abs(y - p) / Math.max(Math.abs(y), Number.EPSILON));
+    return averageRows(rows, { kind: 'percentage' });
   });
 }
 
@@ -36,12 +23,14 @@ export function meanSquaredLogError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) =>
-    averageRows(encodeNumbers('meanSquaredLogError', column, options), (y, p) => {
-      if (y > -1 && p > -1) return (Math.log1p(y) - Math.log1p(p)) ** 2;
-      throw configError('a logarithmic error needs values above -1', Math.min(y, p));
-    }),
-  );
+  return averageOutputs([actual, predicted], options, (column) => {
+    const rows = encodeNumbers('meanSquaredLogError', column, options);
+    for (let i = 0; i < rows.truth.length; i++) {
+      const least = Math.min(rows.truth[i]!, rows.values[i]!);
+      if (least <= -1) throw configError('a logarithmic error needs values above -1', least);
+    }
+    return averageRows(rows, { kind: 'logarithmic' });
+  });
 }
 
 /** The square root of `meanSquaredLogError` (RMSLE). */
@@ -62,9 +51,10 @@ export function maxError(
   options: MetricOptions = {},
 ): number {
   const { truth, values, weights } = encodeNumbers('maxError', [actual, predicted], options);
-  return maxBy(upTo(truth.length), (i) =>
-    weights?.[i] === 0 ? 0 : Math.abs(truth[i]! - values[i]!),
-  );
+  let largest = 0;
+  for (let i = 0; i < truth.length; i++)
+    if (weights?.[i] !== 0) largest = Math.max(largest, Math.abs(truth[i]! - values[i]!));
+  return largest;
 }
 
 /** The explained variance: like R², but a constant bias of the predictions costs nothing. */
@@ -75,9 +65,12 @@ export function explainedVarianceScore(
 ): number {
   return averageOutputs([actual, predicted], options, (column) => {
     const rows = encodeNumbers('explainedVarianceScore', column, options);
-    const [mean, bias] = [averageRows(rows, (y) => y), averageRows(rows, (y, p) => y - p)];
-    const total = averageRows(rows, (y) => (y - mean) ** 2);
-    const residual = averageRows(rows, (y, p) => (y - p - bias) ** 2);
+    const [mean, bias] = [
+      averageRows(rows, { kind: 'value' }),
+      averageRows(rows, { kind: 'error' }),
+    ];
+    const total = averageRows(rows, { kind: 'squaredValue', center: mean });
+    const residual = averageRows(rows, { kind: 'squaredError', center: bias });
     return total > 0 ? 1 - residual / total : Number(residual === 0);
   });
 }
@@ -92,7 +85,7 @@ export function meanPinballLoss(
     const { alpha = 0.5, ...others } = options;
     if (!(alpha >= 0 && alpha <= 1)) throw configError('alpha must be from 0 to 1', alpha);
     const rows = encodeNumbers('meanPinballLoss', column, others);
-    return averageRows(rows, (y, p) => computeRowLoss({ kind: 'quantile', quantile: alpha }, y, p));
+    return averageRows(rows, { kind: 'quantile', center: alpha });
   });
 }
 
@@ -102,11 +95,13 @@ export function meanPoissonDeviance(
   predicted: ArrayLike<number>,
   options: MetricOptions = {},
 ): number {
-  return averageRows(encodeNumbers('meanPoissonDeviance', [actual, predicted], options), (y, p) => {
-    if (y >= 0 && p > 0) return computeRowLoss({ kind: 'poisson' }, y, p);
+  const rows = encodeNumbers('meanPoissonDeviance', [actual, predicted], options);
+  for (let i = 0; i < rows.truth.length; i++) {
+    if (rows.truth[i]! >= 0 && rows.values[i]! > 0) continue;
     throw configError(
       'the Poisson deviance needs a true value of at least 0 and a prediction above 0',
-      `${y} and ${p}`,
+      `${rows.truth[i]} and ${rows.values[i]}`,
     );
-  });
+  }
+  return averageRows(rows, { kind: 'poisson' });
 }

@@ -1,7 +1,7 @@
 // scikit-learn's splitter classes, as front ends of src/models/splits.
 import { runToCompletion, mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import { configError } from '../../../base/errors.ts';
-import { upTo } from '../../../base/lists.ts';
+import { copyIndices, upTo } from '../../../base/lists.ts';
 import { isList } from '../../../data/cells/values.ts';
 import type { Split } from '../../../models/splits/attributes.ts';
 import { resolveTestShare } from './split-rules.ts';
@@ -10,11 +10,12 @@ import {
   createCrossValidationSplits,
   createHoldoutSplit,
 } from '../../../models/splits/splitter.ts';
-import { splitByTime } from '../../../models/splits/times.ts';
+import { checkGap } from '../../../models/splits/times.ts';
 import { checkCount } from '../fitted/explain-request.ts';
 import { rejectUnknownOptions, warnOnce, type KeyTree } from '../options/resolve-options.ts';
 import type { DependenceOptions } from '../inputs/row-values.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
+import { listIndices } from '../tables/segments.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { splitterSteps } from './split-lists.ts';
 
@@ -104,7 +105,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
 
     split(...data: Parameters<Splitter['split']>): Fold[] {
       return runToCompletion(this.#split(...data)).map(({ train, holdout }) => {
-        const pair = [[...train], [...holdout]];
+        const pair = [copyIndices(train), copyIndices(holdout)];
         const names = { train: { value: pair[0] }, test: { value: pair[1] } };
         return Object.defineProperties(pair, names) as Fold;
       });
@@ -210,20 +211,13 @@ export const TimeSeriesSplit: SplitterClass<TimeSeriesSplitOptions> =
           `TimeSeriesSplit needs more than nSplits × testSize = ${folds * size} rows`,
           rows,
         );
-      const attributes = { rows, times: upTo(rows) };
-      const splits: Split[] = [];
-      for (const part of upTo(folds)) {
-        const trainEnd = rows - 1 - (folds - part) * size;
-        const { train, holdout } = yield* splitByTime(attributes, {
-          trainEnd,
-          testEnd: trainEnd + size,
-          gap,
-          part,
-          seed: 1,
-        });
-        splits.push({ train: train.slice(-(maxTrainSize ?? rows)), holdout });
-      }
-      return splits;
+      const indices = listIndices(rows);
+      return yield* mapInSteps(folds, rows, (part) => {
+        const past = rows - (folds - part) * size;
+        checkGap(gap, past);
+        const train = indices.slice(Math.max(0, past - gap - (maxTrainSize ?? rows)), past - gap);
+        return { train, holdout: indices.slice(past, past + size) };
+      });
     },
   );
 

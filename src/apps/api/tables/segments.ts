@@ -1,4 +1,5 @@
 // The rows of a `DataTable`, as lists of rows in the batches of its file.
+import { sumBy } from '../../../base/lists.ts';
 import type { TableBatch } from '../../../data/read/contents.ts';
 
 export type Segment = { readonly batch: TableBatch; readonly rows: Int32Array };
@@ -7,6 +8,20 @@ export function listIndices(count: number): Int32Array {
   const indices = new Int32Array(count);
   for (let i = 0; i < count; i++) indices[i] = i;
   return indices;
+}
+
+/** A range of the rows, as `slice` of an array reads its arguments. It shares their lists. */
+export function sliceSegments(segments: readonly Segment[], start = 0, end = Infinity): Segment[] {
+  const length = sumBy(segments, ({ rows }) => rows.length);
+  const [first, last] = [start, end]
+    .map((index) => Math.trunc(index) || 0)
+    .map((index) => (index < 0 ? length + index : index));
+  let before = 0;
+  return segments.flatMap(({ batch, rows }) => {
+    const part = rows.subarray(Math.max(0, first! - before), Math.max(0, last! - before));
+    before += rows.length;
+    return part.length > 0 ? [{ batch, rows: part }] : [];
+  });
 }
 
 /** Selects rows by their indices over all segments. Ascending indices, as splits have, give at most a segment per batch. */

@@ -13,7 +13,7 @@ import { sparseTables } from '../inputs/input-data.ts';
 import { createRowReader, type ColumnChunk } from './chunk.ts';
 import { tableInternals, type DataTable } from './data-table.ts';
 import { formatTable } from './format-table.ts';
-import { listIndices, takeSegments, type Segment } from './segments.ts';
+import { listIndices, sliceSegments, takeSegments, type Segment } from './segments.ts';
 import { toMatrixInput } from './sparse-table.ts';
 import { runToCompletion, forEachRange, cellCost, type Steps } from '../../../base/steps.ts';
 
@@ -162,7 +162,7 @@ class TableView implements DataTable {
   }
 
   slice(start?: number, end?: number): DataTable {
-    return this.#take(listIndices(this.length).subarray(start, end));
+    return new TableView(this.#contents, this.#fields, sliceSegments(this.#segments, start, end));
   }
 
   filter(test: (row: Row, index: number) => unknown): DataTable {

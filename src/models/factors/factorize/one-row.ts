@@ -2,6 +2,7 @@
 //
 //   min_w ½ ‖x − Hᵀw‖² + l1 Σ |w| + l2/2 Σ w²      or with the Kullback-Leibler divergence Σ x log(x / y) − x + y, y = Hᵀw
 import type { Tensors } from '../../store/tensors.ts';
+import { multiplyRows } from '../row-products.ts';
 import { solverLimits, encodingLimits, type FactorizeOptions } from './layout.ts';
 
 /** Relative ridge added to the diagonal, large enough to cover the rounding errors of G. */
@@ -21,8 +22,11 @@ type NewtonStepInput = {
 type CholeskySystem = { readonly L: (readonly number[])[]; readonly y: number[] };
 
 /** sum − a·b */
-const subtractDot = (sum: number, a: readonly number[], b: readonly number[]) =>
-  a.reduce((rest, x, j) => rest - x * b[j]!, sum);
+function subtractDot(sum: number, a: readonly number[], b: readonly number[]): number {
+  let rest = sum;
+  for (let j = 0; j < a.length; j++) rest -= a[j]! * b[j]!;
+  return rest;
+}
 
 /**
  * Adds a vector to the system. `crossProducts`: its products with the vectors of the system; `square` and `right`: its
@@ -100,17 +104,14 @@ type Factors = {
 function createFactors(H: Float32Array, d: number): Factors {
   const k = H.length / d;
   const vectors = Array.from({ length: k }, (_, t) => H.subarray(t * d, (t + 1) * d));
-  const dot = (a: Float32Array, b: Float32Array) => a.reduce((sum, x, j) => sum + x * b[j]!, 0);
-  const gram = vectors.map((a) => Float64Array.from(vectors, (b) => dot(a, b)));
+  const gram = vectors.map((a) => multiplyRows(H, new Float64Array(a), new Float64Array(k)));
   const totals = Float64Array.from(vectors, (vector) => vector.reduce((sum, x) => sum + x, 0));
   return { H, d, k, gram, totals };
 }
 
 /** Products of a row with each vector. */
-const multiplyVectors = ({ H, d, k }: Factors, x: Vector): Vector =>
-  Float64Array.from({ length: k }, (_, t) =>
-    x.reduce((sum, value, j) => sum + value * H[t * d + j]!, 0),
-  );
+const multiplyVectors = ({ H, k }: Factors, x: Vector): Vector =>
+  multiplyRows(H, x, new Float64Array(k));
 
 /** The approximation of column j by the codes w. */
 function reconstructColumn({ H, d, k }: Factors, w: Vector, j: number): number {
@@ -127,9 +128,11 @@ const softThreshold = (a: number, { l1, signed }: CodingOptions) =>
 
 /** Gradient of the squared loss with respect to the codes: G w − a, where a = H x. */
 const computeGradient = ({ gram }: Factors, a: Vector, w: Vector): Vector =>
-  a.map((product, t) =>
-    w.reduce((sum, x, s) => (x === 0 ? sum : sum + x * gram[t]![s]!), -product),
-  );
+  a.map((product, t) => {
+    let sum = -product;
+    for (let s = 0, row = gram[t]!; s < w.length; s++) sum += w[s]! * row[s]!;
+    return sum;
+  });
 
 /** Sets w to the minimum, like codes_settle of assembly/models/codes-newton.ts. */
 function runCoordinateDescent(factors: Factors, coding: CodingOptions, a: Vector, w: Vector): void {
@@ -150,7 +153,7 @@ function runCoordinateDescent(factors: Factors, coding: CodingOptions, a: Vector
       if (step === 0) continue;
       hasSameSigns &&= w[t]! * to > 0;
       w[t] = to;
-      for (let s = 0; s < k; s++) g[s]! += step * gram[t]![s]!;
+      for (let s = 0, row = gram[t]!; s < k; s++) g[s]! += step * row[s]!;
       moved += size * step * step;
     }
     if (moved <= tolerance * squaredNorm) return;
@@ -258,7 +261,7 @@ function createEncoder(
 ): (row: ArrayLike<number>) => number[] {
   const factors = createFactors(vectors, features);
   return (row) => {
-    const x = Float64Array.from(row, (value) => value * inputScale);
+    const x = new Float64Array(row).map((value) => value * inputScale);
     if (coding.loss !== 'frobenius' || x.some(Number.isNaN))
       return [...solveIteratively(factors, coding, x)];
     const a = multiplyVectors(factors, x);

@@ -3,7 +3,8 @@
 //   y = s (x − mean)  ~  N(0, Vᵀ Λ V + σ² (I − Vᵀ V))        V: the components; Λ: their variances; σ²: the noise variance
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { sumBy, upTo } from '../../../base/lists.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { multiplyRows } from '../row-products.ts';
 import type { Tensors } from '../../store/tensors.ts';
 
 export type PcaDistribution = {
@@ -33,13 +34,21 @@ export function raiseCovariance(pca: PcaDistribution, power: 1 | -1): number[][]
   }
   const noise = others > 0 ? pca.noiseVariance ** power : 0;
   const excess = pca.variances.map((variance) => variance ** power - noise);
-  const ks = upTo(components.length);
-  return scales.map((a, i) =>
-    scales.map((b, j) => {
-      const cell = sumBy(ks, (k) => excess[k]! * (components[k]![i]! * components[k]![j]!));
-      return (cell + (i === j ? noise : 0)) / (a * b) ** power;
-    }),
-  );
+  const [d, K] = [scales.length, components.length];
+  const loadings = new Float32Array(d * K);
+  components.forEach((axis, k) => axis.forEach((value, j) => (loadings[j * K + k] = value)));
+  const matrix = scales.map(() => new Array<number>(d).fill(NaN));
+  const [weighted, sums] = [new Float64Array(K), new Float64Array(d)];
+  matrix.forEach((row, i) => {
+    for (let k = 0; k < K; k++) weighted[k] = excess[k]! * loadings[i * K + k]!;
+    multiplyRows(loadings, weighted, sums.subarray(0, i + 1));
+    sums[i]! += noise;
+    for (let j = 0; j <= i; j++) {
+      const scale = scales[i]! * scales[j]!;
+      row[j] = matrix[j]![i] = power > 0 ? sums[j]! / scale : sums[j]! * scale;
+    }
+  });
+  return matrix;
 }
 
 /** Returns a function for the log density of a loaded row. */

@@ -13,15 +13,14 @@ export function createKernelScorer(facts: KernelMetadata, tensors: Tensors) {
   const points = floats('landmarks', features);
   const [centres, scales] = [floats('centres', features), floats('scales', features)];
   const scoreLinear = createLinearScorer({ ...facts, features: landmarks, scale: 1 }, tensors);
+  const [scaled, kernelValues] = [new Float64Array(features), new Float64Array(landmarks)];
   return (row: ArrayLike<number>): number[] => {
-    const scaled = Float64Array.from(
-      { length: features },
-      (_, j) => (row[j]! * scale - centres[j]!) * scales[j]!,
-    );
-    const kernelValues = Float64Array.from({ length: landmarks }, (_, i) => {
-      const squares = scaled.reduce((sum, x, j) => sum + (x - points[i * features + j]!) ** 2, 0);
-      return Math.exp(-gamma * squares);
-    });
+    for (let j = 0; j < features; j++) scaled[j] = (row[j]! * scale - centres[j]!) * scales[j]!;
+    for (let i = 0; i < landmarks; i++) {
+      let squares = 0;
+      for (let j = 0; j < features; j++) squares += (scaled[j]! - points[i * features + j]!) ** 2;
+      kernelValues[i] = Math.exp(-gamma * squares);
+    }
     return scoreLinear(kernelValues);
   };
 }
