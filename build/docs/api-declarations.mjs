@@ -98,13 +98,19 @@ function formatSignature(checker, signature) {
   const parameters = Array.from(node?.parameters ?? []);
   const isAnnotated = node?.name && node.type && parameters.every(({ type }) => type);
   if (isAnnotated) {
-    const list = parameters.map(formatParameter).join(', ');
+    const shown = parameters.map(formatParameter).filter((text) => !text.startsWith('this: '));
+    const list = shown.join(', ');
     return `${formatTypeParameters(node)}(${list}): ${formatNode(node.type)}`;
   }
-  return cleanSource(checker.signatureToString(signature, undefined, formatFlags))
-    .replace(/^new /, '')
-    .replaceAll(/(?<=\(|, )\{ [^{}]* \}(?=\??:)/g, 'options')
-    .replaceAll(/ \| undefined(?=[,)])/g, '');
+  return (
+    cleanSource(checker.signatureToString(signature, undefined, formatFlags))
+      .replace(/^new /, '')
+      // An estimator's constructor, without what only tells the compiler about columns.
+      .replace(/^<Value = never>(.*): Configured<(.*), Value>$/, '$1: $2')
+      .replace(/ColumnOptions<\w+, Value> \| | \| ColumnOptions<\w+, Value>/, '')
+      .replaceAll(/(?<=\(|, )\{ [^{}]* \}(?=\??:)/g, 'options')
+      .replaceAll(/ \| undefined(?=[,)])/g, '')
+  );
 }
 
 const formatSignatures = (checker, type, kind) =>

@@ -25,6 +25,7 @@ import { countIterations, listFeatureNames } from '../fitted/attributes.ts';
 import type { WithReleased } from '../../../base/compat/option-types.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
+import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): Steps<number[][]> {
@@ -53,6 +54,11 @@ export class AutoencoderModel {
   }
 
   /** Encodes one row as its latent vector, synchronously in the caller's thread. */
+  transformOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    checks?: RowChecks,
+  ): readonly number[];
   transformOne<R extends AnyRow>(
     row: R | ArrayLike<number>,
     checks: RowChecks = {},

@@ -21,6 +21,7 @@ import type { CommonOptions, FitOptions } from './estimator.ts';
 import { trainingLabels } from './fit-and-apply.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, type Steps } from '../../../base/steps.ts';
+import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 
 /** Options of `DBSCAN`. */
 export type DBSCANOptions = CommonOptions & NaturalSettings<typeof dbscan> & FixedOptions<'dbscan'>;
@@ -71,6 +72,11 @@ export class DBSCANModel {
   }
 
   /** `predict` for one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    checks?: RowChecks,
+  ): number;
   predictOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
     return Number(this.#predictor.prepareRowModel(row, checks).predict(row));
   }

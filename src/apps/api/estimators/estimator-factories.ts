@@ -34,6 +34,7 @@ import { fitAndApply } from './fit-and-apply.ts';
 import { configError } from '../../../base/errors.ts';
 import { isList } from '../../../data/cells/values.ts';
 import { isLabelMatrix } from '../inputs/labels.ts';
+import type { EstimatorConstructor } from '../fitted/row-types.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
@@ -116,7 +117,7 @@ export const defineClassifier = <
   spec: ClassSpec<Params>,
   /** What its models have beyond `ClassificationModel`. */
   members: object = {},
-): new (options?: Params) => Instance =>
+): EstimatorConstructor<Instance> =>
   defineSupervised<Instance>(model, 'class', {
     create: (fitted, options) => addMembers(new ClassificationModel(fitted, options), members),
     spec,
@@ -131,7 +132,7 @@ export const defineRegressor = <
   spec: ClassSpec<Params>,
   /** What its models have beyond `RegressionModel`. */
   members: object = {},
-): new (options?: Params) => Instance =>
+): EstimatorConstructor<Instance> =>
   defineSupervised<Instance>(model, 'number', {
     create: (fitted, options) => addMembers(new RegressionModel(fitted, options), members),
     spec: { task: 'task' in model.table ? 'regression' : undefined, ...spec },
@@ -142,7 +143,7 @@ export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOpt
   model: Learner,
   Model: ModelConstructor<object>,
   spec: ClassSpec<Instance['params']>,
-): new (options?: Instance['params']) => Instance =>
+): EstimatorConstructor<Instance> =>
   createEstimatorClass<Instance>(model, spec, {
     createMembers(options: FitOptions, check) {
       async function fit(X: AnyData, y?: unknown, call?: WeightOptions) {

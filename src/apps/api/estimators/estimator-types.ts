@@ -10,6 +10,13 @@ import type { RegressionModel } from '../fitted/regression-model.ts';
 import type { AnyData, AnyRow, ColumnOf, Data } from '../inputs/rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
+import type {
+  ExcludesColumns,
+  FittedOn,
+  IgnoredTarget,
+  NamesColumns,
+  Noted,
+} from '../fitted/row-types.ts';
 
 /** The label type of column T in rows of type R. */
 type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], ClassLabel> : never;
@@ -24,6 +31,9 @@ type Predicted<R, T extends string, Y> = AnyRow extends R
   : [ColumnLabel<R, T>] extends [never]
     ? AnyLabel
     : ColumnLabel<R, T>;
+
+/** `Y` is inferred only if the labels are a list. */
+type TargetName<T, Y> = LabelList extends Y ? T : never;
 
 /** `Cell` is inferred only from a two-dimensional `y`. */
 type ByShape<Cell, Single, Multi> = unknown extends Cell
@@ -41,12 +51,23 @@ export interface Classifier<Params, Extra = unknown>
    * @example const model = await new GradientBoostingClassifier().fit(customers, 'churned');
    * @throws ERR_CONFIG for invalid arguments, ERR_DATA for unusable labels, ERR_ABORTED when the signal fires
    */
-  fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
+  fit<
+    R extends AnyRow,
+    const T extends string,
+    Y extends LabelList,
+    Cell = unknown,
+    const Name extends string = never,
+  >(
+    this: Noted<ExcludesColumns<Name>>,
     X: Data<R>,
     y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
-    options?: FitCallOptions,
+    options?: FitCallOptions & NamesColumns<Name>,
   ): Promise<
-    ByShape<Cell, ClassificationModel<Predicted<R, T, Y>> & Extra, MultiOutputModel<Cell>>
+    ByShape<
+      Cell,
+      ClassificationModel<Predicted<R, T, Y>> & Extra & FittedOn<Omit<R, TargetName<T, Y> | Name>>,
+      MultiOutputModel<Cell>
+    >
   >;
 }
 
@@ -59,11 +80,24 @@ export interface Regressor<Params, Extra = unknown>
    * @example const model = await new GradientBoostingRegressor().fit(houses, 'price');
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
+  fit<
+    R extends AnyRow,
+    const T extends string,
+    Y extends LabelList,
+    Cell = unknown,
+    const Name extends string = never,
+  >(
+    this: Noted<ExcludesColumns<Name>>,
     X: Data<R>,
     y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
-    options?: FitCallOptions,
-  ): Promise<ByShape<Cell, RegressionModel & Extra, MultiOutputModel>>;
+    options?: FitCallOptions & NamesColumns<Name>,
+  ): Promise<
+    ByShape<
+      Cell,
+      RegressionModel & Extra & FittedOn<Omit<R, TargetName<T, Y> | Name>>,
+      MultiOutputModel
+    >
+  >;
 }
 
 /** An estimator that learns a transformation from labelled rows. */
@@ -73,11 +107,18 @@ export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<P
    * @example const model = await new MetricLearning({ nComponents: 2 }).fit(flowers, 'species');
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit<R extends AnyRow, const T extends string, Y extends LabelList, _Cell = unknown>(
+  fit<
+    R extends AnyRow,
+    const T extends string,
+    Y extends LabelList,
+    _Cell = unknown,
+    const Name extends string = never,
+  >(
+    this: Noted<ExcludesColumns<Name>>,
     X: Data<R>,
     y: ColumnOf<R, T> | Y,
-    options?: WeightOptions,
-  ): Promise<Model>;
+    options?: WeightOptions & NamesColumns<Name>,
+  ): Promise<Model & FittedOn<Omit<R, TargetName<T, Y> | Name>>>;
   /** Fits the transformation, and returns the transformed rows. */
   fitTransform(X: AnyData, y: string | LabelList, options?: WeightOptions): Promise<Float32Array[]>;
 }
@@ -89,7 +130,18 @@ export interface UnsupervisedEstimator<Params, Model> extends BuiltInEstimator<P
    * @example const model = await new KMeans({ nClusters: 4 }).fit(rows);
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit(X: AnyData, y?: unknown, options?: WeightOptions): Promise<Model>;
+  fit<
+    R extends AnyRow,
+    const _T extends string,
+    _Y extends LabelList,
+    _Cell = unknown,
+    const Name extends string = never,
+  >(
+    this: Noted<ExcludesColumns<Name>>,
+    X: Data<R> | AnyData,
+    y?: IgnoredTarget<Name>,
+    options?: WeightOptions & NamesColumns<Name>,
+  ): Promise<Model & FittedOn<Omit<R, Name>>>;
 }
 
 /** An unsupervised estimator whose models have `transform`. */

@@ -48,6 +48,7 @@ import type { FixedOptions } from '../options/fixed-options.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
+import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 
 /** Options of `MetricLearning`. */
 export type MetricLearningOptions = CommonOptions & NaturalSettings<typeof dml>;
@@ -217,6 +218,10 @@ export class FactorModel {
   }
 
   /** Encodes one row synchronously, in the caller's thread. */
+  transformOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+  ): Float32Array;
   transformOne<R extends AnyRow>(row: R | ArrayLike<number>): Float32Array {
     return Float32Array.from(this.#predictor.prepareRowModel(row, {}).predict(row) as number[]);
   }

@@ -39,6 +39,7 @@ import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
+import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 
 /** Options of `GaussianMixture`. */
 export type GaussianMixtureOptions = CommonOptions &
@@ -99,16 +100,31 @@ export class GaussianMixtureModel {
   }
 
   /** `predict` for one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    checks?: RowChecks,
+  ): number;
   predictOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
     return Number(this.#predictor.prepareRowModel(row, checks).predict(row));
   }
 
   /** `predictProba` for one row, computed synchronously in the caller's thread. */
+  predictProbaOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    checks?: RowChecks,
+  ): number[];
   predictProbaOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
     return this.#predictor.prepareRowModel(row, checks).predictProba(row);
   }
 
   /** `scoreSamples` for one row, computed synchronously in the caller's thread. */
+  scoreSampleOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    checks?: RowChecks,
+  ): number;
   scoreSampleOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
     const scores = getScorer(this.#predictor.fitted)(this.#predictor.encodeRow(row, checks));
     const highest = Math.max(...scores);

@@ -23,6 +23,14 @@ import { defineUnsupervised } from './estimator-factories.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps } from '../../../base/steps.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import type {
+  CheckedRow,
+  ExcludesColumns,
+  FittedOn,
+  IgnoredTarget,
+  Noted,
+} from '../fitted/row-types.ts';
 
 /** Options of `IsolationForest`. */
 export type IsolationForestOptions = CommonOptions & NaturalSettings<typeof isolationForest>;
@@ -41,7 +49,18 @@ export interface OutlierDetector<Params, Model> extends BuiltInEstimator<Params>
    * Fits a model to the rows and returns it as a new object. `y` is ignored, as in scikit-learn.
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit(X: AnyData, y?: unknown, options?: AbortOptions): Promise<Model>;
+  fit<
+    R extends AnyRow,
+    const _T extends string,
+    _Y extends LabelList,
+    _Cell = unknown,
+    const Name extends string = never,
+  >(
+    this: Noted<ExcludesColumns<Name>>,
+    X: Data<R> | AnyData,
+    y?: IgnoredTarget<Name>,
+    options?: AbortOptions,
+  ): Promise<Model & FittedOn<Omit<R, Name>>>;
   /** Fits a model, and returns −1 for each anomaly and 1 for each other row. To keep the model, call `fit`. */
   fitPredict(X: AnyData, y?: unknown, options?: AbortOptions): Promise<number[]>;
 }
@@ -88,11 +107,21 @@ export class IsolationForestModel {
   }
 
   /** `predict` for one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    checks?: RowChecks,
+  ): number;
   predictOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
     return this.#scoreRow(row, checks)[0];
   }
 
   /** `scoreSamples` for one row, computed synchronously in the caller's thread. */
+  scoreSampleOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    checks?: RowChecks,
+  ): number;
   scoreSampleOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
     return -this.#scoreRow(row, checks)[1];
   }

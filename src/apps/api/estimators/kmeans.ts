@@ -28,6 +28,7 @@ import type { Explanation } from '../results.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps } from '../../../base/steps.ts';
+import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 
 /** Options of `KMeans`. */
 export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans> & FixedOptions<'kmeans'>;
@@ -77,6 +78,10 @@ export class KMeansModel {
   }
 
   /** The cluster of one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+  ): number;
   predictOne<R extends AnyRow>(row: R | ArrayLike<number>): number {
     return Number(this.#predictor.prepareRowModel(row, {}).predict(row));
   }

@@ -11,6 +11,7 @@ import {
   neighbourSearch,
   type NeighboursFacts,
 } from '../../../models/neighbours/unsupervised.ts';
+import { scanDensePoints } from '#node/models/neighbours/kernel-search';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { cachePerModel } from '../fitted/attributes.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
@@ -27,6 +28,7 @@ import { copyNumbers, type CommonOptions, type FitOptions } from './estimator.ts
 import type { AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
+import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 
 /** Options of `NearestNeighbors`. */
 export type NearestNeighborsOptions = CommonOptions &
@@ -43,7 +45,7 @@ export type NeighborsQuery = RowChecks & {
 export type Neighbors<List> = { distances: List; indices: List } & readonly [List, List];
 
 const getFinder = cachePerModel(({ facts, tensors }) =>
-  createPointFinder(facts as never, createTensorLookup(tensors)),
+  createPointFinder(facts as never, createTensorLookup(tensors), scanDensePoints),
 );
 
 /** Fitted rows, among which the nearest ones of a query are found. Ties go to the earlier row. */
@@ -80,6 +82,11 @@ export class NearestNeighborsModel {
   }
 
   /** `kneighbors` for one row, computed synchronously in the caller's thread. */
+  kneighborsOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    query?: NeighborsQuery | number,
+  ): Neighbors<number[]>;
   kneighborsOne<R extends AnyRow>(
     row: R | ArrayLike<number>,
     query: NeighborsQuery | number = {},

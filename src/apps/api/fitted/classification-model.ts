@@ -52,6 +52,7 @@ import type { TreeMembers } from './tree-members.ts';
 import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
+import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 function copyRows<T>(
@@ -219,11 +220,21 @@ export class ClassificationModel<L extends ClassLabel = Label> {
    * The most likely label of one row, computed synchronously in the caller's thread. An image model also takes the
    * bytes, path or URL of a file, and then returns a promise.
    */
+  predictOne<R extends OneRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns>,
+    checks?: RowChecks,
+  ): Answer<R, L>;
   predictOne<R extends OneRow>(row: R, checks: RowChecks = {}): Answer<R, L> {
     return this.#predictor.predictOne(row, checks);
   }
 
   /** Class probabilities of one row, computed synchronously in the caller's thread. */
+  predictProbaOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    checks?: RowChecks,
+  ): number[];
   predictProbaOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
     checkCalibrated(this.#predictor.fitted);
     return this.#predictor.prepareRowModel(row, checks).predictProba(row);

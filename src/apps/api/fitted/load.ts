@@ -40,6 +40,7 @@ import { TargetsModel, type TargetModel } from './targets-model.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
+import type { FittedOn } from './row-types.ts';
 
 const isProgram = (type: unknown): type is ProgramOrModule =>
   typeof type === 'string' ||
@@ -176,24 +177,48 @@ type Saved = string | Uint8Array | ArrayBuffer;
 /** An estimator class whose `fit` returns a `Model`. */
 type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
 
+/** The members of `Expected` that are models with no other members than those of `Model`. */
+type SameClass<Model, Expected> = Model extends unknown
+  ? Expected extends { save(directory: string): unknown }
+    ? keyof Expected extends keyof Model | keyof FittedOn<unknown>
+      ? Expected
+      : never
+    : never
+  : never;
+
+/**
+ * A saved model does not tell the compiler the types of its labels, targets or steps. If the place of the call expects
+ * the same class with narrower ones, such as `ClassificationModel<boolean>`, the model has those.
+ */
+type Loaded<Model, Expected> = unknown extends Expected
+  ? Model
+  : [Model] extends [Expected]
+    ? Model
+    : [SameClass<Model, Expected>] extends [never]
+      ? Model
+      : SameClass<Model, Expected>;
+
 /**
  * Reads a classifier or a regressor that `save` or `perpetuum train` wrote, or that `toBytes` returned.
  * @example const model = await load('churn-model');
  * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
  */
-export function load(directory: Saved, options?: AbortOptions): Promise<SupervisedModel>;
+export function load<Expected = unknown>(
+  directory: Saved,
+  options?: AbortOptions,
+): Promise<Loaded<SupervisedModel, Expected>>;
 /** Reads a saved model of the estimator class `type`, such as `KMeans`, with the type that its `fit` returns. */
-export function load<Model extends object>(
+export function load<Model extends object, Expected = unknown>(
   directory: Saved,
   type: EstimatorClass<Model>,
   options?: AbortOptions,
-): Promise<Model>;
+): Promise<Loaded<NoInfer<Model>, Expected>>;
 /** Reads a model of several targets. */
-export function load(
+export function load<Expected = unknown>(
   directory: Saved,
   type: typeof TargetsModel,
   options?: AbortOptions,
-): Promise<TargetsModel>;
+): Promise<Loaded<TargetsModel, Expected>>;
 /** Reads the model of a two-dimensional `y`. */
 export function load<Output = number>(
   directory: Saved,
@@ -201,11 +226,11 @@ export function load<Output = number>(
   options?: AbortOptions,
 ): Promise<MultiOutputModel<Output>>;
 /** Reads a saved pipeline. */
-export function load(
+export function load<Expected = unknown>(
   directory: Saved,
   type: typeof PipelineModel | typeof Pipeline,
   options?: AbortOptions,
-): Promise<PipelineModel>;
+): Promise<Loaded<PipelineModel, Expected>>;
 /** Reads a model trained by a custom algorithm. Pass the program, or its module. */
 export function load(
   directory: string,

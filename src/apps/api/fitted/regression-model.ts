@@ -48,6 +48,7 @@ import type { TreeMembers } from './tree-members.ts';
 import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
+import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
 
 /** Options of a prediction that also returns its interval. */
 export type WithInterval = PredictOptions & { readonly interval: true };
@@ -179,9 +180,17 @@ export class RegressionModel {
    * The predicted number of one row, computed synchronously in the caller's thread. An image model also takes the
    * bytes, path or URL of a file, and then returns a promise.
    */
-  predictOne<R extends OneRow>(row: R, checks: WithInterval): PredictionInterval;
+  predictOne<R extends OneRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns>,
+    checks: WithInterval,
+  ): PredictionInterval;
   /** Without `interval`, returns the point prediction. */
-  predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, number>;
+  predictOne<R extends OneRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns>,
+    checks?: RowChecks,
+  ): Answer<R, number>;
   predictOne<R extends OneRow>(
     row: R,
     checks: RowChecks & { readonly interval?: boolean } = {},
@@ -199,6 +208,11 @@ export class RegressionModel {
   }
 
   /** The predicted number of one row with the bounds of its prediction interval, computed synchronously in the caller's thread. */
+  intervalOf<R extends OneRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns>,
+    checks?: RowChecks,
+  ): PredictionInterval;
   intervalOf<R extends OneRow>(row: R, checks: RowChecks = {}): PredictionInterval {
     return this.predictOne(row, { ...checks, interval: true });
   }

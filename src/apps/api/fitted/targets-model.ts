@@ -28,6 +28,7 @@ import { predictionOptions, type FitOptions } from '../estimators/estimator.ts';
 import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
+import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
 
 /** A model of one target, such as `ClassificationModel` and `RegressionModel`. */
 export type TargetModel = {
@@ -93,6 +94,11 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   }
 
   /** The predictions for one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns> | ArrayLike<number>,
+    checks?: RowChecks,
+  ): PredictedTargets<Name, Model>;
   predictOne<R extends AnyRow>(
     row: R | ArrayLike<number>,
     checks: RowChecks = {},

@@ -1,0 +1,146 @@
+// Compile-time checks of single rows. `fit` notes the type of its rows in the model's type, and the methods for one row
+// read it from `this`. Neither note exists at run time, and neither keeps one model from being assigned to another.
+import type { AnyRow } from '../inputs/rows.ts';
+import type { ImageFile } from './single-image.ts';
+
+/** A model that was fitted on rows of this type, without their target. Its methods for one row check their argument. */
+export interface FittedOn<Columns> {
+  /** Only for the compiler. */
+  readonly '~columns'?: { readonly type: Columns } | object;
+}
+
+/** An estimator whose options take these columns out of the features; `string` if the compiler does not know which. */
+export interface ExcludesColumns<Name> {
+  /** Only for the compiler. */
+  readonly '~excluded'?: { readonly type: Name } | object;
+}
+
+/** The `this` of a method that reads a note, and can also be called without one. */
+export type Noted<Note> = Note | object | void;
+
+/** Infers the columns that the options of `fit` name. */
+export type NamesColumns<Name> = {
+  readonly [Option in 'sampleWeight' | 'groups' | 'group' | 'time']?:
+    | Name
+    | (string & NonNullable<unknown>)
+    | object
+    | undefined;
+};
+
+/** Any value: an unsupervised `fit` ignores its `y`, or takes its options there. */
+export type IgnoredTarget<Name> =
+  | Name
+  | NamesColumns<Name>
+  | NonNullable<unknown>
+  | null
+  | undefined;
+
+type ColumnOption = 'table' | 'sampleWeight' | 'group' | 'exposure' | 'settings' | 'warmStart';
+
+/** No value has this type. It infers `Value` from the options that may name columns, and leaves their checks to `Params`. */
+type ColumnOptions<Params, Value> = symbol & {
+  readonly [Option in ColumnOption & keyof Params]?: Value;
+};
+
+type Configured<Instance, Value> = [Value] extends [never]
+  ? Instance
+  : Instance & ExcludesColumns<string>;
+
+/** The class of an estimator. */
+export type EstimatorConstructor<Instance extends { readonly params: unknown }> = new <
+  Value = never,
+>(
+  options?: Instance['params'] | ColumnOptions<Instance['params'], Value>,
+) => Configured<Instance, Value>;
+
+/** The values that a column takes besides missing ones. Lists, nested objects and the values of drivers are not checked. */
+type Accepted<Value> = Value extends number | bigint
+  ? number | bigint
+  : Value extends string | Date
+    ? string | Date
+    : Value extends boolean
+      ? boolean
+      : Value extends null | undefined
+        ? never
+        : unknown;
+
+/** True unless no value of the type `Given` can be right. An object may be a driver's value. */
+type MayFit<Given, Value> = [Given] extends [null | undefined]
+  ? true
+  : [Accepted<Value>] extends [never]
+    ? true
+    : [Extract<Given, Accepted<Value> | object> | Extract<Accepted<Value>, Given>] extends [never]
+      ? false
+      : true;
+
+type Letters<Text, Found = never> = Text extends `${infer First}${infer Rest}`
+  ? Letters<Rest, Found | Lowercase<First>>
+  : Found;
+
+/** Never for a union of at most one member. */
+type Others<Member, All = Member> = Member extends unknown ? Exclude<All, Member> : never;
+
+/** Those of `Key` that have the letters of `Name`, give or take one. */
+type Misspellings<Name, Key> = Key extends unknown
+  ? [
+      Others<Exclude<Letters<Name>, Letters<Key>>> | Others<Exclude<Letters<Key>, Letters<Name>>>,
+    ] extends [never]
+    ? Key
+    : never
+  : never;
+
+type IdName = 'id' | 'ID' | 'qid' | `${string}${'_id' | 'Id' | '_ID'}`;
+
+/** True for a column that a model may do without. Training drops IDs, names and free text, so any `string` is one. */
+type MayBeUnused<Name, Value> = Name extends IdName
+  ? true
+  : string extends Value
+    ? true
+    : undefined extends Value
+      ? true
+      : unknown extends Accepted<Value>
+        ? true
+        : false;
+
+type IsFaulty<R, Columns, Name extends keyof Columns & string> = Name extends keyof R
+  ? MayFit<R[Name], Columns[Name]> extends true
+    ? false
+    : true
+  : // A key may differ from its column in case.
+    Lowercase<Name> extends Lowercase<keyof R & string>
+    ? false
+    : MayBeUnused<Name, Columns[Name]> extends false
+      ? true
+      : [Misspellings<Name, Exclude<keyof R & string, keyof Columns>>] extends [never]
+        ? false
+        : true;
+
+/** True if a type lists the columns of its objects. An instance of an ORM's model may hide them behind `toJSON`. */
+type ListsColumns<R> = string extends keyof R
+  ? false
+  : [keyof R & string] extends [never]
+    ? false
+    : 'toJSON' extends keyof R
+      ? false
+      : true;
+
+/** The columns that a row of the type R lacks, or has with a wrong type. */
+type FaultyColumns<R, Columns> = R extends ArrayLike<unknown> | ImageFile
+  ? never
+  : [R, ListsColumns<R>, ListsColumns<Columns>] extends [AnyRow, true, true]
+    ? {
+        [Name in keyof Columns & string]: IsFaulty<R, Columns, Name> extends false ? never : Name;
+      }[keyof Columns & string]
+    : never;
+
+type Refined<R, Columns> = unknown extends Columns
+  ? R
+  : [FaultyColumns<R, Columns>] extends [never]
+    ? R
+    : Required<Pick<Columns, FaultyColumns<R, Columns> & keyof Columns>>;
+
+/**
+ * A row of the type R, unless it cannot suit a model of these columns. It may have further fields, and `null` or
+ * `undefined` for missing values. The first member serves generic code, in which the second is not resolved.
+ */
+export type CheckedRow<R, Columns> = (R & NoInfer<Columns>) | Refined<R, NoInfer<Columns>>;

@@ -1,0 +1,201 @@
+// What the compiler accepts and refuses in a user's program: loading into a typed place, and the rows of `predictOne`.
+// The type check of `npm test` compiles this file, and fails on an expected error that does not occur.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import * as P from '../../../src/index.ts';
+
+interface Customer {
+  readonly id: number;
+  readonly name: string;
+  readonly age: number;
+  readonly plan: 'free' | 'pro';
+  readonly city: string;
+  readonly income: number | null;
+  readonly churned: boolean;
+}
+
+const customers: Customer[] = Array.from({ length: 60 }, (_, i) => ({
+  id: i + 1,
+  name: `customer ${i}`,
+  age: 20 + ((7 * i) % 40),
+  plan: i % 3 === 0 ? 'pro' : 'free',
+  city: ['Oslo', 'Paris'][i % 2]!,
+  income: i % 5 === 0 ? null : 100 * ((11 * i) % 23),
+  churned: (7 * i) % 40 > 20,
+}));
+const row = { age: 30, plan: 'pro', city: 'Oslo', income: 900 };
+const options = { threads: 1, nEstimators: 3 };
+const train = () => new P.GradientBoostingClassifier(options).fit(customers, 'churned');
+const X = customers.map(({ age, id }) => [age, id % 7]);
+const y = customers.map(({ age }) => Number(age > 40));
+
+test('load: takes the types of a variable, a field and a return type', async () => {
+  let model = await train();
+  const bytes = await P.toBytes(model);
+  model = await P.load(bytes, P.GradientBoostingClassifier);
+  model = await P.load(bytes);
+  const label: boolean = model.predictOne(row);
+  const service: { model?: Awaited<ReturnType<typeof train>> | null } = {};
+  service.model = await P.load(bytes, P.GradientBoostingClassifier);
+  service.model ??= await P.load(bytes, P.GradientBoostingClassifier);
+  const reload = (): Promise<P.ClassificationModel<boolean>> =>
+    P.load(bytes, P.GradientBoostingClassifier);
+  assert.is((await reload()).predictOne(row), label);
+  const plain: P.ClassificationModel = await P.load(bytes, P.GradientBoostingClassifier);
+  const general: Awaited<ReturnType<P.GradientBoostingClassifier['fit']>> = model;
+  const { classes } = await P.load(bytes, P.GradientBoostingClassifier);
+  assert.equal([plain.classes, general.classes], [classes, classes]);
+});
+
+/** Only compiled. */
+export async function loadOtherClasses(bytes: Uint8Array): Promise<unknown[]> {
+  let tree = await new P.DecisionTreeClassifier().fit(X, y);
+  tree = await P.load(bytes, P.DecisionTreeClassifier);
+  // @ts-expect-error -- a forest has no `tree`
+  tree = await P.load(bytes, P.RandomForestClassifier);
+  // @ts-expect-error -- a regressor
+  tree = await P.load(bytes, P.Ridge);
+  let ridge = await new P.Ridge().fit(customers, 'age');
+  ridge = await P.load(bytes, P.Ridge);
+  ridge = await P.load(bytes);
+  // @ts-expect-error -- a classifier
+  ridge = await P.load(bytes, P.LogisticRegression);
+  let bayes = await new P.GaussianNB().fit(customers, 'plan');
+  bayes = await P.load(bytes, P.GaussianNB);
+  let searched = await new P.LogisticRegressionCV().fit(customers, 'plan');
+  searched = await P.load(bytes, P.LogisticRegressionCV);
+  let clusters = await new P.KMeans().fit(customers);
+  clusters = await P.load(bytes, P.KMeans);
+  // @ts-expect-error -- another model
+  clusters = await P.load(bytes, P.PCA);
+  let scaler = await new P.StandardScaler().fit(X);
+  scaler = await P.load(bytes, P.StandardScaler);
+  let ratings = await new P.MatrixFactorization().fit([{ user: 1, item: 'a', rating: 1 }]);
+  ratings = await P.load(bytes, P.MatrixFactorization);
+  let targets = await new P.Ridge().fitTargets(customers, ['age', 'income']);
+  targets = await P.load(bytes, P.TargetsModel);
+  let outputs = await new P.RandomForestClassifier().fit(X, [['a', 'b']]);
+  outputs = await P.load(bytes, P.MultiOutputModel);
+  let pair = await P.pipeline(new P.PCA(), new P.LogisticRegression()).fit(X, y);
+  pair = await P.load(bytes, P.PipelineModel);
+  let steps = await P.makePipeline(new P.StandardScaler(), new P.Ridge()).fit(X, y);
+  steps = await P.load(bytes, P.Pipeline);
+  let named = await new P.Pipeline([
+    ['scale', new P.StandardScaler()],
+    ['clf', new P.SVC()],
+  ]).fit(X, y);
+  named = await P.load(bytes, P.PipelineModel);
+  // @ts-expect-error -- no pipeline
+  named = await P.load(bytes, P.SVC);
+  const explicit = await P.load<P.KMeansModel>(bytes, P.KMeans);
+  const models = [tree, ridge, bayes, searched, clusters, scaler, ratings, explicit];
+  return [...models, targets, outputs, pair, steps, named];
+}
+
+test('predictOne: the compiler refuses a misspelt or missing column, and a wrong type', async () => {
+  const model = await train();
+  // @ts-expect-error -- misspelt
+  assert.throws(() => model.predictOne({ agee: 30, plan: 'pro', city: 'Oslo', income: 900 }));
+  // @ts-expect-error -- a misspelt string column
+  assert.throws(() => model.predictOne({ age: 30, plan: 'pro', ctiy: 'Oslo', income: 900 }));
+  // @ts-expect-error -- missing
+  assert.throws(() => model.predictOne({ age: 30, plan: 'pro', city: 'Oslo' }));
+  // @ts-expect-error -- missing
+  assert.throws(() => model.predictProbaOne({ age: 30, city: 'Oslo', income: 900 }));
+  // @ts-expect-error -- a string for a number
+  assert.throws(() => model.predictOne({ ...row, age: 'thirty' }, { strict: true }));
+  // @ts-expect-error -- a number for a string
+  assert.throws(() => model.predictOne({ ...row, city: 3 }, { strict: true }));
+});
+
+/** Only compiled. */
+export async function refuseRowsOfOtherModels(): Promise<void> {
+  const wrong = { ...row, age: 'thirty' };
+  const ridge = await new P.Ridge().fit(customers, 'income');
+  // @ts-expect-error -- `churned` is a feature here
+  ridge.predictOne(row);
+  // @ts-expect-error -- likewise
+  ridge.predictOne(row, { interval: true });
+  // @ts-expect-error -- labels as a list
+  (await new P.SVC().fit([row], [1])).predictOne(wrong);
+  // @ts-expect-error -- several targets
+  (await new P.Ridge().fitTargets(customers, ['income', 'churned'])).predictOne(wrong);
+  // @ts-expect-error -- no target
+  (await new P.KMeans({ nClusters: 2 }).fit([row])).predictOne(wrong);
+  // @ts-expect-error -- likewise
+  (await new P.IsolationForest().fit([row])).scoreSampleOne(wrong);
+  // @ts-expect-error -- likewise
+  (await new P.PCA().fit([row])).transformOne(wrong);
+  // @ts-expect-error -- likewise
+  (await new P.NearestNeighbors().fit([row])).kneighborsOne(wrong);
+  // @ts-expect-error -- the constructor still refuses unknown options
+  void new P.Ridge({ alpha: 1, alhpa: 1 });
+  // @ts-expect-error -- and so does fit
+  await new P.Ridge().fit(customers, 'age', { sampleWeights: 'id' });
+}
+
+test('predictOne: takes missing values, further fields, and rows of unknown columns', async () => {
+  const model = await train();
+  const parsed: unknown = JSON.parse(JSON.stringify(row));
+  const partial: Partial<Customer> = customers[1]!;
+  const predictAny = <R extends Omit<Customer, 'churned'>>(given: R) => model.predictOne(given);
+  const labels: boolean[] = [
+    model.predictOne(row),
+    model.predictOne(customers[0]!),
+    model.predictOne({ age: null, plan: undefined, city: null, income: null }),
+    model.predictOne({ ...row, requestId: 'a1', churned: 'unknown' }),
+    model.predictOne({ ...row, plan: 'team', income: 900n }),
+    model.predictOne({ Age: 30, plan: 'pro', city: 'Oslo', income: 900 }),
+    model.predictOne({ ...row, age: 30 as unknown, income: 900 as string | number }),
+    model.predictOne(parsed as P.Row),
+    model.predictOne(parsed as Record<string, unknown>),
+    model.predictOne(parsed as object),
+    model.predictOne(partial),
+    model.predictOne<Customer>(customers[0]!),
+    predictAny(customers[0]!),
+    ...[row].map((each) => model.predictOne(each)),
+  ];
+  assert.ok(labels.every((label) => typeof label === 'boolean'));
+});
+
+test('predictOne: needs no column that an option takes out of the features', async () => {
+  const short = { plan: 'pro', city: 'Oslo', income: 900 };
+  const [table, sampleWeight] = [{ drop: ['age'] }, 'age'];
+  const Forest = P.RandomForestClassifier;
+  (await new Forest({ ...options, table }).fit(customers, 'churned')).predictOne(short);
+  (await new Forest({ ...options, sampleWeight }).fit(customers, 'churned')).predictOne(short);
+  (await new Forest(options).fit(customers, 'churned', { sampleWeight })).predictOne(short);
+  const model = await new Forest(options).fit(customers, 'churned', { sampleWeight: 'age' });
+  model.predictOne(short);
+  // @ts-expect-error -- the others are still needed
+  assert.throws(() => model.predictOne({ plan: 'pro', city: 'Oslo' }));
+});
+
+/** Only compiled: what programs did before models knew their rows. */
+export async function mixModels<R extends object, Model extends P.ClassificationModel>(
+  rows: R[],
+  given: Model,
+): Promise<unknown[]> {
+  let model = await new P.Ridge().fit(customers, 'age');
+  model = await new P.Ridge().fit([{ size: 1, price: 2 }], 'price');
+  model = await new P.Ridge({ table: {} }).fit(X, y);
+  const plain: P.RegressionModel = model;
+  model = plain;
+  let estimator = new P.Ridge({ table: {} });
+  estimator = new P.Ridge();
+  const both = await Promise.all([estimator.fit(customers, 'age'), new P.Ridge().fit(X, y)]);
+  const service: { predictOne(row: object): number } = model;
+  const generic = await new P.Ridge().fit(rows, y);
+  class Subclass extends P.Ridge {}
+  const search = await new P.GridSearchCV(new P.Ridge(), { alpha: [1] }).fit(customers, 'age');
+  const { predictOne } = search;
+  return [
+    both.map((each) => each.predictOne([1, 2])),
+    [model, plain].map((each) => each.predictOne(customers[0]!)),
+    [service, generic.predictOne(rows[0]!), given.predictOne(row), plain.predictOne(rows[0]!)],
+    [new Subclass({ alpha: 1, table: {} }), predictOne(row)],
+  ];
+}
+
+test.after(P.close);
+test.run();
