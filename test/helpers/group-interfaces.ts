@@ -129,7 +129,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/linear/svm/svr.ts',
       'src/models/factors/fm/model.ts',
       'src/models/mixture/model.ts',
-      'src/models/neighbours/kernel-search.ts',
       'src/models/neighbours/model.ts',
       'src/models/neighbours/unsupervised.ts',
       'src/models/nets/cnn.ts',

@@ -2,11 +2,7 @@
 // The points pass through the workspace in chunks, so a model needs no second copy of them.
 import { align } from '../../engine/memory/address.ts';
 import { openWorkspace } from '../../engine/memory/workspace.ts';
-import type { ModelOpeners } from '../anywhere/row-model.ts';
-import { scoreModelOpener } from '../anywhere/samples.ts';
-import { createDbscanPredictor } from '../dbscan/one-row.ts';
-import type { Tensors } from '../store/tensors.ts';
-import { createNeighboursPredictor, type DenseScan } from './one-row.ts';
+import type { DenseScan } from './one-row.ts';
 
 /** Numbers of a chunk, which stays in the cache between its copy and the kernel. */
 const chunkNumbers = 2 ** 13;
@@ -26,18 +22,4 @@ export const scanDensePoints: DenseScan | undefined = (query, points, isManhatta
     kernels.measurePoints(count, d, Number(isManhattan), 0, 4 * pointsAt, 4 * distancesAt);
     return cells.subarray(distancesAt, distancesAt + count);
   };
-};
-
-const withKernel = <Facts>(
-  create: (
-    facts: Facts,
-    tensors: Tensors,
-    scan?: DenseScan,
-  ) => (row: ArrayLike<number>) => number[],
-) => scoreModelOpener<Facts>((facts, tensors) => create(facts, tensors, scanDensePoints));
-
-/** These replace the models of the same names in src/models/anywhere. */
-export const kernelModels: ModelOpeners = {
-  neighbours: withKernel(createNeighboursPredictor),
-  dbscan: withKernel(createDbscanPredictor),
 };

@@ -9,7 +9,7 @@ import {
   type RowModel,
 } from '../../../models/anywhere/row-model.ts';
 import { createEncoder, hasNamedFeatures } from '../../../models/anywhere/samples.ts';
-import { kernelModels } from '#node/models/neighbours/kernel-search';
+import { kernelModels } from '#node/models/anywhere/kernel-models';
 import { storeDenseRow } from '../../../models/explain/sample.ts';
 import { assert } from '../../../base/assert.ts';
 import { formatTruncatedList, sumBy } from '../../../base/lists.ts';
