@@ -316,7 +316,9 @@ test('tidy: only the upgrade of a checkpoint knows its age', () => {
 test('tidy: there are no compiler suppressions and no focused or skipped tests', () => {
   const problems: string[] = [];
   for (const { path, text, code } of [...under('src', 'actors', 'test', 'bench', 'examples')]) {
-    if (/@ts-(ignore|nocheck|expect-error)/.test(text) && path !== 'test/tidy.test.ts') {
+    // That test of types states what the compiler must refuse.
+    const isExempt = ['test/tidy.test.ts', 'test/apps/api/type-habits.test.ts'].includes(path);
+    if (/@ts-(ignore|nocheck|expect-error)/.test(text) && !isExempt) {
       problems.push(`${path}: silences the compiler`);
     }
     if (!path.endsWith('.test.ts')) continue;
