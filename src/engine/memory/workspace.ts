@@ -1,7 +1,7 @@
 // The kernels of synchronous calls (assembly/distances), with a private memory on the caller's thread. A call copies its
 // input there, and keeps nothing in it.
 import bytesOfModule from '../../../build/wasm/distances.release.wasm';
-import { addressSpaceRemedy } from '../../base/address-space.ts';
+import { advice } from '../../base/platform-advice.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Kernels } from './signatures.ts';
 
@@ -42,7 +42,7 @@ export function openWorkspace(bytes: number) {
     return { kernels, buffer: memory.buffer };
   } catch (cause) {
     const problem = `${Math.ceil(bytes / 2 ** 20)} MiB of WebAssembly memory cannot be reserved`;
-    const remedy = bytes > 2 ** 32 ? 'the limit is 4 GiB: use fewer rows' : addressSpaceRemedy;
+    const remedy = bytes > 2 ** 32 ? 'the limit is 4 GiB: use fewer rows' : advice.addressSpace;
     throw new SystemError('ERR_LIMIT', `${problem}\n${remedy}`, { cause });
   }
 }
