@@ -12,7 +12,7 @@ import * as P from '../../../src/index.ts';
 import { listAsyncCalls, type AsyncCall } from '../../helpers/async-calls.ts';
 import { createInputs } from '../../helpers/async-inputs.ts';
 import { measureLongestTurn } from '../../helpers/event-loop.ts';
-import { all, longTest } from '../../helpers/long.ts';
+import { all, longTest, some } from '../../helpers/long.ts';
 
 const turnMaxMs = 50;
 /** A call may still resolve this soon after its signal has fired. */
@@ -63,7 +63,10 @@ test('every asynchronous export and method has a case, or a reason for having no
 
 test('every call rejects a signal that has fired, with its reason as the cause', async () => {
   const signal = AbortSignal.abort(reason);
-  const calls = select(await listCalls()).filter(({ isVariant }) => all || !isVariant);
+  const calls = some(
+    select(await listCalls()).filter(({ isVariant }) => all || !isVariant),
+    20,
+  );
   await checkEach(calls, async ({ prepare }) =>
     findAbortFault((await prepare(200))({ signal }), signal),
   );
@@ -184,7 +187,7 @@ test('small predictions do not wait behind a fit on all cores, whether they run 
   for (const fit of fits) assert.is(await findAbortFault(fit, stop.signal), undefined);
 });
 
-test('calls that read long arrays in slices see them as they were at the call', async () => {
+longTest('calls that read long arrays in slices see them as they were at the call', async () => {
   const inputs = createInputs(limits.capturedCells / 4, folder);
   const bayes = new P.GaussianNB({ threads: 1 });
   const calls: ((X: number[][], y: number[], groups: string[]) => Promise<unknown>)[] = [
