@@ -7,17 +7,21 @@ import { align } from '../../engine/memory/address.ts';
 import { openWorkspace } from '../../engine/memory/workspace.ts';
 
 /** Rows of one kernel call, which stay in the cache while the other rows pass by. */
-const stripRows = 16;
+const stripRows = 64;
 
-/** Lays out clusters of these sizes. The caller copies row i into `cells`, from i · `stride` on. @throws ERR_LIMIT */
-export function allocateClusters(sizes: readonly number[], width: number) {
+/**
+ * Lays out clusters of these sizes. The caller copies row i into `cells`, from i · `stride` on. `hasPairs`: true if rows are
+ * compared with rows, and not only with centroids. @throws ERR_LIMIT
+ */
+export function allocateClusters(sizes: readonly number[], width: number, hasPairs: boolean) {
   let rows = 0;
   const ranges = sizes.map((size): Range => ({ first: rows, last: (rows += size) }));
   const stride = align(width, 2);
   // The kernel reads and writes whole tiles.
   const sumsAt = 8 * stride * (rows + sizes.length + 3);
   const distancesAt = sumsAt + 8 * rows;
-  const { kernels, buffer } = openWorkspace(distancesAt + 8 * stripRows * (rows + 3));
+  const distances = Math.max(2 * (rows + 3), stripRows * ((hasPairs ? rows : sizes.length) + 3));
+  const { kernels, buffer } = openWorkspace(distancesAt + 8 * distances);
   const cells = new Float64Array(buffer).fill(0, 0, distancesAt / 8);
   return { ranges, rows, stride, sumsAt, distancesAt, kernels, cells };
 }

@@ -28,9 +28,9 @@ function defineSilhouette(clusters: readonly Point[][], distance: Distance): num
   return sumBy(coefficients) / coefficients.length;
 }
 
-/** Clusters of 1, 2, 15, 16, 17 and 50 rows, which lie around the kernel's tiles and strips, in a mixed order. */
+/** Clusters of 1, 2, 15, 63, 64 and 67 rows, which lie around the kernel's tiles and strips, in a mixed order. */
 function drawClusters(columns: number) {
-  const sorted = [1, 2, 15, 16, 17, 50].flatMap((size, k) => upTo(size).fill(k));
+  const sorted = [1, 2, 15, 63, 64, 67].flatMap((size, k) => upTo(size).fill(k));
   const labels = sorted.map((_, i) => sorted[(37 * i) % sorted.length]!);
   const X = labels.map((k) => upTo(columns).map((j) => drawNormal(prng) + 2 * Number(j === k)));
   return { X, labels };
@@ -65,7 +65,7 @@ test('cluster metrics: tight clusters of Unix times, years apart, keep their dig
 });
 
 test('daviesBouldinScore: equals its definition with more clusters than a strip has rows', () => {
-  const labels = upTo(120).map((i) => i % 37);
+  const labels = upTo(220).map((i) => i % 71);
   const X = labels.map(() => upTo(5).map(() => drawNormal(prng)));
   const clusters = listClusters(X, labels).map((points) => {
     const centroid = upTo(5).map((j) => sumBy(points, (point) => point[j]!) / points.length);

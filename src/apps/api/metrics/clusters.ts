@@ -31,7 +31,7 @@ export type SilhouetteOptions = {
 function readClusters(
   caller: string,
   [X, labels]: readonly [Data, LabelList],
-  { sampleSize, randomState: seed = 1 }: SilhouetteOptions = {},
+  { sampleSize, randomState: seed = 1, metric }: SilhouetteOptions = {},
 ): Clusters {
   const dense = runToCompletion(openDenseRows(caller, X));
   const names = runToCompletion(readValues<unknown>(X, labels ?? [], 'labels'));
@@ -43,6 +43,7 @@ function readClusters(
   const clusters = allocateClusters(
     members.map(({ length }) => length),
     dense.width,
+    metric === 'euclidean',
   );
   const places = new Int32Array(dense.rows).fill(-1);
   members.forEach((list, k) =>
@@ -78,7 +79,10 @@ export function silhouetteScore(
   const metric = options.metric ?? 'euclidean';
   if (!Object.hasOwn(silhouetteMetrics, metric))
     throw configError("metric must be 'euclidean' or 'cosine'", metric);
-  return computeSilhouette(readClusters('silhouetteScore', [X, labels], options), metric);
+  return computeSilhouette(
+    readClusters('silhouetteScore', [X, labels], { ...options, metric }),
+    metric,
+  );
 }
 
 /** The Calinski–Harabasz index: the variance between clusters over that within them. Higher is better. */
