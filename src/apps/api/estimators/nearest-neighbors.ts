@@ -11,7 +11,7 @@ import {
   neighbourSearch,
   type NeighboursFacts,
 } from '../../../models/neighbours/unsupervised.ts';
-import { scanDensePoints } from '#node/models/anywhere/kernel-models';
+import { scanDensePoints } from '#node/models/core/predict/scan-points';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { cachePerModel } from '../fitted/attributes.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';

@@ -9,7 +9,8 @@ import {
   type RowModel,
 } from '../../../models/anywhere/row-model.ts';
 import { createEncoder, hasNamedFeatures } from '../../../models/anywhere/samples.ts';
-import { kernelModels } from '#node/models/anywhere/kernel-models';
+import { createPointModels } from '../../../models/anywhere/point-models.ts';
+import { scanDensePoints } from '#node/models/core/predict/scan-points';
 import { storeDenseRow } from '../../../models/explain/sample.ts';
 import { assert } from '../../../base/assert.ts';
 import { formatTruncatedList, sumBy } from '../../../base/lists.ts';
@@ -94,7 +95,7 @@ type PredictorSpec<P> = {
   readonly optionKeys?: typeof predictOptionKeys;
 };
 
-const rowModels = { ...allModels, ...kernelModels };
+const rowModels = { ...allModels, ...createPointModels(scanDensePoints) };
 
 /** Remedy in the error of a model that was trained without `interval`. */
 export const missingIntervalRule = 'the model must be trained with the interval option, such as 90';

@@ -6,7 +6,6 @@ export * from './single-host.ts';
 
 // Browsers search the neighbours of one row without the kernel, as `perpetuum/anywhere` does.
 export const scanDensePoints = undefined;
-export const kernelModels = {};
 
 export const { makeFolder, openAtomicFile, writeFileAtomic, writeFilesAtomic } =
   stubModule<typeof import('../../../base/files/atomic-file.ts')>();

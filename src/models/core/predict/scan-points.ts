@@ -1,13 +1,13 @@
-// The library's search for the neighbours of one row: that of one-row.ts, with a kernel for the distances of dense points.
+// The distances of one row from dense points, by a kernel: for the library's one-row methods of neighbours and DBSCAN.
 // The points pass through the workspace in chunks, so a model needs no second copy of them.
-import { align } from '../../engine/memory/address.ts';
-import { openWorkspace } from '../../engine/memory/workspace.ts';
-import type { DenseScan } from './one-row.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { openWorkspace } from '../../../engine/memory/workspace.ts';
 
 /** Numbers of a chunk, which stays in the cache between its copy and the kernel. */
 const chunkNumbers = 2 ** 13;
 
-export const scanDensePoints: DenseScan | undefined = (query, points, isManhattan) => {
+/** Returns a function for the distances of a chunk of points, from `first` on. Browsers have undefined in its place. */
+export function scanDensePoints(query: Float32Array, points: Float32Array, isManhattan: boolean) {
   const { length: d } = query;
   const chunkPoints = align(chunkNumbers / d, 4);
   const pointsAt = align(d, 4);
@@ -15,11 +15,11 @@ export const scanDensePoints: DenseScan | undefined = (query, points, isManhatta
   const { kernels, buffer } = openWorkspace(4 * (distancesAt + chunkPoints));
   const cells = new Float32Array(buffer);
   cells.set(query);
-  return (first) => {
+  return (first: number): Float32Array => {
     const chunk = points.subarray(first * d, (first + chunkPoints) * d);
     const count = chunk.length / d;
     cells.set(chunk, pointsAt);
     kernels.measurePoints(count, d, Number(isManhattan), 0, 4 * pointsAt, 4 * distancesAt);
     return cells.subarray(distancesAt, distancesAt + count);
   };
-};
+}
