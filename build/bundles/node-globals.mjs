@@ -1,7 +1,8 @@
 // Globals of Node that the library's bundles take from here (esbuild's `inject`). Jest's jsdom environment hides some of
-// them, and its timers, like fake ones, are not Node's.
+// them, and its Blob and timers are not Node's.
 import { runInThisContext } from 'node:vm';
 
+export { Blob } from 'node:buffer';
 export {
   clearImmediate,
   clearInterval,

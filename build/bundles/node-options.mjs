@@ -6,11 +6,10 @@ import { defineVersion, resolveSource, root } from '../setup.mjs';
 
 // The bundled CommonJS dependencies (piscina) still ask for `require` and `__dirname`. A bundler that
 // makes CommonJS of this again leaves nothing in import.meta, and has a `__filename`. webpack
-// keeps only `import.meta.url`, and gives `__dirname` a meaning of its own.
+// keeps only `import.meta.url`, gives `__dirname` a meaning of its own, and takes over an imported `createRequire`.
 const banner = [
-  "import { createRequire as __createRequire } from 'node:module';",
   "import { fileURLToPath as __fileURLToPath } from 'node:url';",
-  'const require = __createRequire(import.meta.url ?? __filename);',
+  "const require = process.getBuiltinModule?.('node:module').createRequire(import.meta.url ?? __filename);",
   'const __folder = import.meta.url && __fileURLToPath(import.meta.url.replace(/[^/]*$/, ""));',
 ].join('\n');
 

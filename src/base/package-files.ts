@@ -7,15 +7,17 @@ import { SystemError } from './errors.ts';
 let embedded: Readonly<Record<string, string>> | undefined;
 let isInPackage: boolean | undefined;
 
-/** False if this code is part of another program's bundle. A CommonJS bundle has no import.meta. */
+/** Undefined in a CommonJS bundle. webpack would take `new URL(path, import.meta.url)` for an import. */
+const here = import.meta.url as string | undefined;
+
+/** False if this code is part of another program's bundle. */
 function hasSiblings(): boolean {
-  const here = import.meta.url as string | undefined;
   return (isInPackage ??= here !== undefined && existsSync(new URL('./worker-actor.cjs', here)));
 }
 
 /** URL of a file of the package. Undefined if it is not on disk. */
 function findSibling(path: string): URL | undefined {
-  const url = hasSiblings() ? new URL(path, import.meta.url) : undefined;
+  const url = hasSiblings() ? new URL(path, here) : undefined;
   return url !== undefined && existsSync(url) ? url : undefined;
 }
 

@@ -1,7 +1,7 @@
 // Finds the files that a user's program consists of, so that hosts can compare them. It searches the source text for
 // quoted paths, so it misses paths that are computed.
 import { readFile, realpath, stat } from 'node:fs/promises';
-import { createRequire, isBuiltin } from 'node:module';
+import { isBuiltin } from 'node:module';
 import { dirname, isAbsolute, posix, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { attempt } from '../../base/attempt.ts';
@@ -25,6 +25,8 @@ function resolveImport(importer: string, specifier: string): string | undefined 
   if (isBuiltin(specifier) || /^perpetuum($|\/)/.test(specifier)) return undefined;
   const name = toPath(specifier);
   const names = [name, name.replace(/js$/, 'ts'), `${name}.ts`, `${name}/index.ts`];
+  // Not imported: webpack would try to follow the call.
+  const { createRequire } = process.getBuiltinModule('node:module');
   const { resolve: find } = createRequire(importer);
   const path = names.map((each) => attempt(() => find(each))).find(Boolean);
   const isInstalled = !name.startsWith('.') && /[/\\]node_modules[/\\]/.test(path ?? '');

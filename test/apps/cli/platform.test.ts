@@ -83,7 +83,7 @@ test(
       'convert d/b* O',
     ]) {
       const job = await expandLine(line.replace(/O$/, 'd/?.csv'));
-      assert.equal(JSON.stringify(job).match(/(?<=")d\/[^" ]*[*?]/g), ['d/?'], line);
+      assert.equal(JSON.stringify(job).match(/(?<=[^\\]")d\/[^" ]*[*?]/g), ['d/?'], line);
     }
     assert.equal(listJobPaths(await expandLine('inspect d/b* d/a*')), [
       'd/b.csv',

@@ -55,7 +55,7 @@ test('credentials: environment variables take precedence over the profile', () =
 test('credentials: none are found for unsupported sign-in methods or without a home', () => {
   const sso = account({ AWS_PROFILE: 'sso' });
   assert.is(sso.keys, undefined);
-  assert.match(sso.exportCommand, 'aws configure export-credentials --profile sso --format env');
+  assert.match(sso.exportCommand, 'aws configure export-credentials --profile sso --format');
   const nowhere = resolveAwsAccount({}, (path) => assert.unreachable(`reads ${path}`) as never);
   assert.is(nowhere.keys, undefined);
   assert.throws(

@@ -34,13 +34,17 @@ const flags = ['--no-liftoff', '--no-wasm-lazy-compilation', '--print-wasm-code'
 const script = 'new WebAssembly.Module(require("fs").readFileSync(0))';
 const timeoutMs = 20_000;
 
+/** On Windows, V8 ends its lines with CR LF, and prints addresses without 0x. */
+const normalizePrinted = (text: string) =>
+  text.replaceAll('\r\n', '\n').replace(/(?<=^| )[\dA-F]{16}(?= +(<|\w+ +[\da-f]))/gm, '0x$&');
+
 /** Output of a process that compiles the module; empty if this Node.js cannot print code. */
 function compilePrinting(bytes: Uint8Array): Promise<string> {
   return new Promise((resolve) => {
     const options = { maxBuffer: 2 ** 28, timeout: timeoutMs };
     const args = [...hostFlags, ...listRevectorizerFlags(false), ...flags, '--eval', script];
     const child = execFile(process.execPath, args, options, (error, out) =>
-      resolve(error ? '' : out),
+      resolve(error ? '' : normalizePrinted(out)),
     );
     child.stdin?.on('error', () => undefined).end(bytes);
   });
