@@ -20,6 +20,8 @@ const patches = [
     /hyparquet.src.delta\.js$/,
     (source) => source.replace('value = readZigZag(', 'value = readZigZagInt33('),
   ],
+  // webpack removes this import of `createRequire`, and leaves its call. The bundle has its own `require`.
+  [/fflate.esm.index\.mjs$/, (source) => source.replace(/^.*\bcreateRequire\b.*$/gm, '')],
   // The image decoders are given their modules, but name files for them, which webpack would look for.
   [
     /@jsquash.*_dec\.js$/,
@@ -34,7 +36,7 @@ const patches = [
 export const packagePatches = {
   name: 'package-patches',
   setup({ onLoad }) {
-    const filter = /node_modules.(hyparquet|@jsquash|@uwdata|@msgpack|comlink).*\.m?js$/;
+    const filter = /node_modules.(hyparquet|@jsquash|@uwdata|@msgpack|comlink|fflate).*\.m?js$/;
     onLoad({ filter }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
       const patch = patches.find(([file]) => file.test(path))?.[1];

@@ -27,7 +27,7 @@ const generated = ['bench', 'dist', 'examples', 'site', 'stamps', 'test', 'types
 const skipped = new Set(
   ['.', 'test', 'test/drivers', 'test/toolchains']
     .map((folder) => join(root, folder, 'node_modules'))
-    .concat(join(root, '.git'), join(root, 'test/toolchains/project'), generated),
+    .concat(join(root, '.git'), join(root, 'test/toolchains', 'project'), generated),
 );
 const textual = /\.(ts|mts|mjs|js|json|md|txt)$|^[A-Z]+$/;
 const noise = /\/\*[\s\S]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/g;
