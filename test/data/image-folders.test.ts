@@ -169,7 +169,7 @@ test('images: unsupported formats are reported with a conversion command', async
   ]);
   assert.match(
     mixed.warnings.join(),
-    /AVIF images are not supported, convert them to PNG: magick .*\/\*\/\*\.avif/,
+    /AVIF images are not supported, convert them to PNG: magick .*[/\\]\*[/\\]\*\.avif/,
   );
   const file = put(getTestHost(), Buffer.from('\0\0\0\x18ftypheic', 'latin1'), 'a.heic');
   const { message } = await captureLoadError(getTestHost(), () =>

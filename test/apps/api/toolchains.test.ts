@@ -130,7 +130,10 @@ longTest('webpack: no warning, and the bundle runs without the package', () =>
     const settings = `{ ${readSetting('webpack')}, mode: 'production', optimization: { minimize: false },
       entry: { main: './entry.cjs', custom: './custom.mjs' }, output: { path: ${JSON.stringify(folder)} } }`;
     const report = `(error, stats) => console.log(error ?? stats.toString('errors-warnings'))`;
-    assert.is(node(project, '--eval', `require('webpack')(${settings}, ${report})`).trim(), '');
+    assert.is(
+      node(project, '--eval', `require('webpack')(${settings}, ${report})`).trim(),
+      'webpack compiled successfully',
+    );
     assert.is(node(project, join(folder, 'custom.js')), 'trained\n');
     const [modules, hidden] = [join(project, 'node_modules'), join(project, 'hidden')];
     renameSync(modules, hidden);
