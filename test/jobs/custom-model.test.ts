@@ -318,7 +318,7 @@ for (const [name, pushes] of Object.entries({ passes: 16, batches: 48 })) {
     }));
 }
 
-test("custom model: TypeScript runs on any Node.js through the project's esbuild", () =>
+test("custom model: TypeScript runs on any Node.js through the project's esbuild, and errors name its lines", () =>
   withPrograms(async (folder) => {
     const code = `import { defineSamples } from 'perpetuum';
 import { half } from './half.ts';
@@ -345,6 +345,38 @@ export const program = defineSamples({
       symlinkSync(compiler, join(folder, 'node_modules/esbuild'), 'junction');
     }
     assert.is((await train()).done.metrics['sum'], 200);
+    const failing = `// A compiler drops this line, and the type.
+type Never = never;
+export function fail(): Never {
+  throw new Error('broken');
+}`;
+    mkdirSync(join(folder, 'lib'));
+    writeFileSync(join(folder, 'lib/fail.ts'), failing);
+    const head = `import { defineSamples } from 'perpetuum';
+import { fail } from './lib/fail.ts';
+type Unused = 1;
+const working = { labels: 'number', tables: () => [{ name: 'w', rows: 1, columns: 1 }], push() {} };`;
+    const fields = {
+      push: `push: (ctx: any) => ctx.table('w').inc(7, [1])`,
+      tables: 'tables: () => (undefined as any).w',
+      batch: 'batch: () => (undefined as any).w',
+      stop: 'maxIter: 2, stop: () => (undefined as any).w',
+      module: 'name: (undefined as any).w',
+      imported: 'push: () => fail()',
+    };
+    for (const [name, field] of Object.entries(fields)) {
+      const path = join(folder, `${name}.ts`);
+      writeFileSync(
+        path,
+        `${head}\nexport const program = defineSamples({ ...working,\n${field} });`,
+      );
+      const job = createJob(folder, 'line', { model: path, test: [] });
+      const text = await trainSimulated(job, [1], noFaults).then(String, String);
+      const place =
+        name === 'imported' ? /(fail\.ts:4|imported\.ts:6):/ : new RegExp(`${name}\\.ts:6:`);
+      assert.match(text, place, name);
+      assert.is(text.split('\nat ').length, 2, text);
+    }
   }));
 
 test('custom model: training ends soon after `stop` returns true, at any staleness', () =>

@@ -1,27 +1,9 @@
 // Reports an error of a program in its author's terms: the problem, worker, clock, and line of the author's file.
-import { relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { isErrorType } from '../../base/built-ins.ts';
 import { fromFault, toFault, withLocation, type Fault } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
+import { formatErrorLocation } from '../program/error-location.ts';
 import type { ProgramSource } from './plan.ts';
-
-/** `push (file:///p.mjs:3:7)` or `file:///p.mjs:3:7`: the URL, line and column of a frame. */
-const framePattern = /(file:\/\/[^\s)]+?)(?:\?[^\s:)]*)?:(\d+):(\d+)\)?$/;
-
-/** Location of the innermost stack frame in the program's module, or else in any file under the module's folder. */
-function findProgramLine(stack: string, url: string): string | undefined {
-  const frames = stack.split('\n').flatMap((line) => framePattern.exec(line) ?? []);
-  const locations = Array.from({ length: frames.length / 4 }, (_, i) => frames.slice(4 * i + 1));
-  const folder = url.slice(0, url.lastIndexOf('/') + 1);
-  const inModule = locations.find(([file]) => file === url);
-  const [file, line, column] =
-    inModule ?? locations.find(([each]) => each?.startsWith(folder)) ?? [];
-  if (file === undefined) return undefined;
-  const path = fileURLToPath(file);
-  const relativePath = relative(process.cwd(), path);
-  return `${relativePath.startsWith('..') ? path : relativePath}:${line}:${column}`;
-}
 
 /** The kernel that a trap came from: the outermost function, since it may have called others. */
 function findTrappedKernel(error: unknown): string | undefined {
@@ -32,8 +14,7 @@ function findTrappedKernel(error: unknown): string | undefined {
 
 /** Suffix for an error message: the line of the user's program in `stack`, or '' if the stack has no such line. */
 export function formatProgramLocation(stack: string, source: ProgramSource): string {
-  const line = 'builtIn' in source ? undefined : findProgramLine(stack, source.url);
-  return line === undefined ? '' : `\nat ${line}`;
+  return 'builtIn' in source ? '' : formatErrorLocation(stack, source.url);
 }
 
 /** Converts `thrown` to a fault; `where` names the actor that threw it, and the clock. */

@@ -38,12 +38,8 @@ import {
 } from './custom-runs.ts';
 import { warnAboutTables } from '../../models/custom/unused-fields.ts';
 import { addFeatureUses } from './custom-uses.ts';
-import {
-  warnAboutLabels,
-  warnAboutRun,
-  withDivergenceHint,
-  tablesToTensors,
-} from './program-result.ts';
+import { warnAboutLabels, warnAboutRun, tablesToTensors } from './program-result.ts';
+import { withDivergenceHint, withErrorLocation } from './program-errors.ts';
 
 /** A loaded program, and likely mistakes in it. */
 export type LoadedProgram = ProgramWithOrigin & {
@@ -262,7 +258,7 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     train(session, request) {
       const unused = isShortForm(program) ? program.model.warnings : undefined;
       for (const text of [...warnings, ...(unused ?? [])]) session.warn(text);
-      return fit(session, custom, request);
+      return withErrorLocation(custom.origin, () => fit(session, custom, request));
     },
     evaluate: (session, trained, data) => evaluateProgram(session, custom, { trained, data }),
     predict: (session, trained, data, { probabilities }) =>

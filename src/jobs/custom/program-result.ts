@@ -1,11 +1,8 @@
 // Reads the tables of a user's program after its run: converts them to tensors, and warns if nothing was learnt.
-import { getMessage, SystemError } from '../../base/errors.ts';
-import { joinMessages, msg } from '../../base/message.ts';
 import type { Dataset, Labelling } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { hasNumericClasses } from '../../models/core/prepare/labels.ts';
 import type { Session, Tensor } from '../../models/core/model.ts';
-import type { ModelOptions } from '../../models/core/options/options.ts';
 import { denseTensor, stepBytes, typeField } from '../../models/custom/trained-tables.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import { locateSparseRow } from '../../engine/parameter-server/sparse-rows.ts';
@@ -104,27 +101,5 @@ export function warnAboutLabels(
   } else if (declared === undefined && areRenumbered(classes)) {
     const what = `y is the class index, from 0: the label ${classes[0]} becomes 0`;
     warn(`${what}\nfor the label itself write labels: 'number', for classes labels: 'class'`);
-  }
-}
-
-/** Runs a program. If it diverges, the error names the numeric options as possible causes. */
-export async function withDivergenceHint<T>(
-  options: ModelOptions,
-  run: () => Promise<T>,
-): Promise<T> {
-  try {
-    return await run();
-  } catch (error) {
-    const numbers = Object.entries(options).flatMap(([name, value]) =>
-      typeof value === 'number' ? [[name, value] as const] : [],
-    );
-    const settings = joinMessages(
-      numbers.map(([name, value]) => msg`--set ${name}=${String(value)}`),
-      ' ',
-    );
-    const diverged = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
-    if (!diverged || settings === '') throw error;
-    const message = msg`${getMessage(error)}\nthe cause may be ${settings}`;
-    throw new SystemError(error.code, message, { cause: error });
   }
 }

@@ -2,7 +2,7 @@
 // TypeScript, the program is compiled with the esbuild of the user's project.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, realpathSync, renameSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -16,18 +16,19 @@ import { isShortForm } from '../../models/custom/define.ts';
 import { parseProgramModule } from '../../engine/program/module.ts';
 import type { ProgramModule } from '../../engine/program/program.ts';
 import { createProgramModel, type LoadedProgram } from './custom-model.ts';
+import { formatErrorLocation } from '../../engine/program/error-location.ts';
 
 const toFileUrl = (path: string) => pathToFileURL(resolve(path)).href;
 
 /** The part of esbuild that is used. */
 type Esbuild = {
   buildSync(options: Readonly<Record<string, unknown>>): {
-    readonly outputFiles: readonly { readonly contents: Uint8Array }[];
+    readonly outputFiles: readonly { readonly path: string; readonly text: string }[];
   };
 };
 
-/** Bundles a program and its imports into one module. @throws ERR_CONFIG naming the faulty line */
-function bundleProgram({ buildSync }: Esbuild, path: string): Uint8Array {
+/** Bundles a program and its imports into one module for `folder`. @throws ERR_CONFIG naming the faulty line */
+function bundleProgram({ buildSync }: Esbuild, path: string, folder: string) {
   try {
     const { outputFiles } = buildSync({
       entryPoints: [resolve(path)],
@@ -36,10 +37,15 @@ function bundleProgram({ buildSync }: Esbuild, path: string): Uint8Array {
       platform: 'node',
       format: 'esm',
       define: { 'import.meta.url': JSON.stringify(toFileUrl(path)) },
+      outdir: folder,
+      sourcemap: 'external',
+      sourcesContent: false,
       write: false,
       logLevel: 'silent',
     });
-    return outputFiles[0]!.contents;
+    const findText = (extension: string) =>
+      outputFiles.find((file) => file.path.endsWith(extension))!.text;
+    return { code: findText('.js'), sourceMap: findText('.map') };
   } catch (cause) {
     throw new SystemError('ERR_CONFIG', `${path}: ${(cause as Error).message}`, { cause });
   }
@@ -57,18 +63,23 @@ async function compile(path: string): Promise<string> {
     );
   }
   const { default: esbuild } = (await import(toFileUrl(compiler))) as { readonly default: Esbuild };
-  const contents = bundleProgram(esbuild, path);
   // The compiled file is put where it finds the same packages as the program.
   const library = findProjectFile(folder, 'perpetuum/package.json') ?? compiler;
   const modules = library.slice(0, library.lastIndexOf('node_modules') + 'node_modules'.length);
-  const cache = join(modules, '.cache/perpetuum');
-  const hash = createHash('sha256').update(contents).digest('hex').slice(0, 16);
+  const cache = join(realpathSync(modules), '.cache/perpetuum');
+  const { code, sourceMap } = bundleProgram(esbuild, path, cache);
+  const hash = createHash('sha256').update(code).update(sourceMap).digest('hex').slice(0, 16);
   const compiled = join(cache, `${basename(path).replace(/\.m?ts$/, '')}-${hash}.mjs`);
   if (existsSync(compiled)) return compiled;
   mkdirSync(cache, { recursive: true });
-  const temp = makeTempName(compiled);
-  writeFileSync(temp, contents);
-  renameSync(temp, compiled);
+  for (const [file, text] of [
+    [`${compiled}.map`, sourceMap],
+    [compiled, code],
+  ] as const) {
+    const temp = makeTempName(file);
+    writeFileSync(temp, text);
+    renameSync(temp, file);
+  }
   return compiled;
 }
 
@@ -86,7 +97,7 @@ function locateSyntaxError(path: string): string | undefined {
   return line === undefined ? undefined : `${path}:${line}`;
 }
 
-function suggestRemedy(path: string, error: Error): string {
+function suggestRemedy(path: string, url: string, error: Error): string {
   if (error.name === 'SyntaxError') {
     const location = locateSyntaxError(path);
     return location === undefined ? '' : `\nat ${location}`;
@@ -94,10 +105,7 @@ function suggestRemedy(path: string, error: Error): string {
   if (/Cannot find package 'perpetuum'/.test(error.message)) {
     return '\ninstall the perpetuum package in its folder, or start with perpetuum new';
   }
-  const url = toFileUrl(path);
-  const frame = error.stack?.split('\n').find((line) => line.includes(url)) ?? '';
-  const [, line] = /:(\d+:\d+)\)?$/.exec(frame) ?? [];
-  return line === undefined ? '' : `\nat ${path}:${line}`;
+  return formatErrorLocation(error.stack ?? '', url);
 }
 
 /** The module's exports, and the URL from which threads load it. @throws ERR_CONFIG naming the faulty line */
@@ -110,12 +118,13 @@ async function loadModule(
       `${path} does not exist\npass the path of a custom algorithm`,
     );
   }
-  const url = toFileUrl(await resolveRunnablePath(path));
+  // Stack traces have the real path.
+  const url = toFileUrl(realpathSync(await resolveRunnablePath(path)));
   try {
     return { url, loaded: (await import(url)) as object };
   } catch (cause) {
     const error = isError(cause) ? cause : new Error(String(cause));
-    const text = `${path} cannot be loaded: ${error.message}${suggestRemedy(path, error)}`;
+    const text = `${path} cannot be loaded: ${error.message}${suggestRemedy(path, url, error)}`;
     throw new SystemError('ERR_CONFIG', text, { cause });
   }
 }

@@ -9,6 +9,7 @@ export const scanDensePoints = undefined;
 
 export const { makeFolder, openAtomicFile, writeFileAtomic, writeFilesAtomic } =
   stubModule<typeof import('../../../base/files/atomic-file.ts')>();
+export const { mapToSource } = stubModule<typeof import('../../../base/files/source-map.ts')>();
 export const { readDocument, readFileBytes } =
   stubModule<typeof import('../../../data/convert/document.ts')>();
 export const { copyPipe, isPipe } = stubModule<typeof import('../../../data/convert/pipe.ts')>();
