@@ -17,7 +17,6 @@ import { Run } from '../../../src/tools/dashboard/reading/run.ts';
 import { smoothCurve } from '../../../src/tools/dashboard/reading/smooth.ts';
 import { DownsampledSeries } from '../../../src/tools/dashboard/reading/downsampled-series.ts';
 import {
-  isSilent,
   toPlainText,
   buildVerdict,
   type Silence,
@@ -35,6 +34,11 @@ import {
   type Plan,
 } from '../../helpers/watched.ts';
 import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
+import { isSilent } from '../../../src/tools/dashboard/reading/delay.ts';
+import {
+  readValidationCurve,
+  zoomToRise,
+} from '../../../src/tools/dashboard/reading/validation.ts';
 
 const plain = (text: string) => text.replaceAll('\u00a0', ' ');
 
@@ -155,6 +159,57 @@ test('verdict: reports whether the objective converges or diverges', () => {
   );
   const asLogged = createLogLines({ ...even, loss: (pass) => (pass < 5 ? 0.5 : Infinity) });
   assert.match(describeRun(JSON.parse(JSON.stringify(asLogged)) as LogLine[]), lost);
+});
+
+/** A run of 300 passes that reports a falling training loss, and this validation loss. */
+function createValidatedRun(validate: (pass: number) => number, name = 'heldOutLoss'): LogLine[] {
+  const steps = Array.from({ length: 300 }, (_, pass): LogLine => {
+    const loss = 0.1 + 0.6 * 0.98 ** pass;
+    const losses =
+      name === 'heldOutLoss' ? { objective: validate(pass), trainLoss: loss } : { loss };
+    const values = { pass, ...losses, [name]: validate(pass) };
+    return { at: pass / 10, rank: 0, kind: 'progress', clock: pass, values };
+  });
+  return [createBeginLine(even), ...steps];
+}
+
+test('verdict: names overfitting and its best round, even if the rise is slow', () => {
+  const slowRise = (pass: number) =>
+    0.3 + (pass < 100 ? 4e-5 * (100 - pass) ** 2 : 3e-5 * (pass - 100));
+  const text =
+    /Overfitting after \w+ 100: the validation loss has risen from 0\.3000 to 0\.3060, while/;
+  for (const name of ['heldOutLoss', 'validationLoss'])
+    assert.match(describeRun(createValidatedRun(slowRise, name)), text);
+  const lines = createValidatedRun(slowRise);
+  assert.match(
+    describeRun([...lines, createEndLine(lines, { done: createTrainDone(even) })]),
+    text,
+  );
+  const losses = zoomToRise(readValidationCurve(Run.of(lines).steps)!).map(([, loss]) => loss);
+  assert.ok(losses.length > 200 && Math.max(...losses) <= 0.312, `${losses.length} points`);
+  const noisyPlateau = (pass: number) => 0.3 + 0.4 * 0.8 ** pass + 1e-3 * Math.sin(pass ** 2);
+  assert.not.match(describeRun(createValidatedRun(noisyPlateau)), /Overfitting/);
+  assert.match(describeRun(createValidatedRun((pass) => 0.99 ** pass)), /^Converging/);
+});
+
+test('verdict: a worker without work does not dilute a wait, and a wait comes with advice', () => {
+  const status = (atMs: number): LogLine => ({
+    ...createLogLines(even).find((line) => line.kind === 'status')!,
+    at: atMs / 1000,
+    atMs,
+    rank: 0,
+    workers: [
+      { clock: atMs / 50, activity: 'wait', waitsFor: { worker: 1 }, waitedMs: 0.65 * atMs },
+      { clock: atMs / 50, activity: 'push', waitedMs: 0 },
+      { clock: 0, activity: 'idle', waitedMs: 0 },
+    ],
+  });
+  const lines = [createBeginLine({ ...even, clockMs: [1] }), ...[0, 250, 500].map(status)];
+  assert.match(
+    describeRun(lines),
+    /Worker 1 is a straggler: worker 0 waits for it 65% of the time/,
+  );
+  assert.match(toPlainText(buildVerdict(Run.of(lines)).advice!), /--partitions/);
 });
 
 test('verdict: reports how a run ended, or its current stage', () => {

@@ -6,7 +6,8 @@ import type { LogLine } from '../log-line.ts';
 import { listMetrics } from '../reading/progress.ts';
 import { metricName } from '../../../models/metrics/progress.ts';
 import { Run } from '../reading/run.ts';
-import { isSilent, toPlainText, buildVerdict } from '../reading/verdict.ts';
+import { isSilent } from '../reading/delay.ts';
+import { toPlainText, buildVerdict } from '../reading/verdict.ts';
 import type { LineListener } from '../run-lines.ts';
 import { writeRecord, type RunRecord } from './record.ts';
 

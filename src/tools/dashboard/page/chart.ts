@@ -33,6 +33,8 @@ export type Scales = {
   readonly fromZero?: boolean;
   /** The horizontal axis begins at 0. */
   readonly xFromZero?: boolean;
+  /** A labelled vertical line. */
+  readonly mark?: { readonly x: number; readonly label: string } | undefined;
 };
 
 type Chart = {
@@ -128,6 +130,22 @@ function drawLabels(
   });
 }
 
+/** A vertical line at `x`, in chart units, with its label on the side that has more room. */
+function drawMark(
+  label: string,
+  x: number,
+  box: Readonly<Record<'left' | 'right' | 'top' | 'bottom', number>>,
+) {
+  const isLeft = x > (box.left + box.right) / 2;
+  const place = {
+    x: x + (isLeft ? -5 : 5),
+    y: box.top + 12,
+    'text-anchor': isLeft ? 'end' : 'start',
+  };
+  const rule = element('line', { class: 'mark', x1: x, x2: x, y1: box.top, y2: box.bottom });
+  return rule + textElement({ class: 'tick', ...place }, label);
+}
+
 /** The chart's markup, and a function from an x value to its horizontal position in chart units. */
 function drawChart(
   curves: readonly Curve[],
@@ -148,8 +166,11 @@ function drawChart(
     points.length < 3 ? plot.dots(`dot ${ink}`, points, 3) : plot.path(`line ${ink}`, points),
   );
   const names = isNamed ? drawLabels(curves, plot.toPixel) : [];
+  const mark = scales.mark
+    ? drawMark(scales.mark.label, plot.toX(x.toFraction(scales.mark.x)), box)
+    : '';
   const frame = { viewBox: `0 0 ${width} ${height}`, class: 'chart', 'aria-hidden': 'true' };
-  const markup = element('svg', frame, renderAxes(axes, box), ...lines, ...names);
+  const markup = element('svg', frame, renderAxes(axes, box), ...lines, ...names, mark);
   return { markup, toX: (value: number) => plot.toX(x.toFraction(value)) };
 }
 

@@ -7,7 +7,7 @@ import { renderComparison } from './comparison.ts';
 import { byId, h } from '../../../base/page/dom.ts';
 import { createHeader } from './header.ts';
 import type { Panel, NamedRun } from './panel.ts';
-import { lagPanel, memoryPanel, schedulePanel } from './panels/curves.ts';
+import { lagPanel, memoryPanel, overfittingPanel, schedulePanel } from './panels/curves.ts';
 import { hostsPanel } from './panels/hosts.ts';
 import { kernelsPanel, rowsPanel, stalenessPanel, trafficPanel } from './panels/lists.ts';
 import { messagesPanel } from './panels/messages.ts';
@@ -27,6 +27,7 @@ const objective = objectivePanel(draw);
 const hosts = hostsPanel(draw);
 const messages = messagesPanel();
 const others = [
+  overfittingPanel(),
   lagPanel(),
   stalenessPanel(),
   schedulePanel(),

@@ -118,9 +118,12 @@ export function createHeader(): Header {
       const word = h('b', { class: verdict.state }, stateNames[verdict.state]);
       const runName = name === undefined ? [] : [h('b', {}, name)];
       updateChildren(state, ...runName, word, ` ${what}`, h('span', {}, run.trainingSize ?? ''));
-      const sentences = [verdict.result, verdict.progress, verdict.bottleneck].filter(
-        (sentence) => sentence !== undefined,
-      );
+      const sentences = [
+        verdict.result,
+        verdict.progress,
+        verdict.bottleneck,
+        verdict.advice,
+      ].filter((sentence) => sentence !== undefined);
       updateChildren(
         title,
         ...sentences.map((sentence) => h('span', {}, ...renderSentence(sentence), ' ')),

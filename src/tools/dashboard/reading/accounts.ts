@@ -59,6 +59,8 @@ type WorkerAccount = {
   readonly rank: number;
   readonly worker: number;
   readonly account: TimeAccount;
+  /** False as long as the worker has never had work, for example for lack of a partition. */
+  isUsed: boolean;
 };
 
 /** Sum of several accounts. */
@@ -84,9 +86,15 @@ export class TimeAccounts {
     this.#halfLifeMs = halfLifeMs;
   }
 
-  /** Accounts of workers, by host and number. */
+  /** Accounts of workers, by host and number. Unused ones would dilute every share of the time, and are left out. */
   get workers(): readonly WorkerAccount[] {
-    return [...this.#workers.values()].sort((a, b) => a.rank - b.rank || a.worker - b.worker);
+    const all = [...this.#workers.values()].sort((a, b) => a.rank - b.rank || a.worker - b.worker);
+    const used = all.filter(({ isUsed }) => isUsed);
+    return used.length > 0 ? used : all;
+  }
+
+  get unusedWorkers(): number {
+    return this.#workers.size - this.workers.length;
   }
 
   get participants(): readonly (readonly [number, TimeAccount])[] {
@@ -102,7 +110,7 @@ export class TimeAccounts {
   }
 
   get total(): TimeAccount {
-    return sumAccounts([...this.#workers.values()].map(({ account }) => account));
+    return sumAccounts(this.workers.map(({ account }) => account));
   }
 
   /** Adds the time between two status reports of a host. */
@@ -112,7 +120,9 @@ export class TimeAccounts {
     if (now.rank === 0) this.isScheduled = now.scheduler !== undefined;
     now.workers.forEach((worker, w) => {
       const last = before.workers[w];
-      const account = this.#getAccount(now.rank, w);
+      const entry = this.#getWorker(now.rank, w);
+      const { account } = entry;
+      entry.isUsed ||= worker.clock > 0 || worker.activity === 'push';
       scale(account, 0.5 ** (ms / this.#halfLifeMs));
       const waited = Math.min(ms, worker.waitedMs - (last?.waitedMs ?? 0));
       account.time += ms;
@@ -127,11 +137,16 @@ export class TimeAccounts {
     });
   }
 
-  #getAccount(rank: number, worker: number): TimeAccount {
+  #getWorker(rank: number, worker: number): WorkerAccount {
     const key = `${rank} ${worker}`;
-    const entry = this.#workers.get(key) ?? { rank, worker, account: emptyAccount() };
+    const entry = this.#workers.get(key) ?? {
+      rank,
+      worker,
+      account: emptyAccount(),
+      isUsed: false,
+    };
     this.#workers.set(key, entry);
-    return entry.account;
+    return entry;
   }
 }
 

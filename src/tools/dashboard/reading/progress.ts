@@ -102,14 +102,14 @@ export type Trend = {
 };
 
 /** Number of steps that determine a trend. */
-const trendWindow = 5;
+export const trendWindow = 5;
 /** Smallest relative change per pass that counts as a trend. */
 const minTrendRate = 2e-4;
 
-type Point = readonly [number, number];
+export type Point = readonly [number, number];
 
 /** Slope of the least-squares line through the points, and its standard error. */
-function fitSlope(points: readonly Point[]): readonly [slope: number, error: number] {
+export function fitSlope(points: readonly Point[]): readonly [slope: number, error: number] {
   const n = points.length;
   const mean = (axis: 0 | 1) => points.reduce((sum, point) => sum + point[axis], 0) / n;
   const [mx, my] = [mean(0), mean(1)];

@@ -1,8 +1,8 @@
-// The sentences at the top of the page: whether the run converges, the cause of delays, and which host is slow.
+// The sentences at the top of the page: the run's state, and whether it converges. delay.ts adds what slows it down.
 import { traits } from '../../../models/traits/by-model.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
 import type { RunEndLine } from '../log-line.ts';
-import { msPerClock, waitShare, type TimeAccounts } from './accounts.ts';
+import { describeDelay } from './delay.ts';
 import {
   isHigherBetter,
   isConvergenceMetric,
@@ -13,8 +13,7 @@ import {
 } from './progress.ts';
 import { getStepUnit, metricName } from '../../../models/metrics/progress.ts';
 import { resultSentence } from './result.ts';
-import type { HostTrack, Run } from './run.ts';
-import { minWaitShare, findStraggler, type Straggler } from './straggler.ts';
+import type { Run } from './run.ts';
 import {
   formatByteSize,
   formatTimeSpan,
@@ -24,6 +23,7 @@ import {
   formatInteger,
 } from './format.ts';
 import type { Part, Sentence } from './sentence.ts';
+import { readValidationCurve, type ValidationCurve } from './validation.ts';
 
 export type Verdict = {
   /** Quality of the model. */
@@ -32,6 +32,8 @@ export type Verdict = {
   readonly progress: Sentence;
   /** The main cause of delay; for a failed run, the remedy. */
   readonly bottleneck: Sentence | undefined;
+  /** What to do about that delay. */
+  readonly advice?: Sentence | undefined;
 };
 
 export const toPlainText = (sentence: Sentence): string =>
@@ -39,12 +41,6 @@ export const toPlainText = (sentence: Sentence): string =>
 
 const good = (text: string): Part => ({ text, tone: 'good' });
 const bad = (text: string): Part => ({ text, tone: 'bad' });
-const slow = (text: string): Part => ({ text, tone: 'slow' });
-
-/** In a clock shorter than this, synchronisation takes about as long as the work. */
-const shortClockMs = 5;
-/** Delays are not reported for trainings shorter than this. */
-const shortRunSeconds = 10;
 
 const valueText = ({ name, value }: Trend) => `${metricName(name)} ${formatNumber(value)}`;
 
@@ -74,6 +70,13 @@ function trendSentence(trend: Trend): Sentence {
     case 'unknown':
       return [`Training: ${valueText(trend)} so far.`];
   }
+}
+
+function overfittingSentence({ begin }: Run, { name, points, best }: ValidationCurve): Sentence {
+  const round = `${getStepUnit(begin?.model)} ${formatInteger(best.values['pass']!)}`;
+  const [lowest, last] = [best.values[name]!, points.at(-1)![1]].map((loss) => formatNumber(loss));
+  const rise = `the validation loss has risen from ${lowest} to ${last}`;
+  return [bad('Overfitting'), ` after ${round}: ${rise}, while the training loss has fallen.`];
 }
 
 function mainTrend({ steps }: Run): Trend | undefined {
@@ -117,90 +120,6 @@ function loadingSentence(run: Run): Sentence | undefined {
   return [`Starting up: next it ${next}.`];
 }
 
-const participantNoun = ({ byWorker }: TimeAccounts) => (byWorker ? 'worker' : 'host');
-
-/** Names the straggler, and the cost to the others. */
-function stragglerSentence(accounts: TimeAccounts, straggler: Straggler, past: boolean): Sentence {
-  const noun = participantNoun(accounts);
-  const name = slow(`${noun[0]!.toUpperCase()}${noun.slice(1)} ${straggler.participant}`);
-  const [is, wait, waits, take] = past
-    ? ['was', 'waited', 'waited', 'took']
-    : ['is', 'wait', 'waits', 'takes'];
-  if (straggler.waitShare < minWaitShare) {
-    const times = `${straggler.slowdown.toFixed(1)} times as long per clock`;
-    return [name, ` ${take} ${times}, but the others barely ${wait} for it.`];
-  }
-  const others = accounts.participants.filter(
-    ([participant]) => participant !== straggler.participant,
-  );
-  const [only] = others.length === 1 ? others : [];
-  const shareText = `${formatPercent(straggler.waitShare)} of`;
-  return [
-    name,
-    only
-      ? ` ${is} a straggler: ${noun} ${only[0]} ${waits} for it ${shareText} the time.`
-      : ` ${is} a straggler: the others ${wait} for it ${shareText} the time.`,
-  ];
-}
-
-/** Describes participants that wait for each other about equally. */
-function exchangeSentence(accounts: TimeAccounts, past: boolean): Sentence {
-  const { total } = accounts;
-  const shareText = `${formatPercent(total.waited / total.time)} of the time`;
-  const head = `Workers ${past ? 'waited' : 'wait'} for each other ${shareText}`;
-  const ms = msPerClock(total) ?? Infinity;
-  if (ms >= shortClockMs) return [`${head}.`];
-  return [`${head}: a clock has only ${formatTimeSpan(ms / 1000)} of work.`];
-}
-
-/** A host counts as silent after this long: a running one reports several times a second. */
-const silentSeconds = 1;
-
-/** True for a host that has stopped reporting: its last status may be out of date. */
-export const isSilent = ({ at }: Run, { status, lastLineAt }: HostTrack): boolean =>
-  status !== undefined && at - lastLineAt >= silentSeconds;
-
-/** Names a host that has stopped reporting, if there is one. */
-function silentSentence(run: Run): Sentence | undefined {
-  const { hosts, at } = run;
-  const silent = hosts.find((host) => isSilent(run, host));
-  if (silent === undefined) return undefined;
-  const name = slow(`Host ${silent.rank}`);
-  const since = `has been silent for ${formatTimeSpan(at - silent.lastLineAt)}`;
-  return [name, ` (${silent.host}) ${since}: its process may be suspended or its machine down.`];
-}
-
-/** The main cause of delay. */
-function describeDelay({ accounts: { all, now }, end }: Run, past: boolean): Sentence | undefined {
-  const { seconds } = end?.done ?? {};
-  if (seconds !== undefined && seconds.load + seconds.train < shortRunSeconds) return undefined;
-  if (seconds !== undefined && seconds.load > seconds.train) {
-    const train = `training ${formatTimeSpan(seconds.train)}`;
-    return [`Data loading took ${formatTimeSpan(seconds.load)}, ${train}.`];
-  }
-  const accounts = past ? all : now;
-  const { total } = accounts;
-  const { time, waited, idle, clocks } = total;
-  // Threads start one after the other, so waiting before the end of the first clock means nothing.
-  if (clocks === 0) return undefined;
-  const forWork = waitShare(total, 'scheduler');
-  if (forWork >= minWaitShare) {
-    const shareText = `${formatPercent(forWork)} of the time`;
-    return [
-      slow('The scheduler'),
-      ` ${past ? 'was' : 'is'} the bottleneck: workers ${past ? 'waited' : 'wait'} for it ${shareText}.`,
-    ];
-  }
-  const straggler = findStraggler(accounts);
-  if (straggler) return stragglerSentence(accounts, straggler, past);
-  if (waited >= minWaitShare * time) return exchangeSentence(accounts, past);
-  if (idle >= minWaitShare * time) {
-    return [`Workers ${past ? 'were' : 'are'} idle ${formatPercent(idle / time)} of their time.`];
-  }
-  const computed = `${formatPercent(1 - (waited + idle) / time)} of the time`;
-  return [`No bottleneck: workers ${past ? 'computed' : 'compute'} ${computed}.`];
-}
-
 /** Why no more lines arrive for a run that has no `end` line. */
 export type Silence = 'lost' | 'unfinished';
 
@@ -229,17 +148,22 @@ export function buildVerdict(run: Run, silence?: Silence): Verdict {
   const { end } = run;
   const trend = mainTrend(run);
   const past = end !== undefined || silence !== undefined;
-  const bottleneck = (past ? undefined : silentSentence(run)) ?? describeDelay(run, past);
+  const delay = describeDelay(run, past);
+  const validation = readValidationCurve(run.steps);
+  const overfitting = validation?.isOverfitting ? overfittingSentence(run, validation) : undefined;
   if (end?.done !== undefined) {
-    const details = { result: resultSentence(run), bottleneck };
+    const details = { result: resultSentence(run), ...delay };
     // If trials chose the number of rounds, a falling training loss is no reason for more.
     const finalTrend = listTrials(run.steps).length > 0 ? undefined : trend;
-    return { state: 'done', progress: endSentence(end.done, run.at, finalTrend), ...details };
+    const ended = endSentence(end.done, run.at, overfitting ? undefined : finalTrend);
+    const progress = overfitting ? [...ended, ' ', ...overfitting] : ended;
+    return { state: 'done', progress, ...details };
   }
   if (end !== undefined) return faultSentences(end);
-  if (silence) return { state: silence, progress: goneSentence(run, silence, trend), bottleneck };
+  if (silence) return { state: silence, progress: goneSentence(run, silence, trend), ...delay };
   const loading = loadingSentence(run);
-  if (trend === undefined && loading) return { state: 'loading', progress: loading, bottleneck };
+  if (trend === undefined && loading) return { state: 'loading', progress: loading, ...delay };
   const justStarted: Sentence = ['Training has started; the first pass is in progress.'];
-  return { state: 'training', progress: trend ? trendSentence(trend) : justStarted, bottleneck };
+  const progress = overfitting ?? (trend ? trendSentence(trend) : justStarted);
+  return { state: 'training', progress, ...delay };
 }

@@ -1,4 +1,4 @@
-// Panels with a chart over time: lag and memory of hosts, and the priorities of a dynamic schedule.
+// Panels with one chart: overfitting, lag and memory of hosts, and the priorities of a dynamic schedule.
 import { computeLags } from '../../reading/lag.ts';
 import type { HostTrack, Run } from '../../reading/run.ts';
 import { smoothCurve } from '../../reading/smooth.ts';
@@ -6,10 +6,11 @@ import { findStraggler } from '../../reading/straggler.ts';
 import { formatByteSize, formatPercent, formatInteger } from '../../reading/format.ts';
 import { createLineChart, type Curve, type Scales } from '../chart.ts';
 import { createPanel, type Panel } from '../panel.ts';
+import { readValidationCurve, zoomToRise } from '../../reading/validation.ts';
 
 type Drawing = {
   readonly curves: readonly Curve[];
-  readonly scales: Omit<Scales, 'x'>;
+  readonly scales: Partial<Scales>;
   readonly note: string;
 };
 
@@ -26,6 +27,19 @@ function curvesPanel(
     return drawing?.note;
   });
 }
+
+/** Beside the training loss and the first rounds, a rise of a few percent looks flat. Here it has its own axis. */
+export const overfittingPanel = () =>
+  curvesPanel('Validation loss', 'Validation loss around its best round', ({ steps }) => {
+    const curve = readValidationCurve(steps);
+    if (!curve?.isOverfitting) return undefined;
+    const pass = curve.best.values['pass']!;
+    return {
+      curves: [{ name: 'validation loss', ink: 'warm', points: zoomToRise(curve) }],
+      scales: { x: 'pass', mark: { x: pass, label: `best: ${formatInteger(pass)}` } },
+      note: 'To overfit less, stop at the best round, regularize more, or train on more rows.',
+    };
+  });
 
 /** Hosts that have reported more than once. Empty if there are fewer than two such hosts. */
 function listReportingHosts({ hosts }: Run): readonly HostTrack[] {

@@ -65,13 +65,13 @@ function rankByWaiting({ participants }: TimeAccounts): readonly WaitTarget[] {
   return all.sort((a, b) => b.involvement - a.involvement).map(({ target }) => target);
 }
 
-/** A heading and the matrix; empty if no participant waits. */
+/** A heading and the matrix; empty if no participant waits. For two participants, the verdict has the one figure. */
 function waitsTable(accounts: TimeAccounts): readonly HTMLElement[] {
   const { participants, byWorker } = accounts;
   const notable = participants.some(([, { time, waited, waitSamples }]) => {
     return waitSamples.size > 0 && waited / time >= minShare;
   });
-  if (participants.length < 2 || !notable) return [];
+  if (participants.length < 3 || !notable) return [];
   const involved = rankByWaiting(accounts);
   // The scheduler is the last column.
   const sortKey = (target: WaitTarget) => (target === 'scheduler' ? Infinity : target);
@@ -91,7 +91,10 @@ function waitsTable(accounts: TimeAccounts): readonly HTMLElement[] {
     (participant) => `for ${participant === 'scheduler' ? 'the scheduler' : participant}`,
   );
   const some = involved.length > names.length ? `, the ${names.length} with the most waiting` : '';
-  return [h('h3', {}, `Wait matrix${some}`), createTable(['', ...heads], rows)];
+  return [
+    h('h3', {}, `Who waited for whom in the whole run${some}`),
+    createTable(['', ...heads], rows),
+  ];
 }
 
 export function hostsPanel(onChange: () => void): Panel {
@@ -99,7 +102,7 @@ export function hostsPanel(onChange: () => void): Panel {
   const body = h('div', { class: 'scrolls' });
   const frame = { title: 'Time breakdown', controls: grouping.element };
   return createPanel(frame, body, (run) => {
-    const { byWorker, workers, participants } = run.accounts.all;
+    const { byWorker, workers, participants, unusedWorkers } = run.accounts.all;
     grouping.element.hidden = byWorker || workers.length === participants.length;
     const chosen = grouping.setOptions(['host', 'worker'], (one) => `by ${one}`)!;
     const noun = byWorker ? 'worker' : chosen;
@@ -117,6 +120,11 @@ export function hostsPanel(onChange: () => void): Panel {
       ...waitsTable(run.accounts.all),
     );
     const rest = count - shown.length;
-    return rest > 0 ? `The ${shown.length} slowest; ${rest} more ${noun}s are faster.` : '';
+    const unused =
+      unusedWorkers === 1 ? 'One more worker has' : `${unusedWorkers} more workers have`;
+    return [
+      ...(rest > 0 ? [`The ${shown.length} slowest; ${rest} more ${noun}s are faster.`] : []),
+      ...(unusedWorkers > 0 ? [`${unused} had no work.`] : []),
+    ].join(' ');
   });
 }

@@ -15,6 +15,7 @@ import { smoothCurve } from '../../reading/smooth.ts';
 import { createLineChart, runLineStyle, type Curve, type Ink, type Scales } from '../chart.ts';
 import { h } from '../../../../base/page/dom.ts';
 import { createFrame, createDropdown, type NamedRun } from '../panel.ts';
+import { readValidationCurve } from '../../reading/validation.ts';
 
 const axes = ['time', 'pass', 'clock'] as const;
 type Axis = (typeof axes)[number];
@@ -42,6 +43,13 @@ const listTrialCurves = (steps: readonly Step[], axis: Axis): readonly Curve[] =
     ink: runLineStyle(i + 1),
     points: toPoints(trial, 'heldOutLoss', axis, 0),
   }));
+
+/** The position of the round with the lowest validation loss. */
+function markBestRound(steps: readonly Step[], axis: Axis): Scales['mark'] {
+  const curve = readValidationCurve(steps);
+  const [best] = curve ? toPoints([curve.best], curve.name, axis, 0) : [];
+  return best && { x: best[0], label: 'best' };
+}
 
 function isWide(curves: readonly Curve[]): boolean {
   const ys = curves.flatMap(({ points }) => points.map(([, y]) => y));
@@ -91,7 +99,8 @@ export function objectivePanel(onChange: () => void) {
       if (curves.every(({ points }) => points.length < 2)) return false;
       const log = isWide(curves);
       const x: Scales['x'] = axis === 'time' ? 'seconds' : axis;
-      chart.draw(curves, { x, log, xFromZero: several });
+      const mark = several || trials.length > 0 ? undefined : markBestRound(steps, axis);
+      chart.draw(curves, { x, log, xFromZero: several, mark });
       const notes = [
         ...(isHigherBetter(name) ? ['Higher is better'] : []),
         ...(isLowerBetter(name) ? ['Lower is better'] : []),
