@@ -129,7 +129,7 @@ export {
 export type { OptionDeclaration } from './models/custom/options.ts';
 export type { Batch } from './models/custom/batches.ts';
 export type { CsrBlock } from './models/custom/csr-blocks.ts';
-export type { TrainedTables } from './models/custom/scorer.ts';
+export type { TrainedTables } from './models/custom/row-list.ts';
 export type { Sums } from './models/custom/sums.ts';
 export { run, type ProgramModel, type ProgramOrModule, type RunOptions } from './apps/api/run.ts';
 export type { ProgramData } from './apps/api/inputs/program-data.ts';
@@ -152,6 +152,6 @@ export type { DocumentRow } from './engine/dataset/rows/documents.ts';
 export type { RatingRow } from './engine/dataset/rows/ratings.ts';
 export type { Rows, SampleRow } from './engine/dataset/rows/samples.ts';
 export type { Optimizer, Reducer, TableSpec } from './engine/parameter-server/types.ts';
-export type { TableView } from './engine/parameter-server/views.ts';
+export type { TableRow, TableView } from './engine/parameter-server/views.ts';
 export type { Arena } from './engine/memory/arena.ts';
 export { SystemError, exitCodeOf, type ErrorCode } from './base/errors.ts';

@@ -41,6 +41,7 @@ import { skipRows, type RowCounts } from '../base/row-counts.ts';
 import { dedupeMessages, msg, type Message } from '../base/message.ts';
 import { listTidyNotes } from './tidy/findings.ts';
 
+export { countRatings };
 export { readUserList } from './load/user-list.ts';
 export { findRoleCandidates, isOpinionName } from './probe/roles.ts';
 
@@ -266,6 +267,9 @@ async function readProbed(
   const sizes = options.preview && (await sampleRatings(session, probes, options));
   if (sizes) await options.preview?.([{ ...unmeasured, ...sizes, areEvents }]);
   const loadSession = await planRatingSpill(session, probes, options, areEvents);
+  // Ids that a model lacks are all −1, so their pairs cannot be told apart.
+  if (areEvents && (options.keepsEvents === true || options.like !== undefined))
+    return { ...(await readAll(loadSession, probes, options)), areEvents };
   if (areEvents) return { ...(await readMerged(loadSession, probes, options, 'sum')), areEvents };
   if (repeated === undefined) return readAll(loadSession, probes, options);
   if (repeated === 'sum') return readMerged(loadSession, probes, options, 'sum');

@@ -19,8 +19,8 @@ import { preloadTables } from '../../jobs/memory/preload-tables.ts';
 import { checkPredicts } from '../../jobs/predict/predict.ts';
 import { openProgram } from '../../jobs/custom/user-program.ts';
 import { isShortForm } from '../../models/custom/define.ts';
-import { onDiskRowList, rowList } from '../../models/custom/row-list.ts';
-import type { TrainedTables } from '../../models/custom/scorer.ts';
+import { onDiskRowList, rowList, type TrainedTables } from '../../models/custom/row-list.ts';
+import { readIdMaps, type Id, type IdMaps } from '../../models/factors/mf/ids.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
 import { runSingleHost } from '../../engine/simulator/job-hosts.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
@@ -56,6 +56,7 @@ import { declareAbortable, addSignal, type AbortOptions } from './options/abort-
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { runToCompletion, mapInSteps, cellCost } from '../../base/steps.ts';
 import { isShort } from './inputs/row-list.ts';
+import { upTo } from '../../base/lists.ts';
 
 /** Options of `run`. */
 export type RunOptions = FitOptions & {
@@ -136,6 +137,8 @@ export class ProgramModel {
   readonly #runnable: Runnable;
   readonly #fitted: Fitted;
   readonly #options: FitOptions;
+  #idMaps: IdMaps | undefined;
+  readonly #ids: { users?: readonly Id[]; items?: readonly Id[] } = {};
 
   constructor(runnable: Runnable, fitted: Fitted, options: FitOptions) {
     this.summary = fitted.summary;
@@ -153,6 +156,22 @@ export class ProgramModel {
   /** The `metadata` that the program's `prepare` returned; undefined without it. */
   get metadata(): unknown {
     return this.#fitted.facts.programMetadata;
+  }
+
+  /** For a program of ratings, the id of each user index; otherwise empty. Integer ids may include unused ones. */
+  get userIds(): readonly Id[] {
+    return this.#listIds('users');
+  }
+
+  /** For a program of ratings, the id of each item index; otherwise empty. Integer ids may include unused ones. */
+  get itemIds(): readonly Id[] {
+    return this.#listIds('items');
+  }
+
+  #listIds(side: keyof IdMaps): readonly Id[] {
+    if (this.#runnable.model.input !== 'ratings') return [];
+    const ids = (this.#idMaps ??= readIdMaps(this.#fitted))[side];
+    return (this.#ids[side] ??= ids.texts ?? upTo(ids.size).map((row) => row + ids.base));
   }
 
   /** Labels of the classes, in the order of their indices; empty for a regressor. */

@@ -14,6 +14,8 @@ export type RatingsOptions = LoadOptions &
     readonly columns?: RatingNames | undefined;
     /** Use of the values: required (default), optional (1 if absent), or ignored (all 1). */
     readonly values?: 'needed' | 'optional' | 'ignored' | undefined;
+    /** Each line of a file without ratings stays a rating of 1, as with `like`. By default the lines of a pair are counted. */
+    readonly keepsEvents?: boolean | undefined;
     /** Every line needs a prediction, so a line without a user or an item is an error instead of being skipped. */
     readonly everyLine?: boolean | undefined;
     /**

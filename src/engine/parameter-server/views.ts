@@ -8,8 +8,17 @@ import { checkChangedRows, type DeltaLog } from './delta-log.ts';
 import { rankEntries, locateSparseRow, type Entries } from './sparse-rows.ts';
 import type { DeclaredRows, TablePlan } from './types.ts';
 
+/** TypeScript cannot call an overloaded method on a union of arrays, unless the members share its signatures. */
+type Reduce = {
+  (add: (total: number, value: number, index: number) => number): number;
+  <Total>(add: (total: Total, value: number, index: number) => Total, initial: Total): Total;
+};
+
+/** A row of a table of either type: `f32` or `i32`. */
+export type TableRow = (Float32Array | Int32Array) & { reduce: Reduce; reduceRight: Reduce };
+
 /** A table as a push sees it. Byte offsets are for kernels. */
-export type TableView = {
+export type TableView<Values = TableRow> = {
   /** Number of rows. */
   readonly rows: number;
   /** Number of columns. */
@@ -27,7 +36,7 @@ export type TableView = {
    *
    *     const weights = ctx.table('weights').get(7); // Float32Array of columns, or Int32Array
    */
-  get(row: number): Float32Array | Int32Array;
+  get(row: number): Values;
   /** The nonzero entries of a sparse row, ordered by column. Layout `sorted`: by descending value, ties by column. */
   getSparse(row: number): Entries;
   /**
@@ -36,7 +45,7 @@ export type TableView = {
    *
    *     for (const [row, values] of ctx.table('weights').each()) …
    */
-  each(): Generator<readonly [row: number, values: Float32Array | Int32Array]>;
+  each(): Generator<readonly [row: number, values: Values]>;
   /** Like `each`, but for a sparse table: with entries as from `getSparse`. */
   eachSparse(): Generator<readonly [row: number, entries: Entries]>;
   /**

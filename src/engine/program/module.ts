@@ -42,6 +42,7 @@ const knownKeys = [
   'sharded',
   'summedBuffer',
   'scorer',
+  'recommender',
   'reader',
   'model',
   ...Object.keys(programAliases),

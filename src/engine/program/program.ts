@@ -363,6 +363,8 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   stages?(clock: number, setup: Setup<Options>): number;
   /** The program that computes predictions from this program's tables. */
   readonly scorer?: AnyProgram;
+  /** The program that ranks items for users, from this program's tables. */
+  readonly recommender?: AnyProgram;
   /** The program that reads this program's input files. */
   readonly reader?: AnyProgram;
   /** Length of a data-parallel run (no `schedule`) in clocks. Default, if `maxIter` is declared: one clock per pass. */

@@ -41,3 +41,13 @@ export function findRowRange(
     : splitRange(count, parts, part);
   return { first: first + within.first, last: first + within.last };
 }
+
+/** An upper bound on the rows of any slice of one partition. The last slices of a warm-up are the longest. */
+export function countMaxSliceRows(
+  rows: number,
+  partitions: number,
+  { parts, isWarmUp }: Pick<RowSlice, 'parts' | 'isWarmUp'>,
+): number {
+  const count = Math.ceil(rows / partitions);
+  return Math.min(count, Math.ceil(((isWarmUp ? 1.5 : 1) * count) / parts));
+}

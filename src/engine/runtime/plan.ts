@@ -20,8 +20,8 @@ export type ProgramSource =
   | { readonly builtIn: string }
   | {
       readonly url: string;
-      /** Selects the program's scorer or reader instead of the program itself. */
-      readonly part?: 'scorer' | 'reader';
+      /** Selects the program's scorer, recommender or reader instead of the program itself. */
+      readonly part?: 'scorer' | 'recommender' | 'reader';
     };
 
 export type RunPlan = ScratchPlan & {

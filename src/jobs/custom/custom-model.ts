@@ -23,7 +23,9 @@ import { withFittingScorers, withFittingThreads } from '../../models/core/train/
 import { addShuffling } from '../../models/core/prepare/shuffling.ts';
 import { isShortForm, defaultProgramName } from '../../models/custom/define.ts';
 import { readOptions, toOptionTable } from '../../models/custom/options.ts';
-import { hasProbabilities, toTrainedTables } from '../../models/custom/scorer.ts';
+import { hasProbabilities } from '../../models/custom/scorer.ts';
+import { toTrainedTables } from '../../models/custom/row-list.ts';
+import { describeRatings } from '../../models/custom/recommend.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import { runWithCheckpoints } from '../../engine/supervisor/checkpoint-barrier.ts';
@@ -32,6 +34,7 @@ import {
   summarizeRun,
   evaluateProgram,
   computeLoss,
+  createProgramRecommender,
   predictWithProgram,
   runProgramReader,
   type ProgramWithOrigin,
@@ -151,6 +154,21 @@ function findUnscoredReason(
     : undefined;
 }
 
+/** Scores a test set. Pairs without ratings have only ranking metrics. */
+async function testProgram(
+  session: Session,
+  custom: ProgramWithOrigin,
+  { trained, data, test }: { trained: TrainedModel; data: Dataset; test: Dataset },
+) {
+  const errors = await evaluateProgram(session, custom, { trained, data: test });
+  if (data.kind !== 'ratings' || test.kind !== 'ratings') return errors;
+  const request = { data: test, seen: data, top: 10 };
+  return {
+    ...errors,
+    ...(await createProgramRecommender(custom).ranking(session, trained, request)),
+  };
+}
+
 async function train(
   session: Session,
   custom: ProgramWithOrigin,
@@ -171,6 +189,7 @@ async function train(
     model: resolveName(custom),
     facts: {
       ...datasetMetadata(data),
+      ...(data.kind === 'ratings' && (await describeRatings(session, data, request.from))),
       options,
       program: origin.path,
       programHash: origin.hash,
@@ -183,7 +202,7 @@ async function train(
   if (test !== undefined && unscored !== undefined && earlyReason === undefined)
     session.warn(unscored);
   const isTested = test !== undefined && unscored === undefined;
-  const tested = isTested ? await evaluateProgram(session, custom, { trained, data: test }) : {};
+  const tested = isTested ? await testProgram(session, custom, { trained, data, test }) : {};
   return {
     trained,
     ...end,
@@ -263,6 +282,7 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     evaluate: (session, trained, data) => evaluateProgram(session, custom, { trained, data }),
     predict: (session, trained, data, { probabilities }) =>
       predictWithProgram(session, custom, { trained, data, probabilities }),
+    ...(input === 'ratings' && program.recommender && createProgramRecommender(custom)),
   };
   // A program may call its own kernels, and round their sums, block by block.
   return withFittingScorers(addShuffling(model, { keepsBlocks: true }));

@@ -4,7 +4,8 @@ import { SystemError } from '../../base/errors.ts';
 import { collective, type Communicator } from '../../base/collective.ts';
 import { sumBy } from '../../base/lists.ts';
 import { defaultPartitionCount, hostPartitionRange } from '../../base/world.ts';
-import { countRecords, type Dataset, type Samples } from '../../engine/dataset/dataset.ts';
+import { countRecords, createFileOnlySamples } from '../../engine/dataset/dataset.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { localData } from '../../models/core/save/metadata.ts';
 import { withInitialRows } from '../../models/store/initial-rows.ts';
 import type { Session, TrainedModel, TrainOutcome } from '../../models/core/model.ts';
@@ -21,6 +22,7 @@ import { createTableReader } from '../../models/custom/trained-tables.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
 import type { ProgramSource } from '../../engine/runtime/plan.ts';
 import type { RunHooks, RunResult } from '../../engine/supervisor/host.ts';
+import { createRecommender } from '../../models/custom/recommend.ts';
 
 /** Origin of a program: threads load it from there, and saved models record it. */
 export type ProgramOrigin = {
@@ -152,6 +154,15 @@ function predictLocally(
   );
 }
 
+/** The recommendations of a program of ratings that has a `predict`. */
+export const createProgramRecommender = ({ program, origin }: ProgramWithOrigin) =>
+  createRecommender(async (session, options) => {
+    const source = { ...origin.source, part: 'recommender' as const };
+    const data = createFileOnlySamples([]);
+    const run = { program: program.recommender!, source, data, options };
+    return bufferAddress(await runLocally(session, run, forwardOutput(session)), 'lists');
+  });
+
 /** True if the model predicts classes, false if numbers. */
 const hasClasses = (data: Dataset) => data.kind !== 'ratings' && data.classes.length > 0;
 
@@ -162,6 +173,7 @@ export async function evaluateProgram(
 ): Promise<Metrics> {
   const { data } = input;
   // Rows without labels have nothing to compare predictions with.
+  if (data.kind === 'ratings' && data.areEvents === true) return {};
   if (data.kind === 'samples' && (data.labels === 'none' || data.unlabelled === true)) return {};
   const all = await collective(session.world, 'scores', async (comm) => {
     const done = await predictLocally(session, custom, input);

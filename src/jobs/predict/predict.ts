@@ -111,6 +111,7 @@ function checkProbabilities(
 
 /** True for implicit-feedback models, whose data needs only a user and an item, no rating. */
 const isImplicit = ({ facts }: TrainedModel) =>
+  facts['areEvents'] === true ||
   ((facts['fit'] as { readonly confidence?: number } | undefined)?.confidence ?? 0) > 0;
 
 /** Reads the ratings that the model was trained on. @throws ERR_CONFIG if it is not a model of ratings */

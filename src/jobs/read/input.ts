@@ -109,7 +109,7 @@ export type ReadContext = Pick<
   | 'examinesSkippedRows'
   | 'several'
 > &
-  Pick<RatingsOptions, 'values' | 'repeated' | 'everyLine'> & {
+  Pick<RatingsOptions, 'values' | 'repeated' | 'keepsEvents' | 'everyLine'> & {
     readonly host: JobHost;
     readonly pool: LoaderPool;
     readonly hooks: JobHooks;

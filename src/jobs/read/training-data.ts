@@ -64,8 +64,10 @@ function keepNamedColumns(
   return { ...input, opening };
 }
 
-/** How to read repeated user-item pairs: events are summed, and the latest explicit rating wins. */
-function selectPairOptions(model: LooseModel, options: TrainJob['options']): Partial<ReadContext> {
+/** How to read repeated user-item pairs: events are summed, and the latest explicit rating wins. A program gets every line. */
+function selectPairOptions(model: LooseModel, job: TrainJob): Partial<ReadContext> {
+  const { options } = job;
+  if (isProgramPath(job.model)) return { values: 'optional', keepsEvents: true };
   if (model.takesPairs === undefined) return {};
   const takes = model.takesPairs(options);
   return {
@@ -130,7 +132,7 @@ export async function readTrainingData(
       testSpillPolicy: (train: Dataset) =>
         createTestSpillPolicy({ ...request, model, host }, train),
     }),
-    ...selectPairOptions(model, job.options),
+    ...selectPairOptions(model, job),
   };
   const datasets = await withLoaders(
     host,

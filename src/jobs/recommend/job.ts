@@ -24,6 +24,7 @@ import { parseOutputName } from '../../base/files/output-formats.ts';
 import { openTableWriter, withTableWriter, type ByteSink } from '../writers/table-writer.ts';
 import { findIds, readUsers, resolveIds, type Side } from './users.ts';
 import { pickRowCounts } from '../../base/row-counts.ts';
+import { checkPredicts } from '../predict/predict.ts';
 
 type WriteBatch = (batch: ListBatch) => Promise<void>;
 
@@ -50,6 +51,10 @@ async function findSimilarItems(
   applied: AppliedModel,
 ): Promise<ListBatch> {
   const { host, session, trained, model } = applied;
+  if (model.itemsAlike === undefined) {
+    const rule = msg`--item is not supported: ${trained.model} scores users and items, but no pairs of items`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nuse --user, or train mf`);
+  }
   const items = await withLoaders(
     host,
     (pool) => findIds(host, pool, ids, describeItems(applied)),
@@ -60,7 +65,7 @@ async function findSimilarItems(
     const rule = msg`--item must be an item in the training set`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, got ${JSON.stringify(missing)}`);
   }
-  const neighbours = await model.itemsAlike!(session, trained, { items, top, leastRatings });
+  const neighbours = await model.itemsAlike(session, trained, { items, top, leastRatings });
   return createBatch(
     applied,
     neighbours.map((similar, i) => ({ of: { like: ids[i]! }, items: similar })),
@@ -131,6 +136,7 @@ async function prepareLists(job: RecommendJob, applied: AppliedModel, hooks: Job
 /** Returns a function that writes this host's file. @throws ERR_CONFIG if the model was not trained on ratings */
 async function prepareFile(job: RecommendJob, applied: AppliedModel, hooks: JobHooks) {
   const { trained, model } = applied;
+  if (model.input === 'ratings') checkPredicts(model, trained);
   if (model.recommend === undefined) {
     throw await unsupportedModelError(
       job.modelDirectory,

@@ -62,7 +62,7 @@ export function resolveIds(
 async function withUserBlocks<T>(
   { hooks, job, ids, preprocessing, counts, ...context }: RatingsContext,
   { paths, values }: { readonly paths: readonly string[]; readonly values: 'ignored' | 'optional' },
-  use: (listBlocks: () => Iterable<RatingBlock>) => Promise<T>,
+  use: (listBlocks: () => Iterable<RatingBlock>, areEvents: boolean) => Promise<T>,
 ): Promise<T> {
   const { arena } = context.host;
   // Passes on only loading progress: notes about other users' ratings do not matter here.
@@ -78,9 +78,10 @@ async function withUserBlocks<T>(
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
   return withSpillCleanup(ratings, warn, () => {
     const reader = allocateRatingReader(arena, ratings);
-    return use(function* () {
+    function* listBlocks() {
       for (const block of ratings.blocks) yield reader.read(block);
-    });
+    }
+    return use(listBlocks, ratings.areEvents === true);
   });
 }
 
@@ -93,14 +94,15 @@ async function readUserRatings(
   const { ratings: paths = [] } = job;
   if (paths.length === 0) return byUser;
   const { i32, f32 } = host.arena;
-  await withUserBlocks(context, { paths, values: 'optional' }, (listBlocks) => {
+  await withUserBlocks(context, { paths, values: 'optional' }, (listBlocks, areEvents) => {
     for (const { count, user, item, value } of listBlocks()) {
       for (let k = 0; k < count; k++) {
         const [u, i] = [i32[user / 4 + k]!, i32[item / 4 + k]!];
         if (u < 0 || i < 0) continue;
         if (!byUser.has(u)) byUser.set(u, new Map());
-        // The last rating of an item counts.
-        byUser.get(u)!.set(i, f32[value / 4 + k]!);
+        // Events add up; of ratings, the last one counts.
+        const rated = byUser.get(u)!;
+        rated.set(i, f32[value / 4 + k]! + (areEvents ? (rated.get(i) ?? 0) : 0));
       }
     }
     return Promise.resolve();

@@ -7,7 +7,7 @@ import type { RatingRow } from '../../engine/dataset/rows/ratings.ts';
 import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
 import type { AnyProgram, Program, Setup } from '../../engine/program/program.ts';
 import type { Declarations, ProgramOptions } from './options.ts';
-import { createScorerProgram, type Scoring } from './scorer.ts';
+import { createScoringParts, type Scoring } from './scorer.ts';
 
 export type ModelDeclaration = {
   /** Kind of the labels; undefined: the default, classes. */
@@ -78,5 +78,5 @@ export function defineProgram(
   };
   return predict === undefined
     ? complete
-    : { ...complete, scorer: createScorerProgram(predict as never, program.probabilities) };
+    : { ...complete, ...createScoringParts(predict, program.probabilities) };
 }

@@ -23,7 +23,7 @@ import type {
 } from '../../engine/program/program.ts';
 import { SystemError } from '../../base/errors.ts';
 import { getInternalKernels } from '../../engine/program/internals.ts';
-import { findRowRange, selectSlice } from '../../engine/program/row-slices.ts';
+import { countMaxSliceRows, findRowRange, selectSlice } from '../../engine/program/row-slices.ts';
 import { listUnusedFields, type ShortForm } from './unused-fields.ts';
 import { createBatches, type Batch } from './batches.ts';
 import { createCsrReader, type CsrBlock } from './csr-blocks.ts';
@@ -31,40 +31,58 @@ import { createIncrementBuffer } from './increments.ts';
 import { createNamedRows, type NamedRows } from './named-rows.ts';
 import type { Declarations, ProgramOptions } from './options.ts';
 import { checkLoading, createReaderProgram, loadPartitionRows, type Loading } from './reader.ts';
-import { createScorerProgram, type Scoring } from './scorer.ts';
+import { createScoringParts, type Scoring } from './scorer.ts';
 import { createPassSums, createPushReader, sumsTables, readPassTotals, type Sums } from './sums.ts';
+import type { DeclaredRow, TableRow, TableView } from '../../engine/program/table-rows.ts';
 
 type TypedSetup<Options, Data> = Omit<Setup<Options>, 'data'> & { readonly data: Data };
 
-/** Context of a push in the short form: rows (`ctx.rows()`, `ctx.ratings()` or `ctx.documents()`), tables, and sums. */
-export type LearningContext<Options, State, Data, Local = LocalState> = Omit<
-  PushContext<Options, State>,
-  'data' | 'local' | 'own'
-> & {
-  /** The data set. */
-  readonly data: Data;
-  /** State of this push's partition, which the program's `local` has created and earlier pushes have changed. */
-  readonly local: Local;
-  /** @deprecated Use `local`. */
-  readonly own: Local;
-  /**
-   * Adds to the sums of the pass, over all partitions and hosts. They are reported and returned, and passed to
-   * `stop`. The objective is `loss` / `rows`.
-   *
-   *     ctx.sum({ loss, rows });
-   */
-  sum(values: Sums): void;
-  /** With `reads: 'features'`: the rows of this push for kernels, with features mapped to positions among the table rows read. */
-  batch(): Batch;
-  /**
-   * For samples: the rows of this push as sparse matrices of about `entries` entries, by default 1,024. For kernels that
-   * update replicated tables in place: `locate` turns a block's features into addresses.
-   */
-  csrBlocks(entries?: number): Iterable<CsrBlock>;
+type Tables = readonly TableSpec[];
+
+type BatchBound = {
+  /** No push has more rows than this: use it to size scratch arrays in `start`. Infinity if `load` reads in parallel. */
+  readonly maxBatchRows: number;
 };
 
+/** Context of a push in the short form: rows (`ctx.rows()`, `ctx.ratings()` or `ctx.documents()`), tables, and sums. */
+export type LearningContext<Options, State, Data, Local = LocalState, Values = TableRow> = Omit<
+  PushContext<Options, State>,
+  'data' | 'local' | 'own' | 'table'
+> &
+  BatchBound & {
+    /** Returns a parameter table by name. */
+    table(name: string): TableView<Values>;
+    /** The data set. */
+    readonly data: Data;
+    /** State of this push's partition, which the program's `local` has created and earlier pushes have changed. */
+    readonly local: Local;
+    /** @deprecated Use `local`. */
+    readonly own: Local;
+    /**
+     * Adds to the sums of the pass, over all partitions and hosts. They are reported and returned, and passed to
+     * `stop`. The objective is `loss` / `rows`.
+     *
+     *     ctx.sum({ loss, rows });
+     */
+    sum(values: Sums): void;
+    /** With `reads: 'features'`: the rows of this push for kernels, with features mapped to positions among the table rows read. */
+    batch(): Batch;
+    /**
+     * For samples: the rows of this push as sparse matrices of about `entries` entries, by default 1,024. For kernels that
+     * update replicated tables in place: `locate` turns a block's features into addresses.
+     */
+    csrBlocks(entries?: number): Iterable<CsrBlock>;
+  };
+
 /** The definition of a data-parallel algorithm, for `defineSamples`, `defineRatings` and `defineDocuments`. */
-export type Learning<O extends Declarations, State, Data, Row, Local = LocalState> = {
+export type Learning<
+  O extends Declarations,
+  State,
+  Data,
+  Row,
+  Local = LocalState,
+  T extends Tables = Tables,
+> = {
   /** Name of the model; default: the name of its file. */
   readonly name?: string;
   /** Hyperparameters: `rate: { default: 0.1, help: 'learning rate' }` defines a flag and `ctx.options.rate`. */
@@ -79,7 +97,7 @@ export type Learning<O extends Declarations, State, Data, Row, Local = LocalStat
    */
   readonly batch?: number | ((setup: TypedSetup<ProgramOptions<O>, Data>) => number);
   /** Declares the parameter tables. */
-  tables(setup: TypedSetup<ProgramOptions<O>, Data>): readonly TableSpec[];
+  tables(setup: TypedSetup<ProgramOptions<O>, Data>): T;
   /**
    * Initial value of `ctx.local`, which a partition keeps between pushes: typed arrays by name. They are saved with the
    * run. `rows`: number of rows of the partition.
@@ -98,7 +116,8 @@ export type Learning<O extends Declarations, State, Data, Row, Local = LocalStat
   /** Private state of a worker, `ctx.state`. It is not saved: a resumed run creates it again. */
   start?(
     ctx: Omit<Context<ProgramOptions<O>>, 'data'> &
-      LocalRows & { readonly data: Data; worker: number },
+      LocalRows &
+      BatchBound & { readonly data: Data; worker: number },
   ): State;
   /**
    * For tables with access `rows`: indices of the rows that the next push will read, by table. `ctx.prng` draws the
@@ -111,17 +130,20 @@ export type Learning<O extends Declarations, State, Data, Row, Local = LocalStat
     work: PartitionWork,
   ): NamedRows;
   /** Computes an update from a batch of rows, and adds it to the tables. */
-  push(ctx: LearningContext<ProgramOptions<O>, State, Data, Local>, work: PartitionWork): void;
+  push(
+    ctx: LearningContext<ProgramOptions<O>, State, Data, Local, DeclaredRow<T>>,
+    work: PartitionWork,
+  ): void;
   /** Called after each pass except the first, with the sums of this pass and the one before: true ends the training. */
   stop?(now: Sums, before: Sums): boolean;
-} & Scoring<ProgramOptions<O>, Row>;
+} & Scoring<ProgramOptions<O>, Row, DeclaredRow<T>>;
 
 /** The data set of a program that reads its files itself. */
 type LoadedData<Metadata> = Omit<Samples, 'metadata'> & { readonly metadata: Metadata };
 
 /** The context for a program that reads its files itself. */
-type LoadedContext<Options, State, Row, Local, Metadata> = Omit<
-  LearningContext<Options, State, LoadedData<Metadata>, Local>,
+type LoadedContext<Options, State, Row, Local, Metadata, Values = TableRow> = Omit<
+  LearningContext<Options, State, LoadedData<Metadata>, Local, Values>,
   'rows'
 > & { rows(): Rows<Row, never> };
 
@@ -146,7 +168,7 @@ export type CustomModel = {
 };
 
 type PassOptions = { readonly passes?: number };
-type State = {
+type State = BatchBound & {
   readonly user: unknown;
   readonly sums: ReturnType<typeof createPassSums>;
   /** By partition: rows that the program's `load` has returned. */
@@ -223,11 +245,12 @@ function createUserContext(
   { load, countSteps }: Pick<AnyLearning, 'load'> & { readonly countSteps: StepCounter },
   work: PartitionWork,
 ): LearningContext<PassOptions, unknown, Dataset> {
-  const { user, sums, increments, tables } = ctx.state;
+  const { user, sums, increments, tables, maxBatchRows } = ctx.state;
   const { partition } = work;
   return {
     ...ctx,
     state: user,
+    maxBatchRows,
     batch() {
       const batch = ctx.state.batches?.current();
       if (batch !== undefined) return batch;
@@ -340,13 +363,21 @@ function withSums(
 }
 
 function createState(
-  ctx: Context<unknown>,
-  declared: Pick<State, 'user' | 'tables'>,
-  readsFeatures: boolean,
+  ctx: Parameters<CustomProgram['start']>[0],
+  definition: AnyLearning,
+  { tables, parts, readsFeatures }: { tables: Tables; parts: number; readsFeatures: boolean },
 ): State {
+  const slices = { parts, isWarmUp: tables.some(isReplicated) };
+  const maxBatchRows =
+    (definition.load?.length ?? 0) >= 2
+      ? Infinity
+      : countMaxSliceRows(countRecords(ctx.data), ctx.partitions, slices);
+  const user = definition.start?.({ ...ctx, maxBatchRows });
   const named = createNamedRows(ctx);
   return {
-    ...declared,
+    user,
+    tables,
+    maxBatchRows,
     sums: createPassSums(),
     loaded: new Map(),
     passes: 0,
@@ -407,7 +438,11 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
     foldsEachPush: definition.reads !== undefined,
     ...(readsFeatures ? createFeatureReads(countSteps) : adaptReads(definition, countSteps)),
     start: (ctx) =>
-      createState(ctx, { user: definition.start?.(ctx), tables: allTables(ctx) }, readsFeatures),
+      createState(ctx, definition, {
+        tables: allTables(ctx),
+        parts: countSteps(ctx),
+        readsFeatures,
+      }),
     push(ctx, work) {
       const { state } = ctx;
       const { partition, clock } = work;
@@ -426,9 +461,7 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
     },
     ...(load !== undefined &&
       load.length < 2 && { reader: createReaderProgram({ ...definition, load }) }),
-    ...(predict !== undefined && {
-      scorer: createScorerProgram(predict as never, definition.probabilities),
-    }),
+    ...(predict !== undefined && createScoringParts(predict, definition.probabilities)),
   };
 }
 
@@ -460,8 +493,9 @@ export function defineSamples<
   const O extends Declarations = {},
   State = undefined,
   Local extends LocalState = {},
+  T extends Tables = Tables,
 >(
-  program: Omit<Learning<O, State, Samples, SampleRow, Local>, 'reads'> & {
+  program: Omit<Learning<O, State, Samples, SampleRow, Local, T>, 'reads'> & {
     readonly reads?: Learning<O, State, Samples, SampleRow, Local>['reads'] | 'features';
     readonly labels?: Labelling;
     readonly shuffle?: boolean;
@@ -471,13 +505,20 @@ export function defineSamples<
   return define('defineSamples', { input: 'samples', labels, shuffle }, program);
 }
 
-/** Defines a program that learns from ratings, like `defineSamples`; its rows are `ctx.ratings()`. */
+/**
+ * Defines a program that learns from ratings, like `defineSamples`; its rows are `ctx.ratings()`. A pair without a rating
+ * has the rating 1. With a `predict` that scores a pair, the model recommends.
+ */
 export function defineRatings<
   const O extends Declarations = {},
   State = undefined,
   Local extends LocalState = {},
->(program: Learning<O, State, Ratings, RatingRow, Local>): CustomProgram {
-  return define('defineRatings', { input: 'ratings', labels: 'number' }, program);
+  T extends Tables = Tables,
+>(
+  program: Learning<O, State, Ratings, RatingRow, Local, T> & { readonly shuffle?: boolean },
+): CustomProgram {
+  const { shuffle } = program;
+  return define('defineRatings', { input: 'ratings', labels: 'number', shuffle }, program);
 }
 
 /** Defines a program that learns from documents, like `defineSamples`; its rows are `ctx.documents()`. */
@@ -485,7 +526,8 @@ export function defineDocuments<
   const O extends Declarations = {},
   State = undefined,
   Local extends LocalState = {},
->(program: Learning<O, State, Corpus, DocumentRow, Local>): CustomProgram {
+  T extends Tables = Tables,
+>(program: Learning<O, State, Corpus, DocumentRow, Local, T>): CustomProgram {
   return define('defineDocuments', { input: 'corpus', labels: 'class' }, program);
 }
 
@@ -502,10 +544,11 @@ export function defineRows<
   Local extends LocalState = {},
   Prepared = Row,
   Metadata = undefined,
+  T extends Tables = Tables,
 >(
   program: Loading<Row, ProgramOptions<O>, Prepared, Metadata> &
     Omit<
-      Learning<O, State, LoadedData<Metadata>, Prepared, Local>,
+      Learning<O, State, LoadedData<Metadata>, Prepared, Local, T>,
       'predict' | 'probabilities' | 'push' | 'reads'
     > & {
       reads?(
@@ -516,7 +559,7 @@ export function defineRows<
         work: PartitionWork,
       ): NamedRows;
       push(
-        ctx: LoadedContext<ProgramOptions<O>, State, Prepared, Local, Metadata>,
+        ctx: LoadedContext<ProgramOptions<O>, State, Prepared, Local, Metadata, DeclaredRow<T>>,
         work: PartitionWork,
       ): void;
     },

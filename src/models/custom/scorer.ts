@@ -4,7 +4,6 @@
 //   { tables, options } ─▶ scores: rows × f64      probabilities: rows × classes × f32      sums: errors, labels, squares, right, known
 import { formatExcerpt, SystemError } from '../../base/errors.ts';
 import { countRecords, type Dataset } from '../../engine/dataset/dataset.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
 import type {
   AnyProgram,
   LocalRows,
@@ -13,18 +12,17 @@ import type {
 } from '../../engine/program/program.ts';
 import type { Tensor } from '../core/model.ts';
 import { sumsBytes } from './run-buffers.ts';
-import { onDiskRowList, rowList, type Row } from './row-list.ts';
+import type { TableRow } from '../../engine/program/table-rows.ts';
+import { toTrainedTables, type TrainedTables } from './row-list.ts';
+import { createTopItemsProgram } from './top-items.ts';
 
-/** Trained tables by name, each a list of its rows. */
-export type TrainedTables = Readonly<Record<string, readonly Row[]>>;
-
-export type Scoring<Options, Row> = {
+export type Scoring<Options, Row, Values = TableRow> = {
   /**
    * Predicts a row with the trained tables: returns a number; for classes a class index, or a score for each
    * class (the largest wins). With this function the model can predict and be evaluated, also after it was
    * saved.
    */
-  predict?(tables: TrainedTables, row: Row, options: Options): number | ArrayLike<number>;
+  predict?(tables: TrainedTables<Values>, row: Row, options: Options): number | ArrayLike<number>;
   /**
    * True if `predict` returns a probability for each class. The model then predicts probabilities, and its evaluation
    * includes the log loss and ROC AUC.
@@ -39,20 +37,6 @@ export type ScorerOptions = {
   readonly classes: number;
 };
 type Score = (tables: TrainedTables, row: unknown, options: unknown) => number | ArrayLike<number>;
-
-/** The program's tables as lists of rows; the ids of users and items are left out. */
-export function toTrainedTables({ f32, i32 }: Arena, tensors: readonly Tensor[]): TrainedTables {
-  const tables = tensors.flatMap((tensor) => {
-    const { name, shape, at, type } = tensor;
-    const [rows = 0, columns = 0] = shape;
-    if (type === 'U8') return [];
-    if (tensor.files !== undefined) return [[name, onDiskRowList(tensor)] as const];
-    const cells = type === 'I32' ? i32 : f32;
-    const row = (r: number) => cells.subarray(at / 4 + r * columns, at / 4 + (r + 1) * columns);
-    return [[name, rowList(rows, row)] as const];
-  });
-  return Object.fromEntries(tables);
-}
 
 /** Yields each row with its label, for any kind of data. */
 function* rowsWithLabels(
@@ -110,7 +94,13 @@ export const hasProbabilities = ({ scorer }: AnyProgram): boolean =>
 /** Index of each sum within a partition's part of `sums`. */
 export const scoreSum = { errors: 0, labels: 1, squares: 2, right: 3, known: 4 } as const;
 
-export function createScorerProgram(
+/** The parts of a program that has a `predict`. */
+export const createScoringParts = (predict: unknown, probabilities?: boolean) => ({
+  scorer: createScorerProgram(predict as Score, probabilities),
+  recommender: createTopItemsProgram(predict as Score),
+});
+
+function createScorerProgram(
   score: Score,
   probabilities = false,
 ): Program<ScorerOptions, PartitionWork, TrainedTables> & { readonly probabilities: boolean } {

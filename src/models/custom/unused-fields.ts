@@ -41,7 +41,7 @@ const common = [
 /** The fields that each function of the short form reads. */
 const shortFormFields = {
   defineSamples: [...common, 'labels', 'shuffle'],
-  defineRatings: common,
+  defineRatings: [...common, 'shuffle'],
   defineDocuments: common,
   defineRows: common,
 };

@@ -78,6 +78,8 @@ function readFile(
     input: { label: target ?? 'last', table },
     labels: model.labels,
     needsOrigin: explainOrigin(model, {}),
+    values: 'optional' as const,
+    keepsEvents: true,
   };
   const quiet = { signal, onEvent: () => undefined };
   return withRemote([path], quiet, (rename, hooks) => {
@@ -130,7 +132,9 @@ async function loadPairs(
       ? readIdMaps(await runCooperatively(copyModelFromHost(session.host, from), session.signal))
       : undefined;
   const encoding = known ? { known: readIdMaps(known.fitted) } : { warmStart };
-  const { data } = await loadRatings(session, arrays, encoding);
+  const loaded = await loadRatings(session, arrays, encoding);
+  const areEvents = known === undefined && arrays.ratings === undefined;
+  const data = { ...loaded.data, ...(areEvents && { areEvents }) };
   const { arena } = session.host;
   return { data: from ? extendRatings(arena, data, extractPreprocessing('ratings', from)) : data };
 }

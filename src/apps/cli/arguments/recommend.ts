@@ -27,7 +27,7 @@ const { format, delimiter, header, tidy } = fileOptions;
 
 export const recommend = defineCommand({
   name: 'recommend',
-  summary: 'recommends items with a matrix factorization model',
+  summary: 'recommends items with a model of ratings',
   usage: [
     'recommend MODELDIR --user ID [options]',
     'recommend MODELDIR --users FILE [options]',
@@ -35,7 +35,8 @@ export const recommend = defineCommand({
     'recommend MODELDIR --item ID [options]',
   ],
   about: [
-    'MODELDIR is a model saved by perpetuum train mf --out. Prints the items with the ' +
+    'MODELDIR is a model saved by perpetuum train mf --out, or by a custom algorithm of ratings. ' +
+      'Prints the items with the ' +
       'highest predicted scores. Unknown users get the top-rated items, with mean ratings ' +
       'shrunk for rarely rated items. Write an ID that starts with a dash as --user=-ID. ' +
       '--ratings folds in the ratings of new users; --item lists similar items.',

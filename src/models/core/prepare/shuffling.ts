@@ -11,6 +11,8 @@ import {
 import type { Model } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { countLocalRows } from '../parallel/rows.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { shuffledRatingBytes, shuffleRatings } from '../../../data/shuffle/ratings.ts';
 
 /** Bytes of a row's label, weight, length and start in the shuffled copy. */
 const copiedRowBytes = 28;
@@ -30,7 +32,8 @@ export function addShuffling<Data extends Dataset>(
   const { shuffles, needs, writes } = model;
   if (shuffles === undefined) return model;
   const estimateCopies = (data: Dataset, options: ModelOptions, hosts = 1) => {
-    if (data.kind !== 'samples' || !shuffles(options, { hosts })) return { memory: 0, disk: 0 };
+    if (data.kind === 'corpus' || !shuffles(options, { hosts })) return { memory: 0, disk: 0 };
+    if (data.kind === 'ratings') return { memory: shuffledRatingBytes * data.count, disk: 0 };
     const entries = copiesEntries({ data, keepsBlocks }) ? countCopiedBytes(data) : 0;
     const rowBytes = (data.labels === 'number' ? 12 : 4) + (data.storage === 'csr' ? 4 : 0);
     return { memory: rowBytes * countLocalRows(data) + (data.spill ? 0 : entries), disk: entries };
@@ -47,11 +50,15 @@ export function addShuffling<Data extends Dataset>(
       const data: Dataset = request.data;
       const execution = { hosts: world.size, partitions, policy };
       if (
-        data.kind !== 'samples' ||
+        data.kind === 'corpus' ||
         !shuffles(options, execution) ||
         (await model.skipsShuffle?.(session, request))
       ) {
         return model.train(session, request);
+      }
+      if (data.kind === 'ratings') {
+        const rows = await runCooperatively(shuffleRatings(host.arena, data, seed), session.signal);
+        return model.train(session, { ...request, data: rows as Data });
       }
       const holders = model.whole === true ? singleHostWorld(host.threads) : world;
       const shuffle = { arena: host.arena, world: holders, data, seed, keepsBlocks };

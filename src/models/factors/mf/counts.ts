@@ -4,7 +4,8 @@ import { promisify } from 'node:util';
 import { deflate, inflate } from 'node:zlib';
 import { SystemError } from '../../../base/errors.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
-import type { MfFacts } from './packed.ts';
+
+export type CountFacts = { readonly itemRatings?: string; readonly userRated?: string };
 
 export async function packCounts(counts: Int32Array): Promise<string> {
   // A copy, since zlib does not accept shared memory.
@@ -31,7 +32,7 @@ const unpackCache = {
 };
 
 async function unpackOnce(
-  { facts }: TrainedModel<MfFacts>,
+  { facts }: TrainedModel<CountFacts>,
   name: keyof typeof unpackCache,
   size: number,
 ): Promise<Buffer> {
@@ -50,13 +51,13 @@ export async function packRatedUsers(counts: Int32Array): Promise<string> {
   return (await promisify(deflate)(rated)).toString('base64');
 }
 
-export const unpackRatedUsers = (trained: TrainedModel<MfFacts>, users: number) =>
+export const unpackRatedUsers = (trained: TrainedModel<CountFacts>, users: number) =>
   unpackOnce(trained, 'userRated', users);
 
 /** Copies the counts into the arena, and returns their address. @throws ERR_CHECKPOINT if they do not fit the model */
 export async function loadItemCounts(
   { host }: Session,
-  trained: TrainedModel<MfFacts>,
+  trained: TrainedModel<CountFacts>,
   items: number,
 ): Promise<number> {
   const bytes = await unpackOnce(trained, 'itemRatings', items * 4);

@@ -107,6 +107,24 @@ async function listUserItems(
   return users.map((_, i) => shards.flatMap((lists) => lists[i]!));
 }
 
+/** A sample of the users who like an item of `data`, each with those items and with its items in `seen`. */
+export async function selectRankedUsers(
+  session: Session,
+  { data, seen }: Omit<RankingRequest<Ratings>, 'top'>,
+  { minRating, limit }: { readonly minRating: number; readonly limit: number },
+) {
+  const usersWithLikes = new Set<number>();
+  forEachPair(session, data, minRating, (user) => usersWithLikes.add(user));
+  const candidates = await gatherFromShards(session, data, [...usersWithLikes]);
+  const users = sampleEvenly(
+    [...new Set(candidates.flat())].sort((a, b) => a - b),
+    limit,
+  );
+  const liked = await listUserItems(session, data, { minRating, users });
+  const known = await listUserItems(session, seen, { minRating: -Infinity, users });
+  return users.map((user, i) => ({ user, liked: liked[i]!, known: known[i]! }));
+}
+
 /** Items by descending count of training ratings. Older models lack the counts, so `seen` is counted instead. */
 async function listPopularItems(session: Session, trained: TrainedModel<MfFacts>, seen: Ratings) {
   const { items } = getMfFacts(trained);
@@ -128,17 +146,10 @@ export async function evaluateRanking(
   { data, seen, top: k }: RankingRequest<Ratings>,
 ): Promise<Metrics> {
   const facts = getMfFacts(trained);
-  const minRating = minLikedRating(trained);
-  const usersWithLikes = new Set<number>();
-  forEachPair(session, data, minRating, (user) => usersWithLikes.add(user));
-  const candidates = await gatherFromShards(session, data, [...usersWithLikes]);
-  const users = sampleEvenly(
-    [...new Set(candidates.flat())].sort((a, b) => a - b),
-    rankedUserLimit(facts.items, false),
-  );
-  const liked = await listUserItems(session, data, { minRating, users });
-  const known = await listUserItems(session, seen, { minRating: -Infinity, users });
-  const lists = users.flatMap((_, i) => [liked[i]!, known[i]!]);
+  const sample = { minRating: minLikedRating(trained), limit: rankedUserLimit(facts.items, false) };
+  const ranked = await selectRankedUsers(session, { data, seen }, sample);
+  const users = ranked.map(({ user }) => user);
+  const lists = ranked.flatMap(({ liked, known }) => [liked, known]);
   const { arena } = session.host;
   let end = 0;
   const factors = rankingFactors(trained);

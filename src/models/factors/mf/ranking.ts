@@ -14,7 +14,8 @@ import type { Metrics } from '../../core/options/options.ts';
 /** k: number of items that are recommended to each user. */
 export const rankingTopK = 10;
 /** Bounds on the number of users sampled. The sampling error is about 0.01 for 1,000 users, and 0.003 for 10,000. */
-const [minRankedUsers, maxRankedUsers] = [1000, 10_000];
+export const minRankedUsers = 1000;
+const maxRankedUsers = 10_000;
 /** Budget of user–item scores: about ten seconds on one core. */
 const scoreBudget = 1e9;
 
@@ -61,6 +62,17 @@ function scoreList(top: ArrayLike<number>, liked: ReadonlySet<number>, k: number
   return [dcg / idealDcg, hits / k, hits / liked.size] as const;
 }
 
+/** Adds a user to the `rankCells` sums. `lists`: the model's, and that of the popularity baseline. */
+export function addListScores(
+  sums: number[],
+  lists: readonly [ArrayLike<number>, ArrayLike<number>],
+  liked: ReadonlySet<number>,
+  k: number,
+): void {
+  const scores = lists.flatMap((list) => scoreList(list, liked, k));
+  [1, ...scores].forEach((value, cell) => (sums[cell]! += value));
+}
+
 /** A user with liked items in the test set; `row` is the address of the user's factors. */
 export type RankedUser = {
   readonly row: number;
@@ -105,13 +117,8 @@ export function rankUsers(ranker: Ranker, users: Iterable<RankedUser>): number[]
     const newLiked = new Set([...liked].filter((item) => arena.u8[work + item] === 0));
     if (newLiked.size > 0) {
       const count = kernels.mf_top(items, rowBytes, k, work, row, itemRows, topList);
-      const modelScores = scoreList(
-        arena.i32.subarray(topList / 4, topList / 4 + count),
-        newLiked,
-        k,
-      );
-      const baselineScores = scoreList(listMostPopular(ranker), newLiked, k);
-      [1, ...modelScores, ...baselineScores].forEach((value, cell) => (sums[cell]! += value));
+      const top = arena.i32.subarray(topList / 4, topList / 4 + count);
+      addListScores(sums, [top, listMostPopular(ranker)], newLiked, k);
     }
     for (let j = 0; j < known.length; j++) arena.u8[work + known[j]!] = 0;
   }
