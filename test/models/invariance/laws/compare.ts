@@ -28,10 +28,21 @@ export function assertSame(actual: Responses, expected: Responses, route: string
   assert.ok(distance <= 2e-3, `${route}: differs by ${show(distance)} of the spread`);
 }
 
+/** Subtracts the mean of each column. */
+export function center(responses: Responses): Responses {
+  const means = responses[0]!.map((_, k) => mean(responses.map((row) => row[k]!)));
+  return responses.map((row) => row.map((x, k) => x - means[k]!));
+}
+
 /** For two trainings whose inputs round differently. They may differ as much as trainings with other seeds and row orders do. */
-export async function assertAlike(job: FittedJob, actual: Responses, change: string) {
-  const expected = await respond(job, job.model);
-  const distance = measureDistance(actual, expected);
+export async function assertAlike(
+  job: FittedJob,
+  actual: Responses,
+  change: string,
+  normalize = (responses: Responses) => responses,
+) {
+  const expected = normalize(await respond(job, job.model));
+  const distance = measureDistance(normalize(actual), expected);
   let noise = 0;
   const isWithin = () => distance <= 0.05 + 2 * noise;
   for (let randomState = 2; randomState <= 5 && !isWithin(); randomState++) {
@@ -40,7 +51,7 @@ export async function assertAlike(job: FittedJob, actual: Responses, change: str
       job.subject.role === 'ranker' ? job.table.train : job.random.shuffle(job.table.train);
     noise = Math.max(
       noise,
-      measureDistance(await respond(job, await fit(job, rows, seed)), expected),
+      measureDistance(normalize(await respond(job, await fit(job, rows, seed))), expected),
     );
   }
   assert.ok(isWithin(), `${change}: differs by ${show(distance)}; another seed by ${show(noise)}`);

@@ -7,13 +7,16 @@ import {
   type Table,
 } from '../../../../bench/quality/table.ts';
 import { sumBy } from '../../../../src/base/lists.ts';
-import { assertAlike } from './compare.ts';
+import { assertAlike, center } from './compare.ts';
 import { takesTable, takesWeights } from './features.ts';
 import { fit, respond, type FittedJob, type Law } from './job.ts';
 
 async function assertUnchanged(job: FittedJob, table: Table, change: string): Promise<void> {
   const changed = { ...job, table };
-  await assertAlike(job, await respond(changed, await fit(changed, table.train)), change);
+  // A learned metric is a linear map: a shift moves all images alike, and keeps their distances.
+  const normalize = job.subject.model === 'dml' ? center : undefined;
+  const actual = await respond(changed, await fit(changed, table.train));
+  await assertAlike(job, actual, change, normalize);
 }
 
 const weightUnit: Law = {
