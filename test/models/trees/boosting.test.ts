@@ -226,9 +226,11 @@ test('a default classifier learns an interaction of its only two features', asyn
     return { a, b, y: a < 0.5 === b < 0.5 ? 'same' : 'other' };
   });
   // A tree that samples half of the features sees only one, and learns nothing.
-  const model = await new Boosting({ threads: 1 }).fit(rows.slice(0, 200), 'y');
-  const { accuracy } = await model.score(rows.slice(200));
-  assert.ok(accuracy > 0.9, `${accuracy}`);
+  for (const options of [{}, { nEstimators: 100 }]) {
+    const model = await new Boosting({ threads: 1, ...options }).fit(rows.slice(0, 200), 'y');
+    const { accuracy } = await model.score(rows.slice(200));
+    assert.ok(accuracy > 0.9, `${accuracy}`);
+  }
 });
 
 test('tree depth is tuned automatically on a small table', async () => {

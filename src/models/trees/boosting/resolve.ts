@@ -130,7 +130,9 @@ export async function resolveBoosting(
   const { data } = request;
   const options = checkOptions(request.options, data);
   const { hasTrial, ...limits } = resolveRounds(request, options, resolver);
-  const { sampledShare = smallTableShare } = resolver.fixed;
+  // Trees of a single column cannot learn an interaction.
+  const { sampledShare = Math.max(smallTableShare, Math.min(1, 2 / data.columns)) } =
+    resolver.fixed;
   const shape = {
     ...resolver.applyRule('boosting-depth', { maxDepth: chooseDepth(options, data) }),
     ...resolver.applyRule('boosting-columns', {
