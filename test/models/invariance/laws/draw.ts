@@ -101,7 +101,7 @@ const maxSeconds = 60;
 export async function checkDraw(draw: ReturnType<typeof drawCase>, context: Context) {
   const { law, subject, has, plainOptions, random } = draw;
   const sizes = law.drawSizes?.(subject, random) ?? { train: random.size(100, 400), test: 100 };
-  const table = drawTable(subject, has, sizes, random);
+  const table = drawTable(draw, sizes, random);
   let job = { ...context, subject, table, random, options: draw.options };
   const start = process.cpuUsage();
   try {

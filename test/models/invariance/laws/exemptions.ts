@@ -27,4 +27,9 @@ export const exemptions: readonly Entry[] = [
       /(\((nmf|sparse-coding|truncated-svd) |^(Multinomial|Bernoulli)NB|^PolynomialFeatures).*: a shift of a column/,
     reason: 'counts, products and uncentered projections depend on the origin',
   },
+  {
+    cells: /^MultinomialNB .*\[.*integer ids.*: any split into batches/,
+    reason:
+      'a few integers are as likely ids as counts, and the sums of earlier batches cannot be divided by id afterwards',
+  },
 ];

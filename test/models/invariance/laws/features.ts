@@ -11,7 +11,7 @@ import {
   type Table,
 } from '../../../../bench/quality/table.ts';
 import { minBy, upTo } from '../../../../src/base/lists.ts';
-import type { Subject } from './exports.ts';
+import type { Options, Subject } from './exports.ts';
 
 export const addColumn = (table: Table, name: string, draw: () => Cell): Table => ({
   ...mapRows(table, (row) => ({ ...row, [name]: draw() })),
@@ -85,8 +85,10 @@ function assignLabels(table: Table, subject: Subject, has: readonly string[], ra
   });
 }
 
-export const needsCounts = ({ name, model }: Subject) =>
-  model === 'nmf' || name === 'MultinomialNB';
+export const needsCounts = ({ name, model }: Subject, options: Options = {}) =>
+  model === 'nmf' ||
+  (model === 'sparse-coding' && options['nonNegative'] === true) ||
+  name === 'MultinomialNB';
 
 function shiftToZero(table: Table): Table {
   const [names, rows] = [listNumeric(table), [...table.train, ...table.more, ...table.test]];
@@ -97,7 +99,11 @@ function shiftToZero(table: Table): Table {
 export type Sizes = { readonly train: number; readonly test: number };
 
 /** `more` has as many rows as `train`. The label follows the column `x0` and the extra columns most. */
-export function drawTable(subject: Subject, has: readonly string[], sizes: Sizes, random: Random) {
+export function drawTable(
+  { subject, has, options }: { subject: Subject; has: readonly string[]; options: Options },
+  sizes: Sizes,
+  random: Random,
+) {
   const required = { texts: ['text'], ratings: ['integer ids'] }[subject.role as string] ?? [];
   const kinds = Object.keys(extras).filter((kind) => [...has, ...required].includes(kind));
   const others = kinds.flatMap((kind) => extras[kind]!(random));
@@ -117,5 +123,5 @@ export function drawTable(subject: Subject, has: readonly string[], sizes: Sizes
   for (const [name, change] of Object.entries(changes)) {
     if (has.includes(name)) table = change(table, random, 'numbers') ?? table;
   }
-  return needsCounts(subject) ? shiftToZero(table) : table;
+  return needsCounts(subject, options) ? shiftToZero(table) : table;
 }
