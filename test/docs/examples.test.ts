@@ -20,6 +20,7 @@ const shortened: Readonly<Record<string, readonly string[]>> = {
   '09-word2vec.ts': ['--max-iter', '2'],
   '10-factorization.ts': ['--max-iter', '4'],
   '11-embeddings.ts': ['--max-iter', '3'],
+  '12-bpr.ts': ['--max-iter', '2'],
 };
 
 test('examples are numbered consecutively from 01', () => {
