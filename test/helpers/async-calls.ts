@@ -278,10 +278,15 @@ async function listOtherModelCalls(context: Context, module: string) {
       ...context,
       title: model.constructor.name,
       form: 'classes',
-      methods: listMethods(model),
+      methods: listMethods(model).filter((name) => name !== 'recommend'),
       getOwner: () => model,
     }),
   );
+  const counts = library.defineRatings({ tables: () => [], push() {}, predict: () => 1 });
+  const [data] = context.sample.forms.ratings() as [library.ProgramData];
+  const recommender = await library.run(counts, { data });
+  const recommending = { title: 'ProgramModel', form: 'ratings', methods: ['recommend'] } as const;
+  calls.push(...listMethodCalls({ ...context, ...recommending, getOwner: () => recommender }));
   return { calls, classes: models.map(({ constructor }) => constructor) };
 }
 

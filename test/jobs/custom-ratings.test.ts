@@ -42,6 +42,12 @@ test('ratings program: each line of pairs is a rating of 1, in a file as in memo
       assert.equal(visited, ['0 0 1', '1 1 1', '0 0 1', '0 1 1']);
       assert.equal([model.userIds, model.itemIds].join(';'), 'ann,bob;tea,jam');
       assert.equal(await model.predict(data), [0, 1, 0, 1]);
+      const [jam, tea] = [
+        { item: 'jam', score: 1 },
+        { item: 'tea', score: 0 },
+      ];
+      assert.equal(await model.recommend('bob'), [jam, tea]);
+      assert.equal(await model.recommend('bob', { exclude: ['jam', 'egg'] }), [tea]);
     }
   }));
 

@@ -49,7 +49,7 @@ import {
   type ProgramData,
   type Target,
 } from './inputs/program-data.ts';
-import { resolveCallOptions, warnOnce } from './options/resolve-options.ts';
+import { resolveCallOptions, resolveOptions, warnOnce } from './options/resolve-options.ts';
 import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
 import { resolveSynonyms } from './options/option-values.ts';
 import { declareAbortable, addSignal, type AbortOptions } from './options/abort-options.ts';
@@ -57,6 +57,11 @@ import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { runToCompletion, mapInSteps, cellCost } from '../../base/steps.ts';
 import { isShort } from './inputs/row-list.ts';
 import { upTo } from '../../base/lists.ts';
+import { optionTypes, requireType } from '../../base/option-types.ts';
+import type { RecommendOptions } from './estimators/mf.ts';
+import { checkCounts, type Recommendation } from './fitted/recommend-all.ts';
+import type { AnyId } from './inputs/rating-rows.ts';
+import { mapIdsToRows } from './inputs/ratings.ts';
 
 /** Options of `run`. */
 export type RunOptions = FitOptions & {
@@ -232,24 +237,64 @@ export class ProgramModel {
     );
   }
 
+  /**
+   * For a program of ratings: the items that `predict` scores highest for a user, best first. An unknown user gets the
+   * items with the most ratings. @throws ERR_CONFIG for any other program
+   */
+  async recommend(user: AnyId, options: RecommendOptions = {}): Promise<Recommendation[]> {
+    const keys = { top: true, exclude: true, minRatings: true, signal: true } as const;
+    const {
+      top = 10,
+      exclude = [],
+      minRatings = 1,
+      signal,
+    } = resolveOptions('recommend', options, keys);
+    checkCounts({ top, minRatings });
+    requireType('exclude', exclude, optionTypes.iterable);
+    const { model } = this.#runnable;
+    if (model.recommend === undefined)
+      throw new SystemError(
+        'ERR_CONFIG',
+        'recommend needs a program of ratings that has a predict',
+      );
+    const { users, items } = (this.#idMaps ??= readIdMaps(this.#fitted));
+    const [row = -1] = mapIdsToRows([user], users, 'user');
+    const known = mapIdsToRows([...exclude], items, 'exclude').filter((item) => item >= 0);
+    const request = { users: [{ user: row, known }], top, leastRatings: minRatings };
+    const [list] = await this.#withModel({ data: [] }, { signal }, (session, trained) =>
+      model.recommend!(session, trained, request),
+    );
+    return list!.items.map(({ item, score }) => ({ item: items.idOf(item) as Id, score }));
+  }
+
   /** Saves the model in a directory, as `--out` does on the command line. */
   save(directory: string, options: AbortOptions = {}): Promise<void> {
     return saveFitted(directory, this.#fitted, options);
   }
 
-  #withData<T>(
+  #withModel<T>(
     input: ProgramInput,
     { signal }: AbortOptions,
-    body: (session: Session, trained: TrainedModel, data: never) => Promise<T>,
+    body: (session: Session, trained: TrainedModel, input: ProgramInput) => Promise<T>,
   ): Promise<T> {
-    const { model } = this.#runnable;
     const call = {
       options: addSignal(this.#options, signal),
       input: captureProgramInput(input, this.#options),
     };
     return withProgramHost('predict', this.#runnable, call, async (session, snapshot) => {
       const trained = runToCompletion(copyModelToHost(session.host, this.#fitted));
-      checkPredicts(model, trained);
+      checkPredicts(this.#runnable.model, trained);
+      return body(session, trained, snapshot);
+    });
+  }
+
+  #withData<T>(
+    input: ProgramInput,
+    options: AbortOptions,
+    body: (session: Session, trained: TrainedModel, data: never) => Promise<T>,
+  ): Promise<T> {
+    const { model } = this.#runnable;
+    return this.#withModel(input, options, async (session, trained, snapshot) => {
       const known = { fitted: this.#fitted, trained };
       const { data } = await loadProgramData({ session, model }, { ...snapshot, known });
       return body(session, await preloadTables(session, { trained, data }), data as never);

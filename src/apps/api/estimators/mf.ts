@@ -9,7 +9,6 @@ import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import { configError } from '../../../base/errors.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { awaitAllSettled } from '../../../base/lists.ts';
-import { limits } from '../../../base/limits.ts';
 import { toCell } from '../../../data/cells/values.ts';
 import { extendRatings } from '../../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
@@ -63,6 +62,7 @@ import {
 } from '../inputs/rating-rows.ts';
 import type { RatingScores } from '../metrics/scores.ts';
 import {
+  checkCounts,
   streamRecommendations,
   type RecommendAllOptions,
   type Recommendation,
@@ -308,14 +308,6 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
 
 declareNoOptions(MatrixFactorizationModel, ['predictOne']);
 declareAbortable(MatrixFactorizationModel, ['predict', 'save']);
-
-function checkCounts(counts: Readonly<Record<string, number>>): void {
-  for (const [name, value] of Object.entries(counts)) {
-    if (Number.isInteger(value) && value >= 1 && value <= limits.recommendedMax) continue;
-    const rule = `${name} must be an integer from 1 to ${limits.recommendedMax}`;
-    throw configError(rule, value);
-  }
-}
 
 /** Selects ratings of items that the model knows, and subtracts its offset. */
 function selectKnownRatings(

@@ -17,6 +17,7 @@ import { withModelOnHost, type Fitted } from './fitted.ts';
 import { readRatings, type AnyId, type AnyPairs, type Pairs } from '../inputs/rating-rows.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { addSignal } from '../options/abort-options.ts';
+import { limits } from '../../../base/limits.ts';
 
 /** An item, and its predicted rating. */
 export type Recommendation<Item = Id> = {
@@ -185,5 +186,14 @@ export async function* streamRecommendations<User, Item>(
       }));
       yield { user: batch[i]!, known, items: named };
     }
+  }
+}
+
+/** Checks options such as `top`. @throws ERR_CONFIG */
+export function checkCounts(counts: Readonly<Record<string, number>>): void {
+  for (const [name, value] of Object.entries(counts)) {
+    if (Number.isInteger(value) && value >= 1 && value <= limits.recommendedMax) continue;
+    const rule = `${name} must be an integer from 1 to ${limits.recommendedMax}`;
+    throw configError(rule, value);
   }
 }
