@@ -92,30 +92,32 @@ export async function loadOtherClasses(bytes: Uint8Array): Promise<unknown[]> {
   return [...models, targets, outputs, pair, steps, named];
 }
 
-test('predictOne: the compiler refuses a misspelt or missing column, and a wrong type', async () => {
+test('predictOne: the compiler refuses a misspelt column, and any other fault if the row type is named', async () => {
   const model = await train();
   // @ts-expect-error -- misspelt
   assert.throws(() => model.predictOne({ agee: 30, plan: 'pro', city: 'Oslo', income: 900 }));
   // @ts-expect-error -- a misspelt string column
   assert.throws(() => model.predictOne({ age: 30, plan: 'pro', ctiy: 'Oslo', income: 900 }));
   // @ts-expect-error -- missing
-  assert.throws(() => model.predictOne({ age: 30, plan: 'pro', city: 'Oslo' }));
-  // @ts-expect-error -- missing
-  assert.throws(() => model.predictProbaOne({ age: 30, city: 'Oslo', income: 900 }));
+  assert.throws(() => model.predictOne<typeof row>({ age: 30, plan: 'pro', city: 'Oslo' }));
   // @ts-expect-error -- a string for a number
-  assert.throws(() => model.predictOne({ ...row, age: 'thirty' }, { strict: true }));
-  // @ts-expect-error -- a number for a string
-  assert.throws(() => model.predictOne({ ...row, city: 3 }, { strict: true }));
+  assert.throws(() => model.predictOne<typeof row>({ ...row, age: 'thirty' }, { strict: true }));
+});
+
+test('predictOne: takes a number as a string, and a row without a column that training dropped', async () => {
+  const rows = customers.map((customer) => ({ ...customer, customerNumber: 1000 + customer.id }));
+  const model = await new P.GradientBoostingClassifier(options).fit(rows, 'churned');
+  assert.is(model.predictOne({ ...row, age: String(row.age) }), model.predictOne(row));
 });
 
 /** Only compiled. */
 export async function refuseRowsOfOtherModels(): Promise<void> {
-  const wrong = { ...row, age: 'thirty' };
+  const wrong = { agee: 30, plan: 'pro', city: 'Oslo', income: 900 };
   const ridge = await new P.Ridge().fit(customers, 'income');
-  // @ts-expect-error -- `churned` is a feature here
-  ridge.predictOne(row);
+  // @ts-expect-error -- a regressor
+  ridge.predictOne(wrong);
   // @ts-expect-error -- likewise
-  ridge.predictOne(row, { interval: true });
+  ridge.predictOne(wrong, { interval: true });
   // @ts-expect-error -- labels as a list
   (await new P.SVC().fit([row], [1])).predictOne(wrong);
   // @ts-expect-error -- several targets
@@ -167,8 +169,8 @@ test('predictOne: needs no column that an option takes out of the features', asy
   (await new Forest(options).fit(customers, 'churned', { sampleWeight })).predictOne(short);
   const model = await new Forest(options).fit(customers, 'churned', { sampleWeight: 'age' });
   model.predictOne(short);
-  // @ts-expect-error -- the others are still needed
-  assert.throws(() => model.predictOne({ plan: 'pro', city: 'Oslo' }));
+  // @ts-expect-error -- the others are still checked
+  assert.throws(() => model.predictOne({ plan: 'pro', city: 'Oslo', incme: 900 }));
 });
 
 /** Only compiled: what programs did before models knew their rows. */
@@ -195,6 +197,26 @@ export async function mixModels<R extends object, Model extends P.Classification
     [service, generic.predictOne(rows[0]!), given.predictOne(row), plain.predictOne(rows[0]!)],
     [new Subclass({ alpha: 1, table: {} }), predictOne(row)],
   ];
+}
+
+/** Only compiled. */
+export function readTableRows(): unknown[] {
+  const shape = { rows: 1, columns: 1 };
+  const floats = P.defineRatings({
+    tables: () => [{ name: 'w', ...shape }],
+    push: (ctx) => void (ctx.table('w').get(0) satisfies Float32Array),
+    predict: ({ w }) => (w![0]! satisfies Float32Array).reduce((sum, x) => sum + x, 0),
+  });
+  const counts = P.defineRatings({
+    tables: () => [{ name: 'n', ...shape, type: 'i32' }],
+    push(ctx) {
+      const counted = ctx.table('n').get(0);
+      // @ts-expect-error -- the table has integers
+      void (counted satisfies Float32Array);
+      ctx.sum({ all: counted.reduce((sum, x) => sum + x, 0), first: (counted as Int32Array)[0]! });
+    },
+  });
+  return [floats, counts];
 }
 
 test.after(P.close);

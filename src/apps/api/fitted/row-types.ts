@@ -53,26 +53,6 @@ export type EstimatorConstructor<Instance extends { readonly params: unknown }> 
   options?: Instance['params'] | ColumnOptions<Instance['params'], Value>,
 ) => Configured<Instance, Value>;
 
-/** The values that a column takes besides missing ones. Lists, nested objects and the values of drivers are not checked. */
-type Accepted<Value> = Value extends number | bigint
-  ? number | bigint
-  : Value extends string | Date
-    ? string | Date
-    : Value extends boolean
-      ? boolean
-      : Value extends null | undefined
-        ? never
-        : unknown;
-
-/** True unless no value of the type `Given` can be right. An object may be a driver's value. */
-type MayFit<Given, Value> = [Given] extends [null | undefined]
-  ? true
-  : [Accepted<Value>] extends [never]
-    ? true
-    : [Extract<Given, Accepted<Value> | object> | Extract<Accepted<Value>, Given>] extends [never]
-      ? false
-      : true;
-
 type Letters<Text, Found = never> = Text extends `${infer First}${infer Rest}`
   ? Letters<Rest, Found | Lowercase<First>>
   : Found;
@@ -89,31 +69,16 @@ type Misspellings<Name, Key> = Key extends unknown
     : never
   : never;
 
-type IdName = 'id' | 'ID' | 'qid' | `${string}${'_id' | 'Id' | '_ID'}`;
-
-/** True for a column that a model may do without. Training drops IDs, names and free text, so any `string` is one. */
-type MayBeUnused<Name, Value> = Name extends IdName
-  ? true
-  : string extends Value
-    ? true
-    : undefined extends Value
-      ? true
-      : unknown extends Accepted<Value>
-        ? true
-        : false;
-
-type IsFaulty<R, Columns, Name extends keyof Columns & string> = Name extends keyof R
-  ? MayFit<R[Name], Columns[Name]> extends true
+/**
+ * True if a row lacks the column `Name`, and has a misspelling of it. Nothing else is certain to fail: training may drop
+ * any column, and a cell may spell its value in any type, such as '34' for 34. A key may differ from its column in case.
+ */
+type IsMisspelt<R, Columns, Name extends string> =
+  Lowercase<Name> extends Lowercase<keyof R & string>
     ? false
-    : true
-  : // A key may differ from its column in case.
-    Lowercase<Name> extends Lowercase<keyof R & string>
-    ? false
-    : MayBeUnused<Name, Columns[Name]> extends false
-      ? true
-      : [Misspellings<Name, Exclude<keyof R & string, keyof Columns>>] extends [never]
-        ? false
-        : true;
+    : [Misspellings<Name, Exclude<keyof R & string, keyof Columns>>] extends [never]
+      ? false
+      : true;
 
 /** True if a type lists the columns of its objects. An instance of an ORM's model may hide them behind `toJSON`. */
 type ListsColumns<R> = string extends keyof R
@@ -124,23 +89,22 @@ type ListsColumns<R> = string extends keyof R
       ? false
       : true;
 
-/** The columns that a row of the type R lacks, or has with a wrong type. */
-type FaultyColumns<R, Columns> = R extends ArrayLike<unknown> | ImageFile
+/** The columns that a row of the type R misspells. */
+type MisspeltColumns<R, Columns> = R extends ArrayLike<unknown> | ImageFile
   ? never
   : [R, ListsColumns<R>, ListsColumns<Columns>] extends [AnyRow, true, true]
     ? {
-        [Name in keyof Columns & string]: IsFaulty<R, Columns, Name> extends false ? never : Name;
+        [Name in keyof Columns & string]: IsMisspelt<R, Columns, Name> extends false ? never : Name;
       }[keyof Columns & string]
     : never;
 
 type Refined<R, Columns> = unknown extends Columns
   ? R
-  : [FaultyColumns<R, Columns>] extends [never]
+  : [MisspeltColumns<R, Columns>] extends [never]
     ? R
-    : Required<Pick<Columns, FaultyColumns<R, Columns> & keyof Columns>>;
+    : Required<Pick<Columns, MisspeltColumns<R, Columns> & keyof Columns>>;
 
 /**
- * A row of the type R, unless it cannot suit a model of these columns. It may have further fields, and `null` or
- * `undefined` for missing values. The first member serves generic code, in which the second is not resolved.
+ * A row of the type R, unless it misspells one of these columns. The first member serves generic code, in which the second is not resolved.
  */
 export type CheckedRow<R, Columns> = (R & NoInfer<Columns>) | Refined<R, NoInfer<Columns>>;
