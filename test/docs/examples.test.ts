@@ -28,6 +28,16 @@ test('examples are numbered consecutively from 01', () => {
   examples.forEach((name, i) => assert.is(Number(name.slice(0, 2)), i + 1, name));
 });
 
+test('the tutorial on custom algorithms shows the code of its example', () => {
+  const read = (path: string) => readFileSync(join(packageFolder, path), 'utf8');
+  const page = read('docs/tutorials/custom-algorithm.md');
+  const [program, , loop] = [...page.matchAll(/^```typescript\n([^]*?)^```$/gm)].map(
+    ([, code]) => code,
+  );
+  assert.match(read('examples/12-bpr.ts'), program.slice(program.indexOf('export const program')));
+  assert.match(read('examples/bpr.kernel.ts').replaceAll(/^ {4}/gm, ''), loop);
+});
+
 for (const name of examples) {
   const source = readFileSync(join(folder, name), 'utf8');
   const header = source.slice(0, source.search(/^[^/]/m));

@@ -238,8 +238,8 @@ export class ProgramModel {
   }
 
   /**
-   * For a program of ratings: the items that `predict` scores highest for a user, best first. An unknown user gets the
-   * items with the most ratings. @throws ERR_CONFIG for any other program
+   * For a program of ratings: the items that `predict` scores highest for a user, best first, computed in the caller's
+   * thread. An unknown user gets the items with the most ratings. @throws ERR_CONFIG for any other program
    */
   async recommend(user: AnyId, options: RecommendOptions = {}): Promise<Recommendation[]> {
     const keys = { top: true, exclude: true, minRatings: true, signal: true } as const;
@@ -261,7 +261,9 @@ export class ProgramModel {
     const [row = -1] = mapIdsToRows([user], users, 'user');
     const known = mapIdsToRows([...exclude], items, 'exclude').filter((item) => item >= 0);
     const request = { users: [{ user: row, known }], top, leastRatings: minRatings };
-    const [list] = await this.#withModel({ data: [] }, { signal }, (session, trained) =>
+    // Threads would load the program again for each call, which takes far longer than one user's list.
+    const call = { input: { data: [] }, signal, here: true };
+    const [list] = await this.#withModel(call, (session, trained) =>
       model.recommend!(session, trained, request),
     );
     return list!.items.map(({ item, score }) => ({ item: items.idOf(item) as Id, score }));
@@ -273,28 +275,32 @@ export class ProgramModel {
   }
 
   #withModel<T>(
-    input: ProgramInput,
-    { signal }: AbortOptions,
+    { input, signal, here }: AbortOptions & Pick<Runnable, 'here'> & { input: ProgramInput },
     body: (session: Session, trained: TrainedModel, input: ProgramInput) => Promise<T>,
   ): Promise<T> {
     const call = {
       options: addSignal(this.#options, signal),
       input: captureProgramInput(input, this.#options),
     };
-    return withProgramHost('predict', this.#runnable, call, async (session, snapshot) => {
-      const trained = runToCompletion(copyModelToHost(session.host, this.#fitted));
-      checkPredicts(this.#runnable.model, trained);
-      return body(session, trained, snapshot);
-    });
+    return withProgramHost(
+      'predict',
+      { ...this.#runnable, here },
+      call,
+      async (session, snapshot) => {
+        const trained = runToCompletion(copyModelToHost(session.host, this.#fitted));
+        checkPredicts(this.#runnable.model, trained);
+        return body(session, trained, snapshot);
+      },
+    );
   }
 
   #withData<T>(
     input: ProgramInput,
-    options: AbortOptions,
+    { signal }: AbortOptions,
     body: (session: Session, trained: TrainedModel, data: never) => Promise<T>,
   ): Promise<T> {
-    const { model } = this.#runnable;
-    return this.#withModel(input, options, async (session, trained, snapshot) => {
+    const { model, here } = this.#runnable;
+    return this.#withModel({ input, signal, here }, async (session, trained, snapshot) => {
       const known = { fitted: this.#fitted, trained };
       const { data } = await loadProgramData({ session, model }, { ...snapshot, known });
       return body(session, await preloadTables(session, { trained, data }), data as never);

@@ -15,7 +15,9 @@ export async function withErrorLocation<T>(
   } catch (error) {
     const { cause } = Object(error) as { readonly cause?: unknown };
     const stack = [cause, error].map((thrown) => toFault(thrown).stack ?? '').join('\n');
-    const location = source.url === '' ? '' : formatErrorLocation(stack, source.url);
+    // Without a frame of the module, the program's folder may hold only the caller's own script.
+    const isInProgram = source.url !== '' && stack.includes(source.url);
+    const location = isInProgram ? formatErrorLocation(stack, source.url) : '';
     if (location === '' || formatMessage(getMessage(error)).includes(location)) throw error;
     if (error instanceof SystemError) throw editMessage(error, (text) => msg`${text}${location}`);
     throw new SystemError('ERR_PROGRAM', msg`${getMessage(error)}${location}`, { cause: error });

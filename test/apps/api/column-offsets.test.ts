@@ -277,7 +277,7 @@ test('ONNX takes such a column as float64, and XGBoost gets thresholds in its un
       const [from, to] = [join(folder, 'model.onnx'), join(folder, 'back')];
       const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
       await runJob({ command: 'convert', from, to }, hooks);
-      const back = (await load(to)) as typeof trees;
+      const back: typeof trees = await load(to);
       assert.equal(
         rows.map((row) => String(back.predictOne(row))),
         y.map(String),

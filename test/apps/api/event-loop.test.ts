@@ -79,7 +79,7 @@ async function findLongTurn({ prepare }: AsyncCall, size = rows) {
     const [start, { signal }] = [await prepare(size), new AbortController()];
     turns.push(Math.round(await measureLongestTurn(() => start({ signal }))));
     if (getEventListeners(signal, 'abort').length > 0) return 'a listener is left';
-    if (turns.at(-1)! < turnMaxMs) return undefined;
+    if (turns[attempt] < turnMaxMs) return undefined;
   }
   return `turns of ${turns.join(', ')} ms`;
 }

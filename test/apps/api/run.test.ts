@@ -78,7 +78,7 @@ test('run: predicted labels keep their original type', async () => {
     },
     predict: ({ sums = [] }, { x }) =>
       sums.map(
-        (sum) => -x.reduce((all, value, j) => all + (value - sum[j]! / sum.at(-1)!) ** 2, 0),
+        (sum) => -x.reduce((all, value, j) => all + (value - sum[j]! / sum[x.length]!) ** 2, 0),
       ),
   });
   const data = X.map(([a = 0], i) => [a + (i % 2) * 5]);

@@ -137,6 +137,10 @@ test('fit and all fitted-model methods report unknown options', () =>
         // The program is a regressor, so a classifier stands in for it.
         const isRegressor = fit === 'run' && name.startsWith('predictProba');
         let target = isRegressor ? await library.run(coin, { data: X, target: y }) : model;
+        if (fit === 'run' && name === 'recommend') {
+          const scores = library.defineRatings({ tables: () => [], push() {}, predict: () => 1 });
+          target = await library.run(scores, { data: ratings });
+        }
         // Only trees have leaves.
         if (name === 'apply') target = await new library.DecisionTreeRegressor(one).fit(X, y);
         if (name.startsWith('staged'))

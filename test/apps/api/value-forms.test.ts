@@ -114,7 +114,7 @@ test.before(async () => {
     threads: 1,
     options: { lambda: options.lambda },
   });
-  model = (await load(path)) as RegressionModel;
+  model = await load(path);
   expected = plainRows.map((row) => model.predictOne(row));
 });
 
