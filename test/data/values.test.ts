@@ -6,6 +6,8 @@ import { lookUpColumn, toRecord } from '../../src/data/cells/records.ts';
 import { isCell, isList, isRecord, toCell } from '../../src/data/cells/values.ts';
 import { Decimal, Decimal128, Long, ObjectId, toModelInstance } from '../helpers/driver-values.ts';
 
+const foreignDate: unknown = runInNewContext('new Date(5)');
+
 class DuckDbList {
   readonly items = [1, 2];
   toString = () => '[1, 2]';
@@ -22,7 +24,7 @@ const cells: readonly (readonly [string, unknown, unknown])[] = [
   ['an ObjectId that looks like a number', new ObjectId('1e2'), '0000000000000000000001e2'],
   ['a Buffer of one byte', Buffer.from([1]), 1],
   ['a longer Buffer', Buffer.from('abc'), 'YWJj'],
-  ['a Date of another realm', runInNewContext('new Date(5)'), new Date(5)],
+  ['a Date of another realm', foreignDate, foreignDate],
   ['an invalid Date', new Date(NaN), null],
   ['an object with toDate', { seconds: 1, toDate: () => new Date(1000) }, new Date(1000)],
   ['boxed values', Object(false), false],

@@ -62,7 +62,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/data/exact-labels.ts',
       'src/data/data-files.ts',
       'src/data/merge-pairs.ts',
-      'src/data/shuffle/ratings.ts',
       'src/data/missing.ts',
       'src/data/worker-loader-pool.ts',
       'src/data/loader-pool.ts',

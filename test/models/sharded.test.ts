@@ -15,7 +15,7 @@ import { writeParts } from '../../src/models/store/parts.ts';
 import { nullDestination, reserveFolder } from '../../src/models/store/model-folder.ts';
 import type { ModelCard } from '../../src/models/store/card.ts';
 import { limits } from '../../src/base/limits.ts';
-import { toTrainedTables } from '../../src/models/custom/scorer.ts';
+import { toTrainedTables } from '../../src/models/custom/row-list.ts';
 import { SystemError } from '../../src/base/errors.ts';
 import { formatMessage } from '../../src/base/message.ts';
 import type { JobHost } from '../../src/engine/supervisor/host.ts';

@@ -12,7 +12,7 @@ import type { Model } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { shuffledRatingBytes, shuffleRatings } from '../../../data/shuffle/ratings.ts';
+import { shuffledRatingBytes, shuffleRatings } from './shuffle-ratings.ts';
 
 /** Bytes of a row's label, weight, length and start in the shuffled copy. */
 const copiedRowBytes = 28;

@@ -1,8 +1,8 @@
 // Shuffles ratings that every host has in memory. The order depends on the seed and their number alone.
-import { createPrng } from '../../base/prng.ts';
-import { forEachRange, type Steps } from '../../base/steps.ts';
-import type { Ratings } from '../../engine/dataset/dataset.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
+import { createPrng } from '../../../base/prng.ts';
+import { forEachRange, type Steps } from '../../../base/steps.ts';
+import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
 
 /** Bytes of a rating in the copy: its user, item and value. */
 export const shuffledRatingBytes = 12;
