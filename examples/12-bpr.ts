@@ -18,12 +18,12 @@ export const program = defineRatings({
   batch: 500,
   shuffle: true,
   options: {
-    rank: { default: 64, type: 'integer', minimum: 1, help: 'factors per user and item' },
+    width: { default: 64, type: 'integer', minimum: 1, help: 'factors per user and item' },
     rate: { default: 0.05, minimum: 0, help: 'learning rate' },
     lambda: { default: 0.05, minimum: 0, help: 'L2 penalty' },
   },
-  tables({ data, options: { rank } }) {
-    const factors = { columns: rank, access: 'replicated', initial: { uniform: 0.1 } } as const;
+  tables({ data, options: { width } }) {
+    const factors = { columns: width, access: 'replicated', initial: { uniform: 0.1 } } as const;
     return [
       { name: 'users', rows: data.users, ...factors },
       { name: 'items', rows: data.items, ...factors },
@@ -35,7 +35,7 @@ export const program = defineRatings({
   },
   push(ctx) {
     const { users, chosen, others } = ctx.state;
-    const { rank, rate, lambda } = ctx.options;
+    const { width, rate, lambda } = ctx.options;
     let count = 0;
     for (const { user, item } of ctx.ratings()) {
       users[count] = user;
@@ -47,7 +47,7 @@ export const program = defineRatings({
       return byteOffset;
     };
     const lists = [locate('users', users), locate('items', chosen), locate('items', others)];
-    ctx.sum({ loss: ctx.userKernels['step']!(count, rank, rate, lambda, ...lists), rows: count });
+    ctx.sum({ loss: ctx.userKernels['step']!(count, width, rate, lambda, ...lists), rows: count });
   },
   predict({ users, items }, { user, item }) {
     const [u, v] = [users![user], items![item]];

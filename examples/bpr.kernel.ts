@@ -3,7 +3,7 @@
 /** Takes an SGD step for each of `count` triples. The three lists hold addresses of rows. Returns the loss. */
 export function step(
   count: i32,
-  rank: i32,
+  width: i32,
   rate: f32,
   lambda: f32,
   users: usize,
@@ -18,7 +18,7 @@ export function step(
     const other = load<usize>(others + 4 * i);
     if (liked == other) continue;
     let sums = f32x4.splat(0);
-    for (let f = 0; f < 4 * rank; f += 16) {
+    for (let f = 0; f < 4 * width; f += 16) {
       const difference = f32x4.sub(v128.load(liked + f), v128.load(other + f));
       sums = f32x4.add(sums, f32x4.mul(v128.load(user + f), difference));
     }
@@ -27,7 +27,7 @@ export function step(
     const odds = Mathf.exp(min<f32>(20, -score));
     const size: f32 = (rate * odds) / (1 + odds);
     loss += Mathf.log(1 + odds);
-    for (let f = 0; f < 4 * rank; f += 16) {
+    for (let f = 0; f < 4 * width; f += 16) {
       const u = v128.load(user + f);
       const p = v128.load(liked + f);
       const n = v128.load(other + f);

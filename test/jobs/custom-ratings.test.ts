@@ -47,6 +47,7 @@ test('ratings program: each line of pairs is a rating of 1, in a file as in memo
         { item: 'tea', score: 0 },
       ];
       assert.equal(await model.recommend('bob'), [jam, tea]);
+      assert.match(await model.score(path).then(JSON.stringify, String), 'score needs ratings');
       assert.equal(await model.recommend('bob', { exclude: ['jam', 'egg'] }), [tea]);
     }
   }));

@@ -22,7 +22,6 @@ import { defineClassifier, defineRegressor } from './estimators/estimator-factor
 import type { WithReleased } from '../../base/compat/option-types.ts';
 import * as standard from './estimators.ts';
 import type { NaturalSettings } from './options/option-values.ts';
-import type { EstimatorConstructor } from './fitted/row-types.ts';
 
 /** @deprecated Use `ClassificationModel`. */
 export const ClassModel = ClassificationModel;
@@ -79,7 +78,9 @@ export type OwnProgram = CustomProgram;
 /** A released class: the standard one, which then also takes the released option names. */
 function deriveClass<Instance extends BaseEstimator<object>>(name: string, Standard: object) {
   const { derive, spec } = findLoadSpec(Standard)!;
-  return derive({ ...spec, name, status: 'deprecated' }) as EstimatorConstructor<Instance>;
+  return derive({ ...spec, name, status: 'deprecated' }) as new (
+    options?: Instance['params'],
+  ) => Instance;
 }
 
 /** @deprecated Use `AutoOptions`. */

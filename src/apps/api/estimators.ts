@@ -11,7 +11,7 @@ export * from './estimators/naive-bayes.ts';
 export * from './estimators/nearest-neighbors.ts';
 export * from './fitted/export-text.ts';
 export type { FittedModel } from './fitted/fitted-model.ts';
-export type { EstimatorConstructor, ExcludesColumns, FittedOn } from './fitted/row-types.ts';
+export type { FittedOn } from './fitted/row-types.ts';
 export type { TreeMembers } from './fitted/tree-members.ts';
 export { MultiOutputModel } from './fitted/multi-output-model.ts';
 export type { EstimatorOf, Hyperparameters } from './fitted/fitted-params.ts';

@@ -230,10 +230,15 @@ export class ProgramModel {
     return this.#withData(
       { data, target, compared: true },
       options,
-      async (session, trained, loaded) =>
-        model.noProbabilities === undefined
+      async (session, trained, loaded) => {
+        if ((loaded as { readonly areEvents?: boolean }).areEvents === true) {
+          const remedy = 'for ranking metrics, run perpetuum evaluate with the training pairs';
+          throw new SystemError('ERR_DATA', `score needs ratings, but got pairs\n${remedy}`);
+        }
+        return model.noProbabilities === undefined
           ? (await evaluateModel(session, model, trained, loaded)).metrics
-          : model.evaluate(session, trained, loaded),
+          : model.evaluate(session, trained, loaded);
+      },
     );
   }
 

@@ -135,5 +135,5 @@ export async function unknownIdWarnings(
   if (users === 0 && items === 0) return [];
   const what = values === 'ignored' ? 'pairs' : 'ratings';
   const unknown = `${what} have a user and ${items} an item not in the training set`;
-  return [`${users} ${unknown}; using the global mean plus the known bias for them`];
+  return [`${users} ${unknown}; the model has learnt nothing about those`];
 }

@@ -7,7 +7,7 @@ import { mapToSource } from '#node/base/files/source-map';
 const framePattern = /(file:\/\/\S+?)(?:\?[^\s:)]*)?:(\d+):(\d+)\)?$/;
 
 /**
- * A suffix for an error message, such as `\nat p.ts:3:7`: the innermost frame in the module at `moduleUrl`, or else in
+ * A suffix for an error message, such as `\nat p.mjs:3:7`: the innermost frame in the module at `moduleUrl`, or else in
  * a file under its folder. Empty if the stack has none.
  */
 export function formatErrorLocation(stack: string, moduleUrl: string): string {

@@ -18,7 +18,7 @@ import { readTopItems, type TopItemsOptions } from './top-items.ts';
 
 type Facts = IdFacts & CountFacts & { readonly meanRating: number };
 
-/** Runs the program of top-items.ts, and returns the address of its lists. */
+/** Runs the program that ranks the items, and returns the address of its lists. */
 type RunTopItems = (session: Session, options: TopItemsOptions) => Promise<number>;
 
 async function readCounts(session: Session, model: TrainedModel) {

@@ -25,7 +25,7 @@ test('hover: a class and its fit show a short signature, a sentence and an examp
   assert.is(hovers.length, 7);
   for (const hover of hovers) {
     const signature = hover.slice(0, hover.search(/(Gradient-boosted|Linear|Fits a) /));
-    assert.ok(signature.length > 20 && signature.length < 260, hover);
+    assert.ok(signature.length > 20 && signature.length < 300, hover);
     assert.not.match(signature, /extends [^,>]* \? /);
     assert.match(hover, /const model = await new \w+\(/);
   }

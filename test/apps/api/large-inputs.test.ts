@@ -28,7 +28,7 @@ test('reading a large matrix yields to the event loop and can be aborted', async
   let reads = 0;
   const stop = new AbortController();
   const y = new Proxy(new Array<number>(20 * rows), {
-    get: (list, key) => (key === 'length' ? list.length : reads++),
+    get: (list, key) => (key in list ? (Reflect.get(list, key) as unknown) : reads++),
   });
   setImmediate(() => stop.abort());
   const X = { data: new Uint8Array(y.length), shape: [y.length, 1] as const };

@@ -84,7 +84,7 @@ const collisions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 /** Inputs of commands that write nothing; and the demo, which runs `train`. */
-const exempt = /^(inspect --(vocabulary|stop-words)|profile --against|demo --out)$/;
+const exempt = /^(inspect --(vocabulary|stop-words)|profile --(against|capture)|demo --out)$/;
 
 test('every option with a path has a case', () => {
   const uncovered = commandNames.flatMap((command) => {

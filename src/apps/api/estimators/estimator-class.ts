@@ -18,7 +18,6 @@ import { unfittedPrototype } from './unfitted.ts';
 import { findAdvice } from '../options/option-advice.ts';
 import type { FitOptions } from './estimator.ts';
 import { splitSignal, type AbortOptions } from '../options/abort-options.ts';
-import type { EstimatorConstructor } from '../fitted/row-types.ts';
 
 /** The members that all estimators have. */
 export interface BaseEstimator<Params> {
@@ -141,7 +140,7 @@ export function createEstimatorClass<
   model: ModelSpec,
   spec: ClassSpec,
   implementation: Implementation,
-): EstimatorConstructor<Instance> {
+): new (options?: Instance['params']) => Instance {
   const { createMembers, ...loading } = implementation;
   const rules = createParamRules(model, spec);
   const check = createCallCheck(spec, rules.has);
@@ -194,5 +193,5 @@ export function createEstimatorClass<
   Object.defineProperty(Estimator, 'name', { value: spec.name });
   // Released programs may tell a model from an estimator by `typeof x.predict`.
   if (spec.status === undefined) Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);
-  return Estimator as unknown as EstimatorConstructor<Instance>;
+  return Estimator as unknown as new (options?: Instance['params']) => Instance;
 }

@@ -34,7 +34,6 @@ import { fitAndApply } from './fit-and-apply.ts';
 import { configError } from '../../../base/errors.ts';
 import { isList } from '../../../data/cells/values.ts';
 import { isLabelMatrix } from '../inputs/labels.ts';
-import type { EstimatorConstructor } from '../fitted/row-types.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
@@ -117,7 +116,7 @@ export const defineClassifier = <
   spec: ClassSpec<Params>,
   /** What its models have beyond `ClassificationModel`. */
   members: object = {},
-): EstimatorConstructor<Instance> =>
+): new (options?: Instance['params']) => Instance =>
   defineSupervised<Instance>(model, 'class', {
     create: (fitted, options) => addMembers(new ClassificationModel(fitted, options), members),
     spec,
@@ -132,7 +131,7 @@ export const defineRegressor = <
   spec: ClassSpec<Params>,
   /** What its models have beyond `RegressionModel`. */
   members: object = {},
-): EstimatorConstructor<Instance> =>
+): new (options?: Instance['params']) => Instance =>
   defineSupervised<Instance>(model, 'number', {
     create: (fitted, options) => addMembers(new RegressionModel(fitted, options), members),
     spec: { task: 'task' in model.table ? 'regression' : undefined, ...spec },
@@ -143,7 +142,7 @@ export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOpt
   model: Learner,
   Model: ModelConstructor<object>,
   spec: ClassSpec<Instance['params']>,
-): EstimatorConstructor<Instance> =>
+): new (options?: Instance['params']) => Instance =>
   createEstimatorClass<Instance>(model, spec, {
     createMembers(options: FitOptions, check) {
       async function fit(X: AnyData, y?: unknown, call?: WeightOptions) {

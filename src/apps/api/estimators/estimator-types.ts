@@ -10,13 +10,7 @@ import type { RegressionModel } from '../fitted/regression-model.ts';
 import type { AnyData, AnyRow, ColumnOf, Data } from '../inputs/rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
-import type {
-  ExcludesColumns,
-  FittedOn,
-  IgnoredTarget,
-  NamesColumns,
-  Noted,
-} from '../fitted/row-types.ts';
+import type { FittedOn } from '../fitted/row-types.ts';
 
 /** The label type of column T in rows of type R. */
 type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], ClassLabel> : never;
@@ -51,21 +45,14 @@ export interface Classifier<Params, Extra = unknown>
    * @example const model = await new GradientBoostingClassifier().fit(customers, 'churned');
    * @throws ERR_CONFIG for invalid arguments, ERR_DATA for unusable labels, ERR_ABORTED when the signal fires
    */
-  fit<
-    R extends AnyRow,
-    const T extends string,
-    Y extends LabelList,
-    Cell = unknown,
-    const Name extends string = never,
-  >(
-    this: Noted<ExcludesColumns<Name>>,
+  fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
     X: Data<R>,
     y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
-    options?: FitCallOptions & NamesColumns<Name>,
+    options?: FitCallOptions,
   ): Promise<
     ByShape<
       Cell,
-      ClassificationModel<Predicted<R, T, Y>> & Extra & FittedOn<Omit<R, TargetName<T, Y> | Name>>,
+      ClassificationModel<Predicted<R, T, Y>> & Extra & FittedOn<Omit<R, TargetName<T, Y>>>,
       MultiOutputModel<Cell>
     >
   >;
@@ -80,23 +67,12 @@ export interface Regressor<Params, Extra = unknown>
    * @example const model = await new GradientBoostingRegressor().fit(houses, 'price');
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit<
-    R extends AnyRow,
-    const T extends string,
-    Y extends LabelList,
-    Cell = unknown,
-    const Name extends string = never,
-  >(
-    this: Noted<ExcludesColumns<Name>>,
+  fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
     X: Data<R>,
     y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
-    options?: FitCallOptions & NamesColumns<Name>,
+    options?: FitCallOptions,
   ): Promise<
-    ByShape<
-      Cell,
-      RegressionModel & Extra & FittedOn<Omit<R, TargetName<T, Y> | Name>>,
-      MultiOutputModel
-    >
+    ByShape<Cell, RegressionModel & Extra & FittedOn<Omit<R, TargetName<T, Y>>>, MultiOutputModel>
   >;
 }
 
@@ -107,18 +83,11 @@ export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<P
    * @example const model = await new MetricLearning({ nComponents: 2 }).fit(flowers, 'species');
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit<
-    R extends AnyRow,
-    const T extends string,
-    Y extends LabelList,
-    _Cell = unknown,
-    const Name extends string = never,
-  >(
-    this: Noted<ExcludesColumns<Name>>,
+  fit<R extends AnyRow, const T extends string, Y extends LabelList, _Cell = unknown>(
     X: Data<R>,
     y: ColumnOf<R, T> | Y,
-    options?: WeightOptions & NamesColumns<Name>,
-  ): Promise<Model & FittedOn<Omit<R, TargetName<T, Y> | Name>>>;
+    options?: WeightOptions,
+  ): Promise<Model & FittedOn<Omit<R, TargetName<T, Y>>>>;
   /** Fits the transformation, and returns the transformed rows. */
   fitTransform(X: AnyData, y: string | LabelList, options?: WeightOptions): Promise<Float32Array[]>;
 }
@@ -130,18 +99,11 @@ export interface UnsupervisedEstimator<Params, Model> extends BuiltInEstimator<P
    * @example const model = await new KMeans({ nClusters: 4 }).fit(rows);
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit<
-    R extends AnyRow,
-    const _T extends string,
-    _Y extends LabelList,
-    _Cell = unknown,
-    const Name extends string = never,
-  >(
-    this: Noted<ExcludesColumns<Name>>,
+  fit<R extends AnyRow, const _T extends string, _Y extends LabelList, _Cell = unknown>(
     X: Data<R> | AnyData,
-    y?: IgnoredTarget<Name>,
-    options?: WeightOptions & NamesColumns<Name>,
-  ): Promise<Model & FittedOn<Omit<R, Name>>>;
+    y?: unknown,
+    options?: WeightOptions,
+  ): Promise<Model & FittedOn<R>>;
 }
 
 /** An unsupervised estimator whose models have `transform`. */

@@ -12,7 +12,7 @@ import { TargetsModel, type TargetModel } from '../fitted/targets-model.ts';
 import { MultiOutputModel, splitOutputs } from '../fitted/multi-output-model.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
-import type { ExcludesColumns, FittedOn, NamesColumns, Noted } from '../fitted/row-types.ts';
+import type { FittedOn } from '../fitted/row-types.ts';
 
 /** The values of each target, by its name, for rows of numbers. */
 export type TargetLists = Readonly<Record<string, LabelList>>;
@@ -24,12 +24,11 @@ export type FitTargets<Model extends TargetModel> = {
    * @example const model = await new GradientBoostingRegressor().fitTargets(flats, ['price', 'rent']);
    * @throws ERR_CONFIG for a column that does not exist, or a model that does not support several targets
    */
-  fitTargets<R extends AnyRow, const T extends string, const Name extends string = never>(
-    this: Noted<ExcludesColumns<Name>>,
+  fitTargets<R extends AnyRow, const T extends string>(
     X: Table<R>,
     targets: readonly ColumnOf<R, T>[],
-    options?: WeightOptions & NamesColumns<Name>,
-  ): Promise<TargetsModel<T, Model> & FittedOn<Omit<R, T | Name>>>;
+    options?: WeightOptions,
+  ): Promise<TargetsModel<T, Model> & FittedOn<Omit<R, T>>>;
   /** Fits a multi-output model to rows of numbers. Each target is a list with one value per row. */
   fitTargets<const Y extends TargetLists>(
     X: Numbers,

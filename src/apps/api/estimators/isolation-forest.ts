@@ -24,13 +24,7 @@ import type { CommonOptions, FitOptions } from './estimator.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps } from '../../../base/steps.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import type {
-  CheckedRow,
-  ExcludesColumns,
-  FittedOn,
-  IgnoredTarget,
-  Noted,
-} from '../fitted/row-types.ts';
+import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 
 /** Options of `IsolationForest`. */
 export type IsolationForestOptions = CommonOptions & NaturalSettings<typeof isolationForest>;
@@ -49,18 +43,11 @@ export interface OutlierDetector<Params, Model> extends BuiltInEstimator<Params>
    * Fits a model to the rows and returns it as a new object. `y` is ignored, as in scikit-learn.
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit<
-    R extends AnyRow,
-    const _T extends string,
-    _Y extends LabelList,
-    _Cell = unknown,
-    const Name extends string = never,
-  >(
-    this: Noted<ExcludesColumns<Name>>,
+  fit<R extends AnyRow, const _T extends string, _Y extends LabelList, _Cell = unknown>(
     X: Data<R> | AnyData,
-    y?: IgnoredTarget<Name>,
+    y?: unknown,
     options?: AbortOptions,
-  ): Promise<Model & FittedOn<Omit<R, Name>>>;
+  ): Promise<Model & FittedOn<R>>;
   /** Fits a model, and returns −1 for each anomaly and 1 for each other row. To keep the model, call `fit`. */
   fitPredict(X: AnyData, y?: unknown, options?: AbortOptions): Promise<number[]>;
 }

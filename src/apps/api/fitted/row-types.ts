@@ -1,5 +1,5 @@
 // Compile-time checks of single rows. `fit` notes the type of its rows in the model's type, and the methods for one row
-// read it from `this`. Neither note exists at run time, and neither keeps one model from being assigned to another.
+// read it from `this`. The note does not exist at run time, and does not keep one model from being assigned to another.
 import type { AnyRow } from '../inputs/rows.ts';
 import type { ImageFile } from './single-image.ts';
 
@@ -9,49 +9,8 @@ export interface FittedOn<Columns> {
   readonly '~columns'?: { readonly type: Columns } | object;
 }
 
-/** An estimator whose options take these columns out of the features; `string` if the compiler does not know which. */
-export interface ExcludesColumns<Name> {
-  /** Only for the compiler. */
-  readonly '~excluded'?: { readonly type: Name } | object;
-}
-
 /** The `this` of a method that reads a note, and can also be called without one. */
 export type Noted<Note> = Note | object | void;
-
-/** Infers the columns that the options of `fit` name. */
-export type NamesColumns<Name> = {
-  readonly [Option in 'sampleWeight' | 'groups' | 'group' | 'time']?:
-    | Name
-    | (string & NonNullable<unknown>)
-    | object
-    | undefined;
-};
-
-/** Any value: an unsupervised `fit` ignores its `y`, or takes its options there. */
-export type IgnoredTarget<Name> =
-  | Name
-  | NamesColumns<Name>
-  | NonNullable<unknown>
-  | null
-  | undefined;
-
-type ColumnOption = 'table' | 'sampleWeight' | 'group' | 'exposure' | 'settings' | 'warmStart';
-
-/** No value has this type. It infers `Value` from the options that may name columns, and leaves their checks to `Params`. */
-type ColumnOptions<Params, Value> = symbol & {
-  readonly [Option in ColumnOption & keyof Params]?: Value;
-};
-
-type Configured<Instance, Value> = [Value] extends [never]
-  ? Instance
-  : Instance & ExcludesColumns<string>;
-
-/** The class of an estimator. */
-export type EstimatorConstructor<Instance extends { readonly params: unknown }> = new <
-  Value = never,
->(
-  options?: Instance['params'] | ColumnOptions<Instance['params'], Value>,
-) => Configured<Instance, Value>;
 
 type Letters<Text, Found = never> = Text extends `${infer First}${infer Rest}`
   ? Letters<Rest, Found | Lowercase<First>>

@@ -31,7 +31,6 @@ import { search } from './search.ts';
 import { addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
-import type { EstimatorConstructor } from '../fitted/row-types.ts';
 
 type SearchOptions = Pick<FoldOptions, 'cv'> & {
   /** The metric that compares the candidates. Default: the log loss for classes, and else the squared error. */
@@ -168,7 +167,7 @@ function defineSearching<Instance extends { readonly params: object }>(
   // `load` opens its models as those of `Type`.
   return Object.defineProperty(Estimator, 'loading', {
     value: loading,
-  }) as EstimatorConstructor<Instance>;
+  }) as new (options?: Instance['params']) => Instance;
 }
 
 type SearchingRegressor<Params> = Omit<Regressor<Params>, 'fitTargets'>;
