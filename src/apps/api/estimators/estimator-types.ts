@@ -7,7 +7,7 @@ import type { FitTargets } from './fit-targets.ts';
 import type { AnyLabel, ClassLabel, Label, LabelList } from '../inputs/labels.ts';
 import type { MultiOutputModel } from '../fitted/multi-output-model.ts';
 import type { RegressionModel } from '../fitted/regression-model.ts';
-import type { AnyData, AnyRow, ColumnOf, Data } from '../inputs/rows.ts';
+import type { AnyData, AnyRow, ColumnOf, Data, InferredData } from '../inputs/rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import type { FittedOn } from '../fitted/row-types.ts';
@@ -100,7 +100,7 @@ export interface UnsupervisedEstimator<Params, Model> extends BuiltInEstimator<P
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const _T extends string, _Y extends LabelList, _Cell = unknown>(
-    X: Data<R> | AnyData,
+    X: InferredData<R>,
     y?: unknown,
     options?: WeightOptions,
   ): Promise<Model & FittedOn<R>>;

@@ -15,7 +15,7 @@ import {
 import type { Fitted, FitSummary } from '../fitted/fitted.ts';
 import { Predictor } from '../fitted/predictor.ts';
 import type { RowChecks } from '../fitted/strict.ts';
-import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
+import type { AnyData, AnyRow, Data, InferredData } from '../inputs/rows.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
@@ -44,7 +44,7 @@ export interface OutlierDetector<Params, Model> extends BuiltInEstimator<Params>
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
   fit<R extends AnyRow, const _T extends string, _Y extends LabelList, _Cell = unknown>(
-    X: Data<R> | AnyData,
+    X: InferredData<R>,
     y?: unknown,
     options?: AbortOptions,
   ): Promise<Model & FittedOn<R>>;

@@ -52,6 +52,9 @@ export type Data<R> = Numbers | Table<R>;
  */
 export type AnyData = Data<AnyRow | Row> | Columns<Record<string, unknown>>;
 
+/** Any data; the compiler infers the type of its rows if it can. */
+export type InferredData<R extends AnyRow> = Data<R> | AnyData;
+
 type FieldName<R> = R extends unknown ? keyof R : never;
 
 /** A column name of R, or a nested one such as `size.width`. Any string if the name is not known at compile time. */
