@@ -105,8 +105,8 @@ test('a custom algorithm warns about fields that have no effect', async () => {
     'defineSamples has no field batchSize, which is ignored: did you mean batch?',
     'table "w" has no field optimiser, which is ignored: did you mean optimizer?',
   ]);
-  const ratings = library.defineRatings({ shuffle: true, tables: () => [], push() {} });
-  assert.match(ratings.model.warnings[0], /^defineRatings has no field shuffle/);
+  const documents = library.defineDocuments({ shuffle: true, tables: () => [], push() {} });
+  assert.match(documents.model.warnings[0], /^defineDocuments has no field shuffle/);
 });
 
 test.after(library.close);

@@ -165,9 +165,8 @@ function defineSearching<Instance extends { readonly params: object }>(
     },
   });
   // `load` opens its models as those of `Type`.
-  return Object.defineProperty(Estimator, 'loading', {
-    value: loading,
-  }) as new (options?: Instance['params']) => Instance;
+  Object.defineProperty(Estimator, 'loading', { value: loading });
+  return Estimator;
 }
 
 type SearchingRegressor<Params> = Omit<Regressor<Params>, 'fitTargets'>;

@@ -156,7 +156,10 @@ export function buildVerdict(run: Run, silence?: Silence): Verdict {
     // If trials chose the number of rounds, a falling training loss is no reason for more.
     const finalTrend = listTrials(run.steps).length > 0 ? undefined : trend;
     const ended = endSentence(end.done, run.at, overfitting ? undefined : finalTrend);
-    const kept = end.done.passes === validation?.best.values['pass'] ? ' The saved model is the best one.' : '';
+    const kept =
+      end.done.passes === validation?.best.values['pass']
+        ? ' The saved model is the best one.'
+        : '';
     const progress = overfitting ? [...ended, ' ', ...overfitting, kept] : ended;
     return { state: 'done', progress, ...details };
   }
