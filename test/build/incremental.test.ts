@@ -58,7 +58,12 @@ test('build: kernels follow the files that they import, and a full build replace
   withFolder((folder) => {
     const write = createProject(folder);
     mkdirSync(join(folder, 'src/engine/memory'), { recursive: true });
-    for (const path of ['assembly/profile/limits.ts', 'assembly/pages/index.ts']) write(path, '');
+    for (const path of [
+      'assembly/profile/limits.ts',
+      'assembly/pages/index.ts',
+      'assembly/distances/index.ts',
+    ])
+      write(path, '');
     const build = (value: number, optimize: boolean) => {
       write(
         'assembly/math.ts',
