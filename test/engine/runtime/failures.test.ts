@@ -113,7 +113,7 @@ for (const [way, ...words] of [
 ] as const) {
   test(`failing program: an endless ${way} fails with ERR_TIMEOUT`, async () => {
     const error = await runToFailure('failing-program', { way }, { pushTimeoutMs: 2000 });
-    const line = /\nat .*failing-program\.js:\d+:\d+/;
+    const line = /\nat .*failing-program\.ts:\d+:\d+/;
     hasWords(error, 'ERR_TIMEOUT', ...words, /for \d+ ms/, line);
   });
 }
