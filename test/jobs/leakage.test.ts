@@ -52,6 +52,11 @@ for (const [kind, cellOf] of Object.entries(cells)) {
         await collectWarnings((i, left) => left || i === 1),
         '(100 of 101 rows are "yes")',
       );
+      // All errors are in the first rows, which alone would clear the column.
+      assert.match(
+        await collectWarnings((i, left) => left || i < 5),
+        '(100 of 103 rows are "yes")',
+      );
     });
 
     test(`leakage: ignores a column filled in for both classes or too few rows (${name})`, async () => {

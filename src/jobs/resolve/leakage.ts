@@ -54,11 +54,14 @@ type FilledLate = {
   readonly label: string;
 };
 
-/** Consecutive parts of the rows, each a step's work, with the number of its first row. */
+/**
+ * Consecutive parts of the rows, each with the number of its first row. The first rows clear most columns, so the parts
+ * start small, and double up to a step's work.
+ */
 function* iterateSlices(arena: Arena, data: Samples): Generator<readonly [number, Samples]> {
-  const size = Math.ceil((STEP_NUMBERS * data.rows) / Math.max(1, data.rows, countCells(data)));
-  for (let first = 0; first < data.rows; first += size) {
-    const last = Math.min(data.rows, first + size);
+  const most = Math.ceil((STEP_NUMBERS * data.rows) / Math.max(1, data.rows, countCells(data)));
+  for (let first = 0, last = 0; first < data.rows; first = last) {
+    last = Math.min(data.rows, first + Math.min(most, first + 16));
     yield [
       first,
       { ...data, rows: last - first, blocks: sliceSamples(arena, data, { first, last }) },
@@ -82,6 +85,13 @@ function* findFilledLate(arena: Arena, data: Samples): Steps<readonly FilledLate
   // Most cells are not missing. A flat array tests that quickly; thousands of mark objects would not fit in cache.
   const sentinels = Float64Array.from(byColumn, (marker) => marker?.sentinel ?? NaN);
   const cells = selectCellView(arena, data);
+  const unread = all.slice();
+  let cleared = 0;
+  // True if the rows so far have too many filled cells outside each class, whatever the other rows hold.
+  const isCleared = ({ filled }: (typeof markers)[number]) => {
+    const count = sum(filled) - sum(unread);
+    return all.every((size, k) => count - (filled[k]! - unread[k]!) > errorsMax * (rows - size));
+  };
   for (const [first, part] of iterateSlices(arena, data)) {
     visitCells(arena, part, { start: 0, width: columns }, (row, column, index) => {
       const value = cells[index]!;
@@ -91,6 +101,9 @@ function* findFilledLate(arena: Arena, data: Samples): Steps<readonly FilledLate
       const marker = isMissing ? byColumn[column] : undefined;
       if (marker !== undefined) marker.filled[truth[first + row]!]! -= 1;
     });
+    for (let row = first; row < first + part.rows; row++) unread[truth[row]!]! -= 1;
+    while (cleared < markers.length && isCleared(markers[cleared]!)) cleared++;
+    if (cleared === markers.length) return [];
     yield;
   }
   return markers.flatMap(({ name, filled }) => {
@@ -143,6 +156,7 @@ function* restatesLabel(
       if (labels.get(value) !== label) wrong += 1;
       rows[label]! += 1;
     }
+    if (wrong > contradictionsMax * data.rows) return false;
     yield;
   }
   const expected = sum(rows) - Math.max(...rows);
