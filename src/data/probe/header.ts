@@ -155,10 +155,10 @@ export function isHeaderWithoutIndex(
 /** Returns the column names, and how many leading `rows` they take (`skip`). `others`: names found in a comment. */
 export function findHeader(rows: CellRows, hints: TableHints, others: readonly string[] = []) {
   const { header, names: likely = [] } = hints;
-  const guess = inferHeader(rows, likely, hints.isUnnamed);
-  const isGuessed = header === undefined && others.length === 0;
-  const doubts = isGuessed && guess.warning !== undefined ? [guess.warning] : [];
-  return (header ?? guess.header)
+  const guess: HeaderGuess =
+    header === undefined ? inferHeader(rows, likely, hints.isUnnamed) : { header };
+  const doubts = others.length === 0 && guess.warning !== undefined ? [guess.warning] : [];
+  return guess.header
     ? { names: rows[0] ?? [], skip: 1, doubts }
     : { names: others, skip: 0, doubts };
 }

@@ -163,7 +163,9 @@ export function inferChoices({
   rows,
 }: ColumnStats): TypeInference | undefined {
   if (many || numbers > 0 || texts.size < 3) return undefined;
+  const all = [...texts.keys()].join('\n');
   for (const separator of [...SURE, ...COMMAS, ...UNSURE]) {
+    if (!all.includes(separator) && !all.includes(TAG_SEPARATOR)) continue;
     const isChoice = (text: string) =>
       SURE.includes(separator) ||
       (CHOICE.test(text) && (COMMAS.includes(separator) || /\p{L}/u.test(text)));
