@@ -19,6 +19,13 @@ export function upTo(count: number): number[] {
   return numbers;
 }
 
+/** `upTo` as a typed array. */
+export function listIndices(count: number): Int32Array {
+  const indices = new Int32Array(count);
+  for (let i = 0; i < count; i++) indices[i] = i;
+  return indices;
+}
+
 /** Like `[...indices]`, which takes several times as long. */
 export function copyIndices(indices: Int32Array): number[] {
   const copy = new Array<number>(indices.length);

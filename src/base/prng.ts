@@ -56,9 +56,9 @@ export function resumePrng(state: PrngState): Prng {
     uint32,
     uniform: () => uint32() / 4294967296,
     below(bound) {
-      const limit = 4294967296 - (4294967296 % bound);
       let draw = uint32();
-      while (draw >= limit) draw = uint32();
+      // The first test nearly always saves the slow remainder of the second.
+      while (draw >= 2 ** 32 - bound && draw >= 2 ** 32 - (2 ** 32 % bound)) draw = uint32();
       return draw % bound;
     },
   };
@@ -111,7 +111,9 @@ export const drawNormal = (prng: Prng): number =>
 export function shuffle<List extends number[] | Int32Array>(prng: Prng, items: List): List {
   for (let i = items.length - 1; i > 0; i--) {
     const j = prng.below(i + 1);
-    [items[i], items[j]] = [items[j]!, items[i]!];
+    const item = items[i]!;
+    items[i] = items[j]!;
+    items[j] = item;
   }
   return items;
 }

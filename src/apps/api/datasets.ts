@@ -282,11 +282,12 @@ function sampleCurves(
   if (typeof nSamples !== 'number') throw configError('nSamples must be one number', nSamples);
   const half = Math.floor(nSamples / 2);
   const rows = order(prng, nSamples, rest.shuffle);
-  const points = rows.map((row) =>
+  // Sines and cosines are faster along a curve than in random order.
+  const points = upTo(nSamples).map((row) =>
     row < half ? locate(0, row, half) : locate(1, row - half, nSamples - half),
   );
   return toNamedTuple({
-    X: points.map((point) => addNoise(prng, point, noise)),
+    X: rows.map((row) => (noise === 0 ? points[row]! : addNoise(prng, points[row]!, noise))),
     y: rows.map((row) => Number(row >= half)),
   });
 }
@@ -299,7 +300,8 @@ export function makeMoons(options: MakeMoonsOptions = {}): Dataset {
   const settings = resolveDatasetOptions('makeMoons', options, { nSamples: 100, noise: 0 });
   return sampleCurves(settings, (curve, i, count) => {
     const angle = (Math.PI * i) / Math.max(1, count - 1);
-    const [x, y] = [Math.cos(angle), Math.sin(angle)];
+    const x = Math.cos(angle);
+    const y = Math.sin(angle);
     return curve === 0 ? [x, y] : [1 - x, 0.5 - y];
   });
 }
@@ -314,7 +316,8 @@ export function makeCircles(options: MakeCirclesOptions = {}): Dataset {
   if (!(factor >= 0 && factor < 1))
     throw configError('factor must be at least 0 and below 1', factor);
   return sampleCurves(settings, (curve, i, count) => {
-    const [angle, radius] = [(2 * Math.PI * i) / count, curve === 0 ? 1 : factor];
+    const angle = (2 * Math.PI * i) / count;
+    const radius = curve === 0 ? 1 : factor;
     return [radius * Math.cos(angle), radius * Math.sin(angle)];
   });
 }

@@ -6,7 +6,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { Kernels } from './signatures.ts';
 
 export type WorkspaceKernels = Pick<Kernels, 'f64_axpy' | 'f64_dot' | 'f64_scale' | 'f64_sum'> &
-  Readonly<Record<'measurePairs' | 'measurePoints', (...args: number[]) => void>>;
+  Readonly<Record<'measurePairs' | 'measurePoints' | 'multiplyBand', (...args: number[]) => void>>;
 
 type Workspace = { readonly memory: WebAssembly.Memory; readonly kernels: WorkspaceKernels };
 

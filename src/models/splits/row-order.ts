@@ -3,11 +3,11 @@
 import { concatArrays } from '../../base/concat.ts';
 import { createPrng, skipDraws } from '../../base/prng.ts';
 import type { Range } from '../../base/ranges.ts';
-import { forEachRange, forEachInSteps, type Steps } from '../../base/steps.ts';
+import { forEachRange, type Steps } from '../../base/steps.ts';
 import { areClasses, findShard, listStrata, type RowAttributes } from './attributes.ts';
 import { countDistinct, cutBuckets, numberItems } from './peers.ts';
 
-type KeyedRows = Pick<RowAttributes, 'labels'> & { readonly keys: ArrayLike<number> };
+type KeyedRows = Pick<RowAttributes, 'labels'> & { readonly keys: Uint32Array };
 
 /** The random keys of a range of the rows. */
 export function drawKeys(seed: number, { first, last }: Range): Uint32Array {
@@ -17,30 +17,41 @@ export function drawKeys(seed: number, { first, last }: Range): Uint32Array {
   return keys;
 }
 
-/** A radix sort of 32-bit keys, a byte at a time. Ties keep the order of the rows. */
-function* sortByKey(keys: ArrayLike<number>): Steps<Int32Array> {
-  let [order, next] = [new Int32Array(keys.length), new Int32Array(keys.length)];
-  for (let row = 0; row < order.length; row++) order[row] = row;
-  for (let shift = 0; shift < 32; shift += 8, [order, next] = [next, order]) {
-    const [from, to, starts] = [order, next, new Int32Array(257)];
-    yield* forEachRange(keys.length, 1, (first, last) => {
-      for (let row = first; row < last; row++) starts[((keys[row]! >>> shift) & 255) + 1]! += 1;
-    });
-    for (let byte = 1; byte < 256; byte++) starts[byte]! += starts[byte - 1]!;
-    yield* forEachRange(keys.length, 1, (first, last) => {
-      for (let i = first; i < last; i++)
-        to[starts[(keys[from[i]!]! >>> shift) & 255]!++] = from[i]!;
-    });
-  }
+/**
+ * Sorts the rows by their random 32-bit keys; ties keep their order. The leading bits spread them over at least half as
+ * many buckets as rows, so an insertion sort has little left to do.
+ */
+function* sortByKey(keys: Uint32Array): Steps<Int32Array> {
+  const { length } = keys;
+  const shift = Math.clz32(length >> 1 || 1);
+  const [starts, order] = [new Int32Array(2 ** (32 - shift) + 1), new Int32Array(length)];
+  yield* forEachRange(length, 2, (first, last) => {
+    for (let row = first; row < last; row++) starts[(keys[row]! >>> shift) + 1]! += 1;
+  });
+  for (let bucket = 1; bucket < starts.length; bucket++) starts[bucket]! += starts[bucket - 1]!;
+  yield* forEachRange(length, 2, (first, last) => {
+    for (let row = first; row < last; row++) order[starts[keys[row]! >>> shift]!++] = row;
+  });
+  yield* forEachRange(length, 4, (first, last) => {
+    for (let i = first; i < last; i++) {
+      const row = order[i]!;
+      let to = i;
+      for (; to > 0 && keys[order[to - 1]!]! > keys[row]!; to--) order[to] = order[to - 1]!;
+      order[to] = row;
+    }
+  });
   return order;
 }
 
 /** The position of each of these rows among them. `rows`: those of all hosts. */
 function* findLocalPositions({ keys, labels }: KeyedRows, rows: number): Steps<Int32Array> {
   const positions = new Int32Array(keys.length);
-  let position = 0;
+  let before = 0;
   for (const stratum of yield* listStrata(labels, yield* sortByKey(keys), rows)) {
-    yield* forEachInSteps(stratum.length, 4, (i) => (positions[stratum[i]!] = position++));
+    yield* forEachRange(stratum.length, 2, (first, last) => {
+      for (let i = first; i < last; i++) positions[stratum[i]!] = before + i;
+    });
+    before += stratum.length;
   }
   return positions;
 }

@@ -3,8 +3,8 @@
 // future. Models that hold out rows during training reach it through core/holdout/inner-splits.ts. Its functions are steps,
 // which several hosts can take together (peers.ts). Pure.
 import { SystemError } from '../../base/errors.ts';
-import { lowerBound, upTo } from '../../base/lists.ts';
-import { mapInSteps, forEachInSteps, type Steps } from '../../base/steps.ts';
+import { listIndices, lowerBound, upTo } from '../../base/lists.ts';
+import { mapInSteps, type Steps } from '../../base/steps.ts';
 import { findShard, listStrata, type RowAttributes, type Split } from './attributes.ts';
 import { balanceGroups, drawGroups, sumGroups } from './groups.ts';
 import { countDistinct } from './peers.ts';
@@ -30,18 +30,16 @@ function checkFolds(folds: number, max: number, unit: string): void {
 /** Cuts the rows of each class into consecutive folds, whose sizes are those of dealing them out. */
 function* cutStrata({ rows, labels }: RowAttributes, folds: number): Steps<Int32Array> {
   const parts = new Int32Array(rows);
-  let position = 0;
-  for (const stratum of yield* listStrata(
-    labels,
-    parts.map((_, row) => row),
-  )) {
-    const sizes = new Int32Array(folds);
-    yield* forEachInSteps(stratum.length, 4, () => (sizes[position++ % folds]! += 1));
-    let fold = 0;
-    yield* forEachInSteps(stratum.length, 4, (i) => {
-      while (sizes[fold]!-- === 0) fold += 1;
-      parts[stratum[i]!] = fold;
-    });
+  let before = 0;
+  for (const stratum of yield* listStrata(labels, listIndices(rows))) {
+    const { length } = stratum;
+    for (let fold = 0, i = 0; i < length; fold++) {
+      const turn = (fold + folds - (before % folds)) % folds;
+      for (const end = i + Math.ceil((length - turn) / folds); i < end; i++)
+        parts[stratum[i]!] = fold;
+    }
+    before += length;
+    yield;
   }
   return parts;
 }

@@ -3,6 +3,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
 import * as P from '../../../src/index.ts';
+import { sumOuterProducts } from '../../../src/models/core/predict/outer-products.ts';
+import { raiseCovariance } from '../../../src/models/factors/pca/likelihood.ts';
+import type { Tensors } from '../../../src/models/store/tensors.ts';
 import { allClose, close } from '../../helpers/lab.ts';
 import { assertRefused } from '../../helpers/refused-calls.ts';
 
@@ -60,6 +63,16 @@ for (const options of [{}, { whiten: true }, { standardize: true }]) {
     }
   });
 }
+
+test('PCA: the kernel gives the covariance of a plain loop, for sizes around its tiles and bands', () => {
+  for (const d of [1, 7, 8, 9, 16, 17, 35]) {
+    const variances = upTo(Math.min(d, 5)).map((k) => 9 - k);
+    const cells = Float32Array.from({ length: variances.length * d }, (_, i) => Math.sin(i));
+    const floats = (name: string) => (name === 'scales' ? new Float32Array(d).fill(3) : cells);
+    const pca = { variances, noiseVariance: 0.5, tensors: { floats } as Tensors };
+    assert.equal(raiseCovariance(pca, 1, sumOuterProducts), raiseCovariance(pca, 1), `${d}`);
+  }
+});
 
 test('PCA: rows in a plane have no density, and other decompositions have none at all', async () => {
   const flat = blobs.X.map(([a, b]) => [a!, b!, a! + b!]);

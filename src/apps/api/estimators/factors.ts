@@ -5,6 +5,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import type { Predictions } from '../../../models/core/predict/predictions.ts';
+import { sumOuterProducts } from '#node/models/core/predict/outer-products';
 import { dml } from '../../../models/factors/dml/model.ts';
 import { sparseCoding } from '../../../models/factors/dictionary/model.ts';
 import { nmf } from '../../../models/factors/nmf/model.ts';
@@ -139,12 +140,12 @@ export class FactorModel {
 
   /** The covariance matrix of `columns` that the components and `noiseVariance` imply. @throws ERR_CONFIG unless this is a PCA */
   getCovariance(): number[][] {
-    return raiseCovariance(this.#readDistribution('getCovariance', false), 1);
+    return raiseCovariance(this.#readDistribution('getCovariance', false), 1, sumOuterProducts);
   }
 
   /** The inverse of `getCovariance`. @throws ERR_CONFIG unless this is a PCA with variance in every direction */
   getPrecision(): number[][] {
-    return raiseCovariance(this.#readDistribution('getPrecision', true), -1);
+    return raiseCovariance(this.#readDistribution('getPrecision', true), -1, sumOuterProducts);
   }
 
   /**

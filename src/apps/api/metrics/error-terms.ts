@@ -34,7 +34,7 @@ function computeTerm(kind: Term['kind'], center: number, y: number, p: number): 
     case 'percentage':
       return Math.abs(y - p) / Math.max(Math.abs(y), Number.EPSILON);
     case 'logarithmic':
-      return (Math.log1p(y) - Math.log1p(p)) ** 2;
+      return Math.log1p(Math.abs(y - p) / (1 + Math.min(y, p))) ** 2;
     case 'poisson':
       return computePoissonDeviance(y, p);
     case 'quantile':

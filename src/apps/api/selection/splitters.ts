@@ -1,7 +1,7 @@
 // scikit-learn's splitter classes, as front ends of src/models/splits.
 import { runToCompletion, mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import { configError } from '../../../base/errors.ts';
-import { copyIndices, upTo } from '../../../base/lists.ts';
+import { copyIndices, listIndices, upTo } from '../../../base/lists.ts';
 import { isList } from '../../../data/cells/values.ts';
 import type { Split } from '../../../models/splits/attributes.ts';
 import { resolveTestShare } from './split-rules.ts';
@@ -15,7 +15,6 @@ import { checkCount } from '../fitted/explain-request.ts';
 import { rejectUnknownOptions, warnOnce, type KeyTree } from '../options/resolve-options.ts';
 import type { DependenceOptions } from '../inputs/row-values.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
-import { listIndices } from '../tables/segments.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { splitterSteps } from './split-lists.ts';
 
@@ -76,6 +75,12 @@ type SplitterSpec = {
   readonly folds?: Readonly<Record<'min' | 'usual', number>>;
 };
 
+function toFold({ train, holdout }: Split): Fold {
+  const pair = [copyIndices(train), copyIndices(holdout)];
+  const names = { train: { value: pair[0] }, test: { value: pair[1] } };
+  return Object.defineProperties(pair, names) as Fold;
+}
+
 function defineSplitter<Options extends { readonly nSplits?: number }>(
   { name, keys, isGrouped = false, folds = { min: 2, usual: 5 } }: SplitterSpec,
   createSplits: (input: SplitInput, options: Options) => Steps<readonly Split[]>,
@@ -104,11 +109,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
     }
 
     split(...data: Parameters<Splitter['split']>): Fold[] {
-      return runToCompletion(this.#split(...data)).map(({ train, holdout }) => {
-        const pair = [copyIndices(train), copyIndices(holdout)];
-        const names = { train: { value: pair[0] }, test: { value: pair[1] } };
-        return Object.defineProperties(pair, names) as Fold;
-      });
+      return runToCompletion(this.#split(...data)).map(toFold);
     }
 
     *#split(...[rows, y, third]: Parameters<Splitter['split']>): Steps<readonly Split[]> {
@@ -215,8 +216,11 @@ export const TimeSeriesSplit: SplitterClass<TimeSeriesSplitOptions> =
       return yield* mapInSteps(folds, rows, (part) => {
         const past = rows - (folds - part) * size;
         checkGap(gap, past);
-        const train = indices.slice(Math.max(0, past - gap - (maxTrainSize ?? rows)), past - gap);
-        return { train, holdout: indices.slice(past, past + size) };
+        const train = indices.subarray(
+          Math.max(0, past - gap - (maxTrainSize ?? rows)),
+          past - gap,
+        );
+        return { train, holdout: indices.subarray(past, past + size) };
       });
     },
   );
@@ -296,7 +300,15 @@ export class LeaveOneOut {
 
   /** The row indices of each fold, ascending. */
   split(X: object): [train: number[], test: number[]][] {
-    return new KFold(Math.max(2, this.getNSplits(X))).split(X);
+    const rows = this.getNSplits(X);
+    // KFold has the error for too few rows.
+    if (!(rows >= 2)) return new KFold(2).split(X);
+    const indices = listIndices(rows);
+    const train = indices.slice(1);
+    return upTo(rows).map((row) => {
+      if (row > 0) train[row - 1] = row - 1;
+      return toFold({ train, holdout: indices.subarray(row, row + 1) });
+    });
   }
 }
 

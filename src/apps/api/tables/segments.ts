@@ -4,12 +4,6 @@ import type { TableBatch } from '../../../data/read/contents.ts';
 
 export type Segment = { readonly batch: TableBatch; readonly rows: Int32Array };
 
-export function listIndices(count: number): Int32Array {
-  const indices = new Int32Array(count);
-  for (let i = 0; i < count; i++) indices[i] = i;
-  return indices;
-}
-
 /** A range of the rows, as `slice` of an array reads its arguments. It shares their lists. */
 export function sliceSegments(segments: readonly Segment[], start = 0, end = Infinity): Segment[] {
   const length = sumBy(segments, ({ rows }) => rows.length);

@@ -1,7 +1,7 @@
 // Implements `DataTable` as a selection of rows and columns of a file's contents.
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { formatMessage } from '../../../base/message.ts';
-import { formatTruncatedList, sumBy, upTo } from '../../../base/lists.ts';
+import { formatTruncatedList, listIndices, sumBy, upTo } from '../../../base/lists.ts';
 import {
   findFields,
   type DataType,
@@ -13,7 +13,7 @@ import { sparseTables } from '../inputs/input-data.ts';
 import { createRowReader, type ColumnChunk } from './chunk.ts';
 import { tableInternals, type DataTable } from './data-table.ts';
 import { formatTable } from './format-table.ts';
-import { listIndices, sliceSegments, takeSegments, type Segment } from './segments.ts';
+import { sliceSegments, takeSegments, type Segment } from './segments.ts';
 import { toMatrixInput } from './sparse-table.ts';
 import { runToCompletion, forEachRange, cellCost, type Steps } from '../../../base/steps.ts';
 

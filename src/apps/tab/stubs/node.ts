@@ -4,8 +4,9 @@ import { stubModule } from './create.ts';
 export * from './checkpoints.ts';
 export * from './single-host.ts';
 
-// Browsers search the neighbours of one row without the kernel, as `perpetuum/anywhere` does.
+// Browsers do without the kernels of synchronous calls, as `perpetuum/anywhere` does.
 export const scanDensePoints = undefined;
+export const sumOuterProducts = undefined;
 
 export const { makeFolder, openAtomicFile, writeFileAtomic, writeFilesAtomic } =
   stubModule<typeof import('../../../base/files/atomic-file.ts')>();

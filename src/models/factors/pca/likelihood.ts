@@ -4,7 +4,6 @@
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { sumBy } from '../../../base/lists.ts';
-import { multiplyRows } from '../row-products.ts';
 import type { Tensors } from '../../store/tensors.ts';
 
 export type PcaDistribution = {
@@ -25,8 +24,24 @@ function readAxes({ variances, tensors: { floats } }: PcaDistribution) {
 export const isSingular = (pca: PcaDistribution): boolean =>
   pca.variances.includes(0) || (readAxes(pca).others > 0 && !(pca.noiseVariance > 0));
 
+/** Returns a function for row i of Σ_k w_k v_k v_kᵀ, up to its diagonal. */
+const sumWithoutKernel =
+  (vectors: readonly Float32Array[], weights: readonly number[]) =>
+  (i: number): Float64Array => {
+    const sums = new Float64Array(i + 1);
+    vectors.forEach((vector, k) => {
+      const weight = weights[k]! * vector[i]!;
+      for (let j = 0; j <= i; j++) sums[j]! += weight * vector[j]!;
+    });
+    return sums;
+  };
+
 /** The covariance matrix for the power 1, and its inverse for −1. @throws ERR_LIMIT */
-export function raiseCovariance(pca: PcaDistribution, power: 1 | -1): number[][] {
+export function raiseCovariance(
+  pca: PcaDistribution,
+  power: 1 | -1,
+  sumOuterProducts = sumWithoutKernel,
+): number[][] {
   const { scales, components, others } = readAxes(pca);
   if (scales.length > limits.covarianceColumns) {
     const rule = `the matrix may have at most ${limits.covarianceColumns} columns, got ${scales.length}`;
@@ -34,14 +49,11 @@ export function raiseCovariance(pca: PcaDistribution, power: 1 | -1): number[][]
   }
   const noise = others > 0 ? pca.noiseVariance ** power : 0;
   const excess = pca.variances.map((variance) => variance ** power - noise);
-  const [d, K] = [scales.length, components.length];
-  const loadings = new Float32Array(d * K);
-  components.forEach((axis, k) => axis.forEach((value, j) => (loadings[j * K + k] = value)));
-  const matrix = scales.map(() => new Array<number>(d).fill(NaN));
-  const [weighted, sums] = [new Float64Array(K), new Float64Array(d)];
+  const sumRow = sumOuterProducts(components, excess);
+  const blank = scales.map(() => NaN);
+  const matrix = scales.map(() => blank.slice());
   matrix.forEach((row, i) => {
-    for (let k = 0; k < K; k++) weighted[k] = excess[k]! * loadings[i * K + k]!;
-    multiplyRows(loadings, weighted, sums.subarray(0, i + 1));
+    const sums = sumRow(i);
     sums[i]! += noise;
     for (let j = 0; j <= i; j++) {
       const scale = scales[i]! * scales[j]!;
