@@ -24,6 +24,7 @@ LISTS = {
     'third': (list(THIRD), 1, 1, 42),
     'tenfold': (list(jobs.MODELS) + SECOND, 10, 2, 15),
     'small': (list(jobs.MODELS), 1, 1, 33),
+    'embeddings': ([model for model in jobs.MODELS if model != 'nmf'], 1, 1, 10),
 }
 
 
@@ -68,6 +69,8 @@ def draw(name, seed, count):
         rng, model = random.Random(f'{prefix}/{number}'), models[number % len(models)]
         if name == 'small':
             job = draw_small(rng, model)
+        elif name == 'embeddings':
+            job = jobs.draw_table(rng, model, jobs.MODELS[model], scale, [jobs.EMBEDDINGS])
         elif model.startswith('mf'):
             job = draw_ratings(rng, model, scale)
         elif model in THIRD:

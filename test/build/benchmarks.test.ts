@@ -164,6 +164,17 @@ test('benchmarks page: the time of an unfinished run is labelled as a bound', ()
     assert.match(page, '| 24 | over 8 (PCA) | at most 3.00 |');
   }));
 
+test('benchmarks page: the medians by shape come from their own report, and name the baseline', () =>
+  withFolder((folder) => {
+    const head =
+      '- machine: Z80\n- Node 26\n- commit: abc1234\n\n## By shape, beside commit def5678';
+    const row = '| tall | 20 | 0.5 (0.4 to 0.6) | 1.0 (0.9 to 1.1) | 0.5 (0.3 to 0.7) |';
+    generatePages(folder, {}, { sweep: `${head}\n\n| shape |\n| --- |\n${row}\n` });
+    const page = read(folder, 'docs/benchmarks.md');
+    assert.match(page, `| over commit def5678 |\n| --- | --- | --- | --- | --- |\n${row}\n`);
+    assert.match(page, 'sweep.md): commit abc1234');
+  }));
+
 test('benchmarks page: weak scaling comes from its own report, and names its commit', () =>
   withFolder((folder) => {
     const head = '- machine: Z80\n- Node 26\n- commit: abc1234\n\n## Times\n\n| job |\n| --- |';

@@ -19,6 +19,7 @@ import {
 import { describeDataSize, describeManyRows, describeModelSize } from './size.mjs';
 import { drawSpeedChart } from './speed-chart.mjs';
 import {
+  describeShapes,
   describeSpeed,
   describeSpeedLosses,
   describeWideTiles,
@@ -39,6 +40,7 @@ function describeRun({ run }) {
 const blocks = {
   run: [describeRun],
   speed: [describeSpeed],
+  shapes: [describeShapes],
   'wide-tiles': [describeWideTiles],
   accuracy: [describeAccuracy],
   scaling: [describeScaling, describeWeakScaling],

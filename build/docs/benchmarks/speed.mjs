@@ -1,6 +1,7 @@
 // The sections on speed beside the peers, from the sweep and `blas`.
 import { median } from '../svg.mjs';
 import {
+  cite,
   code,
   formatDigits,
   formatMedian,
@@ -67,6 +68,16 @@ export function describeSpeed(results) {
   ];
 }
 
+/** Several seeds, pooled. They have their own commit. */
+export function describeShapes(results) {
+  if (!results.hasReport('sweep')) return [];
+  const report = results.readReport('sweep');
+  const { title, rows } = report.tables.find((table) => table.title.startsWith('By shape'));
+  const baseline = /commit \w+/.exec(title)?.[0] ?? 'the baseline';
+  const header = ['shape', 'jobs', 'time ratio', `time ratio of ${baseline}`, `over ${baseline}`];
+  return [formatTable(header.slice(0, rows[0].length), rows), cite('sweep', report)];
+}
+
 export function describeWideTiles(results) {
   const jobs = readList(results, 'first', 'wide');
   const paired = jobs
@@ -104,7 +115,9 @@ function describeSlowerModels(title, jobs) {
   );
 }
 
-function describeWorseLosses(jobs) {
+/** A job of SHAP values times the explanation, not the model. */
+function describeWorseLosses(all) {
+  const jobs = all.filter(({ job }) => job.option !== 'shap');
   const worse = jobs.filter((job) => job.worse);
   const models = groupByModel(worse).map(([model, own]) => {
     const excess = own.map(({ ours, peer }) => (ours.loss - peer.loss) / Math.abs(peer.loss));
@@ -112,7 +125,7 @@ function describeWorseLosses(jobs) {
   });
   return (
     worse.length > 0 &&
-    `**A worse loss than the peer's**, in ${worse.length} of the ${jobs.length} timed jobs: ${models.join(', ')}.`
+    `**A worse loss than the peer's**, in ${worse.length} of the ${jobs.length} timed fits and predictions: ${models.join(', ')}.`
   );
 }
 
