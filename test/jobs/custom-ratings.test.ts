@@ -120,6 +120,12 @@ test('ratings program: the command line ranks, recommends, and refuses what pred
     // The users lack 20, 10, 0 and 21, 11, 1: their test items come first and second.
     assert.equal([recall10, rmse], [1, undefined]);
     assert.ok(Math.abs(ndcg10! - (1 + 1 / Math.log2(3)) / 2) < 1e-6, `${ndcg10}`);
+    const repeated = await command('train ./parity.mjs likes.csv --test likes.csv');
+    assert.match(repeated.err, 'every test pair also occurs in training');
+    const rated = likes.map(({ user, item }, i) => `${user},${item},${1 + (i % 5)}`);
+    writeFileSync(join(folder, 'rated.csv'), ['user,item,rating', ...rated].join('\n'));
+    const { out } = await command('train ./parity.mjs rated.csv --test 20%');
+    assert.match(out, /RMSE +\d[^]*NDCG/);
     const list = async (flags) => (await command(`recommend m ${flags} --as csv`)).out.trim();
     const lines = (await list('--all-users --top 4 --exclude-known likes.csv')).split('\n');
     assert.is(lines.length, 1 + 40 * 4);

@@ -118,6 +118,10 @@ export function createRecommender(run: RunTopItems) {
         const own = lists[i]!.items.map(({ item }) => item);
         addListScores(sums, [own, selectUnseen(popular, known, top)], newLiked, top);
       });
+      if (ranked.length > 0 && sums[0] === 0)
+        session.warn(
+          'recommendations are not scored: every test pair also occurs in training; remove repeated pairs',
+        );
       return rankingMetrics(sums, top);
     },
   } satisfies Pick<Model<Ratings>, 'recommend' | 'listUsers' | 'ranking'>;
