@@ -1,7 +1,7 @@
 // Runs long work in steps without blocking the event loop: signals, deadlines and messages are handled in between.
-import { setImmediate } from 'node:timers/promises';
 import { limits } from './limits.ts';
 import { throwIfAborted } from './abort.ts';
+import { nextTurn } from './next-turn.ts';
 
 /** Work runs for this long in each turn, even if other work has used up the slice. */
 const shareMinMs = 1;
@@ -17,7 +17,7 @@ let sliceStartMs: number | undefined;
 export function createSlicer(signal: AbortSignal | undefined): () => Promise<void> | undefined {
   let startMs = performance.now();
   const pause = async () => {
-    await setImmediate();
+    await nextTurn();
     throwIfAborted(signal, 'the run was aborted');
     startMs = performance.now();
   };
@@ -26,7 +26,7 @@ export function createSlicer(signal: AbortSignal | undefined): () => Promise<voi
     if (nowMs - startMs < shareMinMs) return undefined;
     if (sliceStartMs === undefined) {
       sliceStartMs = startMs;
-      void setImmediate().then(() => (sliceStartMs = undefined));
+      void nextTurn().then(() => (sliceStartMs = undefined));
     }
     return nowMs - sliceStartMs < limits.timeSliceMs ? undefined : pause();
   };

@@ -4,6 +4,7 @@ import { findIndices } from '../../base/lists.ts';
 import { positionedError, quoteExcerpt, tooManyClassesRule } from '../parse/codes.ts';
 import { splitLabelTexts, type BlockLabels } from '../tasks.ts';
 import { gatherShards, type Session } from './session.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 type LabelledBlock = {
   readonly labels: BlockLabels;
@@ -21,7 +22,7 @@ export function createYielder(): (labels: number) => Promise<void> {
     processed += labels;
     if (processed < LABELS_PER_YIELD) return;
     processed = 0;
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
   };
 }
 

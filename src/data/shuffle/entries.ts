@@ -24,6 +24,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import { viewByBlock } from './exchange.ts';
 import { countRunRows } from './permutation.ts';
 import type { Span } from './spans.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 type EntryArray = 'index' | 'value';
 
@@ -183,7 +184,7 @@ export function planEntries(arena: Arena, request: EntryRequest) {
   const moveAll = async (packs: boolean) => {
     for (const [b, plan] of plans.entries()) {
       for (const locations of byBlock[b]!) moveRuns(arena, plan, locations, packs);
-      await new Promise((resolve) => setImmediate(resolve));
+      await nextTurn();
     }
   };
   return {

@@ -7,6 +7,7 @@ import type { Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Move, RowPermutation } from './permutation.ts';
 import { exchangeRound, type Span, type SpanHost } from './spans.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 /** An array with values for each row of this host: appends the spans of some rows to a list, in order. */
 export type RowArray = (rows: Range, spans: Span[]) => void;
@@ -97,6 +98,6 @@ function planRound({ rank, rowEnds }: Exchange, round: readonly Move[], all: rea
 export async function moveRows(exchange: Exchange, transfers: readonly Transfer[]): Promise<void> {
   for (const round of listRounds(exchange)) {
     await exchangeRound(exchange, planRound(exchange, round, transfers));
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
   }
 }

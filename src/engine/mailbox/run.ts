@@ -5,7 +5,6 @@
 //   packets (sockets)    ─┼──▶ participant ──▶ outbox ──▶ links
 //   timer (budget, idle) ─┘
 import { performance } from 'node:perf_hooks';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fromFault, toFault, type Fault } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
@@ -20,6 +19,7 @@ import {
   createParticipant,
   type Participant,
 } from './participant.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 /** Results of a host's mailbox at the end of a run. */
 export type MailboxSummary = {

@@ -1,7 +1,7 @@
 // Handles promise callbacks that a program has left pending. They run only after the run, when the thread is free.
 // Tables reject changes from them, since nothing would read those changes.
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { SystemError } from '../../base/errors.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 /** Runs the callbacks that are due. @throws the first SystemError that a callback has caused */
 export async function drainCallbacks(): Promise<void> {

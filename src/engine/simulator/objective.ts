@@ -4,6 +4,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { HostRun } from './job-hosts.ts';
 import type { Observation } from './observer.ts';
 import type { RunResult } from '../supervisor/host.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 /** The objective of the global model at a moment of a run. */
 export type ObjectivePoint = {
@@ -58,7 +59,7 @@ export async function evaluateObservations(
     if (Number.isFinite(objective)) {
       points.push({ seconds: atMs / 1000, clocks, clocksMean, objective });
     }
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
     if (signal.aborted) throw new SystemError('ERR_ABORTED', 'the simulation was stopped');
   }
   return points;

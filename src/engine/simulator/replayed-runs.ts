@@ -8,6 +8,7 @@ import { ReplayedHost } from './replayed-host.ts';
 import type { RunResult } from '../supervisor/host.ts';
 import { sumLags, type HostRun } from './job-hosts.ts';
 import { simulateRun } from './simulated-runs.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 export type ReplayedRunOptions = {
   readonly module: WebAssembly.Module;
@@ -60,7 +61,7 @@ async function runToEnd(hosts: readonly ReplayedHost[], signal: AbortSignal): Pr
         'it waits for an event that never arrives',
       );
     }
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
     if (signal.aborted) throw new SystemError('ERR_ABORTED', 'the replay was stopped');
   }
   for (const host of hosts) host.end();

@@ -15,6 +15,7 @@ import { VirtualTime } from './virtual-time.ts';
 import type { RunResult } from '../supervisor/host.ts';
 import { sumLags, type HostRun } from './job-hosts.ts';
 import { Observer, type Observation } from './observer.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 /** Behaviour of a simulated cluster. */
 export type Cluster = {
@@ -149,7 +150,7 @@ async function runToEnd(
       const where = hosts.map((host, rank) => `rank ${rank}: ${host.describe()}`).join('\n');
       throw new SystemError('ERR_INTERNAL', `the simulated hosts are deadlocked\n${where}`);
     }
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
     if (signal.aborted) throw new SystemError('ERR_ABORTED', 'the simulation was stopped');
   }
   // A host may fail while it starts, before any event.

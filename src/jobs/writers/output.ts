@@ -5,6 +5,7 @@ import { isAddress } from '../../base/files/address.ts';
 import { openAtomicFile, type AtomicFile } from '../../base/files/atomic-file.ts';
 import type { JobHooks } from '../job.ts';
 import type { ByteSink } from './table-writer.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 /** Destination of the text. */
 type Sink = Pick<AtomicFile, 'write' | 'finish' | 'discard'>;
@@ -39,7 +40,7 @@ export async function withOutput<T>(
   try {
     const result = await body(async (bytes) => {
       await sink.write(bytes);
-      await new Promise((resolve) => setImmediate(resolve));
+      await nextTurn();
       if (hooks.signal.aborted) throw new SystemError('ERR_ABORTED', 'the output was stopped');
     });
     await sink.finish();

@@ -1,5 +1,4 @@
 // The SHAP values of every row of a data set, for tree and linear models.
-import { setImmediate } from 'node:timers/promises';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import type { Session } from '../core/model.ts';
@@ -10,6 +9,7 @@ import { orderByColumn } from './fields.ts';
 import { throwIfAborted } from '../../base/abort.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../base/steps.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 /** The SHAP values of some rows. A row's values and the base value add up to its raw score. */
 export type ShapValues = {
@@ -49,7 +49,7 @@ async function explainEachRow(
   const flat = new Float64Array(data.rows * order.length);
   let baseValue = NaN;
   for (let i = 0; i < data.rows; i++) {
-    if (i % rowsPerTurn === rowsPerTurn - 1) await setImmediate();
+    if (i % rowsPerTurn === rowsPerTurn - 1) await nextTurn();
     throwIfAborted(signal);
     host.kernels.row_dense(
       storageCode[data.storage],

@@ -20,6 +20,7 @@ import { readLockRunId, acquireLock, type LockHolder } from '../../base/files/lo
 import { isTempName } from '../../base/files/temp-name.ts';
 import { isForeignCard, type ModelCard } from './card.ts';
 import type { HostGroup } from './host-group.ts';
+import { nextTurn } from '../../base/next-turn.ts';
 
 export const cardName = 'model.json';
 export const weightsName = 'weights.safetensors';
@@ -48,7 +49,7 @@ export const folderDestination = (directory: string, what: Message): WeightsDest
 export const nullDestination: WeightsDestination = {
   open: () =>
     Promise.resolve({
-      write: () => new Promise((resolve) => setImmediate(resolve)),
+      write: nextTurn,
       finish: () => Promise.resolve(),
       discard: () => Promise.resolve(),
     }),

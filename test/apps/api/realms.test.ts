@@ -1,5 +1,6 @@
 // Jest and jsdom run code in realms that have their own Error, Date and typed arrays. The library gives the same results
 // when it is in such a realm, and when the caller's values are.
+import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { join } from 'node:path';
@@ -85,5 +86,20 @@ test('realms: results do not depend on the realm of the library or of the values
     const model = open<number>(JSON.parse(String(read('model.json'))), read('weights.safetensors'));
     assert.is(model.predict({ größe: 3, day: new Date(3 * 864e5) }), expected.row);
   }));
+
+test('calls end under fake timers that were installed before the library was loaded', () => {
+  const code = `
+    for (const timers of [globalThis, require('node:timers'), require('node:timers/promises')])
+      timers.setImmediate = timers.setTimeout = () => Object.assign(new Promise(() => {}), { unref() {} });
+    const P = require(${JSON.stringify(entry)});
+    const rows = Array.from({ length: 30000 }, (_, i) => ({ x: i % 97, kind: 'k' + (i % 5), y: i % 7 }));
+    (async () => {
+      const model = await new P.Ridge({ nJobs: 1 }).fit(rows, 'y');
+      const copy = await P.load(await P.toBytes(model));
+      console.log((await copy.predict(rows)).length);
+    })();`;
+  const run = spawnSync(process.execPath, ['-e', code], { encoding: 'utf8', timeout: 60_000 });
+  assert.is(run.stdout.trim(), '30000', run.stderr);
+});
 
 test.run();

@@ -1,6 +1,5 @@
 // A model as bytes: its saved folder as a zip file without compression. Unpacked, it is a model for the command line.
 import { createHash } from 'node:crypto';
-import { setImmediate } from 'node:timers/promises';
 import { isFloat32Array, isInt32Array, isUint8Array } from '../../../base/built-ins.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
@@ -21,6 +20,7 @@ import type { ModelSource } from './model-source.ts';
 import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
+import { nextTurn } from '../../../base/next-turn.ts';
 
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
@@ -116,7 +116,7 @@ export async function openBytes(
   const copy = new Uint8Array(isUint8Array(bytes) ? bytes : bytes.slice(0));
   const { readZip } = await import('../../../base/zip.ts');
   // Unpacking is another copy of the whole, so it gets a turn of its own.
-  await setImmediate();
+  await nextTurn();
   const files = attempt(() => readZip(copy)) ?? throwDamaged();
   const open = (folder: string): ModelSource => ({
     name,

@@ -1,6 +1,5 @@
 // Recommendations for many users, streamed in batches. The threads are held only while a batch is computed, so the
 // consumer may be slow, may use the library in between, and may stop at any time.
-import { setImmediate } from 'node:timers/promises';
 import { configError } from '../../../base/errors.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Steps } from '../../../base/steps.ts';
@@ -18,6 +17,7 @@ import { readRatings, type AnyId, type AnyPairs, type Pairs } from '../inputs/ra
 import { throwIfAborted } from '../../../base/abort.ts';
 import { addSignal } from '../options/abort-options.ts';
 import { limits } from '../../../base/limits.ts';
+import { nextTurn } from '../../../base/next-turn.ts';
 
 /** An item, and its predicted rating. */
 export type Recommendation<Item = Id> = {
@@ -178,7 +178,7 @@ export async function* streamRecommendations<User, Item>(
     );
     for (const [i, { known, items }] of lists.entries()) {
       // Promises alone would starve timers and I/O while the consumer works through a batch.
-      if (i % listsPerTurn === 0) await setImmediate();
+      if (i % listsPerTurn === 0) await nextTurn();
       throwIfAborted(signal, 'the recommendations were stopped');
       const named = items.map(({ item, score }) => ({
         item: sides.items.idOf(item) as Item,

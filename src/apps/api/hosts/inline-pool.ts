@@ -1,11 +1,11 @@
 // The host for predictions that take less time than the messages to a thread would. It runs the same readers, programs
 // and kernels on the caller's thread, so results and errors are the same.
-import { setImmediate } from 'node:timers/promises';
 import { SystemError } from '../../../base/errors.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import type { KernelVariant } from '../../../engine/memory/kernels.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import { createCoreQueue } from './core-queue.ts';
+import { nextTurn } from '../../../base/next-turn.ts';
 
 /** Jobs take turns. `idleMs`: how long an idle host is kept. */
 export function createInlinePool(idleMs: number) {
@@ -26,7 +26,7 @@ export function createInlinePool(idleMs: number) {
       await queue.take(1, signal);
       try {
         // Otherwise a loop of predictions would starve timers and I/O.
-        await setImmediate();
+        await nextTurn();
         const host = idle.get(variant) ?? (await createHost(variant));
         idle.set(variant, host);
         return await body(host)

@@ -17,6 +17,7 @@ import { maxBy } from '../../../base/lists.ts';
 import { modelArguments } from '../../memory/model-arguments.ts';
 import { createNamedCaller } from '../../memory/named.ts';
 import type { BlockSource } from './block-source.ts';
+import { nextTurn } from '../../../base/next-turn.ts';
 
 const call = createNamedCaller(modelArguments);
 
@@ -244,7 +245,7 @@ export async function mapStoredBlocks<T>(
       for (const { source, ...array } of mode === 'write' ? plan.arrays : [])
         if (isInFile(source)) file.write({ fileOffset: toFileOffset(source), ...array });
     });
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
   }
   arena.release(mark);
   return results;

@@ -8,6 +8,7 @@ import { readAddress, readInteger } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../model.ts';
 import { countLocalRows } from '../parallel/rows.ts';
+import { nextTurn } from '../../../base/next-turn.ts';
 
 /** The values of a row. Sparse rows also have their column indices. */
 export type SampledRow = {
@@ -102,7 +103,7 @@ async function visitSampleOnDisk(
     });
     rows += more + 1;
     first = last - 1 + step;
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
   }
   arena.release(mark);
   return rows;

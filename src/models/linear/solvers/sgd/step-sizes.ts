@@ -9,6 +9,7 @@ import type { RowTraffic } from '../../../../engine/program/internals.ts';
 import type { Session } from '../../../core/model.ts';
 import { computeMoments, type ColumnMoments } from '../../../core/parallel/moments.ts';
 import { mlrShape, type MlrShape } from '../../mlr/shape.ts';
+import { nextTurn } from '../../../../base/next-turn.ts';
 
 export type StepOptions = {
   readonly lambda: number;
@@ -107,7 +108,7 @@ async function forEachColumn(columns: number, visit: (column: number) => void): 
   for (let first = 0; first < columns; first += columnsPerYield) {
     const last = Math.min(columns, first + columnsPerYield);
     for (let column = first; column < last; column++) visit(column);
-    if (last < columns) await new Promise((resolve) => setImmediate(resolve));
+    if (last < columns) await nextTurn();
   }
 }
 
