@@ -10,6 +10,8 @@ const patterns = [
   /.+[:\uf03a](Zone\.Identifier|encryptable)/,
   // Linux: the root of a volume, file managers, and deleted files that are still open on NFS or FUSE.
   /lost\+found|\.Trash(-\d+)?|\.directory|\.(nfs|fuse_hidden)[\da-f]{8,}/,
+  // Synology's file servers: thumbnails and metadata, in every folder.
+  /@eaDir/,
 ];
 
 const systemName = new RegExp(`^(${patterns.map(({ source }) => source).join('|')})$`, 'i');

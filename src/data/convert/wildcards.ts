@@ -28,8 +28,9 @@ async function matchSegments(folder: string, segments: readonly string[]): Promi
   const [segment, ...rest] = segments;
   if (segment === undefined) return [folder];
   if (!(await isFolder(folder))) return [];
-  if (!WILDCARD.test(segment))
-    return existsSync(join(folder, segment)) ? matchSegments(join(folder, segment), rest) : [];
+  // An existing name stands for itself, as for a folder `app/[tenant]`.
+  if (existsSync(join(folder, segment))) return matchSegments(join(folder, segment), rest);
+  if (!WILDCARD.test(segment)) return [];
   const isDeep = segment.includes('**');
   const pattern = attempt(
     () =>

@@ -52,6 +52,8 @@ test(
       assert.is((await expandArguments([pattern])).join(' '), expected);
     write('d/[b].csv');
     assert.equal(await expandArguments(['d/[b].csv']), ['d/[b].csv']);
+    write('d/[x]/2.csv');
+    assert.equal(await expandArguments(['d/[x]/*.csv']), ['d/[x]/2.csv']);
     if (isWindows) assert.equal(await expandArguments(['d\\B*.CSV']), ['d/b.csv']);
   }),
 );
@@ -120,6 +122,7 @@ test('system files: the rule knows those of each system, and none of the user', 
     '$RECYCLE.BIN',
     'a.csv:Zone.Identifier',
     'lost+found',
+    '@eaDir',
     '.nfs0000000000a1',
   ])
     assert.ok(isSystemFile(name), name);
