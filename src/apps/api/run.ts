@@ -275,7 +275,7 @@ export class ProgramModel {
   }
 
   /** Saves the model in a directory, as `--out` does on the command line. */
-  save(directory: string, options: AbortOptions = {}): Promise<void> {
+  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
     return saveFitted(directory, this.#fitted, options);
   }
 

@@ -2,10 +2,12 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
   close,
+  convert,
   ElasticNet,
   Lasso,
   Lda,
@@ -14,7 +16,10 @@ import {
   Mf,
   Mlr,
   Neighbours,
+  pipeline,
   RandomForest,
+  Ridge,
+  StandardScaler,
   Svm,
   train,
 } from '../../../src/index.ts';
@@ -211,6 +216,29 @@ test('recommenders with string IDs and topic models survive save and load', asyn
     /^ERR_CONFIG .*topics contains lda: use load\(…, LatentDirichletAllocation\)$/,
   );
   assert.match(await captureRefusal(() => load(inFolder('nothing'))), /^ERR_CHECKPOINT /);
+});
+
+test('save, load and convert take file URLs, and refuse values that are no paths', async () => {
+  const toUrl = (name: string) => pathToFileURL(inFolder(`100% #${name}`));
+  const [X, y] = [
+    [[1], [2], [4]],
+    [2, 4, 8],
+  ];
+  const model = await new Ridge().fit(X, y);
+  const piped = await pipeline(new StandardScaler(), new Ridge()).fit(X, y);
+  for (const [name, fitted] of Object.entries({ model, piped })) {
+    await fitted.save(toUrl(name));
+    for (const place of [toUrl(name), toUrl(name).href, inFolder(`100% #${name}`)])
+      assert.is((await load(place)).predictOne([3]), fitted.predictOne([3]));
+    const refusal = await captureRefusal(() => fitted.save(undefined as never));
+    assert.match(refusal, /^ERR_CONFIG save takes the path/);
+  }
+  await convert(toUrl('model'), toUrl('model.onnx'));
+  assert.ok(readFileSync(toUrl('model.onnx')).length > 0);
+  const refusal = await captureRefusal(() => train({ model: 'lasso', data: [{}] as never }));
+  assert.match(refusal, /^ERR_CONFIG train takes the paths/);
+  assert.match(await captureRefusal(() => load(null as never)), /^ERR_CONFIG load takes the path/);
+  assert.match(await captureRefusal(() => load('file://a:b/c')), /^ERR_CONFIG a file: URL must/);
 });
 
 test.after(async () => {

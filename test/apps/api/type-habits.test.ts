@@ -200,6 +200,20 @@ export async function mixModels<R extends object, Model extends P.Classification
 }
 
 /** Only compiled. */
+export async function receiveLabelsAndItems(): Promise<unknown[]> {
+  const bayes = new P.GaussianNB();
+  const named = await bayes.partialFit<boolean>(customers, 'churned');
+  const received: P.ClassificationModel<boolean> = await bayes.partialFit(customers, 'churned');
+  let open = await bayes.partialFit(customers, 'churned');
+  open = await bayes.partialFit(X, y);
+  const ratings = [{ user: 'ann', item: 1, rating: 5 }];
+  const books: P.MatrixFactorizationModel<number> = await new P.MatrixFactorization().fit(ratings);
+  // @ts-expect-error -- the items are no BigInts
+  const wrong: P.MatrixFactorizationModel<bigint> = await new P.MatrixFactorization().fit(ratings);
+  return [named.predictOne(row) satisfies boolean, received, open, books, wrong];
+}
+
+/** Only compiled. */
 export function readTableRows(): unknown[] {
   const shape = { rows: 1, columns: 1 };
   const floats = P.defineRatings({

@@ -107,7 +107,7 @@ export class AutoencoderModel {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string, options: AbortOptions = {}): Promise<void> {
+  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
     return this.#predictor.save(directory, options);
   }
 }

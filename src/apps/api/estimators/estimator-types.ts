@@ -134,14 +134,14 @@ export type PartialFitOptions = WeightOptions & {
 export interface IncrementalClassifier<Params, Extra = unknown> extends Classifier<Params, Extra> {
   /**
    * Learns from one more batch, and returns the model so far. The estimator keeps it for the next call; `fit` and `clone`
-   * start afresh. To continue a loaded model, pass it as `warmStart`.
+   * start afresh. To continue a loaded model, pass it as `warmStart`. `L` is the type of the labels of all batches.
    * @example const model = await new GaussianNB().partialFit(X, y, { classes: [0, 1] });
    */
-  partialFit(
+  partialFit<L extends ClassLabel = AnyLabel>(
     X: AnyData,
     y: string | LabelList,
     options?: PartialFitOptions,
-  ): Promise<ClassificationModel<AnyLabel> & Extra>;
+  ): Promise<ClassificationModel<L> & Extra>;
 }
 
 /** A regressor that can also learn batch by batch. */

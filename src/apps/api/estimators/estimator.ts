@@ -64,7 +64,7 @@ export type CommonOptions = {
   readonly verbose?: boolean | number;
   /** Cancels every fit of this estimator, which then rejects with ERR_ABORTED. `fit` also takes a signal of its own. */
   readonly signal?: AbortSignal;
-  /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. */
+  /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. Models without either, such as naive Bayes and isolation forests, do not call it. */
   onProgress?(values: Metrics): void;
   /** Called with log messages, such as notes about the data. */
   onMessage?(text: string): void;

@@ -159,7 +159,7 @@ export class IsolationForestModel {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string, options: AbortOptions = {}): Promise<void> {
+  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
     return this.#predictor.save(directory, options);
   }
 }

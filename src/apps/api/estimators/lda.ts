@@ -205,7 +205,7 @@ export class TopicModel {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string, options: AbortOptions = {}): Promise<void> {
+  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
     return saveFitted(directory, this.#fitted, options);
   }
 }

@@ -203,7 +203,7 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string, options: AbortOptions = {}): Promise<void> {
+  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
     return saveFitted(directory, this.#fitted, options);
   }
 
@@ -400,10 +400,10 @@ export interface RatingEstimator<
    * @example const model = await new MatrixFactorization().fit([{ user: 'ann', item: 'tea', rating: 5 }]);
    * @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges
    */
-  fit<R extends Ratable>(
+  fit<R extends Ratable, Item extends ItemOf<R> = ItemOf<R>>(
     ratings: R,
     options?: AbortOptions,
-  ): Promise<MatrixFactorizationModel<ItemOf<R>>>;
+  ): Promise<MatrixFactorizationModel<Item>>;
 }
 
 /**

@@ -24,7 +24,7 @@ export interface FittedModel {
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
   clone(changes?: Hyperparameters): EstimatorOf<this>;
   /** Saves the model in a directory, from which `load` reads it. */
-  save(directory: string, options?: AbortOptions): Promise<void>;
+  save(directory: string | URL, options?: AbortOptions): Promise<void>;
 }
 
 const members: FittedModel = {

@@ -45,6 +45,7 @@ import type { TrainJob } from '../../../jobs/job.ts';
 import { addSignal, checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, forEachRange, type Steps } from '../../../base/steps.ts';
+import { toPath } from '../options/paths.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -355,11 +356,12 @@ const createModelCard = ({ model, facts, options, summary, training }: Fitted) =
 
 /** Saves a model like `perpetuum train --out`. @throws ERR_CONFIG, ERR_LIMIT */
 export async function saveFitted(
-  directory: string,
+  folder: string | URL,
   fitted: Fitted,
   { signal }: AbortOptions,
 ): Promise<void> {
   checkSignal(signal);
+  const directory = toPath(folder, 'save takes the path or URL of a folder');
   const save = () =>
     withModelOnHost({ fitted, options: addSignal({}, signal) }, ({ host }, trained) =>
       saveModel(directory, host.arena, trained, { ...createModelCard(fitted), signal }),

@@ -41,6 +41,7 @@ import type { PredictOptions } from '../options/predict-options.ts';
 import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import type { FittedOn } from './row-types.ts';
+import { toPath } from '../options/paths.ts';
 
 const isProgram = (type: unknown): type is ProgramOrModule =>
   typeof type === 'string' ||
@@ -171,8 +172,8 @@ function loadPipeline(source: ModelSource): Promise<PipelineModel | undefined> {
   return loadLatest({ load, readVersion, isFinal: () => false, blindRetries: 0 });
 }
 
-/** The path of a folder, or the result of `toBytes`. */
-type Saved = string | Uint8Array | ArrayBuffer;
+/** The path or URL of a folder, or the result of `toBytes`. */
+type Saved = string | URL | Uint8Array | ArrayBuffer;
 
 /** An estimator class whose `fit` returns a `Model`. */
 type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
@@ -233,18 +234,22 @@ export function load<Expected = unknown>(
 ): Promise<Loaded<PipelineModel, Expected>>;
 /** Reads a model trained by a custom algorithm. Pass the program, or its module. */
 export function load(
-  directory: string,
+  directory: string | URL,
   program: ProgramOrModule,
   options?: AbortOptions,
 ): Promise<ProgramModel>;
-export async function load(saved: Saved, ...rest: unknown[]): Promise<object> {
+export async function load(given: Saved, ...rest: unknown[]): Promise<object> {
   const hasType = typeof rest[0] !== 'object' || isProgram(rest[0]);
   const type = hasType ? rest.shift() : undefined;
   const { signal } = readAbortOptions('load', rest);
   throwIfAborted(signal);
-  const isBytes = isUint8Array(saved) || isArrayBuffer(saved);
-  if (isProgram(type) && !isBytes) return loadProgramModel(saved, type, signal);
-  const source = isBytes ? await openBytes(saved, signal) : openFolder(saved, signal);
+  const saved =
+    isUint8Array(given) || isArrayBuffer(given)
+      ? given
+      : toPath(given, 'load takes the path or URL of a folder, or the bytes of toBytes');
+  const isPath = typeof saved === 'string';
+  if (isProgram(type) && isPath) return loadProgramModel(saved, type, signal);
+  const source = isPath ? openFolder(saved, signal) : await openBytes(saved, signal);
   const { name: directory } = source;
   // Checked first, so that missing package files are not reported as an error in the options.
   await findPackageFiles();

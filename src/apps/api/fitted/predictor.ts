@@ -399,7 +399,7 @@ export class Predictor<P> {
     );
   }
 
-  save(directory: string, options: AbortOptions): Promise<void> {
+  save(directory: string | URL, options: AbortOptions): Promise<void> {
     return saveFitted(directory, this.fitted, options);
   }
 

@@ -171,7 +171,7 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
   }
 
   /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string, options: AbortOptions = {}): Promise<void> {
+  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
     return saveFitted(directory, this.#fitted, options);
   }
 }

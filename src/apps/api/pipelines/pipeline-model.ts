@@ -58,6 +58,7 @@ import { passSignal, isLibraryModel } from '../fitted/library-model.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
+import { toPath } from '../options/paths.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -249,15 +250,16 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
    * Saves both parts in a directory, from which `load` reads them.
    * @throws ERR_CONFIG if a part is not a model of the library, or the directory holds other files
    */
-  async save(directory: string, options: AbortOptions = {}): Promise<void> {
+  async save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
     const { parts, card } = listPipelineParts(this);
     throwIfAborted(options.signal);
-    const staging = prepareDirectory(directory);
+    const path = toPath(directory, 'save takes the path or URL of a folder');
+    const staging = prepareDirectory(path);
     try {
       for (const [name, part] of parts)
         await (part as PipelineModel).save(join(staging, name), options);
       writeFileSync(join(staging, pipelineCardName), card);
-      swapEntries(directory, staging, entryNames);
+      swapEntries(path, staging, entryNames);
     } finally {
       rmSync(staging, { recursive: true, force: true });
     }

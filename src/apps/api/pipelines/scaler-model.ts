@@ -136,7 +136,7 @@ export class ScalerModel {
   }
 
   /** Saves the scaler in a directory, from which `load` reads it. @throws ERR_CONFIG for more than 4,096 columns */
-  async save(directory: string, options: AbortOptions = {}): Promise<void> {
+  async save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
     if (this.nFeaturesIn > limits.savedScalerColumns) {
       const rule = `a saved scaler may have at most ${limits.savedScalerColumns} columns, got ${this.nFeaturesIn}`;
       throwConfigError(`${rule}\nremove the scaler, and pass standardize: true to the estimator`);

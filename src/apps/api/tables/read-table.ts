@@ -1,6 +1,4 @@
 // `readTable`: reads files into a `DataTable`, on the library's threads.
-import { fileURLToPath } from 'node:url';
-import { isUrl } from '../../../base/built-ins.ts';
 import { applyWording, configError, SystemError } from '../../../base/errors.ts';
 import {
   isString,
@@ -20,6 +18,7 @@ import { camelCase, kebabCase } from '../../../models/core/options/options.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { createLibraryWording } from '../options/option-names.ts';
 import type { DataTable } from './data-table.ts';
+import { toPath } from '../options/paths.ts';
 
 /** Options of `readTable`. By default, the format and its dialect are detected from the contents. */
 export type ReadTableOptions = {
@@ -102,11 +101,11 @@ function checkReadOptions(options: unknown): void {
   }
 }
 
-function toPath(source: unknown): string {
-  const path = isUrl(source) ? source.href : source;
-  if (typeof path === 'string' && /^[^\n]+$/.test(path))
-    return path.startsWith('file://') ? fileURLToPath(path) : path;
-  throw configError('readTable takes a path, a URL or a list of them', source);
+function toPattern(source: unknown): string {
+  const rule = 'readTable takes a path, a URL or a list of them';
+  const path = toPath(source, rule);
+  if (/^[^\n]+$/.test(path)) return path;
+  throw configError(rule, source);
 }
 
 const wording = createLibraryWording(
@@ -125,7 +124,7 @@ export async function readTable<R extends object = Row>(
   options: ReadTableOptions = {},
 ): Promise<DataTable<NoInfer<R>>> {
   checkReadOptions(options);
-  const patterns = [source].flat().map(toPath);
+  const patterns = [source].flat().map(toPattern);
   const { expandWildcard, readTableFiles } = await import('../../../data/read/read-files.ts');
   const { createDataTable } = await import('./table-view.ts');
   const paths = (await Promise.all(patterns.map(expandWildcard))).flat();

@@ -28,6 +28,7 @@ import { resolveTrainOptions } from './train-option-keys.ts';
 import { toPublicResult, type TrainResult } from '../results.ts';
 import { getTrainedModel } from '../../../base/compat/results.ts';
 import { readAbortOptions, addSignal, type AbortOptions } from '../options/abort-options.ts';
+import { toPath } from '../options/paths.ts';
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 
@@ -139,10 +140,19 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
  *
  * @throws ERR_CONFIG, or ERR_DATA for a file that is not a supported model
  */
-export function convert(from: string, to: string, options?: AbortOptions): Promise<void>;
-export async function convert(from: string, to: string, ...extra: unknown[]): Promise<void> {
+export function convert(
+  from: string | URL,
+  to: string | URL,
+  options?: AbortOptions,
+): Promise<void>;
+export async function convert(
+  from: string | URL,
+  to: string | URL,
+  ...extra: unknown[]
+): Promise<void> {
   const options = addSignal({ threads: 1 }, readAbortOptions('convert', extra).signal);
-  const job = { command: 'convert', from, to } as const;
+  const rule = 'convert takes two paths or URLs';
+  const job = { command: 'convert', from: toPath(from, rule), to: toPath(to, rule) } as const;
   await guardJob(job);
   const { convertJob } = await import('../../../jobs/apply/convert.ts');
   await runOnSharedHost('predict', options, undefined, (host, { signal }) => {

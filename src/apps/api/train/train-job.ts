@@ -26,6 +26,7 @@ import { listGivenOptions } from '../estimators/estimator.ts';
 import { toOptionValues } from '../options/option-values.ts';
 import type { TrainCallOptions, TrainSearchOptions } from './train-options.ts';
 import { copyOptions, resolveOptions, toKeyTree } from '../options/resolve-options.ts';
+import { toPath } from '../options/paths.ts';
 
 /** The numbers and choices of a table, by their keys. A value outside their ranges is an error. */
 const listRanges = (table: Options): readonly OptionSpec[] =>
@@ -41,7 +42,7 @@ function toList(paths: string | readonly string[] = []): readonly string[] {
       'train takes the paths of files; pass a table to the fit method of an estimator',
       'a table',
     );
-  return typeof paths === 'string' ? [paths] : paths;
+  return [paths ?? []].flat().map((path) => toPath(path, 'train takes the paths or URLs of files'));
 }
 
 /** Converts the options of a request to their names on the command line. */
