@@ -310,7 +310,11 @@ for (const lines of foreign) {
 
 test('libffm is rejected with a conversion, but times of day are a table', () => {
   for (const line of ['1 0:3:1 1:12:0.5', '0:3:1 1:12:1', '-1,0:3:1,1:12:1', '1\t0:3:1'])
-    assert.throws(() => detectDialect([line, line]), /libffm's format.*sed -E/, line);
+    assert.throws(
+      () => detectDialect([line, line]),
+      /libffm's format.*(sed -E|removing each)/,
+      line,
+    );
   assert.throws(() => detectDialect(['1 user:3:1 ad:9:1', '0 age:4 ad:8']), /named features/);
   assert.is(detectDialect(['1,08:15:00,9:30:10', '0,12:00:59,13:01:00']).fields, 3);
 });

@@ -149,6 +149,7 @@ test('spill: a job spills its training corpus but not its test corpus', async ()
   });
   assert.ok(data.kind === 'corpus' && test?.kind === 'corpus');
   assert.equal([data.spill?.bytes, data.blocks.length], [24, 1]);
+  await closeSpill(data.spill!);
   assert.equal([test.spill, test.blocks.length], [undefined, 1]);
   const facts = `${path}: 2 documents, 3 words, 5 tokens`;
   assert.equal(said, [`${facts}, kept on disk`, facts]);

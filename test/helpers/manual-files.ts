@@ -10,6 +10,7 @@ import { packageFolder } from './command.ts';
 import { idxFile } from './data-oracle.ts';
 import { pngFile } from './images.ts';
 import { isManual, type Page } from './manual.ts';
+import { linkPackage } from './platform.ts';
 
 const prng = createPrng(1, 0);
 export const pick = <T>(list: readonly T[]): T => list[prng.below(list.length)]!;
@@ -185,7 +186,7 @@ export function createPageFolder(folder: string, page: Page, use: string): strin
       recursive: true,
     });
   }
-  symlinkSync(packageFolder, join(own, 'node_modules/perpetuum'), 'junction');
+  linkPackage(join(own, 'node_modules/perpetuum'));
   // The README is followed in a clone, which has the compiler.
   if (path === 'README.md') {
     const compiler = 'node_modules/assemblyscript';

@@ -1,9 +1,18 @@
 // What tests must know of the system that they run on.
-import { existsSync, mkdtempSync, readdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import { attempt } from '../../src/base/attempt.ts';
+import { packageFolder } from './command.ts';
 
 export const isWindows = process.platform === 'win32';
 
@@ -20,6 +29,17 @@ export function canMakeSymlinks(): boolean {
     return false;
   } finally {
     rmSync(folder, { recursive: true });
+  }
+}
+
+/** Makes the built package appear at `path`. Wine has no junctions, and gets a copy of the files that run. */
+export function linkPackage(path: string): void {
+  try {
+    symlinkSync(packageFolder, path, 'junction');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOTSUP') throw error;
+    for (const name of ['package.json', 'build/dist', 'build/wasm'])
+      cpSync(join(packageFolder, name), join(path, name), { recursive: true });
   }
 }
 

@@ -1,11 +1,12 @@
 // Trains a user's program, given as text, on simulated hosts.
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyProgram } from '../../src/engine/program/program.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
-import { packageFolder, withFolder } from './command.ts';
+import { withFolder } from './command.ts';
 import { a9aJob, trainSimulated } from './simulate.ts';
+import { linkPackage } from './platform.ts';
 
 type Training = {
   /** Contents of the data files, by name. */
@@ -19,7 +20,7 @@ type Training = {
 export const trainProgramText = (code: string, { files, threads, job, change }: Training) =>
   withFolder(async (folder) => {
     mkdirSync(join(folder, 'node_modules'));
-    symlinkSync(packageFolder, join(folder, 'node_modules/perpetuum'), 'junction');
+    linkPackage(join(folder, 'node_modules/perpetuum'));
     for (const [name, text] of Object.entries({ ...files, 'program.mjs': code }))
       writeFileSync(join(folder, name), text);
     const [model, data] = [

@@ -1,11 +1,12 @@
 // The `predict` of custom algorithms: sparse rows and class probabilities, in the library and on the command line.
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../src/base/limits.ts';
 import { close, defineSamples, load, run, type SampleRow } from '../../src/index.ts';
-import { lastEvent, packageFolder, perpetuum, withFolder } from '../helpers/command.ts';
+import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
+import { linkPackage } from '../helpers/platform.ts';
 
 test.after(close);
 
@@ -115,7 +116,7 @@ test('custom predict: the command line prints, evaluates and thresholds probabil
       join(folder, 'model'),
     ];
     mkdirSync(join(folder, 'node_modules'));
-    symlinkSync(packageFolder, join(folder, 'node_modules/perpetuum'));
+    linkPackage(join(folder, 'node_modules/perpetuum'));
     writeFileSync(rows, `p,y\n${data.map(([p], i) => `${p},${target[i]}\n`).join('')}`);
     writeFileSync(
       program,

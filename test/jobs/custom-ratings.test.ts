@@ -1,11 +1,12 @@
 // Custom algorithms of ratings: pairs, shuffling, ids, recommendations, and the bound on a batch.
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { close, defineRatings, run } from '../../src/index.ts';
-import { lastEvent, packageFolder, perpetuum, withFolder } from '../helpers/command.ts';
+import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
+import { linkPackage } from '../helpers/platform.ts';
 
 test.after(() => close());
 
@@ -102,7 +103,7 @@ export const program = defineRatings({
 test('ratings program: the command line ranks, recommends, and refuses what predict cannot do', () =>
   withFolder(async (folder) => {
     mkdirSync(join(folder, 'node_modules'));
-    symlinkSync(packageFolder, join(folder, 'node_modules/perpetuum'), 'junction');
+    linkPackage(join(folder, 'node_modules/perpetuum'));
     writeFileSync(join(folder, 'parity.mjs'), parity);
     const write = (name, pairs) =>
       writeFileSync(

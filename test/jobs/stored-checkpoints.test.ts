@@ -10,7 +10,6 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
-  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -36,6 +35,7 @@ import { trainWithCheckpoints, withLargeStates } from '../helpers/large-states.t
 import { checkFmMigration, checkMigration, findLegacyState } from '../helpers/migrated.ts';
 import { releases } from '../helpers/releases.ts';
 import { parseTrainJob, takeAllCheckpoints, trainOnSite } from '../helpers/resumed.ts';
+import { linkPackage } from '../helpers/platform.ts';
 
 type StoredRun = {
   readonly line: string;
@@ -60,7 +60,7 @@ test.before(() => {
   writeCheckpointData(work);
   cpSync(join(releases, 'd6218617/checkpoints/optimizer.mjs'), join(work, 'optimizer.mjs'));
   mkdirSync(join(work, 'node_modules'));
-  symlinkSync(packageFolder, join(work, 'node_modules/perpetuum'), 'junction');
+  linkPackage(join(work, 'node_modules/perpetuum'));
   process.chdir(work);
 });
 test.before.each(() => rmSync(directory, { recursive: true, force: true }));

@@ -1,5 +1,14 @@
 // A loaded model stays consistent when its files change.
-import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
@@ -7,10 +16,13 @@ import * as assert from 'uvu/assert';
 import { getTensorReader, type OnDiskTensor } from '../../src/models/store/on-disk-rows.ts';
 import { withPrivateCopy } from '../../src/models/store/private-copy.ts';
 import { loadModel } from '../../src/models/store/saved.ts';
-import { withFolder } from '../helpers/command.ts';
+import { attempt } from '../../src/base/attempt.ts';
 import { createArena, layouts, rows, saveFilled, withLimits } from '../helpers/filled-model.ts';
 
 const arena = createArena();
+const root = mkdtempSync(join(tmpdir(), 'perpetuum-test-'));
+// The models keep their files open until they are collected, and Windows removes no folder with an open file.
+test.after(() => void attempt(() => rmSync(root, { recursive: true })));
 
 /** Loads a model that stays on disk. The result reads the first value of a row in each block. */
 async function openRows(path: string, isLongLived: boolean) {
@@ -35,13 +47,12 @@ async function overwrite(folder: string): Promise<void> {
 }
 
 const withModel = (changed: object, body: (folder: string) => Promise<void>) =>
-  withLimits({ ...changed, residentBytes: 0 }, () =>
-    withFolder(async (folder) => {
-      await saveFilled(folder, 1);
-      for (const path of listWeights(folder)) utimesSync(path, 1, 1);
-      await body(folder);
-    }),
-  );
+  withLimits({ ...changed, residentBytes: 0 }, async () => {
+    const folder = mkdtempSync(join(root, 'model-'));
+    await saveFilled(folder, 1);
+    for (const path of listWeights(folder)) utimesSync(path, 1, 1);
+    await body(folder);
+  });
 
 for (const [name, changed] of Object.entries(layouts)) {
   test(`loaded model, ${name}: modifying its files causes an error, even for rows already read`, () =>

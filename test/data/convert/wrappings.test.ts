@@ -233,7 +233,7 @@ test('archives that do not contain a table are rejected', async () => {
   const cases: readonly (readonly [Uint8Array, RegExp])[] = [
     [
       createZip({ 'a.csv': plain, 'b.csv': plain }),
-      /a zip of 2 files \(a\.csv, b\.csv\); .*unzip -p/,
+      /a zip of 2 files \(a\.csv, b\.csv\); .*(unzip -p|tar -xf)/,
     ],
     [Buffer.from('PARE\x2e\0\0\0abc'), /an encrypted Parquet file/],
     [encryptedZip({ 'a.csv': plain }), /a password-protected zip/],

@@ -10,6 +10,7 @@ import { preforkHosts, forkHost, hostFlags } from '../../../src/jobs/launcher/fo
 import { forkRank } from '../../../src/jobs/launcher/rank-process.ts';
 import { built } from '../../helpers/command.ts';
 import type { RankEnd } from '../../../src/jobs/launcher/monitor-machine.ts';
+import { advice } from '../../../src/base/platform-advice.ts';
 
 const entry = new URL('./fake-host.js', import.meta.url);
 
@@ -146,7 +147,7 @@ test('a spawn failure is reported once, with advice', () => {
         code: 'ERR_LIMIT',
         message:
           'the host process could not be started: spawn node EAGAIN\n' +
-          'the limit on processes and threads may have been reached: raise ulimit -u, or pids.max of the container, or use fewer --threads',
+          `the limit on processes and threads may have been reached: ${advice.threads}, or use fewer --threads`,
       },
     ],
   );

@@ -17,6 +17,7 @@ import {
 } from '../../../src/jobs/launcher/remote/ssh.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { formatMessage } from '../../../src/base/message.ts';
+import { advice } from '../../../src/base/platform-advice.ts';
 
 const messages: readonly unknown[] = [
   { kind: 'ready' },
@@ -109,7 +110,7 @@ const failures: readonly (readonly [string, string, string, string])[] = [
     'root@h: Permission denied (publickey).',
     'ERR_CONFIG',
     'it rejected the SSH key: root@h: Permission denied',
-    'ssh h true must work without a password: ssh-copy-id h',
+    `ssh h true must work without a password: ${advice.copySshKey.replace('HOST', 'h')}`,
   ],
   [
     'ssh: Could not resolve hostname h: Name or service not known',

@@ -7,7 +7,6 @@ import {
   mkdtempSync,
   readFileSync,
   rmSync,
-  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { createServer } from 'node:http';
@@ -23,6 +22,7 @@ import { packageFolder } from '../../helpers/command.ts';
 import { all } from '../../helpers/long.ts';
 import { createPageFolder } from '../../helpers/manual-files.ts';
 import { answerTo } from '../../helpers/transcript.ts';
+import { linkPackage } from '../../helpers/platform.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-worker-'));
 test.after(() => {
@@ -39,7 +39,7 @@ test('examples/worker.js answers requests with a model', async () => {
     cpSync(join(packageFolder, 'examples', name), name);
   }
   mkdirSync('node_modules');
-  symlinkSync(packageFolder, join(folder, 'node_modules/perpetuum'), 'junction');
+  linkPackage(join(folder, 'node_modules/perpetuum'));
   await answerTo('$ perpetuum train logistic data/customers.csv --out model');
   cpSync('model/weights.safetensors', 'model/weights.bin');
   await build({

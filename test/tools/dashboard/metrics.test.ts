@@ -1,10 +1,16 @@
 // Metrics of a run for Prometheus.
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { formatPrometheusMetrics } from '../../../src/tools/dashboard/metrics.ts';
 import { Run } from '../../../src/tools/dashboard/reading/run.ts';
 import { startDashboard } from '../../../src/tools/dashboard/serve/dashboard.ts';
 import { createEndLine, createLogLines } from '../../helpers/watched.ts';
+
+/** Not `fetch`, which cannot connect under Wine. */
+const request = async (url: string) => (await once(get(url), 'response'))[0] as IncomingMessage;
 
 /** Samples of the text format by name and labels. */
 function parseSamples(text: string): ReadonlyMap<string, number> {
@@ -55,9 +61,9 @@ test('metrics: a scrape of the dashboard includes events from before the first s
   const half = lines.length / 2;
   const dashboard = await startDashboard({ port: 0, name: 'mlr' });
   const scrape = async () => {
-    const response = await fetch(`${dashboard.address}/metrics`);
-    assert.match(response.headers.get('content-type') ?? '', /^text\/plain; version=0\.0\.4/);
-    return parseSamples(await response.text()).get('perpetuum_progress{name="pass"}');
+    const response = await request(`${dashboard.address}/metrics`);
+    assert.match(response.headers['content-type'] ?? '', /^text\/plain; version=0\.0\.4/);
+    return parseSamples(await readText(response)).get('perpetuum_progress{name="pass"}');
   };
   try {
     lines.slice(0, half).forEach(dashboard.line);
@@ -74,9 +80,9 @@ test('metrics: numbers that are not finite are reported as such, before and afte
   const dashboard = await startDashboard({ port: 0, name: 'mlr' });
   const values = { best: Infinity, loss: NaN, gap: -0 };
   const scrape = async () => {
-    const response = await fetch(`${dashboard.address}/metrics`);
-    assert.is(response.status, 200);
-    const text = await response.text();
+    const response = await request(`${dashboard.address}/metrics`);
+    assert.is(response.statusCode, 200);
+    const text = await readText(response);
     return [...text.matchAll(/^perpetuum_progress\{name="(\w+)"\} (\S+)$/gm)].map((one) => one[0]);
   };
   const told = ['best"} +Inf', 'loss"} NaN', 'gap"} 0'].map(
