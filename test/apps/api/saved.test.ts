@@ -233,6 +233,9 @@ test('save, load and convert take file URLs, and refuse values that are no paths
     const refusal = await captureRefusal(() => fitted.save(undefined as never));
     assert.match(refusal, /^ERR_CONFIG save takes the path/);
   }
+  writeFileSync(toUrl('rows.csv'), 'x,y\n1,2\n2,4\n4,8\n');
+  await train({ model: 'lasso', data: toUrl('rows.csv') as never, out: toUrl('out') as never });
+  assert.equal((await load(toUrl('out'))).featureNamesIn, ['x']);
   await convert(toUrl('model'), toUrl('model.onnx'));
   assert.ok(readFileSync(toUrl('model.onnx')).length > 0);
   const refusal = await captureRefusal(() => train({ model: 'lasso', data: [{}] as never }));

@@ -23,6 +23,8 @@ import { checkpointKeys } from '../options/checkpoint.ts';
 import { resolveSynonyms } from '../options/option-values.ts';
 import { thresholdOptionKeys } from '../options/threshold.ts';
 import type { TrainCallOptions, TrainSearchOptions } from './train-options.ts';
+import { isUrl } from '../../../base/built-ins.ts';
+import { toPath } from '../options/paths.ts';
 
 const topLevel = { ...trainOptions, ...launchOptions };
 
@@ -120,6 +122,14 @@ function addWeights({ model, options = {}, sampleWeight }: TrainCallOptions) {
   return options;
 }
 
+/** Replaces each URL among the options, such as `out`, with its path. */
+function convertUrls(request: TrainCallOptions): TrainCallOptions {
+  const paths = Object.entries(request)
+    .filter(([, value]) => isUrl(value))
+    .map(([name, url]) => [name, toPath(url, name)] as const);
+  return copyOptions(request, { ...request, ...Object.fromEntries(paths) });
+}
+
 /** Warns about unknown options, and gives all others their standard names. `onEvent` must be called on the original. */
 export function resolveTrainOptions(given: TrainCallOptions): TrainCallOptions {
   const hasTestSet = (given.test ?? given.testSize) !== undefined;
@@ -127,7 +137,7 @@ export function resolveTrainOptions(given: TrainCallOptions): TrainCallOptions {
     ...renamedRunOptions,
     ...renamedTrainOptions,
   });
-  const request = hoistRunOptions(upgraded);
+  const request = convertUrls(hoistRunOptions(upgraded));
   if (request.search) checkSearchKeys(request.search);
   return resolveOptions<Omit<TrainCallOptions, ReleasedKey>, Synonym>(
     'train',
