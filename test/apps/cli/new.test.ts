@@ -9,6 +9,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { packageFolder } from '../../helpers/command.ts';
 import { all, longTest } from '../../helpers/long.ts';
+import { linkPackage } from '../../helpers/platform.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-new-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -41,7 +42,7 @@ const perpetuum = (...args: string[]) => perpetuumIn(home, ...args);
 
 test.before(() => {
   mkdirSync(join(home, 'node_modules'), { recursive: true });
-  if (!all) return symlinkSync(packageFolder, join(home, 'node_modules/perpetuum'), 'junction');
+  if (!all) return linkPackage(join(home, 'node_modules/perpetuum'));
   works(packageFolder, 'pack', '--ignore-scripts', '--pack-destination', folder);
   const [tarball = ''] = readdirSync(folder).filter((name) => name.endsWith('.tgz'));
   writeFileSync(join(home, 'package.json'), '{ "private": true }\n');
