@@ -213,6 +213,13 @@ export async function receiveLabelsAndItems(): Promise<unknown[]> {
   return [named.predictOne(row) satisfies boolean, received, open, books, wrong];
 }
 
+/** Only compiled, with `exactOptionalPropertyTypes`. */
+export const passWhatMayBeAbsent = (model?: P.RegressionModel, signal?: AbortSignal) => [
+  new P.Ridge({ settings: model, warmStart: model, signal }),
+  P.readTable('a.csv', { signal }),
+  P.train({ model: 'lasso', data: 'a.csv', signal }),
+];
+
 /** Only compiled. */
 export function readTableRows(): unknown[] {
   const shape = { rows: 1, columns: 1 };

@@ -46,9 +46,9 @@ export type CommonOptions = {
   /** Staleness bound: how many clocks a worker's reads may lag behind. Default: 1. */
   readonly staleness?: number;
   /** A fitted or loaded model of the same kind, from which training continues. */
-  readonly warmStart?: FittedModel;
+  readonly warmStart?: FittedModel | undefined;
   /** A fitted or loaded model of the same kind, whose task, column types and hyperparameters are used without any tuning. */
-  readonly settings?: FittedModel;
+  readonly settings?: FittedModel | undefined;
   /** A directory in which `fit` saves its state periodically. The same fit resumes from it after an interruption. */
   readonly checkpoint?: string | CheckpointOptions;
   /** Overrides the inferred column types, and selects the feature columns. */
@@ -63,7 +63,7 @@ export type CommonOptions = {
   /** Has no effect: use `onProgress`. */
   readonly verbose?: boolean | number;
   /** Cancels every fit of this estimator, which then rejects with ERR_ABORTED. `fit` also takes a signal of its own. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. Models without either, such as naive Bayes and isolation forests, do not call it. */
   onProgress?(values: Metrics): void;
   /** Called with log messages, such as notes about the data. */

@@ -48,7 +48,7 @@ export type RecommendAllOptions<User = AnyId> = {
   /** Items with fewer ratings in the training data are left out; default 1. */
   readonly minRatings?: number;
   /** Stops the iteration with ERR_ABORTED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 };
 
 type Model = { readonly fitted: Fitted; readonly sides: IdMaps; readonly options: FitOptions };

@@ -136,7 +136,7 @@ function isOutOfRange({ least, most }: FeatureStats, column: number, x: number):
 /**
  * Names the columns in which a row is unlike the training data: numbers and dates that are out of range or cannot be
  * parsed, and unknown categories. Missing values are ignored. If such cells become frequent, the data has drifted, and
- * the model may be wrong.
+ * the model may be wrong. Only linear models, SVMs, supervised trees, k-means and Gaussian mixtures store ranges.
  */
 export function outOfRangeFeatures(model: object, row: object): readonly string[] {
   const metadata = readRowMetadata(model);

@@ -49,7 +49,7 @@ export type ReadTableOptions = {
   /** Number of threads. Default: all cores. */
   readonly threads?: number;
   /** Cancels the call, which then rejects with ERR_ABORTED. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 };
 
 const isCount = (value: unknown) => Number.isInteger(value) && Number(value) > 0;

@@ -55,7 +55,7 @@ export type TrainFilesOptions<Value = ScalarOptions[string]> = ReadOptions &
     /** Like `threads`; -1 is all cores. */
     readonly nJobs?: number;
     /** Cancels the run, which then rejects with ERR_ABORTED. */
-    readonly signal?: AbortSignal;
+    readonly signal?: AbortSignal | undefined;
     /** Called with progress reports, notes and warnings. */
     onEvent?(event: JobEvent): void;
     /** @deprecated Use `maxIter`. */
