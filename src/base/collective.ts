@@ -9,6 +9,7 @@ import { limits } from './limits.ts';
 import { createValueDecoder, createValueEncoder } from './message-pack.ts';
 import { splitRange } from './ranges.ts';
 import type { GatherOptions, World } from './world.ts';
+import { yieldIfDue } from './run-cooperatively.ts';
 
 export type Communicator = {
   /**
@@ -223,7 +224,12 @@ export async function collective<T>(
   name: string,
   body: (comm: Communicator) => Promise<T>,
 ): Promise<T> {
-  if (world.size === 1) return body(singleHostComm);
+  if (world.size === 1) {
+    // Where several hosts would wait for each other, a single one lets its event loop turn.
+    const pause = yieldIfDue();
+    if (pause !== undefined) await pause;
+    return body(singleHostComm);
+  }
   const callId = nextCallId(world);
   let round = 0;
   let hasFailed = false;

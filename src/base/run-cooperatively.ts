@@ -1,13 +1,39 @@
 // Runs long work in steps without blocking the event loop: signals, deadlines and messages are handled in between.
 import { limits } from './limits.ts';
 import { throwIfAborted } from './abort.ts';
-import { nextTurn } from './next-turn.ts';
+import { nextTurn, watchTurn } from './next-turn.ts';
 
 /** Work runs for this long in each turn, even if other work has used up the slice. */
 const shareMinMs = 1;
 
 /** When the first long work of this turn of the event loop began. */
 let sliceStartMs: number | undefined;
+
+/** When work last continued after a pause. */
+let resumedMs = -Infinity;
+
+/** Counts the rest of this turn towards its slice. Work that cannot pause, such as a copy of the caller's arrays, calls this first. */
+export function startSlice(startMs = performance.now()): number {
+  if (sliceStartMs === undefined) void watchTurn().then(() => (sliceStartMs = undefined));
+  return (sliceStartMs ??= startMs);
+}
+
+async function awaitNextTurn(): Promise<void> {
+  const spentSlice = sliceStartMs;
+  await nextTurn();
+  // Under fake timers, `watchTurn` does not end the slice.
+  if (sliceStartMs === spentSlice) sliceStartMs = undefined;
+  // After a callback of I/O, the first pause ends in the same turn: no timer or request has run yet.
+  await nextTurn();
+  resumedMs = performance.now();
+}
+
+/** For a place between two pieces of work: returns a promise for the next turn of the event loop if the time slice is over. */
+export function yieldIfDue(): Promise<void> | undefined {
+  const nowMs = performance.now();
+  const isDue = nowMs - startSlice(nowMs) >= limits.timeSliceMs && nowMs - resumedMs >= shareMinMs;
+  return isDue ? awaitNextTurn() : undefined;
+}
 
 /**
  * Returns a function for long work to call between its steps. It returns a promise for the next turn of the event loop if
@@ -17,18 +43,14 @@ let sliceStartMs: number | undefined;
 export function createSlicer(signal: AbortSignal | undefined): () => Promise<void> | undefined {
   let startMs = performance.now();
   const pause = async () => {
-    await nextTurn();
+    await awaitNextTurn();
     throwIfAborted(signal, 'the run was aborted');
     startMs = performance.now();
   };
   return () => {
     const nowMs = performance.now();
     if (nowMs - startMs < shareMinMs) return undefined;
-    if (sliceStartMs === undefined) {
-      sliceStartMs = startMs;
-      void nextTurn().then(() => (sliceStartMs = undefined));
-    }
-    return nowMs - sliceStartMs < limits.timeSliceMs ? undefined : pause();
+    return nowMs - startSlice(startMs) < limits.timeSliceMs ? undefined : pause();
   };
 }
 

@@ -1,5 +1,5 @@
-// Packs the files of a model into a zip file, and back.
-import { strToU8, unzipSync, ZipPassThrough } from 'fflate';
+// Packs the files of a model into a zip file.
+import { strToU8, ZipPassThrough } from 'fflate';
 import { forEachRange, type Steps } from './steps.ts';
 
 /** 1 January 1980: a fixed date, so that the same model gives the same file. */
@@ -63,7 +63,3 @@ export function* createZip(
   }
   return zip;
 }
-
-/** The files of `createZip`. Compressed ones are left out, so the result is no larger than the input. @throws if it is no zip file */
-export const readZip = (bytes: Uint8Array): Readonly<Record<string, Uint8Array>> =>
-  unzipSync(bytes, { filter: ({ compression }) => compression === 0 });

@@ -7,14 +7,19 @@ import type { Arena } from '../engine/memory/arena.ts';
 import { scanHosts } from './core/parallel/host-scan.ts';
 import { countWeights } from './core/prepare/sample-weights.ts';
 import { takeSamples } from './core/holdout/subset.ts';
+import { cellCost, runToCompletion, STEP_NUMBERS } from '../base/steps.ts';
+import { runCooperatively } from '../base/run-cooperatively.ts';
 
 /** Fractional weights are resolved to this many rows for a weight of 1. */
 const RESOLUTION = 4;
 /** A resample need not be larger than this many rows or cells, unless the data is. */
 const [ROWS_MAX, CELLS_MAX] = [100_000, 16_000_000];
 
-const sumWeights = (weights: Float64Array, before = 0) =>
-  weights.reduce((sum, weight) => sum + weight, before);
+function sumWeights(weights: Float64Array, before = 0): number {
+  let sum = before;
+  for (let row = 0; row < weights.length; row++) sum += weights[row]!;
+  return sum;
+}
 
 const countRepeats = (total: number, areWhole: boolean) =>
   areWhole ? total : Math.ceil(RESOLUTION * total);
@@ -29,13 +34,14 @@ type WeightSpan = Readonly<Record<'before' | 'total' | 'rows', number>> & {
 };
 
 /** The part of a resample of `count` rows that falls on `weights`. `first`: its index in the resample. */
-function drawStrata(weights: Float64Array, span: WeightSpan, count: number) {
+function* drawStrata(weights: Float64Array, span: WeightSpan, count: number) {
   const { before, total } = span;
   const limit = span.hasLastRow ? Infinity : sumWeights(weights, before);
   const rows = new Int32Array(count);
   const prng = createPrng(span.rows);
   let [first, i] = [0, 0];
   for (let row = 0, end = before + weights[0]!; i < count; i++) {
+    if (i % (STEP_NUMBERS / cellCost) === 0) yield;
     // Fixed steps through a periodic file would meet only some of its rows.
     const position = ((i + (count === total ? 0.5 : prng.uniform())) * total) / count;
     if (position >= limit) break;
@@ -50,7 +56,8 @@ function drawStrata(weights: Float64Array, span: WeightSpan, count: number) {
 /** The indices of at most `maxRows` rows, ascending. */
 export function resampleRows(weights: Float64Array, maxRows: number = ROWS_MAX): Int32Array {
   const span = { before: 0, total: sumWeights(weights), rows: weights.length, hasLastRow: true };
-  return drawStrata(weights, span, Math.min(maxRows, countRepeatedRows(weights))).rows;
+  return runToCompletion(drawStrata(weights, span, Math.min(maxRows, countRepeatedRows(weights))))
+    .rows;
 }
 
 /**
@@ -73,7 +80,11 @@ export async function resampleShards(
   const count = Math.min(limit(repeated), repeated);
   const hasLastRow = weights.length > 0 && before[1]! + weights.length === rows;
   const span = { before: before[0]!, total: sum, rows, hasLastRow };
-  return { ...drawStrata(weights, span, count), count, repeated };
+  return {
+    ...(await runCooperatively(drawStrata(weights, span, count), undefined)),
+    count,
+    repeated,
+  };
 }
 
 /** The weights to resample by; undefined if the data has none, or they apply only to the loss. */

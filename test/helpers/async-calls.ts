@@ -103,7 +103,7 @@ const mainSubjects: readonly Subject[] = [
 
 /** Other algorithms behind the same classes of models. They are fitted, and predict or transform. */
 const otherSubjects: readonly Subject[] = [
-  define('GradientBoostingRanker', 'queries', { ...trees, group: 'g' }),
+  define('GradientBoostingRanker', ['queries', 'mixedQueries'], { ...trees, group: 'g' }),
   define('RandomForestClassifier', ['classes', 'records'], trees),
   define('RandomForestRegressor', 'numbers', trees),
   define('ExtraTreesClassifier', 'classes', trees),
@@ -266,6 +266,8 @@ export const program = defineSamples({
   predict: () => [0.5, 0.5],
 });`;
 
+const constantRatings = library.defineRatings({ tables: () => [], push() {}, predict: () => 1 });
+
 /** The models that no `fit` returns. */
 async function listOtherModelCalls(context: Context, module: string) {
   const [X, y] = context.sample.forms.classes() as [library.FlatMatrix, number[]];
@@ -282,9 +284,8 @@ async function listOtherModelCalls(context: Context, module: string) {
       getOwner: () => model,
     }),
   );
-  const counts = library.defineRatings({ tables: () => [], push() {}, predict: () => 1 });
   const [data] = context.sample.forms.ratings() as [library.ProgramData];
-  const recommender = await library.run(counts, { data });
+  const recommender = await library.run(constantRatings, { data });
   const recommending = { title: 'ProgramModel', form: 'ratings', methods: ['recommend'] } as const;
   calls.push(...listMethodCalls({ ...context, ...recommending, getOwner: () => recommender }));
   return { calls, classes: models.map(({ constructor }) => constructor) };
@@ -339,7 +340,19 @@ function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, mo
         cv: new library.StratifiedKFold({ nSplits: 2, shuffle: true }),
       })),
     ],
-    crossValScore: validate({ scoring: 'f1' }),
+    crossValScore: [
+      ...['f1', 'matthews_corrcoef', 'adjusted_rand_score', 'roc_auc_ovr_weighted'].map((scoring) =>
+        validateWith(scoring, () => ({ scoring })),
+      ),
+      ...['neg_mean_squared_log_error', 'explained_variance'].map((scoring): Case => [
+        scoring,
+        () => [
+          new library.DecisionTreeRegressor({ maxDepth: 2 }),
+          ...forms.numbers(),
+          { ...cv, scoring },
+        ],
+      ]),
+    ],
     crossValPredict: validate({ method: 'predictProba' }),
     learningCurve: validate({ trainSizes: [0.5] }),
     validationCurve: validate({ paramName: 'varSmoothing', paramRange: [1e-9] }),
@@ -403,6 +416,22 @@ function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, mo
   /** Methods with arguments that `listArguments` does not make. The first is the owner. */
   const methodCases: Readonly<Record<string, readonly Case[]>> = {
     save: [['a forest', async () => [await fitForest(), createFolder(), {}]]],
+    recommend: [
+      [
+        'a program, many items',
+        async () => [await library.run(constantRatings, { data: inputs.catalogue() }), 'u1', {}],
+      ],
+      [
+        'factors, many items',
+        async () => [
+          await new library.MatrixFactorization({ ...once, nComponents: 2 }).fit(
+            inputs.catalogue(),
+          ),
+          'u1',
+          {},
+        ],
+      ],
+    ],
     predict: [['a forest', async () => [await fitForest(), sample.forms.classes()[0], {}]]],
     fit: (['classes', 'records'] as const).map((form) => [
       `${form} with weights, groups and times`,

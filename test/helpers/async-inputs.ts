@@ -64,6 +64,9 @@ export function createInputs(rows: number, folder: string) {
     weights: () => list(rows, (row) => 1 + draw(row, 3, 3)),
     groups: () => list(rows, (row) => `g${draw(row, 4, rows / 10)}`),
     times: () => list(rows, (row) => draw(row, 5, 1e6)),
+    /** Ratings of a third as many items. */
+    catalogue: () =>
+      ratings().map((rating, row) => ({ ...rating, item: `i${Math.floor(row / 3)}` })),
     /** The arguments `X` and `y`. */
     forms: {
       classes: () => [flat(), classes()],
@@ -75,6 +78,7 @@ export function createInputs(rows: number, folder: string) {
       records: () => [records(), 'y'],
       numericRecords: () => [createRecords((row) => cell(row, 6)), 'y'],
       queries: () => [createRecords((row) => `q${row >> 4}`), 'y'],
+      mixedQueries: () => [createRecords((row) => `q${draw(row, 6, rows / 16)}`), 'y'],
       columns: () => [byColumn(), 'y'],
       table: async () => [await readTable(file()), 'y'],
       texts: () => [texts()],

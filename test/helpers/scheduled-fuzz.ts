@@ -1,7 +1,7 @@
 // A seed of the fuzz of scheduled programs: scheduler, workers and routers of 2 to 5 hosts over the
 // simulated network, while faults happen; the same program on one host without any; and checkers.
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
-import { runInline } from '../../src/engine/supervisor/inline.ts';
+import { stepInline } from '../../src/engine/supervisor/inline.ts';
 import { createHostArena, SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
 import { BoundedMemory } from '../engine/checkers/bounded-memory.ts';
@@ -15,6 +15,7 @@ import { deadlineMs } from './ps-plan.ts';
 import { failureWords } from './ps-program.ts';
 import { drawScheduled, type ScheduledPlan } from './scheduled-plan.ts';
 import { scheduledProgram } from './scheduled-program.ts';
+import { runToCompletion } from '../../src/base/steps.ts';
 
 type ScheduledFuzz = {
   readonly findings: readonly string[];
@@ -85,7 +86,9 @@ function withoutFaults(plan: ScheduledPlan) {
   const threads = plan.threads.reduce((a, b) => a + b);
   const arena = createHostArena(wideMemory(), threads);
   const program = scheduledProgram({ ...plan, failure: undefined }, report);
-  const run = runInline({ arena, program, module, threads, request: request(plan) });
+  const run = runToCompletion(
+    stepInline({ arena, program, module, threads, request: request(plan) }),
+  );
   report.finished();
   report.compare('one host', (...cell) => readCell({ arena, plan: run.plan }, ...cell));
   const values = run.plan.tables.map(({ rows, columns }, table) =>

@@ -12,6 +12,7 @@ import { createTestPrng } from '../helpers/lab.ts';
 import { placeSamples } from '../helpers/models.ts';
 import { createDiskFixture } from '../helpers/on-disk.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
+import { runToCompletion } from '../../src/base/steps.ts';
 
 const { folder, disk, filesLeft } = createDiskFixture();
 const { uniform, below } = createTestPrng(11);
@@ -135,7 +136,9 @@ test('weights and offsets follow their rows into parts, and into segments of spi
   const read = ({ weights, offsets }: Partial<typeof data>) =>
     [weights!.at, offsets!].map((from) => arena.f64[from / 8]);
   for (const [first, part] of iterateParts(host, data, 2)) assert.equal(read(part), [first, first]);
-  const taken = createSplitUnits(arena, { ...data, spill: { path: '', bytes: 0 } }).take([3, 5]);
+  const taken = runToCompletion(
+    createSplitUnits(arena, { ...data, spill: { path: '', bytes: 0 } }).take([3, 5]),
+  );
   assert.equal([...read(taken), taken.weights!.sum], [3, 3, 8]);
 });
 

@@ -22,7 +22,7 @@ import { isShortForm } from '../../models/custom/define.ts';
 import { onDiskRowList, rowList, type TrainedTables } from '../../models/custom/row-list.ts';
 import { readIdMaps, type Id, type IdMaps } from '../../models/factors/mf/ids.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
-import { runSingleHost } from '../../engine/simulator/job-hosts.ts';
+import { stepSingleHost } from '../../engine/simulator/job-hosts.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { readClassLabels } from '../../models/anywhere/labels.ts';
 import { createLabelMetadata, type AnyLabel } from './inputs/labels.ts';
@@ -54,14 +54,14 @@ import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts'
 import { resolveSynonyms } from './options/option-values.ts';
 import { declareAbortable, addSignal, type AbortOptions } from './options/abort-options.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
-import { runToCompletion, mapInSteps, cellCost } from '../../base/steps.ts';
+import { mapInSteps, cellCost, runToCompletion } from '../../base/steps.ts';
 import { isShort } from './inputs/row-list.ts';
 import { upTo } from '../../base/lists.ts';
 import { optionTypes, requireType } from '../../base/option-types.ts';
 import type { RecommendOptions } from './estimators/mf.ts';
 import { checkCounts, type Recommendation } from './fitted/recommend-all.ts';
 import type { AnyId } from './inputs/rating-rows.ts';
-import { mapIdsToRows } from './inputs/ratings.ts';
+import { mapIdsToRows, buildIdLookups } from './inputs/ratings.ts';
 
 /** Options of `run`. */
 export type RunOptions = FitOptions & {
@@ -100,14 +100,20 @@ async function createRunnable(program: ProgramOrModule): Promise<Runnable> {
   return { model: createProgramModel(opened) as Model<never>, here: true };
 }
 
-/** The same host, except that runs are carried out in the caller's thread. */
-function createInlineHost(host: JobHost): JobHost {
+/**
+ * The same host, except that runs are carried out in the caller's thread. Predictions run in time slices. Fits do not,
+ * since two of them may share the variables of a program.
+ */
+function createInlineHost({ host, signal }: Session, job: 'fit' | 'predict'): JobHost {
   return {
     ...host,
     threads: 1,
     run(program, request, hooks = {}) {
       const inlineRun = { rank: 0, arena: host.arena, program, request, hooks };
-      return Promise.resolve(runSingleHost(inlineRun, host.module, 1));
+      const steps = stepSingleHost(inlineRun, host.module, 1);
+      return job === 'fit'
+        ? Promise.resolve(runToCompletion(steps))
+        : runCooperatively(steps, signal);
     },
   };
 }
@@ -128,8 +134,8 @@ function withProgramHost<T>(
   // Arrays are captured already. Row objects are read only when the job starts; a copy of many would take long.
   const rows =
     Array.isArray(input.data) && isShort(input.data) && options.copy !== false ? input : undefined;
-  return runOnSharedHost(job, hostOptions, rows, (host, session, snapshot) =>
-    body(here ? { ...session, host: createInlineHost(host) } : session, snapshot ?? input),
+  return runOnSharedHost(job, hostOptions, rows, (_, session, snapshot) =>
+    body(here ? { ...session, host: createInlineHost(session, job) } : session, snapshot ?? input),
   );
 }
 
@@ -262,9 +268,11 @@ export class ProgramModel {
         'ERR_CONFIG',
         'recommend needs a program of ratings that has a predict',
       );
+    const excluded = [...exclude];
     const { users, items } = (this.#idMaps ??= readIdMaps(this.#fitted));
+    await runCooperatively(buildIdLookups(this.#idMaps), signal);
     const [row = -1] = mapIdsToRows([user], users, 'user');
-    const known = mapIdsToRows([...exclude], items, 'exclude').filter((item) => item >= 0);
+    const known = mapIdsToRows(excluded, items, 'exclude').filter((item) => item >= 0);
     const request = { users: [{ user: row, known }], top, leastRatings: minRatings };
     // Threads would load the program again for each call, which takes far longer than one user's list.
     const call = { input: { data: [] }, signal, here: true };
@@ -292,7 +300,10 @@ export class ProgramModel {
       { ...this.#runnable, here },
       call,
       async (session, snapshot) => {
-        const trained = runToCompletion(copyModelToHost(session.host, this.#fitted));
+        const trained = await runCooperatively(
+          copyModelToHost(session.host, this.#fitted),
+          session.signal,
+        );
         checkPredicts(this.#runnable.model, trained);
         return body(session, trained, snapshot);
       },

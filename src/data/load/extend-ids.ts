@@ -9,6 +9,8 @@ import { maxIdSpan } from '../probe/id-span.ts';
 import { allocateRatingReader } from '../../engine/dataset/rows/rating-reader.ts';
 import { allocateIds, type IdMapping } from './ids.ts';
 import { selectIdMapping, type Side } from './rating-plans.ts';
+import { forEachInSteps, type Steps, runToCompletion } from '../../base/steps.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
 
 /** The ids of one side as texts, in the order of their rows. */
 function listIds({ u8 }: Arena, { size, base, texts }: IdMapping): string[] {
@@ -20,16 +22,16 @@ function listIds({ u8 }: Arena, { size, base, texts }: IdMapping): string[] {
 /** The number of ratings of each user and of each item. */
 type RatingCounts = Readonly<Record<Side, Int32Array>>;
 
-function countLocalRatings(arena: Arena, data: Ratings): RatingCounts {
+function* countLocalRatings(arena: Arena, data: Ratings): Steps<RatingCounts> {
   const counts = { user: new Int32Array(data.users), item: new Int32Array(data.items) };
   const mark = arena.mark();
   const reader = allocateRatingReader(arena, data);
   for (const block of data.blocks) {
     const { count, user, item } = reader.read(block, ['user', 'item']);
-    for (let k = 0; k < count; k++) {
+    yield* forEachInSteps(count, 4, (k) => {
       counts.user[arena.i32[user / 4 + k]!]! += 1;
       counts.item[arena.i32[item / 4 + k]!]! += 1;
-    }
+    });
   }
   arena.release(mark);
   return counts;
@@ -40,7 +42,7 @@ export async function countRatings(
   { arena, world }: { readonly arena: Arena; readonly world?: World | undefined },
   data: Ratings,
 ): Promise<RatingCounts> {
-  const counts = countLocalRatings(arena, data);
+  const counts = await runCooperatively(countLocalRatings(arena, data), undefined);
   if (world === undefined || data.countsByHost === undefined) return counts;
   await collective(world, 'rating counts', async (comm) => {
     for (const sums of [counts.user, counts.item]) {
@@ -90,7 +92,7 @@ export function extendRatings<Data extends Ratings>(
   arena: Arena,
   data: Data,
   saved: Preprocessing<'ratings'>,
-  counts = countLocalRatings(arena, data),
+  counts = runToCompletion(countLocalRatings(arena, data)),
 ): Data {
   const [user, item] = (['user', 'item'] as const).map((side) => {
     const batch = { ids: selectIdMapping(data, side), counts: counts[side], ratings: data.count };

@@ -22,7 +22,7 @@ import type { SamplesOptions } from './sample-options.ts';
 import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
-import { createSlicer } from '../../base/run-cooperatively.ts';
+import { yieldIfDue } from '../../base/run-cooperatively.ts';
 
 export type RowColumnOptions = Pick<
   SamplesOptions,
@@ -120,11 +120,12 @@ async function storeWeights(
   rawWeights: Float64Array,
   keepsScale = false,
 ) {
-  const endStep = createSlicer(undefined);
+  await yieldIfDue();
   const { weights, unit } = await rescaleWeights(rawWeights, gather);
-  await endStep();
+  await yieldIfDue();
   const counts = keepsScale ? rawWeights : weights;
   const sum = await sumWeights(counts, gather);
+  await yieldIfDue();
   const areWhole = (await gather(weights.every(Number.isInteger))).every(Boolean);
   const scale = !keepsScale && { unit, areWhole };
   return { at: allocateRowValues(arena, counts), total: sum, sum, ...scale };
@@ -224,9 +225,9 @@ export async function addWeights(
   data: Samples,
   { weights, fixedClasses }: { readonly weights: Float64Array; readonly fixedClasses: boolean },
 ): Promise<Samples> {
-  const endStep = createSlicer(undefined);
+  await yieldIfDue();
   const rows = listPositiveRows(weights);
-  await endStep();
+  await yieldIfDue();
   if (rows.length === 0) throw new SystemError('ERR_DATA', allZeroRule);
   const remaining =
     rows.length === data.rows

@@ -21,22 +21,23 @@ const isNearInteger = (x: number) => Math.abs(x - Math.round(x)) <= ROUNDING * x
 
 /** Statistics of the positive weights. `divisor`: their greatest common one, or −1 unless all are whole. */
 function summarizeWeights(weights: Float64Array) {
-  const summary = { rows: 0, sum: 0, smallest: Number.MAX_VALUE, divisor: 0 };
+  const summary = { rows: 0, smallest: Number.MAX_VALUE, divisor: 0 };
   for (let row = 0; row < weights.length; row++) {
     const weight = weights[row]!;
     if (weight === 0) continue;
     summary.rows += 1;
-    summary.sum += weight;
     if (weight < summary.smallest) summary.smallest = weight;
-    if (summary.divisor >= 0)
-      summary.divisor = Number.isInteger(weight) ? gcd(weight, summary.divisor) : -1;
+    if (!Number.isInteger(weight)) summary.divisor = -1;
+    else if (Math.abs(summary.divisor) !== 1) summary.divisor = gcd(weight, summary.divisor);
   }
   return summary;
 }
 
 /** Sums over all hosts. The order of addition depends on their number: rounding to f32 removes the bits that differ. */
 export async function sumWeights(weights: Float64Array, gather: Gather): Promise<number> {
-  const sums = await gather(summarizeWeights(weights).sum);
+  let local = 0;
+  for (let row = 0; row < weights.length; row++) local += weights[row]!;
+  const sums = await gather(local);
   return Math.fround(sums.reduce((all, sum) => all + sum, 0));
 }
 

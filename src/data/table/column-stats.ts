@@ -7,6 +7,7 @@ import { incrementCount, sumBy } from '../../base/lists.ts';
 import { DAY_FIRST, MONTH_FIRST } from '../../engine/memory/bindings/parse/dates.ts';
 import * as offsets from '../../engine/memory/bindings/parse/profile.ts';
 import { listNamedColumns, type NamedColumn } from './find-columns.ts';
+import { yieldIfDue } from '../../base/run-cooperatively.ts';
 
 const { STATS_BYTES } = offsets;
 const WORDS = STATS_BYTES / 4;
@@ -375,6 +376,7 @@ export async function mergeColumnStats(
   });
   for (const { texts, columnCounts } of profiles) {
     if (columnCounts.length === 0) continue;
+    await yieldIfDue();
     for (const [i, text] of texts.split('\n').entries()) {
       const [column, count] = [columns[columnCounts[2 * i] ?? 0], columnCounts[2 * i + 1]];
       if (count === 0) column?.samples.push(text);

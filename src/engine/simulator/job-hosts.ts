@@ -8,10 +8,11 @@ import type { Arena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
 import type { RunRequest } from '../runtime/plan.ts';
 import type { AnyProgram } from '../program/program.ts';
-import { runInline } from '../supervisor/inline.ts';
+import { stepInline } from '../supervisor/inline.ts';
 import { createHostArena } from './simulated-host.ts';
 import type { CreateTaskRunner, JobHost, RunHooks, RunResult } from '../supervisor/host.ts';
 import { loadUserKernels } from '../supervisor/user-kernels.ts';
+import { runToCompletion, type Steps } from '../../base/steps.ts';
 
 /** A run that one host has asked for. */
 export type HostRun = {
@@ -104,13 +105,16 @@ export function sumLags(all: readonly (readonly number[])[]): number[] {
 }
 
 /** Carries out a run of one host at once. */
-export function runSingleHost(
+export const runSingleHost = (...run: Parameters<typeof stepSingleHost>): RunResult =>
+  runToCompletion(stepSingleHost(...run));
+
+export function stepSingleHost(
   { hooks, ...run }: HostRun,
   module: WebAssembly.Module,
   threads: number,
-): RunResult {
+): Steps<RunResult> {
   const onEvent: RunHooks['onEvent'] = (event, thread) => hooks.onEvent?.(event, thread);
-  return runInline({ ...run, module, threads, onEvent });
+  return stepInline({ ...run, module, threads, onEvent });
 }
 
 export function createJobHosts(options: HostsOptions): readonly JobHost[] {

@@ -1,7 +1,6 @@
 // A run of one host without threads: its workers, and the scheduler if there is one, take turns on the calling
 // thread, a step each, until all have finished.
 import { assert } from '../../base/assert.ts';
-import { runToCompletion } from '../../base/steps.ts';
 import type { Arena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
 import { resetRings } from '../memory/ring.ts';
@@ -134,7 +133,3 @@ function* runRounds(options: InlineOptions): Generator<void, RunResult> {
     loops.map(({ summary }) => summary(false)),
   );
 }
-
-/** Runs a program to its end in one call. */
-export const runInline = (options: InlineOptions): RunResult =>
-  runToCompletion(stepInline(options));

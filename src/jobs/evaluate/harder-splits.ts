@@ -24,6 +24,7 @@ import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { evaluateHoldout } from './holdout.ts';
 import type { HarderSplitResult } from './holdout-types.ts';
 import { readTrueLabels } from '../../models/core/prepare/read-labels.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
 
 type HarderSplit = {
   readonly attributes: Pick<Samples, 'groups' | 'times'>;
@@ -62,8 +63,8 @@ function findGroupSplit(arena: Arena, data: Samples): HarderSplit | undefined {
   return undefined;
 }
 
-function findDuplicateSplit(arena: Arena, data: Samples): HarderSplit | undefined {
-  const { groups, copies } = groupDuplicates(arena, data);
+async function findDuplicateSplit(arena: Arena, data: Samples): Promise<HarderSplit | undefined> {
+  const { groups, copies } = await runCooperatively(groupDuplicates(arena, data), undefined);
   if (!areSignificant(copies, data.rows)) return undefined;
   const { rows } = data;
   const describe = (report: Report): HarderSplitResult => {
@@ -80,11 +81,13 @@ export async function countLeakedRows(
 ): Promise<number | undefined> {
   if (train.labels === 'none' || train.storage !== test.storage) return undefined;
   const { host, world } = session;
-  const hashed = [hashRows(host.arena, test), hashRows(host.arena, train)] as const;
+  const hash = (data: Samples) => runCooperatively(hashRows(host.arena, data), undefined);
+  const hashed = [await hash(test), await hash(train)] as const;
   const sharded =
     world.size > 1 ? await import('#node-lazy/models/core/evaluate/evaluate-hosts') : undefined;
   const { same, other, duplicated } =
-    (await sharded?.countShardedOverlap(world, ...hashed)) ?? countOverlap(...hashed);
+    (await sharded?.countShardedOverlap(world, ...hashed)) ??
+    (await runCooperatively(countOverlap(...hashed), undefined));
   const byChance = (duplicated / Math.max(1, train.rows)) * test.rows;
   return areSignificant({ same: same - byChance, other }, test.rows) ? same : undefined;
 }
@@ -123,7 +126,7 @@ export async function evaluateHarderSplits(
   if (data.labels === 'none' || data.times || data.groups) return undefined;
   const { arena } = session.host;
   for (const find of [findDuplicateSplit, findGroupSplit, findTimeSplit]) {
-    const split = find(arena, data);
+    const split = await find(arena, data);
     const worse = split && (await evaluateSplit(session, trial, split));
     if (worse !== undefined) return worse;
   }

@@ -28,6 +28,8 @@ import {
   type Losses,
   type WithData,
 } from './scorer.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { type Steps } from '../../base/steps.ts';
 
 /** Each column takes another reading of the data. */
 const maxColumns = 4;
@@ -61,9 +63,9 @@ const isUniqueId = ({ schema, rows }: Samples, at: number): boolean =>
  * A sample of the rows. If many are copies, as after oversampling, each is taken once. Otherwise a held-out copy of a training
  * row would reward a column for memorizing it, and would count as evidence of its own.
  */
-function pickTrialRows(arena: Arena, data: Samples): Int32Array {
+function* pickTrialRows(arena: Arena, data: Samples): Steps<Int32Array> {
   const rows = pickSampleRows(arena, data, Math.min(data.rows, maxTrialRows));
-  const { groups, copies } = groupDuplicates(arena, data);
+  const { groups, copies } = yield* groupDuplicates(arena, data);
   if (!areSignificant(copies, data.rows)) return rows;
   const seen = new Set<number>();
   return rows.filter((row) => seen.size < seen.add(groups[row]!).size);
@@ -117,7 +119,7 @@ export async function chooseColumns<Read extends WithData>(
       !isUniqueId(read.data, at)
     ) {
       // The candidate's columns decide which rows are copies of each other.
-      const rows = pickTrialRows(arena, read.data);
+      const rows = await runCooperatively(pickTrialRows(arena, read.data), undefined);
       const standings = await runTrial<TrainingSetup<Read>, Losses>(session, {
         name: 'columns',
         candidates: () => [best, { ...extended, read }],

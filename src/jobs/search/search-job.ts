@@ -147,7 +147,7 @@ async function searchLoaded(
     lanes.run(lane, async (laneSession) => {
       const request = createRequest({ ...loaded, job: applyCandidate(job, model, candidate) });
       const take = (rows: ArrayLike<number>) =>
-        createDivision(laneSession.host.arena, data).take(rows);
+        runToCompletion(createDivision(laneSession.host.arena, data).take(rows));
       const split = { ...splits[fold]!, take };
       return (await runTrial({ ...laneSession, signal }, { model, request }, split)).metrics;
     });

@@ -5,8 +5,11 @@ import { corruptFileError, readHeader, tensorTypes, type NamedTensor } from '../
 const PREFIX_BYTES = 8;
 const what = 'the weights';
 
-/** @throws ERR_CHECKPOINT for anything that is not a complete file */
-export function readTensors(file: ArrayBuffer | Uint8Array): readonly NamedTensor[] {
+/** `copy` returns new memory for the bytes of a tensor. @throws ERR_CHECKPOINT for anything that is not a complete file */
+export function readTensors(
+  file: ArrayBuffer | Uint8Array,
+  copy = (bytes: Uint8Array) => bytes.slice(),
+): readonly NamedTensor[] {
   const bytes = ArrayBuffer.isView(file)
     ? new Uint8Array(file.buffer, file.byteOffset, file.byteLength)
     : new Uint8Array(file);
@@ -20,7 +23,7 @@ export function readTensors(file: ArrayBuffer | Uint8Array): readonly NamedTenso
       const Values = tensorTypes[type];
       const at = first + from;
       // Copy the bytes: typed arrays need alignment, which the original may lack.
-      const { buffer } = bytes.slice(at, at + count * Values.BYTES_PER_ELEMENT);
+      const { buffer } = copy(bytes.subarray(at, at + count * Values.BYTES_PER_ELEMENT));
       return { name, shape, values: new Values(buffer) };
     },
   );

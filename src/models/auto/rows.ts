@@ -6,20 +6,21 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { openDivision, type DividedTraining } from '../core/holdout/division.ts';
 import { pickSampleRows } from '../core/holdout/row-sample.ts';
-import { readRowAttributes, takeSamples } from '../core/holdout/subset.ts';
+import { readRowAttributes, takeSamplesInSteps } from '../core/holdout/subset.ts';
 import type { Session, TrainRequest } from '../core/model.ts';
 import { concatHosts } from '../core/parallel/host-scan.ts';
 import { localSamples } from '../core/parallel/rows.ts';
 import { readLabels } from '../core/prepare/read-labels.ts';
 import { findShard, type RowAttributes, type Split } from '../splits/attributes.ts';
 import { assignFolds, splitAt } from '../splits/splitter.ts';
+import { toSteps } from '../../base/steps.ts';
 
 export const divideRows = (session: Session, training: DividedTraining<Samples>) =>
   openDivision(session, training, (data) => ({
     get facts() {
       return readRowAttributes(session.host.arena, data);
     },
-    take: (rows) => takeSamples(session.host.arena, data, rows),
+    take: (rows) => takeSamplesInSteps(session.host.arena, data, rows),
   }));
 
 /** The numbers in the whole data set of the rows that each host lists. */
@@ -59,7 +60,7 @@ export async function drawSample(
   const folds = Math.floor(rows / size);
   const { split } = await openDivision(session, { model: {}, request }, () => ({
     facts: { rows },
-    take: () => data,
+    take: () => toSteps(data),
   }));
   const [{ holdout: own }] = (await split(function* (units) {
     const { first, last } = findShard(units).own;

@@ -12,9 +12,17 @@ import { loadItemCounts, packCounts, packRatedUsers } from '../factors/mf/counts
 import { unpackRatedUsers, type CountFacts } from '../factors/mf/counts.ts';
 import { selectRankedUsers } from '../factors/mf/evaluate-ranking.ts';
 import { addListScores, likedThreshold, minRankedUsers } from '../factors/mf/ranking.ts';
-import { rankCells, rankingMetrics, sortByPopularity } from '../factors/mf/ranking.ts';
+import {
+  comparePopularity,
+  rankCells,
+  rankingMetrics,
+  sortByPopularity,
+} from '../factors/mf/ranking.ts';
 import { loadTensor } from '../store/on-disk-rows.ts';
 import { readTopItems, type TopItemsOptions } from './top-items.ts';
+import { sortListInSteps, type Steps } from '../../base/steps.ts';
+import { copyIndices } from '../../base/lists.ts';
+import { filterRowsInSteps } from '../splits/attributes.ts';
 
 type Facts = IdFacts & CountFacts & { readonly meanRating: number };
 
@@ -56,6 +64,12 @@ async function loadItemTables({ host, signal }: Session, { facts, tensors }: Tra
   return loaded;
 }
 
+/** The items with at least `least` ratings, by popularity. */
+function* listPopular(counts: Int32Array, least: number): Steps<Int32Array> {
+  const items = yield* filterRowsInSteps(counts.length, (item) => counts[item]! >= least);
+  return new Int32Array(yield* sortListInSteps(copyIndices(items), comparePopularity(counts)));
+}
+
 function selectUnseen(popular: Int32Array, known: ArrayLike<number>, top: number): number[] {
   const excluded = new Set(Array.from(known));
   const head = Array.from(popular.subarray(0, top + excluded.size));
@@ -71,9 +85,7 @@ export function createRecommender(run: RunTopItems) {
     }
     const { arena } = session.host;
     const counts = await readCounts(session, trained);
-    const popular = sortByPopularity(counts.item).filter(
-      (item) => counts.item[item]! >= leastRatings,
-    );
+    const popular = await runCooperatively(listPopular(counts.item, leastRatings), session.signal);
     const top = Math.max(1, Math.min(request.top, popular.length));
     const toList = (items: ArrayLike<number>) => ({
       at: allocateIntegers(arena, items),

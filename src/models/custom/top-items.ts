@@ -1,4 +1,5 @@
-// Ranks all items for some users by the `predict` of a user's program. One clock; the partitions share the users.
+// Ranks all items for some users by the `predict` of a user's program. The partitions share the users. A single user's list is
+// made on the caller's thread, so it takes a clock for each range of the items, and the event loop can turn in between.
 //
 //   users, their excluded items, the candidates ─▶ lists: users × (length, top items, their scores) as f64
 import { formatExcerpt, SystemError } from '../../base/errors.ts';
@@ -7,6 +8,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import type { PartitionWork, Program } from '../../engine/program/program.ts';
 import type { ScoredItem, Tensor } from '../core/model.ts';
 import { toTrainedTables, type TrainedTables } from './row-list.ts';
+import { splitRange } from '../../base/ranges.ts';
 
 export type TopItemsOptions = {
   readonly tensors: readonly Tensor[];
@@ -36,28 +38,34 @@ export function readTopItems(...place: Parameters<typeof viewTopItems>): ScoredI
   return Array.from(items.subarray(0, length[0]), (item, i) => ({ item, score: scores[i]! }));
 }
 
+const clockItems = 1024;
+
+const countClocks = ({ users, candidates }: TopItemsOptions) =>
+  users.length === 1 ? Math.max(1, Math.ceil(candidates.count / clockItems)) : 1;
+
 export function createTopItemsProgram(
   score: ScorePair,
 ): Program<TopItemsOptions, PartitionWork, TrainedTables> {
   return {
     name: 'recommendations',
     tables: () => [],
-    clocks: () => 1,
+    clocks: ({ options }) => countClocks(options),
     buffers: ({ options: { users, top } }) => [
       { name: 'lists', bytes: 8 * Math.max(1, users.length) * (1 + 2 * top) },
     ],
     start: ({ arena, options }) => toTrainedTables(arena, options.tensors),
     push(ctx, { partition }) {
       const { arena, options, state: tables } = ctx;
-      const { top, users } = options;
+      const { top, users, candidates } = options;
+      const { first, last } = splitRange(candidates.count, countClocks(options), ctx.clock);
       for (let position = partition; position < users.length; position += ctx.partitions) {
         ctx.poll();
         const { user, ...known } = users[position]!;
         const excluded = new Set(viewList(arena, known));
         const { length, items, scores } = viewTopItems(arena, ctx.buffer('lists'), top, position);
         const row = { number: position, user, item: 0, rating: NaN };
-        let count = 0;
-        for (const item of viewList(arena, options.candidates)) {
+        let count = ctx.clock === 0 ? 0 : length[0]!;
+        for (const item of viewList(arena, candidates).subarray(first, last)) {
           if (excluded.has(item)) continue;
           row.item = item;
           const value = score(tables, row, options.options) as number;

@@ -1,5 +1,5 @@
 // Makes a dense copy of some rows of the data, so that their cells can be changed.
-import { createPrng, type Prng } from '../../base/prng.ts';
+import { createPrng, shuffle } from '../../base/prng.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { align } from '../../engine/memory/address.ts';
@@ -7,6 +7,7 @@ import type { Session } from '../core/model.ts';
 import { buildRowIndex, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { allocateExactLabels, readExactLabels } from '../../data/exact-labels.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
+import { listIndices } from '../../base/lists.ts';
 
 /** Length of the longest prefix of at most `maxRows` rows that ends at a group boundary, but at least one group. */
 function findGroupBoundary(groups: Int32Array, maxRows: number): number {
@@ -106,15 +107,6 @@ export function writeDenseColumn(
   for (let i = 0; i < rows; i++) f32[from + i * stride] = getValue(i);
 }
 
-function randomPermutation(rows: number, prng: Prng): Int32Array {
-  const order = Int32Array.from({ length: rows }, (_, i) => i);
-  for (let i = rows - 1; i > 0; i--) {
-    const j = prng.below(i + 1);
-    [order[i], order[j]] = [order[j]!, order[i]!];
-  }
-  return order;
-}
-
 /** Shuffles the cells of some columns, calls `body`, and repeats this `repeats` times; then restores the cells. */
 export async function withShuffledColumns(
   arena: Arena,
@@ -143,5 +135,5 @@ export function* drawShuffles(
   { seed, column, repeats }: Readonly<Record<'seed' | 'column' | 'repeats', number>>,
 ): Generator<ArrayLike<number>> {
   const prng = createPrng(seed, column);
-  for (let i = 0; i < repeats; i++) yield randomPermutation(rows, prng);
+  for (let i = 0; i < repeats; i++) yield shuffle(prng, listIndices(rows));
 }

@@ -2,13 +2,14 @@
 import { isInt32Array } from '../../base/built-ins.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { TrainedModel } from '../core/model.ts';
-import { findModel } from '../registry.ts';
 import { withReservedFolder } from '../store/model-folder.ts';
 import { saveModel } from '../store/saved.ts';
-import { listDeclaredTensors, validateSavedModel } from '../store/stored.ts';
-import { treeTensors, validateStoredTrees } from '../trees/stored.ts';
+import { listDeclaredTensors } from '../store/stored.ts';
+import { treeTensors } from '../trees/stored.ts';
 import type { Conversion } from './export.ts';
-import type { ImportedModel } from './tasks.ts';
+import { type ImportedModel, findStateRules } from './tasks.ts';
+import { forEachRange } from '../../base/steps.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -18,23 +19,25 @@ export async function importModel(
 ): Promise<string> {
   const { model, facts, values, notes = [] } = (await runTask({ from })) as ImportedModel;
   for (const text of notes) warn(text);
-  const addresses = Object.entries(values).map(([name, cells]) => {
-    const at = arena.allocate(cells.byteLength + 16);
-    (isInt32Array(cells) ? arena.i32 : arena.f32).set(cells, at / 4);
-    return [name, at] as const;
-  });
-  const at = Object.fromEntries(addresses);
-  const { rules = validateStoredTrees } = (await findModel(model)) ?? {};
+  const at: Record<string, number> = {};
+  for (const [name, cells] of Object.entries(values)) {
+    const start = (at[name] = arena.allocate(cells.byteLength + 16)) / 4;
+    const memory = isInt32Array(cells) ? arena.i32 : arena.f32;
+    const copying = forEachRange(cells.length, 1, (first, last) =>
+      memory.set(cells.subarray(first, last), start + first),
+    );
+    await runCooperatively(copying, signal);
+  }
   const { nodes, words } = values;
   const tensors =
     nodes === undefined
-      ? listDeclaredTensors(rules, facts, at)
+      ? listDeclaredTensors(await findStateRules(model), facts, at)
       : treeTensors(
           { trees: Number(facts['trees']), nodes: nodes.length / 4, words: words!.length },
           (name) => at[name]!,
         );
   const trained: TrainedModel = { model, facts, tensors };
-  validateSavedModel(from, trained, { arena, rules });
+  await runTask({ from, imported: trained });
   const card = { version: PERPETUUM_VERSION, options: {}, training: { from } };
   await withReservedFolder(to, () => saveModel(to, arena, trained, { ...card, signal }));
   return model;

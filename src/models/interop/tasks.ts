@@ -1,13 +1,14 @@
-// The long parts of a conversion: encoding a file, and parsing one. They are plain data, so that a thread can run them.
+// The long parts of a conversion: encoding a file, and parsing and checking one. They are plain data, so that a thread can run them.
 import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { ColumnFacts, TrainedModel } from '../core/model.ts';
 import { readTreeValues } from '../trees/one-row.ts';
-import type { TreesMetadata } from '../trees/stored.ts';
+import { type TreesMetadata, validateStoredTrees } from '../trees/stored.ts';
 import { isLightgbm, readLightgbm } from './lightgbm/read.ts';
 import { readXgboost } from './xgboost/read.ts';
 import { writeXgboost } from './xgboost/write.ts';
+import { validateSavedModel } from '../store/stored.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -16,8 +17,11 @@ type EncodingTask = {
   readonly trained: TrainedModel;
 };
 
-/** An `EncodingTask` gives the bytes of the file, and a path its `ImportedModel`. */
-export type ConversionTask = EncodingTask | { readonly from: string };
+/** A path alone gives its `ImportedModel`. With `imported`, that model is checked, once it is in the host's memory. */
+type ImportTask = { readonly from: string; readonly imported?: TrainedModel };
+
+/** An `EncodingTask` gives the bytes of the file. */
+export type ConversionTask = EncodingTask | ImportTask;
 
 /** Looks up a model's tensors by name, as f32 or i32. A missing tensor is empty. */
 export function viewTensors(arena: Pick<Arena, 'f32' | 'i32'>, { tensors }: TrainedModel) {
@@ -44,7 +48,7 @@ async function encodeFile(
   if (format === 'XGBoost') {
     const facts = trained.facts as TreesMetadata & ColumnFacts;
     const values = { ...readTreeValues(facts, { integers }), notes: floats('notes').values };
-    return Buffer.from(writeXgboost(facts, values));
+    return new TextEncoder().encode(writeXgboost(facts, values));
   }
   if (format === 'ONNX network') {
     const { writeOnnx } = await import('./onnx/nets.ts');
@@ -78,17 +82,34 @@ async function readForeignModel(from: string): Promise<ImportedModel> {
   return { model: 'boosting', ...(isLightgbm(text) ? readLightgbm : readXgboost)(from, text) };
 }
 
-/** `buffer`: the memory of the host. A file is returned in shared memory, which a message does not copy. */
+/** A copy in shared memory, which a message does not copy again. */
+function share<Values extends Uint8Array | Int32Array | Float32Array>(values: Values): Values {
+  const Type = values.constructor as new (buffer: ArrayBufferLike) => Values;
+  const shared = new Type(new SharedArrayBuffer(values.byteLength));
+  shared.set(values);
+  return shared;
+}
+
+/** The rules that the tensors and facts of an imported model must obey. */
+export async function findStateRules(model: string) {
+  const { findModel } = await import('../registry.ts');
+  return (await findModel(model))?.rules ?? validateStoredTrees;
+}
+
+/** `buffer`: the memory of the host. */
 export async function runConversionTask(
   task: ConversionTask,
   buffer: ArrayBufferLike,
-): Promise<Uint8Array | ImportedModel> {
-  if ('from' in task) return readForeignModel(task.from);
-  const file = await encodeFile(task, {
-    f32: new Float32Array(buffer),
-    i32: new Int32Array(buffer),
-  });
-  const shared = new Uint8Array(new SharedArrayBuffer(file.length));
-  shared.set(file);
-  return shared;
+): Promise<Uint8Array | ImportedModel | void> {
+  const arena = { f32: new Float32Array(buffer), i32: new Int32Array(buffer) };
+  if ('format' in task) return share(await encodeFile(task, arena));
+  const { from, imported } = task;
+  if (imported)
+    return validateSavedModel(from, imported, {
+      arena,
+      rules: await findStateRules(imported.model),
+    });
+  const model = await readForeignModel(from);
+  const values = Object.entries(model.values).map(([name, cells]) => [name, share(cells)] as const);
+  return { ...model, values: Object.fromEntries(values) };
 }

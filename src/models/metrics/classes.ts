@@ -67,7 +67,7 @@ function rowLogOdds(
 export const splitScoresByClass = (rows: ScoredRows, one: number) =>
   runToCompletion(splitScores(rows, one));
 
-function* splitScores(
+export function* splitScores(
   { classes: { length: K }, truth, weights, probabilities, scores }: ScoredRows,
   one: number,
 ): Steps<readonly [positives: ScoreList, negatives: ScoreList] | undefined> {

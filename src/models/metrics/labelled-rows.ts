@@ -5,7 +5,7 @@
 //
 //   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
 //                                                                   with the next digit
-import { forEachRange, sortInSteps, type Steps } from '../../base/steps.ts';
+import { forEachRange, sortInSteps, type Steps, cellCost } from '../../base/steps.ts';
 import { addExactly, type ExactSum } from '../../base/exact-sum.ts';
 import { localReducer, reduceSum, type Reducer } from './reducer.ts';
 import type { ScoreList } from './sorted-scores.ts';
@@ -131,7 +131,7 @@ export function* createLabelledRows(
   const weights = allWeights?.map((weight, row) => (Number.isNaN(numbers[row]!) ? 0 : weight));
   const getWeight: RowValue = weights ? (row) => weights[row]! : () => 1;
   const each = (call: (row: number) => void) =>
-    forEachRange(numbers.length, 2, (first, last) => {
+    forEachRange(numbers.length, cellCost, (first, last) => {
       for (let row = first; row < last; row++) if (!Number.isNaN(numbers[row]!)) call(row);
     });
   function* sum(getValue: RowValue) {

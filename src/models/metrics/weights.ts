@@ -1,5 +1,5 @@
 // Sample weights in metrics. A row of weight 2 counts as two rows, except in confidence intervals.
-import { forEachRange, runToCompletion } from '../../base/steps.ts';
+import { forEachRange, runToCompletion, cellCost } from '../../base/steps.ts';
 import { addExactly } from '../../base/exact-sum.ts';
 import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 
@@ -14,7 +14,7 @@ export const summarizeWeights = (weights: RowWeights, rows: number) =>
 export function* reduceWeights(reducer: Reducer, weights: RowWeights, rows: number) {
   if (weights === undefined) return { total: rows, effectiveRows: rows };
   const sums = { total: [], squares: [] };
-  yield* forEachRange(weights.length, 2, (first, last) => {
+  yield* forEachRange(weights.length, cellCost, (first, last) => {
     for (const weight of weights.subarray(first, last)) {
       addExactly(sums.total, weight);
       addExactly(sums.squares, weight * weight);

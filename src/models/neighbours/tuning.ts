@@ -21,6 +21,7 @@ import {
   type StoreOptions,
 } from './store.ts';
 import type { Votes } from './votes.ts';
+import { yieldIfDue } from '../../base/run-cooperatively.ts';
 
 /** Maximum number of rows that are predicted to evaluate a setting. */
 const maxEvaluationRows = 1000;
@@ -57,6 +58,7 @@ async function scoreChoices(
   const rows = weights
     ? resampleRows(weights, maxEvaluationRows)
     : pickSampleRows(arena, data, Math.min(data.rows, maxEvaluationRows));
+  await yieldIfDue();
   const selfIndices = arena.allocate(rows.byteLength);
   arena.i32.set(
     rows.map((row) => before + row),

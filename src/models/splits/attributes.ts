@@ -1,7 +1,14 @@
 // What the splitter knows about rows, and what it returns.
 import type { Range } from '../../base/ranges.ts';
 import { singleHostPeers, type Peers } from './peers.ts';
-import { forEachInSteps, STEP_NUMBERS, type Steps } from '../../base/steps.ts';
+import {
+  forEachInSteps,
+  STEP_NUMBERS,
+  type Steps,
+  cellCost,
+  forEachRange,
+  runToCompletion,
+} from '../../base/steps.ts';
 
 /** The hosts that share the rows, and the rows of this one. */
 export type RowShard = { readonly peers: Peers; readonly own: Range };
@@ -36,12 +43,20 @@ export function selectAttributes(
   };
 }
 
-export function filterRows(rows: number, holds: (row: number) => boolean): Int32Array {
+export function* filterRowsInSteps(
+  rows: number,
+  holds: (row: number) => boolean,
+): Steps<Int32Array> {
   const matches = new Int32Array(rows);
   let count = 0;
-  for (let row = 0; row < rows; row++) if (holds(row)) matches[count++] = row;
+  yield* forEachRange(rows, cellCost, (first, last) => {
+    for (let row = first; row < last; row++) if (holds(row)) matches[count++] = row;
+  });
   return matches.slice(0, count);
 }
+
+export const filterRows = (rows: number, holds: (row: number) => boolean): Int32Array =>
+  runToCompletion(filterRowsInSteps(rows, holds));
 
 /** Labels that are mostly distinct are no classes. */
 export const areClasses = (distinct: number, rows: number): boolean => distinct <= rows / 2;

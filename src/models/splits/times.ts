@@ -2,8 +2,8 @@
 import { concatArrays } from '../../base/concat.ts';
 import { SystemError, configError } from '../../base/errors.ts';
 import { lowerBound, sumBy } from '../../base/lists.ts';
-import { sortInSteps, type Steps } from '../../base/steps.ts';
-import { filterRows, findShard, type RowAttributes, type Split } from './attributes.ts';
+import { sortInSteps, type Steps, cellCost, forEachInSteps } from '../../base/steps.ts';
+import { findShard, type RowAttributes, type Split, filterRowsInSteps } from './attributes.ts';
 import { cutBuckets, lookUp, mergeOnOwners, numberItems, sortOverHosts } from './peers.ts';
 import type { Peers } from './peers.ts';
 import { drawKeys } from './row-order.ts';
@@ -135,13 +135,15 @@ function* divideSpanningGroups(
   const [{ peers, own }, groups] = [findShard(attributes), attributes.groups!];
   const spans = new Map<number, GroupSpan>();
   // In this order, the groups of a host need no sorting by their rows.
-  for (const row of filterRows(groups.length, isNext))
-    if (!spans.has(groups[row]!)) spans.set(groups[row]!, [false, own.first + row]);
-  for (const row of filterRows(groups.length, isPast)) {
+  yield* forEachInSteps(groups.length, cellCost, (row) => {
+    if (isNext(row) && !spans.has(groups[row]!)) spans.set(groups[row]!, [false, own.first + row]);
+  });
+  yield* forEachInSteps(groups.length, cellCost, (row) => {
+    if (!isPast(row)) return;
     const span = spans.get(groups[row]!);
     if (span) span[0] = true;
     else spans.set(groups[row]!, [true, Infinity]);
-  }
+  });
   const owned = yield* mergeOnOwners(peers, spans, (a, b): GroupSpan => [
     a[0] || b[0],
     Math.min(a[1], b[1]),
@@ -175,8 +177,14 @@ export function* splitByTime(
   const isNext = (row: number) => times[row]! > trainEnd && times[row]! <= testEnd;
   const marks = groups && (yield* divideSpanningGroups(attributes, { isPast, isNext }, cut));
   const readMark = (row: number) => marks?.get(groups![row]!);
-  const holdout = filterRows(own.last - own.first, (row) => isNext(row) && readMark(row) !== 0);
-  const train = filterRows(own.last - own.first, (row) => isPast(row) && readMark(row) !== 1);
+  const holdout = yield* filterRowsInSteps(
+    own.last - own.first,
+    (row) => isNext(row) && readMark(row) !== 0,
+  );
+  const train = yield* filterRowsInSteps(
+    own.last - own.first,
+    (row) => isPast(row) && readMark(row) !== 1,
+  );
   const sizes = yield* peers.gather([train.length, holdout.length]);
   if ([0, 1].every((side) => sizes.some((host) => host[side]! > 0))) return { train, holdout };
   const rule = 'a split by time and group needs later rows whose group can be left out of training';

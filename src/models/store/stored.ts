@@ -15,7 +15,10 @@ function refuse(directory: string, rule: string): never {
 export function validateSavedModel(
   directory: string,
   { facts, tensors }: TrainedModel,
-  { arena, rules }: { readonly arena: Arena; readonly rules: (stored: StateRules) => void },
+  {
+    arena,
+    rules,
+  }: { readonly arena: Pick<Arena, 'f32' | 'i32'>; readonly rules: (stored: StateRules) => void },
 ): void {
   const used = new Set<string>();
   const check = (holds: boolean, rule: string) => (holds ? undefined : refuse(directory, rule));

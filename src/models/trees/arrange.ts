@@ -9,7 +9,7 @@ import type { Session } from '../core/model.ts';
 import { countLocalRows, partitionRows } from '../core/parallel/rows.ts';
 import { sortByGroup, storeGroups } from './groups.ts';
 import { redistributeRows } from '../core/parallel/redistribute.ts';
-import { createSlicer } from '../../base/run-cooperatively.ts';
+import { yieldIfDue } from '../../base/run-cooperatively.ts';
 
 /** The validation rows whose label the training data has, numbered across the hosts. */
 async function selectValidationRows({ host, world }: Session, rows: Samples): Promise<Samples> {
@@ -73,7 +73,7 @@ export async function arrangeRows(
   if (sorted === undefined && (validation === undefined || world.size === 1)) {
     return { data, holdout, bounds, groups: undefined };
   }
-  const endStep = createSlicer(undefined);
+  await yieldIfDue();
   const trainRows = countLocalRows(train);
   const positions = new Float64Array(countLocalRows(data)).map((_, i) => {
     const row = i < trainRows ? train.first + i : train.rows + validation!.first + i - trainRows;
@@ -83,9 +83,9 @@ export async function arrangeRows(
     const { first, last } = hostPartitionRange(world, partitions, rank);
     return { first: bounds[first]!, last: bounds[last]! };
   });
-  await endStep();
+  await yieldIfDue();
   const moved = await redistributeRows(session, data, { positions, shards });
-  await endStep();
+  await yieldIfDue();
   // Queries without times are split by their first rows.
   const attributedRows = sorted && train.times === undefined ? 0 : train.rows;
   const groups = sorted && storeGroups(arena, moved, top!);

@@ -6,14 +6,14 @@ import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
-import { filterRows } from '../splits/attributes.ts';
-import { findGroupLimit } from '../core/holdout/holdout.ts';
+import { filterRows, filterRowsInSteps } from '../splits/attributes.ts';
 import type { Session } from '../core/model.ts';
 import { partitionRows } from '../core/parallel/rows.ts';
 import { lowerBound, sumBy } from '../../base/lists.ts';
 import { shiftSeed } from '../../base/mix.ts';
 import { rankWorkBytes } from '../../engine/memory/bindings/trees/rank.ts';
-import { createSlicer } from '../../base/run-cooperatively.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps, sortInSteps } from '../../base/steps.ts';
 
 /** The groups of this host, with its rows counted from 0. */
 export type Groups = {
@@ -42,16 +42,20 @@ function checkGrades(arena: Arena, { blocks }: Samples): void {
 }
 
 /** The distinct `ids`, ascending, with their numbers of rows. `indices`: the place of each row's id among them. */
-function countGroupRows(groups: Int32Array) {
-  const dropRepeats = (list: Int32Array) =>
-    filterRows(list.length, (i) => list[i] !== list[i - 1]).map((i) => list[i]!);
+function* countGroupRows(groups: Int32Array) {
+  function* dropRepeats(list: Int32Array | Float64Array) {
+    const rows = yield* filterRowsInSteps(list.length, (i) => list[i] !== list[i - 1]);
+    for (let i = 0; i < rows.length; i++) rows[i] = list[rows[i]!]!;
+    return rows;
+  }
   // The rows of a group mostly follow each other.
-  const ids = dropRepeats(dropRepeats(groups).sort());
+  const ids = yield* dropRepeats(yield* sortInSteps(new Float64Array(yield* dropRepeats(groups))));
   const [sizes, indices] = [new Int32Array(ids.length), new Int32Array(groups.length)];
-  for (let row = 0, index = 0; row < groups.length; row++) {
+  let index = 0;
+  yield* forEachInSteps(groups.length, cellCost, (row) => {
     if (ids[index] !== groups[row]) index = lowerBound(ids, groups[row]!);
     sizes[(indices[row] = index)]! += 1;
-  }
+  });
   return { ids, sizes, indices };
 }
 
@@ -78,12 +82,9 @@ export async function sortByGroup(
     throw new SystemError('ERR_CONFIG', `${rule}, or qid: entries of libsvm`);
   }
   return collective(world, 'groups', async (comm) => {
-    const endStep = createSlicer(undefined);
     checkGrades(host.arena, data);
-    await endStep();
-    const { ids, sizes, indices } = countGroupRows(groups);
-    await endStep();
-    const count = Math.max(...(await comm.allGather(findGroupLimit(data))));
+    const { ids, sizes, indices } = await runCooperatively(countGroupRows(groups), undefined);
+    const count = Math.max(...(await comm.allGather((ids.at(-1) ?? -1) + 1)));
     const owners = world.threads.map((_, rank) => splitRange(count, world.size, rank));
     const sendToOwners = (values: Int32Array) =>
       exchangeIntegers(
@@ -110,7 +111,11 @@ export async function sortByGroup(
     );
     const next = concatArrays(await exchangeIntegers(comm, replies), Int32Array);
     const bounds = [...cuts.filter((cut) => cut === 0), ...found.flat()];
-    return { bounds, positions: indices.map((index) => next[index]!++) };
+    await runCooperatively(
+      forEachInSteps(indices.length, 4, (row) => (indices[row] = next[indices[row]!]!++)),
+      undefined,
+    );
+    return { bounds, positions: indices };
   });
 }
 

@@ -1,58 +1,36 @@
 // Asynchronous calls leave the event loop free, and take a signal. test/helpers/async-calls.ts finds them all.
-// CALLS='regex' selects calls by name, and ROWS=N sets the size of the long cases.
+// The cases on large input are in event-loop-large-*.test.ts.
 import { getEventListeners } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate, setTimeout } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import * as P from '../../../src/index.ts';
-import { listAsyncCalls, type AsyncCall } from '../../helpers/async-calls.ts';
+import { listAsyncCalls } from '../../helpers/async-calls.ts';
 import { createInputs } from '../../helpers/async-inputs.ts';
-import { measureLongestTurn } from '../../helpers/event-loop.ts';
+import {
+  checkEach,
+  findAbortFault,
+  findLongTurn,
+  reason,
+  select,
+  turnMaxMs,
+} from '../../helpers/async-checks.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
+import { collective } from '../../../src/base/collective.ts';
+import { singleHostWorld } from '../../../src/base/world.ts';
 
-const turnMaxMs = 50;
-/** A call may still resolve this soon after its signal has fired. */
-const lastStepMaxMs = 500;
-const rows = Number(process.env['ROWS'] ?? 300_000);
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-loop-'));
 const createFolder = () => mkdtempSync(join(folder, 'test-'));
-const reason = new RangeError('the client has left');
-const select = ({ calls }: { calls: readonly AsyncCall[] }, names = '') =>
-  calls.filter(({ name }) => name.match(process.env['CALLS'] ?? '') && name.match(names));
 
 test.before(() => void process.removeAllListeners('warning'));
 test.after(async () => {
   await P.close();
   rmSync(folder, { recursive: true });
 });
-
-/** What is wrong with the outcome of an aborted call; undefined if nothing is. */
-async function findAbortFault(call: Promise<unknown>, signal: AbortSignal) {
-  const error = await call.then(
-    () => 'it has resolved',
-    (thrown: unknown) => thrown,
-  );
-  if (!(error instanceof P.SystemError) || error.code !== 'ERR_ABORTED') return String(error);
-  if (error.cause !== reason) return 'the cause is not the reason';
-  return getEventListeners(signal, 'abort').length > 0 ? 'a listener is left' : undefined;
-}
-
-/** Runs `check` on each call. It returns what is wrong, if anything is. */
-async function checkEach(
-  calls: readonly AsyncCall[],
-  check: (call: AsyncCall) => Promise<string | undefined>,
-) {
-  const faults = [];
-  for (const call of calls) {
-    const fault = await check(call).catch(String);
-    if (fault !== undefined) faults.push(`${call.name}: ${fault}`);
-  }
-  assert.is(faults.join('\n'), '');
-}
 
 let listing: ReturnType<typeof listAsyncCalls> | undefined;
 const listCalls = () => (listing ??= listAsyncCalls(folder));
@@ -72,46 +50,38 @@ test('every call rejects a signal that has fired, with its reason as the cause',
   );
 });
 
-/** A collection of garbage that another call has left can lengthen a turn, so a call has three attempts. */
-async function findLongTurn({ prepare }: AsyncCall, size = rows) {
-  const turns: number[] = [];
-  for (let attempt = 0; attempt < 3; attempt++) {
-    const [start, { signal }] = [await prepare(size), new AbortController()];
-    turns.push(Math.round(await measureLongestTurn(() => start({ signal }))));
-    if (getEventListeners(signal, 'abort').length > 0) return 'a listener is left';
-    if (turns[attempt] < turnMaxMs) return undefined;
-  }
-  return `turns of ${turns.join(', ')} ms`;
-}
-
 test(`calls on the calling thread yield within ${turnMaxMs} ms`, async () => {
   const names = String.raw`^(StandardScaler.fitTransform|DummyClassifier model.score)\(`;
   await checkEach(select(await listCalls(), names), (call) => findLongTurn(call, 50_000));
 });
 
-longTest(`no call keeps the event loop for ${turnMaxMs} ms, on ${rows} rows`, async () => {
-  await checkEach(select(await listCalls()), findLongTurn);
+test('a chain of collectives on one host lets timers run', async () => {
+  let [hasFired, rounds] = [false, 0];
+  setTimeout(() => (hasFired = true));
+  const spin = () => {
+    for (const endMs = performance.now() + 1; performance.now() < endMs;);
+    return Promise.resolve();
+  };
+  while (!hasFired && rounds++ < turnMaxMs) await collective(singleHostWorld(1), 'spin', spin);
+  assert.ok(hasFired);
 });
 
-longTest('every call that is still running stops when its signal fires', async () => {
-  await checkEach(select(await listCalls()), async ({ prepare }) => {
-    for (const delayMs of [0, 150]) {
-      const [start, stop] = [await prepare(rows), new AbortController()];
-      const call = start({ signal: stop.signal });
-      const settled = call.then(
-        () => true,
-        () => true,
-      );
-      if (await Promise.race([settled, setTimeout(delayMs, false)])) return void (await call);
-      stop.abort(reason);
-      const abortedMs = performance.now();
-      const fault = await findAbortFault(call, stop.signal);
-
-      const isFinishing = performance.now() - abortedMs < lastStepMaxMs;
-      if (fault !== undefined && !(fault === 'it has resolved' && isFinishing)) return fault;
-    }
-    return undefined;
+test('a program recommends the best items of all its time slices', async () => {
+  const data = Array.from({ length: 3000 }, (_, item) => ({ user: item % 2, item, rating: 1 }));
+  const score = (item: number) => (item * 1237) % 3000;
+  const program = P.defineRatings({
+    tables: () => [],
+    push() {},
+    predict: (_, { item }) => score(item),
   });
+  const best = data.map(({ item }) => item).sort((a, b) => score(b) - score(a));
+  const list = await (
+    await P.run(program, { data })
+  ).recommend(0, { top: 20, exclude: [best[0]!] });
+  assert.equal(
+    list.map(({ item }) => item),
+    best.slice(1, 21),
+  );
 });
 
 test('an aborted save leaves the earlier model, or nothing, at whichever turn it stops', async () => {

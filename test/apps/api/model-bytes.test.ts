@@ -4,11 +4,12 @@ import { dirname, join } from 'node:path';
 import { strToU8, zipSync } from 'fflate';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createZip, readZip } from '../../../src/base/zip.ts';
+import { createZip } from '../../../src/base/zip.ts';
 import * as P from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { assertRefused } from '../../helpers/refused-calls.ts';
 import { runToCompletion } from '../../../src/base/steps.ts';
+import { readZip } from '../../../src/base/zip-entries.ts';
 
 test.after(P.close);
 

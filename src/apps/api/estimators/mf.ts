@@ -50,7 +50,7 @@ import {
   type Fitted,
   type FitSummary,
 } from '../fitted/fitted.ts';
-import { checkLengths, loadRatings, mapIdsToRows } from '../inputs/ratings.ts';
+import { checkLengths, loadRatings, mapIdsToRows, buildIdLookups } from '../inputs/ratings.ts';
 import {
   convertRating,
   readRatings,
@@ -75,7 +75,7 @@ import { allModels } from '../../../models/anywhere/all-models.ts';
 import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
 import { applyReplay } from '../options/replay.ts';
 import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
-import { createSlicer } from '../../../base/run-cooperatively.ts';
+import { createSlicer, runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
@@ -417,7 +417,11 @@ export const MatrixFactorization = createEstimatorClass<RatingEstimator>(
     createMembers: (params: MatrixFactorizationOptions) => ({
       fit: (ratings: Ratable) => fitMf(params, ratings),
     }),
-    open: (fitted) => new MatrixFactorizationModel(fitted, readIdMaps(fitted), {}),
+    async open(fitted) {
+      const sides = readIdMaps(fitted);
+      await runCooperatively(buildIdLookups(sides), undefined);
+      return new MatrixFactorizationModel(fitted, sides, {});
+    },
   },
 );
 export type MatrixFactorization = InstanceType<typeof MatrixFactorization>;

@@ -18,9 +18,9 @@ import {
 import { findFitted, restoreFitted, serializeFitted, type Fitted } from './fitted.ts';
 import type { ModelSource } from './model-source.ts';
 import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts';
-import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runCooperatively, startSlice, yieldIfDue } from '../../../base/run-cooperatively.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
-import { nextTurn } from '../../../base/next-turn.ts';
+import { readZip } from '../../../base/zip-entries.ts';
 
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
@@ -96,13 +96,24 @@ async function readFitted(
   const { card, sealed } = parseCard(name, decode(text));
   if (!sealed || (await runCooperatively(hashBytes(weights), signal)) !== card.modelHash)
     throwDamaged();
-  const tensors = readTensors(weights).map((tensor) => {
+  const copies: Steps[] = [];
+  const copyLater = (bytes: Uint8Array) => {
+    const copy = new Uint8Array(bytes.length);
+    copies.push(
+      forEachRange(bytes.length, 1 / 8, (first, last) =>
+        copy.set(bytes.subarray(first, last), first),
+      ),
+    );
+    return copy;
+  };
+  const tensors = readTensors(weights, copyLater).map((tensor) => {
     if (isFloat32Array(tensor.values)) return tensor;
     return {
       ...tensor,
       type: isInt32Array(tensor.values) ? ('I32' as const) : ('U8' as const),
     };
   });
+  for (const steps of copies) await runCooperatively(steps, signal);
   const contents = { model: card.model, facts: readCardMetadata(card), tensors };
   return restoreFitted(contents, { name, card }, await findModel(card.model));
 }
@@ -112,11 +123,10 @@ export async function openBytes(
   bytes: Uint8Array | ArrayBuffer,
   signal?: AbortSignal,
 ): Promise<ModelSource> {
+  startSlice();
   // The caller may reuse its array once the call has returned.
   const copy = new Uint8Array(isUint8Array(bytes) ? bytes : bytes.slice(0));
-  const { readZip } = await import('../../../base/zip.ts');
-  // Unpacking is another copy of the whole, so it gets a turn of its own.
-  await nextTurn();
+  await yieldIfDue();
   const files = attempt(() => readZip(copy)) ?? throwDamaged();
   const open = (folder: string): ModelSource => ({
     name,

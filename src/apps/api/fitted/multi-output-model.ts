@@ -16,17 +16,22 @@ import { findFitted, registerFitted, type Fitted } from './fitted.ts';
 import { RegressionModel } from './regression-model.ts';
 import type { TargetModel } from './targets-model.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
-import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runCooperatively, startSlice } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 
 /** The columns of `y`, by the names of their targets. @throws ERR_CONFIG unless all rows have the same length */
 export function splitOutputs(y: LabelMatrix, width = y[0]?.length || 1): Record<string, LabelList> {
   if (width > limits.outputsMax)
     throw configError(`a row of y must have at most ${limits.outputsMax} targets`, y[0]);
-  const uneven = y.findIndex((row) => !isLabelRow(row) || row.length !== width);
-  if (uneven >= 0) throw configError(`y[${uneven}] must be a list of ${width} targets`, y[uneven]);
-  const readColumn = (j: number) => y.map((row) => row[j]) as LabelList;
-  return Object.fromEntries(Array.from({ length: width }, (_, j) => [`y${j}`, readColumn(j)]));
+  startSlice();
+  const columns = Array.from({ length: width }, () => Array<unknown>(y.length));
+  for (let i = 0; i < y.length; i++) {
+    const row = y[i];
+    if (!isLabelRow(row) || row.length !== width)
+      throw configError(`y[${i}] must be a list of ${width} targets`, row);
+    for (let j = 0; j < width; j++) columns[j]![i] = row[j];
+  }
+  return Object.fromEntries(columns.map((column, j) => [`y${j}`, column as LabelList]));
 }
 
 /** A fitted model with several outputs for each row. */

@@ -19,6 +19,7 @@ import { isStream } from '../tables/sources.ts';
 import { attachRowValues, findRowValues } from './row-values.ts';
 import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
 import { copyOptions } from '../options/resolve-options.ts';
+import { startSlice } from '../../../base/run-cooperatively.ts';
 
 type CopyOption = { readonly copy?: boolean | undefined };
 
@@ -71,6 +72,7 @@ function copyData(data: object): object {
 /** A list of labels, or an object of such lists, as it is now. Any other value is returned as it is. */
 export function captureLabels<Labels>(labels: Labels, { copy }: CopyOption = {}): Labels {
   if (copy === false || typeof labels !== 'object' || labels === null) return labels;
+  startSlice();
   return (
     isList(labels) ? copyArray(labels) : isPlain(labels) ? copyColumns(labels) : labels
   ) as Labels;
@@ -80,6 +82,7 @@ export function captureLabels<Labels>(labels: Labels, { copy }: CopyOption = {})
 export function captureData<Data>(data: Data, { copy }: CopyOption = {}): Data {
   if (copy === false || typeof data !== 'object' || data === null || captured.has(data))
     return data;
+  startSlice();
   const isRowList = Array.isArray(data) && typeof data[0] === 'object' && isMatrix(data);
   // Invalid rows are left to the loader, which reports their place.
   const result = isRowList ? (flattenRows(data) ?? data) : copyData(data);
@@ -115,6 +118,7 @@ export const captureInput = (input: InputData, options?: CopyOption): InputData 
 
 /** Captures a list of rows in one array, which is fast, and returns the steps that make a list of the same kind from it. */
 function captureRowList(rows: Matrix): Steps<Matrix> {
+  startSlice();
   const { constructor } = rows[0]!;
   const isUniform =
     (Array.isArray(rows[0]) || isFloats(rows[0])) &&

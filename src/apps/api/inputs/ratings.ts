@@ -109,6 +109,12 @@ export function checkLengths({ users, items, ratings = users }: RatingArrays): v
   throw new SystemError('ERR_CONFIG', `${rule}, got ${lengths}`);
 }
 
+/** Builds the tables in which ids are looked up. The first lookup would do that in one piece. */
+export function* buildIdLookups({ users, items }: IdMaps): Steps {
+  for (const { size, index } of [users, items])
+    if (index) yield* forEachRange(size, idCost, (_, last) => index(last));
+}
+
 /** Copies ratings into the arena; unknown ids become −1. */
 function* copyRatings(
   arena: Arena,
@@ -116,6 +122,7 @@ function* copyRatings(
   known: IdMaps,
   labelOffset: number,
 ): Steps<Ratings> {
+  yield* buildIdLookups(known);
   const { ratings } = arrays;
   const count = arrays.users.length;
   const blocks = [];

@@ -11,6 +11,7 @@ import {
   type ClassScores,
 } from './inputs.ts';
 import { toNamedTuple } from '../named-tuple.ts';
+import { runToCompletion } from '../../../base/steps.ts';
 
 /** Three lists, which can be destructured by name or in order. */
 type Curve<Axis extends string> = Record<Axis | 'thresholds', number[]> &
@@ -22,7 +23,9 @@ function listSteps(
   given: ClassMetricOptions,
 ) {
   const options = resolveClassOptions(caller, sortLabelsOption(given));
-  const { values, ...rows } = encodeScores(...lists, { ...options, caller, rule: 'one' });
+  const { values, ...rows } = runToCompletion(
+    encodeScores(...lists, { ...options, caller, rule: 'one' }),
+  );
   if (rows.wanted < 0)
     throw configError(`${caller} needs two classes, or posLabel`, rows.classes.length);
   const [positives, negatives] = splitScoresByClass({ ...rows, scores: values }, rows.wanted)!;

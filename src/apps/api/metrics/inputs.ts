@@ -22,6 +22,7 @@ import {
   type OptionKeys,
 } from '../options/resolve-options.ts';
 import { parseWeights, requirePositiveWeight, type WeightList } from '../inputs/row-values.ts';
+import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 
 /** Options of all metric functions. */
 export type MetricOptions = {
@@ -237,7 +238,7 @@ export const sortLabelsOption = <Options extends ClassMetricOptions>(options: Op
   options.labels ? { ...options, labels: indexLabels(options.labels).classes } : options;
 
 /** The true classes, and the scores as rows × classes. One value p for a row becomes 1 − p and p. */
-export function encodeScores(
+export function* encodeScores(
   actual: Labels,
   scores: ClassScores,
   options: ClassMetricOptions & { rule: PositiveRule; caller: string },
@@ -247,7 +248,9 @@ export function encodeScores(
     scores,
     options,
   );
+  yield;
   const { distinct: labels, codes } = factorizeLabels(rows.actual, findRow);
+  yield;
   const first = rows.predicted[0];
   const isSingle = typeof first === 'number';
   const listed = listClasses(labels, options, isSingle || first?.length === 2);
@@ -263,7 +266,7 @@ export function encodeScores(
   const K = classes.length;
   const values = new Float64Array(truth.length * K);
   const pair = new Float64Array(2);
-  for (let i = 0; i < truth.length; i++) {
+  yield* forEachInSteps(truth.length, cellCost + K, (i) => {
     const score = rows.predicted[i];
     if (typeof score === 'number') {
       pair[wanted === 0 ? 0 : 1] = score;
@@ -279,7 +282,7 @@ export function encodeScores(
         throw configError(`the scores of row ${findRow(i)} must be finite numbers`, score);
       values[i * K + k] = all[k]!;
     }
-  }
+  });
   return { classes, wanted, truth, weights, values };
 }
 

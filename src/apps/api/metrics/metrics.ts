@@ -3,11 +3,8 @@
 import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { runToCompletion } from '../../../base/steps.ts';
-import { splitScoresByClass } from '../../../models/metrics/classes.ts';
 import { computeMedianError, evaluateNumbers } from '../../../models/metrics/numbers.ts';
-import { rankInSteps } from '../../../models/metrics/ranking.ts';
 import type * as reports from '../../../models/metrics/report.ts';
-import { summarizeWeights } from '../../../models/metrics/weights.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import {
   encodePredictions,
@@ -23,16 +20,15 @@ import {
 } from './inputs.ts';
 import {
   averageClasses,
-  averageTerms,
   reportClasses,
   type AverageOptions,
   type PerClassOptions,
 } from './averages.ts';
 import { averageRows, sumRows } from './error-terms.ts';
-import { warnOnce } from '../options/resolve-options.ts';
 import { limits } from '../../../base/limits.ts';
 import { toPublicResult, type RegressionReport } from '../results.ts';
 import { averageOutputs, type Outputs, type TrueOutputs } from './outputs.ts';
+import { rankClasses, type RankingMetricOptions } from './ranking.ts';
 
 export type {
   AverageOptions,
@@ -43,13 +39,7 @@ export type {
   Outputs,
 };
 
-/** Options of `rocAucScore` and `averagePrecisionScore`. */
-export type RankingMetricOptions = ClassMetricOptions & {
-  /** With more than two classes: their mean, or the mean weighted by their numbers of rows. Default: `'macro'`. */
-  readonly average?: 'macro' | 'weighted';
-  /** Classes are always compared one-vs-rest. */
-  readonly multiClass?: 'ovr';
-};
+export type { RankingMetricOptions };
 
 /**
  * The number of rows for each true class (the row of the matrix) and predicted class (its column). `normalize` divides
@@ -168,34 +158,6 @@ export function f1Score(
   return averageClasses({ caller: 'f1Score', rate: 'f1' }, [actual, predicted], options);
 }
 
-/** The ranking metric of the positive class; with more classes, the mean of each class against the rest. */
-function rankClasses(
-  metric: 'auc' | 'averagePrecision',
-  [actual, scores]: readonly [LabelList, ClassScores],
-  given: RankingMetricOptions,
-): number {
-  const [caller, rule] =
-    metric === 'auc'
-      ? (['rocAucScore', 'greater'] as const)
-      : (['averagePrecisionScore', 'one'] as const);
-  const { average = 'macro', ...options } = resolveClassOptions(caller, sortLabelsOption(given), {
-    average: true,
-    ...(given.multiClass === 'ovr' && { multiClass: true }),
-  });
-  const { values, ...rows } = encodeScores(actual, scores, { ...options, caller, rule });
-  if (rows.wanted < 0 && !['macro', 'weighted'].includes(average)) {
-    warnOnce(`${caller} has no average ${average}, and uses macro: it also has weighted`);
-  }
-  const terms = (rows.wanted >= 0 ? [rows.wanted] : upTo(rows.classes.length)).map((k) => {
-    const [positives, negatives] = splitScoresByClass({ ...rows, scores: values }, k)!;
-    const { total } = summarizeWeights(positives.weights, positives.scores.length);
-    const ranking = runToCompletion(rankInSteps(positives, negatives));
-    const oneSided = { auc: NaN, averagePrecision: Number(total > 0) };
-    return { value: (ranking ?? oneSided)[metric], weight: average === 'weighted' ? total : 1 };
-  });
-  return averageTerms(terms);
-}
-
 /**
  * The area under the ROC curve; with more than two classes, the one-vs-rest mean. Scores need not be probabilities. NaN
  * if a class has no rows.
@@ -206,7 +168,7 @@ export function rocAucScore(
   scores: ClassScores,
   options: RankingMetricOptions = {},
 ): number {
-  return rankClasses('auc', [actual, scores], options);
+  return runToCompletion(rankClasses('auc', [actual, scores], options));
 }
 
 /** Average precision, which summarizes the precision-recall curve; with more than two classes, the one-vs-rest mean. */
@@ -215,7 +177,7 @@ export function averagePrecisionScore(
   scores: ClassScores,
   options: RankingMetricOptions = {},
 ): number {
-  return rankClasses('averagePrecision', [actual, scores], options);
+  return runToCompletion(rankClasses('averagePrecision', [actual, scores], options));
 }
 
 function reportProbabilities(
@@ -223,11 +185,13 @@ function reportProbabilities(
   [actual, scores]: readonly [LabelList, ClassScores],
   options: ClassMetricOptions,
 ): reports.ClassificationReport {
-  const { values, ...rows } = encodeScores(actual, scores, {
-    ...resolveClassOptions(caller, sortLabelsOption(options)),
-    caller,
-    rule: 'greater',
-  });
+  const { values, ...rows } = runToCompletion(
+    encodeScores(actual, scores, {
+      ...resolveClassOptions(caller, sortLabelsOption(options)),
+      caller,
+      rule: 'greater',
+    }),
+  );
   const invalid = values.find((value) => value < 0 || value > 1);
   if (invalid !== undefined) throw configError('a probability must be from 0 to 1', invalid);
   return reportClasses({ ...rows, best: rows.truth, probabilities: values });

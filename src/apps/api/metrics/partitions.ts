@@ -1,5 +1,5 @@
 // Metrics that compare two clusterings of the same rows, whatever the names of their clusters.
-import { countOccurrences, sumBy } from '../../../base/lists.ts';
+import { sumBy, incrementCount } from '../../../base/lists.ts';
 import { factorize, recode, type LabelList, type Labels } from '../inputs/labels.ts';
 import { selectLabelledRows } from './inputs.ts';
 
@@ -9,18 +9,28 @@ function numberClusters(labels: Labels): Int32Array {
   return recode(codes, factorize(distinct, (label) => String((label as string) ?? '')).codes);
 }
 
+/** True and predicted labels. With `counts`, each pair of them stands for so many rows. */
+type LabelPairs = readonly [actual: LabelList, predicted: LabelList, counts?: Float64Array];
+
 /** Sums a term over the sizes of the classes, of the clusters, and of their intersections. */
 function sumOverSizes(
-  actual: LabelList,
-  predicted: LabelList,
+  [actual, predicted, counts]: LabelPairs,
   term: (size: number, rows: number) => number,
 ) {
-  const lists = selectLabelledRows(actual, predicted, {});
+  const { weights, ...lists } = selectLabelledRows(
+    actual,
+    predicted,
+    counts ? { sampleWeight: counts } : {},
+  );
   const [classes, clusters] = [numberClusters(lists.actual), numberClusters(lists.predicted)];
-  const rows = classes.length;
-  const pairs = new Float64Array(rows).map((_, row) => classes[row]! * rows + clusters[row]!);
-  const sum = (keys: Iterable<number>) =>
-    sumBy([...countOccurrences(keys).values()], (size) => term(size, rows));
+  const { length } = classes;
+  const rows = weights ? sumBy([...weights]) : length;
+  const pairs = new Float64Array(length).map((_, i) => classes[i]! * length + clusters[i]!);
+  const sum = (keys: ArrayLike<number>) => {
+    const sizes = new Map<number, number>();
+    for (let i = 0; i < length; i++) incrementCount(sizes, keys[i]!, weights?.[i]);
+    return sumBy([...sizes.values()], (size) => term(size, rows));
+  };
   return {
     classes: sum(classes),
     clusters: sum(clusters),
@@ -34,21 +44,20 @@ function sumOverSizes(
  * @example adjustedRandScore(y, await new KMeans({ nClusters: 3 }).fitPredict(X));
  */
 export function adjustedRandScore(actual: LabelList, predicted: LabelList): number {
-  const { classes, clusters, joint, whole } = sumOverSizes(
-    actual,
-    predicted,
-    (size) => size * (size - 1),
-  );
+  return adjustRandIndex([actual, predicted]);
+}
+
+export function adjustRandIndex(pairs: LabelPairs): number {
+  const { classes, clusters, joint, whole } = sumOverSizes(pairs, (size) => size * (size - 1));
   if (joint === classes && joint === clusters) return 1;
   const expected = (classes * clusters) / whole;
   return (joint - expected) / ((classes + clusters) / 2 - expected);
 }
 
 /** The mutual information over a mix of both entropies, in which that of the classes has the weight `share`. */
-function normalizeInformation(actual: LabelList, predicted: LabelList, share: number): number {
+export function normalizeInformation(pairs: LabelPairs, share: number): number {
   const { classes, clusters, joint } = sumOverSizes(
-    actual,
-    predicted,
+    pairs,
     (size, rows) => (size / rows) * Math.log(rows / size),
   );
   const entropy = share * classes + (1 - share) * clusters;
@@ -57,15 +66,15 @@ function normalizeInformation(actual: LabelList, predicted: LabelList, share: nu
 
 /** The mutual information of two clusterings over the arithmetic mean of their entropies (NMI). It equals the V-measure. */
 export function normalizedMutualInfoScore(actual: LabelList, predicted: LabelList): number {
-  return normalizeInformation(actual, predicted, 0.5);
+  return normalizeInformation([actual, predicted], 0.5);
 }
 
 /** Homogeneity: 1 if every cluster has rows of only one class. */
 export function homogeneityScore(actual: LabelList, predicted: LabelList): number {
-  return normalizeInformation(actual, predicted, 1);
+  return normalizeInformation([actual, predicted], 1);
 }
 
 /** Completeness: 1 if all rows of a class are in one cluster. */
 export function completenessScore(actual: LabelList, predicted: LabelList): number {
-  return normalizeInformation(actual, predicted, 0);
+  return normalizeInformation([actual, predicted], 0);
 }

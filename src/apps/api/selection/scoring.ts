@@ -4,24 +4,8 @@ import { configError } from '../../../base/errors.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import type { Evaluated, FittedFold } from './folds.ts';
 import type { AnyLabel } from '../inputs/labels.ts';
-import {
-  f1Score,
-  meanSquaredError,
-  precisionScore,
-  recallScore,
-  rocAucScore,
-  type AverageOptions,
-  type MetricOptions,
-} from '../metrics/metrics.ts';
-import { jaccardScore, matthewsCorrcoef } from '../metrics/classification.ts';
-import { adjustedRandScore, normalizedMutualInfoScore } from '../metrics/partitions.ts';
-import {
-  explainedVarianceScore,
-  maxError,
-  meanAbsolutePercentageError,
-  meanSquaredLogError,
-  rootMeanSquaredLogError,
-} from '../metrics/regression.ts';
+import type { MetricOptions } from '../metrics/metrics.ts';
+import { findNamedScorer } from './named-scorers.ts';
 import { camelCase } from '../../../base/name-case.ts';
 import { chooseSearchMetric } from '../../../models/search/metric.ts';
 import { findRowValues } from '../inputs/row-values.ts';
@@ -159,52 +143,6 @@ export function warnIfMaximizingLoss(scoring: unknown): void {
   warnOnce(`${name} is a loss, but its scorer is maximized: ${remedy}`, 'INVALID_OPTION');
 }
 
-const predictionMetrics = new Map(
-  Object.entries({
-    meanSquaredError,
-    meanSquaredLogError,
-    rootMeanSquaredLogError,
-    meanAbsolutePercentageError,
-    maxError,
-    explainedVariance: explainedVarianceScore,
-    matthewsCorrcoef,
-    adjustedRandScore,
-    normalizedMutualInfoScore,
-    vMeasureScore: normalizedMutualInfoScore,
-  }),
-);
-
-/** The scorer of a metric that `score` does not report, such as `f1` or `recallMacro`. */
-function findScorer(key: string, positive: unknown): Scorer<Predicting, unknown> | undefined {
-  if (predictionMetrics.has(key)) return makeScorer(predictionMetrics.get(key)!);
-  if (key === 'rocAucOvrWeighted') {
-    return (model, ...rows) =>
-      makeScorer(rocAucScore, {
-        responseMethod: 'predictProba',
-        average: 'weighted',
-        classes: model.classes,
-      })(model, ...rows);
-  }
-  const [, name, average] =
-    /^(f1|precision|recall|jaccard)(Macro|Micro|Weighted)?$/.exec(key) ?? [];
-  const metric = {
-    f1: f1Score,
-    precision: precisionScore,
-    recall: recallScore,
-    jaccard: jaccardScore,
-  }[name as 'f1'];
-  return (
-    metric &&
-    (async (model, X, y, options) => {
-      const which =
-        average === undefined
-          ? { classes: model.classes, positive }
-          : { average: average.toLowerCase() };
-      return metric(y, await model.predict(X), { ...options, ...which } as AverageOptions);
-    })
-  );
-}
-
 /** The metrics of `score`, and those that `scoring` adds. A model knows the name of its label column. */
 export async function scorePart(
   fitted: Evaluated,
@@ -221,16 +159,19 @@ export async function scorePart(
     ...(passSignal(fitted, signal) as []),
   );
   for (const { key, metric } of listScores(scoring)) {
-    const scorer =
-      typeof metric === 'function' ? metric : !(key in metrics) && findScorer(key, positive);
-    if (!scorer) continue;
+    const named = typeof metric !== 'function' && !(key in metrics) && findNamedScorer(key);
+    if (!named && typeof metric !== 'function') continue;
     const labels = (
       y === undefined ? [] : await runCooperatively(readValues(X, y, 'y'), signal)
     ) as AnyLabel[];
     const { weights } = findRowValues(X);
-    const score = await scorer(fitted as never, X as unknown[], labels, {
-      ...(weights && { sampleWeight: weights }),
-    });
+    const { classes } = fitted as Evaluated & Pick<Predicting, 'classes'>;
+    const apply = (method: string) => callMethod(fitted, method, { X, signal });
+    const score = await (named
+      ? named({ y: labels, weights, classes, positive, signal, apply })
+      : (metric as Scorer<Evaluated, unknown>)(fitted, X as unknown[], labels, {
+          ...(weights && { sampleWeight: weights }),
+        }));
     if (typeof score !== 'number') throw configError('scoring must return a number', score);
     metrics = { ...metrics, [key]: score };
   }

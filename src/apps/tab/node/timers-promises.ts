@@ -1,3 +1,4 @@
 import { setImmediate as soon } from './globals.ts';
 
-export const scheduler = { yield: (): Promise<void> => new Promise((resolve) => soon(resolve)) };
+export const setImmediate = (): Promise<void> => new Promise((resolve) => soon(resolve));
+export const scheduler = { yield: setImmediate };

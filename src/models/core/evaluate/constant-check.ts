@@ -9,7 +9,7 @@ import { singleHostWorld } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
 import { readPositiveClass } from '../../metrics/positive-class.ts';
-import { takeSamples } from '../holdout/subset.ts';
+import { takeSamplesInSteps } from '../holdout/subset.ts';
 import type { Model, Session, TrainedModel, TrainOutcome, TrainRequest } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 import type { ClassPredictions, NumberPredictions } from '../predict/predictions.ts';
@@ -17,9 +17,10 @@ import { listClassWeights, type ClassWeight } from '../prepare/class-weights.ts'
 import { readLabels, readTrueLabels } from '../prepare/read-labels.ts';
 import { countWeights } from '../prepare/sample-weights.ts';
 import { hasEndedEarly } from '../train/run.ts';
-import { evaluatePredictions, fetchLocalModel, hasReport } from './evaluate.ts';
+import { evaluateInSteps, fetchLocalModel, hasReport } from './evaluate.ts';
 import type { EvaluableModel } from './evaluate.ts';
-import { createSlicer } from '../../../base/run-cooperatively.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 const sampleRows = [200, 20_000] as const;
 /** A model without any signal is as good as the constant only up to its smoothing and its held-out rows. */
@@ -41,7 +42,7 @@ type Sample = Pick<NumberPredictions, 'loss'> & {
 type Comparison = { readonly name: string; readonly own: number; readonly constant: number };
 
 /** About `count` of this host's rows, equally many of each class, and the weight that each stands for. */
-function drawRows({ host: { arena } }: Session, data: Samples, count: number) {
+function* drawRows({ host: { arena } }: Session, data: Samples, count: number) {
   const [labels, weights] = [readLabels(arena, data), countWeights(arena, data)];
   const hasClasses = isInt32Array(labels);
   const sizes = new Float64Array(hasClasses ? data.classes.length : 1);
@@ -51,13 +52,13 @@ function drawRows({ host: { arena } }: Session, data: Samples, count: number) {
   const { below } = createPrng(data.first);
   const [rows, shares]: [number[], number[]] = [[], []];
   const skips = steps.map((step) => below(step || 1));
-  for (let row = 0; row < labels.length; row++) {
+  yield* forEachInSteps(labels.length, 4, (row) => {
     const k = hasClasses ? labels[row]! : 0;
-    if (skips[k]!-- !== 0) continue;
+    if (skips[k]!-- !== 0) return;
     skips[k] = steps[k]! - 1;
     rows.push(row);
     shares.push(steps[k]! * (weights?.[row] ?? 1));
-  }
+  });
   return { rows, shares };
 }
 
@@ -69,11 +70,11 @@ function scoreClass({ classes, best, probabilities }: ClassPredictions, row: num
 
 async function scoreSample(session: Session, fitted: Fitted, count: number): Promise<Sample> {
   const [{ host, world }, { model, trained, data }] = [session, fitted];
-  const endStep = createSlicer(undefined);
-  const { rows, shares } = drawRows(session, data, count / world.size);
-  await endStep();
-  const sample = takeSamples(host.arena, data, rows);
-  await endStep();
+  const { rows, shares } = await runCooperatively(
+    drawRows(session, data, count / world.size),
+    undefined,
+  );
+  const sample = await runCooperatively(takeSamplesInSteps(host.arena, data, rows), undefined);
   const local = await fetchLocalModel(session, model, trained, sample);
   if (rows.length === 0) return { rows: [] };
   const alone = { ...session, world: singleHostWorld(host.threads) };
@@ -112,14 +113,17 @@ function compareClasses({ rows, hasProbabilities }: Sample, { data, options }: F
     : { name: 'error rate', own, constant: 1 - Math.max(...shares) };
 }
 
-function compareNumbers({ rows, loss }: Sample, { trained }: Fitted): Comparison | undefined {
-  const read = (field: number) => Float64Array.from(rows, (row) => row[field]!);
+function* compareNumbers(
+  { rows, loss }: Sample,
+  { trained }: Fitted,
+): Steps<Comparison | undefined> {
+  const read = (field: number) => new Float64Array(rows.map((row) => row[field]!));
   // The losses of these models grow linearly, so their constant is the median.
   const isRobust = trained.model === 'svr' || Reflect.get(trained.facts, 'loss') === 'huber';
   const ownLoss = isRobust ? ({ kind: 'quantile', quantile: 0.5 } as const) : loss;
   const numbers = { kind: 'numbers', values: read(2), ...(ownLoss && { loss: ownLoss }) } as const;
-  const exposures = Float32Array.from(read(3));
-  const report = evaluatePredictions({ ...numbers, exposures }, read(0), read(1));
+  const exposures = new Float32Array(read(3));
+  const report = yield* evaluateInSteps({ ...numbers, exposures }, read(0), read(1));
   if (report?.kind !== 'numbers') return undefined;
   return report.loss
     ? { name: 'loss', own: report.loss.value, constant: report.loss.baseline }
@@ -134,7 +138,8 @@ async function compareOnSample(session: Session, fitted: Fitted, count: number) 
   const samples = await collective(session.world, 'constant', (comm) => comm.allGather(local));
   const rows = samples.flatMap((each) => each.rows);
   const sample = { ...samples.find((each) => each.rows.length > 0), rows };
-  return (fitted.data.labels === 'class' ? compareClasses : compareNumbers)(sample, fitted);
+  if (fitted.data.labels === 'class') return compareClasses(sample, fitted);
+  return runCooperatively(compareNumbers(sample, fitted), undefined);
 }
 
 /** `subject`: how the message names the model. */

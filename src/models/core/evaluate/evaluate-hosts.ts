@@ -174,7 +174,7 @@ export function countShardedOverlap(world: World, test: HashedRows, train: Hashe
       return { keys: join('keys'), labels: join('labels'), rows };
     }
     function* count() {
-      const { same, other, duplicated } = countOverlap(
+      const { same, other, duplicated } = yield* countOverlap(
         yield* partition(test),
         yield* partition(train),
       );

@@ -2,8 +2,8 @@
 // their predictions alone.
 import { isInt32Array } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
-import { runCooperatively, createSlicer } from '../../../base/run-cooperatively.ts';
-import { runToCompletion, forEachRange, type Steps } from '../../../base/steps.ts';
+import { runCooperatively, yieldIfDue } from '../../../base/run-cooperatively.ts';
+import { runToCompletion, forEachRange, type Steps, cellCost } from '../../../base/steps.ts';
 import type { Corpus, Dataset, Ratings, Samples } from '../../../engine/dataset/dataset.ts';
 import { predictsDates } from '../../../engine/dataset/schema.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
@@ -29,8 +29,8 @@ import type { Model, Session, TrainedModel, SharedFacts } from '../model.ts';
 import type { Metrics } from '../options/options.ts';
 import type { Predictions } from '../predict/predictions.ts';
 import { readTrueLabels, type TrueLabels } from '../prepare/read-labels.ts';
-import type { Reducer } from '../../metrics/reducer.ts';
-import { summarizeWeights, type RowWeights } from '../../metrics/weights.ts';
+import { type Reducer, localReducer } from '../../metrics/reducer.ts';
+import { summarizeWeights, type RowWeights, reduceWeights } from '../../metrics/weights.ts';
 import { countWeights, weightOf } from '../prepare/sample-weights.ts';
 import { limitResample, resampleSamples } from '../../resample.ts';
 import { isShardedTensor } from '../../store/windows.ts';
@@ -102,12 +102,18 @@ export function createEvaluator(
   };
 }
 
+/** `createEvaluator` for all rows, whose weights it adds up in steps. */
+function* openEvaluator(truth: TrueLabels, options: EvaluatorOptions): Steps<Evaluator> {
+  const { total } = yield* reduceWeights(localReducer, options.weights, truth.length);
+  return createEvaluator(truth, { ...options, whole: { rows: truth.length, total } });
+}
+
 /** Sums over classes are exact, so the batches do not affect them. Numbers are only copied. */
 function* addInSteps(add: Evaluator['add'], predictions: Predictions, first: number): Steps {
   if (predictions.kind !== 'classes' || predictions.best.length === 0)
     return add(predictions, first);
   const { best, probabilities, scores, classes } = predictions;
-  yield* forEachRange(best.length, classes.length, (from, to) => {
+  yield* forEachRange(best.length, cellCost + classes.length, (from, to) => {
     const cells = [from * classes.length, to * classes.length] as const;
     const batch = {
       best: best.subarray(from, to),
@@ -124,8 +130,7 @@ export function* evaluateInSteps(
   truth: TrueLabels,
   weights?: RowWeights,
 ): Steps<Report | undefined> {
-  const { add, end } = createEvaluator(truth, { weights });
-  yield;
+  const { add, end } = yield* openEvaluator(truth, { weights });
   yield* addInSteps(add, predictions, 0);
   return (yield* end())?.report;
 }
@@ -223,19 +228,16 @@ async function computeReport(
 ): Promise<Report | undefined> {
   const { host, world } = session;
   const truth = readTrueLabels(host.arena, data);
-  const endStep = createSlicer(undefined);
+  await yieldIfDue();
   const weights = data.kind === 'samples' ? countWeights(host.arena, data) : undefined;
-  await endStep();
+  await yieldIfDue();
   let result;
   if (world.size > 1) {
     const { evaluateShards } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
     result = await evaluateShards(session, data, { truth, weights, predict });
   } else {
-    const { add, end } = createEvaluator(truth, {
-      maxBytes,
-      weights,
-      unknownClasses: data.unknownClasses,
-    });
+    const options = { maxBytes, weights, unknownClasses: data.unknownClasses };
+    const { add, end } = await runCooperatively(openEvaluator(truth, options), session.signal);
     const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];
     for (const [first, part] of parts)
       await runCooperatively(addInSteps(add, await predict(session, part), first), session.signal);

@@ -8,6 +8,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Peers } from '../../splits/peers.ts';
 import { countEntries } from '../train/run.ts';
 import { areSignificant, groupKeys, hashRows } from './duplicate-rows.ts';
+import { filterRowsInSteps } from '../../splits/attributes.ts';
 
 /** Larger data is not searched: the main thread hashes it for each split. */
 const maxValues = 2e6;
@@ -48,15 +49,15 @@ export function* findCopyGroups(
   if (data.ignoresCopies || data.labels === 'none' || countEntries(data) > maxValues)
     return undefined;
   // Only some hosts may have rows on disk.
-  const { keys, labels } = data.spill ? { keys: [], labels: [] } : hashRows(arena, data);
+  const { keys, labels } = data.spill ? { keys: [], labels: [] } : yield* hashRows(arena, data);
   const step = Math.ceil(data.rows / sampleRows);
-  const sampled = upTo(keys.length).filter((row) => keys[row]! % step === 0);
+  const sampled = [...(yield* filterRowsInSteps(keys.length, (row) => keys[row]! % step === 0))];
   const listed = sampled.map((row) => [data.first + row, [keys[row]!, labels[row]!]] as const);
   const all = yield* gather(data.spill ? null : listed);
   if (all.includes(null)) return undefined;
   // Several hosts may hold the same rows.
   const pairs = [...new Map(all.flatMap((rows) => rows!)).values()];
-  const { copies } = groupKeys({
+  const { copies } = yield* groupKeys({
     keys: Float64Array.from(pairs, ([key]) => key),
     labels: pairs.map(([, label]) => label),
   });
@@ -67,5 +68,7 @@ export function* findCopyGroups(
   );
   const distinct = [...new Map(hashed.flat().sort(([a], [b]) => a - b)).values()];
   const chanceMatches = (step * distinct.length) ** 2 * estimateMatchRate(distinct);
-  return chanceMatches < 0.5 ? Int32Array.from(keys, (key) => key / 2 ** 22) : undefined;
+  return chanceMatches < 0.5
+    ? new Int32Array(keys.length).map((_, row) => keys[row]! / 2 ** 22)
+    : undefined;
 }

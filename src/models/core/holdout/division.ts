@@ -1,11 +1,12 @@
 // Divides loaded data into folds on any number of hosts. The splitter decides which rows go where, and the parts are data
 // sets like those of the loader: every host has the rows of its partitions.
-import { runToCompletion, type Steps } from '../../../base/steps.ts';
+import { type Steps } from '../../../base/steps.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
 import type { LooseModel, Session, TrainRequest } from '../model.ts';
 import { countSharePartitions } from '../parallel/partition-count.ts';
 import type { SplitUnits } from './subset.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 export type CreateSplits = (attributes: RowAttributes) => Steps<readonly Split[]>;
 
@@ -34,8 +35,8 @@ export async function openDivision<Data extends Dataset>(
     const { facts, take } = listUnits(data);
     return {
       isCoarse: data.spill !== undefined,
-      split: (create) => Promise.resolve(runToCompletion(create(facts))),
-      take: (indices) => Promise.resolve(take(indices)),
+      split: (create) => runCooperatively(create(facts), undefined),
+      take: (indices) => runCooperatively(take(indices), undefined),
     };
   }
   const { divideShards } = await import('#node-lazy/models/core/holdout/sharded-division');

@@ -5,6 +5,8 @@ import type { Session } from '../model.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import { readTrueLabels } from '../prepare/read-labels.ts';
 import { msg } from '../../../base/message.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** A 53-bit hash of `count` words from `first` on, and of as many from `second` on unless that is 0. */
 function hashWords(words: Int32Array, count: number, first: number, second: number): number {
@@ -20,17 +22,17 @@ function hashWords(words: Int32Array, count: number, first: number, second: numb
 }
 
 /** A hash of the cells of each row on this host; for a sparse row, of its indices and values. */
-function hashLocalRows({ i32 }: Arena, data: Samples): Float64Array {
+function* hashLocalRows({ i32 }: Arena, data: Samples): Steps<Float64Array> {
   const keys = new Float64Array(countLocalRows(data));
   const [isSparse, width] = [data.storage === 'csr', data.stride / (data.storage === 'u8' ? 4 : 1)];
   let row = 0;
-  for (const { rows, x, rowStart, index, value } of data.blocks) {
-    for (let i = 0; i < rows; i++) {
+  for (const { rows, nonzeros, x, rowStart, index, value } of data.blocks) {
+    yield* forEachInSteps(rows, cellCost + (isSparse ? (2 * nonzeros) / rows : width), (i) => {
       const from = isSparse ? i32[rowStart / 4 + i]! : i * width;
       keys[row++] = isSparse
         ? hashWords(i32, i32[rowStart / 4 + i + 1]! - from, index / 4 + from, value / 4 + from)
         : hashWords(i32, width, x / 4 + from, 0);
-    }
+    });
   }
   return keys;
 }
@@ -39,7 +41,7 @@ function hashLocalRows({ i32 }: Arena, data: Samples): Float64Array {
  * Indexes hashes in a table with linear probing, which is several times faster than a `Map`. `firsts`: for each
  * row, the first one with its key. `find` returns that row for any key, or −1.
  */
-function indexKeys(keys: Float64Array) {
+function* indexKeys(keys: Float64Array) {
   const slots = new Int32Array(2 ** Math.ceil(Math.log2(1.5 * keys.length + 1))).fill(-1);
   const mask = slots.length - 1;
   const findSlot = (key: number): number => {
@@ -48,11 +50,11 @@ function indexKeys(keys: Float64Array) {
     return slot;
   };
   const firsts = new Int32Array(keys.length);
-  for (let row = 0; row < keys.length; row++) {
+  yield* forEachInSteps(keys.length, cellCost, (row) => {
     const slot = findSlot(keys[row]!);
     if (slots[slot]! < 0) slots[slot] = row;
     firsts[row] = slots[slot]!;
-  }
+  });
   return { firsts, find: (key: number): number => slots[findSlot(key)]! };
 }
 
@@ -70,10 +72,12 @@ export const areSignificant = ({ same, other }: DuplicateCounts, rows: number) =
   same >= duplicatesMin * rows && other <= conflictRatioMax * same;
 
 /** Maps each row to the first row with the same cells, which may be the row itself. Also counts the duplicates. */
-export const groupDuplicates = (arena: Arena, data: Samples) => groupKeys(hashRows(arena, data));
+export function* groupDuplicates(arena: Arena, data: Samples) {
+  return yield* groupKeys(yield* hashRows(arena, data));
+}
 
-export function groupKeys({ keys, labels }: Omit<HashedRows, 'rows'>) {
-  const { firsts: groups } = indexKeys(keys);
+export function* groupKeys({ keys, labels }: Omit<HashedRows, 'rows'>) {
+  const { firsts: groups } = yield* indexKeys(keys);
   const copies: DuplicateCounts = { same: 0, other: 0 };
   for (let row = 0; row < groups.length; row++) {
     if (groups[row] !== row) copies[labels[groups[row]!] === labels[row] ? 'same' : 'other'] += 1;
@@ -82,9 +86,12 @@ export function groupKeys({ keys, labels }: Omit<HashedRows, 'rows'>) {
 }
 
 /** Warns if copies of a row would be on both sides of the folds that choose λ. Judges by the rows of rank 0. */
-export function warnOfCopiesInFolds({ host, world, warn }: Session, data: Samples): void {
+export async function warnOfCopiesInFolds(
+  { host, world, warn }: Session,
+  data: Samples,
+): Promise<void> {
   if (world.rank > 0 || data.spill) return;
-  const { groups, copies } = groupDuplicates(host.arena, data);
+  const { groups, copies } = await runCooperatively(groupDuplicates(host.arena, data), undefined);
   if (copies.same === 0 || !areSignificant(copies, groups.length)) return;
   warn(
     msg`${copies.same} of ${groups.length} rows are duplicates, so cross-validation tests on training rows and may choose too small a λ: merge them and pass their counts as --sample-weight, or set --alpha`,
@@ -98,15 +105,14 @@ export type HashedRows = {
   readonly rows: number;
 };
 
-export const hashRows = (arena: Arena, data: Samples): HashedRows => ({
-  keys: hashLocalRows(arena, data),
-  labels: readTrueLabels(arena, data),
-  rows: data.rows,
-});
+export function* hashRows(arena: Arena, data: Samples): Steps<HashedRows> {
+  const keys = yield* hashLocalRows(arena, data);
+  return { keys, labels: readTrueLabels(arena, data), rows: data.rows };
+}
 
 /** Counts the rows of `data` that have an equal row in `train`. `duplicated`: the rows of `train` that have one there. */
-export function countOverlap(data: HashedRows, train: HashedRows) {
-  const { firsts, find } = indexKeys(train.keys);
+export function* countOverlap(data: HashedRows, train: HashedRows) {
+  const { firsts, find } = yield* indexKeys(train.keys);
   const hasCopies = new Uint8Array(firsts.length);
   let duplicated = 0;
   for (let row = 0; row < firsts.length; row++) {
@@ -116,9 +122,9 @@ export function countOverlap(data: HashedRows, train: HashedRows) {
     hasCopies[firsts[row]!] = 1;
   }
   const copies: DuplicateCounts = { same: 0, other: 0 };
-  for (let row = 0; row < data.keys.length; row++) {
+  yield* forEachInSteps(data.keys.length, cellCost, (row) => {
     const first = find(data.keys[row]!);
     if (first >= 0) copies[train.labels[first] === data.labels[row] ? 'same' : 'other'] += 1;
-  }
+  });
   return { ...copies, duplicated };
 }

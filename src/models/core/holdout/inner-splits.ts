@@ -17,6 +17,7 @@ import type { Session } from '../model.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 import { findCopyGroups } from './copy-groups.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** The groups and times to split by, and their number of units. Undefined if the rows are split one by one. */
 function* readDependence(peers: Peers, arena: Arena, data: Samples) {
@@ -36,7 +37,7 @@ export const findDependence = (arena: Arena, data: Samples) =>
   runToCompletion(readDependence(singleHostPeers, arena, data));
 
 async function runSplitter<T>({ world }: Session, steps: (peers: Peers) => Steps<T>): Promise<T> {
-  if (world.size === 1) return runToCompletion(steps(singleHostPeers));
+  if (world.size === 1) return runCooperatively(steps(singleHostPeers), undefined);
   return (await import('#node-lazy/models/core/parallel/host-peers')).runOnHosts(world, steps);
 }
 

@@ -18,6 +18,7 @@ import { sumInOrder } from '../parallel/host-scan.ts';
 import { redistributeRows } from '../parallel/redistribute.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import { takeSubset } from './subset.ts';
+import { runToCompletion } from '../../../base/steps.ts';
 
 type Selection = {
   /** Ascending, among the rows of this host. */
@@ -101,7 +102,7 @@ async function takeRatings(
   { indices }: Selection,
 ): Promise<Ratings> {
   const { own, hosts } = await collective(world, 'subset', async (comm) => {
-    const own = takeSubset(arena, data, indices);
+    const own = runToCompletion(takeSubset(arena, data, indices));
     const { count, minimum, maximum } = own;
     return { own, hosts: await comm.allGather({ count, minimum, maximum }) };
   });

@@ -15,25 +15,41 @@ import { readLabels } from '../prepare/read-labels.ts';
 import type { RowAttributes } from '../../splits/attributes.ts';
 import { takeGroupsAndTimes } from '../../../engine/dataset/rows/row-values.ts';
 import { createLocationCopier } from '../../../engine/dataset/rows/file-blocks.ts';
+import {
+  cellCost,
+  forEachInSteps,
+  runToCompletion,
+  toSteps,
+  type Steps,
+} from '../../../base/steps.ts';
 
-/** Finds the block of each row, and the row's index in that block. */
+/** Some rows of a list of blocks. `visit` gets each row's block, its index there, and its index among these rows. */
+type RowLocations<Block> = {
+  readonly count: number;
+  forEach(width: number, visit: (block: Block, at: number, i: number) => void): Steps;
+};
+
 function* locateRows<Block>(
   blocks: readonly Block[],
   countRows: (block: Block) => number,
   rows: ArrayLike<number>,
-) {
-  const starts: number[] = [];
+): Steps<RowLocations<Block>> {
   let all = 0;
-  for (const block of blocks) {
-    starts.push(all);
-    all += countRows(block);
-  }
+  const starts = blocks.map((block) => (all += countRows(block)) - countRows(block));
+  const indices = new Int32Array(rows.length);
   let b = 0;
-  for (const row of Array.from(rows)) {
-    while (starts[b]! > row) b -= 1;
-    while (b + 1 < starts.length && starts[b + 1]! <= row) b += 1;
-    yield { block: blocks[b]!, at: row - starts[b]! };
-  }
+  yield* forEachInSteps(rows.length, cellCost, (i) => {
+    while (starts[b]! > rows[i]!) b -= 1;
+    while (b + 1 < starts.length && starts[b + 1]! <= rows[i]!) b += 1;
+    indices[i] = b;
+  });
+  return {
+    count: rows.length,
+    forEach: (width, visit) =>
+      forEachInSteps(rows.length, cellCost + width, (i) =>
+        visit(blocks[indices[i]!]!, rows[i]! - starts[indices[i]!]!, i),
+      ),
+  };
 }
 
 /** Attributes of the rows that decide how they are divided into parts, such as classes, groups and times. */
@@ -48,47 +64,43 @@ export function readRowAttributes(arena: Arena, data: Samples): RowAttributes {
 }
 
 /** Copies the targets and sparse entries of rows. `valuesAddress`: address of a block's values; absent for dense rows. */
-function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'index'>>(
+function* takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'index'>>(
   { i32, copy, allocate }: Arena,
-  locations: readonly { readonly block: Block; readonly at: number }[],
+  { count, forEach }: RowLocations<Block>,
   valuesAddress: ((block: Block) => number) | undefined,
 ) {
-  const entryRange = ({ block, at }: (typeof locations)[number]) => {
-    const start = block.rowStart / 4 + at;
-    return [i32[start]!, i32[start + 1]!] as const;
-  };
-  const nonzeros = (valuesAddress ? locations : []).reduce((sum, location) => {
-    const [from, to] = entryRange(location);
-    return sum + to - from;
-  }, 0);
+  const findEntry = (block: Block, at: number) => i32[block.rowStart / 4 + at]!;
+  let nonzeros = 0;
+  if (valuesAddress)
+    yield* forEach(0, (block, at) => (nonzeros += findEntry(block, at + 1) - findEntry(block, at)));
   const alloc = (cells: number) => allocate(cells * 4 + 16);
-  const [target, rowStart] = [alloc(locations.length), alloc(locations.length + 1)];
+  const [target, rowStart] = [alloc(count), alloc(count + 1)];
   const [index, values] = [alloc(nonzeros), alloc(nonzeros)];
   let entry = 0;
-  locations.forEach((location, i) => {
-    const { block, at } = location;
+  yield* forEach((2 * nonzeros) / (count || 1), (block, at, i) => {
     i32[target / 4 + i] = i32[block.target / 4 + at]!;
     i32[rowStart / 4 + i] = entry;
     if (valuesAddress === undefined) return;
-    const [from, to] = entryRange(location);
-    const take = (target: number, source: number) =>
-      copy(target + entry * 4, source + from * 4, (to - from) * 4);
-    take(index, block.index);
-    take(values, valuesAddress(block));
-    entry += to - from;
+    const from = findEntry(block, at);
+    const entries = findEntry(block, at + 1) - from;
+    copy(index + entry * 4, block.index + from * 4, entries * 4);
+    copy(values + entry * 4, valuesAddress(block) + from * 4, entries * 4);
+    entry += entries;
   });
-  i32[rowStart / 4 + locations.length] = entry;
+  i32[rowStart / 4 + count] = entry;
   return { own: { nonzeros, target, rowStart, index }, values };
 }
 
 /** Copies the f64 labels of rows, if they have any. */
-function takeExactLabels(
+function* takeExactLabels(
   { allocate, copy }: Arena,
-  locations: readonly { readonly block: SampleBlock; readonly at: number }[],
-): Pick<SampleBlock, 'exact'> {
-  if (locations.length === 0 || locations.some(({ block }) => block.exact === undefined)) return {};
-  const exact = allocate(8 * locations.length + 16);
-  locations.forEach(({ block, at }, i) => copy(exact + 8 * i, block.exact! + 8 * at, 8));
+  { count, forEach }: RowLocations<SampleBlock>,
+): Steps<Pick<SampleBlock, 'exact'>> {
+  let areExact = count > 0;
+  yield* forEach(0, (block) => (areExact &&= block.exact !== undefined));
+  if (!areExact) return {};
+  const exact = allocate(8 * count + 16);
+  yield* forEach(2, (block, at, i) => copy(exact + 8 * i, block.exact! + 8 * at, 8));
   return { exact };
 }
 
@@ -118,7 +130,7 @@ function takeRowValues(arena: Arena, data: Samples, rows: ArrayLike<number>): Pa
   };
   return {
     ...takeGroupsAndTimes(data, rows),
-    ...(rowNumbers && { rowNumbers: Int32Array.from(rows, (row) => rowNumbers[row]!) }),
+    ...(rowNumbers && { rowNumbers: new Int32Array(rows).map((row) => rowNumbers[row]!) }),
     ...(weights && { weights: takeWeights(weights) }),
     ...(offsets !== undefined && { offsets: takeF64(offsets) }),
     ...(targets && { targets: targets.map(takeTarget) }),
@@ -126,45 +138,51 @@ function takeRowValues(arena: Arena, data: Samples, rows: ArrayLike<number>): Pa
 }
 
 /** Copies rows to memory, also from a spill file. */
-export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>): Samples {
+export const takeSamples = (arena: Arena, data: Samples, rows: ArrayLike<number>): Samples =>
+  runToCompletion(takeSamplesInSteps(arena, data, rows));
+
+export function* takeSamplesInSteps(
+  arena: Arena,
+  data: Samples,
+  rows: ArrayLike<number>,
+): Steps<Samples> {
   const copy = createLocationCopier(arena, data.spill);
   const count = rows.length;
   // Kernels read dense rows 16 bytes at a time.
   const alloc = (bytes: number) => arena.allocate(bytes + 16);
   const rowBytes = data.stride * (data.storage === 'u8' ? 1 : 4);
-  const locations = [...locateRows(data.blocks, (block) => block.rows, rows)];
+  const locations = yield* locateRows(data.blocks, (block) => block.rows, rows);
   const isSparse = data.storage === 'csr';
-  const { own, values } = takeEntries(
+  const { own, values } = yield* takeEntries(
     { ...arena, copy },
     locations,
     isSparse ? ({ value }) => value : undefined,
   );
   const x = alloc(count * rowBytes);
   if (!isSparse) {
-    locations.forEach(({ block, at }, i) => {
-      const from = block.x + at * rowBytes;
-      copy(x + i * rowBytes, from, rowBytes);
-    });
+    yield* locations.forEach(rowBytes / 4, (block, at, i) =>
+      copy(x + i * rowBytes, block.x + at * rowBytes, rowBytes),
+    );
   }
+  const exact = yield* takeExactLabels({ ...arena, copy }, locations);
   return {
     ...data,
     rows: count,
     first: 0,
     nonzeros: own.nonzeros,
-    blocks: [
-      { ...own, ...takeExactLabels({ ...arena, copy }, locations), rows: count, x, value: values },
-    ],
+    blocks: [{ ...own, ...exact, rows: count, x, value: values }],
     ...takeRowValues(arena, data, rows),
   };
 }
 
-function takeRatings(arena: Arena, data: Ratings, ratings: ArrayLike<number>): Ratings {
+function* takeRatings(arena: Arena, data: Ratings, ratings: ArrayLike<number>): Steps<Ratings> {
   const { i32, f32 } = arena;
   const count = ratings.length;
   const alloc = () => arena.allocate(count * 4 + 16);
   const [user, item, value] = [alloc(), alloc(), alloc()];
-  let [sum, minimum, maximum, i] = [0, Infinity, -Infinity, 0];
-  for (const { block, at } of locateRows(data.blocks, ({ count: size }) => size, ratings)) {
+  let [sum, minimum, maximum] = [0, Infinity, -Infinity];
+  const locations = yield* locateRows(data.blocks, (block) => block.count, ratings);
+  yield* locations.forEach(3, (block, at, i) => {
     i32[user / 4 + i] = i32[block.user / 4 + at]!;
     i32[item / 4 + i] = i32[block.item / 4 + at]!;
     const rating = f32[block.value / 4 + at]!;
@@ -172,15 +190,14 @@ function takeRatings(arena: Arena, data: Ratings, ratings: ArrayLike<number>): R
     sum += rating;
     minimum = Math.min(minimum, rating);
     maximum = Math.max(maximum, rating);
-    i += 1;
-  }
+  });
   const blocks = [{ count, user, item, value }];
   return { ...data, count, mean: sum / count, minimum, maximum, blocks };
 }
 
-function takeDocuments(arena: Arena, data: Corpus, documents: ArrayLike<number>): Corpus {
-  const locations = [...locateRows(data.blocks, (block) => block.documents, documents)];
-  const { own, values } = takeEntries(arena, locations, ({ count }) => count);
+function* takeDocuments(arena: Arena, data: Corpus, documents: ArrayLike<number>): Steps<Corpus> {
+  const locations = yield* locateRows(data.blocks, (block) => block.documents, documents);
+  const { own, values } = yield* takeEntries(arena, locations, ({ count }) => count);
   const { nonzeros } = own;
   const tokens = arena.i32
     .subarray(values / 4, values / 4 + nonzeros)
@@ -188,13 +205,13 @@ function takeDocuments(arena: Arena, data: Corpus, documents: ArrayLike<number>)
   const { names, dates } = data;
   return {
     ...data,
-    documents: locations.length,
+    documents: locations.count,
     first: 0,
     tokens,
     nonzeros,
     names: names.length === 0 ? names : Array.from(documents, (document) => names[document]!),
     ...(dates && { dates: Float64Array.from(documents, (document) => dates[document]!) }),
-    blocks: [{ ...own, documents: locations.length, tokens, count: values }],
+    blocks: [{ ...own, documents: locations.count, tokens, count: values }],
   };
 }
 
@@ -203,16 +220,16 @@ export function takeSubset<Data extends Dataset>(
   arena: Arena,
   data: Data,
   indices: ArrayLike<number>,
-): Data {
+): Steps<Data> {
   const all: Dataset = data;
   // TypeScript cannot infer the type of the data from its kind.
-  const take = (): Dataset => {
-    if (all.kind === 'samples') return takeSamples(arena, all, indices);
+  const take = (): Steps<Dataset> => {
+    if (all.kind === 'samples') return takeSamplesInSteps(arena, all, indices);
     return all.kind === 'ratings'
       ? takeRatings(arena, all, indices)
       : takeDocuments(arena, all, indices);
   };
-  return take() as Data;
+  return take() as Steps<Data>;
 }
 
 /**
@@ -272,20 +289,20 @@ function takeSegments(arena: Arena, data: Samples, segments: readonly Segment[])
 /** The units that a data set is split by: rows, or segments of a spill file. `take` makes a data set from some. */
 export type SplitUnits<Data> = {
   readonly facts: RowAttributes;
-  take(indices: ArrayLike<number>): Data;
+  take(indices: ArrayLike<number>): Steps<Data>;
 };
 
 export function createSplitUnits(arena: Arena, data: Samples): SplitUnits<Samples> {
   if (data.spill === undefined) {
     return {
       facts: readRowAttributes(arena, data),
-      take: (indices) => takeSamples(arena, data, indices),
+      take: (indices) => takeSamplesInSteps(arena, data, indices),
     };
   }
   const segments = splitIntoSegments(arena, data);
   const at = (indices: ArrayLike<number>) => Array.from(indices, (segment) => segments[segment]!);
   return {
     facts: { rows: segments.length },
-    take: (indices) => takeSegments(arena, data, at(indices)),
+    take: (indices) => toSteps(takeSegments(arena, data, at(indices))),
   };
 }

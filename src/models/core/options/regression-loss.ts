@@ -6,6 +6,7 @@ import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { choice, number, text } from './options.ts';
 import { readLabels } from '../prepare/read-labels.ts';
+import { sortInSteps, type Steps } from '../../../base/steps.ts';
 
 export const lossOptions = {
   loss: choice('regression loss', [
@@ -101,12 +102,15 @@ export function checkTargets(
 export const sampleRowsMax = 100_000;
 
 /** The quantiles `levels` of the labels, estimated from at most `sampleRowsMax` rows. NaN labels are skipped. */
-export function estimateQuantiles(
+export function* estimateQuantiles(
   labels: Int32Array | Float32Array,
   levels: readonly number[],
-): readonly number[] {
+): Steps<readonly number[]> {
   const step = Math.ceil(labels.length / sampleRowsMax);
-  const sample = labels.filter((y: number, row: number) => row % step === 0 && !Number.isNaN(y));
-  sample.sort();
+  const known = new Float64Array(Math.min(labels.length, sampleRowsMax));
+  let count = 0;
+  for (let row = 0; row < labels.length; row += step)
+    if (!Number.isNaN(labels[row])) known[count++] = labels[row]!;
+  const sample = yield* sortInSteps(known.subarray(0, count));
   return levels.map((level) => sample[Math.floor(level * (sample.length - 1))] ?? 0);
 }

@@ -18,7 +18,9 @@ import { withTarget } from '../../../engine/dataset/targets.ts';
 import { readExactLabels } from '../../../data/exact-labels.ts';
 import type { Session } from '../model.ts';
 import { countLocalRows, localSamples } from './rows.ts';
-import { takeSamples } from '../holdout/subset.ts';
+import { takeSamples, takeSamplesInSteps } from '../holdout/subset.ts';
+import { cellCost, forEachInSteps, STEP_NUMBERS, type Steps } from '../../../base/steps.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** Rows, and numbers for each of them: its position in the new order, then its row values. */
 type Batch = { readonly blocks: readonly SampleBlock[]; readonly numbers: readonly Float64Array[] };
@@ -30,8 +32,11 @@ function stripRowValues(data: Samples): Samples {
   return localSamples(rest);
 }
 
-const pickNumbers = (numbers: Float64Array, rows: Int32Array) =>
-  new Float64Array(rows.length).map((_, i) => numbers[rows[i]!]!);
+function pickNumbers(numbers: Float64Array, rows: Int32Array): Float64Array {
+  const picked = new Float64Array(rows.length);
+  for (let i = 0; i < rows.length; i++) picked[i] = numbers[rows[i]!]!;
+  return picked;
+}
 
 /** A block whose memory has moved by `shift` bytes. Addresses that its storage does not use stay 0. */
 function relocateBlock({ storage }: Samples, block: SampleBlock, shift: number): SampleBlock {
@@ -129,8 +134,10 @@ async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: 
   const findHost = (row: number) => lowerBound(ends, positions[row]! + 1);
   const rows = new Int32Array(positions.length);
   let count = 0;
-  for (let row = 0; row < positions.length; row++)
+  const listing = forEachInSteps(positions.length, cellCost, (row) => {
     if (positions[row]! >= 0 && findHost(row) !== rank) rows[count++] = row;
+  });
+  await runCooperatively(listing, undefined);
   const leaving = rows.subarray(0, count);
   const maxRows = Math.max(...(await comm.allGather(leaving.length)));
   const received: Batch[] = [];
@@ -146,17 +153,19 @@ async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: 
 const slicesMax = 256;
 
 /** The blocks of the given rows, in their order. */
-function selectBlocks(
+function* selectBlocks(
   arena: Arena,
   data: Samples,
   { rows, maxSlices }: { readonly rows: Int32Array; readonly maxSlices: number },
-): readonly SampleBlock[] {
+): Steps<readonly SampleBlock[]> {
   const runs: { first: number; last: number }[] = [];
-  for (const row of rows) {
-    const run = runs.at(-1);
+  for (let i = 0; i < rows.length; i++) {
+    if (i % STEP_NUMBERS === 0) yield;
+    const row = rows[i]!;
+    const run = runs[runs.length - 1];
     if (run?.last === row) run.last += 1;
     else if (runs.push({ first: row, last: row + 1 }) > maxSlices && !data.spill) {
-      return takeSamples(arena, data, rows).blocks;
+      return (yield* takeSamplesInSteps(arena, data, rows)).blocks;
     }
   }
   return runs.flatMap((run) => sliceSamples(arena, data, run));
@@ -169,8 +178,12 @@ function listRowValues(arena: Arena, data: Samples): readonly Float64Array[] {
   const view = (at: number | undefined) =>
     at === undefined ? [] : [f64.subarray(at / 8, at / 8 + rows)];
   // Appended validation rows may have no group or time.
-  const pad = (values: ArrayLike<number> | undefined) =>
-    values ? [new Float64Array(rows).map((_, row) => values[row] ?? 0)] : [];
+  const pad = (values: Int32Array | Float32Array | undefined) => {
+    if (values === undefined) return [];
+    const padded = new Float64Array(rows);
+    padded.set(values.subarray(0, rows));
+    return [padded];
+  };
   // Hosts must send the same arrays, but only some may have labels that need f64.
   const listTarget = (target: Target) => [
     Float64Array.from(i32.subarray(target.place / 4, target.place / 4 + rows)),
@@ -238,7 +251,10 @@ export function redistributeRows(
     );
     const { first, last } = shards[world.rank]!;
     const order = new Int32Array(last - first);
-    all!.forEach((at, row) => at >= first && at < last && (order[at - first] = row));
+    const ordering = forEachInSteps(all!.length, 4, (row) => {
+      if (all![row]! >= first && all![row]! < last) order[all![row]! - first] = row;
+    });
+    await runCooperatively(ordering, undefined);
     const blocks = batches.flatMap((batch) => batch.blocks);
     const joined = { ...local, blocks, rows: sumBy(blocks, (block) => block.rows) };
     const moved = values.map((list) => pickNumbers(list, order));
@@ -248,7 +264,10 @@ export function redistributeRows(
       first,
       ...(data.spill && { spill: { ...data.spill, bytes: fileBytes } }),
       ...storeRowValues(arena, data, moved),
-      blocks: selectBlocks(arena, joined, { rows: order, maxSlices: copies ? 0 : slicesMax }),
+      blocks: await runCooperatively(
+        selectBlocks(arena, joined, { rows: order, maxSlices: copies ? 0 : slicesMax }),
+        undefined,
+      ),
     };
   });
 }

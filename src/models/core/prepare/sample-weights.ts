@@ -63,7 +63,9 @@ export function countWeights({ f64 }: Pick<Arena, 'f64'>, data: Samples): Float6
   const { at, total, sum, areWhole = false } = data.weights;
   const counts = f64.slice(at / 8, at / 8 + countLocalRows(data));
   if (total !== sum) rescale(counts, sum, total);
-  return areWhole ? counts.map(Math.round) : counts;
+  if (areWhole)
+    for (let row = 0; row < counts.length; row++) counts[row] = Math.round(counts[row]!);
+  return counts;
 }
 
 /** How a model takes sample weights. */

@@ -20,6 +20,8 @@ export type IdMap = {
   /** Row of an id; −1 if the id does not occur in the training data. */
   rowOf(id: Id | bigint): number;
   idOf(row: number): Id | bigint;
+  /** Builds the table of `rowOf` for the rows before `last`. Otherwise its first call builds all of it. */
+  index?(this: void, last: number): void;
 };
 
 export const isId = (id: unknown): id is Id | bigint =>
@@ -62,9 +64,24 @@ function areRounded(texts: readonly string[]): boolean {
 /** Ids in order of appearance. */
 export function createListedIdMap(ids: readonly (Id | bigint)[], isRounded = false): IdMap {
   const texts = ids.map(String);
-  const rows = new Map(texts.map((text, row) => [text, row]));
-  const rowOf = (id: Id | bigint) => rows.get(isRounded ? roundId(String(id)) : String(id)) ?? -1;
-  return { size: ids.length, base: 0, texts, isRounded, rowOf, idOf: (row) => ids[row] ?? row };
+  const rows = new Map<string, number>();
+  let indexed = 0;
+  const index = (last: number) => {
+    for (; indexed < last; indexed++) rows.set(texts[indexed]!, indexed);
+  };
+  const rowOf = (id: Id | bigint) => {
+    index(texts.length);
+    return rows.get(isRounded ? roundId(String(id)) : String(id)) ?? -1;
+  };
+  return {
+    size: ids.length,
+    base: 0,
+    texts,
+    isRounded,
+    index,
+    rowOf,
+    idOf: (row) => ids[row] ?? row,
+  };
 }
 
 export type IdMaps = { readonly users: IdMap; readonly items: IdMap };

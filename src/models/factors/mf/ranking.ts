@@ -43,10 +43,11 @@ export function sampleEvenly<T>(users: readonly T[], count: number): readonly T[
 
 /** Item indices by descending rating count. */
 export function sortByPopularity(counts: Int32Array): Int32Array {
-  return Int32Array.from(counts, (_, item) => item).sort(
-    (a, b) => (counts[b] ?? 0) - (counts[a] ?? 0) || a - b,
-  );
+  return Int32Array.from(counts, (_, item) => item).sort(comparePopularity(counts));
 }
+
+export const comparePopularity = (counts: Int32Array) => (a: number, b: number) =>
+  (counts[b] ?? 0) - (counts[a] ?? 0) || a - b;
 
 const discount = (position: number) => 1 / Math.log2(2 + position);
 

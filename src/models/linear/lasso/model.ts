@@ -268,7 +268,7 @@ async function prepareSolver(session: Session, request: Request, values: LassoVa
   const options = toLassoSolverOptions(values, { tolerance, passes });
   checkOptions(options, request);
   const folds = await planFolds(session, data, { count: options.folds, seed });
-  if (folds.count > 0 && folds.table === undefined) warnOfCopiesInFolds(session, data);
+  if (folds.count > 0 && folds.table === undefined) await warnOfCopiesInFolds(session, data);
   if (from !== undefined && asksForPath(request)) session.warn(pathIgnoresWarmStart);
   return {
     ...options,

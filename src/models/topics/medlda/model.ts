@@ -58,6 +58,7 @@ import { lockStepOnly } from '../../core/options/unused.ts';
 import { takeSubset } from '../../core/holdout/subset.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { countGridPartitions } from '../../core/parallel/partition-count.ts';
+import { runToCompletion } from '../../../base/steps.ts';
 
 function checkCorpus({ data }: MedldaRequest): void {
   const refuse = (text: Message): never => {
@@ -246,7 +247,7 @@ async function computeTrainAccuracy(
   const first = Math.ceil(data.first / step);
   const length = Math.ceil((data.first + countLocalSizes(data).documents) / step) - first;
   const indices = Array.from({ length }, (_, i) => (first + i) * step - data.first);
-  const sample = { ...takeSubset(session.host.arena, data, indices), first };
+  const sample = { ...runToCompletion(takeSubset(session.host.arena, data, indices)), first };
   if (data.sets === undefined) return (await classify(session, trained, sample)).accuracyOfLabelled;
   return (await scoreLabels(session, trained, sample))['accuracy'] ?? 0;
 }

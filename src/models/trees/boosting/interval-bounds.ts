@@ -93,7 +93,7 @@ export async function trainIntervalBounds(
   const labels = await gatherLabelSample(session.world, shard);
   const bounds: BoundModel[] = [];
   for (const [i, quantile] of [outside, 1 - outside].entries()) {
-    const loss = quantileLoss(labels, quantile);
+    const loss = await quantileLoss(labels, quantile);
     bounds.push(await grow({ ...boundOptions, loss }, `${sides[i]!}EndLoss`));
   }
   const { data, seed } = request;

@@ -43,10 +43,10 @@ export async function resampleLabels(
 /** Evenly spaced labels, as many as `estimateQuantiles` reads. */
 export function gatherLabelSample(world: World, { labels, first, count }: LabelShard) {
   const step = Math.ceil(count / sampleRowsMax);
-  return concatHosts(
-    world,
-    labels.filter((_, i) => (first + i) % step === 0),
-  );
+  const start = (step - (first % step)) % step;
+  const sample = new Float32Array(Math.max(0, Math.ceil((labels.length - start) / step)) || 0);
+  for (let i = 0; i < sample.length; i++) sample[i] = labels[start + i * step]!;
+  return concatHosts(world, sample);
 }
 
 /** The mean of the labels, their kurtosis, and whether any is negative. */

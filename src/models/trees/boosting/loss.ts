@@ -17,6 +17,7 @@ import type { OptionValues } from '../../core/options/options.ts';
 import type { BinnedRows } from '../bins.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { gatherLabelSample, resampleLabels } from './labels.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** The kernels' codes for the losses. Formulas: assembly/trees/gradients.ts, and assembly/trees/rank.ts for ranking. */
 export const lossCode = {
@@ -78,9 +79,15 @@ export const getCategorySmoothing = ({ kind, unit = 1 }: Loss): number =>
   10 * (kind === 'tweedie' ? unit : 1);
 
 /** The quantile loss. Labels more than 3 interquartile ranges beyond the quartiles count as outliers (Tukey 1977). */
-export function quantileLoss(labels: Int32Array | Float32Array, quantile: number): Loss {
+export async function quantileLoss(
+  labels: Int32Array | Float32Array,
+  quantile: number,
+): Promise<Loss> {
   const levels = [0, 0.25, quantile, 0.75, 1];
-  const [min = 0, low = 0, level = 0, high = 0, max = 0] = estimateQuantiles(labels, levels);
+  const [min = 0, low = 0, level = 0, high = 0, max = 0] = await runCooperatively(
+    estimateQuantiles(labels, levels),
+    undefined,
+  );
   // At the largest label all rows would have the same gradient, and no tree would split.
   const start = level < max ? level : max - (max - min) / 1000;
   const far = 3 * (high - low);

@@ -1,0 +1,61 @@
+// The ranking metrics of class scores, in steps, so that cross-validations can compute them in time slices.
+import { upTo } from '../../../base/lists.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { splitScores } from '../../../models/metrics/classes.ts';
+import { rankInSteps } from '../../../models/metrics/ranking.ts';
+import { localReducer } from '../../../models/metrics/reducer.ts';
+import { reduceWeights } from '../../../models/metrics/weights.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import { warnOnce } from '../options/resolve-options.ts';
+import { averageTerms } from './averages.ts';
+import {
+  encodeScores,
+  resolveClassOptions,
+  sortLabelsOption,
+  type ClassMetricOptions,
+  type ClassScores,
+} from './inputs.ts';
+
+/** Options of `rocAucScore` and `averagePrecisionScore`. */
+export type RankingMetricOptions = ClassMetricOptions & {
+  /** With more than two classes: their mean, or the mean weighted by their numbers of rows. Default: `'macro'`. */
+  readonly average?: 'macro' | 'weighted';
+  /** Classes are always compared one-vs-rest. */
+  readonly multiClass?: 'ovr';
+};
+
+/** The ranking metric of the positive class; with more classes, the mean of each class against the rest. */
+export function* rankClasses(
+  metric: 'auc' | 'averagePrecision',
+  [actual, scores]: readonly [LabelList, ClassScores],
+  given: RankingMetricOptions,
+): Steps<number> {
+  const [caller, rule] =
+    metric === 'auc'
+      ? (['rocAucScore', 'greater'] as const)
+      : (['averagePrecisionScore', 'one'] as const);
+  const { average = 'macro', ...options } = resolveClassOptions(caller, sortLabelsOption(given), {
+    average: true,
+    ...(given.multiClass === 'ovr' && { multiClass: true }),
+  });
+  const { values, ...rows } = yield* encodeScores(actual, scores, { ...options, caller, rule });
+  if (rows.wanted < 0 && !['macro', 'weighted'].includes(average)) {
+    warnOnce(`${caller} has no average ${average}, and uses macro: it also has weighted`);
+  }
+  const terms = [];
+  for (const k of rows.wanted >= 0 ? [rows.wanted] : upTo(rows.classes.length)) {
+    const [positives, negatives] = (yield* splitScores({ ...rows, scores: values }, k))!;
+    const { total } = yield* reduceWeights(
+      localReducer,
+      positives.weights,
+      positives.scores.length,
+    );
+    const ranking = yield* rankInSteps(positives, negatives);
+    const oneSided = { auc: NaN, averagePrecision: Number(total > 0) };
+    terms.push({
+      value: (ranking ?? oneSided)[metric],
+      weight: average === 'weighted' ? total : 1,
+    });
+  }
+  return averageTerms(terms);
+}
