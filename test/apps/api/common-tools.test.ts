@@ -323,6 +323,14 @@ test('scalers and baselines refuse sample weights that are all 0', async () => {
   }
 });
 
+test('the default number of folds follows a small number of groups, and an explicit one does not', async () => {
+  const [{ X, y }, groups] = [line, line.y.map((_, i) => i % 3)];
+  assert.is((await P.crossValScore(new P.Ridge(one), X, y, { groups })).length, 3);
+  assert.type((await new P.RidgeCV(one).fit(X, y, { groups })).alpha, 'number');
+  const explicit = new P.RidgeCV({ ...one, cv: 5 });
+  await assertRefused(() => explicit.fit(X, y, { groups }), 'the number of groups');
+});
+
 test('LogisticRegressionCV refuses a regression target', async () => {
   const search = new P.LogisticRegressionCV({ ...one, Cs: 2 });
   const rows = line.X.map(([x], i) => ({ x, y: i > 0 ? line.y[i] : null }));

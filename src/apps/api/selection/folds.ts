@@ -5,7 +5,7 @@ import { lookUpColumn } from '../../../data/cells/records.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
-import { createCrossValidationSplits } from '../../../models/splits/splitter.ts';
+import { countUnits, createCrossValidationSplits } from '../../../models/splits/splitter.ts';
 import { DummyClassifier } from '../estimators/dummy-classifier.ts';
 import { estimatorInfos } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
@@ -70,7 +70,7 @@ export type Evaluated = { score(X: never, y: never): Promise<Metrics> };
 /** Options of a cross-validation. By default, weights and groups are those that the estimator's options name. */
 export type FoldOptions = SplitRules &
   WeightOptions & {
-    /** Number of folds, a splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. Default: 5. */
+    /** Number of folds, a splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. Default: 5, or the number of groups if that is less. */
     readonly cv?: number | FoldSource;
     /** Prints a line to standard error after each fit. */
     readonly verbose?: boolean | number;
@@ -151,22 +151,27 @@ function* findCommonPositive(
     : undefined;
 }
 
-function createSplits(
+/** Five, or one for each group if there are fewer. */
+function* countDefaultFolds(attributes: RowAttributes): Steps<number> {
+  return attributes.groups ? Math.max(2, Math.min(5, yield* countUnits(attributes))) : 5;
+}
+
+function* createSplits(
   X: Data,
   attributes: RowAttributes & RowValues,
   options: FoldOptions,
 ): Steps<readonly Split[]> {
-  const cv = options.cv ?? 5;
+  const cv = options.cv ?? (yield* countDefaultFolds(attributes));
   if (isFoldSource(cv)) {
     if ((options.time ?? options.gap ?? options.shuffle) !== undefined)
       warnOnce('time, gap and shuffle affect the folds only if cv is a number');
-    return readSplits(cv, X, attributes);
+    return yield* readSplits(cv, X, attributes);
   }
   // Releases ignored `cv`, so another kind of object is only a warning.
   const isIgnored = typeof cv === 'object';
   if (isIgnored)
     warnOnce('cv is ignored: it must be a number of folds, a splitter, or [train, test] pairs');
-  return createCrossValidationSplits(attributes, {
+  return yield* createCrossValidationSplits(attributes, {
     ...toSplitterOptions(options, attributes),
     folds: isIgnored ? 5 : cv,
   });

@@ -93,9 +93,10 @@ async function searchGrid(
 ) {
   // A given penalty would otherwise leave the columns of a table unscaled.
   const model = isMatrix(X) ? base : base.clone({ standardize: true, ...base.params });
-  const { cv = 5, scoring, signal } = options;
+  const { cv, scoring, signal } = options;
   const request = { model: model as never, space, X, y, isStrict: true };
-  return (await search('grid', request, { ...call, cv, scoring, signal })).bestEstimator as object;
+  const folds = { ...call, ...(cv !== undefined && { cv }), scoring, signal };
+  return (await search('grid', request, folds)).bestEstimator as object;
 }
 
 async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): Promise<object> {
@@ -115,7 +116,7 @@ async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): 
   }
   const alpha = typeof alphas === 'number' ? paths[0]!.path.map(({ lambda }) => lambda) : alphas;
   const space = { alpha, ...(l1Ratio !== undefined && { l1Ratio: [l1Ratio].flat() }) };
-  return searchGrid(base, space, { ...rows, cv, scoring: 'neg_mean_squared_error' });
+  return searchGrid(base, space, { ...rows, cv: params.cv, scoring: 'neg_mean_squared_error' });
 }
 
 /** @throws ERR_CONFIG for a continuous target, before every candidate is fitted with a class for each row */

@@ -32,4 +32,9 @@ export const exemptions: readonly Entry[] = [
     reason:
       'a few integers are as likely ids as counts, and the sums of earlier batches cannot be divided by id afterwards',
   },
+  {
+    cells: /^ElasticNet(CV)? (?=.*\bmatrix\b).*event times.*: a robust loss/,
+    reason:
+      'a matrix is not standardized, so a penalty that suits a column of millions zeroes all others, and no label is outlying for a constant',
+  },
 ];
