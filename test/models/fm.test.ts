@@ -229,6 +229,18 @@ test('fm: a warm start does not overfit a small batch', async () => {
   assert.ok(after.rmse ** 2 < 1.02 * before.rmse ** 2, `${before.rmse}, then ${after.rmse}`);
 });
 
+test('fm: a warm start learns a column that was almost constant', async () => {
+  const { uniform } = createTestPrng(2);
+  const draw = (rows: number, spread: number) => {
+    const X = upTo(rows).map(() => [5 + spread * (uniform() - 0.5), uniform()]);
+    return [X, X.map(([a, b]) => a! + b! + 0.1 * uniform())] as const;
+  };
+  const warmStart = await new FMRegressor({ threads: 1 }).fit(...draw(50, 0.001));
+  const updated = await new FMRegressor({ threads: 1, warmStart }).fit(...draw(400, 4));
+  const { r2 } = await updated.score(...draw(400, 4));
+  assert.ok(r2! > 0.9, `${r2}`);
+});
+
 test('fm: a warm start learns a new category from a small batch', async () => {
   const draw = (shop, y) => ({ shop, x: prng.uniform(), y: y + prng.uniform() - 0.5 });
   const earlier = upTo(600).map((i) => draw(`shop ${'abc'[i % 3]}`, i % 3));

@@ -9,13 +9,12 @@
 import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
-import { computeMoments } from '../core/parallel/moments.ts';
+import { computeMoments, rareShare } from '../core/parallel/moments.ts';
 import { arePixels } from '../core/prepare/pixels.ts';
 import { estimateDeviation } from '../core/prepare/label-deviation.ts';
 
 /** Smallest standard deviation as a share of the mean: below it, a column is constant in the precision of f32. */
 const constantShare = 1e-6;
-export const rareShare = 0.2;
 
 type Moments = { readonly count: number; readonly sum: number; readonly sumSquares: number };
 

@@ -1,30 +1,18 @@
-// The scaling of a network's columns and target in a warm start. A series of batches keeps the moments of all rows so far.
-// Any other warm start keeps the saved ones, unless they come from fewer rows and are far too narrow.
+// The scaling of a network's columns and target in a warm start.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { constantTolerance, listMeasuredColumns } from '../core/parallel/moments.ts';
 import type { WarmBatch } from '../core/warm-start/axes.ts';
-import { copyFloats, measureColumns, replaceFloats } from '../core/warm-start/open-scales.ts';
-import { computeTargetStats, rareShare } from './scaling.ts';
+import { copyFloats, replaceFloats } from '../core/warm-start/open-scales.ts';
+import {
+  narrowRatio,
+  planPooling,
+  pool,
+  poolColumns,
+  type Pooling,
+} from '../core/warm-start/pooled-scales.ts';
+import { computeTargetStats } from './scaling.ts';
 import type { NetFacts } from './stored.ts';
-
-/** A saved deviation is too narrow if that of all rows is this many times as large. */
-const narrowRatio = 4;
-
-type Spread = { readonly mean: number; readonly deviation: number };
-/** `share`: the weight of the batch among all rows so far. */
-type Pooling = Pick<WarmBatch, 'isIncremental'> & { readonly share: number };
-
-/** The spread of the earlier rows and the batch together; undefined if the saved one stays. */
-function pool(saved: Spread, batch: Spread, { share, isIncremental }: Pooling): Spread | undefined {
-  const shift = batch.mean - saved.mean;
-  const deviation = Math.sqrt(
-    (1 - share) * (saved.deviation ** 2 + share * shift ** 2) + share * batch.deviation ** 2,
-  );
-  if (!isIncremental && deviation <= narrowRatio * saved.deviation) return undefined;
-  // Rounding removes the bits that depend on the number of hosts.
-  return { mean: Math.fround(saved.mean + share * shift), deviation: Math.fround(deviation) };
-}
 
 async function updateTarget(session: Session, facts: NetFacts, data: Samples, pooling: Pooling) {
   // The deviation of constant labels is a placeholder.
@@ -46,27 +34,6 @@ async function updateTarget(session: Session, facts: NetFacts, data: Samples, po
   return pool(facts, { mean: facts.mean + clip(shift), deviation: clip(deviation) }, pooling);
 }
 
-/** Moves the scaling of the columns that had one. Columns of mostly zeros stay uncentred. */
-async function poolColumns(
-  session: Session,
-  { means, scales }: Readonly<Record<'means' | 'scales', Float32Array>>,
-  { data, fitted }: WarmBatch,
-  pooling: Pooling,
-): Promise<void> {
-  const columns = await measureColumns(session, data);
-  for (const j of listMeasuredColumns(data)) {
-    const { mean, variance, density, nonzeroSquare } = columns[j]!;
-    const isCentred = means[j] !== 0;
-    if (scales[j] === 0 || fitted.has(j) || (!isCentred && density === 0)) continue;
-    const size = Math.sqrt(nonzeroSquare * Math.max(density, rareShare ** 2));
-    const batch = isCentred
-      ? { mean, deviation: Math.sqrt(variance) }
-      : { mean: 0, deviation: size };
-    const pooled = pool({ mean: means[j]!, deviation: 1 / scales[j]! }, batch, pooling);
-    if (pooled) [means[j], scales[j]] = [pooled.mean, 1 / pooled.deviation];
-  }
-}
-
 /** `isDense`: the first layer has a row of weights for each column. */
 export async function updateScaling(
   session: Session,
@@ -75,10 +42,9 @@ export async function updateScaling(
   isDense: boolean,
 ): Promise<TrainedModel<NetFacts>> {
   const { arena } = session.host;
-  const { data, fitted, isIncremental } = batch;
+  const { data, fitted } = batch;
   const { facts } = from;
-  const batchShare = data.rows / (data.rows + (facts.seenWeight ?? Infinity));
-  const pooling = { ...batch, share: isIncremental || batchShare > 0.5 ? batchShare : 0 };
+  const pooling = planPooling(from, batch);
   const [means, scales] = [copyFloats(arena, from, 'means'), copyFloats(arena, from, 'scales')];
   // Pixels have one scaling for all columns, as do the columns of a network that does not standardize.
   const isShared =

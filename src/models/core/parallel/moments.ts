@@ -110,6 +110,8 @@ export async function computeMoments(session: Session, data: Samples): Promise<C
 
 /** A column is constant if its standard deviation is below this share of its mean: f32 cannot tell the difference. */
 export const constantTolerance = 1e-6;
+/** The size of a column of mostly zeros is at least this share of the size of its other values. */
+export const rareShare = 0.2;
 
 /**
  * Mean and standard deviation of every column, and the share of all values that are not 0. The deviation of a constant

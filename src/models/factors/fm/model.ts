@@ -28,6 +28,7 @@ import {
 } from './options.ts';
 import { predictFm } from './predict.ts';
 import { hasRandomOrder } from './row-order.ts';
+import { widenScales } from './scaling.ts';
 import { checkFmState, countOutputs, type FmFacts } from './stored.ts';
 import { trainFm } from './train.ts';
 import { msg } from '../../../base/message.ts';
@@ -56,6 +57,7 @@ function declareAxes(from: TrainedModel<FmFacts>, options: FmOptions): Axes {
   const common = {
     sharedParameters: 'updated factors of the other columns',
     scaling: { centres: 'centres', constantScale: 1 },
+    adapt: widenScales,
   };
   return classes.length > 2
     ? {

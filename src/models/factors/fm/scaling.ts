@@ -4,9 +4,9 @@ import { collective } from '../../../base/collective.ts';
 import { sumBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
-import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
+import { findTensor, viewFloats, type WarmBatch } from '../../core/warm-start/axes.ts';
 import { computeClassLogits } from '../../core/prepare/class-logits.ts';
-import type { Session, Tensor } from '../../core/model.ts';
+import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import {
   computeMoments,
   hasUniformScale,
@@ -21,6 +21,8 @@ import { countFeatures, type FeatureCounts } from '../../core/parallel/feature-c
 import type { FmRequest } from './options.ts';
 import type { FmSettings } from './program.ts';
 import { countOutputs } from './stored.ts';
+import { copyFloats, replaceFloats } from '../../core/warm-start/open-scales.ts';
+import { planPooling, poolColumns } from '../../core/warm-start/pooled-scales.ts';
 
 /** The tensors `centres` and `scales`, or none. */
 type Scaling = readonly Tensor[];
@@ -70,6 +72,16 @@ export function withScaling<T>(
     { shifts: store(centres!), factors: store(scales!), inverses },
     use,
   );
+}
+
+/** Widens the scales that are far too narrow for the batch of a warm start. The others stay, also in a series of batches. */
+export async function widenScales(session: Session, from: TrainedModel, batch: WarmBatch) {
+  const { arena } = session.host;
+  const [means, scales] = [copyFloats(arena, from, 'centres'), copyFloats(arena, from, 'scales')];
+  const { share } = planPooling(from, batch);
+  if (share === 0 || scales.length === 0) return from;
+  await poolColumns(session, { means, scales }, batch, { share });
+  return replaceFloats(arena, from, { centres: means, scales });
 }
 
 /** Chooses the scaling, and counts the features of the scaled rows. A warm start keeps the scaling of its model. */
