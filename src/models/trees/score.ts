@@ -198,6 +198,8 @@ export const treesScore = {
 
 /** Single-thread cost in ns of a row in a tree, and of reading one of its values. */
 const [visitNs, entryNs] = [10, 4];
+/** Values that a row's path through a usual tree reads. */
+const visitReads = 8;
 
 export type ScoreInput = {
   readonly data: Samples;
@@ -239,7 +241,11 @@ export async function scoreRows(
     words: at('words'),
     starts: at('starts'),
   };
-  const stepNs = countLocalRows(data) * trees * visitNs + entryNs * countEntries(data);
+  const [visits, entries] = [countLocalRows(data) * trees, countEntries(data)];
+  // Rows of floats are read in place, and only where the trees split.
+  const isInPlace = data.storage === 'f32' && data.spill === undefined && encodings === undefined;
+  const stepNs =
+    visits * visitNs + entryNs * Math.min(entries, isInPlace ? visits * visitReads : Infinity);
   return runLocal(session, treesScore, { data, options, stepNs });
 }
 
