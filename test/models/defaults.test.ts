@@ -50,6 +50,10 @@ const files = {
     'amounts',
     table.map((row, i) => [...row, amounts[i]!]),
   ),
+  scales: put(
+    'scales',
+    table.map((row) => row.map((x, j) => x * 3 ** j)),
+  ),
   noise: put(
     'noise',
     table.map((row, i) => [...row, Math.sin(i * i).toFixed(4)]),
@@ -318,6 +322,16 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   'kmeans n-init': [
     { file: 'class', stated: 1, other: 15, beside: { 'n-clusters': 12 } },
     { file: 'words', stated: 5, other: 1 },
+  ],
+  'nmf init': [
+    { file: 'amounts', stated: 'nndsvd', other: 'columns', beside: { 'n-components': 3 } },
+    {
+      file: 'scales',
+      stated: 'columns',
+      other: 'nndsvd',
+      beside: { 'n-components': 3 },
+      passes: 1,
+    },
   ],
   'pca n-components': [
     { file: 'ratings', stated: 3, other: 2 },

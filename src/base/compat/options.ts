@@ -223,6 +223,7 @@ export function toStoredOptions<T>(model: string, options: Dictionary<T>): Dicti
     stored['beta'] ??= releasedBeta;
     stored['window'] ??= releasedWindow;
   }
+  if (model === 'nmf') stored['start'] ??= 'nndsvd';
   // An imported model has no options.
   if (!('class-weight' in stored && 'balanced' in listRenamedOptions(model))) return stored;
   if (model === 'boosting') {

@@ -8,8 +8,9 @@ export const upgradeDml: Upgrader<unknown, object> = (_, __, old) =>
 export const upgradeNmf: Upgrader<unknown, { readonly betaLoss: string }> = (_, request, old) => {
   const { tolerance, options } = request;
   const hadMinGain = tolerance === undefined && options.betaLoss === 'frobenius';
-  if (!hadMinGain || !old.predates('storedSettings')) return {};
-  return { minGain: old.predates('occurring') ? 1e-7 : 1e-8 };
+  const init = old.predates('columnStart') ? 'nndsvd' : undefined;
+  if (!hadMinGain || !old.predates('storedSettings')) return { init };
+  return { init, minGain: old.predates('occurring') ? 1e-7 : 1e-8 };
 };
 
 export const upgradePca: Upgrader<unknown, object> = (_, __, old) =>

@@ -23,6 +23,8 @@ export const trainingChanges = [
   'nodeRanks',
   // Boosting bounds the steps of all losses, and Huber's δ follows the residuals.
   'boundedSteps',
+  // nmf may start from columns.
+  'columnStart',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

@@ -96,9 +96,19 @@ function describeLdaDefaults(): readonly string[] {
   return [`--beta is ${beta}`, `--topic-word-prior is ${beta}`, `--window is ${window}`];
 }
 
+/** Likewise the initialization of nmf. */
+function describeNmfDefaults(): readonly string[] {
+  const { start } = downgradeJob(parseTrainJob('nmf a')).options as ScalarOptions;
+  return [`--start is ${start}`, `--init is ${start}`];
+}
+
 /** Holds each released flag and value against the standard ones that the parser reads them as. */
 function holdOptions(subject: string, scope: AliasScope): void {
-  const describe = { boosting: describeEarlyStopping, lda: describeLdaDefaults }[scope.model ?? ''];
+  const describe = {
+    boosting: describeEarlyStopping,
+    lda: describeLdaDefaults,
+    nmf: describeNmfDefaults,
+  }[scope.model ?? ''];
   const stored = describe?.() ?? [];
   hold(subject, [...scope.options.flatMap(describeOption), ...stored], (line) => {
     if (stored.includes(line)) return line;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, load, Nmf, type NmfFitOptions } from '../../../src/index.ts';
+import { close, load, NMF, Nmf, type NmfFitOptions } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { nmf } from '../../../src/models/factors/nmf/model.ts';
 import { fitSamples, type Fitted } from '../../helpers/fit-cluster.ts';
@@ -193,6 +193,18 @@ test('topics warns that NMF can rank words only by weight', async () => {
     const { said } = await runLine(folder, `topics @parts${order}`);
     assert.is(said.includes('nmf ignores --by because'), isTold, order);
   }
+});
+
+test('nmf: features of many scales are fitted sooner and better than from singular vectors', async () => {
+  const prng = createPrng(3);
+  const X = Array.from({ length: 300 }, () =>
+    Array.from({ length: 24 }, (_, j) => (1 + prng.uniform()) * 1.5 ** j),
+  );
+  const fit = async (init?: 'nndsvd') =>
+    (await new NMF({ threads: 1, nComponents: 12, ...(init && { init }) }).fit(X)).summary;
+  const [usual, svd] = [await fit(), await fit('nndsvd')];
+  assert.ok(usual.objective < svd.objective, `${usual.objective}, ${svd.objective}`);
+  assert.ok(usual.passes < svd.passes, `${usual.passes}, ${svd.passes}`);
 });
 
 test.run();

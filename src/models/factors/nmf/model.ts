@@ -4,10 +4,7 @@
 //
 // With --sample-weight, a row of weight w counts like w rows, in D and in the penalty of W.
 //
-// The initial parts are random, or come from NNDSVD: the positive and negative sections of singular vectors (Boutsidis
-// and Gallopoulos 2008). Both sections of each vector are used, so half as many vectors suffice (Atif et al. 2019). A
-// warm start begins with the model's parts.
-import { createPrng } from '../../../base/prng.ts';
+// initial-parts.ts has the starts other than a random one. A warm start begins with the model's parts.
 import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
@@ -19,6 +16,7 @@ import { estimateBufferBytes } from '../../core/train/size-estimate.ts';
 import {
   withWords,
   choice,
+  dataDependent,
   integer,
   improvementTolerance,
   number,
@@ -26,13 +24,15 @@ import {
   type OptionValues,
 } from '../../core/options/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
 import { getReplayed } from '../../core/settings/settings.ts';
-import { countEntries, resolveLimits, run } from '../../core/train/run.ts';
+import { countEntries, resolveLimits } from '../../core/train/run.ts';
 import { checkConvergence } from '../factorize/convergence.ts';
-import { lanczosBytes, lanczosProgram } from '../pca/lanczos/program.ts';
+import { lanczosBytes } from '../pca/lanczos/program.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
+import { hasDominantColumns, initializeFromColumns, initializeNndsvd } from './initial-parts.ts';
 import { summarizeParts, computePartShares, listParts } from './parts.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
@@ -54,9 +54,12 @@ const options = {
     ),
     { cd: 'coordinate', mu: 'multiplicative' },
   ),
-  init: choice(
-    'initialization; nndsvd: non-negative double SVD; nndsvda: with the mean for zeros',
-    ['nndsvd', 'nndsvda', 'random'],
+  init: dataDependent(
+    choice(
+      'initialization; nndsvd: non-negative double SVD; nndsvda: with the mean for zeros; columns: the largest features',
+      ['nndsvd', 'nndsvda', 'random', 'columns'],
+    ),
+    'nndsvd; columns if a few features dominate',
   ),
   lambda: number('regularization strength λ', { default: 0, min: 0, max: 1e9 }),
   l1Ratio: number('L1 fraction α of the regularization; L1 gives sparse factors', {
@@ -80,59 +83,6 @@ const splitPenalty = ({ lambda, l1Ratio }: Pick<NmfFacts, 'lambda' | 'l1Ratio'>)
   l2: lambda * (1 - l1Ratio),
 });
 
-/** Initial parts, rank × d: the positive and negative sections of the singular vectors, by descending value. */
-async function initializeNndsvd(
-  session: Session,
-  data: Samples,
-  { rank, seed, partitions }: Readonly<Record<'rank' | 'seed' | 'partitions', number>>,
-): Promise<number> {
-  const prng = createPrng(seed);
-  const { arena } = session.host;
-  const { columns: d } = data;
-  const components = Math.min(d, Math.floor(rank / 2) + 1);
-  const allocateFilled = (value: number) => {
-    const at = arena.allocate((d + 4) * 4);
-    arena.f32.fill(value, at / 4, at / 4 + d + 4);
-    return at;
-  };
-  const zeros = allocateFilled(0);
-  const runResult = await run(session, lanczosProgram, {
-    data,
-    partitions,
-    options: {
-      components,
-      scales: allocateFilled(1),
-      means: zeros,
-      origin: zeros,
-      initialVectors: 0,
-      passes: 6,
-      tolerance: 0.1,
-      gaps: data.storage === 'f32',
-    },
-  });
-  const [, , ...values] = runResult.buffers.values;
-  const { vectors } = runResult.buffers;
-  const parts = arena.allocate(rank * d * 4);
-  const { f32 } = arena;
-  f32.fill(0, parts / 4, parts / 4 + rank * d);
-  for (let t = 0; t < rank; t++) {
-    const from = Math.ceil(t / 2);
-    const sign = t % 2 === 1 || t === 0 ? 1 : -1;
-    const size = Math.sqrt(Math.max(0, values[Math.min(from, components - 1)]!));
-    const part = f32.subarray(parts / 4 + t * d, parts / 4 + (t + 1) * d);
-    let squares = 0;
-    for (let j = 0; j < d && from < components; j++) {
-      const value = Math.max(0, sign * vectors[from * d + j]!);
-      part[j] = size * value;
-      squares += value ** 2;
-    }
-    // Random numbers, if a vector lacks such a section, or if there are more parts than sections.
-    if (!(squares > 1e-4))
-      for (let j = 0; j < d; j++) part[j] = (size * prng.uniform()) / Math.sqrt(d);
-  }
-  return parts;
-}
-
 /** Options of nmf: w and H are not negative, and have the same penalty. */
 const nmfOptions = { atoms: false, signed: false, coder: 'lasso', nonzeros: 0 } as const;
 
@@ -154,7 +104,21 @@ const computeErrorMetric = (loss: NmfFacts['loss'], lossValue: number, squares: 
     ? { divergence: lossValue }
     : { error: relativeError(lossValue, squares) };
 
-type Request = TrainRequest<Samples, OptionValues<typeof options>>;
+type Values = OptionValues<typeof options>;
+type Chosen = { readonly init: NonNullable<Values['init']> };
+type Request = TrainRequest<Samples, Resolved<Values, Chosen>>;
+
+/** Multiplicative steps are slow to leave the zeros of a start from columns. */
+async function resolveInit(
+  session: Session,
+  { data, from, options: { init, betaLoss, solver, nComponents } }: TrainRequest<Samples, Values>,
+  resolver: Resolver<Chosen>,
+): Promise<void> {
+  const isOpen =
+    (init ?? from) === undefined && betaLoss === 'frobenius' && solver === 'coordinate';
+  const usesColumns = isOpen && (await hasDominantColumns(session, data, nComponents));
+  resolver.applyRule('nmf-init', { init: usesColumns ? 'columns' : 'nndsvd' });
+}
 
 async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
   const { data, options: modelOptions, seed, from } = request;
@@ -165,7 +129,11 @@ async function trainRows(session: Session, request: Request): Promise<FitResult<
   const fresh = from === undefined;
   let first = fresh ? 0 : tensorAddress(from, 'parts');
   if (fresh && modelOptions.init !== 'random')
-    first = await initializeNndsvd(session, data, { rank, seed, partitions });
+    first = await (modelOptions.init === 'columns' ? initializeFromColumns : initializeNndsvd)(
+      session,
+      data,
+      { rank, seed, partitions },
+    );
   const leastGain = Number(getReplayed(request, 'minGain') ?? 0);
   const solverOptions = { rank, loss, solver, first, fresh, batchSize: 0, ...limits, leastGain };
   const result = await factorize(session, data, {
@@ -243,7 +211,7 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
   axes: () => ({ tensors: { parts: { column: 1 } } }),
   sampleWeights: { scale: 'given' },
   linkedSettings: [['tol', 'minGain']],
-  train: trainRows,
+  train: resolveThenTrain(resolveInit, trainRows),
   ...defineCoding({ name: 'part', count: 'rank', tensor: 'parts', solve: computeCodes }),
   async evaluate(session, trained, data) {
     const sums = await sumOverParts(session, data, async (part) => {
