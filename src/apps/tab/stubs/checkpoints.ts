@@ -3,6 +3,8 @@ import type * as passes from '../../../engine/runtime/checkpoint/between-passes.
 import type * as checkpointer from '../../../engine/runtime/checkpoint/checkpointer.ts';
 import type * as pieces from '../../../engine/runtime/checkpoint/piece-tasks.ts';
 import type * as barrier from '../../../engine/supervisor/checkpoint-barrier.ts';
+import type * as fm from '../../../models/factors/fm/migrate.ts';
+import type * as pca from '../../../models/factors/pca/lanczos/migrate.ts';
 import { stubModule } from './create.ts';
 
 export const createPassCheckpointer: typeof passes.createPassCheckpointer = () => undefined;
@@ -41,3 +43,8 @@ export const runWithCheckpoints: typeof barrier.runWithCheckpoints = (
   request,
   hooks,
 ) => host.run(program, request, hooks);
+
+export const migrateFmCheckpoint: typeof fm.migrateFmCheckpoint = (session) =>
+  Promise.resolve(session);
+export const migratePcaCheckpoint: typeof pca.migratePcaCheckpoint = () =>
+  Promise.resolve(undefined);

@@ -117,7 +117,7 @@ async function convertState(
 }
 
 /** A session whose next run resumes from the converted checkpoint, if it has one to convert. */
-export async function migrateCheckpoint(
+export async function migrateFmCheckpoint(
   session: Session,
   data: Samples,
   settings: FmSettings,

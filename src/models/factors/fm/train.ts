@@ -16,7 +16,7 @@ import { arrangeRows } from '../../trees/arrange.ts';
 import type { FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import { expandTables } from './expand.ts';
 import { chooseMinCount, planLayout } from './layout.ts';
-import { migrateCheckpoint } from './migrate.ts';
+import { migrateFmCheckpoint } from '#node/models/factors/fm/migrate';
 import {
   chooseBatchSize,
   countRowsInFlight,
@@ -103,7 +103,11 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
   };
   const parallelism = await chooseParallelism(session, request);
   const runOptions = { data, options, seed, audit, policy, stalenessCap, onEvent, ...parallelism };
-  const result = await run(await migrateCheckpoint(session, data, options), fmProgram, runOptions);
+  const result = await run(
+    await migrateFmCheckpoint(session, data, options),
+    fmProgram,
+    runOptions,
+  );
   const read = createTableReader(session, result);
   const passes = readPassCount(read);
   const [last = {}, before] = [passes, passes - 1].map((pass) => readPassTotals(read, pass));

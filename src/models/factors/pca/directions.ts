@@ -14,7 +14,7 @@ import {
   suitsCovariance,
   type ColumnStats,
 } from './covariance.ts';
-import { migrateCheckpoint } from './lanczos/migrate.ts';
+import { migratePcaCheckpoint } from '#node/models/factors/pca/lanczos/migrate';
 import { lanczosBytes, lanczosProgram } from './lanczos/program.ts';
 import type { LanczosOptions } from './lanczos/solver.ts';
 
@@ -33,7 +33,7 @@ async function runLanczos(
   data: Samples,
   { components, seed, partitions, ...options }: SearchOptions & { readonly components: number },
 ) {
-  const migrated = await migrateCheckpoint(session, { columns: data.columns, components });
+  const migrated = await migratePcaCheckpoint(session, { columns: data.columns, components });
   const programOptions = { ...options, ...migrated, components };
   const runResult = await run(session, lanczosProgram, {
     data,

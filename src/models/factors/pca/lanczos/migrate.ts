@@ -11,7 +11,7 @@ type SubspaceState = {
 };
 
 /** Undefined if there is nothing to migrate. Only rank 0 has the state, and only it reads the initial vectors. */
-export async function migrateCheckpoint(
+export async function migratePcaCheckpoint(
   { checkpointer, world, host }: Session,
   { columns: d, components }: Readonly<Record<'columns' | 'components', number>>,
 ) {
