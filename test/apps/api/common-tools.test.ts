@@ -4,6 +4,9 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
+import { readSplits } from '../../../src/apps/api/selection/split-lists.ts';
+import { runToCompletion } from '../../../src/base/steps.ts';
+import { createCrossValidationSplits } from '../../../src/models/splits/splitter.ts';
 import * as P from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { allClose, close } from '../../helpers/lab.ts';
@@ -356,6 +359,24 @@ test('makeCircles spaces its points evenly on two circles', () => {
   allClose(X.flat(), [...outer, 0.5, 0, 0, 0.5, -0.5, 0, 0, -0.5], 1e-12, 'points');
   assert.equal(y, [0, 0, 0, 1, 1, 1, 1]);
   assert.throws(() => P.makeCircles({ factor: 1 }), /below 1/);
+});
+
+test('KFold: unshuffled folds are those of the splitter, also as cv', () => {
+  for (const [rows, folds] of [
+    [2, 2],
+    [7, 7],
+    [10, 3],
+    [23, 5],
+  ] as const) {
+    const X = Array.from({ length: rows }, () => [0]);
+    const splits = createCrossValidationSplits({ rows }, { folds, shuffle: false, seed: 1 });
+    const expected = runToCompletion(splits);
+    assert.equal(runToCompletion(readSplits(new P.KFold(folds), X, { rows })), expected);
+    assert.equal(
+      new P.KFold(folds).split(X),
+      expected.map(({ train, holdout }) => [[...train], [...holdout]]),
+    );
+  }
 });
 
 test.run();

@@ -9,18 +9,18 @@ type IndexPairs = Iterable<readonly ArrayLike<number>[]>;
 /** A splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. */
 export type FoldSource = IndexPairs | { split(X: never, y: never, groups: never): IndexPairs };
 
-/** What `split` of the library's own splitters does, in steps. */
+/** What `split` of the library's own splitters does, in steps. A split is valid only until the next is read. */
 export const splitterSteps = new WeakMap<
   object,
-  (
-    X: object,
-    y: RowAttributes['labels'],
-    groups: RowAttributes['groups'],
-  ) => Steps<readonly Split[]>
+  (X: object, y: RowAttributes['labels'], groups: RowAttributes['groups']) => Steps<Iterable<Split>>
 >();
 
 export const isFoldSource = (cv: unknown): cv is FoldSource =>
   typeof cv === 'object' && cv !== null && ('split' in cv || Symbol.iterator in cv);
+
+function* toPairs(splits: Iterable<Split>): IndexPairs {
+  for (const { train, holdout } of splits) yield [train, holdout];
+}
 
 /** @throws ERR_CONFIG unless every fold has two non-empty lists of row indices */
 export function* readSplits(
@@ -30,7 +30,7 @@ export function* readSplits(
 ): Steps<readonly Split[]> {
   const own = 'split' in cv ? splitterSteps.get(cv) : undefined;
   const pairs = own
-    ? (yield* own(X as object, labels, groups)).map(({ train, holdout }) => [train, holdout])
+    ? toPairs(yield* own(X as object, labels, groups))
     : 'split' in cv
       ? cv.split(X as never, labels as never, groups as never)
       : cv;

@@ -83,7 +83,7 @@ function toFold({ train, holdout }: Split): Fold {
 
 function defineSplitter<Options extends { readonly nSplits?: number }>(
   { name, keys, isGrouped = false, folds = { min: 2, usual: 5 } }: SplitterSpec,
-  createSplits: (input: SplitInput, options: Options) => Steps<readonly Split[]>,
+  createSplits: (input: SplitInput, options: Options) => Steps<Iterable<Split>>,
 ): SplitterClass<Options> {
   class NamedSplitter implements Splitter {
     readonly nSplits: number;
@@ -109,10 +109,10 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
     }
 
     split(...data: Parameters<Splitter['split']>): Fold[] {
-      return runToCompletion(this.#split(...data)).map(toFold);
+      return Array.from(runToCompletion(this.#split(...data)), toFold);
     }
 
-    *#split(...[rows, y, third]: Parameters<Splitter['split']>): Steps<readonly Split[]> {
+    *#split(...[rows, y, third]: Parameters<Splitter['split']>): Steps<Iterable<Split>> {
       const X = rows as Data;
       if (typeof X !== 'object' || X === null || !(countRows(X) >= 0))
         throw configError(
@@ -138,13 +138,19 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
 /** Names the classes so that they sort in order of appearance, which gives scikit-learn's unshuffled folds. */
 function* readClasses(name: string, { X, y }: SplitInput): Steps<string[]> {
   if (!y) throw configError(`${name} needs the labels, as in split(X, y)`, 'none');
-  const codes = new Map<string, string>();
+  const [codes, byLabel] = [new Map<string, string>(), new Map<unknown, string>()];
   const labels = yield* readValues(X, y, 'y');
-  const classes = yield* mapInSteps(labels.length, cellCost, (row) => {
-    const label = String(labels[row]);
-    if (!codes.has(label)) codes.set(label, String(codes.size).padStart(10, '0'));
-    return codes.get(label)!;
-  });
+  const addLabel = (label: unknown) => {
+    const code = codes.get(String(label)) ?? String(codes.size).padStart(10, '0');
+    codes.set(String(label), code);
+    byLabel.set(label, code);
+    return code;
+  };
+  const classes = yield* mapInSteps(
+    labels.length,
+    cellCost,
+    (row) => byLabel.get(labels[row]) ?? addLabel(labels[row]),
+  );
   if (codes.size <= classes.length / 2) return classes;
   throw configError(
     `${name} needs class labels (for regression, use KFold or GroupKFold)`,
@@ -152,13 +158,27 @@ function* readClasses(name: string, { X, y }: SplitInput): Steps<string[]> {
   );
 }
 
+/** The folds of unshuffled rows, in linear memory. They share their lists, so each is valid only until the next. */
+function* iterateRanges(rows: number, folds: number): Iterable<Split> {
+  const [indices, others] = [listIndices(rows), listIndices(rows)];
+  for (let fold = 0, first = 0; fold < folds; fold++) {
+    const holdout = indices.subarray(first, first + Math.ceil((rows - fold) / folds));
+    others.set(indices.subarray(0, first), holdout.length);
+    yield { train: others.subarray(holdout.length), holdout };
+    first += holdout.length;
+  }
+}
+
 const defineKFold = (name: string, { isStratified = false, isGrouped = false } = {}) =>
   defineSplitter<KFoldOptions>(
     { name, isGrouped, keys: { shuffle: 'boolean', randomState: 'number' } },
     function* (input, { shuffle = false, randomState }) {
+      const rows = countRows(input.X);
+      if (!(shuffle || isStratified || isGrouped) && input.folds <= rows)
+        return iterateRanges(rows, input.folds);
       const labels = isStratified ? yield* readClasses(name, input) : undefined;
       return yield* createCrossValidationSplits(
-        { rows: countRows(input.X), groups: input.groups, labels },
+        { rows, groups: input.groups, labels },
         { folds: input.folds, shuffle, seed: randomState ?? 1 },
       );
     },
@@ -300,15 +320,7 @@ export class LeaveOneOut {
 
   /** The row indices of each fold, ascending. */
   split(X: object): [train: number[], test: number[]][] {
-    const rows = this.getNSplits(X);
-    // KFold has the error for too few rows.
-    if (!(rows >= 2)) return new KFold(2).split(X);
-    const indices = listIndices(rows);
-    const train = indices.slice(1);
-    return upTo(rows).map((row) => {
-      if (row > 0) train[row - 1] = row - 1;
-      return toFold({ train, holdout: indices.subarray(row, row + 1) });
-    });
+    return new KFold(Math.max(2, this.getNSplits(X))).split(X);
   }
 }
 
