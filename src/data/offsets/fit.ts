@@ -111,30 +111,34 @@ function findCentralRange(sample: readonly number[]): Interval {
 /** Rows that `sampleColumn` reads at most. */
 const SAMPLED_ROWS = 201;
 
-/**
- * The central range of a column in evenly spaced rows; undefined if it clearly needs no offset. A few pairs of rows
- * decide that for an ordinary column.
- */
+/** Two pairs of rows, and then two more, as shares of all rows. */
+const PAIRED_ROWS = [0.2, 0.6, 0.4, 0.8, 0.1, 0.5, 0.3, 0.7];
+
+/** True if a few pairs of rows show that a column needs no offset. Wide data spends its time here, so it is one small loop. */
+export function isOrdinaryColumn(rows: number, readValue: (row: number) => number): boolean {
+  let close = 0;
+  let hasRounded = false;
+  for (let i = 0, before = 0; i < PAIRED_ROWS.length; i++) {
+    const value = readValue(Math.round(PAIRED_ROWS[i]! * (rows - 1)));
+    const pair = { least: Math.min(before, value), largest: Math.max(before, value) };
+    before = value;
+    if (i % 2 === 0 || !(pair.least === pair.largest || hasRatio(pair, ROUNDED_RATIO))) continue;
+    if (i < 4 && mayBeFar(pair)) return false;
+    close += 1;
+    hasRounded ||= isRounded(pair.least) || isRounded(pair.largest);
+  }
+  // One pair in 16 is this close by chance, and one in 5 may have an outlier.
+  return close < 2 || !hasRounded;
+}
+
+/** The central range of a column in evenly spaced rows; undefined if it clearly needs no offset. */
 export function sampleColumn(
   rows: number,
   readValue: (row: number) => number,
   rules?: OffsetRules,
 ) {
+  if (isOrdinaryColumn(rows, readValue)) return undefined;
   const readAtFraction = (share: number) => readValue(Math.round(share * (rows - 1)));
-  const readPair = (first: number, second: number): Interval => {
-    const [a, b] = [readAtFraction(first), readAtFraction(second)];
-    return { least: Math.min(a, b), largest: Math.max(a, b) };
-  };
-  const pairs = [readPair(0.2, 0.6), readPair(0.4, 0.8)];
-  if (!pairs.some(mayBeFar)) {
-    // One pair in 16 is this close by chance, and one in 5 may have an outlier.
-    pairs.push(readPair(0.1, 0.5), readPair(0.3, 0.7));
-    const close = pairs.filter(
-      (pair) => pair.least === pair.largest || hasRatio(pair, ROUNDED_RATIO),
-    );
-    if (close.length < 2 || !close.some((pair) => isRounded(pair.least) || isRounded(pair.largest)))
-      return undefined;
-  }
   const count = Math.min(rows, SAMPLED_ROWS);
   const sample = Array.from({ length: count }, (_, i) =>
     readAtFraction(i / Math.max(1, count - 1)),

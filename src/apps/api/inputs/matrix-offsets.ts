@@ -4,6 +4,7 @@ import {
   chooseFarRange,
   describeLostDigits,
   fitOffset,
+  isOrdinaryColumn,
   losesDigits,
   sampleColumn,
   type Interval,
@@ -17,22 +18,22 @@ import { createCellReader, countMatrixRows, type Numbers } from './matrix.ts';
 /** A missing value in a sample is replaced by that of another row: up to `count` are tried, `stride` rows apart. */
 const probes = { count: 256, stride: 7919 };
 
+type ValueReader = (row: number) => number;
+
+const replaceMissing = (rows: number, readValue: ValueReader) => (row: number) => {
+  let value = readValue(row);
+  for (let i = 1; Number.isNaN(value) && i < Math.min(rows, probes.count); i++)
+    value = readValue((row + i * probes.stride) % rows);
+  return value;
+};
+
 /** The range of a column, or of its values that are not outliers, if it needs an offset. */
 function* findFarRange(
   rows: number,
-  readValue: (row: number) => number,
+  readValue: ValueReader,
   rules: OffsetRules,
 ): Steps<Interval | undefined> {
-  const central = sampleColumn(
-    rows,
-    (row) => {
-      let value = readValue(row);
-      for (let i = 1; Number.isNaN(value) && i < Math.min(rows, probes.count); i++)
-        value = readValue((row + i * probes.stride) % rows);
-      return value;
-    },
-    rules,
-  );
+  const central = sampleColumn(rows, replaceMissing(rows, readValue), rules);
   if (central === undefined) return undefined;
   let [least, largest, sum, count] = [Infinity, -Infinity, 0, 0];
   yield* forEachRange(rows, 4, (first, last) => {
@@ -79,11 +80,10 @@ export function* chooseOffsets(
   if (rows === 0) return { offsets, warnings };
   const roles = Object.values(rowColumns).map(Number);
   for (const column of candidates) {
-    const range = yield* findFarRange(rows, (row) => readCell(kept?.[row] ?? row, column), {
-      needsOrigin,
-      keepsFractions,
-    });
     if (column % 1024 === 1023) yield;
+    const readValue = (row: number) => readCell(kept?.[row] ?? row, column);
+    if (isOrdinaryColumn(rows, replaceMissing(rows, readValue))) continue;
+    const range = yield* findFarRange(rows, readValue, { needsOrigin, keepsFractions });
     if (range === undefined || roles.includes(column)) continue;
     if (needsOrigin === undefined) offsets.push({ column, offset: fitOffset(range)! });
     else if (losesDigits(range)) {
