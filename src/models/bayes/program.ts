@@ -15,6 +15,7 @@ const summing = new Solver({
   }),
   buffers: ({ cells }) => ({ sums: f64(cells), negativeColumn: f64(1) }),
   hasPlainTasks: () => true,
+  indexesOnScan: true,
 });
 
 const sumRows = summing.task('sum', { sums: 'sums', sparse: true }, (ctx, { scan, term }) => {

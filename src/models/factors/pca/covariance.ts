@@ -106,6 +106,7 @@ const solver = new Solver({
     values: f64(k + 2),
   }),
   hasPlainTasks: () => true,
+  indexesOnScan: true,
   workBytes: ({ d }) => covarianceWorkBytes(d),
 });
 type Driver = typeof solver.Driver;

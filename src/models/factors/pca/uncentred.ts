@@ -26,6 +26,7 @@ const solver = new Solver({
     shifts: f32(2 * width),
     sums: f64(1 + width),
   }),
+  indexesOnScan: true,
   workBytes: (shape) => copyBytes + productBytes(shape, width),
 });
 
