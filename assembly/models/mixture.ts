@@ -10,9 +10,10 @@
 // Products read their operands as panels, which are contiguous: four rows, column after column, or four columns, row
 // after row.
 import { row_dense, STORAGE_F32 } from '../data';
+import { multiplyStrided } from '../linalg/gemm-strided';
 import { ADJACENT, multiplyRows } from '../linalg/tile';
 import { exp64x2, log64x2 } from '../math';
-import { low64, madd64 } from '../simd';
+import { high64, low64, madd64 } from '../simd';
 
 /** The most rows of a call. */
 @binding const MIXTURE_ROWS: i32 = 64;
@@ -86,6 +87,30 @@ function measureFull(bytes: usize, d: i32, panels: usize, mean: usize, factor: u
   }
 }
 
+/** measureFull with f32 products, at twice the speed. Their errors are like those from rounding W. */
+function measureFullFloats(bytes: usize, d: i32, panels: usize, mean: usize, factor: usize, differences: usize, products: usize, out: usize): void {
+  const across = <usize>d << 2, floatBytes = bytes >> 1;
+  for (let at: usize = 0; at < floatBytes; at += 16) {
+    for (let j: usize = 0, to = differences + at; j < across; j += 4, panels += 32, to += floatBytes) {
+      const x = v128.shuffle<f64>(f32x4.demote_f64x2_zero(v128.load(panels)), f32x4.demote_f64x2_zero(v128.load(panels, 16)), 0, 2);
+      v128.store(to, f32x4.sub(x, v128.load32_splat(mean + j)));
+    }
+  }
+  memory.fill(out, 0, bytes);
+  for (let top = 0; top < d; top += 4, factor += across << 2) {
+    const rows = min(4, d - top);
+    multiplyStrided<f32>(0, rows, floatBytes, top + rows, across, 4, factor, floatBytes, differences, LINE, products);
+    for (let at: usize = 0; at < bytes; at += 32) {
+      let low = v128.load(out + at), high = v128.load(out + at, 16);
+      for (let y = products + (at >> 1), end = y + <usize>rows * LINE; y < end; y += LINE) {
+        const a = low64(v128.load(y)), b = high64(v128.load(y));
+        low = madd64(a, a, low), high = madd64(b, b, high);
+      }
+      v128.store(out + at, low), v128.store(out + at, high, 16);
+    }
+  }
+}
+
 /** Turns K lines of squared distances into responsibilities, and writes the log densities after them. */
 function normalizeLines(bytes: usize, K: i32, constants: usize, lines: usize): void {
   const size = <usize>K * LINE;
@@ -109,11 +134,11 @@ function normalizeLines(bytes: usize, K: i32, constants: usize, lines: usize): v
 
 /**
  * Writes the responsibilities and log densities of up to MIXTURE_ROWS rows to `lines`. constants: c_k (f64).
- * `scratch` keeps the rows for mixture_add_moments. work: `rowWorkBytes`.
+ * usesFloats: the products with a full W are f32. `scratch` keeps the rows for mixture_add_moments. work: `rowWorkBytes`.
  */
 export function mixture_expect(
-  storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, isFull: i32, means: usize, factors: usize,
-  constants: usize, lines: usize, scratch: usize, work: usize,
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, isFull: i32, usesFloats: i32, means: usize,
+  factors: usize, constants: usize, lines: usize, scratch: usize, work: usize,
 ): void {
   const padded = <usize>paddedColumns(d), block = padded * LINE, bytes = <usize>(count + 7 & ~7) << 3;
   const panels = scratch + block, differences = panels + block, products = differences + block;
@@ -130,8 +155,10 @@ export function mixture_expect(
     for (let j = <usize>d; j < padded; j++) store<f64>(to + (j << 3), 0);
   }
   for (let k: usize = 0, meanBytes = <usize>d << 2; k < <usize>K; k++, means += meanBytes) {
-    if (isFull) measureFull(bytes, d, panels, means, factors + k * meanBytes * <usize>d, differences, products, lines + k * LINE);
-    else measureDiagonal(bytes, d, panels, means, factors + k * meanBytes, lines + k * LINE);
+    const factor = factors + k * meanBytes * (isFull ? <usize>d : 1), line = lines + k * LINE;
+    if (!isFull) measureDiagonal(bytes, d, panels, means, factor, line);
+    else if (usesFloats) measureFullFloats(bytes, d, panels, means, factor, differences, products, line);
+    else measureFull(bytes, d, panels, means, factor, differences, products, line);
   }
   normalizeLines(bytes, K, constants, lines);
 }

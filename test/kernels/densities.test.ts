@@ -142,7 +142,13 @@ for (const isFull of [0, 1]) {
         const { X, w, chunk } = placeRows(lab, count, d);
         const { components, operands } = placeComponents(lab, d, isFull);
         const [steps, common] = [X.map((x) => expect(x, components)), { ...chunk, ...operands }];
-        callKernel(lab, 'mixture_expect', {}, common);
+        callKernel(lab, 'mixture_expect', { usesFloats: 1 }, common);
+        // A density is about a sum of d squares of products, each with d roundings to f32.
+        steps.forEach(({ density }, i) => {
+          const rough = lab.f64(operands.lines + mixtureResultBytes(K - 1), count)[i]!;
+          close(rough, density, (2 * d + 2) * 2 ** -24 * (d + Math.abs(density)), 'f32 density');
+        });
+        callKernel(lab, 'mixture_expect', { usesFloats: 0 }, common);
         const outputs = {
           best: lab.output(4 * count),
           probabilities: lab.output(4 * count * K),

@@ -42,7 +42,7 @@ const solver = new Solver({
 export const mixtureScores = solver.localProgram((ctx, { scan }) => {
   const { K, hasProbabilities, means, factors, constants } = ctx.options;
   const { best, probabilities, densities } = ctx.buffers;
-  const operands = { ...getScratch(ctx), means, factors, constants };
+  const operands = { ...getScratch(ctx), means, factors, constants, usesFloats: 0 };
   scan((chunk) => {
     const { row, count } = chunk;
     callKernel(ctx, 'mixture_expect', operands, chunk);

@@ -50,15 +50,21 @@ const solver = new Solver({
 });
 type Driver = typeof solver.Driver;
 
+/** From this tolerance on, the E-step multiplies in f32. Its noise would keep a smaller one from being reached. */
+const minFloatTolerance = 1e-4;
+
+/** `isHard`: the factors are diagonal, and each row goes to one component. */
 const sumMoments = solver.task(
   'expect',
   { reads: ['means', 'factors', 'constants'], sums: 'moments' },
   (ctx, { scan, term }, isHard: boolean) => {
     const { means, factors, constants } = ctx.buffers;
     const operands = { ...getScratch(ctx), means, factors, constants, moments: term };
+    const usesFloats = ctx.options.tolerance >= minFloatTolerance;
+    const expectation = { ...operands, usesFloats, isFull: operands.isFull && !isHard };
     let logLikelihood = 0;
     scan((chunk) => {
-      callKernel(ctx, 'mixture_expect', operands, chunk);
+      callKernel(ctx, 'mixture_expect', expectation, chunk);
       if (isHard) callKernel(ctx, 'mixture_harden', operands, chunk);
       logLikelihood += callKernel(ctx, 'mixture_sum_densities', operands, chunk);
       callKernel(ctx, 'mixture_add_moments', operands, chunk);
@@ -134,10 +140,8 @@ function* initialize(ctx: Driver): Steps<number> {
     updateConstants(ctx);
     return 0;
   }
-  const [scales, step] = [readScales(ctx), shape.isFull ? shape.d + 1 : 1];
-  factors.fill(0);
-  for (let k = 0; k < shape.K; k++)
-    scales.forEach((scale, j) => (factors[k * shape.factorCells + j * step] = scale));
+  const scales = readScales(ctx);
+  for (let k = 0; k < shape.K; k++) factors.set(scales, k * shape.d);
   buffers.constants.fill(0);
   yield* sumMoments(ctx, true);
   return maximize(ctx).singular;
