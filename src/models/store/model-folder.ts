@@ -160,15 +160,15 @@ export async function reserveFolder(
   const { waitMs = 0 } = reservation;
   if (isAddress(path))
     return (await import('#node-lazy/models/store/remote-model')).reserveAddress(path, reservation);
+  const pauseMs = limits.lockHeartbeatMs / 4;
+  const retry = () => reserveFolder(path, { ...reservation, waitMs: waitMs - pauseMs });
   const folder = await prepareFolder(path, reservation);
   try {
     const lock = await acquireLock(join(folder.directory, lockName));
     if (!('release' in lock)) {
       if (waitMs <= 0) throw folderBusyError(path, lock);
-      const pauseMs = limits.lockHeartbeatMs / 4;
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
-      // The other run may have removed the folder.
-      return await reserveFolder(path, { ...reservation, waitMs: waitMs - pauseMs });
+      return await retry();
     }
     const cancelCleanup = onEarlyExit(folder.release);
     reservations.set(folder.directory, reservation);
@@ -183,6 +183,8 @@ export async function reserveFolder(
     };
   } catch (cause) {
     folder.release();
+    // A run that ends without a model removes the folder that it has made.
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT' && waitMs >= 0) return retry();
     throw toWriteError(msg`--out ${path}`, cause);
   }
 }

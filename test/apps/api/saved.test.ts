@@ -1,5 +1,5 @@
 // Saving and loading models between the API and the CLI, and single-row prediction.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -59,6 +59,19 @@ test('save waits while another run holds the folder lock', async () => {
   other.release();
   await saving;
   assert.equal((await load(inFolder('shared'), Logistic)).weights, model.weights);
+});
+
+test('save succeeds if the run whose heartbeat it awaits removes the folder', async () => {
+  const model = await new Logistic(options).fit(sizes, 'kind');
+  const path = inFolder('abandoned');
+  mkdirSync(path);
+  writeFileSync(
+    join(path, 'training.lock'),
+    JSON.stringify({ run: 'a', pid: 1, machine: 'elsewhere' }),
+  );
+  setTimeout(() => rmSync(path, { recursive: true }), 300);
+  await model.save(path);
+  assert.equal((await load(path, Logistic)).weights, model.weights);
 });
 
 test('nonlinear models have no coefficients', async () => {
