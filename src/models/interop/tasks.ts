@@ -9,6 +9,7 @@ import { isLightgbm, readLightgbm } from './lightgbm/read.ts';
 import { readXgboost } from './xgboost/read.ts';
 import { writeXgboost } from './xgboost/write.ts';
 import { validateSavedModel } from '../store/stored.ts';
+import { isUint8Array } from '../../base/built-ins.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -84,7 +85,10 @@ async function readForeignModel(from: string): Promise<ImportedModel> {
 
 /** A copy in shared memory, which a message does not copy again. */
 function share<Values extends Uint8Array | Int32Array | Float32Array>(values: Values): Values {
-  const Type = values.constructor as new (buffer: ArrayBufferLike) => Values;
+  // The constructor of a Buffer is deprecated, and warns.
+  const Type = (isUint8Array(values) ? Uint8Array : values.constructor) as new (
+    buffer: ArrayBufferLike,
+  ) => Values;
   const shared = new Type(new SharedArrayBuffer(values.byteLength));
   shared.set(values);
   return shared;
