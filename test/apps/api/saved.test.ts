@@ -28,6 +28,7 @@ import { runJob } from '../../../src/jobs/run-job.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { reserveFolder } from '../../../src/models/store/model-folder.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
+import { posixTest } from '../../helpers/platform.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-saved-'));
 const inFolder = (name: string) => join(folder, name);
@@ -61,7 +62,8 @@ test('save waits while another run holds the folder lock', async () => {
   assert.equal((await load(inFolder('shared'), Logistic)).weights, model.weights);
 });
 
-test('save succeeds if the run whose heartbeat it awaits removes the folder', async () => {
+// Windows cannot remove the folder while the heartbeat is being read.
+posixTest('save succeeds if the run whose heartbeat it awaits removes the folder', async () => {
   const model = await new Logistic(options).fit(sizes, 'kind');
   const path = inFolder('abandoned');
   mkdirSync(path);
