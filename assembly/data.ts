@@ -138,7 +138,7 @@ export function pairArrayBytes(d: i32): usize {
 }
 
 @binding
-function rowWorkBytes(d: i32): usize {
+export function rowWorkBytes(d: i32): usize {
   return 2 * pairArrayBytes(d);
 }
 

@@ -1,12 +1,12 @@
 // Products of rows X of any storage with f64 matrices of `width` columns; `width` is 1 or even. A matrix over the
 // features has d + 1 rows: the last belongs to the intercept, whose feature is 1.
 //
-// Dense f32 rows are multiplied in register tiles of four rows. Other rows are (column, value) pairs; `work` has room
-// to unpack one.
+// Dense f32 rows are multiplied in register tiles. Other rows are (column, value) pairs. `work` has `rowWorkBytes`: room
+// to unpack a row, or for a strip of dense ones.
 
-import { STORAGE_F32, openRow, rowColumns, rowValues } from '../data';
+import { STORAGE_F32, openRow, rowColumns, rowValues, rowWorkBytes } from '../data';
 import { addRow, dotRow } from '../linalg/row64';
-import { multiplyRows, SEPARATE } from '../linalg/tile';
+import { ADJACENT, multiplyRows, SEPARATE } from '../linalg/tile';
 import { addGradient, computeScores } from '../models/row-products';
 import { high64, hsum64, low64, madd64, mulAdd } from '../simd';
 import { curvature_multiply } from './losses';
@@ -19,8 +19,8 @@ function loadTwo(x: usize): v128 {
 
 // @ts-ignore: decorator
 @inline
-function loadSplat<T>(x: usize): v128 {
-  return sizeof<T>() == 4 ? v128.load32_splat(x) : low64(v128.load32_splat(x));
+function loadOne(x: usize): v128 {
+  return low64(v128.load32_splat(x));
 }
 
 /** z ← the products of the rows a, b, c and e with the vector v, `stride` bytes apart. */
@@ -35,10 +35,10 @@ function multiplyFour(d: i32, a: usize, b: usize, c: usize, e: usize, v: usize, 
   }
   if (d & 1) {
     const w = v128.load64_zero(v);
-    s0 = madd64(loadSplat<f64>(a + j), w, s0);
-    s1 = madd64(loadSplat<f64>(b + j), w, s1);
-    s2 = madd64(loadSplat<f64>(c + j), w, s2);
-    s3 = madd64(loadSplat<f64>(e + j), w, s3);
+    s0 = madd64(loadOne(a + j), w, s0);
+    s1 = madd64(loadOne(b + j), w, s1);
+    s2 = madd64(loadOne(c + j), w, s2);
+    s3 = madd64(loadOne(e + j), w, s3);
   }
   store<f64>(z, hsum64(s0));
   store<f64>(z + stride, hsum64(s1));
@@ -111,37 +111,31 @@ function addFour(squared: bool, d: i32, factor: f64, directory: usize, u: usize,
   }
 }
 
-/** The same for a SIMD vector of a matrix's columns, or two if `isWide`. */
-// @ts-ignore: decorator
-@inline
-function addTile<T>(
-  isWide: bool, squared: bool, d: i32, rowBytes: usize, factor: v128, directory: usize, u: usize, g: usize,
+/** Most rows whose terms are summed in registers. More would evict each other from the L1 cache if they are 2ⁿ bytes apart. */
+const STRIP_ROWS: i32 = 32;
+
+/** G += Xᵀ U for `count` dense rows. Four columns at a time are copied to `strip`, which has 4 values of T for each row. */
+function addRowsToMatrix<T>(
+  squared: bool, count: i32, directory: usize, d: i32, scale: T, rowBytes: usize, U: usize, G: usize, strip: usize,
 ): void {
-  const a = load<usize>(directory), b = load<usize>(directory, 16), c = load<usize>(directory, 32), e = load<usize>(directory, 48);
-  const v = isWide ? u + 16 : u;
-  const u0 = v128.mul<T>(factor, v128.load(u)), u1 = v128.mul<T>(factor, v128.load(u + rowBytes));
-  const u2 = v128.mul<T>(factor, v128.load(u + 2 * rowBytes)), u3 = v128.mul<T>(factor, v128.load(u + 3 * rowBytes));
-  const v0 = v128.mul<T>(factor, v128.load(v)), v1 = v128.mul<T>(factor, v128.load(v + rowBytes));
-  const v2 = v128.mul<T>(factor, v128.load(v + 2 * rowBytes)), v3 = v128.mul<T>(factor, v128.load(v + 3 * rowBytes));
-  for (let j: usize = 0; j < <usize>d << 2; j += 4, g += rowBytes) {
-    const x0 = raise(loadSplat<T>(a + j), squared), x1 = raise(loadSplat<T>(b + j), squared);
-    const x2 = raise(loadSplat<T>(c + j), squared), x3 = raise(loadSplat<T>(e + j), squared);
-    v128.store(g, mulAdd<T>(x3, u3, mulAdd<T>(x2, u2, mulAdd<T>(x1, u1, mulAdd<T>(x0, u0, v128.load(g))))));
-    if (isWide) v128.store(g, mulAdd<T>(x3, v3, mulAdd<T>(x2, v2, mulAdd<T>(x1, v1, mulAdd<T>(x0, v0, v128.load(g, 16))))), 16);
+  const factor = v128.splat<T>(scale), step = <usize>sizeof<T>() << 2, end = strip + <usize>count * step;
+  for (let j = 0; j < d; j += 4, G += rowBytes << 2) {
+    for (let entry = directory, to = strip; to < end; entry += 16, to += step) {
+      const x = load<usize>(entry) + (<usize>j << 2);
+      if (sizeof<T>() == 4) v128.store(to, f32x4.mul(factor, v128.load(x)));
+      else {
+        v128.store(to, raise(f64x2.mul(factor, loadTwo(x)), squared));
+        v128.store(to, raise(f64x2.mul(factor, loadTwo(x + 8)), squared), 16);
+      }
+    }
+    multiplyRows<T, T>(ADJACENT, 1, d - j, rowBytes, 0, 0, 0, 0, strip, step, end, U, rowBytes, 32, rowBytes, G);
   }
 }
 
-function addFourToMatrix<T>(squared: bool, d: i32, rowBytes: usize, factor: T, directory: usize, U: usize, G: usize): void {
-  const both = v128.splat<T>(factor);
-  let k: usize = 0;
-  for (; !squared && k + 32 <= rowBytes; k += 32) addTile<T>(true, false, d, rowBytes, both, directory, U + k, G + k);
-  for (; k < rowBytes; k += 16) addTile<T>(false, squared, d, rowBytes, both, directory, U + k, G + k);
-}
-
-/** G_j += x_j u, or x_j² u, for a row of pairs. Without `columns` the row is dense. */
-function addScalars(squared: bool, n: i32, columns: usize, values: usize, factor: f64, rowBytes: usize, u: usize, G: usize): void {
+/** G_j += x_j² u for a row of pairs. Without `columns` the row is dense. */
+function addScalars(n: i32, columns: usize, values: usize, factor: f64, rowBytes: usize, u: usize, G: usize): void {
   for (let i: usize = 0; i < <usize>n; i++) {
-    const x = <f64>load<f32>(values + (i << 2)), by = factor * (squared ? x * x : x);
+    const x = <f64>load<f32>(values + (i << 2)), by = factor * (x * x);
     const g = G + (columns ? <usize>load<u32>(columns + (i << 2)) : i) * rowBytes;
     for (let k: usize = 0; k < rowBytes; k += 8) store<f64>(g + k, load<f64>(g + k) + by * load<f64>(u + k));
   }
@@ -161,23 +155,29 @@ export function rows_multiply_transposed(
   const rowBytes = <usize>width << 3, bias = G + <usize>d * rowBytes, end = directory + (<usize>count << 4);
   let u = U;
   const before = load<f64>(bias);
-  if (storage == STORAGE_F32) {
+  if (storage == STORAGE_F32 && width > 1) {
+    for (const most = min(STRIP_ROWS, <i32>(rowWorkBytes(d) >> 5)); directory < end; ) {
+      const rows = min(most, <i32>((end - directory) >> 4));
+      addRowsToMatrix<f64>(squared != 0, rows, directory, d, <f64>scale, rowBytes, u, G, work);
+      directory += <usize>rows << 4;
+      u += <usize>rows * rowBytes;
+    }
+  } else if (storage == STORAGE_F32) {
     const factor = squared ? <f64>scale * <f64>scale : <f64>scale;
     for (; directory + 64 <= end; directory += 64, u += 4 * rowBytes) {
-      if (width > 1) addFourToMatrix<f64>(squared != 0, d, rowBytes, factor, directory, u, G);
-      else if (squared) addFour(true, d, factor, directory, u, G);
+      if (squared) addFour(true, d, factor, directory, u, G);
       else addFour(false, d, factor, directory, u, G);
     }
     for (; directory < end; directory += 16, u += rowBytes) {
-      if (width == 1 && !squared) addRow(-1, load<usize>(directory), 0, d, scale, load<f64>(u), G);
-      else addScalars(squared != 0, d, 0, load<usize>(directory), factor, rowBytes, u, G);
+      if (!squared) addRow(-1, load<usize>(directory), 0, d, scale, load<f64>(u), G);
+      else addScalars(d, 0, load<usize>(directory), factor, rowBytes, u, G);
     }
   }
   for (; directory < end; directory += 16, u += rowBytes) {
     const n = openRow(storage, directory, d, scale, work);
     const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
     if (squared && width == 1) addSquares(n, columns, values, load<f64>(u), G);
-    else if (squared) addScalars(true, n, columns, values, 1, rowBytes, u, G);
+    else if (squared) addScalars(n, columns, values, 1, rowBytes, u, G);
     else if (width == 1) addRow(max(0, n), columns, values, d, 1, load<f64>(u), G);
     else addGradient<f64>(n, columns, values, u, G, rowBytes);
   }
@@ -249,10 +249,10 @@ function multiplyHessianVector(count: usize, directory: usize, d: i32, scale: f3
   return sum;
 }
 
-/** 64 bytes for each output, and four entries of the row index. */
+/** A strip, the f64 scores of four rows, and the f32 ones of the strip's rows. */
 @binding
 function hessianWorkBytes(width: i32): usize {
-  return 64 * <usize>(width + 1);
+  return <usize>(32 * width + 4 * STRIP_ROWS * (width + 6));
 }
 
 /**
@@ -268,26 +268,28 @@ export function hessian_multiply_f32(
     store<f64>(biasSums, load<f64>(biasSums) + sum);
     return;
   }
-  const wide = <usize>width << 3, rowBytes = ((wide >> 1) + 8) & ~15, narrow = work + 64, Z = narrow + (rowBytes << 2);
-  const factor = f64x2.splat(<f64>scale);
-  for (; count > 0; count -= 4, directory += 64, H += wide << 2) {
-    const rows = <usize>min(4, count);
-    for (let i: usize = 0; i < 4; i++) store<usize>(work + (i << 4), load<usize>(directory + (min(i, rows - 1) << 4)));
-    multiplyFourByMatrix<f32>(d, rowBytes, load<usize>(work), load<usize>(work, 16), load<usize>(work, 32), load<usize>(work, 48), V, narrow);
-    for (let i: usize = 0; i < rows; i++) {
-      for (let k: usize = 0; k < wide; k += 16) {
-        v128.store(Z + i * wide + k, madd64(factor, loadTwo(narrow + i * rowBytes + (k >> 1)), v128.load(bias + k)));
+  const wide = <usize>width << 3, rowBytes = ((wide >> 1) + 8) & ~15, factor = f64x2.splat(<f64>scale);
+  const Z = work + 16 * STRIP_ROWS, U = Z + (wide << 2);
+  for (; count > 0; count -= STRIP_ROWS, directory += 16 * STRIP_ROWS) {
+    const rows = <usize>min(STRIP_ROWS, count), last = directory + ((rows - 1) << 4);
+    for (let top: usize = 0; top < rows; top += 4, H += wide << 2) {
+      const entry = directory + (top << 4), narrow = U + top * rowBytes, four = min<usize>(4, rows - top);
+      const b = load<usize>(min(entry + 16, last)), c = load<usize>(min(entry + 32, last));
+      multiplyFourByMatrix<f32>(d, rowBytes, load<usize>(entry), b, c, load<usize>(min(entry + 48, last)), V, narrow);
+      for (let i: usize = 0; i < four; i++) {
+        for (let k: usize = 0; k < wide; k += 16) {
+          v128.store(Z + i * wide + k, madd64(factor, loadTwo(narrow + i * rowBytes + (k >> 1)), v128.load(bias + k)));
+        }
+      }
+      curvature_multiply(<i32>four, width, H, Z);
+      addToIntercepts(<i32>four, wide, Z, biasSums);
+      for (let i: usize = 0; i < four; i++) {
+        for (let k: usize = 0; k < wide; k += 16) {
+          v128.store64_lane(narrow + i * rowBytes + (k >> 1), f32x4.demote_f64x2_zero(v128.load(Z + i * wide + k)), 0);
+        }
       }
     }
-    curvature_multiply(<i32>rows, width, H, Z);
-    addToIntercepts(<i32>rows, wide, Z, biasSums);
-    for (let i: usize = 0; i < 4; i++) {
-      for (let k: usize = 0; k < wide; k += 16) {
-        const u = i < rows ? f32x4.demote_f64x2_zero(v128.load(Z + i * wide + k)) : f32x4.splat(0);
-        v128.store64_lane(narrow + i * rowBytes + (k >> 1), u, 0);
-      }
-    }
-    addFourToMatrix<f32>(false, d, rowBytes, scale, work, narrow, G);
+    addRowsToMatrix<f32>(false, <i32>rows, directory, d, scale, rowBytes, U, G, work);
   }
 }
 

@@ -20,7 +20,7 @@ export const boundSum = (n: number, u = U64) => n * gamma(n + 8, u);
 /** Rows with values in [0, 1) that are exact in every storage. Column d of `x` is the intercept's. */
 export function* listRows(
   lab: Lab,
-  shapes = [0, 1, 4, 7, 10].flatMap((count) => [0, 1, 4, 6, 19].map((d) => ({ count, d }))),
+  shapes = [0, 1, 4, 7, 10, 35].flatMap((count) => [0, 1, 4, 6, 19].map((d) => ({ count, d }))),
 ) {
   for (const { count, d } of shapes) {
     const drawn = { ...randomRows({ count, columns: d, classes: 2, seed: d }), scale: 2 ** -8 };

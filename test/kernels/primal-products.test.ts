@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import { upTo } from '../../src/base/lists.ts';
 import { align } from '../../src/engine/memory/address.ts';
+import { hessianWorkBytes } from '../../src/engine/memory/bindings/primal/products.ts';
 import { callKernel } from '../../src/models/core/solver/buffers.ts';
 import { allClose, close, noise, onEveryTile, same } from '../helpers/lab.ts';
 import {
@@ -71,7 +72,7 @@ onEveryTile('hessian_multiply_f32 computes Xᵀ H X V and keeps the padding 0', 
       const [G, biasSums, work] = [
         lab.output(narrow),
         lab.output(bias),
-        lab.output(64 * (width + 1)),
+        lab.output(hessianWorkBytes(width)),
       ];
       const inputs = { H: lab.input(H), V: lab.input(narrow), bias: lab.input(bias) };
       callKernel(lab, 'hessian_multiply_f32', { ...rows, ...inputs, width, G, biasSums, work });

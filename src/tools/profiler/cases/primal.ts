@@ -1,4 +1,5 @@
 // Timing cases for the kernels of Newton's method for linear models: see ../cases.ts.
+import { hessianWorkBytes } from '../../../engine/memory/bindings/primal/products.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 
@@ -26,7 +27,7 @@ export const primal: TimingCases = {
         bias: lab.doubles(width),
         G: lab.allocate(4 * rows.d * width),
         biasSums: lab.allocate(8 * width),
-        work: lab.allocate(64 * (width + 1)),
+        work: lab.allocate(hessianWorkBytes(width)),
       };
     },
   },
