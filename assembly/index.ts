@@ -100,8 +100,8 @@ export { words_intern, text_bag, word_documents, word_select } from './parse/wor
 export { factor_block, factor_substitute } from './primal/factor';
 export { moments_centre, f64_sum_capped, gradient_precondition, outputs_dot, outputs_subtract, classes_centre, weights_transfer, logistic_free, orthant_clip, diagonal_axpy, l1_change } from './primal/features';
 export { fields_bound } from './primal/fields';
-export { panel_append, panel_columns, panel_square, gram_add_sparse, rows_centre, gram_scale } from './primal/gram';
-export { labels_sum, loss_evaluate, loss_evaluate_classes, curvature_multiply, curvature_diagonal, curvature_sample } from './primal/losses';
+export { panel_append, panel_columns, panel_quantize, rows_quantize, panel_square, gram_add_sparse, rows_centre, gram_scale } from './primal/gram';
+export { labels_sum, loss_evaluate, loss_evaluate_classes, curvature_multiply, curvature_diagonal, curvature_sample, curvature_thin } from './primal/losses';
 export { rows_multiply, rows_multiply_transposed, hessian_multiply_f32, sums_widen, rows_keep_nonzero } from './primal/products';
 export { sweep_append, sweep_update, sweep_extrapolate } from './primal/sweep';
 export { rows_preload, rows_copy, rows_compact, rows_randomize } from './tables/access';

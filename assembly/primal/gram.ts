@@ -2,19 +2,21 @@
 // to a multiple of 4. Only the lower triangle is valid.
 //
 // Dense vectors are first packed into panels, each with 32 bytes of every vector. The `size` of their values is 8 bytes,
-// or 4: f32 halves the time of the product.
+// or 4. Those of 4 bytes are quantized to i16 before the product, which then takes a fifth of the time. Its sums are exact,
+// so the result is the Gram matrix of slightly different vectors: small eigenvalues suffer less than from f32 sums.
 //
-//   panels:   the f32 products of a tile │ panel │ panel │ …
+//   panels:   the i32 products of a tile │ panel │ panel │ …
+//   panel:    PANEL_DEPTH × 32 bytes │ the quantization steps of its 8 elements (f64)
 
 import { loadValue, openRow, rowColumns, rowValues } from '../data';
-import { f64_add_floats } from '../linalg/products';
 import { ADJACENT, multiplyRows } from '../linalg/tile';
-import { high64, low64 } from '../simd';
+import { high64, hsum64, low64, madd64 } from '../simd';
 
 /** Vectors in the panels, chosen so that two panels stay in the L1 cache. */
 @binding const PANEL_DEPTH: i32 = 256;
-/** The extra cache line keeps the panels out of each other's cache sets. */
-const PANEL_BYTES: usize = 32 * PANEL_DEPTH + 64;
+const STEPS_OFFSET: usize = 32 * PANEL_DEPTH;
+/** The cache line of the steps also keeps the panels out of each other's cache sets. */
+const PANEL_BYTES: usize = STEPS_OFFSET + 64;
 const PRODUCTS_BYTES: usize = 256;
 
 /** Bytes of the panels for a matrix of this order. */
@@ -28,6 +30,13 @@ function gramPanelsBytes(order: i32): usize {
 @inline
 function locateInPanels(offset: usize, panels: usize): usize {
   return panels + PRODUCTS_BYTES + (offset >> 5) * PANEL_BYTES + (offset & 31);
+}
+
+/** Address of an element's quantization step. */
+// @ts-ignore: decorator
+@inline
+function locateSteps(element: usize, panels: usize): usize {
+  return panels + PRODUCTS_BYTES + (element >> 3) * PANEL_BYTES + STEPS_OFFSET + ((element & 7) << 3);
 }
 
 /**
@@ -63,11 +72,99 @@ export function panel_append(
   }
 }
 
-/** Fills f64 panels with the first `depth` columns of X, which has `order` rows of f32. */
-export function panel_columns(order: i32, depth: i32, rowBytes: usize, X: usize, panels: usize): void {
+/** Fills the panels with the first `depth` columns of X, which has `order` rows of f32. */
+export function panel_columns(order: i32, depth: i32, rowBytes: usize, X: usize, size: usize, panels: usize): void {
   for (let i = 0; i < (order + 3 & ~3); i++, X += rowBytes) {
-    const to = locateInPanels(<usize>i << 3, panels);
-    for (let j: usize = 0; j < <usize>depth; j++) store<f64>(to + (j << 5), i < order ? <f64>load<f32>(X + (j << 2)) : 0);
+    const to = locateInPanels(<usize>i * size, panels);
+    for (let j: usize = 0; j < <usize>depth; j++) {
+      const value: f32 = i < order ? load<f32>(X + (j << 2)) : 0;
+      if (size == 8) store<f64>(to + (j << 5), <f64>value);
+      else store<f32>(to + (j << 5), value);
+    }
+  }
+}
+
+/** The largest norm of a quantized sequence, in steps. Every value then fits into an i16, and every product of two sequences into an i32. */
+const MAX_NORM: f64 = 32767;
+/** 1.5 · 2²³: adding it rounds an f32 to an integer, which the low bits of the sum hold. */
+const ROUNDER: f32 = 12582912;
+
+/** For each lane, the smallest power of 2 above √squares / `norm` that is normal in f32. */
+// @ts-ignore: decorator
+@inline
+function chooseSteps(squares: v128, norm: f64): v128 {
+  const least = f64x2.pmax(f64x2.mul(f64x2.sqrt(squares), f64x2.splat(2 / norm)), f64x2.splat(1e-37));
+  return v128.and(least, f64x2.splat(Infinity));
+}
+
+// @ts-ignore: decorator
+@inline
+function invertSteps(low: v128, high: v128): v128 {
+  return f32x4.div(f32x4.splat(1), v128.shuffle<u64>(f32x4.demote_f64x2_zero(low), f32x4.demote_f64x2_zero(high), 0, 2));
+}
+
+/**
+ * Rounds each element of the `depth` f32 vectors in the panels to a multiple of its step, in place: two successive
+ * vectors become one of i16 pairs.
+ */
+export function panel_quantize(order: i32, depth: i32, panels: usize): void {
+  const rounder = f32x4.splat(ROUNDER), zero = f32x4.splat(0);
+  for (let k: usize = 0; k < <usize>order << 2; k += 16) {
+    const first = locateInPanels(k, panels), end = first + (<usize>depth << 5);
+    let low = zero, high = zero;
+    for (let at = first; at < end; at += 32) {
+      const a = low64(v128.load64_zero(at)), b = low64(v128.load64_zero(at, 8));
+      low = madd64(a, a, low);
+      high = madd64(b, b, high);
+    }
+    low = chooseSteps(low, MAX_NORM);
+    high = chooseSteps(high, MAX_NORM);
+    v128.store(locateSteps(k >> 2, panels), low);
+    v128.store(locateSteps(k >> 2, panels), high, 16);
+    const inverses = invertSteps(low, high);
+    for (let at = first, to = first; at < end; at += 64, to += 32) {
+      const even = f32x4.add(f32x4.mul(v128.load(at), inverses), rounder);
+      const odd = at + 32 < end ? f32x4.add(f32x4.mul(v128.load(at, 32), inverses), rounder) : zero;
+      v128.store(to, v128.or(i32x4.shr_u(i32x4.shl(even, 16), 16), i32x4.shl(odd, 16)));
+    }
+  }
+}
+
+/**
+ * Rounds `count` f32 rows of `stride` values, a multiple of 4, so that panel_quantize changes nothing in each
+ * PANEL_DEPTH of their columns.
+ */
+export function rows_quantize(count: i32, stride: i32, X: usize): void {
+  const rounder = f32x4.splat(ROUNDER);
+  for (let i = 0; i < count; i++) {
+    for (let left = 0; left < stride; left += PANEL_DEPTH) {
+      const end = X + (<usize>min(PANEL_DEPTH, stride - left) << 2);
+      let squares = f64x2.splat(0);
+      for (let at = X; at < end; at += 16) {
+        const a = low64(v128.load64_zero(at)), b = low64(v128.load64_zero(at, 8));
+        squares = f64x2.add(squares, madd64(a, a, f64x2.mul(b, b)));
+      }
+      // Rounding adds at most 8 steps to the norm, so panel_quantize finds this step or a finer one.
+      const step = chooseSteps(f64x2.splat(hsum64(squares)), MAX_NORM - 16), inverse = invertSteps(step, step);
+      for (; X < end; X += 16) {
+        v128.store(X, f32x4.div(f32x4.sub(f32x4.add(f32x4.mul(v128.load(X), inverse), rounder), rounder), inverse));
+      }
+    }
+  }
+}
+
+/** Adds the tile's products, times their steps, to 4 rows of C. They belong to the elements from i on, and from `left` on. */
+// @ts-ignore: decorator
+@inline
+function addProducts(i: i32, left: i32, columns: i32, panels: usize, gBytes: usize, C: usize): void {
+  for (let row: usize = 0; row < 4; row++, C += gBytes) {
+    const own = v128.load64_splat(locateSteps(<usize>i + row, panels));
+    for (let j: usize = 0; j < <usize>columns; j += 4) {
+      const sums = panels + (row << 6) + (j << 2), steps = locateSteps(<usize>left + j, panels), to = C + (j << 3);
+      const low = f64x2.convert_low_i32x4_s(v128.load64_zero(sums)), high = f64x2.convert_low_i32x4_s(v128.load64_zero(sums, 8));
+      v128.store(to, madd64(f64x2.mul(own, v128.load(steps)), low, v128.load(to)));
+      v128.store(to, madd64(f64x2.mul(own, v128.load(steps, 16)), high, v128.load(to, 16)), 16);
+    }
   }
 }
 
@@ -80,18 +177,21 @@ function squarePanels<T>(first: i32, last: i32, depth: i32, panels: usize, gByte
       const a = locateInPanels(<usize>i * sizeof<T>(), panels), end = a + (<usize>depth << 5), columns = min(step, i + 4 - left);
       const C = G + <usize>(i - first) * gBytes + (<usize>left << 3), bytes = <usize>columns * sizeof<T>();
       if (sizeof<T>() == 8) {
-        multiplyRows<T, T>(ADJACENT, 1, 4, bytes, 0, 0, 0, 0, a, 32, end, B, 32, PANEL_BYTES, gBytes, C);
+        multiplyRows<f64, f64>(ADJACENT, 1, 4, bytes, 0, 0, 0, 0, a, 32, end, B, 32, PANEL_BYTES, gBytes, C);
         continue;
       }
-      multiplyRows<T, T>(ADJACENT, 0, 4, bytes, 0, 0, 0, 0, a, 32, end, B, 32, PANEL_BYTES, 64, panels);
-      for (let row: usize = 0; row < 4; row++) f64_add_floats(columns, panels + (row << 6), C + row * gBytes);
+      multiplyRows<i32, i16>(ADJACENT, 0, 4, bytes, 0, 0, 0, 0, a, 32, end, B, 32, PANEL_BYTES, 64, panels);
+      addProducts(i, left, columns, panels, gBytes, C);
     }
   }
 }
 
-/** Adds rows [first, last) of Σ x xᵀ over the `depth` vectors in the panels to G, which begins at row `first`, a multiple of 4. */
+/**
+ * Adds rows [first, last) of Σ x xᵀ over the `depth` vectors in the panels to G, which begins at row `first`, a multiple
+ * of 4. Values of `size` 4 must have been quantized.
+ */
 export function panel_square(first: i32, last: i32, depth: i32, size: usize, panels: usize, stride: i32, G: usize): void {
-  if (size == 4) squarePanels<f32>(first, last, depth, panels, <usize>stride << 3, G);
+  if (size == 4) squarePanels<i32>(first, last, (depth + 1) >> 1, panels, <usize>stride << 3, G);
   else squarePanels<f64>(first, last, depth, panels, <usize>stride << 3, G);
 }
 

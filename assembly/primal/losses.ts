@@ -10,8 +10,9 @@
 //
 // With several outputs, the Hessian of a row is diag(h) − h hᵀ / Σ h.
 
+import { loadValue, loadValues4 } from '../data';
 import { exp64, exp64x2, log1p64, log64 } from '../math';
-import { hsum64, madd64 } from '../simd';
+import { hsum, hsum64, madd64, mulAdd } from '../simd';
 
 @binding const LOGISTIC = 0, SQUARED_HINGE = 1, HINGE = 2, SQUARED_TUBE = 3, TUBE = 4, HUBER = 5, DEVIANCE = 6;
 @binding const SOFTMAX = 7, CRAMMER_SINGER = 8;
@@ -389,6 +390,46 @@ export function curvature_sample(
       carry -= h;
     }
     store<f64>(U + i, h);
+  }
+  return carry;
+}
+
+function sumSquares(storage: i32, d: i32, x: usize): f64 {
+  let sums = f32x4.splat(0), j: usize = 0;
+  for (; j + 4 <= <usize>d; j += 4) {
+    const values = loadValues4(storage, x, j);
+    sums = mulAdd<f32>(values, values, sums);
+  }
+  let sum = hsum(sums);
+  for (; j < <usize>d; j++) sum += loadValue(storage, x, j) * loadValue(storage, x, j);
+  return <f64>sum;
+}
+
+/**
+ * Replaces the dense rows of little curvature by a systematic sample of them. With t the trace of its Hessian, a row is
+ * drawn with the probability p = min(1, max(t / spacing, t ‖x‖² / ridge)), and its curvatures in H are divided by p. Those
+ * of the other rows become 0, and they no longer count as active in `sums`. `carry`: as in curvature_sample.
+ */
+export function curvature_thin(
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, width: i32, spacing: f64, ridge: f64, carry: f64,
+  H: usize, sums: usize,
+): f64 {
+  const rowBytes = <usize>width << 2, perSquare = <f64>scale * <f64>scale / ridge;
+  for (let i = 0; i < count; i++, directory += 16, H += rowBytes) {
+    let total: f64 = 0, pairs: f64 = 0;
+    for (let k: usize = 0; k < rowBytes; k += 4) {
+      pairs += total * <f64>load<f32>(H + k);
+      total += <f64>load<f32>(H + k);
+    }
+    const trace = width == 1 ? total : 2 * pairs / total;
+    if (total == 0 || !(trace < spacing)) continue;
+    const p = trace * max(1 / spacing, perSquare * sumSquares(storage, d, load<usize>(directory)));
+    if (!(p < 1)) continue;
+    carry += p;
+    const factor = carry < 1 ? 0 : 1 / p;
+    if (factor == 0) changetype<LossSums>(sums).active -= 1;
+    else carry -= 1;
+    for (let k: usize = 0; k < rowBytes; k += 4) store<f32>(H + k, <f32>(factor * <f64>load<f32>(H + k)));
   }
   return carry;
 }

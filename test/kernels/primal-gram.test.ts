@@ -29,6 +29,7 @@ onEveryTile('panel_append, panel_square, gram_add_sparse: accumulate bands of Σ
       ];
       const slots = lab.input(Int32Array.from(upTo(d), (j) => listed.indexOf(j)));
       const centred: Cell = (i, a) => (a < listed.length ? x(i, listed[a]!) - m[a]! : 0);
+      const norm = (a: number) => Math.sqrt(sumOver(count, (i) => u[i]! * centred(i, a) ** 2));
       const middle = (listed.length >> 3) << 2;
       for (const [first, last] of [
         [0, middle],
@@ -57,17 +58,19 @@ onEveryTile('panel_append, panel_square, gram_add_sparse: accumulate bands of Σ
               panels,
             });
           }
+          if (size === 4) lab.kernels.panel_quantize(last, count, panels);
           lab.kernels.panel_square(first, last, count, size, panels, stride, G);
         }
         lab.f64(G, before.length).forEach((got, at) => {
           const [a, b] = [first + Math.floor(at / stride), at % stride];
           const want = before[at]! + sumOver(count, (i) => u[i]! * centred(i, a) * centred(i, b));
+          // A value is off by at most 2⁻¹⁵ of its element's norm.
+          const quantization = 2.1 * 2 ** -15 * Math.sqrt(count) * norm(a) * norm(b);
+          const bound = boundSum(count + 1) * Math.max(1, Math.abs(want));
           if (b <= a)
-            close(
-              got,
-              want,
-              size === 4 ? boundSum(count + 3, U32) : boundSum(count + 1),
-              `${label} [${a}, ${b}]`,
+            assert.ok(
+              Math.abs(got - want) <= bound + (size === 4 ? quantization : 0),
+              `${label} [${a}, ${b}]: ${got} for ${want}`,
             );
         });
       }
@@ -86,7 +89,7 @@ onEveryTile('panel_columns, panel_square: the products of all pairs of rows', (l
       lab.output(new Float64Array(stride * stride)),
       lab.output(gramPanelsBytes(order)),
     ];
-    lab.kernels.panel_columns(order, depth, 4 * columns, lab.input(X), panels);
+    lab.kernels.panel_columns(order, depth, 4 * columns, lab.input(X), 8, panels);
     lab.kernels.panel_square(0, order, depth, 8, panels, stride, G);
     lab.f64(G, stride * stride).forEach((got, at) => {
       const [a, b] = [Math.floor(at / stride), at % stride];
@@ -97,6 +100,47 @@ onEveryTile('panel_columns, panel_square: the products of all pairs of rows', (l
     lab.check(`order ${order}`);
   }
 });
+
+onEveryTile(
+  'rows_quantize changes rows little, and makes their quantized products exact',
+  (lab) => {
+    for (const [order, d] of [
+      [1, 4],
+      [21, PANEL_DEPTH + 12],
+    ] as const) {
+      const stride = align(order, 4);
+      // Rows of any magnitude, of zeros, of a single value, and of equal values, whose products are the largest.
+      const values = noise(order * d, order);
+      const special = [() => 0, (j: number) => Number(j === 3), () => -2047.9];
+      const rows = tabulate(order, d, (i, j) =>
+        i > 0 && i < 4 ? special[i - 1]!(j) : values[i * d + j]! * 10 ** (3 * i - 30),
+      );
+      const X = lab.output(Float32Array.from(rows));
+      const G = lab.output(new Float64Array(stride * stride));
+      const panels = lab.output(gramPanelsBytes(order));
+      lab.kernels.rows_quantize(order, d, X);
+      const rounded = lab.f32(X, order * d);
+      const dot: Cell = (a, b) => sumOver(d, (j) => rounded[a * d + j]! * rounded[b * d + j]!);
+      rows.forEach((value, at) => {
+        const i = Math.floor(at / d);
+        assert.ok(Math.abs(rounded[at]! - value) <= 2 ** -14 * Math.sqrt(dot(i, i)), `value ${at}`);
+      });
+      for (let left = 0; left < d; left += PANEL_DEPTH) {
+        const depth = Math.min(PANEL_DEPTH, d - left);
+        lab.kernels.panel_columns(order, depth, 4 * d, X + 4 * left, 4, panels);
+        lab.kernels.panel_quantize(order, depth, panels);
+        lab.kernels.panel_square(0, order, depth, 4, panels, stride, G);
+      }
+      lab.f64(G, order * stride).forEach((got, at) => {
+        const [a, b] = [Math.floor(at / stride), at % stride];
+        if (b > a) return;
+        const bound = boundSum(d) * Math.sqrt(dot(a, a) * dot(b, b));
+        assert.ok(Math.abs(got - dot(a, b)) <= bound, `${order} [${a}, ${b}]`);
+      });
+      lab.check(`order ${order}`);
+    }
+  },
+);
 
 onEveryTile('rows_centre computes √u (x − means), padded with zeros', (lab) => {
   for (const { rows, count, d, x, label } of listRows(lab)) {

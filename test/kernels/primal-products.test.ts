@@ -193,4 +193,35 @@ onEveryTile(
   },
 );
 
+onEveryTile(
+  'curvature_thin samples the rows that neither the spacing nor the ridge keeps',
+  (lab) => {
+    for (const { rows, kind, count, d, x, label } of listRows(lab)) {
+      for (const width of kind === 'csr' ? [] : widths) {
+        const h = Float32Array.from(positive(count * width, 1), (value, at) =>
+          Math.floor(at / width) === 1 ? 0 : value * 0.3 ** (Math.floor(at / width) % 4),
+        );
+        const [spacing, ridge] = [0.3 * width, 0.05 * width * d + 0.1];
+        const [H, sums] = [lab.output(h), lab.output(new Float64Array(8))];
+        const operands = { ...rows, width, spacing, ridge, carry: 0.5, H, sums };
+        const carry = callKernel(lab, 'curvature_thin', operands);
+        let [total, dropped] = [0.5, 0];
+        const factors = upTo(count).map((i) => {
+          if (i === 1) return 1;
+          const trace = sumOver(width, (k) => readHessian(h, width, i)(k, k));
+          const p = trace * Math.max(1 / spacing, sumOver(d, (j) => x(i, j) ** 2) / ridge);
+          if (p >= 1) return 1;
+          const drawn = Math.floor(total + p) - Math.floor(total);
+          [total, dropped] = [total + p, dropped + 1 - drawn];
+          return drawn / p;
+        });
+        const want = tabulate(count, width, (i, k) => factors[i]! * h[i * width + k]!);
+        allClose(lab.f32(H, want.length), want, boundSum(d + 1, U32), `${label} × ${width}`);
+        close(carry, total % 1, boundSum(count * (d + 1), U32), label);
+        same(lab.f64(sums, 8), [0, 0, 0, 0, 0, 0, 0, 0 - dropped], label);
+      }
+    }
+  },
+);
+
 test.run();

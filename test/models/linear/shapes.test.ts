@@ -1,9 +1,15 @@
 // The linear solvers on tall, square and wide data, judged by optimality conditions computed here.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { ElasticNet, Logistic, Mlr, Svm, Svr } from '../../../src/index.ts';
+import { decodeSnapshot } from '../../../src/jobs/checkpoint/snapshot-codec.ts';
 import { chooseMethod } from '../../../src/models/linear/solvers/choose.ts';
+import type { State } from '../../../src/models/linear/solvers/primal/state.ts';
+import { resumeTraining, takeAllCheckpoints } from '../../helpers/resumed.ts';
 
 function dot(x: ArrayLike<number>, y: ArrayLike<number>) {
   let sum = 0;
@@ -144,6 +150,53 @@ for (const exponent of [-75, 65]) {
       planted,
       1e-3,
     );
+  });
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-shapes-'));
+test.after(() => rmSync(folder, { recursive: true }));
+
+/** Trains on nearly separable classes. Returns the states of Newton's method beside the checkpoints. */
+async function traceNewton(model: string, rows: number, columns: number, options: string) {
+  const { X, y } = draw(rows, columns);
+  const toClass = (value: number) => Number(value > 0) + Number(model === 'mlr' && value > 2);
+  const file = join(folder, `${model}.csv`);
+  const header = `y,${X[0]!.map((_, j) => `x${j}`).join()}`;
+  writeFileSync(file, [header, ...X.map((row, i) => [toClass(y[i]!), ...row].join())].join('\n'));
+  const line = `${model} ${file} --label y --no-standardize ${options}`;
+  const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
+  assert.ok(done.converged);
+  return {
+    line,
+    done,
+    states,
+    trace: states.map(({ bytes }) => decodeSnapshot(bytes).state as State),
+  };
+}
+
+for (const [model, rows, columns] of [
+  ['mlr', 1500, 100],
+  ['logistic', 300, 400],
+] as const) {
+  test(`${model} resumes bit-identically with a factor of thinned and quantized rows`, async () => {
+    const { line, done, states, trace } = await traceNewton(
+      model,
+      rows,
+      columns,
+      '--lambda 1e-6 --tolerance 1e-8',
+    );
+    const factored = states.filter((_, i) => {
+      const { preconditioner, anchorSpacing = 0 } = trace[i]!.progress;
+      return preconditioner === 'factor' && anchorSpacing > 0;
+    });
+    assert.ok(factored.length > 1);
+    for (const state of [factored[0]!, factored.at(-2)!])
+      assert.is((await resumeTraining(line, { threads: [3] }, state)).modelHash, done.modelHash);
+    // After a step of another length, the last quadratic model says nothing about the next.
+    trace.slice(1).forEach(({ progress: { accuracy = 0 } }, i) => {
+      const { step, accuracy: last = 0 } = trace[i]!.progress;
+      assert.ok(accuracy >= (step === 1 ? last ** 2 : 0.1), `iteration ${i + 1}`);
+    });
   });
 }
 

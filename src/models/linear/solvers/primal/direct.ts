@@ -11,7 +11,12 @@ import { align } from '../../../../engine/memory/address.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
-import { computeFeatureGram, computeRowGram, estimateGramCost } from './gram.ts';
+import {
+  computeFeatureGram,
+  computeRowGram,
+  estimateGramCost,
+  estimateSquareCost,
+} from './gram.ts';
 import { solver, vectors, type Driver } from './layout.ts';
 import { estimateProductCost } from './objective.ts';
 import { getPenalty, type Precision, type Run } from './state.ts';
@@ -23,7 +28,10 @@ const rankTolerance = 1e-10;
 const computeJitter = (precision: Precision, order: number): number =>
   precision === 'f32' ? 1e-7 * Math.sqrt(order) : 1e-12;
 
-/** Products that conjugate gradients spend on the rounding errors of an f32 Gram matrix. */
+/** A bound of the squared norm of the quantization errors, relative to the mean diagonal entry of the Gram matrix. */
+const quantizationError = 1e-6;
+
+/** Products that conjugate gradients spend on the errors of a quantized Gram matrix. */
 const refinementProducts = 3;
 
 /** Columns of the factor that take one clock. */
@@ -139,14 +147,14 @@ function findNullSpace(ctx: Driver): readonly Float64Array[] {
 function countSampleRows(run: Run): number {
   const { rows, columns, rowEntries } = run.ctx.shape;
   if (getPenalty(run).l2 === 0) return Infinity;
-  const whole = estimateGramCost(run.ctx, { order: columns, rows, precision: 'f64' });
+  const whole = estimateGramCost(run.ctx, { order: columns, rows, isQuantized: false });
   if (whole <= estimateProductCost(run)) return Infinity;
   // A sparse row tells about few of the features.
   const sample = Math.max((8 * columns ** 2) / rowEntries, (8 * rows) / (rowEntries + 16));
   return sample < run.point.active ? sample : Infinity;
 }
 
-function* factorFeatures(run: Run): Steps<(x: Float64Array) => void> {
+function* factorFeatures(run: Run, isQuantized: boolean): Steps<(x: Float64Array) => void> {
   const { ctx } = run;
   const { columns, classes, width } = ctx.shape;
   const { l2 } = getPenalty(run);
@@ -159,17 +167,17 @@ function* factorFeatures(run: Run): Steps<(x: Float64Array) => void> {
       features,
       output,
       rows,
-      precision,
+      isQuantized,
     });
     if (l2 === 0) subtractRoundingErrors(run, { offset, stride }, output);
     solvers.push(yield* factorize(run, { offset, stride }));
     // With a penalty, only the range or the rounding of f32 can lose a pivot.
     if (
-      precision === 'f32' &&
+      (isQuantized || precision === 'f32') &&
       features.some((j) => ctx.buffers.gram[offset + j * (stride + 1)] === 0)
     ) {
       run.state.progress.precision = 'f64';
-      return yield* factorFeatures(run);
+      return yield* factorFeatures(run, false);
     }
   }
   const nullSpace = l2 > 0 ? [] : findNullSpace(ctx);
@@ -184,10 +192,10 @@ function* factorFeatures(run: Run): Steps<(x: Float64Array) => void> {
     });
 }
 
-function* factorActiveRows(run: Run): Steps<(x: Float64Array) => void> {
+function* factorActiveRows(run: Run, isQuantized: boolean): Steps<(x: Float64Array) => void> {
   const { ctx } = run;
   const { l2 } = getPenalty(run);
-  const count = yield* computeRowGram(ctx);
+  const count = yield* computeRowGram(ctx, isQuantized);
   const solve = yield* factorize(run, { offset: 0, stride: align(count, 4) });
   const [d, y] = [ctx.shape.columns, ctx.buffers.column.subarray(0, count)];
   const rows = {
@@ -210,27 +218,45 @@ function* factorActiveRows(run: Run): Steps<(x: Float64Array) => void> {
   };
 }
 
+/** True if the penalty outweighs the errors of quantizing a Gram matrix of this order. */
+function hidesQuantization(run: Run, order: number): boolean {
+  const { ctx } = run;
+  const { cells, diagonal } = vectors.view(ctx);
+  const trace = ctx.kernels.f64_sum_abs(cells, diagonal.byteOffset) / ctx.shape.classes;
+  return quantizationError * trace < order * getPenalty(run).l2;
+}
+
 /** The cheapest side and precision, and their cost in multiply-adds: Infinity if no side fits into memory. */
 export function planFactor(run: Run) {
   const { ctx, point } = run;
   const { columns: d, classes, maxFeatures, maxRows } = ctx.shape;
+  const { precision } = run.state.progress;
   const m = point.active;
   const rows = Math.min(m, countSampleRows(run));
-  const planFeatures = (precision: Precision) => {
-    const factors = classes * (estimateGramCost(ctx, { order: d, rows, precision }) + d ** 3 / 6);
-    const refinement = precision === 'f32' ? refinementProducts * estimateProductCost(run) : 0;
+  const planFeatures = (isQuantized: boolean) => {
+    const fits =
+      maxFeatures > 0 && (!isQuantized || precision === 'f32' || hidesQuantization(run, d));
+    const factors = classes * (estimateGramCost(ctx, { order: d, rows, isQuantized }) + d ** 3 / 6);
+    const refinement = isQuantized ? refinementProducts * estimateProductCost(run) : 0;
     return {
-      cost: maxFeatures > 0 ? factors + refinement : Infinity,
-      precision,
-      build: factorFeatures,
+      cost: fits ? factors + refinement : Infinity,
+      precision: isQuantized ? precision : ('f64' as const),
+      build: () => factorFeatures(run, isQuantized),
     };
   };
-  // A solve over rows also multiplies by them twice, and a factor serves several solves.
-  const byRows = m > 0 && m <= maxRows ? m * d * (m / 2 + 200) + m ** 3 / 6 : Infinity;
-  return [
-    planFeatures('f64'),
-    planFeatures(run.state.progress.precision),
-    // Woodbury's formula divides the rounding errors by l2.
-    { cost: byRows, precision: 'f64' as const, build: factorActiveRows },
-  ].reduce((best, plan) => (plan.cost < best.cost ? plan : best));
+  const planRows = (isQuantized: boolean) => {
+    const fits = m > 0 && m <= maxRows && (!isQuantized || hidesQuantization(run, Math.min(m, d)));
+    // A solve over rows also multiplies by them twice, and a factor serves several solves.
+    const factor = m * d * ((m * estimateSquareCost(isQuantized)) / 2 + 200) + m ** 3 / 6;
+    const refinement = isQuantized ? refinementProducts * estimateProductCost(run, 'f64') : 0;
+    return {
+      cost: fits ? factor + refinement : Infinity,
+      // Woodbury's formula divides the rounding errors by l2.
+      precision: 'f64' as const,
+      build: () => factorActiveRows(run, isQuantized),
+    };
+  };
+  return [planFeatures(false), planFeatures(true), planRows(false), planRows(true)].reduce(
+    (best, plan) => (plan.cost < best.cost ? plan : best),
+  );
 }

@@ -8,14 +8,18 @@ import type { Chunk } from '../../../core/solver/partition.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { clear, copy } from '../../../core/solver/vectors.ts';
 import { sliceCells, solver, vectors, type Driver, type Rows, type Worker } from './layout.ts';
-import { elementBytes } from '../../../../engine/collectives/operations.ts';
-import type { Precision } from './state.ts';
 import { getMemory, locateRow } from './row-state.ts';
 import { PANEL_DEPTH } from '../../../../engine/memory/bindings/primal/gram.ts';
 
 /** Rows whose curvature in `output` is below `spacing` are sampled. */
 type Sample = Readonly<Record<'output' | 'spacing', number>>;
 const allRows: Sample = { output: 0, spacing: 0 };
+
+/** Bytes of a value in the panels. */
+const countValueBytes = (isQuantized: boolean): number => (isQuantized ? 4 : 8);
+
+/** The time of a multiply-add in a Gram matrix of dense vectors, relative to f64. */
+export const estimateSquareCost = (isQuantized: boolean): number => (isQuantized ? 0.3 : 1);
 
 /** Visits the sampled rows. Their index entries are in the scratch `kept`, and their weights in U. */
 function scanSample(
@@ -55,7 +59,9 @@ const sumBand = solver.task(
     const dense = { order: last, features, centre, size, panels };
     let filled = 0;
     const flush = () => {
-      if (filled > 0) kernels.panel_square(first, last, filled, size, panels, stride, G);
+      if (filled === 0) return;
+      if (size === 4) kernels.panel_quantize(last, filled, panels);
+      kernels.panel_square(first, last, filled, size, panels, stride, G);
       filled = 0;
     };
     scanSample(ctx, rows, band, ({ storage, scale, work }, count) => {
@@ -99,14 +105,14 @@ const sumSample = vectors.rowTask(
 /** Multiply-adds, or their equivalent in time, of a Gram matrix over `order` features and `rows` rows. */
 export function estimateGramCost(
   { shape, partitions }: Driver,
-  { order, rows, precision }: { order: number; rows: number; precision: Precision },
+  { order, rows, isQuantized }: { order: number; rows: number; isQuantized: boolean },
 ): number {
   const { data, rowEntries } = shape;
   const bands = Math.ceil(order ** 2 / 2 / sliceCells);
   const perRow =
     data.storage === 'csr'
       ? 6 * Math.min(order, rowEntries) ** 2 + 12 * bands * rowEntries
-      : order * ((order * elementBytes[precision]) / 16 + 8 * bands);
+      : order * ((order * estimateSquareCost(isQuantized)) / 2 + 8 * bands);
   return (
     Math.min(rows, shape.rows) * perRow + 30 * bands * shape.rows + 3 * partitions * order ** 2
   );
@@ -123,8 +129,8 @@ export function* computeFeatureGram(
     features,
     output,
     rows,
-    precision,
-  }: { features: readonly number[]; output: number; rows: number; precision: Precision },
+    isQuantized,
+  }: { features: readonly number[]; output: number; rows: number; isQuantized: boolean },
 ): Steps<void> {
   const { kernels, buffers, shape, data } = ctx;
   const { means, diagonal, search, cells, width } = vectors.view(ctx);
@@ -146,7 +152,7 @@ export function* computeFeatureGram(
   for (let first = 0; first < order;) {
     const height = (Math.sqrt(first ** 2 + 4 * sliceCells) - first) / 2;
     const last = Math.min(order, first + 4 * Math.floor(height / 4));
-    yield* sumBand(ctx, { first, last, output, spacing, size: elementBytes[precision] });
+    yield* sumBand(ctx, { first, last, output, spacing, size: countValueBytes(isQuantized) });
     const [bytes, to] = [align(last, 4) * 8, G.byteOffset + first * stride * 8];
     kernels.rows_repack(
       align(last - first, 4),
@@ -183,7 +189,7 @@ const countActiveRows = solver.workerTask('count-active', {}, (ctx, partitions) 
 const gatherActiveRows = solver.task(
   'gather-active',
   { reads: ['centre'] },
-  (ctx, rows, counts: readonly number[]) => {
+  (ctx, rows, [counts, isQuantized]: [readonly number[], boolean]) => {
     const { activeRows, centre: means } = ctx.buffers;
     const [stride, { U, kept: directory }] = [align(ctx.shape.columns, 4), getMemory(ctx)];
     const first = sumBy(counts.slice(0, rows.index)) * stride;
@@ -191,6 +197,7 @@ const gatherActiveRows = solver.task(
     let out = own.byteOffset;
     scanSample(ctx, rows, allRows, (chunk, count) => {
       callKernel(ctx, 'rows_centre', { count, directory, U, means, stride, out }, chunk);
+      if (isQuantized) ctx.kernels.rows_quantize(count, stride, out);
       out += count * stride * 4;
     });
     ctx.shareArray(own);
@@ -200,36 +207,43 @@ const gatherActiveRows = solver.task(
 /** The triangle is divided among threads in this many bands of equal area. */
 const rowBands = 64;
 
-const squareActiveRows = solver.parallelFor('row-gram', (ctx, bands, order: number) => {
-  const { kernels, buffers, shape } = ctx;
-  const [stride, rowBytes] = [align(order, 4), align(shape.columns, 4) * 4];
-  const [first = 0, last = 0] = [bands.first, bands.last].map((band) =>
-    align(Math.ceil(order * Math.sqrt(band / rowBands)), 4),
-  );
-  const G = clear(ctx, buffers.gram.subarray(first * stride, last * stride)).byteOffset;
-  const { panels } = getMemory(ctx);
-  for (let left = 0; first < last && left < shape.columns; left += PANEL_DEPTH) {
-    const depth = Math.min(PANEL_DEPTH, shape.columns - left);
-    const X = buffers.activeRows.byteOffset + left * 4;
-    kernels.panel_columns(Math.min(last, order), depth, rowBytes, X, panels);
-    for (let top = first; top < last; top += 128) {
-      ctx.poll();
-      const band = G + (top - first) * stride * 8;
-      kernels.panel_square(top, Math.min(last, top + 128), depth, 8, panels, stride, band);
+const squareActiveRows = solver.parallelFor(
+  'row-gram',
+  (ctx, bands, [order, size]: [number, number]) => {
+    const { kernels, buffers, shape } = ctx;
+    const [stride, rowBytes] = [align(order, 4), align(shape.columns, 4) * 4];
+    const [first = 0, last = 0] = [bands.first, bands.last].map((band) =>
+      align(Math.ceil(order * Math.sqrt(band / rowBands)), 4),
+    );
+    const G = clear(ctx, buffers.gram.subarray(first * stride, last * stride)).byteOffset;
+    const { panels } = getMemory(ctx);
+    for (let left = 0; first < last && left < shape.columns; left += PANEL_DEPTH) {
+      const depth = Math.min(PANEL_DEPTH, shape.columns - left);
+      const X = buffers.activeRows.byteOffset + left * 4;
+      kernels.panel_columns(Math.min(last, order), depth, rowBytes, X, size, panels);
+      if (size === 4) kernels.panel_quantize(Math.min(last, order), depth, panels);
+      for (let top = first; top < last; top += 128) {
+        ctx.poll();
+        const band = G + (top - first) * stride * 8;
+        kernels.panel_square(top, Math.min(last, top + 128), depth, size, panels, stride, band);
+      }
     }
-  }
-});
+  },
+);
 
-/** Gathers S, the rows with curvature, in `activeRows`, and writes S Sᵀ to `gram`. Returns their number. */
-export function* computeRowGram(ctx: Driver): Steps<number> {
+/**
+ * Gathers S, the rows with curvature, in `activeRows`, and writes S Sᵀ to `gram`. Returns their number. Woodbury's formula
+ * needs the exact product, so S itself is what gets quantized.
+ */
+export function* computeRowGram(ctx: Driver, isQuantized: boolean): Steps<number> {
   const { centre, activeRows, activeIndex } = ctx.buffers;
   const { means, columns } = vectors.view(ctx);
   copy(ctx, means.subarray(0, columns), centre);
   const counts = (yield* countActiveRows(ctx)).flat();
   const order = sumBy(counts);
-  yield* gatherActiveRows(ctx, counts);
+  yield* gatherActiveRows(ctx, [counts, isQuantized]);
   for (let i = 0; i < order; i++)
     activeIndex[4 * i] = activeRows.byteOffset + i * align(columns, 4) * 4;
-  yield* squareActiveRows(ctx, rowBands, order);
+  yield* squareActiveRows(ctx, rowBands, [order, countValueBytes(isQuantized)]);
   return order;
 }

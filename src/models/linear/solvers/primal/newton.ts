@@ -1,7 +1,7 @@
 // The direction of a truncated Newton method (Lin, Weng and Keerthi 2008), for objectives without an L1 penalty.
 //
 // Conjugate gradients start with the diagonal as preconditioner. When their observed rate of convergence predicts more
-// work than a factorization takes, they continue with the factor: first of an f32 Gram matrix, then of an f64 one.
+// work than a factorization takes, they continue with the factor: first with f32 products, then with f64 ones.
 // Work is counted in multiply-adds.
 import type { Steps } from '../../../core/solver/solver.ts';
 import { axpy, clear } from '../../../core/solver/vectors.ts';
@@ -14,12 +14,38 @@ import { estimateProductCost } from './objective.ts';
 import { updateDiagonal, updateFactor } from './preconditioner.ts';
 import { getPenalty, isSmoothed, type Run } from './state.ts';
 
-/** The forcing term: a direction is only as accurate as the last quadratic model was (Eisenstat and Walker 1996). */
+/** The range of the forcing term, and the highest order of convergence that it assumes. */
+const forcing = { min: 1e-3, max: 0.15, order: (1 + Math.sqrt(5)) / 2 } as const;
+
+/**
+ * The forcing term: a direction is only as accurate as the last quadratic model was (Eisenstat and Walker 1996, choice 1
+ * with its safeguard). Far from the optimum the gradient can shrink a hundredfold, whatever the model predicted.
+ */
 function chooseAccuracy(run: Run, norm: number): number {
-  const { gradientNorm, predictedNorm, precision } = run.state.progress;
+  const { gradientNorm, predictedNorm, precision, step, accuracy = 0 } = run.state.progress;
   if (isQuadratic(run.ctx.options.loss)) return precision === 'f32' ? 1e-6 : 1e-7;
-  const disagreement = gradientNorm > 0 ? Math.abs(norm - predictedNorm) / gradientNorm : 1;
-  return Math.max(1e-3, Math.min(0.15, 0.5 * disagreement));
+  // The prediction was for the full step.
+  if (gradientNorm === 0 || step !== 1) return forcing.max;
+  const disagreement = Math.abs(norm - predictedNorm) / gradientNorm;
+  return Math.min(forcing.max, Math.max(forcing.min, accuracy ** forcing.order, disagreement / 2));
+}
+
+/** The fraction of the typical curvature below which rows may be sampled, and the least work of a row that repays it. */
+const thinning = { fraction: 0.01, rowProducts: 64 } as const;
+
+/**
+ * Once a model fits, most rows are far from its boundary and have almost no curvature. The Hessian then needs only a
+ * sample of them. The penalty bounds what each can change: see curvature_thin.
+ */
+export function chooseSpacing({ ctx, point }: Run): number {
+  const { data, columns, classes, hasL1 } = ctx.shape;
+  const { kind } = ctx.options.loss;
+  const applies =
+    (kind === 'logistic' || kind === 'softmax') &&
+    !hasL1 &&
+    data.storage !== 'csr' &&
+    columns * classes >= thinning.rowProducts;
+  return applies ? (thinning.fraction * point.curvatureSquares) / point.curvature || 0 : 0;
 }
 
 const startDirection = vectors.update('start', (ctx, { gradient, direction, residual }) => {
@@ -115,5 +141,6 @@ export function* computeNewtonDirection(run: Run, { squares }: Certificate): Ste
   else if (isSmoothed(run)) progress.credit = isSlow ? 2 * factorCost : 0.8 * credit;
   else progress.credit += excess;
   progress.lastProducts = end.products;
+  progress.accuracy = accuracy;
   [progress.gradientNorm, progress.predictedNorm] = [Math.sqrt(squares), Math.sqrt(end.squares)];
 }

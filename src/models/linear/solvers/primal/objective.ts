@@ -42,7 +42,7 @@ export const getPositiveClass = (run: Run): number =>
 
 export function describeLoss(run: Run) {
   const { kind, parameter = kind === 'squared' ? Number.MAX_VALUE : 0 } = run.ctx.options.loss;
-  const { slack } = run.state.progress;
+  const { slack, spacing = 0 } = run.state.progress;
   // An L2 penalty bounds the steps by itself.
   const sigma = kind === 'logistic' && !run.ctx.shape.hasL1 ? 0 : run.state.progress.sigma;
   return {
@@ -51,6 +51,8 @@ export function describeLoss(run: Run) {
     sigma,
     slack,
     isSmoothed: isSmoothed(run),
+    spacing,
+    ridge: getPenalty(run).l2,
   };
 }
 type LossArguments = ReturnType<typeof describeLoss>;
@@ -80,6 +82,8 @@ function evaluateRows(
   const { arena, kernels, shape } = ctx;
   const { width } = shape;
   const { Z, U, kept, sums } = getMemory(ctx);
+  const { spacing, ridge } = loss;
+  let carry = 0.5;
   sums.fill(0);
   rows.scan((chunk) => {
     const { count, directory } = chunk;
@@ -87,6 +91,8 @@ function evaluateRows(
     callKernel(ctx, 'rows_multiply', { d, width, V: input, Z }, chunk);
     evaluateScores(ctx, chunk, loss, { Z, H: curvature, multipliers });
     if (terms.length === 0) return;
+    const thinning = { width, spacing, ridge, carry, H: curvature, sums };
+    if (spacing > 0) carry = callKernel(ctx, 'curvature_thin', thinning, chunk);
     if (shape.scoreCopies > 1) arena.copy(previous, scores, count * width * 8);
     if (shape.scoreCopies > 0) arena.copy(scores, Z, count * width * 8);
     const n = kernels.rows_keep_nonzero(count, directory, width, U, kept);
@@ -194,9 +200,12 @@ export const multiplyHessian = vectors.rowTask(
 );
 
 /** The time of a Hessian-vector product, in the multiply-adds of a matrix product. The constant is a clock. */
-export function estimateProductCost({ ctx, point, state }: Run): number {
+export function estimateProductCost(
+  { ctx, point, state }: Run,
+  precision = state.progress.precision,
+): number {
   const { data, rows, columns, rowEntries, width } = ctx.shape;
-  const isNarrow = state.progress.precision === 'f32' && data.storage === 'f32';
+  const isNarrow = precision === 'f32' && data.storage === 'f32';
   const perEntry =
     data.storage === 'csr' ? 12 + 4 * width : isNarrow ? 1.5 + 1.2 * width : 4.5 + 1.5 * width;
   return (

@@ -73,10 +73,11 @@ export function* updateFactor(run: Run): Steps<void> {
   const { precision, build } = planFactor(run);
   // An f64 factor would amplify the rounding errors of f32 products.
   progress.precision = precision;
-  run.solveFactor = yield* build(run);
+  run.solveFactor = yield* build();
   copy(run.ctx, weights, anchor);
   progress.preconditioner = 'factor';
   progress.anchorSigma = progress.sigma;
+  progress.anchorSpacing = progress.spacing ?? 0;
   progress.credit = 0;
 }
 
@@ -85,7 +86,11 @@ export function* restoreFactor(run: Run): Steps<void> {
   const { ctx, state } = run;
   const { weights, anchor, previous } = vectors.view(ctx);
   const { progress } = state;
-  state.progress = { ...progress, sigma: progress.anchorSigma };
+  state.progress = {
+    ...progress,
+    sigma: progress.anchorSigma,
+    spacing: progress.anchorSpacing ?? 0,
+  };
   copy(ctx, weights, previous);
   copy(ctx, anchor, weights);
   yield* evaluate(run);

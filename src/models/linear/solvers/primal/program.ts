@@ -22,7 +22,7 @@ import { findFields } from './fields.ts';
 import { results, savedVectors, solutionRecords, solver, vectors, type Driver } from './layout.ts';
 import { backtrack, roundingError, searchLine } from './line-search.ts';
 import { estimateSmoothingError, startMultipliers, updateMultipliers } from './multipliers.ts';
-import { computeNewtonDirection } from './newton.ts';
+import { chooseSpacing, computeNewtonDirection } from './newton.ts';
 import { evaluate } from './objective.ts';
 import { centreGradient, restoreFactor } from './preconditioner.ts';
 import { computeProximalDirection } from './proximal.ts';
@@ -105,6 +105,7 @@ function* takeStep(run: Run, certificate: Certificate): Steps<void> {
     const hasOvershot = progress.step < (ctx.shape.hasL1 ? 1 : 0.5);
     progress.sigma = Math.min(1, Math.max(1e-6, progress.sigma * (hasOvershot ? 4 : 0.4)));
   }
+  progress.spacing = chooseSpacing(run);
   progress.step = yield* typeof predicted === 'number'
     ? backtrack(run, predicted)
     : searchLine(run);

@@ -53,8 +53,10 @@ const chooseAccuracy = ({ state, point }: Run): number =>
   Math.max(1e-3, Math.min(0.1, Math.sqrt(state.progress.decrease / point.value)));
 
 /** The sample grows as the steps shrink. */
-const countSampleRows = (run: Run, features: number): number =>
-  (0.8 * (features + 100)) / chooseAccuracy(run);
+const planGram = (run: Run, features: number) => ({
+  rows: (0.8 * (features + 100)) / chooseAccuracy(run),
+  isQuantized: run.state.progress.precision === 'f32',
+});
 
 /** Solves in variables that are centred and have unit curvature. */
 function* solveOnGram(run: Run, features: readonly number[]): Steps<void> {
@@ -62,8 +64,7 @@ function* solveOnGram(run: Run, features: readonly number[]): Steps<void> {
   const { gram, subproblem } = ctx.buffers;
   const { weights, product: centred, direction } = vectors.view(ctx);
   const [penalty, count, stride] = [getPenalty(run), features.length, align(features.length, 4)];
-  const [rows, { precision }] = [countSampleRows(run, count), run.state.progress];
-  yield* computeFeatureGram(ctx, gram, { features, output: 0, rows, precision });
+  yield* computeFeatureGram(ctx, gram, { features, output: 0, ...planGram(run, count) });
   const at = (index: number) => subproblem.byteOffset + index * stride * 8;
   const view = (index: number) =>
     viewArray(ctx.arena, 'f64', { at: at(index), length: stride }).fill(0);
@@ -104,8 +105,8 @@ function* solveWorkingSet(run: Run): Steps<boolean> {
   yield* centreGradient(run);
   const features = selectWorkingSet(run);
   const { length } = features;
-  const gram = { order: length, rows: countSampleRows(run, length), precision: progress.precision };
-  const cost = estimateGramCost(ctx, gram) + 200 * length ** 2;
+  const cost =
+    estimateGramCost(ctx, { order: length, ...planGram(run, length) }) + 200 * length ** 2;
   const products = Math.max(usualProducts, progress.lastProducts);
   if (length <= ctx.shape.maxFeatures && cost <= products * estimateProductCost(run))
     yield* solveOnGram(run, features);

@@ -40,6 +40,8 @@ export type Progress = {
   /** ‖g‖ before the last step, and as the quadratic model predicted it after. */
   gradientNorm: number;
   predictedNorm: number;
+  /** The forcing term of the last direction. */
+  accuracy?: number;
   /** See assembly/primal/losses.ts. */
   sigma: number;
   slack: number;
@@ -51,12 +53,15 @@ export type Progress = {
   /** Levenberg–Marquardt damping of directions under the L1 penalty. */
   damping: number;
   preconditioner: 'none' | 'diagonal' | 'factor';
-  /** Of the Hessian's products and Gram matrices: f32 until it slows convergence. Gradients and gaps are always f64. */
+  /** Of the Hessian's products: f32 until it slows convergence. Gradients and gaps are always f64. */
   precision: Precision;
   /** Lower limit of the diagonal preconditioner. */
   floor: number;
-  /** σ at the anchor. */
+  /** Rows with less curvature than this may be sampled. */
+  spacing?: number;
+  /** σ and the spacing at the anchor. */
   anchorSigma: number;
+  anchorSpacing?: number;
   /** Products that the last direction took, and those that a new factor is expected to save. */
   lastProducts: number;
   credit: number;
