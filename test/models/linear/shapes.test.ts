@@ -120,7 +120,7 @@ for (const [rows, columns] of [
       y.map((value) => Number(value > 0)),
       y.map((value) => Number(value > -0.2) + Number(value > 0.2)),
     ];
-    const options = { lambda: 1 / rows, threads: 2, passes: 200 };
+    const options = { lambda: 1 / rows, threads: 2, passes: 120 };
     const fits = {
       logistic: () => new Logistic(options).fit(X, two),
       l1: () => new Logistic({ ...options, l1Ratio: 1 }).fit(X, two),
@@ -190,8 +190,8 @@ for (const [model, rows, columns] of [
       return preconditioner === 'factor' && anchorSpacing > 0;
     });
     assert.ok(factored.length > 1);
-    for (const state of [factored[0]!, factored.at(-2)!])
-      assert.is((await resumeTraining(line, { threads: [3] }, state)).modelHash, done.modelHash);
+    for (const state of [factored[0], factored.at(-2)])
+      assert.is((await resumeTraining(line, { threads: [3] }, state!)).modelHash, done.modelHash);
     // After a step of another length, the last quadratic model says nothing about the next.
     trace.slice(1).forEach(({ progress: { accuracy = 0 } }, i) => {
       const { step, accuracy: last = 0 } = trace[i]!.progress;

@@ -10,12 +10,19 @@ import { vectors } from './layout.ts';
 import { evaluate, sumMoments } from './objective.ts';
 import { getPenalty, type Field, type Run } from './state.ts';
 
-/** A smoothed piecewise linear loss can have a slope but no curvature along the intercepts. */
-export function getInterceptRidge({ ctx, point, state }: Run): number {
-  const { classes } = ctx.shape;
-  return isPiecewiseLinear(ctx.options.loss) && (classes > 1 || point.active === 0)
-    ? 0.01 * state.progress.sigma
-    : 0;
+/**
+ * A smoothed piecewise linear loss can have a slope but no curvature along the intercepts. They also offset the means m
+ * of the columns, so a ridge on them damps the weights ‖m‖² times as much. That must not exceed the penalty.
+ */
+export function getInterceptRidge(run: Run): number {
+  const { ctx, point, state } = run;
+  const { classes, data } = ctx.shape;
+  if (!isPiecewiseLinear(ctx.options.loss) || (classes === 1 && point.active > 0)) return 0;
+  const ridge = 0.01 * state.progress.sigma;
+  if (classes === 1 || data.storage === 'csr') return ridge;
+  const { cells, means } = vectors.view(ctx);
+  const squares = ctx.kernels.f64_dot(cells, means.byteOffset, means.byteOffset) / classes;
+  return Math.min(ridge, getPenalty(run).l2 / squares);
 }
 
 /** The inverse curvature of each intercept; 0 for one that does not move. */
