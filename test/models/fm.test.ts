@@ -238,7 +238,7 @@ test('fm: a warm start learns a column that was almost constant', async () => {
   const warmStart = await new FMRegressor({ threads: 1 }).fit(...draw(50, 0.001));
   const updated = await new FMRegressor({ threads: 1, warmStart }).fit(...draw(400, 4));
   const { r2 } = await updated.score(...draw(400, 4));
-  assert.ok(r2! > 0.9, `${r2}`);
+  assert.ok(r2 > 0.9, `${r2}`);
 });
 
 test('fm: a warm start learns a new category from a small batch', async () => {
