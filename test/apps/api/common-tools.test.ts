@@ -1,6 +1,8 @@
 // The classes and functions around the models: transformers, baselines, splitters, curves and random data.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { mock } from 'node:test';
+import { MessagePort } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
@@ -332,6 +334,25 @@ test('the default number of folds follows a small number of groups, and an expli
   assert.type((await new P.RidgeCV(one).fit(X, y, { groups })).alpha, 'number');
   const explicit = new P.RidgeCV({ ...one, cv: 5 });
   await assertRefused(() => explicit.fit(X, y, { groups }), 'the number of groups');
+});
+
+test('a search of the penalty tries the columns once, not in every fold', async () => {
+  const rows = upTo(200).map((i) => ({
+    user: i % 10,
+    item: i % 7,
+    y: ((i % 10) ** 2 % 7) + (i % 3) / 10,
+  }));
+  /** Messages to the threads are a measure of work that no load affects. */
+  async function fit(table: object) {
+    const spy = mock.method(MessagePort.prototype, 'postMessage');
+    const model = await new P.RidgeCV({ ...one, alphas: [1000, 100, 0.1], table }).fit(rows, 'y');
+    spy.mock.restore();
+    return { model, messages: spy.mock.callCount() };
+  }
+  const [tried, told] = [await fit({}), await fit({ categorical: ['user'], numeric: ['item'] })];
+  assert.is(tried.model.alpha, 0.1);
+  assert.equal(tried.model.coef, told.model.coef);
+  assert.ok(tried.messages < 3 * told.messages, `${tried.messages}, and ${told.messages}`);
 });
 
 test('LogisticRegressionCV refuses a regression target', async () => {

@@ -98,6 +98,8 @@ export type Fitted<Facts extends AnyFacts = AnyFacts> = {
   readonly evalSets?: Readonly<Record<'count' | 'training', number>>;
   /** For a clustering: the cluster of each training row. It is not saved. */
   readonly assignments?: Int32Array | undefined;
+  /** The names of the trials that its fit has run. They are not saved. */
+  readonly trials?: readonly string[] | undefined;
   /** Other metadata about the training that are saved with the model. */
   readonly training: Readonly<Record<string, unknown>>;
 };
@@ -142,6 +144,7 @@ export async function extractFitted(
       Object.entries(options).map(([name, value]) => [name, toOptionText(value)]),
     ),
     summary: createSummary(outcome, notes, outcome.trained),
+    trials: outcome.trials?.map(({ name }) => name),
     training: {
       seed: fit.randomState ?? 1,
       threads: host.threads,

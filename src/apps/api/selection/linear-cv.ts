@@ -19,6 +19,7 @@ import {
   type LassoOptions,
 } from '../estimators/predicting.ts';
 import type { FitCallOptions } from '../estimators/validation-rows.ts';
+import { findFitted } from '../fitted/fitted.ts';
 import type { RegressionModel } from '../fitted/regression-model.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import { isLabelMatrix, isMissing, type LabelList } from '../inputs/labels.ts';
@@ -86,9 +87,20 @@ type Rows = {
 const spaceEvenly = (first: number, last: number, count: number) =>
   upTo(count).map((i) => first * (last / first) ** (i / Math.max(1, count - 1)));
 
+type Grid = Readonly<Record<string, readonly number[]>>;
+
+/** A fit of the middle candidate, if it has tried columns. The others replay it: each would repeat that trial in every fold. */
+async function tryColumns(model: Base, space: Grid, { X, y, call }: Omit<Rows, 'signal'>) {
+  const lists = Object.entries(space);
+  if (isMatrix(X) || !lists.every(([, values]) => values?.length > 0)) return undefined;
+  const middle = lists.map(([name, values]) => [name, values[values.length >> 1]] as const);
+  const pilot = await model.clone(Object.fromEntries(middle)).fit(X, y, call);
+  return findFitted(pilot)?.trials?.includes('columns') ? pilot : undefined;
+}
+
 async function searchGrid(
   base: Base,
-  space: Readonly<Record<string, readonly number[]>>,
+  space: Grid,
   { X, y, call, ...options }: Rows & { readonly cv: FoldOptions['cv']; readonly scoring: string },
 ) {
   // A given penalty would otherwise leave the columns of a table unscaled.
@@ -96,7 +108,11 @@ async function searchGrid(
   const { cv, scoring, signal } = options;
   const request = { model: model as never, space, X, y, isStrict: true };
   const folds = { ...call, ...(cv !== undefined && { cv }), scoring, signal };
-  return (await search('grid', request, folds)).bestEstimator as object;
+  const settings = await tryColumns(model, space, { X, y, call });
+  if (settings === undefined) return (await search('grid', request, folds)).bestEstimator as object;
+  const replaying = { ...request, model: model.clone({ settings }) as never, refit: false };
+  const { bestParams } = await search('grid', replaying, folds);
+  return model.clone(bestParams as object).fit(X, y, call);
 }
 
 async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): Promise<object> {
