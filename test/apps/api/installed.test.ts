@@ -74,7 +74,7 @@ test('a bundle without the embedded files suggests marking the package external'
     const stdin = { contents: program, resolveDir: folder };
     const external = ['./embedded.js'];
     await build({ stdin, outfile, external, format: 'esm', bundle: true, platform: 'node' });
-    const { code, err } = await startScript(outfile, [], folder).ended;
+    const { code, err } = await startScript(outfile, ['model'], folder).ended;
     assert.is(code, 1);
     assert.match(err, 'SystemError: a file of the perpetuum package is missing');
     assert.match(err, '--external:perpetuum');
