@@ -37,4 +37,9 @@ export const exemptions: readonly Entry[] = [
     reason:
       'a matrix is not standardized, so a penalty that suits a column of millions zeroes all others, and no label is outlying for a constant',
   },
+  {
+    cells: /^MultinomialNB .*\[.*offsets.*: a search by any metric/,
+    reason:
+      'it sees only proportions, which large offsets make almost constant, so neither model is the better one',
+  },
 ];
