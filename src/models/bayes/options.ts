@@ -71,7 +71,10 @@ export function listColumnKinds(data: Samples, distribution: BayesFacts['distrib
 /** @throws ERR_CONFIG unless given priors are a distribution over the classes */
 export function resolvePriors({ priors, fitPrior }: Options, counts: readonly number[]): number[] {
   const total = sumBy(counts);
-  if (priors === undefined) return counts.map((n) => (fitPrior ? n / total : 1 / counts.length));
+  // Smoothing alone would let a class without rows win.
+  const present = counts.filter((n) => n > 0).length;
+  if (priors === undefined)
+    return counts.map((n) => (fitPrior ? n / total : Math.sign(n) / present));
   const given = priors.split(',').map((item) => (item.trim() === '' ? NaN : Number(item)));
   const isDistribution = given.every((p) => p >= 0) && Math.abs(sumBy(given) - 1) <= 1e-5;
   if (given.length === counts.length && isDistribution) return given;

@@ -249,6 +249,18 @@ test('a two-dimensional y gives a list of outputs for each row', async () => {
   await assertRefused(() => new P.Ridge(one).fit(X, Y.with(5, [1])), 'y[5] must be a list of 2');
 });
 
+test('equal priors give no probability to a class without rows', async () => {
+  const estimator = new P.BernoulliNB({ ...one, binarize: 13, fitPrior: false });
+  const labels = y.map((label) => label % 2);
+  const model = await estimator.partialFit(X, labels, { classes: [0, 1, 2] });
+  allClose(
+    (await model.predictProba(X)).map((row) => row[2]!),
+    X.map(() => 0),
+    0,
+    'class 2',
+  );
+});
+
 for (const Bayes of [P.GaussianNB, P.MultinomialNB, P.BernoulliNB]) {
   test(`${Bayes.name}: batches of partialFit add up to one fit, in the order of the calls`, async () => {
     const options = { ...one, ...(Bayes === P.BernoulliNB && { binarize: 13 }) };
