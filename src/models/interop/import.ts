@@ -2,12 +2,13 @@
 import { isInt32Array } from '../../base/built-ins.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { TrainedModel } from '../core/model.ts';
+import { findModel } from '../registry.ts';
 import { withReservedFolder } from '../store/model-folder.ts';
 import { saveModel } from '../store/saved.ts';
-import { listDeclaredTensors } from '../store/stored.ts';
-import { treeTensors } from '../trees/stored.ts';
+import { listDeclaredTensors, validateSavedModel } from '../store/stored.ts';
+import { treeTensors, validateStoredTrees } from '../trees/stored.ts';
 import type { Conversion } from './export.ts';
-import { type ImportedModel, findStateRules } from './tasks.ts';
+import type { ImportedModel } from './tasks.ts';
 import { forEachRange } from '../../base/steps.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 
@@ -28,16 +29,19 @@ export async function importModel(
     );
     await runCooperatively(copying, signal);
   }
+  const { rules = validateStoredTrees } = (await findModel(model)) ?? {};
   const { nodes, words } = values;
   const tensors =
     nodes === undefined
-      ? listDeclaredTensors(await findStateRules(model), facts, at)
+      ? listDeclaredTensors(rules, facts, at)
       : treeTensors(
           { trees: Number(facts['trees']), nodes: nodes.length / 4, words: words!.length },
           (name) => at[name]!,
         );
   const trained: TrainedModel = { model, facts, tensors };
-  await runTask({ from, imported: trained });
+  // Only trees take long to check. The rules of all models would make the threads' bundle much larger.
+  if (nodes === undefined) validateSavedModel(from, trained, { arena, rules });
+  else await runTask({ from, imported: trained });
   const card = { version: PERPETUUM_VERSION, options: {}, training: { from } };
   await withReservedFolder(to, () => saveModel(to, arena, trained, { ...card, signal }));
   return model;

@@ -18,7 +18,7 @@ type EncodingTask = {
   readonly trained: TrainedModel;
 };
 
-/** A path alone gives its `ImportedModel`. With `imported`, that model is checked, once it is in the host's memory. */
+/** A path alone gives its `ImportedModel`. With `imported`, that model of trees is checked, once it is in the host's memory. */
 type ImportTask = { readonly from: string; readonly imported?: TrainedModel };
 
 /** An `EncodingTask` gives the bytes of the file. */
@@ -94,12 +94,6 @@ function share<Values extends Uint8Array | Int32Array | Float32Array>(values: Va
   return shared;
 }
 
-/** The rules that the tensors and facts of an imported model must obey. */
-export async function findStateRules(model: string) {
-  const { findModel } = await import('../registry.ts');
-  return (await findModel(model))?.rules ?? validateStoredTrees;
-}
-
 /** `buffer`: the memory of the host. */
 export async function runConversionTask(
   task: ConversionTask,
@@ -108,11 +102,7 @@ export async function runConversionTask(
   const arena = { f32: new Float32Array(buffer), i32: new Int32Array(buffer) };
   if ('format' in task) return share(await encodeFile(task, arena));
   const { from, imported } = task;
-  if (imported)
-    return validateSavedModel(from, imported, {
-      arena,
-      rules: await findStateRules(imported.model),
-    });
+  if (imported) return validateSavedModel(from, imported, { arena, rules: validateStoredTrees });
   const model = await readForeignModel(from);
   const values = Object.entries(model.values).map(([name, cells]) => [name, share(cells)] as const);
   return { ...model, values: Object.fromEntries(values) };
