@@ -14,6 +14,7 @@ export {
   calinskiHarabaszScore,
   daviesBouldinScore,
 } from './apps/api/metrics/clusters.ts';
+export * from './apps/api/metrics/calibration-curve.ts';
 export { rocCurve, precisionRecallCurve, auc } from './apps/api/metrics/curves.ts';
 export {
   adjustedRandScore,

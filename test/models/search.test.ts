@@ -73,7 +73,7 @@ test('search: a diverged candidate drops out; a wrong metric is reported after o
   });
   assert.equal([bestParams, cvResults[1]!.error, cvResults[1]!.folds.length], [2, 'diverged', 2]);
   const none = await search({ runTrial: () => Promise.resolve('NaN') }).catch(String);
-  assert.match(none as string, /every candidate of the search diverged/);
+  assert.match(none as string, /every candidate of the search failed/);
   let trials = 0;
   const runTrial = () => Promise.resolve({ rmse: ++trials });
   assert.match((await search({ by: 'beauty', runTrial }).catch(String)) as string, /one of rmse/);

@@ -17,7 +17,7 @@ export type CandidateResult<Params> = {
   readonly metrics: Metrics;
   /** Metrics of each fold. Successive halving and a time budget leave some candidates with fewer folds. */
   readonly folds: readonly Metrics[];
-  /** Present if the training diverged. The candidate then cannot win. */
+  /** Present if the training diverged, or the function of `scoring` returned NaN. The candidate then cannot win. */
   readonly error?: string;
 };
 
@@ -33,7 +33,7 @@ export type SearchSummary<Params> = {
   readonly cvResults: readonly CandidateResult<Params>[];
 };
 
-/** The metrics of a trial, or the message of `reportDivergence`. */
+/** The metrics of a trial, or why it failed, such as the message of `reportDivergence`. */
 export type TrialResult = Metrics | string;
 
 /** What a search needs to resume. */
@@ -102,7 +102,7 @@ function listFinalists<Params>(entries: readonly Entry<Params>[]): Entry<Params>
 
 /**
  * Finds the best candidate. No trial starts after the budget, except as long as no candidate has a score.
- * @throws ERR_CONFIG if no metric compares all candidates, ERR_NOT_FINITE if all diverge; errors of the trials
+ * @throws ERR_CONFIG if no metric compares all candidates, ERR_NOT_FINITE if all fail; errors of the trials
  */
 export async function tune<Params>(
   candidates: readonly Params[],
@@ -133,24 +133,24 @@ export async function tune<Params>(
     async runTrial({ params, firstTrial }, fold, lane) {
       const trial = firstTrial + fold;
       const result = trials[trial] ?? (await tuning.runTrial(params, fold, lane));
-      const hasDiverged = typeof result === 'string';
+      const hasFailed = typeof result === 'string';
       // A wrong metric is reported after one trial, not after all.
-      if (!hasDiverged && by !== undefined && !foldDependentMetrics.includes(by)) {
+      if (!hasFailed && by !== undefined && !foldDependentMetrics.includes(by)) {
         chooseSearchMetric([result], tuning);
       }
       if (!(trial in trials)) {
         trials[trial] = result;
         tuning.onState?.({ trials, elapsedMs: performance.now() - startMs });
       }
-      hasScore ||= !hasDiverged;
-      return hasDiverged ? { error: result } : { metrics: result, weight: 1 };
+      hasScore ||= !hasFailed;
+      return hasFailed ? { error: result } : { metrics: result, weight: 1 };
     },
     onRecord: (entry) => tuning.onResult?.(toResult(entry)),
   });
   const finalists = listFinalists(entries);
   if (finalists.length === 0) {
     const { error } = entries.find((entry) => entry.error !== undefined)!;
-    throw new SystemError('ERR_NOT_FINITE', `every candidate of the search diverged: ${error}`);
+    throw new SystemError('ERR_NOT_FINITE', `every candidate of the search failed: ${error}`);
   }
   const metric = chooseMetric(finalists);
   const { params, metrics } = toResult(pickBestEntry(finalists, metric));

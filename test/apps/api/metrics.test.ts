@@ -4,8 +4,10 @@ import * as assert from 'uvu/assert';
 import type { Estimator } from '../../../src/apps/api/selection/folds.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
+  calibrationCurve,
   ClassificationModel,
   close,
+  crossValidate,
   crossValPredict,
   DecisionTreeClassifier,
   Dnn,
@@ -18,6 +20,7 @@ import {
   meanAbsoluteError,
   Mlr,
   Neighbours,
+  permutationImportance,
   RandomForest,
   Ridge,
   RidgeCV,
@@ -133,6 +136,56 @@ test('a search warns if it maximizes a loss for which makeScorer got no directio
     );
   assert.equal(await search(makeScorer(meanAbsoluteError, { greaterIsBetter: false })), []);
   assert.match(String(await search(makeScorer(meanAbsoluteError))), 'is a loss');
+});
+
+test('a custom metric gets the weights, and a result that is no number never wins', async () => {
+  const [y, sampleWeight] = [X.map(([a]) => a!), X.map((_, row) => 1 + (row % 3))];
+  const model = new Ridge(options);
+  const total = makeScorer((_, __, given) =>
+    Array.from(given.sampleWeight!).reduce<number>((a, b) => a + Number(b), 0),
+  );
+  const kept = { scoring: total, cv: 2, sampleWeight, returnIndices: true };
+  const { testScore, indices } = await crossValidate(model, X, y, kept);
+  const sumWeights = (rows: number[]) => rows.reduce((sum, row) => sum + sampleWeight[row]!, 0);
+  assert.equal(testScore, indices!.test.map(sumWeights));
+  const search = (scoring) => gridSearch(model, { alpha: [1, 2] }, X, y, { scoring, cv: 2 });
+  const findCode = (call: Promise<unknown>) => call.catch((error) => error.code);
+  assert.is(await findCode(search(makeScorer(() => NaN))), 'ERR_NOT_FINITE');
+  assert.is(await findCode(search(makeScorer((() => undefined) as never))), 'ERR_CONFIG');
+  const shuffling = permutationImportance(await model.fit(X, y), X, y, { scoring: () => NaN });
+  assert.is(await findCode(shuffling), 'ERR_NOT_FINITE');
+  const scoring = makeScorer(meanAbsoluteError, { greaterIsBetter: true });
+  assert.is((await new RidgeCV({ ...options, alphas: [1, 99], scoring }).fit(X, y)).alpha, 99);
+});
+
+test('calibrationCurve: bins of equal width or weight, which include their upper edge', () => {
+  const [actual, predicted] = [
+    [0, 0, 1, 0, 1, 1],
+    [0, 0.125, 0.25, 0.375, 0.5, 1],
+  ];
+  const curve = (given: object) => [...calibrationCurve(actual, predicted, { nBins: 2, ...given })];
+  assert.equal(curve({}), [
+    [0.4, 1],
+    [0.25, 1],
+  ]);
+  assert.equal(curve({ nBins: 4 }), [
+    [1 / 3, 0.5, 1],
+    [0.125, 0.4375, 1],
+  ]);
+  assert.equal(curve({ strategy: 'quantile' }), [
+    [1 / 3, 2 / 3],
+    [0.125, 0.625],
+  ]);
+  for (const unit of [1, 2 ** -20]) {
+    const sampleWeight = [2, 2, 0, 1, 1, 2].map((weight) => unit * weight);
+    assert.equal(curve({ strategy: 'quantile', sampleWeight }), [
+      [0, 0.75],
+      [0.0625, 0.71875],
+    ]);
+  }
+  for (const wrong of [{ nBins: 0 }, { strategy: 'equal' }])
+    assert.throws(() => curve(wrong), /must be/);
+  assert.throws(() => calibrationCurve([0, 1], [0, 2]), /probability/);
 });
 
 test('learningCurve: every subset has the rare class, and one that is too small has no scores', async () => {

@@ -286,6 +286,12 @@ export function* encodeScores(
   return { classes, wanted, truth, weights, values };
 }
 
+/** @throws ERR_CONFIG */
+export function requireProbabilities(values: Float64Array): void {
+  const invalid = values.find((value) => value < 0 || value > 1);
+  if (invalid !== undefined) throw configError('a probability must be from 0 to 1', invalid);
+}
+
 /** True if a list has only numbers below `limit` in magnitude. It then needs no further check, and no copy. */
 function areNumbers(list: ArrayLike<unknown> | undefined, limit: number): boolean {
   for (let row = 0, length = list?.length ?? 0; row < length; row++) {

@@ -10,6 +10,7 @@ import {
   encodePredictions,
   encodeScores,
   encodeNumbers,
+  requireProbabilities,
   resolveClassOptions,
   resolveMetricOptions,
   type ClassMetricOptions,
@@ -192,8 +193,7 @@ function reportProbabilities(
       rule: 'greater',
     }),
   );
-  const invalid = values.find((value) => value < 0 || value > 1);
-  if (invalid !== undefined) throw configError('a probability must be from 0 to 1', invalid);
+  requireProbabilities(values);
   return reportClasses({ ...rows, best: rows.truth, probabilities: values });
 }
 

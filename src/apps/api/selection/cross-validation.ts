@@ -33,7 +33,8 @@ import { captureRowOptions } from '../inputs/capture-input.ts';
 import { toThreadCount } from '../options/option-values.ts';
 import { tabulateFolds, type FoldColumns } from './scoring-columns.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { cellCost, forEachInSteps } from '../../../base/steps.ts';
+import { cellCost, forEachInSteps, mapInSteps } from '../../../base/steps.ts';
+import type { Split } from '../../../models/splits/attributes.ts';
 
 /** Options of `crossValidate`. */
 export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
@@ -43,6 +44,8 @@ export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
   readonly returnTrainScore?: boolean;
   /** Keeps the model of each fold, as `estimator`. */
   readonly returnEstimator?: boolean;
+  /** Keeps the row indices of each fold, as `indices.train` and `indices.test`. */
+  readonly returnIndices?: boolean;
 };
 
 /** Options of `crossValScore`. */
@@ -97,6 +100,15 @@ async function fitFolds<Fitted extends Evaluated, T>(
 
 const mapFolds: typeof fitFolds = (...args) => withCallerStack(() => fitFolds(...args));
 
+function* listIndices(splits: readonly Split[]) {
+  const indices = { train: [] as number[][], test: [] as number[][] };
+  for (const { train, holdout } of splits) {
+    indices.train.push(yield* mapInSteps(train.length, 4, (i) => train[i]!));
+    indices.test.push(yield* mapInSteps(holdout.length, 4, (i) => holdout[i]!));
+  }
+  return indices;
+}
+
 /** The metrics that `score` of a fitted model returns. */
 type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
 
@@ -116,17 +128,33 @@ export async function crossValidate<
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValidateOptions<NoInfer<Fitted>, R> = {},
-): Promise<ScoresOf<Fitted>[] & FoldColumns & { readonly estimator?: Fitted[] }> {
+): Promise<
+  ScoresOf<Fitted>[] &
+    FoldColumns & {
+      readonly estimator?: Fitted[];
+      readonly indices?: Readonly<Record<'train' | 'test', number[][]>>;
+    }
+> {
   const resolved = resolveCallOptions(
     'crossValidate',
     options as CrossValidateOptions<Evaluated, unknown>,
-    { ...foldKeys, scoring: true, returnTrainScore: 'boolean', returnEstimator: 'boolean' },
+    {
+      ...foldKeys,
+      scoring: true,
+      returnTrainScore: 'boolean',
+      returnEstimator: 'boolean',
+      returnIndices: 'boolean',
+    },
   );
   const models: Fitted[] = [];
-  const { results } = await mapFolds({ model, X, y }, resolved, (fold: FittedFold<Fitted>) => {
-    if (resolved.returnEstimator) models.push(fold.fitted);
-    return scoreFold(fold, resolved);
-  });
+  const { folds, results } = await mapFolds(
+    { model, X, y },
+    resolved,
+    (fold: FittedFold<Fitted>) => {
+      if (resolved.returnEstimator) models.push(fold.fitted);
+      return scoreFold(fold, resolved);
+    },
+  );
   const list = tabulateFolds(results, resolved.scoring);
   for (const { key, metric } of listScores(resolved.scoring)) {
     if (list.some((metrics) => key in metrics)) continue;
@@ -135,6 +163,10 @@ export async function crossValidate<
     );
   }
   if (resolved.returnEstimator) Object.defineProperty(list, 'estimator', { value: models });
+  if (resolved.returnIndices) {
+    const value = await runCooperatively(listIndices(folds.splits), resolved.signal);
+    Object.defineProperty(list, 'indices', { value });
+  }
   return list as never;
 }
 

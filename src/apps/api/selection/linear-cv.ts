@@ -27,15 +27,16 @@ import { withCapturedRows } from '../inputs/row-list.ts';
 import { checkTarget, isMatrix } from '../inputs/rows.ts';
 import { readValues, type Data } from '../inputs/selection.ts';
 import { toKeyTree } from '../options/resolve-options.ts';
-import type { FoldOptions } from './folds.ts';
+import type { Evaluated, FoldOptions } from './folds.ts';
+import type { Scorer } from './scoring.ts';
 import { search } from './search.ts';
 import { addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 
 type SearchOptions = Pick<FoldOptions, 'cv'> & {
-  /** The metric that compares the candidates. Default: the log loss for classes, and else the squared error. */
-  readonly scoring?: string;
+  /** The metric that compares the candidates: a name, or a function. Default: the log loss for classes, and else the squared error. */
+  readonly scoring?: string | Scorer<Evaluated, unknown>;
 };
 
 type PathOptions = Pick<FoldOptions, 'cv'> & {
@@ -101,7 +102,15 @@ async function tryColumns(model: Base, space: Grid, { X, y, call }: Omit<Rows, '
 async function searchGrid(
   base: Base,
   space: Grid,
-  { X, y, call, ...options }: Rows & { readonly cv: FoldOptions['cv']; readonly scoring: string },
+  {
+    X,
+    y,
+    call,
+    ...options
+  }: Rows & {
+    readonly cv: FoldOptions['cv'];
+    readonly scoring: NonNullable<SearchOptions['scoring']>;
+  },
 ) {
   // A given penalty would otherwise leave the columns of a table unscaled.
   const model = isMatrix(X) ? base : base.clone({ standardize: true, ...base.params });

@@ -1,4 +1,5 @@
 // Permutation importance by any score, for any fitted model or pipeline: the shuffles of `explain`, scored like a fold.
+import { SystemError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { toRecord } from '../../../data/cells/records.ts';
 import { drawShuffles } from '../../../models/explain/sample.ts';
@@ -17,6 +18,8 @@ import type { AnyData } from '../inputs/rows.ts';
 import { summarizeScores } from './scoring-columns.ts';
 import {
   chooseScore,
+  describeNaNScore,
+  listScores,
   resolveScoring,
   scorePart,
   warnIfMaximizingLoss,
@@ -107,7 +110,7 @@ function* listFeatures(model: object, X: Data, excluded: readonly unknown[]): St
 /**
  * Shuffles each feature in turn, and measures how much worse a fitted model scores. It uses all rows; `model.explain` takes a sample.
  * @example const { importancesMean } = await permutationImportance(model, XTest, yTest, { nRepeats: 10 });
- * @throws ERR_CONFIG for an unknown option or metric, or a sparse matrix
+ * @throws ERR_CONFIG for an unknown option or metric, or a sparse matrix; ERR_NOT_FINITE if a function returns NaN
  */
 export async function permutationImportance<Fitted extends Evaluated>(
   model: Fitted,
@@ -129,12 +132,13 @@ export async function permutationImportance<Fitted extends Evaluated>(
   const positive = findFitted(model) && getEstimator(model).params['positive'];
   return withCapturedRows({}, { X, y: y ?? undefined, signal }, async (rows, target) => {
     const values = await runCooperatively(readRowValues(rows, { sampleWeight }), signal);
-    const score = (part: Data) =>
-      scorePart(
-        model,
-        { X: carryRowValues(part, values), y: target },
-        { scoring, positive, signal },
-      );
+    const score = async (part: Data) => {
+      const subset = { X: carryRowValues(part, values), y: target };
+      const metrics = await scorePart(model, subset, { scoring, positive, signal });
+      const fault = describeNaNScore(metrics, listScores(scoring)[0]);
+      if (fault !== undefined) throw new SystemError('ERR_NOT_FINITE', fault);
+      return metrics;
+    };
     const baseline = await score(rows);
     const { key } = chooseScore([baseline], scoring);
     const features = await runCooperatively(

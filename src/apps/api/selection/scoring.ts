@@ -103,15 +103,53 @@ export function callMethod(
   );
 }
 
+/** What `makeScorer` was given. A caller that has the predictions, and no model, uses this instead of the scorer. */
+export type CustomMetric = {
+  /** The name of the function; '' if it has none. */
+  readonly name: string;
+  /** Undefined if the direction was left open, which maximizes. */
+  readonly greaterIsBetter: boolean | undefined;
+  readonly responseMethod: NonNullable<ScorerOptions['responseMethod']>;
+  /** The metric itself, never negated. */
+  score(yTrue: unknown, yPred: unknown, sampleWeight?: MetricOptions['sampleWeight']): number;
+};
+
+const customMetrics = new WeakMap<object, CustomMetric>();
+
+/** The metric behind a result of `makeScorer`; undefined for anything else. */
+export const findCustomMetric = (scoring: unknown): CustomMetric | undefined =>
+  customMetrics.get(scoring as object);
+
 /**
- * Turns a metric function into a value for `scoring`.
+ * Turns a metric function into a value for `scoring`. The function gets the true values, the model's response, and
+ * `{ sampleWeight }` if the rows have weights.
  * @example await crossValScore(new LogisticRegression(), X, y, { scoring: makeScorer(fbetaScore, { beta: 2 }) });
  */
+export function makeScorer<Actual = number[], Predicted = number[], Options = MetricOptions>(
+  metric: (actual: Actual, predicted: Predicted, options: Options) => number,
+  options?: ScorerOptions,
+): Scorer<object, unknown>;
+export function makeScorer(
+  metric: (actual: never, predicted: never, options: never) => number,
+  options?: ScorerOptions,
+): Scorer<object, unknown>;
 export function makeScorer(
   metric: (actual: never, predicted: never, options: never) => number,
   options: ScorerOptions = {},
 ): Scorer<object, unknown> {
-  const { greaterIsBetter = true, responseMethod = 'predict', ...fixed } = options;
+  const { greaterIsBetter, responseMethod = 'predict', ...fixed } = options;
+  const custom: CustomMetric = {
+    name: metric.name,
+    greaterIsBetter,
+    responseMethod,
+    score(yTrue, yPred, sampleWeight) {
+      const given = { ...(sampleWeight && { sampleWeight }), ...fixed };
+      const score: unknown = metric(yTrue as never, yPred as never, given as never);
+      if (typeof score === 'object' || score === undefined)
+        throw configError('the metric of makeScorer must return a number', score);
+      return Number(score);
+    },
+  };
   const scorer: Scorer<object, unknown> = async (model, X, y, weights) => {
     let predicted = await callMethod(model, responseMethod, { X });
     const { classes } = model as Partial<Predicting>;
@@ -122,26 +160,28 @@ export function makeScorer(
       else if (isFirst && responseMethod !== 'predict')
         predicted = predicted.map((score) => -(score as number));
     }
-    return (
-      (greaterIsBetter ? 1 : -1) *
-      metric(y as never, predicted as never, { ...weights, ...fixed } as never)
-    );
+    return ((greaterIsBetter ?? true) ? 1 : -1) * custom.score(y, predicted, weights?.sampleWeight);
   };
-  const isLoss = findDirection(toMetricKey(metric.name)) === 'lower';
-  if (isLoss && options.greaterIsBetter === undefined) unsignedLosses.set(scorer, metric.name);
+  customMetrics.set(scorer, custom);
   return scorer;
 }
 
-/** The scorers of a loss for which `makeScorer` got no direction, with the name of the loss. */
-const unsignedLosses = new WeakMap<object, string>();
-
 /** For a caller that maximizes a score. */
 export function warnIfMaximizingLoss(scoring: unknown): void {
-  const name = unsignedLosses.get(scoring as object);
-  if (name === undefined) return;
+  const { name = '', greaterIsBetter } = findCustomMetric(scoring) ?? {};
+  if (greaterIsBetter !== undefined || findDirection(toMetricKey(name)) !== 'lower') return;
   const remedy = `pass { greaterIsBetter: false } to makeScorer`;
   warnOnce(`${name} is a loss, but its scorer is maximized: ${remedy}`, 'INVALID_OPTION');
 }
+
+/** Why the result of a user's function cannot be compared with others, if it cannot. */
+export const describeNaNScore = (
+  metrics: Metrics,
+  score: ReturnType<typeof listScores>[number] | undefined,
+) =>
+  typeof score?.metric === 'function' && Number.isNaN(metrics[score.key])
+    ? `the function of scoring returned NaN; it must return a number for all predictions`
+    : undefined;
 
 /** The metrics of `score`, and those that `scoring` adds. A model knows the name of its label column. */
 export async function scorePart(

@@ -35,6 +35,7 @@ import {
 import { configError } from '../../../base/errors.ts';
 import { tabulateCandidates } from './scoring-columns.ts';
 import {
+  describeNaNScore,
   listScores,
   warnIfMaximizingLoss,
   scoreFold,
@@ -225,7 +226,7 @@ async function searchRows<Params, Fitted>(
       if (typeof fitted === 'string') return fitted;
       const trial = await scoreFold(fitted, options);
       trialsByCandidate.get(params)![fold] = trial;
-      return trial.test;
+      return describeNaNScore(trial.test, decisive) ?? trial.test;
     },
     onResult: (result) => callOption(options, 'onResult', result),
   });

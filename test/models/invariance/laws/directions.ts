@@ -73,6 +73,40 @@ const search: Law = {
   },
 };
 
+const customSearch: Law = {
+  name: 'a search by a custom metric follows its direction, and NaN never wins',
+  applies: (subject) =>
+    ['classifier', 'regressor'].includes(subject.role) && search.applies(subject),
+  excludes: search.excludes!,
+  async check(job) {
+    const { library, model, random, subject, table } = job;
+    const [X, y] = toArguments(job, table.train);
+    const greaterIsBetter = random.below(2) === 1;
+    const loss =
+      subject.role === 'classifier'
+        ? (a: never, p: never) => 1 - library.accuracyScore(a, p)
+        : library.meanAbsoluteError;
+    const scorer = library.makeScorer(
+      (a: never, p: never) => (greaterIsBetter ? -1 : 1) * loss(a, p),
+      { greaterIsBetter },
+    );
+    // The first candidate scores best on its first fold, and has no score on the last.
+    const broken: Duck = { ...model, score: (...rows) => model.score(...rows) };
+    const scores = [1e30, NaN];
+    const scoring = (
+      fitted: object,
+      ...rows: Parameters<typeof scorer> extends [unknown, ...infer Rest] ? Rest : never
+    ) => (fitted === broken ? scores.shift()! : scorer(fitted, ...rows));
+    const candidates = offer([broken, model, await fit(job, falsify(job))]);
+    const run = random.pick([library.gridSearch, library.halvingSearch]);
+    const found = await run(candidates as never, { index: [0, 1, 2] }, X, y, {
+      scoring,
+      cv: 2,
+    });
+    assert.equal(found.bestParams, { index: 1 });
+  },
+};
+
 /** The arguments of a metric of this kind, from the model's answers. */
 async function listArguments(job: FittedJob, kind: string): Promise<[unknown[], unknown[]]> {
   const { model, table } = job;
@@ -145,4 +179,4 @@ const listed: Law = {
   },
 };
 
-export const directionLaws = [search, listed, metricWeights];
+export const directionLaws = [search, customSearch, listed, metricWeights];

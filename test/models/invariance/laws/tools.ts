@@ -1,4 +1,5 @@
 // The tools of model selection, each as a call on a job. A call returns numbers, of which some must be finite.
+import * as assert from 'uvu/assert';
 import { createEstimator, toArguments, type FittedJob } from './job.ts';
 
 type Call = {
@@ -27,8 +28,18 @@ const searchBy =
 export const tools: Readonly<Record<string, Tool>> = {
   crossValScore: ({ library }, { estimator, X, y, options }) =>
     library.crossValScore(estimator, X, y, options),
-  crossValidate: async ({ library }, { estimator, X, y, options }) =>
-    (await library.crossValidate(estimator, X, y, options)).testScore,
+  async crossValidate({ library }, { estimator, X, y, options }) {
+    const kept = { ...(options as object), returnEstimator: true, returnIndices: true };
+    const {
+      testScore,
+      estimator: models,
+      indices,
+    } = await library.crossValidate(estimator, X, y, kept);
+    assert.is(models!.length, testScore.length);
+    for (const [fold, rows] of indices!.test.entries())
+      assert.not.ok(rows.some((row) => indices!.train[fold]!.includes(row)));
+    return testScore;
+  },
   crossValPredict: async ({ library }, { estimator, X, y, options }) => [
     (await library.crossValPredict(estimator, X, y, options)).length,
   ],
