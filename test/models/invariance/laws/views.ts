@@ -57,6 +57,15 @@ const classViews: Law = {
   },
 };
 
+/** With more components than columns, many codes minimize the loss of NMF. Only the rows that they restore are unique. */
+async function assertSameCodes({ subject, model }: FittedJob, both: unknown[][], what: string) {
+  const isAmbiguous = subject.model === 'nmf' && model.components.length > model.nFeaturesIn;
+  const [actual, expected] = isAmbiguous
+    ? await Promise.all(both.map((codes) => model.inverseTransform(codes)))
+    : both;
+  assertSame(toRows(actual), toRows(expected), what);
+}
+
 const singleRows: Law = {
   name: 'a single row, a batch and the last stage agree',
   applies: () => true,
@@ -80,7 +89,8 @@ const singleRows: Law = {
         job.subject.role !== 'regressor' &&
         job.subject.role !== 'ratings' &&
         job.subject.role !== 'ranker';
-      if (!isLabel) assertSame(toRows(singles), toRows(batch), one);
+      if (many === 'transform') await assertSameCodes(job, [singles, batch], one);
+      else if (!isLabel) assertSame(toRows(singles), toRows(batch), one);
       else assert.ok(singles.filter((label, i) => label !== batch[i]).length <= 1, one);
     }
     const isClassifier = job.subject.role === 'classifier';
@@ -95,7 +105,7 @@ const singleRows: Law = {
       ...toArguments(job, table.train),
     );
     const expected: number[][] = await model.transform(toFeatures(job, table.train));
-    assertSame(toRows(codes), toRows(expected), 'fitTransform');
+    await assertSameCodes(job, [codes, expected], 'fitTransform');
   },
 };
 
