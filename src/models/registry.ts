@@ -42,6 +42,9 @@ const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
 };
 
 export async function findModel(name: string): Promise<AnyModel | undefined> {
+  // An ensemble is made of trained models, so it is in no list of models to train.
+  if (name === 'ensemble')
+    return (await import('./ensemble/model.ts')).createEnsembleModel(findModel);
   return Object.hasOwn(loaders, name) ? loaders[name]?.() : undefined;
 }
 

@@ -98,6 +98,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/explain/',
       'src/models/custom/',
       'src/models/anywhere/',
+      'src/models/ensemble/',
       'src/models/auto/model.ts',
       'src/models/search/',
       'src/models/upgrade/upgrade.ts',

@@ -367,14 +367,14 @@ const damages: readonly (readonly [string, Damage, RegExp])[] = [
   [
     "another program's model.json",
     cardIs('{"name": "package", "version": "1"}'),
-    /must have format 1, 2, 3, 4, 5, 6 or 7, found und/,
+    /must have format 1, 2, 3, 4, 5, 6, 7 or 8, found und/,
   ],
   ['a model.json that is null', cardIs('null'), /model\.json/],
   ['a model.json that is a number', cardIs('17'), /model\.json/],
   [
     'a model.json of another version',
-    cardIs('{"format": 8}'),
-    /must have format 1, 2, 3, 4, 5, 6 or 7, found 8: it was saved by anoth/,
+    cardIs('{"format": 9}'),
+    /must have format 1, 2, 3, 4, 5, 6, 7 or 8, found 9: it was saved by anoth/,
   ],
   [
     'a model.json without a model',

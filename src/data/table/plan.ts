@@ -314,17 +314,19 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
     const { feature, field, needed } = mapped;
     const missing = feature.missing ?? -1;
     const coded = codeFlags(field) | (needed === true ? REQUIRED : 0);
+    // The members of an ensemble may read one field in several ways.
+    const record = records.features[i];
     if (feature.part !== undefined) {
       const values = encodePartCells(mapped, placing);
       // A date difference can be computed only after the later of its two fields is parsed.
       const at = feature.part.of === 'days' ? Math.max(field, values[2]!) : field;
-      set(at, values, records.features[i]);
-    } else if (feature.kind === 'category') set(field, [AS_TEXT, -1, 0, missing, coded]);
+      set(at, values, record);
+    } else if (feature.kind === 'category') set(field, [AS_TEXT, -1, 0, missing, coded], record);
     else if (feature.kind === 'words') {
       const { table = 0, map = 0, shift = 0 } = lexicons?.get(field) ?? {};
-      set(field, [AS_WORDS, feature.to, map, -1, table, shift, feature.words.length]);
+      set(field, [AS_WORDS, feature.to, map, -1, table, shift, feature.words.length], record);
     } else if (feature.kind === 'truth' || feature.kind === 'code')
-      set(field, [AS_TEXT, feature.to, 0, missing, coded]);
+      set(field, [AS_TEXT, feature.to, 0, missing, coded], record);
     else {
       const kind = feature.kind === 'date' ? AS_DATE : AS_NUMBER;
       const [form, bits] = encodeFormCells(feature.kind, feature.form ?? {});
@@ -420,11 +422,11 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
     } else if (part !== undefined) continue;
     else if ('form' in feature && feature.form !== undefined) addForm(field, feature.form);
     else if (kind === 'truth')
-      for (const [text, value] of booleanWords) add(text, field, to, value);
+      for (const [text, value] of booleanWords) add(text, record, to, value);
     else if (kind === 'category' || kind === 'code') {
       for (const [text, i] of indexCategories(feature.categories)) {
-        if (kind === 'code') add(trimInvisible(text), field, to, i);
-        else add(trimInvisible(text), field, to + i, 1);
+        if (kind === 'code') add(trimInvisible(text), record, to, i);
+        else add(trimInvisible(text), record, to + i, 1);
       }
     }
   }

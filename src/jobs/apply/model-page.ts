@@ -5,6 +5,7 @@ import { text as style } from '../../models/anywhere/page/style.css?page';
 import { renderHtmlPage } from '../../base/page/document.ts';
 import { escapeHtml } from '../../base/page/escape-html.ts';
 import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
+import { isEnsemble, type EnsembleFacts } from '../../models/ensemble/stored.ts';
 import type { ModelCard } from '../../models/store/card.ts';
 import { traits } from '../../models/traits/by-model.ts';
 
@@ -17,7 +18,9 @@ export const canHavePage = (card: Card): boolean => readSchema(card)?.named === 
 
 /** True if the weights of a model contain rows of its training data. */
 export const containsTrainingRows = ({ model, facts }: Card): boolean =>
-  traits[model]?.containsRows === true || facts.kernel === 'rbf';
+  isEnsemble({ model, facts })
+    ? (facts as EnsembleFacts).members.some(containsTrainingRows)
+    : traits[model]?.containsRows === true || facts.kernel === 'rbf';
 
 const categoriesShown = 8;
 

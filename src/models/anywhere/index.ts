@@ -4,8 +4,7 @@
 //     const model = open(card, weights);                      // model.json as an object, weights.safetensors as bytes
 //     model.predict({ age: 47, city: 'Oslo', income: null });
 //     model.targets?.['price']                                // for several targets, the model of one
-import { createOpener } from './row-model.ts';
-import { shallowModels } from './shallow-models.ts';
+import { openAny } from './all-models.ts';
 
 export type { Row } from './cells.ts';
 export type {
@@ -19,4 +18,4 @@ export type {
 export type { SystemError } from '../../base/errors.ts';
 
 /** Opens a saved model from its parsed model.json and the bytes of its weights.safetensors. */
-export const open = createOpener(shallowModels);
+export const open = openAny;

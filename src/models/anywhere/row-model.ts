@@ -14,6 +14,8 @@ export type SavedModel = {
     /** Present instead of the values if the tensor is on disk. */
     readonly readRow?: (row: number) => Float32Array;
   })[];
+  /** Set for a member of an ensemble, whose rows are encoded and checked already. */
+  readonly isMember?: true;
 };
 
 /** A class, a number, or several numbers. */
@@ -65,7 +67,10 @@ export const throwNoClasses = () => {
   throw new SystemError('ERR_CONFIG', 'the model is not a classifier, so it has no probabilities');
 };
 
-export type ModelOpeners = Readonly<Record<string, (saved: SavedModel) => BaseRowModel>>;
+/** An ensemble opens its members with `openers`. */
+export type ModelOpeners = {
+  readonly [model: string]: (saved: SavedModel, openers: ModelOpeners) => BaseRowModel;
+};
 
 const addReleasedName = <Model extends Pick<RowModel, 'predictProba'>>(model: Model) => ({
   ...model,
@@ -74,7 +79,7 @@ const addReleasedName = <Model extends Pick<RowModel, 'predictProba'>>(model: Mo
 
 function openTargets(
   saved: SavedModel,
-  open: ModelOpeners[string],
+  open: (saved: SavedModel) => BaseRowModel,
 ): BaseRowModel<TargetsPrediction> {
   // Each target's model keeps the common schema unchanged, so all of them encode a row in the same way.
   const all = splitTargetsWith(saved, (schema) => schema);
@@ -100,7 +105,7 @@ export function openModel<P extends Prediction | bigint | TargetsPrediction>(
   const open = Object.hasOwn(openers, model) && !('program' in facts) ? openers[model] : undefined;
   if (open !== undefined) {
     return addReleasedName(
-      'targets' in facts ? openTargets(saved, open) : open(saved),
+      'targets' in facts ? openTargets(saved, (one) => open(one, openers)) : open(saved, openers),
     ) as RowModel<P>;
   }
   const remedy = 'use another perpetuum/anywhere entry point, or perpetuum predict';

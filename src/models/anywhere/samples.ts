@@ -72,13 +72,18 @@ export function createEncoder(
   return column === undefined ? read : (row) => read(row).fill(0, column, column + 1);
 }
 
+/** A member of an ensemble also gives the scores of its classes. */
+export type MemberRowModel = BaseRowModel & { readonly score?: Scorer };
+
+const keepRow = (row: RowInput) => row as ArrayLike<number>;
+
 /** Models whose output is the prediction: one number, or several. */
 export const vectorModelOpener =
   <Facts>(open: ScorerFactory<Facts>, { allowsNaN = false } = {}) =>
   (saved: SavedModel): BaseRowModel => {
     const facts = saved.facts as SampleFacts & Facts;
     const score = open(facts, createTensorLookup(saved.tensors));
-    const encode = createEncoder(facts, allowsNaN);
+    const encode = saved.isMember ? keepRow : createEncoder(facts, allowsNaN);
     return { classes: [], predict: (row) => score(encode(row)), predictProba: throwNoClasses };
   };
 
@@ -93,7 +98,7 @@ export const scoreModelOpener =
     const facts = saved.facts as SampleFacts & Facts;
     const tensors = createTensorLookup(saved.tensors);
     const score = open(facts, tensors);
-    const encode = openEncoder(facts, allowsNaN);
+    const encode = saved.isMember ? keepRow : openEncoder(facts, allowsNaN);
     const { classes: names, operatingPoint: point } = facts;
     const classes = readClassLabels(facts) as readonly Prediction[];
     if (classes.length === 0) {
@@ -127,6 +132,7 @@ export const scoreModelOpener =
     return {
       classes,
       predictProba,
+      ...(saved.isMember && { score }),
       predict(row) {
         if (point !== undefined)
           return classes[applyThreshold(names, predictProba(row), point)[0]!]!;

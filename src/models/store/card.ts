@@ -42,12 +42,17 @@ const needsFormat7 = ({ schema, metric, program }: AnyFacts): boolean =>
   (metric !== undefined && program === undefined) ||
   schema?.features.some((feature) => 'separator' in feature) === true;
 
+/** True for an ensemble, which a reader of format 7 does not know. */
+const needsFormat8 = ({ combiner, program }: AnyFacts): boolean =>
+  combiner !== undefined && program === undefined;
+
 /**
  * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and
  * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS` or with
- * offsets in their schema, in parts or not. 5 to 7: see above. The library refuses formats that it does not know.
+ * offsets in their schema, in parts or not. 5 to 8: see above. The library refuses formats that it does not know.
  */
 function chooseFormatVersion({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
+  if (needsFormat8(facts)) return 8;
   if (needsFormat7(facts)) return 7;
   if (needsFormat6(facts)) return 6;
   if (needsFormat5(facts)) return 5;
@@ -132,8 +137,8 @@ export function parseCard(
     readonly checksum?: unknown;
   };
   const { format, model, facts, modelHash } = card;
-  if (![1, 2, 3, 4, 5, 6, 7].includes(format!)) {
-    const rule = `must have format 1, 2, 3, 4, 5, 6 or 7, found ${String(format)}`;
+  if (![1, 2, 3, 4, 5, 6, 7, 8].includes(format!)) {
+    const rule = `must have format 1, 2, 3, 4, 5, 6, 7 or 8, found ${String(format)}`;
     refuse(rule, 'it was saved by another version');
   }
   if (typeof model !== 'string' || !isObject(facts) || !/^[0-9a-f]{64}$/.test(modelHash ?? '')) {

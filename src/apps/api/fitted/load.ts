@@ -10,14 +10,15 @@ import { findPackageFiles } from '../../../base/package-files.ts';
 import { recommendsByRows, servesByRows } from '../../../jobs/apply/saved-model.ts';
 import { listTargetNames, splitTargets } from '../../../models/core/save/targets.ts';
 import { loadLatest } from '../../../models/store/reload.ts';
-import type { ClassificationModel } from './classification-model.ts';
+import { isEnsemble } from '../../../models/ensemble/stored.ts';
+import { ClassificationModel } from './classification-model.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
 import * as deprecated from '../deprecated.ts';
 import * as estimators from '../estimators.ts';
 import { openFolder, type ModelSource } from './model-source.ts';
 import type { Fitted } from './fitted.ts';
 import type { AnyLabel } from '../inputs/labels.ts';
-import type { RegressionModel, WithInterval } from './regression-model.ts';
+import { RegressionModel, type WithInterval } from './regression-model.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
 import { loadProgramModel, type ProgramModel, type ProgramOrModule } from '../run.ts';
@@ -270,6 +271,11 @@ export async function load(given: Saved, ...rest: unknown[]): Promise<object> {
   }
   const plain = openPlainModel(fitted, type);
   if (plain !== undefined) return plain;
+  if (isEnsemble(fitted))
+    return new (fitted.facts.task === 'regression' ? RegressionModel : ClassificationModel)(
+      fitted,
+      {},
+    );
   if (
     listTargetNames(fitted.facts) ||
     (type === MultiOutputModel && findEstimator(fitted)?.predicts)

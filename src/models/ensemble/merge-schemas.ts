@@ -1,0 +1,186 @@
+// Merges the schemas of an ensemble's members into the one by which its rows are read. Each feature keeps all that any
+// member needs of its cells; member-columns.ts derives the members' own columns from it.
+import { throwConfigError } from '../../base/errors.ts';
+import { groupBy, upTo } from '../../base/lists.ts';
+import { omitUndefined } from '../../base/optional-fields.ts';
+import { findWeightColumn } from '../../data/preprocessing.ts';
+import {
+  featureWidth,
+  sourceColumnName,
+  type CellFormat,
+  type ColumnRef,
+  type FeatureColumn,
+  type IgnoredColumn,
+  type NumberColumn,
+  type Schema,
+  type WordsColumn,
+} from '../../engine/dataset/schema.ts';
+import { hasCategories, identifyFeature, listInputColumns } from './shared-features.ts';
+import type { StoredMember } from './stored.ts';
+
+/** A member's schema, without the features that hold its inputs. */
+type MemberSchema = Schema & { readonly member: StoredMember };
+
+type MemberFeature = { readonly feature: FeatureColumn; readonly member: StoredMember };
+
+function throwConflict(what: string, members: readonly StoredMember[]): never {
+  const names = [...new Set(members.map(({ name }) => name))].join(', ');
+  const rule = `the members of an ensemble must read ${what} alike, and ${names} do not`;
+  return throwConfigError(`${rule}\ngive them the same table options`);
+}
+
+/** A stacked member may have got its cells parsed already, so its formats say nothing about the file. */
+const readsCells = ({ member }: { readonly member: StoredMember }) => member.inputs === undefined;
+
+/** The format that has the keys of all. @throws ERR_CONFIG if two have different values for one */
+function mergeForms(uses: readonly MemberFeature[]): CellFormat | undefined {
+  const readers = uses.some(readsCells) ? uses.filter(readsCells) : uses;
+  const forms = readers.flatMap(({ feature }) => (feature as NumberColumn).form ?? []);
+  if (forms.length === 0) return undefined;
+  const merged = Object.assign({}, ...forms) as Readonly<Record<string, unknown>>;
+  const differs = ([key, value]: [string, unknown]) => key !== 'missing' && value !== merged[key];
+  if (forms.some((form) => Object.entries(omitUndefined(form)).some(differs))) {
+    const members = readers.map(({ member }) => member);
+    throwConflict(`the column "${uses[0]!.feature.name}"`, members);
+  }
+  return merged;
+}
+
+const unite = (lists: readonly (readonly string[])[]) => [...new Set(lists.flat())];
+
+/** The feature that serves all of its uses, without its place. */
+function mergeFeature(uses: readonly MemberFeature[]): FeatureColumn {
+  const all = uses.map(({ feature }) => feature);
+  const { name, heading, at, part, kind } = all[0]!;
+  const base = {
+    ...omitUndefined({ heading, part }),
+    name,
+    at,
+    to: 0,
+    ...(all.every(({ aside }) => aside) && { aside: true as const }),
+    ...(all.some(({ ragged }) => ragged) && { ragged: true as const }),
+  };
+  if (hasCategories(all[0]!)) {
+    const lists = all.flatMap((feature) => ('categories' in feature ? [feature.categories] : []));
+    const categories =
+      lists.length > 0 ? unite(lists) : upTo(part?.of === 'month' ? 12 : 24).map(String);
+    const hasIndicator = all.some(({ missing }) => missing !== undefined);
+    return { kind: 'category', ...base, categories, ...(hasIndicator && { missing: 0 }) };
+  }
+  if (kind === 'words') {
+    const texts = all as readonly WordsColumn[];
+    const { separator } = texts[0]!;
+    if (texts.some((text) => text.separator !== separator)) {
+      const members = uses.map(({ member }) => member);
+      throwConflict(`the column "${name}"`, members);
+    }
+    const cut = texts.find((text) => text.cut)?.cut;
+    const words = unite(texts.map((text) => text.words));
+    return { kind, ...base, words, ...omitUndefined({ cut, separator }) };
+  }
+  const numbers = all as readonly NumberColumn[];
+  const offset = numbers.find((number) => number.offset !== undefined)?.offset;
+  const { last } = numbers[0]!;
+  const optional = omitUndefined({ offset, last, form: mergeForms(uses) });
+  return { kind: kind as NumberColumn['kind'], ...base, ...optional };
+}
+
+const identifyColumn = (column: ColumnRef) => sourceColumnName(column) || `\0${column.at}`;
+
+/** The position of each column of the table. A member may lack some; the one with the most decides their order. */
+function numberColumns(schemas: readonly Schema[]): ReadonlyMap<string, number> {
+  const positions = new Map<string, number>();
+  const taken = new Set<number>();
+  let end = schemas[0]!.fields;
+  for (const { features, leftOut, label } of schemas) {
+    for (const column of [...features, ...leftOut, ...(label ? [label] : [])]) {
+      if (positions.has(identifyColumn(column))) continue;
+      const at = taken.has(column.at) ? end : column.at;
+      positions.set(identifyColumn(column), at);
+      taken.add(at);
+      end = Math.max(end, at + 1);
+    }
+  }
+  return positions;
+}
+
+/** A reader gives a column's first feature its cell format, so a number or date comes first, and derived ones last. */
+const rankFeature = ({ kind, part }: FeatureColumn) =>
+  part ? 2 : kind === 'number' || kind === 'date' ? 0 : 1;
+
+/** Places the features one after the other, in the order of their columns. */
+function placeFeatures(features: readonly FeatureColumn[]): readonly FeatureColumn[] {
+  let to = 0;
+  return features
+    .toSorted((a, b) => a.at - b.at || rankFeature(a) - rankFeature(b))
+    .map((feature) => {
+      const width = featureWidth(feature);
+      const missing = feature.missing !== undefined && { missing: to + width - 1 };
+      to += width;
+      return { ...feature, to: to - width, ...missing };
+    });
+}
+
+function readMemberSchema(member: StoredMember, classCount: number): MemberSchema[] {
+  const { schema } = member.facts;
+  if (schema === undefined) return [];
+  const inputs = new Set(listInputColumns(member, classCount));
+  const weightColumn = findWeightColumn(member.facts);
+  const weights = schema.features
+    .filter(({ to }) => to === weightColumn)
+    .map(({ name, at }): IgnoredColumn => ({ name, at, why: 'asked' }));
+  const features = schema.features.filter(({ to }) => !inputs.has(to) && to !== weightColumn);
+  // Its other columns are inputs, or are listed by the members that they come from.
+  if (member.inputs) return [{ ...schema, features, leftOut: [], label: null, fields: 0, member }];
+  return [{ ...schema, features, leftOut: [...schema.leftOut, ...weights], member }];
+}
+
+/** @throws ERR_CONFIG if the members parse a column in ways that exclude each other */
+function checkAlike(schemas: readonly MemberSchema[], uses: readonly MemberFeature[]): void {
+  const readers = schemas.filter(readsCells);
+  if (new Set(readers.map(({ missingValues = [] }) => missingValues.join('\n'))).size > 1) {
+    const members = readers.map(({ member }) => member);
+    throwConflict('missing values', members);
+  }
+  const parsed = uses.filter(({ feature }) => rankFeature(feature) === 0);
+  for (const same of groupBy(parsed, ({ feature }) => identifyColumn(feature)).values()) {
+    if (new Set(same.map(({ feature }) => feature.kind)).size === 1) continue;
+    const members = same.map(({ member }) => member);
+    throwConflict(`the column "${same[0]!.feature.name}"`, members);
+  }
+}
+
+/** Undefined if no member has a schema. @throws ERR_CONFIG if the members read a column differently */
+export function mergeSchemas(
+  members: readonly StoredMember[],
+  classCount: number,
+): Schema | undefined {
+  const schemas = members
+    .flatMap((member) => readMemberSchema(member, classCount))
+    .sort((a, b) => b.fields - a.fields);
+  if (schemas.length === 0) return undefined;
+  const uses = schemas.flatMap(({ features, member }) =>
+    features.map((feature) => ({ feature, member })),
+  );
+  checkAlike(schemas, uses);
+  const label = schemas.find((schema) => schema.label !== null)?.label ?? null;
+  const positions = numberColumns(schemas);
+  const locate = <Column extends ColumnRef>(column: Column) => ({
+    ...column,
+    at: positions.get(identifyColumn(column))!,
+  });
+  const byIdentity = groupBy(uses, ({ feature }) => identifyFeature(feature));
+  const features = placeFeatures([...byIdentity.values()].map(mergeFeature).map(locate));
+  const listed = new Set([...features, ...(label ? [label] : [])].map(identifyColumn));
+  const leftOut = schemas
+    .flatMap((schema) => schema.leftOut)
+    .filter((column) => listed.size < listed.add(identifyColumn(column)).size);
+  const { member: _, fields, ...conventions } = schemas[0]!;
+  return {
+    ...conventions,
+    fields: [...positions.values()].reduce((count, at) => Math.max(count, at + 1), fields),
+    features,
+    leftOut: leftOut.map(locate),
+    label: label && locate(label),
+  };
+}

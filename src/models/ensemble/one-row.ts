@@ -1,0 +1,67 @@
+// Predicts one row with an ensemble in the caller's thread; predict.ts does the same for many rows.
+import { applyThreshold } from '../metrics/operating-point.ts';
+import { createCombiner } from './combine.ts';
+import { createMemberEncoder } from './member-columns.ts';
+import { createInputReader, type RowOutput } from './outputs.ts';
+import { plainMembers } from './plain-members.ts';
+import {
+  isEnsemble,
+  listNeededOutputs,
+  splitMembers,
+  type EnsembleFacts,
+  type ModelWith,
+  type OutputKind,
+} from './stored.ts';
+
+/** Computes the outputs of a model from the numbers of a row. */
+export type OutputFunction = (x: ArrayLike<number>) => RowOutput;
+
+/** Opens a member that is a model of the registry. */
+type MemberOpener<T> = (saved: ModelWith<T>, needs: ReadonlySet<OutputKind>) => OutputFunction;
+
+function listEntries(x: ArrayLike<number>, scale: number) {
+  const [indices, values]: [number[], number[]] = [[], []];
+  for (let j = 0; j < x.length; j++) {
+    if (x[j] === 0) continue;
+    indices.push(j);
+    values.push(Math.fround(x[j]! * scale));
+  }
+  return { indices, values };
+}
+
+export function createEnsemblePredictor<T extends { readonly name: string }>(
+  saved: ModelWith<T>,
+  open: MemberOpener<T>,
+  wantsScores = false,
+): OutputFunction {
+  const facts = saved.facts as EnsembleFacts;
+  const { classes, operatingPoint: point } = facts;
+  const needs = listNeededOutputs(facts, wantsScores);
+  const members = splitMembers(saved).map((stored, m) => {
+    const [member, own] = [facts.members[m]!, needs[m]!];
+    if (own.size === 0) return undefined;
+    // The shared row is scaled already.
+    const model = { ...stored, facts: { ...stored.facts, scale: 1 } };
+    const compute = isEnsemble(model)
+      ? createEnsemblePredictor(model, open, own.has('scores'))
+      : (plainMembers[model.model]?.(model.facts) ?? open(model, own));
+    const x = new Float32Array(member.facts.features);
+    const encode = createMemberEncoder(facts, member, (column, value) => (x[column] = value));
+    return { x, encode, compute, readInputs: createInputReader(facts, member) };
+  });
+  const combine = createCombiner(facts);
+  return (row) => {
+    const entries = listEntries(row, facts.scale);
+    const outputs: RowOutput[] = [];
+    const readOutput = (m: number) => outputs[m]!;
+    for (const [m, member] of members.entries()) {
+      if (member === undefined) continue;
+      member.x.fill(0);
+      member.encode(entries, member.readInputs(readOutput));
+      outputs[m] = member.compute(member.x);
+    }
+    const output = combine(readOutput);
+    if (point === undefined) return output;
+    return { ...output, value: applyThreshold(classes, output.probabilities!, point)[0]! };
+  };
+}

@@ -1,0 +1,163 @@
+// Stores rows that are derived from those of a data set: a member's own columns, or the rows that a stacked member trains on.
+import { sumBy, upTo } from '../../base/lists.ts';
+import { omitUndefined } from '../../base/optional-fields.ts';
+import { cellCost, forEachInSteps, runToCompletion, type Steps } from '../../base/steps.ts';
+import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { sampleRows, type SampleRow } from '../../engine/dataset/rows/samples.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { SampleFacts } from '../core/model/facts.ts';
+import { countLocalRows } from '../core/parallel/rows.ts';
+import { createMemberEncoder, type ColumnWriter } from './member-columns.ts';
+import type { StoredMember } from './stored.ts';
+
+type Derivation = {
+  readonly columns: number;
+  readonly isSparse: boolean;
+  /** Returns the function that writes a row. `index` counts this host's rows. */
+  createEncoder(write: ColumnWriter): (row: SampleRow, index: number) => void;
+};
+
+type BlockWriter = {
+  readonly write: ColumnWriter;
+  start(rows: number): void;
+  endRow(): void;
+  end(): Pick<SampleBlock, 'x' | 'nonzeros' | 'rowStart' | 'index' | 'value'>;
+};
+
+function createDenseWriter(arena: Arena, stride: number): BlockWriter {
+  let [x, at] = [0, 0];
+  let cells: Float32Array;
+  return {
+    write: (column, value) => void (cells[at + column] = value),
+    start(rows) {
+      [x, at] = [arena.allocate(4 * rows * stride + 16), 0];
+      cells = arena.f32.subarray(x / 4, x / 4 + rows * stride).fill(0);
+    },
+    endRow: () => void (at += stride),
+    end: () => ({ x, nonzeros: 0, rowStart: 0, index: 0, value: 0 }),
+  };
+}
+
+function createSparseWriter(arena: Arena, columns: number): BlockWriter {
+  const cells = new Float32Array(columns);
+  const touched: number[] = [];
+  let [starts, indices, values]: [number[], number[], number[]] = [[], [], []];
+  const store = (view: 'i32' | 'f32', list: readonly number[]) => {
+    const at = arena.allocate(4 * list.length + 16);
+    arena[view].set(list, at / 4);
+    return at;
+  };
+  return {
+    write(column, value) {
+      cells[column] = value;
+      if (value !== 0) touched.push(column);
+    },
+    start: () => void ([starts, indices, values] = [[0], [], []]),
+    endRow() {
+      for (const column of touched.sort((a, b) => a - b)) {
+        indices.push(column);
+        values.push(cells[column]!);
+      }
+      touched.length = 0;
+      starts.push(indices.length);
+    },
+    end: () => ({
+      x: 0,
+      nonzeros: indices.length,
+      rowStart: store('i32', starts),
+      index: store('i32', indices),
+      value: store('f32', values),
+    }),
+  };
+}
+
+/** New features for the rows of `data`, which are in memory. Labels, weights, groups and times stay. */
+function* deriveSamples(arena: Arena, data: Samples, derivation: Derivation): Steps<Samples> {
+  const { columns, isSparse } = derivation;
+  const stride = isSparse ? 0 : 4 * Math.ceil(columns / 4);
+  const writer = isSparse ? createSparseWriter(arena, columns) : createDenseWriter(arena, stride);
+  const encode = derivation.createEncoder(writer.write);
+  const range = { first: data.first, last: data.first + countLocalRows(data) };
+  const rows = sampleRows(arena, data, range)[Symbol.iterator]();
+  const cost = 4 * cellCost + 4 * (stride + data.stride + data.nonzeros / (data.rows || 1));
+  const blocks: SampleBlock[] = [];
+  let index = 0;
+  for (const { ones: _, ...block } of data.blocks) {
+    writer.start(block.rows);
+    yield* forEachInSteps(block.rows, cost, () => {
+      encode(rows.next().value as SampleRow, index++);
+      writer.endRow();
+    });
+    blocks.push({ ...block, ...writer.end() });
+  }
+  const { schema: _schema, columnOffsets: _offsets, image: _image, ...rest } = data;
+  const { weightColumn: _weights, allColumns: _all, ...kept } = rest;
+  const nonzeros = sumBy(blocks, (block) => block.nonzeros);
+  const storage = isSparse ? 'csr' : 'f32';
+  return { ...kept, storage, columns, stride, nonzeros, scale: 1, columnNames: [], blocks };
+}
+
+/** `shared`: the columns of the data. `readInputs`: the columns that a stacked member gets for a row. */
+type MemberRowsSpec = {
+  readonly shared: SampleFacts;
+  readonly member: StoredMember;
+  readonly readInputs?: (index: number) => readonly number[];
+};
+
+/** The rows of `data` with the columns of a member. */
+export function* deriveMemberSamples(
+  arena: Arena,
+  data: Samples,
+  { shared, member, readInputs = () => [] }: MemberRowsSpec,
+): Steps<Samples> {
+  const { features, storage, columnNames, schema, columnOffsets, image } = member.facts;
+  const rows = yield* deriveSamples(arena, data, {
+    columns: features,
+    isSparse: storage === 'csr',
+    createEncoder(write) {
+      const encode = createMemberEncoder(shared, member, write);
+      return (row, index) => encode(row, readInputs(index));
+    },
+  });
+  return { ...rows, columnNames, ...omitUndefined({ schema, columnOffsets, image }) };
+}
+
+/** The outputs of one member for this host's rows, row-major. `offset` is subtracted from them. */
+type OutputColumns = {
+  readonly values: Float64Array;
+  readonly width: number;
+  readonly offset?: number;
+};
+
+/** The training rows of a stacked member: with `passthrough` the columns of `data`, and then the outputs. */
+export function createStackedSamples(
+  arena: Arena,
+  data: Samples,
+  spec: { readonly columns: readonly OutputColumns[]; readonly passthrough: boolean },
+): Samples {
+  const { columns: outputs, passthrough } = spec;
+  const first = passthrough ? data.columns : 0;
+  const width = sumBy(outputs, (output) => output.width);
+  const createEncoder: Derivation['createEncoder'] = (write) => (row, index) => {
+    if (passthrough) row.indices.forEach((column, i) => write(column, row.values[i]!));
+    let to = first;
+    for (const { values, width: count, offset = 0 } of outputs)
+      for (let j = 0; j < count; j++) write(to++, values[index * count + j]! - offset);
+  };
+  const isSparse = passthrough && data.storage === 'csr';
+  const stacked = runToCompletion(
+    deriveSamples(arena, data, { columns: first + width, isSparse, createEncoder }),
+  );
+  if (!passthrough) return stacked;
+  const { schema, columnOffsets, weightColumn, columnNames } = data;
+  const names = upTo(width).map((j) => `output ${j}`);
+  return {
+    ...stacked,
+    // Every host must have the same count, so outputs that are 0 count too.
+    nonzeros: isSparse ? data.nonzeros + width * data.rows : 0,
+    columnNames: columnNames.length > 0 ? [...columnNames, ...names] : [],
+    ...(schema && { schema }),
+    ...(columnOffsets && { columnOffsets }),
+    ...(weightColumn !== undefined && { weightColumn }),
+  };
+}
