@@ -52,8 +52,28 @@ export * from './apps/api/selection/splitters.ts';
 export * from './apps/api/selection/linear-cv.ts';
 export * from './apps/api/selection/partial-dependence.ts';
 export * from './apps/api/selection/score-curves.ts';
-export * from './apps/api/pipelines/polynomial-features.ts';
+export {
+  PolynomialFeatures,
+  PolynomialFeaturesModel,
+  type PolynomialFeaturesOptions,
+} from './apps/api/pipelines/polynomial-features.ts';
 export * from './apps/api/estimators/dummy-classifier.ts';
+export * from './apps/api/ensembles/calibration.ts';
+export type {
+  EnsembleMembers,
+  MemberModel,
+  StackMembers,
+} from './apps/api/ensembles/ensemble-model.ts';
+export type {
+  EnsembleClassifier,
+  EnsembleFoldOptions,
+  EnsembleMember,
+  EnsembleOptions,
+  EnsembleRegressor,
+  NamedEstimators,
+} from './apps/api/ensembles/options.ts';
+export * from './apps/api/ensembles/stacking.ts';
+export * from './apps/api/ensembles/voting.ts';
 export * from './apps/api/datasets.ts';
 export * from './base/compat/unavailable.ts';
 export type { AnyLabel, Label } from './apps/api/inputs/labels.ts';

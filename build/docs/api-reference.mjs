@@ -28,6 +28,7 @@ const topics = [
   ['Topic models', /api\/estimators\/lda/],
   ['Cross-validation and hyperparameter search', /api\/selection|models\/search/],
   ['Pipelines', /api\/pipelines/],
+  ['Ensembles and calibration', /api\/ensembles/],
   ['Metrics', /(api|models)\/metrics/],
   ['Results', /api\/results/],
   [

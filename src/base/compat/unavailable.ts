@@ -65,16 +65,6 @@ export const ColumnTransformer = refuse(
   'pass a table to fit, which encodes each column by its type; the table option overrides the types',
 );
 /** @deprecated It only throws an error that names the replacement. */
-export const VotingClassifier = refuse(
-  'VotingClassifier',
-  'fit each model, and combine their predictions',
-);
-/** @deprecated It only throws an error that names the replacement. */
-export const StackingClassifier = refuse(
-  'StackingClassifier',
-  'fit each model, and combine their predictions',
-);
-/** @deprecated It only throws an error that names the replacement. */
 export const OneVsRestClassifier = refuse(
   'OneVsRestClassifier',
   'use the classifier itself, which handles several classes',

@@ -333,7 +333,7 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
       const { offset } = feature;
       const shifted = offset === undefined ? 0 : SHIFTED;
       const offsetCells = new Int32Array(Float64Array.of(offset ?? 0).buffer);
-      set(field, [kind, feature.to, form, missing, bits | coded | shifted, ...offsetCells]);
+      set(field, [kind, feature.to, form, missing, bits | coded | shifted, ...offsetCells], record);
     }
   }
   if (label !== undefined) {
@@ -399,15 +399,15 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
       if (!Number.isNaN(value)) add(text, record, to, value);
     }
   };
-  const addForm = (field: number, form: CellFormat) => {
+  const addForm = (field: number, form: CellFormat, record = field) => {
     const { decimal = '.', unit, amounts, negative, written, missing = [] } = form;
-    if (unit !== undefined) add(unit, field, UNIT, 0);
-    for (const text of missing) add(text, field, MISSING, 0);
+    if (unit !== undefined) add(unit, record, UNIT, 0);
+    for (const text of missing) add(text, record, MISSING, 0);
     if (amounts)
-      addParsed(field, field, VALUE, (text) =>
+      addParsed(field, record, VALUE, (text) =>
         Math.fround(parseAmount(toAscii(text), decimal, negative)),
       );
-    if (written) addParsed(field, field, VALUE, createCellParser(dateColumn(form), locale));
+    if (written) addParsed(field, record, VALUE, createCellParser(dateColumn(form), locale));
   };
   noLabels?.forEach((texts, field) => texts.forEach((text) => add(text, field, MISSING, 0)));
   noRows?.forEach((texts, field) =>
@@ -420,7 +420,7 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
     if (part?.of === 'number' || part?.of === 'choice') {
       addParsed(field, record, to, createCellParser(feature as NumberColumn, locale));
     } else if (part !== undefined) continue;
-    else if ('form' in feature && feature.form !== undefined) addForm(field, feature.form);
+    else if ('form' in feature && feature.form !== undefined) addForm(field, feature.form, record);
     else if (kind === 'truth')
       for (const [text, value] of booleanWords) add(text, record, to, value);
     else if (kind === 'category' || kind === 'code') {

@@ -9,7 +9,8 @@ import {
 } from './stored.ts';
 
 function applyCurve(curve: CalibrationCurve, score: number): number {
-  if ('slope' in curve) return 1 / (1 + Math.exp(-(curve.slope * score + curve.intercept)));
+  if ('slope' in curve)
+    return 1 / (1 + Math.exp(-((curve.slope && curve.slope * score) + curve.intercept)));
   const { x, y } = curve;
   const next = lowerBound(x, score);
   if (next === 0 || next === x.length) return y[Math.min(next, x.length - 1)]!;
@@ -26,7 +27,8 @@ function createProbabilityReader({
   const read = createOutputReader(calibration.output, classes, classes);
   return (output) => {
     const scores = read(output);
-    const shares = calibration.curves.map((curve, k) => applyCurve(curve, scores[k]!));
+    // The curves were fitted to scores of f32, and may jump between two of them.
+    const shares = calibration.curves.map((curve, k) => applyCurve(curve, Math.fround(scores[k]!)));
     if (classes.length === 2) return [1 - shares[0]!, shares[0]!];
     const total = sumBy(shares);
     return shares.map((share) => (total > 0 ? share / total : 1 / shares.length));

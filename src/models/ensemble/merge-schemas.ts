@@ -85,7 +85,7 @@ function mergeFeature(uses: readonly MemberFeature[]): FeatureColumn {
   return { kind: kind as NumberColumn['kind'], ...base, ...optional };
 }
 
-const identifyColumn = (column: ColumnRef) => sourceColumnName(column) || `\0${column.at}`;
+const identifyColumn = (column: ColumnRef) => sourceColumnName(column) || String(column.at);
 
 /** The position of each column of the table. A member may lack some; the one with the most decides their order. */
 function numberColumns(schemas: readonly Schema[]): ReadonlyMap<string, number> {
@@ -104,9 +104,8 @@ function numberColumns(schemas: readonly Schema[]): ReadonlyMap<string, number> 
   return positions;
 }
 
-/** A reader gives a column's first feature its cell format, so a number or date comes first, and derived ones last. */
-const rankFeature = ({ kind, part }: FeatureColumn) =>
-  part ? 2 : kind === 'number' || kind === 'date' ? 0 : 1;
+/** The readers take the parts and the time zone of a date from the first feature of its column. */
+const rankFeature = ({ kind, part }: FeatureColumn) => (part ? 2 : Number(kind !== 'date'));
 
 /** Places the features one after the other, in the order of their columns. */
 function placeFeatures(features: readonly FeatureColumn[]): readonly FeatureColumn[] {
@@ -135,19 +134,12 @@ function readMemberSchema(member: StoredMember, classCount: number): MemberSchem
   return [{ ...schema, features, leftOut: [...schema.leftOut, ...weights], member }];
 }
 
-/** @throws ERR_CONFIG if the members parse a column in ways that exclude each other */
-function checkAlike(schemas: readonly MemberSchema[], uses: readonly MemberFeature[]): void {
+/** @throws ERR_CONFIG if the members have different codes for missing values */
+function checkMissingCodes(schemas: readonly MemberSchema[]): void {
   const readers = schemas.filter(readsCells);
-  if (new Set(readers.map(({ missingValues = [] }) => missingValues.join('\n'))).size > 1) {
-    const members = readers.map(({ member }) => member);
-    throwConflict('missing values', members);
-  }
-  const parsed = uses.filter(({ feature }) => rankFeature(feature) === 0);
-  for (const same of groupBy(parsed, ({ feature }) => identifyColumn(feature)).values()) {
-    if (new Set(same.map(({ feature }) => feature.kind)).size === 1) continue;
-    const members = same.map(({ member }) => member);
-    throwConflict(`the column "${same[0]!.feature.name}"`, members);
-  }
+  if (new Set(readers.map(({ missingValues = [] }) => missingValues.join('\n'))).size <= 1) return;
+  const members = readers.map(({ member }) => member);
+  throwConflict('missing values', members);
 }
 
 /** Undefined if no member has a schema. @throws ERR_CONFIG if the members read a column differently */
@@ -162,7 +154,7 @@ export function mergeSchemas(
   const uses = schemas.flatMap(({ features, member }) =>
     features.map((feature) => ({ feature, member })),
   );
-  checkAlike(schemas, uses);
+  checkMissingCodes(schemas);
   const label = schemas.find((schema) => schema.label !== null)?.label ?? null;
   const positions = numberColumns(schemas);
   const locate = <Column extends ColumnRef>(column: Column) => ({

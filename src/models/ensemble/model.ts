@@ -18,7 +18,8 @@ export const createEnsembleModel = (findModel: EnsembleContext['findModel']): Mo
     labelsBy: ({ task }) => (task === 'regression' ? 'number' : 'class'),
     noProbabilities: explainNoProbabilities,
     rules: ({ check }) => check(false, 'the card of an ensemble must have its checksum'),
-    train: () => throwConfigError('an ensemble is made of trained models: train auto, or one model'),
+    train: () =>
+      throwConfigError('an ensemble is made of trained models: train auto, or one model'),
     evaluate: noMetrics,
     predict: (session, trained, data) => predictEnsemble({ session, findModel }, trained, data),
   });

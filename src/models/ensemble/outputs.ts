@@ -89,21 +89,3 @@ export function createRowOutputs(predictions: Predictions): (row: number) => Row
     scores: readScores(row),
   });
 }
-
-/** The columns of an output for all rows of a batch, row-major. */
-export function toOutputColumns(
-  predictions: Extract<Predictions, { kind: 'classes' | 'numbers' }>,
-  kind: OutputKind,
-  classes: readonly string[],
-): Float64Array {
-  const isNumber = predictions.kind === 'numbers';
-  const { length: rows } = isNumber ? predictions.values : predictions.best;
-  const read = createOutputReader(kind, isNumber ? [] : predictions.classes, classes);
-  const [readRow, width] = [
-    createRowOutputs(predictions),
-    countOutputColumns(kind, classes.length),
-  ];
-  const columns = new Float64Array(rows * width);
-  for (let row = 0; row < rows; row++) columns.set(read(readRow(row)), row * width);
-  return columns;
-}

@@ -1,7 +1,7 @@
-// Stores rows that are derived from those of a data set: a member's own columns, or the rows that a stacked member trains on.
-import { sumBy, upTo } from '../../base/lists.ts';
+// Stores the rows of a member, which are derived from those that its ensemble has read.
+import { sumBy } from '../../base/lists.ts';
 import { omitUndefined } from '../../base/optional-fields.ts';
-import { cellCost, forEachInSteps, runToCompletion, type Steps } from '../../base/steps.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { sampleRows, type SampleRow } from '../../engine/dataset/rows/samples.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
@@ -120,44 +120,4 @@ export function* deriveMemberSamples(
     },
   });
   return { ...rows, columnNames, ...omitUndefined({ schema, columnOffsets, image }) };
-}
-
-/** The outputs of one member for this host's rows, row-major. `offset` is subtracted from them. */
-type OutputColumns = {
-  readonly values: Float64Array;
-  readonly width: number;
-  readonly offset?: number;
-};
-
-/** The training rows of a stacked member: with `passthrough` the columns of `data`, and then the outputs. */
-export function createStackedSamples(
-  arena: Arena,
-  data: Samples,
-  spec: { readonly columns: readonly OutputColumns[]; readonly passthrough: boolean },
-): Samples {
-  const { columns: outputs, passthrough } = spec;
-  const first = passthrough ? data.columns : 0;
-  const width = sumBy(outputs, (output) => output.width);
-  const createEncoder: Derivation['createEncoder'] = (write) => (row, index) => {
-    if (passthrough) row.indices.forEach((column, i) => write(column, row.values[i]!));
-    let to = first;
-    for (const { values, width: count, offset = 0 } of outputs)
-      for (let j = 0; j < count; j++) write(to++, values[index * count + j]! - offset);
-  };
-  const isSparse = passthrough && data.storage === 'csr';
-  const stacked = runToCompletion(
-    deriveSamples(arena, data, { columns: first + width, isSparse, createEncoder }),
-  );
-  if (!passthrough) return stacked;
-  const { schema, columnOffsets, weightColumn, columnNames } = data;
-  const names = upTo(width).map((j) => `output ${j}`);
-  return {
-    ...stacked,
-    // Every host must have the same count, so outputs that are 0 count too.
-    nonzeros: isSparse ? data.nonzeros + width * data.rows : 0,
-    columnNames: columnNames.length > 0 ? [...columnNames, ...names] : [],
-    ...(schema && { schema }),
-    ...(columnOffsets && { columnOffsets }),
-    ...(weightColumn !== undefined && { weightColumn }),
-  };
 }

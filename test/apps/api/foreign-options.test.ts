@@ -156,8 +156,6 @@ test('a class that the library lacks names its replacement', () => {
     library.OrdinalEncoder,
     library.LabelEncoder,
     library.SimpleImputer,
-    library.VotingClassifier,
-    library.StackingClassifier,
     library.OneVsRestClassifier,
     library.MultiOutputRegressor,
     library.loadIris,

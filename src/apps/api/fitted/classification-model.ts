@@ -4,6 +4,10 @@ import { configError, SystemError } from '../../../base/errors.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { readClassLabels } from '../../../models/anywhere/labels.ts';
 import type { ClassPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
+import { predictEnsemble } from '../../../models/ensemble/predict.ts';
+import { explainNoProbabilities, hasOutput, isEnsemble } from '../../../models/ensemble/stored.ts';
+import { findModel } from '../../../models/registry.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { explainUncalibrated } from '../../../models/linear/svm/calibrated.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
@@ -64,11 +68,15 @@ function copyRows<T>(
   return mapInSteps(best.length, cellCost + classes.length, (row) => read(predictions, row));
 }
 
-/** @throws ERR_CONFIG for a support vector machine that was not calibrated */
-function checkCalibrated({ model, facts }: Fitted): void {
-  const reason = model === 'svm' ? explainUncalibrated(facts) : undefined;
+/** @throws ERR_CONFIG for a support vector machine that was not calibrated, and for an ensemble without probabilities */
+function checkCalibrated(fitted: Fitted): void {
+  const { model, facts } = fitted;
+  const explain = isEnsemble(fitted)
+    ? explainNoProbabilities
+    : model === 'svm' && explainUncalibrated;
+  const reason = explain ? explain(facts) : undefined;
   if (reason === undefined) return;
-  throw new SystemError('ERR_CONFIG', `svm predicts labels: ${formatForLibrary(reason)}`);
+  throw new SystemError('ERR_CONFIG', `${model} predicts labels: ${formatForLibrary(reason)}`);
 }
 
 /** A fitted classifier. It holds no threads or files, and need not be closed. */
@@ -257,9 +265,19 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   ): Promise<Score[]> {
     const toMargin = (scores: number[]) =>
       (scores.length > 2 ? scores : scores[1]! - scores[0]!) as Score;
+    const { fitted } = this.#predictor;
+    if (isEnsemble(fitted) && hasOutput(fitted, 'scores')) {
+      return this.#predictor.mapParts(X, checks, async (session, trained, part) => {
+        const predictions = await predictEnsemble({ session, findModel }, trained, part, true);
+        const rows = copyRows(predictions, ({ scores, classes: { length } }, row) =>
+          toMargin(Array.from(scores!.subarray(row * length, (row + 1) * length))),
+        );
+        return runCooperatively(rows, session.signal);
+      });
+    }
     return (
       this.#mapScores(X, checks, toMargin) ??
-      throwMissingMember(this.#predictor.fitted, 'decisionFunction', 'use predictProba')
+      throwMissingMember(fitted, 'decisionFunction', 'use predictProba')
     );
   }
 

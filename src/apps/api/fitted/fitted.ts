@@ -271,7 +271,7 @@ export function findWarmStart({ warmStart }: FitOptions, model: string): Fitted 
 }
 
 /** Reads the tensors that were left on disk for `predictOne`. */
-function loadServedTensors(fitted: Fitted): Fitted {
+export function loadServedTensors(fitted: Fitted): Fitted {
   if (fitted.code?.servesByRows === undefined) return fitted;
   const tensors = fitted.tensors.map(({ files, ...tensor }) =>
     files ? { ...tensor, values: readFloatTensor(fitted, tensor.name)! } : tensor,
@@ -344,7 +344,7 @@ export function readFloatTensor({ tensors }: Fitted, name: string): Float32Array
   return isFloat32Array(tensor?.values) ? tensor.values : undefined;
 }
 
-const createModelCard = ({ model, facts, options, summary, training }: Fitted) => ({
+export const createModelCard = ({ model, facts, options, summary, training }: Fitted) => ({
   version: PERPETUUM_VERSION,
   options,
   training: {

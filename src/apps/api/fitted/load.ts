@@ -11,14 +11,15 @@ import { recommendsByRows, servesByRows } from '../../../jobs/apply/saved-model.
 import { listTargetNames, splitTargets } from '../../../models/core/save/targets.ts';
 import { loadLatest } from '../../../models/store/reload.ts';
 import { isEnsemble } from '../../../models/ensemble/stored.ts';
-import { ClassificationModel } from './classification-model.ts';
+import { loadEnsemble } from '../ensembles/load-ensemble.ts';
+import type { ClassificationModel } from './classification-model.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
 import * as deprecated from '../deprecated.ts';
 import * as estimators from '../estimators.ts';
 import { openFolder, type ModelSource } from './model-source.ts';
 import type { Fitted } from './fitted.ts';
 import type { AnyLabel } from '../inputs/labels.ts';
-import { RegressionModel, type WithInterval } from './regression-model.ts';
+import type { RegressionModel, WithInterval } from './regression-model.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
 import { loadProgramModel, type ProgramModel, type ProgramOrModule } from '../run.ts';
@@ -139,6 +140,7 @@ async function loadPart(source: ModelSource): Promise<object> {
   const fitted = await source.readFitted();
   const plain = openPlainModel(fitted);
   if (plain !== undefined) return plain;
+  if (isEnsemble(fitted)) return loadEnsemble(fitted, { name: source.name, loadMember: loadPart });
   if (listTargetNames(fitted.facts) !== undefined)
     return openTargets(source.name, fitted, MultiOutputModel);
   const estimator = findEstimator(fitted);
@@ -177,7 +179,7 @@ function loadPipeline(source: ModelSource): Promise<PipelineModel | undefined> {
 type Saved = string | URL | Uint8Array | ArrayBuffer;
 
 /** An estimator class whose `fit` returns a `Model`. */
-type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
+type EstimatorClass<Model> = new (...args: never) => { fit(...data: never): Promise<Model> };
 
 /** The members of `Expected` that are models with no other members than those of `Model`. */
 type SameClass<Model, Expected> = Model extends unknown
@@ -272,10 +274,7 @@ export async function load(given: Saved, ...rest: unknown[]): Promise<object> {
   const plain = openPlainModel(fitted, type);
   if (plain !== undefined) return plain;
   if (isEnsemble(fitted))
-    return new (fitted.facts.task === 'regression' ? RegressionModel : ClassificationModel)(
-      fitted,
-      {},
-    );
+    return loadEnsemble(fitted, { name: directory, type, loadMember: loadPart });
   if (
     listTargetNames(fitted.facts) ||
     (type === MultiOutputModel && findEstimator(fitted)?.predicts)

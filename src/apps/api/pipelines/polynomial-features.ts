@@ -43,7 +43,7 @@ export type PolynomialFeaturesOptions = {
   readonly includeBias?: boolean;
 };
 
-type PolynomialState = {
+export type PolynomialState = {
   readonly params: PolynomialFeaturesOptions;
   /** Undefined for a matrix. */
   readonly names: readonly string[] | undefined;
@@ -55,7 +55,7 @@ const name = 'PolynomialFeatures';
 const [maxTerms, maxCells] = [2 ** 20, 2 ** 28];
 
 /** The columns whose product each output is. @throws ERR_CONFIG, ERR_LIMIT */
-function listTerms({ params, width }: PolynomialState): readonly (readonly number[])[] {
+export function listTerms({ params, width }: PolynomialState): readonly (readonly number[])[] {
   const { degree = 2, interactionOnly = false, includeBias = true } = params;
   const [min, max] = (Array.isArray(degree) ? degree : [0, degree]) as [number, number];
   if (!(Number.isInteger(min) && Number.isInteger(max) && min >= 0 && min <= max && max <= 100))

@@ -63,7 +63,7 @@ function drawChoices(law: Law, subject: Subject, count: number, random: Random):
 
 const describe = (subject: Subject, options: Options, has: readonly string[], law: Law) =>
   [
-    `${subject.name} (${subject.model} ${subject.role})`,
+    `${subject.name} (${subject.model} ${subject.role}${subject.members ? ` of ${subject.members}` : ''})`,
     JSON.stringify(options).replaceAll('"', ''),
     `[${has.join(', ')}]: ${law.name}`,
   ].join(' ');

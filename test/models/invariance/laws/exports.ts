@@ -3,6 +3,7 @@
 import type { Library } from '../../../../bench/quality/library.ts';
 import { findLoadSpec } from '../../../../src/apps/api/estimators/estimator-class.ts';
 import { trainable } from '../../../helpers/registry.ts';
+import { ensembles } from './ensembles.ts';
 import { tools } from './tools.ts';
 
 /** `projection`: a transformer that learns from classes. `unsupervised` includes the other transformers. */
@@ -19,10 +20,14 @@ export type Options = Readonly<Record<string, unknown>>;
 
 export type Subject = {
   readonly name: string;
-  /** The model of the registry that the class trains, or '' if it has none. */
+  /** The model of the registry that the class trains, 'ensemble', or '' if it has none. */
   readonly model: string;
   readonly role: Role;
   readonly isDeprecated: boolean;
+  /** For an ensemble: what its members are, and its own options. */
+  readonly members?: string;
+  readonly choices?: readonly Options[];
+  create(options?: Options): object;
   has(method: string): boolean;
   accepts(options: Options): boolean;
 };
@@ -87,12 +92,31 @@ function toSubject(name: string, Type: new (options?: Options) => object): Subje
     model: loading?.of.split(' ')[0] ?? '',
     role: findRole(Type, estimator),
     isDeprecated: loading?.spec.status === 'deprecated',
+    create: (options) => new Type(options),
     has: (method) => Object.hasOwn(estimator, method) || Object.hasOwn(Type.prototype, method),
     // Some released classes only warn about an unknown option.
     accepts: (options) =>
       Object.keys(options).every((key) => keys?.includes(key) ?? true) &&
       !(attempt(() => new Type(options)) instanceof Error),
   };
+}
+
+function toEnsembleSubjects(name: string, library: Library): Subject[] {
+  const Type = Reflect.get(library, name) as new (options: Options) => object;
+  return ensembles[name]!.map(({ members, choices, createDefaults }) => {
+    const create = (options?: Options) => new Type({ ...createDefaults(library), ...options });
+    return {
+      name,
+      model: 'ensemble',
+      role: name.endsWith('Regressor') ? 'regressor' : 'classifier',
+      isDeprecated: false,
+      members,
+      choices,
+      create,
+      has: (method) => Object.hasOwn(Type.prototype, method),
+      accepts: (options) => !(attempt(() => create(options)) instanceof Error),
+    };
+  });
 }
 
 function toMetrics(name: string, metric: (...parts: unknown[]) => unknown): Metric[] {
@@ -124,10 +148,13 @@ export function sortExports(library: Library) {
     // The class of a fitted model is covered by the estimators that return it.
     if (name.endsWith('Model')) continue;
     const made = attempt(() => Reflect.construct(value, [])) as object;
-    if ('fit' in made) sorted.subjects.push(toSubject(name, value));
+    // A release may have only a placeholder of an ensemble's class.
+    const isPlaceholder = String(Reflect.get(made, 'message')).includes('does not exist');
+    if (name in ensembles && !isPlaceholder)
+      sorted.subjects.push(...toEnsembleSubjects(name, library));
+    else if ('fit' in made) sorted.subjects.push(toSubject(name, value));
     else if ('split' in made) sorted.splitters.push(name);
-    else if (!String(Reflect.get(made, 'message')).includes('does not exist'))
-      sorted.unknown.push(name);
+    else if (!isPlaceholder) sorted.unknown.push(name);
   }
   return sorted;
 }

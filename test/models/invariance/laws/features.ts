@@ -34,7 +34,8 @@ const changes: Readonly<Record<string, Change>> = {
 const isSupervised = ({ role }: Subject) => role === 'classifier' || role === 'regressor';
 export const hasClasses = ({ role }: Subject) => role === 'classifier' || role === 'projection';
 export const takesTable = ({ role }: Subject) => role !== 'texts' && role !== 'ratings';
-export const takesWeights = (subject: Subject) => subject.accepts({ sampleWeight: 'w' });
+export const takesWeights = (subject: Subject) =>
+  subject.model === 'ensemble' || subject.accepts({ sampleWeight: 'w' });
 /** The scalers and `PolynomialFeatures` take only numbers. */
 const encodesColumns = (subject: Subject) =>
   takesTable(subject) && subject.model !== '' && subject.model !== 'cnn';

@@ -99,9 +99,9 @@ export function nameTextColumns({ subject, table }: Job) {
 export function createEstimator(job: Job, changes: Options = {}): Duck {
   const { library, subject, options } = job;
   const all = { threads: 1, ...nameTextColumns(job), ...options, ...changes };
-  const estimator = Reflect.construct(Reflect.get(library, subject.name), [all]);
+  const estimator = subject.create(all);
   return has(job, 'pipeline')
-    ? library.makePipeline(new library.StandardScaler(), estimator)
+    ? library.makePipeline(new library.StandardScaler(), estimator as never)
     : (estimator as Duck);
 }
 
@@ -120,7 +120,13 @@ export async function respond(job: Job, model: Duck, rows = job.table.test): Pro
   const X = toFeatures(job, rows);
   if (job.subject.role === 'classifier') {
     const scores = await unlessRefused(() => model.predictProba(X));
-    return toMatrix(scores ?? (await model.decisionFunction(X)));
+    const margins = scores ?? (await unlessRefused(() => model.decisionFunction(X)));
+    if (margins !== undefined) return toMatrix(margins);
+    // A vote has only its labels.
+    const labels: unknown[] = await model.predict(X);
+    return labels.map((label) =>
+      Array.from(model.classes as never, (one) => Number(one === label)),
+    );
   }
   const call = (method: string): Promise<number[]> => model[method](X);
   if ('kneighbors' in model) return toMatrix(Reflect.get(await call('kneighbors'), 'distances'));

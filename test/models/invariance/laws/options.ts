@@ -51,6 +51,7 @@ const filterEntries = (options: Options, keeps: (key: string, value: unknown) =>
 /** Sizes that suit small tables. */
 export function listSizes(subject: Subject): Options {
   if (subject.model === 'auto') return { budget: '0.5s' };
+  if (subject.model === 'ensemble') return {};
   const grid = subject.name.endsWith('CV') && { cv: 3, Cs: [0.01, 1, 100] };
   const sizes = { ...parseOptions(listVariants(subject)[0]?.options ?? ''), ...grid };
   return filterEntries(sizes, (key, value) => subject.accepts({ [key]: value }));
@@ -63,7 +64,7 @@ export function listChoices(subject: Subject): readonly (readonly Options[])[] {
     .filter(({ task }) => tasks[subject.role].includes(task))
     .map(({ options }) => parseOptions(options))
     .map((options) => filterEntries(options, (key, value) => sizes[key] !== value));
-  return [own, commonOptions]
+  return [subject.choices ?? own, commonOptions]
     .map((list) => list.filter((one) => Object.keys(one).length > 0 && subject.accepts(one)))
     .filter((list) => list.length > 0);
 }

@@ -47,9 +47,9 @@ const selection: Law = {
     const table = drawn.subject.role === 'regressor' ? flatten(drawn) : drawn.table;
     const job = { ...drawn, table, model: await fit(drawn, table.train) };
     const [X, y, weights] = toArguments(job, table.train);
-    const key = has(job, 'pipeline')
-      ? `${job.subject.name.toLowerCase()}__randomState`
-      : 'randomState';
+    // A vote has no seed of its own.
+    const seed = job.subject.name.startsWith('Voting') ? 'trees__randomState' : 'randomState';
+    const key = has(job, 'pipeline') ? `${job.subject.name.toLowerCase()}__${seed}` : seed;
     for (const [name, tool] of job.random.shuffle(Object.entries(tools)).slice(0, 2)) {
       const folds = drawFolds(job, name);
       const options = { ...folds, ...(weights as object) };

@@ -66,8 +66,7 @@ const cloning: Law = {
     const loaded = await reopen(job);
     const prefix = has(job, 'pipeline') ? `${subject.name.toLowerCase()}__` : '';
     const change = Object.fromEntries(Object.entries(own).map(([key, x]) => [prefix + key, x]));
-    const create = (params?: object) =>
-      Reflect.construct(Reflect.get(library, subject.name), [params]);
+    const create = (params?: Options) => subject.create(params) as Duck;
     const construct = (from: Duck) => {
       const params = { ...(from.getParams() as object), ...change };
       if (prefix === '') return create(params);
@@ -78,7 +77,7 @@ const cloning: Law = {
       'clone, setParams': () => library.clone<Duck>(createEstimator(job)).setParams(change),
       // A fitted scaler has no options, and a search for the penalty returns the model of the plain class.
       ...('clone' in model &&
-        !subject.name.endsWith('CV') && {
+        (subject.model === 'ensemble' || !subject.name.endsWith('CV')) && {
           'model.clone': () => model.clone(change),
           'model.getParams': () => construct(model),
           'loaded.clone': () => loaded.clone(change),

@@ -52,7 +52,7 @@ const classViews: Law = {
       'the exponentials of predictLogProba',
     );
     // Votes can be exactly 0; a probability that comes from a finite score cannot.
-    const votes = /forest|tree|neighbours|auto|^$/.test(subject.model);
+    const votes = /forest|tree|neighbours|auto|ensemble|^$/.test(subject.model);
     assert.ok(votes || logs.flat().every(Number.isFinite), 'a log probability is infinite');
   },
 };

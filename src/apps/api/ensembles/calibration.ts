@@ -1,0 +1,117 @@
+// CalibratedClassifierCV: maps a classifier's scores to probabilities, by curves that are fitted to held-out rows.
+import { configError, throwConfigError } from '../../../base/errors.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import {
+  calibrationMethods,
+  chooseCalibratedOutput,
+  fitCurves,
+} from '../../../models/ensemble/fit-calibration.ts';
+import { LinearSVC } from '../estimators/linear-models.ts';
+import { getEstimator, hasEstimator, registerEstimator } from '../fitted/fitted-params.ts';
+import { defineEnsemble, type Combination } from './ensemble-class.ts';
+import { collectOutputs, throwNoRows } from './held-out.ts';
+import { describeMember } from './member-models.ts';
+import { nameClasses } from './member-outputs.ts';
+import {
+  decisionKeys,
+  ensembleKeys,
+  foldKeys,
+  type DecisionOptions,
+  type EnsembleClassifier,
+  type EnsembleFoldOptions,
+  type EnsembleMember,
+  type EnsembleOptions,
+} from './options.ts';
+import { iterateFolds, readTargets, type TrainedMember, type Training } from './training.ts';
+
+/** Options of `CalibratedClassifierCV`. */
+export type CalibratedClassifierCVOptions = EnsembleOptions &
+  EnsembleFoldOptions &
+  DecisionOptions & {
+    /** The classifier. A fitted model is only calibrated, on all rows of `fit`. Default: `LinearSVC`. */
+    readonly estimator?: EnsembleMember | null;
+    /** `'sigmoid'` has two parameters for each class. `'isotonic'` is any rising curve, and needs a thousand rows. Default: `'sigmoid'`. */
+    readonly method?: (typeof calibrationMethods)[number];
+    /** `true` averages the calibrated model of each fold. `false` calibrates one model of all rows, on out-of-fold scores. Default: `'auto'`, which is `true` unless the classifier is fitted. */
+    readonly ensemble?: boolean | 'auto';
+  };
+
+/** @throws ERR_CONFIG */
+function checkOptions({ method = 'sigmoid', ensemble = 'auto' }: CalibratedClassifierCVOptions) {
+  if (!calibrationMethods.includes(method))
+    throw configError('method must be sigmoid or isotonic', method);
+  if (![true, false, 'auto'].includes(ensemble))
+    throw configError('ensemble must be true, false or auto', ensemble);
+}
+
+/** The stored form of a fold's model. It has the options that the caller gave, and not those of its replay. */
+function describeFoldModel(model: object, { name, model: full, stored }: TrainedMember) {
+  if (model === full) return stored;
+  const own = describeMember(model, name);
+  if (!own.training['given'] || !stored.training['given'] || !hasEstimator(full)) return own;
+  registerEstimator(model, getEstimator(full));
+  return { ...own, training: { ...own.training, given: stored.training['given'] } };
+}
+
+async function calibrate(
+  training: Training,
+  { method = 'sigmoid', ensemble }: CalibratedClassifierCVOptions,
+): Promise<Combination> {
+  const { members, classes, values } = training;
+  const [member, { signal }] = [members[0]!, training.params];
+  const output =
+    chooseCalibratedOutput(member.stored) ??
+    throwConfigError('estimator must have predictProba or decisionFunction to be calibrated');
+  const targets = await runCooperatively(readTargets(training), signal);
+  /** Calibrates `model` on the outputs of the folds' models. Nothing if they hold out no row that counts. */
+  const calibrateOn = async (model: object, folds: Parameters<typeof collectOutputs>[0]) => {
+    const own = nameClasses(model, classes);
+    const plan = { outputs: [output], classes: own, targets, signal };
+    const { rows, columns } = await collectOutputs(folds, plan);
+    if (rows.length === 0) return [];
+    const indices = classes.map((name) => own.indexOf(name));
+    const fitting = fitCurves(method, {
+      columns,
+      targets: rows.map((row) => indices[targets[row]!] ?? -1),
+      weights: Float64Array.from(rows, (row) => values.weights?.[row] ?? 1),
+    });
+    const calibration = { output, curves: await runCooperatively(fitting, signal) };
+    return [{ name: member.name, calibration, model, trained: describeFoldModel(model, member) }];
+  };
+  const folds = iterateFolds(training, targets);
+  const calibrated = ensemble === false ? await calibrateOn(member.model, folds) : [];
+  if (ensemble !== false)
+    for await (const fold of folds)
+      calibrated.push(...(await calibrateOn(fold.models[0]!, [fold])));
+  if (calibrated.length === 0) throwNoRows();
+  return { combiner: 'mean', members: calibrated };
+}
+
+/** The type of a `CalibratedClassifierCV` estimator. */
+export interface CalibratedClassifierCV extends EnsembleClassifier<CalibratedClassifierCVOptions> {}
+
+/**
+ * Calibrates the probabilities of any classifier, also one that has only a decision function.
+ * @example const model = await new CalibratedClassifierCV(new RandomForestClassifier(), { method: 'isotonic' }).fit(customers, 'churned');
+ */
+export const CalibratedClassifierCV: {
+  new (
+    estimator: EnsembleMember,
+    options?: Omit<CalibratedClassifierCVOptions, 'estimator'>,
+  ): CalibratedClassifierCV;
+  new (options?: CalibratedClassifierCVOptions): CalibratedClassifierCV;
+} = defineEnsemble({
+  name: 'CalibratedClassifierCV',
+  task: 'classification',
+  keys: {
+    estimator: true,
+    method: true,
+    ensemble: true,
+    ...foldKeys,
+    ...decisionKeys,
+    ...ensembleKeys,
+  },
+  slot: { name: 'estimator', createDefault: () => new LinearSVC() },
+  check: checkOptions,
+  combine: calibrate,
+});

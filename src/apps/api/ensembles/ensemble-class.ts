@@ -1,0 +1,249 @@
+// Makes the estimator classes of ensembles, and gives a loaded ensemble its estimator.
+import { configError, throwConfigError } from '../../../base/errors.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
+import { toThresholdSpec } from '../../../jobs/options/shared-fields.ts';
+import {
+  ensembleName,
+  explainNoProbabilities,
+  type Combiner,
+} from '../../../models/ensemble/stored.ts';
+import { toOperatingPoint } from '../../../models/metrics/operating-point.ts';
+import { findModel } from '../../../models/registry.ts';
+import { withCallerStack } from '../caller-stack.ts';
+import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.ts';
+import { unfittedPrototype } from '../estimators/unfitted.ts';
+import { getEstimator, registerEstimator } from '../fitted/fitted-params.ts';
+import type { Fitted } from '../fitted/fitted.ts';
+import { captureRowOptions } from '../inputs/capture-input.ts';
+import { createLabelMetadata, isLabelMatrix } from '../inputs/labels.ts';
+import { withCapturedRows } from '../inputs/row-list.ts';
+import { checkTarget } from '../inputs/rows.ts';
+import type { Target } from '../inputs/selection.ts';
+import { splitSignal } from '../options/abort-options.ts';
+import { toThreadCount } from '../options/option-values.ts';
+import { isOptionsObject, rejectUnknownOptions } from '../options/resolve-options.ts';
+import { toStoredParams } from '../options/saved-params.ts';
+import type { ThresholdOptions } from '../options/threshold.ts';
+import { openEnsembleModel } from './ensemble-model.ts';
+import {
+  applyChanges,
+  exposeNestedParams,
+  isPart,
+  listActiveParts,
+  listParts,
+  readSlot,
+  splitKey,
+  type EnsembleParams,
+  type ParamSpec,
+} from './ensemble-params.ts';
+import { assembleFitted, type FittedMember } from './member-models.ts';
+import { nameClasses } from './member-outputs.ts';
+import {
+  ensembleEstimators,
+  isFrozen,
+  trainMembers,
+  type EnsembleFit,
+  type Part,
+  type Training,
+} from './training.ts';
+
+/** The members of a fitted ensemble, each with the model that the caller sees. */
+export type Combination = {
+  readonly combiner: Combiner;
+  readonly members: readonly (FittedMember & { readonly model: object })[];
+};
+
+export type EnsembleSpec<Params> = ParamSpec & {
+  readonly task: EnsembleFit['task'];
+  /** @throws ERR_CONFIG for an invalid option */
+  check(params: Params): void;
+  /** Combines the members, which are fitted to all rows. */
+  combine(training: Training, params: Params): Combination | Promise<Combination>;
+};
+
+type AnySpec = EnsembleSpec<EnsembleParams>;
+
+/** The estimators that are fitted to the caller's rows. */
+const listFirstLayer = (spec: ParamSpec, params: EnsembleParams) =>
+  'estimators' in spec.keys
+    ? listActiveParts(params)
+    : [[spec.slot!.name, readSlot(spec, params)] as const];
+
+/** Folds keep the groups that any member names. The weights are those that all of them name. */
+function findRoleColumns(spec: ParamSpec, params: EnsembleParams): RoleColumns {
+  const all = listFirstLayer(spec, params).map(([, part]) => estimatorInfos.get(part)?.columns);
+  const [weights, ...others] = all.map((columns) => columns?.weights);
+  return omitUndefined({
+    weights: others.every((other) => other === weights) ? weights : undefined,
+    group: all.find((columns) => columns?.group !== undefined)?.group,
+  });
+}
+
+/** The positive class and its threshold. @throws ERR_CONFIG unless there are two classes, with probabilities for a threshold */
+function describeDecision({ facts }: Fitted, training: Training, params: ThresholdOptions) {
+  const { classes, members } = training;
+  const { label, threshold } = toThresholdSpec(params);
+  if ((label ?? threshold) !== undefined && classes.length !== 2)
+    throw configError('positive and threshold are for two classes', classes.length);
+  const given = label ?? members.find(({ stored }) => stored.facts.wanted)?.stored.facts.wanted;
+  if (given === undefined || classes.length !== 2) return {};
+  const [wanted] = nameClasses({ classes: [given] }, classes) as [string];
+  if (!classes.includes(wanted))
+    throw configError(`positive must be ${classes.join(' or ')}`, given);
+  if (threshold === undefined) return { wanted };
+  const reason = explainNoProbabilities(facts);
+  if (reason)
+    throwConfigError(`threshold needs probabilities, and the ensemble has none: ${reason}`);
+  return { wanted, operatingPoint: toOperatingPoint(classes, { label: wanted, threshold }) };
+}
+
+/** How the card records an estimator: it is restored from its fitted model. */
+const describePart = (part: Part | 'drop') =>
+  part === 'drop' ? part : isFrozen(part) ? 'fitted' : 'estimator';
+
+/** The options as the card keeps them. Folds that a splitter or a list gives are left out. */
+function describeParams({ name, slot }: ParamSpec, params: EnsembleParams) {
+  const { estimators, cv, weights } = params;
+  const part = slot && (params[slot.name] as Part | undefined);
+  const described = omitUndefined({
+    ...params,
+    estimators: estimators?.map(([member, one]) => [member, describePart(one)]),
+    ...(part && { [slot.name]: describePart(part) }),
+    cv: typeof cv === 'object' ? undefined : cv,
+    weights: weights ? Array.from(weights as ArrayLike<number>) : undefined,
+    positive:
+      typeof params['positive'] === 'bigint' ? String(params['positive']) : params['positive'],
+  });
+  return toStoredParams({ estimator: name, params: described });
+}
+
+async function fitEnsemble(spec: AnySpec, fit: EnsembleFit, given: EnsembleParams) {
+  const parts = listFirstLayer(spec, given);
+  if (parts.length === 0) throwConfigError(`${spec.name} needs an estimator that is not dropped`);
+  const training = await trainMembers(fit, parts);
+  const { classes, labels } = training;
+  const { combiner, members } = await spec.combine(training, given);
+  const stored = members.map(({ model, ...member }): FittedMember => {
+    const names = nameClasses(model, classes);
+    const isSame = names.join('\n') === member.trained.facts.classes!.join('\n');
+    return isSame ? member : { ...member, classes: names };
+  });
+  const ensemble = assembleFitted(stored, { combiner, classes });
+  if (ensemble.facts.features === 0)
+    throwConfigError(`${spec.name} needs a member that reads the rows`);
+  const fitted: Fitted = {
+    ...ensemble,
+    code: (await findModel(ensembleName))!,
+    facts: {
+      ...ensemble.facts,
+      ...createLabelMetadata(labels, classes),
+      ...describeDecision(ensemble, training, given as ThresholdOptions),
+    },
+    training: { estimator: spec.name, given: describeParams(spec, given), ...ensemble.training },
+  };
+  const models = members.map(({ model }) => model);
+  return openEnsembleModel(fitted, models, { threads: fit.params.threads });
+}
+
+const callKeys = { sampleWeight: true, groups: true, time: true } as const;
+
+/** The first argument is the list of members, the single estimator, or all options. */
+function readArguments({ keys, slot }: ParamSpec, [first, options]: readonly unknown[]) {
+  if (isOptionsObject(first) && !isPart(first)) return { ...first, ...(options as object) };
+  const key = 'estimators' in keys ? 'estimators' : slot!.name;
+  return { ...(first !== undefined && { [key]: first }), ...(options as object) };
+}
+
+const specsByClass = new WeakMap<object, ParamSpec>();
+
+function describeEstimator(spec: AnySpec, params: EnsembleParams) {
+  const parts = listParts(spec, params);
+  const isKnown = ([, part]: readonly [string, Part]) =>
+    isFrozen(part) || Boolean(estimatorInfos.get(part)?.prefixes.length);
+  return {
+    // A user's own estimator may not be safe to fit several times at once.
+    prefixes: parts.every(isKnown) ? [''] : [],
+    columns: findRoleColumns(spec, params),
+    positiveOption: spec.task === 'classification' ? 'positive' : undefined,
+    findOption(key: string) {
+      const [owner, option] = splitKey(key);
+      const part = parts.find(([name]) => name === owner)?.[1];
+      return part && option !== '' ? estimatorInfos.get(part)?.findOption(option) : undefined;
+    },
+  };
+}
+
+export function defineEnsemble<Params, Class>(typed: EnsembleSpec<Params>): Class {
+  const spec = typed as AnySpec;
+  class Ensemble {
+    params!: EnsembleParams;
+
+    constructor(...args: unknown[]) {
+      ensembleEstimators.add(this);
+      this.#configure(applyChanges(spec, {}, readArguments(spec, args)));
+    }
+
+    #configure(params: EnsembleParams): void {
+      spec.check(params);
+      toThresholdSpec(params as never);
+      this.params = params;
+      estimatorInfos.set(this, {
+        ...describeEstimator(spec, params),
+        snapshot: () => this.clone(),
+      });
+    }
+
+    clone(changes = {}): Ensemble {
+      return new Ensemble(applyChanges(spec, this.params, changes));
+    }
+
+    setParams(changes = {}): this {
+      this.#configure(applyChanges(spec, this.params, changes));
+      return this;
+    }
+
+    getParams(): EnsembleParams {
+      return exposeNestedParams(spec, this.params);
+    }
+
+    async fit(X: unknown, y: Target, options?: EnsembleFit['call']): Promise<object> {
+      const estimator = this.clone({ signal: undefined });
+      const given = omitUndefined(estimator.params) as EnsembleParams;
+      const [[, call = {}], signal] = splitSignal([X, options] as const, this.params.signal);
+      rejectUnknownOptions(`${spec.name}.fit`, call, callKeys);
+      checkTarget(y);
+      if (isLabelMatrix(y))
+        throw configError(`y of ${spec.name} must have one value per row`, y[0]);
+      const threads = given.threads ?? toThreadCount(given['nJobs'] as number | undefined);
+      const params = omitUndefined({ ...given, threads, signal }) as EnsembleParams;
+      const fit = { estimator, task: spec.task, params, call: captureRowOptions(call) };
+      const model = await withCallerStack(() =>
+        withCapturedRows(estimator, { X, y, signal }, (rows, labels) =>
+          fitEnsemble(spec, { ...fit, X: rows, y: labels }, given),
+        ),
+      );
+      return registerEstimator(model, new Ensemble(given));
+    }
+  }
+  specsByClass.set(Ensemble, spec);
+  Object.setPrototypeOf(Ensemble.prototype, unfittedPrototype);
+  return Object.defineProperty(Ensemble, 'name', { value: spec.name }) as Class;
+}
+
+/** The estimator of a loaded ensemble. `stored`: the options in its card. `models`: its members. */
+export function restoreEnsembleEstimator(
+  Type: new (params: never) => object,
+  stored: Readonly<Record<string, unknown>>,
+  models: readonly object[],
+): object {
+  const { slot } = specsByClass.get(Type)!;
+  const restore = (kind: unknown, model: object) =>
+    kind === 'fitted' ? model : getEstimator(model);
+  let next = 0;
+  const estimators = (
+    stored['estimators'] as readonly (readonly [string, string])[] | undefined
+  )?.map(([name, kind]) => [name, kind === 'drop' ? kind : restore(kind, models[next++]!)]);
+  const single = slot &&
+    stored[slot.name] !== undefined && { [slot.name]: restore(stored[slot.name], models.at(-1)!) };
+  return new Type({ ...stored, ...(estimators && { estimators }), ...single } as never);
+}

@@ -1,0 +1,53 @@
+// Collects the outputs of members for the rows that their models were not trained on.
+import { throwConfigError } from '../../../base/errors.ts';
+import { upTo } from '../../../base/lists.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps, mapInSteps, sortListInSteps } from '../../../base/steps.ts';
+import { joinColumns } from './ensemble-model.ts';
+import { computeOutputColumns, type MemberOutput } from './member-outputs.ts';
+import type { HeldOutFold } from './training.ts';
+
+/** The numbers of rows that have a label and a weight, ascending, and the outputs of all members for each. */
+export type HeldOutOutputs = { readonly rows: Int32Array; readonly columns: readonly number[][] };
+
+type OutputPlan = {
+  /** The output of each member. */
+  readonly outputs: readonly MemberOutput[];
+  readonly classes: readonly string[];
+  /** NaN for the rows to leave out. */
+  readonly targets: Float64Array;
+  readonly signal: AbortSignal | undefined;
+};
+
+/** A row that several folds hold out is listed once for each. */
+export async function collectOutputs(
+  folds: AsyncIterable<HeldOutFold> | Iterable<HeldOutFold>,
+  { outputs, classes, targets, signal }: OutputPlan,
+): Promise<HeldOutOutputs> {
+  const [rows, columns]: [number[], number[][]] = [[], []];
+  for await (const { models, X, rows: held } of folds) {
+    const own: ArrayLike<number>[][] = [];
+    for (const [m, output] of outputs.entries())
+      own.push(await computeOutputColumns(models[m]!, { X, output, classes, signal }));
+    const joined = await runCooperatively(joinColumns(own), signal);
+    if (joined.length !== held.length)
+      throwConfigError(`a member predicts ${joined.length} of ${held.length} rows`);
+    const adding = forEachInSteps(held.length, cellCost, (i) => {
+      if (Number.isNaN(targets[held[i]!])) return;
+      rows.push(held[i]!);
+      columns.push(joined[i]!);
+    });
+    await runCooperatively(adding, signal);
+  }
+  const sorting = sortListInSteps(upTo(rows.length), (a, b) => rows[a]! - rows[b]!);
+  const order = await runCooperatively(sorting, signal);
+  const ordering = mapInSteps(order.length, cellCost, (i) => columns[order[i]!]!);
+  return {
+    rows: Int32Array.from(order, (i) => rows[i]!),
+    columns: await runCooperatively(ordering, signal),
+  };
+}
+
+/** @throws ERR_CONFIG if no row is left to learn from */
+export const throwNoRows = (): never =>
+  throwConfigError('the folds must hold out a row with a label and a positive weight, got none');

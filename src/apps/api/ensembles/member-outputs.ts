@@ -1,0 +1,55 @@
+// The outputs of a fitted member for many rows, as the columns that a stored ensemble computes from it.
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { cellCost, mapInSteps } from '../../../base/steps.ts';
+import { findCategory, indexCategories } from '../../../data/cells/categories.ts';
+import { createOutputReader, type RowOutput } from '../../../models/ensemble/outputs.ts';
+import type { OutputKind } from '../../../models/ensemble/stored.ts';
+import type { ClassLabel } from '../inputs/labels.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
+import { callMethod } from '../selection/scoring.ts';
+
+export type MemberOutput = Extract<OutputKind, 'prediction' | 'probabilities' | 'scores'>;
+
+export const outputMethods = {
+  prediction: 'predict',
+  probabilities: 'predictProba',
+  scores: 'decisionFunction',
+} as const;
+
+/** Empty for a regressor. */
+export const listLabels = (model: object): readonly ClassLabel[] =>
+  (model as { readonly classes?: readonly ClassLabel[] }).classes ?? [];
+
+/** The classes of a model by their names in `classes`, which may spell them as a file does: `True` for `true`. */
+export function nameClasses(model: object, classes: readonly string[]): string[] {
+  const indices = indexCategories(classes);
+  return listLabels(model).map((label) => {
+    const text = String(label);
+    return classes[findCategory(indices, text) ?? -1] ?? text;
+  });
+}
+
+type OutputRequest = AbortOptions & {
+  readonly X: unknown;
+  readonly output: MemberOutput;
+  /** The names of the classes that the columns are for. */
+  readonly classes: readonly string[];
+};
+
+/** The columns of an output for each row. */
+export async function computeOutputColumns(
+  model: object,
+  { X, output, classes, signal }: OutputRequest,
+): Promise<ArrayLike<number>[]> {
+  const results = await callMethod(model, outputMethods[output], { X, signal });
+  const indices = new Map<unknown, number>(listLabels(model).map((label, k) => [label, k]));
+  const toOutput = (result: unknown): RowOutput => {
+    if (output === 'prediction') return { value: indices.get(result) ?? (result as number) };
+    const list = typeof result === 'number' ? [0, result] : (result as number[]);
+    return { value: NaN, [output]: list };
+  };
+  const read = createOutputReader(output, nameClasses(model, classes), classes);
+  const cost = cellCost * (2 + classes.length);
+  const reading = mapInSteps(results.length, cost, (row) => read(toOutput(results[row])));
+  return runCooperatively(reading, signal);
+}

@@ -1,0 +1,224 @@
+// StackingClassifier and StackingRegressor: a final estimator learns from the out-of-fold predictions of the members
+// (Wolpert 1992, "Stacked generalization").
+import { configError, throwConfigError } from '../../../base/errors.ts';
+import { upTo } from '../../../base/lists.ts';
+import { camelCase } from '../../../base/name-case.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { countOutputColumns } from '../../../models/ensemble/outputs.ts';
+import { hasOutput } from '../../../models/ensemble/stored.ts';
+import { LogisticRegression } from '../estimators/linear-models.ts';
+import { attachRowValues, takeRowValues } from '../inputs/row-values.ts';
+import { isMatrix } from '../inputs/rows.ts';
+import { omitColumns, selectRows } from '../inputs/selection.ts';
+import { RidgeCV } from '../selection/linear-cv.ts';
+import { defineEnsemble, type Combination, type EnsembleSpec } from './ensemble-class.ts';
+import type { StackMembers } from './ensemble-model.ts';
+import { collectOutputs, throwNoRows, type HeldOutOutputs } from './held-out.ts';
+import { describeMember } from './member-models.ts';
+import { listLabels, outputMethods, type MemberOutput } from './member-outputs.ts';
+import {
+  decisionKeys,
+  ensembleKeys,
+  foldKeys,
+  type DecisionOptions,
+  type EnsembleClassifier,
+  type EnsembleConstructor,
+  type EnsembleFoldOptions,
+  type EnsembleMember,
+  type EnsembleOptions,
+  type EnsembleRegressor,
+  type NamedEstimators,
+} from './options.ts';
+import { appendOutputs } from './passthrough.ts';
+import {
+  configurePart,
+  fitPart,
+  isFrozen,
+  iterateFolds,
+  readTargets,
+  type Part,
+  type TrainedMember,
+  type Training,
+} from './training.ts';
+
+/** Options of `StackingRegressor`. */
+export type StackingRegressorOptions = EnsembleOptions &
+  EnsembleFoldOptions & {
+    /** The members, each with its name. */
+    readonly estimators: NamedEstimators;
+    /** Learns from the members' out-of-fold predictions. Default: `LogisticRegression`, or `RidgeCV` for numbers. */
+    readonly finalEstimator?: EnsembleMember | null;
+    /** The final estimator also gets the columns of the data. Default: false. */
+    readonly passthrough?: boolean;
+  };
+
+/** Options of `StackingClassifier`. */
+export type StackingClassifierOptions = StackingRegressorOptions &
+  DecisionOptions & {
+    /** What the final estimator gets of each member. `'auto'`: the first of these that the member has. Default: `'auto'`. */
+    readonly stackMethod?:
+      | 'auto'
+      | 'predictProba'
+      | 'decisionFunction'
+      | 'predict'
+      | 'predict_proba'
+      | 'decision_function';
+  };
+
+const preferredOutputs = ['probabilities', 'scores', 'prediction'] as const;
+
+/** The outputs that `stackMethod` allows, the preferred one first. @throws ERR_CONFIG */
+function listAllowedOutputs({ stackMethod = 'auto' }: StackingClassifierOptions) {
+  const method = camelCase(String(stackMethod).replaceAll('_', '-'));
+  const allowed = preferredOutputs.filter((one) => ['auto', outputMethods[one]].includes(method));
+  if (allowed.length > 0) return allowed;
+  throw configError(
+    'stackMethod must be auto, predictProba, decisionFunction or predict',
+    stackMethod,
+  );
+}
+
+/** @throws ERR_CONFIG if the member has none of the allowed outputs */
+function chooseOutput({ name, stored }: TrainedMember, allowed: readonly MemberOutput[]) {
+  const output = allowed.find((one) => one === 'prediction' || hasOutput(stored, one));
+  if (output !== undefined) return output;
+  return throwConfigError(`${name} has no ${outputMethods[allowed[0]!]}: use stackMethod: 'auto'`);
+}
+
+/** Names for the outputs in a table. A dot would make a nested column. */
+function nameOutputs({ members, classes }: Training, outputs: readonly MemberOutput[]): string[] {
+  return outputs.flatMap((output, m) =>
+    upTo(countOutputColumns(output, classes.length)).map(
+      (j) => `output ${m}_${j} of ${members[m]!.name.replaceAll('.', ' ')}`,
+    ),
+  );
+}
+
+/** The rows of the final estimator, with their weights, groups and times. `names`: those of the outputs, with `passthrough`. */
+function* createFinalRows(
+  { features, values, roleColumns }: Training,
+  { rows, columns }: HeldOutOutputs,
+  names: readonly string[] | undefined,
+) {
+  const carried = takeRowValues(values, rows);
+  if (names === undefined) return attachRowValues(columns, carried);
+  const { X } = yield* selectRows(yield* omitColumns(features, roleColumns), undefined, rows);
+  return attachRowValues(yield* appendOutputs(X, columns, names), carried);
+}
+
+/** The options that the final estimator shares. `names`: those of the outputs, if it reads a table. */
+function selectSharedParams({ params }: Training, names: readonly string[] | undefined) {
+  const { table, ...others } = params;
+  if (names === undefined || table === undefined) return others;
+  const columns = table.columns && { columns: [...table.columns, ...names] };
+  return { ...others, table: { ...table, ...columns } };
+}
+
+async function stackMembers(
+  training: Training,
+  options: StackingClassifierOptions,
+  final: Part,
+): Promise<Combination> {
+  const { members, classes, labels, task, features } = training;
+  const { signal } = training.params;
+  const allowed = task === 'regression' ? ['prediction' as const] : listAllowedOutputs(options);
+  const outputs = members.map((member) => chooseOutput(member, allowed));
+  const targets = await runCooperatively(readTargets(training), signal);
+  // The final estimator cannot predict a class that the ensemble lacks.
+  const known = task === 'regression' ? targets : targets.map((k) => (k < 0 ? NaN : k));
+  const plan = { outputs, classes, targets: known, signal };
+  const heldOut = await collectOutputs(iterateFolds(training, known), plan);
+  if (heldOut.rows.length === 0) throwNoRows();
+  const names = options.passthrough === true ? nameOutputs(training, outputs) : undefined;
+  const X = await runCooperatively(createFinalRows(training, heldOut, names), signal);
+  const y = Array.from(heldOut.rows, (row) => labels[known[row]!] ?? known[row]);
+  const tableNames = isMatrix(features) ? undefined : names;
+  const estimator = configurePart(final, selectSharedParams(training, tableNames));
+  const model = await fitPart(estimator, { X, y, signal });
+  if (listLabels(model).length > 0 !== (task === 'classification'))
+    throwConfigError(
+      `finalEstimator must be a ${task === 'regression' ? 'regressor' : 'classifier'}`,
+    );
+  const trained = describeMember(model, 'finalEstimator');
+  const own = trained.facts.schema?.features;
+  // A baseline reads no column, and a table's reader may leave out a constant one.
+  const inputColumns = (trained.facts.features === 0 ? [] : tableNames)?.map(
+    (name) => own?.find((feature) => feature.name === name)?.to ?? -1,
+  );
+  const inputs = outputs.map((output, member) => ({ member, output }));
+  return {
+    combiner: 'final',
+    members: [
+      ...members.map((one) => ({
+        name: one.name,
+        weight: 0,
+        model: one.model,
+        trained: one.stored,
+      })),
+      { name: 'finalEstimator', inputs, ...(inputColumns && { inputColumns }), model, trained },
+    ],
+  };
+}
+
+const keys = {
+  estimators: true,
+  finalEstimator: true,
+  passthrough: 'boolean',
+  ...foldKeys,
+  ...ensembleKeys,
+} as const;
+
+/** What the two classes share. */
+const describeStack = (createDefault: () => Part) =>
+  ({
+    slot: { name: 'finalEstimator', createDefault },
+    check(options) {
+      listAllowedOutputs(options);
+      if (options.finalEstimator && isFrozen(options.finalEstimator as Part))
+        throw configError('finalEstimator must be an estimator', 'a fitted model');
+    },
+    combine: (training, options) =>
+      stackMembers(
+        training,
+        options,
+        (options.finalEstimator as Part | undefined) ?? createDefault(),
+      ),
+  }) satisfies Partial<EnsembleSpec<StackingClassifierOptions>>;
+
+/** The type of a `StackingClassifier` estimator. */
+export interface StackingClassifier extends EnsembleClassifier<
+  StackingClassifierOptions,
+  StackMembers
+> {}
+
+/**
+ * Fits several classifiers, and a final one to their out-of-fold predictions.
+ * @example const model = await new StackingClassifier([['linear', new LogisticRegression()], ['forest', new RandomForestClassifier()]]).fit(customers, 'churned');
+ */
+export const StackingClassifier: EnsembleConstructor<
+  StackingClassifierOptions,
+  StackingClassifier
+> = defineEnsemble({
+  name: 'StackingClassifier',
+  task: 'classification',
+  keys: { ...keys, stackMethod: true, ...decisionKeys },
+  ...describeStack(() => new LogisticRegression()),
+});
+
+/** The type of a `StackingRegressor` estimator. */
+export interface StackingRegressor extends EnsembleRegressor<
+  StackingRegressorOptions,
+  StackMembers
+> {}
+
+/**
+ * Fits several regressors, and a final one to their out-of-fold predictions.
+ * @example const model = await new StackingRegressor([['linear', new Ridge()], ['trees', new GradientBoostingRegressor()]]).fit(houses, 'price');
+ */
+export const StackingRegressor: EnsembleConstructor<StackingRegressorOptions, StackingRegressor> =
+  defineEnsemble({
+    name: 'StackingRegressor',
+    task: 'regression',
+    keys,
+    ...describeStack(() => new RidgeCV()),
+  });

@@ -1,0 +1,226 @@
+// What the fits of all ensembles share: the rows with their weights, groups and times, the members that are fitted to all
+// of them, and the members' models of each fold.
+import { throwIfAborted } from '../../../base/abort.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
+import { listIndices } from '../../../base/lists.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps } from '../../../base/steps.ts';
+import { findCategory, indexCategories } from '../../../data/cells/categories.ts';
+import { createCellParser } from '../../../data/cells/parser.ts';
+import { toNumber } from '../../../data/cells/values.ts';
+import { isDate } from '../../../base/built-ins.ts';
+import type { Schema } from '../../../engine/dataset/schema.ts';
+import { findLoadSpec } from '../estimators/estimator-class.ts';
+import { estimatorInfos, setInAllParts } from '../estimators/estimator-info.ts';
+import type { FitOptions } from '../estimators/estimator.ts';
+import { findFitted, type Fitted } from '../fitted/fitted.ts';
+import { isMissing, type ClassLabel } from '../inputs/labels.ts';
+import { attachRowValues, findRowValues, type RowValues } from '../inputs/row-values.ts';
+import {
+  countRows,
+  omitColumns,
+  readRoleColumns,
+  readRowValues,
+  readValues,
+  type Data,
+  type Target,
+} from '../inputs/selection.ts';
+import { createFolds, type FoldOptions } from '../selection/folds.ts';
+import type { SplitRules } from '../selection/split-rules.ts';
+import { describeMember } from './member-models.ts';
+import { listLabels, nameClasses } from './member-outputs.ts';
+
+/** An estimator, or a fitted model, which is used as it is. */
+export type Part = {
+  readonly params?: object;
+  clone?(changes?: never): unknown;
+  readonly fit?: unknown;
+};
+
+export const isFrozen = (part: Part): boolean => typeof part.fit !== 'function';
+
+/** The options of an ensemble that apply to all its members, and those of its folds. */
+export type SharedParams = Pick<FitOptions, 'threads' | 'signal' | 'table'> &
+  Pick<SplitRules, 'shuffle' | 'gap' | 'randomState'> & {
+    readonly cv?: FoldOptions['cv'] | 'prefit';
+  };
+
+/** The classes of ensembles, whose instances take `table`. */
+export const ensembleEstimators = new WeakSet<object>();
+
+/** The estimator with the options that its ensemble gives to all members. */
+export function configurePart(part: Part, { threads, signal, table }: SharedParams): Part {
+  const { params = {} }: { readonly params?: FitOptions } = part;
+  const takesTable = table && (findLoadSpec(part.constructor) ?? ensembleEstimators.has(part));
+  const changes = {
+    ...setInAllParts(part, { threads, signal }),
+    ...(takesTable && { table: { ...params.table, ...table } }),
+  };
+  return Object.keys(changes).length > 0 ? (part.clone!(changes as never) as Part) : part;
+}
+
+/** Fits an estimator. Of a search, the result is its best model. */
+export async function fitPart(
+  part: Part,
+  { X, y, signal }: { readonly X: unknown; readonly y: unknown } & Pick<FitOptions, 'signal'>,
+): Promise<object> {
+  throwIfAborted(signal);
+  const fitted = isFrozen(part) ? part : await (part.fit as Fit).call(part, X, y);
+  return (fitted as { readonly bestEstimator?: object }).bestEstimator ?? fitted;
+}
+
+type Fit = (X: unknown, y: unknown) => Promise<object>;
+
+/** A member with its model of all rows. `estimator` has the ensemble's options. */
+export type TrainedMember = {
+  readonly name: string;
+  readonly estimator: Part;
+  readonly model: object;
+  readonly stored: Fitted;
+};
+
+/** The fit of an ensemble. `estimator`: the ensemble itself. */
+export type EnsembleFit = {
+  readonly estimator: { readonly params: object };
+  readonly task: 'classification' | 'regression';
+  readonly params: SharedParams;
+  readonly X: Data;
+  readonly y: Target;
+  readonly call: Pick<FoldOptions, 'sampleWeight' | 'groups' | 'time'>;
+};
+
+/** `features`: the rows without the columns that only the call names, and with their values attached. */
+function* readRows({ estimator, X, y, call, params }: EnsembleFit) {
+  const { columns = {} } = estimatorInfos.get(estimator) ?? {};
+  const { weights: list } = columns;
+  const given = yield* readRowValues(X, {
+    ...call,
+    sampleWeight: call.sampleWeight ?? (typeof list === 'object' ? (list as number[]) : undefined),
+    dayFirst: params.table?.dayFirst,
+  });
+  const named = Object.values(columns);
+  const omitted = [call.groups, call.sampleWeight].filter((name) => !named.includes(name));
+  const features = attachRowValues(yield* omitColumns(X, omitted), given);
+  const values: RowValues = { ...(yield* readRoleColumns(X, columns)), ...findRowValues(features) };
+  return { features, values, roleColumns: [y, ...named] };
+}
+
+/** The classes of all members: their names, and the labels that the caller gave them. */
+function listClasses(members: readonly TrainedMember[]) {
+  const [classes, labels]: [string[], ClassLabel[]] = [[], []];
+  // A model of a table has the names as its file spells them.
+  const ordered = members.toSorted(
+    (a, b) => Number(!a.stored.facts.schema?.label) - Number(!b.stored.facts.schema?.label),
+  );
+  for (const { model, stored } of ordered) {
+    const known = new Set(classes);
+    nameClasses(model, [...classes]).forEach((name, k) => {
+      if (known.has(name)) return;
+      classes.push(stored.facts.classes![k]!);
+      labels.push(listLabels(model)[k]!);
+    });
+  }
+  return { classes, labels };
+}
+
+/** Fits each member to all rows. @throws ERR_CONFIG for a member of the other task, or one that cannot be stored */
+export async function trainMembers(
+  fit: EnsembleFit,
+  parts: readonly (readonly [name: string, part: Part])[],
+) {
+  const { y, params, task } = fit;
+  const rows = await runCooperatively(readRows(fit), params.signal);
+  const members: TrainedMember[] = [];
+  for (const [name, part] of parts) {
+    if (params.cv === 'prefit' && !isFrozen(part))
+      throw configError(`with cv: 'prefit', ${name} must be a fitted model`, 'an estimator');
+    const estimator = isFrozen(part) ? part : configurePart(part, params);
+    const model = await fitPart(estimator, { X: rows.features, y, signal: params.signal });
+    const stored = describeMember(model, name);
+    if (listLabels(model).length > 0 !== (task === 'classification'))
+      throwConfigError(`${name} must be a ${task === 'regression' ? 'regressor' : 'classifier'}`);
+    members.push({ name, estimator, model, stored });
+  }
+  return { ...fit, ...rows, ...listClasses(members), members };
+}
+
+export type Training = Awaited<ReturnType<typeof trainMembers>>;
+
+/** Reads a numeric target as the members did: it may be a date, or have a unit. */
+function createNumberReader(schema: Schema | undefined) {
+  const form = schema?.label?.form;
+  const column = { kind: form?.date ? 'date' : 'number', name: '', at: 0, to: 0 } as const;
+  const parse = schema && form && createCellParser({ ...column, form }, schema);
+  return (cell: unknown) => {
+    if (isDate(cell)) return cell.getTime() / 86_400_000;
+    return typeof cell === 'string' && parse ? parse(cell.trim()) : toNumber(cell);
+  };
+}
+
+/** Each row's number, or the index of its class, −1 for an unknown one. NaN for a row without a label or without weight. */
+export function* readTargets({ X, y, classes, members, values }: Training) {
+  const cells = yield* readValues(X, y, 'y');
+  const indices = indexCategories(classes);
+  const schema = members.find(({ stored }) => stored.facts.schema?.label)?.stored.facts.schema;
+  const readNumber = createNumberReader(schema);
+  const readClass = (cell: unknown) =>
+    findCategory(indices, String(cell).normalize('NFC').trim()) ?? (isMissing(cell) ? NaN : -1);
+  const targets = new Float64Array(cells.length);
+  yield* forEachInSteps(cells.length, 2 * cellCost, (row) => {
+    const cell = cells[row];
+    if (cell === null || cell === undefined || values.weights?.[row] === 0) targets[row] = NaN;
+    else targets[row] = classes.length > 0 ? readClass(cell) : readNumber(cell);
+  });
+  return targets;
+}
+
+/** The model of each member for a fold, the rows `X` that it has not been trained on, and their numbers. */
+export type HeldOutFold = {
+  readonly models: readonly object[];
+  readonly X: Data;
+  readonly rows: Int32Array;
+};
+
+/** A fold replays the settings of the member's model of all rows: it has the same column types, and repeats no trial. */
+const replaySettings = ({ estimator, model }: TrainedMember): Part =>
+  findLoadSpec(estimator.constructor) && findFitted(model) && !isFrozen(estimator)
+    ? (estimator.clone!({ settings: model } as never) as Part)
+    : estimator;
+
+const listClassIndices = (targets: Float64Array, rows: Int32Array) =>
+  new Set(Array.from(rows, (row) => targets[row]!).filter((target) => target >= 0));
+
+/**
+ * Fits the members to each fold in turn. A fold with one class to train on is skipped. If no other fold holds out the
+ * classes that it lacks, the models of all rows stand in for it.
+ */
+export async function* iterateFolds(
+  training: Training,
+  targets: Float64Array,
+): AsyncGenerator<HeldOutFold> {
+  const { estimator, members, features, y, params, classes } = training;
+  const { cv, shuffle, gap, randomState, signal } = params;
+  const fullModels = members.map(({ model }) => model);
+  if (members.every((member) => isFrozen(member.estimator))) {
+    yield { models: fullModels, X: features, rows: listIndices(countRows(features)) };
+    return;
+  }
+  const options = { cv, shuffle, gap, randomState, signal } as FoldOptions;
+  const folds = await runCooperatively(createFolds(estimator, { X: features, y }, options), signal);
+  const isTrainable = folds.splits.map(
+    ({ train }) => classes.length === 0 || listClassIndices(targets, train).size > 1,
+  );
+  const heldOut = folds.splits.flatMap(({ holdout }, fold) =>
+    isTrainable[fold] && classes.length > 0 ? [...listClassIndices(targets, holdout)] : [],
+  );
+  const needsAllFolds = new Set(heldOut).size < 2;
+  const isPrivate = members.every((one) => estimatorInfos.get(one.estimator)?.prefixes[0] === '');
+  for (const [fold, { holdout }] of folds.splits.entries()) {
+    if (!isTrainable[fold] && !needsAllFolds) continue;
+    const { train, test } = await runCooperatively(folds.select(fold, isPrivate), signal);
+    const models = isTrainable[fold] ? [] : fullModels;
+    for (const member of isTrainable[fold] ? members : [])
+      models.push(await fitPart(replaySettings(member), { ...train, signal }));
+    yield { models, X: test.X, rows: holdout };
+  }
+}
