@@ -105,6 +105,20 @@ for (const [name, Estimator] of Object.entries(hubers)) {
   });
 }
 
+test('boosting: the default leaves of the Huber loss memorize fewer outliers than leaves of one row', async () => {
+  const { uniform } = createPrng(2);
+  const clean = rows.map(() => ({ a: uniform(), b: uniform() }));
+  const wild = clean.map((row, i) => ({ ...row, y: 300 * row.a + (i % 10 === 0 ? 50 : 0) }));
+  const measurePull = async (options) => {
+    const fixed = { threads: 1, trees: 100, earlyStopping: false, loss: 'huber', ...options };
+    const model = await new BoostingRegressor(fixed).fit(wild, 'y');
+    const outliers = clean.filter((_, i) => i % 10 === 0);
+    return mean(outliers.map((row) => model.predictOne(row) - 300 * row.a));
+  };
+  const [usual, single] = [await measurePull({}), await measurePull({ minSamplesLeaf: 1 })];
+  assert.ok(usual < 0.75 * single, `${usual} against ${single}`);
+});
+
 test('boosting: the Huber loss reaches a minority after the other rows are fitted exactly', async () => {
   const sparse = rows.map(({ a, b }) => ({ a, b, y: a < 5 ? 100 + b : 0 }));
   const options = { threads: 1, trees: 100, loss: 'huber' } as const;

@@ -6,12 +6,16 @@
 // A child is accepted if these bits say so, or if it is heavier than that many of the heaviest rows. A leaf thus never has
 // too few rows. Rarely, a valid child of many light rows is passed over.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Options, TreeOptions } from './options.ts';
+import { robustRowsPerLeaf, type Options, type TreeOptions } from './options.ts';
 
 export type LeafRows = { readonly min: number; readonly bits: number };
 
 /** The cell of a partition's sums that has its largest quantized Hessian. */
 export const maxHessianCell = 6;
+
+/** The rows that the default minimum weight of a leaf stands for. */
+export const countDefaultLeafRows = ({ loss, delta, minSamplesLeaf }: Options): number =>
+  loss === 'huber' && (delta ?? minSamplesLeaf) === undefined ? robustRowsPerLeaf : 1;
 
 /** True if --min-samples-leaf is a limit on a sum of Hessians, because every row has the Hessian 1. */
 export function limitsHessians({ weights }: Samples, options: Options): boolean {

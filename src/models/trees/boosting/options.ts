@@ -42,6 +42,8 @@ export const coarseRowsPerLeaf = 20;
  * p is then small, so leaves of a few rows would never reach the usual minimum.
  */
 export const defaultMinLeaf = { usual: 1, ofMany: 0.1, classes: 10 };
+/** The default minimum leaf if Huber's δ follows the residuals. Smaller leaves memorize outliers while δ is still large. */
+export const robustRowsPerLeaf = 5;
 /** A ranking with fewer rows has a smaller minimum, in proportion: its Hessians are a few hundredths per row. */
 export const smallRankingRows = 1000;
 
@@ -141,7 +143,7 @@ export const options = {
   minChildWeight: number('minimum sum of Hessians in a leaf; 1 per row for squared loss', {
     above: 0,
     max: 1e30,
-    defaultText: `${defaultMinLeaf.usual}, falling to ${defaultMinLeaf.ofMany} from ${defaultMinLeaf.classes / 2} to ${defaultMinLeaf.classes} classes; for regression ${coarseRowsPerLeaf} if that validates better; with --loss poisson or tweedie that of a typical row; less for a small ranking`,
+    defaultText: `${defaultMinLeaf.usual}, falling to ${defaultMinLeaf.ofMany} from ${defaultMinLeaf.classes / 2} to ${defaultMinLeaf.classes} classes; ${robustRowsPerLeaf} for the Huber loss without --delta; for regression ${coarseRowsPerLeaf} if that validates better; with --loss poisson or tweedie that of a typical row; less for a small ranking`,
   }),
   minSamplesLeaf: integer('minimum number of rows in a leaf, whatever their weights', {
     min: 1,

@@ -4,7 +4,7 @@ import type { Session } from '../../core/model.ts';
 import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
 import type { Resolver } from '../../core/settings/resolver.ts';
 import { computeMoments, resampleLabels } from './labels.ts';
-import { limitsHessians } from './leaf-rows.ts';
+import { countDefaultLeafRows, limitsHessians } from './leaf-rows.ts';
 import { getRowCurvature, skewedPower } from './loss.ts';
 import {
   defaultMinLeaf,
@@ -114,7 +114,8 @@ async function resolveObjective(
   const share = Math.min(1, Math.max(0, (2 * classes.length) / many - 1));
   const size =
     options.task === 'ranking' ? Math.min(1, countEffectiveRows(table.data) / smallRankingRows) : 1;
-  const minLeaf = ((1 - share) * usual + share * ofMany) * size * row * (weights?.unit ?? 1);
+  const rows = ((1 - share) * usual + share * ofMany) * size * countDefaultLeafRows(options);
+  const minLeaf = rows * row * (weights?.unit ?? 1);
   return {
     loss,
     ...resolver.applyRule('boosting-leaf', { minChildWeight: minLeaf, regLambda: row }),

@@ -12,7 +12,7 @@ import type { Session } from '../../core/model.ts';
 import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
 import { runTrial } from '../../core/settings/trial.ts';
 import { chooseUpdateShare, type Validation } from '../../core/warm-start/evidence.ts';
-import { limitsHessians } from './leaf-rows.ts';
+import { countDefaultLeafRows, limitsHessians } from './leaf-rows.ts';
 import type { Loss } from './loss.ts';
 import { coarseRowsPerLeaf, depths, maxTrialCells, smallRows } from './options.ts';
 import type { BoostSettings, Options, TreeOptions } from './options.ts';
@@ -56,8 +56,10 @@ function* proposeChanges({ table: { data }, options, usual }: Tuning, overfits: 
   const isLeafOpen = options.minChildWeight === undefined && !limitsHessians(data, options);
   if (!overfits()) {
     if (isCheap) yield { maxDepth: depths.deep };
-  } else if (options.task === 'regression' && isLeafOpen)
-    yield { maxDepth: depths.coarse, minChildWeight: coarseRowsPerLeaf * usual.minChildWeight };
+  } else if (options.task === 'regression' && isLeafOpen) {
+    const rowWeight = usual.minChildWeight / countDefaultLeafRows(options);
+    yield { maxDepth: depths.coarse, minChildWeight: coarseRowsPerLeaf * rowWeight };
+  }
 }
 
 function averageCurves(folds: readonly FoldOutcome[]): Outcome {

@@ -57,9 +57,9 @@ const classViews: Law = {
   },
 };
 
-/** With more components than columns, many codes minimize the loss of NMF. Only the rows that they restore are unique. */
+/** If components depend on each other, or nearly so, many codes minimize the loss. Only the rows that they restore are unique. */
 async function assertSameCodes({ subject, model }: FittedJob, both: unknown[][], what: string) {
-  const isAmbiguous = subject.model === 'nmf' && model.components.length > model.nFeaturesIn;
+  const isAmbiguous = ['nmf', 'sparse-coding'].includes(subject.model);
   const [actual, expected] = isAmbiguous
     ? await Promise.all(both.map((codes) => model.inverseTransform(codes)))
     : both;
