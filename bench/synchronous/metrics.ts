@@ -120,6 +120,13 @@ export const metricCalls = [
   ),
   ...comparePairs(onClusters, partitionMetrics),
   ...comparePairs(onScores, scoreMetrics),
+  onScores(
+    'calibrationCurve',
+    (P, { y, p }) =>
+      () =>
+        P.calibrationCurve(y, p),
+    'calibration.calibration_curve(y, p)',
+  ),
   ...(['rocAucScore', 'logLoss'] as const).map((name) =>
     onProbabilities(
       name,

@@ -2,8 +2,8 @@
 import json, sys, time, traceback, warnings
 
 import lightgbm, numpy as np, pandas as pd, xgboost
-from sklearn import (cluster, datasets, decomposition, ensemble, linear_model, metrics, mixture, model_selection,
-                     naive_bayes, neighbors, neural_network, pipeline, preprocessing, svm, tree)
+from sklearn import (calibration, cluster, datasets, decomposition, ensemble, linear_model, metrics, mixture,
+                     model_selection, naive_bayes, neighbors, neural_network, pipeline, preprocessing, svm, tree)
 
 warnings.simplefilter('ignore')
 modules = dict(globals())
