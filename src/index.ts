@@ -78,7 +78,7 @@ export * from './apps/api/datasets.ts';
 export * from './base/compat/unavailable.ts';
 export type { AnyLabel, Label } from './apps/api/inputs/labels.ts';
 export type { AbortOptions } from './apps/api/options/abort-options.ts';
-export type { PredictOptions } from './apps/api/options/predict-options.ts';
+export type { PredictOneOptions, PredictOptions } from './apps/api/options/predict-options.ts';
 export type { RowChecks } from './apps/api/fitted/strict.ts';
 export {
   jsonSchemaOf,

@@ -124,6 +124,12 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   'survey.csv':
     'age,region,design_weight,voted\n' +
     lines(60, (i) => `${20 + i},r${i % 3},${1 + (i % 4) / 2},${(i * 7) % 60 > 25 ? 'yes' : 'no'}`),
+  'loans.csv':
+    'income,bureau_log_odds,default\n' +
+    lines(
+      60,
+      (i) => `${20 + ((i * 13) % 50)},${(i % 7) / 2 - 2},${(i * 7) % 5 > 2 ? 'yes' : 'no'}`,
+    ),
   'claims.csv':
     'age,region,years,claims\n' +
     lines(60, (i) => `${20 + i},${'abc'[i % 3]},${(1 + (i % 4)) / 4},${((i * 7) % 5) >> 1}`),

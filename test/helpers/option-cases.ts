@@ -64,6 +64,7 @@ const usages: Readonly<Record<string, readonly string[]>> = {
   'auto cv': ['--cv 3'],
   'one-standard-error': ['--one-standard-error --cv 2 --path 2'],
   exposure: ['--exposure weight --loss poisson --label count'],
+  'base-margin': ['--base-margin b'],
   power: ['--power 1.2 --loss tweedie --label count'],
   delta: ['--delta 2 --loss huber --label count'],
   group: ['--group patient --task ranking --label count'],

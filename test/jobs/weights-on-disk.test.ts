@@ -1,4 +1,4 @@
-// Sample weights, exposures and validation sets give the same results out of core as in memory.
+// Sample weights, offsets and validation sets give the same results out of core as in memory.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -73,7 +73,10 @@ for (const [line, hosts = 1] of [
   [`lasso ${libsvm} --alpha 0.01`],
   [`elastic-net ${table} --loss poisson --exposure e --alpha 0.01 --test ${dense}`],
   [`elastic-net ${table} --loss huber --alpha 0.01`, 2],
+  [`logistic ${table} --C 1 --base-margin c --test ${dense}`, 2],
+  [`lasso ${table} --label a --alpha 0.01 --base-margin c --test ${dense}`],
   [`naive-bayes ${table}`],
+  [`boosting ${table} --base-margin c --validation ${dense} --test ${dense}`, 3],
   [`boosting ${table} --validation ${dense}`],
   [`boosting ${table} --loss poisson --exposure e --validation ${dense} --test ${dense}`, 3],
   [`boosting ${table} --label a --validation ${dense}`, 2],

@@ -1,13 +1,15 @@
-// Takes sample weights and exposures out of a training set as it is loaded, so that no model can learn from them.
+// Takes sample weights and offsets out of a training set as it is loaded, so that no model can learn from them.
 //
 //   --sample-weight COLUMN    → Samples.weights; rows of weight 0 are dropped. A table with a header loses the column. Data
 //                         whose columns go by position keeps it, zeroed: Samples.weightColumn.
 //   --exposure COLUMN   → Samples.offsets, its logarithm. The column stays, zeroed: predictions read it in later data.
-import { SystemError } from '../../base/errors.ts';
+//   --base-margin COLUMN → Samples.offsets, likewise. In later data a missing cell is NaN, which predictions refuse.
+import { SystemError, throwConfigError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { allocateRowValues, isWeight } from '../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { NumberColumn } from '../../engine/dataset/schema.ts';
 import { sumBy } from '../../base/lists.ts';
 import {
   loadColumn,
@@ -42,17 +44,25 @@ function listPositiveRows(values: Float32Array | Float64Array): Int32Array {
   return count === rows.length ? rows : rows.slice(0, count);
 }
 
+const valueRules = {
+  'sample-weight': { isValid: isWeight, kind: 'non-negative' },
+  exposure: { isValid: isPositive, kind: 'positive' },
+  'base-margin': { isValid: Number.isFinite, kind: 'finite' },
+};
+
+type OffsetOption = 'exposure' | 'base-margin';
+
 /** The message for the first invalid value of a column, if there is one. */
 function describeInvalid(
   { first, rowNumbers }: Samples,
   values: Float32Array,
-  { option, name }: { readonly option: 'sample-weight' | 'exposure'; readonly name: string },
+  { option, name }: { readonly option: keyof typeof valueRules; readonly name: string },
 ): Message | undefined {
-  const isValid = option === 'sample-weight' ? isWeight : isPositive;
+  const { isValid, kind } = valueRules[option];
   const row = values.findIndex((value) => !isValid(value));
   if (row < 0) return undefined;
   const actual = Number.isNaN(values[row]) ? 'has none' : `has ${values[row]}`;
-  const rule = `each row needs a ${option === 'sample-weight' ? 'non-negative' : 'positive'} number`;
+  const rule = `each row needs a ${kind} number`;
   return msg`--${option} ${name}: row ${(rowNumbers?.[row] ?? first + row) + 1} ${actual}; ${rule}`;
 }
 
@@ -104,12 +114,19 @@ export function describeWeights({ weights }: Samples, dropped: number): string[]
   ];
 }
 
-/** Sets a column to 0, and marks it as one that later files may lack. */
-async function reserveColumn(arena: Arena, data: Samples, column: number): Promise<Samples> {
+/** Sets a column to 0. In later data it is optional, and 0 where missing; or `required`, and NaN where a cell is missing. */
+async function reserveColumn(
+  arena: Arena,
+  data: Samples,
+  column: number,
+  aside: true | 'required' = true,
+): Promise<Samples> {
   const { schema } = data;
-  const features = schema?.features.map((feature) =>
-    feature.to === column ? ({ ...feature, mean: 0, aside: true } as const) : feature,
-  );
+  const features = schema?.features.map((feature) => {
+    if (feature.to !== column) return feature;
+    const { mean: _, ...unfilled } = feature as NumberColumn;
+    return { ...(aside === true ? { ...feature, mean: 0 } : unfilled), aside };
+  });
   const blocks = await transformBlocks(arena, data, clearColumn(arena, data, column));
   return { ...data, blocks, ...(schema && { schema: { ...schema, features: features! } }) };
 }
@@ -144,15 +161,15 @@ async function takeWeights(
     await readWeights(arena, data, column),
     keepsWeightLayout,
   );
-  // A column that is the exposure too is read from later data.
-  const isExposed = name === rowColumns?.['exposure'];
+  // A column that has the offsets too is read from later data.
+  const isExposed = name === (rowColumns?.['exposure'] ?? rowColumns?.['base-margin']);
   const keepsColumn = isExposed || like?.schema?.features.some((feature) => feature.name === name);
   const isRemoved =
     data.schema?.named === true && data.columns > 1 && !keepsColumn && !keepsWeightLayout;
   const rest = isRemoved
     ? await removeColumn(arena, data, column)
     : {
-        ...(await reserveColumn(arena, data, column)),
+        ...(isExposed ? data : await reserveColumn(arena, data, column)),
         ...(!isExposed && { weightColumn: column }),
       };
   return { ...rest, weights };
@@ -180,34 +197,52 @@ export async function takeTestWeights(
   return { ...(await clearWeightColumn(context.arena, rest, like)), weights };
 }
 
-/** The logarithms of the exposures in a column. @throws ERR_DATA unless all are positive */
-function toOffsets(data: Samples, column: number, values: Float32Array): Float64Array {
+/** The offsets of a column: base margins, or the logarithms of exposures. @throws ERR_DATA for an invalid value */
+function toOffsets(
+  data: Samples,
+  column: number,
+  values: Float32Array,
+  option: OffsetOption,
+): Float64Array {
   const name = data.columnNames[column] ?? String(column + data.base);
-  const invalid = describeInvalid(data, values, { option: 'exposure', name });
+  const invalid = describeInvalid(data, values, { option, name });
   if (invalid !== undefined) throw new SystemError('ERR_DATA', invalid);
-  return Float64Array.from(values, Math.log);
+  return option === 'exposure' ? Float64Array.from(values, Math.log) : new Float64Array(values);
 }
 
-/** `toOffsets` for rows in memory. */
+/** The logarithms of the exposures of rows in memory. @throws ERR_DATA */
 export const readOffsets = (arena: Arena, data: Samples, column: number): Float64Array =>
-  toOffsets(data, column, readColumn(arena, data, column));
+  toOffsets(data, column, readColumn(arena, data, column), 'exposure');
 
-/** Moves weights and exposures out of the columns. @throws ERR_CONFIG, ERR_DATA */
+/** Gives rows their offsets. @throws ERR_CONFIG if they have some already */
+export function attachOffsets(arena: Arena, data: Samples, offsets: Float64Array): Samples {
+  if (data.exposureColumn !== undefined) {
+    const rule = msg`--base-margin and --exposure are mutually exclusive`;
+    throwConfigError(msg`${rule}: add the logarithm of the exposure to the margin`);
+  }
+  if (data.offsets !== undefined)
+    throwConfigError(msg`--base-margin must be a column or a list, got both: remove one of them`);
+  return { ...data, offsets: allocateRowValues(arena, offsets) };
+}
+
+/** Moves weights and offsets out of the columns. @throws ERR_CONFIG, ERR_DATA */
 export async function takeRowColumns(
   context: RowColumnContext,
   data: Samples,
   options: RowColumnOptions,
 ): Promise<Samples> {
   const { arena, gather } = context;
-  const { exposure } = options.rowColumns ?? {};
-  const loadOffsets = async (column: number) =>
-    toOffsets(data, column, await loadColumn(arena, data, column));
-  const offsets = exposure && (await loadOffsets(findColumn(data, exposure, 'exposure')));
   let rest = await takeWeights(context, data, options);
-  if (offsets) {
-    const exposureColumn = findColumn(rest, exposure, 'exposure');
-    const reserved = await reserveColumn(arena, rest, exposureColumn);
-    rest = { ...reserved, offsets: allocateRowValues(arena, offsets), exposureColumn };
+  for (const option of ['exposure', 'base-margin'] as const) {
+    const name = options.rowColumns?.[option];
+    if (!name) continue;
+    const column = findColumn(rest, name, option);
+    const offsets = toOffsets(rest, column, await loadColumn(arena, rest, column), option);
+    rest = attachOffsets(arena, rest, offsets);
+    rest =
+      option === 'exposure'
+        ? { ...(await reserveColumn(arena, rest, column)), exposureColumn: column }
+        : { ...(await reserveColumn(arena, rest, column, 'required')), marginColumn: column };
   }
   if (data.storage !== 'csr') return rest;
   const entries = await gather(sumBy(rest.blocks, ({ nonzeros }) => nonzeros));
@@ -242,7 +277,7 @@ export async function addWeights(
   };
 }
 
-/** Drops the rows of weight 0 from a training set of one host, and takes out its weights and exposures. */
+/** Drops the rows of weight 0 from a training set of one host, and takes out its weights and offsets. */
 export async function prepareLocalRows(arena: Arena, data: Samples, options: RowColumnOptions) {
   const context = createLocalContext(arena);
   if (options.rowColumns?.['weights'] === undefined) {

@@ -32,10 +32,10 @@ export type ColumnUses = {
  */
 const mapColumnRoles = (
   columns: readonly ColumnStats[],
-  { rowColumns: { weights, exposure } = {}, group }: SamplesOptions,
+  { rowColumns: { weights, ...offsets } = {}, group }: SamplesOptions,
 ): ReadonlyMap<number, string> =>
   new Map(
-    Object.entries({ 'sample-weight': weights, exposure, group }).flatMap(([option, name]) =>
+    Object.entries({ 'sample-weight': weights, ...offsets, group }).flatMap(([option, name]) =>
       name === undefined ? [] : [[findColumn(columns, name, option), option] as const],
     ),
   );

@@ -231,10 +231,14 @@ export type Samples = SamplesBase & {
   };
   /** The column that had the weights, if it keeps its place. It is 0 here and in all later data. */
   readonly weightColumn?: number;
-  /** Address of an f64 for each of this host's rows, which is added to the row's score: the log of its exposure. */
+  /** Address of an f64 for each of this host's rows, which is added to the row's score: its base margin, or the log of its exposure. */
   readonly offsets?: number;
   /** The column that had the exposures. It is 0 in the training set. */
   readonly exposureColumn?: number;
+  /** The same for the base margins, if they were a column. */
+  readonly marginColumn?: number;
+  /** The base margins were subtracted from the labels, so the model must not choose a link function. */
+  readonly hasResidualLabels?: true;
   /** The 0-based position of each row in its source, if rows of weight 0 were dropped and this host has all others. */
   readonly rowNumbers?: Int32Array;
   /** The rows on this host, in blocks. */

@@ -37,8 +37,8 @@ type FeatureBase = ColumnRef & {
   readonly to: number;
   /** Indicator column that is 1 where the cell is missing, if the feature has one. */
   readonly missing?: number;
-  /** Used in training only: later files may lack it. */
-  readonly aside?: true;
+  /** No model learns from it. Later files may lack it, unless it is `required`, as the column of base margins is. */
+  readonly aside?: true | 'required';
   /** For categories: the training data spelled one of them in several ways, such as 7 and 7.0. */
   readonly merged?: true;
   /** An item of a list that some lists of the training data were too short for: a single row may lack it. */

@@ -95,7 +95,10 @@ export function estimateMemory(
   const { threads, workers = threads, ratingShare = 1 } = parallelism;
   const { numbers: allNumbers, others: labels } = estimateRowBytes(sizes);
   // Weights are kept as loaded, and in the model's scale.
-  const rowValueBytes = (options['sample-weight'] ? 16 : 0) + (options['exposure'] ? 8 : 0);
+  const rowValueBytes =
+    (options['sample-weight'] ? 16 : 0) +
+    (options['exposure'] ? 8 : 0) +
+    (options['base-margin'] ? 20 : 0);
   const others = labels + (sizes.kind === 'samples' ? rowValueBytes * sizes.rows : 0);
   const numbers = ratingShare * allNumbers;
   // TypeScript cannot know that the data has the kind that the model reads.

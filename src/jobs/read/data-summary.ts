@@ -38,7 +38,7 @@ export function summarizeData(
   const hasLabel = label !== null && labels !== 'none';
   return {
     rows,
-    columns: uniqueBySourceColumn(features).filter(({ aside }) => aside !== true).length,
+    columns: uniqueBySourceColumn(features).filter(({ aside }) => !aside).length,
     ...(targets && { targets: targets.map(summarizeTarget) }),
     ...(hasLabel && {
       label: {

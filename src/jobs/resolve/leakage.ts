@@ -36,7 +36,7 @@ function findMissingMarker(
   feature: FeatureColumn,
   { storage }: Samples,
 ): MissingMarker | undefined {
-  if (feature.part !== undefined || feature.aside === true) return undefined;
+  if (feature.part !== undefined || feature.aside) return undefined;
   const { to, missing } = feature;
   if (missing !== undefined) return { column: missing, sentinel: anyValue };
   if (feature.kind === 'category' || feature.kind === 'words') return undefined;
@@ -122,7 +122,7 @@ const contradictionsMax = 0.01;
 /** False for a column that has no single value in a row, or more or fewer categories than there are classes. */
 const mayRestateLabel = (feature: FeatureColumn, { classes }: Samples) =>
   feature.part === undefined &&
-  feature.aside !== true &&
+  !feature.aside &&
   feature.kind !== 'words' &&
   (!('categories' in feature) || feature.categories.length === classes.length);
 

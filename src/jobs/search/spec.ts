@@ -32,6 +32,7 @@ const fixedOptions = [
   'group',
   'sample-weight',
   'exposure',
+  'base-margin',
   'validation',
   'centers',
   'page',

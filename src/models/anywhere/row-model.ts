@@ -37,6 +37,15 @@ export type PredictionInterval = {
 /** The input of a prediction: cells keyed by column name, a list of numbers, or a string for a text model. */
 export type RowInput = object | string;
 
+/** Options of the prediction for one row. */
+export type RowOptions = {
+  /** The row's base margin, for a model that was fitted with a list of them. */
+  readonly baseMargin?: number | undefined;
+};
+
+/** A number is ignored: it is the index that `rows.map(model.predict)` passes. */
+type RowArgument = RowOptions | number;
+
 /** A model that predicts single rows synchronously, in any JavaScript runtime. */
 export type RowModel<P extends Prediction | bigint | TargetsPrediction = Prediction> = {
   /** The classes; empty if the model does not predict any. */
@@ -45,13 +54,13 @@ export type RowModel<P extends Prediction | bigint | TargetsPrediction = Predict
    * The prediction for one row. @throws ERR_CONFIG for a row that lacks a column, ERR_DATA for a number that is too
    * large
    */
-  predict(row: RowInput): P;
+  predict(row: RowInput, options?: RowArgument): P;
   /** The probabilities, in the order of `classes`. @throws as `predict`, and ERR_CONFIG if the model has none */
-  predictProba(row: RowInput): number[];
+  predictProba(row: RowInput, options?: RowArgument): number[];
   /** @deprecated Use `predictProba`. */
   probabilities(row: RowInput): number[];
   /** Present in regression models that were trained with a prediction interval. */
-  interval?(row: RowInput): PredictionInterval;
+  interval?(row: RowInput, options?: RowArgument): PredictionInterval;
   /** Present if there are several targets: one model per target, each with its own classes and probabilities. */
   readonly targets?: Readonly<Record<string, RowModel>>;
 };

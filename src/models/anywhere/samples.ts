@@ -12,6 +12,7 @@ import { isNumberArray, type Row } from './cells.ts';
 import {
   throwNoClasses,
   type RowInput,
+  type RowOptions,
   type Prediction,
   type BaseRowModel,
   type SavedModel,
@@ -26,7 +27,7 @@ import type { ColumnFacts, SharedFacts, SampleFacts } from '../core/model/facts.
 type EncodingFacts = SharedFacts & Pick<ColumnFacts, 'features'>;
 
 /** Computes a model's output from the numbers of a row. */
-type Scorer = (row: ArrayLike<number>) => readonly number[];
+type Scorer = (row: ArrayLike<number>, margin?: number) => readonly number[];
 type ScorerFactory<Facts> = (facts: Facts, tensors: Tensors) => Scorer;
 /** Ends of the interval around the prediction for a row; undefined if the model has none. */
 type IntervalFunction = (
@@ -77,6 +78,22 @@ export type MemberRowModel = BaseRowModel & { readonly score?: Scorer };
 
 const keepRow = (row: RowInput) => row as ArrayLike<number>;
 
+/** The base margin of an encoded row; 0 for a model without one. @throws ERR_CONFIG unless the model gets what it was fitted with */
+function readMargin(
+  { baseMargin: saved }: SharedFacts,
+  x: ArrayLike<number>,
+  options: unknown,
+): number {
+  const given = (options as RowOptions | undefined)?.baseMargin;
+  const isGiven = saved !== undefined && saved.column === undefined;
+  if (!isGiven && given !== undefined)
+    throw configError('baseMargin is for a model that was fitted with a list of them', given);
+  const margin = isGiven ? given : saved ? x[saved.column!] : 0;
+  if (Number.isFinite(margin)) return margin!;
+  const place = isGiven ? 'the option baseMargin' : `the column "${saved!.name}"`;
+  throw configError(`the model has a base margin, so ${place} must have a number`, margin);
+}
+
 /** Models whose output is the prediction: one number, or several. */
 export const vectorModelOpener =
   <Facts>(open: ScorerFactory<Facts>, { allowsNaN = false } = {}) =>
@@ -99,21 +116,27 @@ export const scoreModelOpener =
     const tensors = createTensorLookup(saved.tensors);
     const score = open(facts, tensors);
     const encode = saved.isMember ? keepRow : openEncoder(facts, allowsNaN);
+    const scoreRow = (row: RowInput, options: unknown) => {
+      const x = encode(row);
+      return score(x, readMargin(facts, x, options));
+    };
     const { classes: names, operatingPoint: point } = facts;
     const classes = readClassLabels(facts) as readonly Prediction[];
     if (classes.length === 0) {
       const isDate = predictsDates(facts);
       const offset = getLabelOffset(facts);
-      const predict = (row: RowInput) => {
-        const value = (score(encode(row))[0] ?? NaN) + offset;
+      const predict = (row: RowInput, options?: unknown) => {
+        const value = (scoreRow(row, options)[0] ?? NaN) + offset;
         return isDate ? formatDay(value) : value;
       };
       const computeInterval = createInterval?.(facts, tensors);
-      const interval = (row: RowInput) => {
+      const interval = (row: RowInput, options?: unknown) => {
         const x = encode(row);
         const value = score(x)[0]!;
         const [low, high] = computeInterval!(x, value);
-        return { value: value + offset, low: low + offset, high: high + offset };
+        // Only models with the identity link have both margins and intervals.
+        const shift = offset + readMargin(facts, x, options);
+        return { value: value + shift, low: low + shift, high: high + shift };
       };
       return {
         classes,
@@ -124,19 +147,19 @@ export const scoreModelOpener =
     }
     const map = tensors.floats('calibration');
     const why = saved.model === 'svm' ? explainUncalibrated(saved.facts) : undefined;
-    const predictProba = (row: RowInput) => {
+    const predictProba = (row: RowInput, options?: unknown) => {
       if (why !== undefined) throw new SystemError('ERR_CONFIG', msg`svm predicts labels: ${why}`);
-      const scores = score(encode(row));
+      const scores = scoreRow(row, options);
       return softmax(map.length > 0 ? calibrateScores(scores, map) : scores);
     };
     return {
       classes,
       predictProba,
       ...(saved.isMember && { score }),
-      predict(row) {
+      predict(row, options) {
         if (point !== undefined)
-          return classes[applyThreshold(names, predictProba(row), point)[0]!]!;
-        const scores = score(encode(row));
+          return classes[applyThreshold(names, predictProba(row, options), point)[0]!]!;
+        const scores = scoreRow(row, options);
         return classes[scores.indexOf(Math.max(...scores))]!;
       },
     };

@@ -72,7 +72,10 @@ export const shallowModels: ModelOpeners = {
   'isolation-forest': vectorModelOpener(createAnomalyScorer, { allowsNaN: true }),
   pca: vectorModelOpener(createPcaProjector),
   'truncated-svd': vectorModelOpener(createPcaProjector),
-  'naive-bayes': scoreModelOpener(createBayesScorer),
+  'naive-bayes': scoreModelOpener((...saved: Parameters<typeof createBayesScorer>) => {
+    const score = createBayesScorer(...saved);
+    return (row) => score(row);
+  }),
   'gaussian-mixture': openMixtureModel,
   dbscan: scoreModelOpener(createDbscanPredictor),
   'neighbour-search': vectorModelOpener(createIndexFinder),

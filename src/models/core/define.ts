@@ -38,6 +38,7 @@ import { withFeatureStats } from './prepare/feature-stats.ts';
 import { withSampleWeights, weightsOption, type SampleWeights } from './prepare/sample-weights.ts';
 import type { FitMetrics, FitResult, RunField } from './train/fit-result.ts';
 import { withFittingScorers, withFittingThreads } from './train/fit-threads.ts';
+import { withBaseMargins } from './prepare/base-margin.ts';
 import { withLabelScaling } from './prepare/label-scaling.ts';
 import type { DataSize } from '../../base/world.ts';
 import type { Message } from '../../base/message.ts';
@@ -299,8 +300,10 @@ async function finishTraining<Data extends Dataset>(
 }
 
 /** Wraps a model of samples in what all of them share. */
-const wrapSamples = (model: Model<Samples>) =>
-  withSharedMetrics(withLabelScaling(addShuffling(model)));
+function wrapSamples(model: Defined<Samples, OptionTable>) {
+  const scaled = withLabelScaling(addShuffling(model));
+  return withSharedMetrics('baseMargin' in model.table ? withBaseMargins(scaled) : scaled);
+}
 
 function assembleDefinition<Kind extends Dataset['kind'], const O extends OptionTable>({
   options: table,

@@ -131,7 +131,7 @@ export async function createPartialDependence(
   const batchSize = Math.max(1, Math.floor((4 * limits.explainedCellsMax) / rowsBytes));
   const computeMeans = async ({ columns }: Pick<Field, 'columns'>, grid: readonly GridValue[]) => {
     const mark = arena.mark();
-    const data = allocateDenseRows(host, rows, rows.rows * grid.length);
+    const data = allocateDenseRows(host, rows, rows.rows * grid.length, (row) => row % rows.rows);
     const to = data.blocks[0]!.x;
     grid.forEach((_, i) => arena.copy(to + i * rowsBytes, cells, rowsBytes));
     columns.forEach((column, c) =>

@@ -50,7 +50,11 @@ async function predictRequestedRow(
   const { arena } = session.host;
   const single = takeSamples(arena, data, [number - 1]);
   const predictions = await predictRows(session, model, trained, single, { probabilities: false });
-  const row = { number, cells: viewDenseRow(arena, sampleDenseRows(session, single, 1), 0) };
+  const row = {
+    number,
+    single,
+    cells: viewDenseRow(arena, sampleDenseRows(session, single, 1), 0),
+  };
   if (predictions.kind === 'numbers') {
     return {
       ...row,
@@ -85,14 +89,16 @@ function chooseExplainedClass(
 }
 
 async function explainRow(
-  { fields, sharesOf }: Explainer,
-  { number, cells, prediction }: PredictedRow,
+  { fields, sharesOf, margin }: Explainer,
+  { number, single, cells, prediction }: PredictedRow,
 ): Promise<RowExplanation> {
   const { mean, adds } = await sharesOf(cells);
   const parts = fields.map((field, i) => {
     return { name: field.name, featureValue: formatCell(field, cells), value: adds[i]! };
   });
-  const score = adds.reduce((sum, x) => sum + x, mean);
+  for (const value of (await margin?.load(single)) ?? [])
+    parts.push({ name: margin!.name, featureValue: formatShort(value), value });
+  const score = parts.reduce((sum, { value }) => sum + value, mean);
   const nonzero = parts.filter((part) => part.value !== 0);
   nonzero.sort((a, b) => Math.abs(b.value) - Math.abs(a.value));
   return { number, prediction, baseValue: mean, score, shapValues: nonzero };

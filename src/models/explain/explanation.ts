@@ -156,6 +156,8 @@ export type Effects = Pick<ColumnExplanation, 'coefficient' | 'categories'> &
 export type Contributions = { readonly mean: number; readonly adds: readonly number[] };
 
 export type Explainer = {
+  /** The base margin is part of a row's score, and counts as one more feature, whose SHAP value is the margin itself. */
+  readonly margin?: { readonly name: string; load(rows: Samples): Promise<Float64Array> };
   /** Kind of scores, as a phrase before the name of a class: `log odds of`. Empty if numbers are predicted. */
   readonly what: string;
   readonly unit: ScoreUnit;

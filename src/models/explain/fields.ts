@@ -54,7 +54,7 @@ export function listFields(
     });
   }
   return schema.features
-    .filter(({ aside }) => aside !== true)
+    .filter(({ aside }) => !aside)
     .flatMap((feature): readonly Field[] => {
       const name = schema.named && feature.name !== '' ? feature.name : String(feature.at);
       if (feature.kind !== 'words' || !eachWord) {

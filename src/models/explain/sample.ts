@@ -6,6 +6,7 @@ import { align } from '../../engine/memory/address.ts';
 import type { Session } from '../core/model.ts';
 import { buildRowIndex, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { allocateExactLabels, readExactLabels } from '../../data/exact-labels.ts';
+import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
 import { listIndices } from '../../base/lists.ts';
 
@@ -18,12 +19,21 @@ function findGroupBoundary(groups: Int32Array, maxRows: number): number {
   return next < 0 ? groups.length : next;
 }
 
-/** Allocates dense rows with the columns and classes of some data. */
+/** Allocates dense rows with the columns and classes of some data. With `findSourceRow`, they get its offsets. */
 export function allocateDenseRows(
   { arena }: Session['host'],
-  data: Pick<Samples, 'kind' | 'columns' | 'classes' | 'base' | 'columnNames'>,
+  {
+    offsets,
+    ...data
+  }: Pick<Samples, 'kind' | 'columns' | 'classes' | 'base' | 'columnNames' | 'offsets'>,
   rows: number,
+  findSourceRow?: (row: number) => number,
 ): Samples {
+  const copyOffsets = (from: number) =>
+    allocateRowValues(
+      arena,
+      new Float64Array(rows).map((_, row) => arena.f64[from / 8 + findSourceRow!(row)]!),
+    );
   const stride = align(data.columns, 4);
   const x = arena.allocate(rows * stride * 4 + 64);
   const target = arena.allocate(rows * 4 + 64);
@@ -40,6 +50,7 @@ export function allocateDenseRows(
     nonzeros: 0,
     scale: 1,
     blocks: [block],
+    ...(offsets !== undefined && findSourceRow && { offsets: copyOffsets(offsets) }),
   };
 }
 
@@ -65,7 +76,7 @@ export function sampleDenseRows({ host }: Session, data: Samples, maxRows: numbe
   // Grouped data takes the first rows instead, which keeps groups of adjacent rows complete.
   const rows = groups === undefined ? requested : findGroupBoundary(groups, requested);
   const step = groups === undefined ? all / rows : 1;
-  const sample = allocateDenseRows(host, data, rows);
+  const sample = allocateDenseRows(host, data, rows, (row) => Math.floor(row * step));
   const { x, target } = sample.blocks[0]!;
   const { at } = buildRowIndex(host, data, { first: 0, last: all });
   const work = arena.allocate(unpackBytes(data, 0));

@@ -34,8 +34,21 @@ const partValues = 2 ** 20;
 /** Rows that the calling thread explains between two turns of the event loop. */
 const rowsPerTurn = 16;
 
-export const listShapFeatures = ({ fields }: Explainer): readonly string[] =>
-  orderByColumn(fields).map((i) => fields[i]!.name);
+export const listShapFeatures = ({ fields, margin }: Explainer): readonly string[] =>
+  orderByColumn(fields)
+    .map((i) => fields[i]!.name)
+    .concat(margin?.name ?? []);
+
+/** Appends its margin to the values of each row. */
+function appendMargins(values: Float64Array, margins: Float64Array): Float64Array {
+  const width = values.length / margins.length;
+  const joined = new Float64Array(values.length + margins.length);
+  margins.forEach((margin, row) => {
+    joined.set(viewRecord(values, row, width), row * (width + 1));
+    joined[row * (width + 1) + width] = margin;
+  });
+  return joined;
+}
 
 async function explainEachRow(
   { host, signal }: Session,
@@ -72,12 +85,14 @@ export async function* iterateShapValues(
   explainer: Explainer,
   data: Samples,
 ): AsyncGenerator<ShapPart> {
-  const width = explainer.fields.length;
+  const width = listShapFeatures(explainer).length;
   for (const [, part] of iterateParts(session.host, data, Math.ceil(partValues / (width + 16)))) {
-    const { baseValue, flat } =
+    const margins = await explainer.margin?.load(part);
+    const { baseValue, flat: ofFeatures } =
       explainer.explainRows && part.rows > 1
         ? { baseValue: explainer.mean, flat: (await explainer.explainRows(part)).slice() }
         : await explainEachRow(session, explainer, part);
+    const flat = margins ? appendMargins(ofFeatures, margins) : ofFeatures;
     yield {
       flat,
       baseValue,

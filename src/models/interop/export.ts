@@ -92,6 +92,10 @@ async function encodeModel(format: Format, context: Encoding, trained: TrainedMo
     (!format.models.includes(model) && model);
   if (found)
     throwConfigError(`${format.name} export supports ${format.models.join(', ')}, got ${found}`);
+  if (facts.baseMargin !== undefined) {
+    const rule = `${format.name} export would predict without the base margin of this model`;
+    throwConfigError(`${rule}: use perpetuum/anywhere, or train it without one`);
+  }
   return format.encode(trained, context);
 }
 

@@ -58,12 +58,12 @@ export const createLinearIntervalPredictor = ({
 export function createLinearScorer(
   { classes, features, scale, intercept, loss, exposure = -1 }: LinearMetadata,
   { floats }: Tensors,
-): (row: ArrayLike<number>) => number[] {
+): (row: ArrayLike<number>, margin?: number) => number[] {
   const weights = floats('weights', features);
   const width = weights.length / features;
   const intercepts = typeof intercept === 'number' ? [intercept] : floats('intercept');
-  return (row) => {
-    const scores = new Array<number>(width).fill(0);
+  return (row, margin = 0) => {
+    const scores = new Array<number>(width).fill(margin);
     for (let j = 0; j < features; j++) {
       const x = row[j]! * scale;
       if (x === 0) continue;

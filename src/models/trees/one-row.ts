@@ -125,10 +125,11 @@ function equalizeTies(scores: readonly number[], link: TreesMetadata['link']): n
   return scores.map((score, k) => (shares[k] === largest ? maxScore : score));
 }
 
-/** Returns a function that converts the sums of a row's trees, and its exposure, to what `createTreeScorer` gives. */
+/** Returns a function that converts the sums of a row's trees, its exposure and its base margin to what `createTreeScorer` gives. */
 export function createSumConverter({ trees, link, offset, classes }: TreesMetadata) {
   const inverseLink = getInverseLink(link);
-  return (sums: readonly number[], exposure = 1): number[] => {
+  return (ofTrees: readonly number[], exposure = 1, margin = 0): number[] => {
+    const sums = margin ? ofTrees.map((sum) => sum + margin) : ofTrees;
     if (classes.length === 0) {
       const factor = exposure > 0 ? exposure : 1;
       return [factor * inverseLink(offset + sums[0]! / (link === 'votes' ? trees : 1))];
@@ -139,10 +140,13 @@ export function createSumConverter({ trees, link, offset, classes }: TreesMetada
 }
 
 /** Returns a function that scores a row: the predicted number, or for each class a score before the softmax. */
-export function createTreeScorer(facts: Metadata, values: EncodedTrees): (row: Row) => number[] {
+export function createTreeScorer(
+  facts: Metadata,
+  values: EncodedTrees,
+): (row: Row, margin?: number) => number[] {
   const { exposure = -1 } = facts;
   const [sumTrees, convert] = [createTreeSummer(facts, values), createSumConverter(facts)];
-  return (row) => convert(sumTrees(row), row[exposure]);
+  return (row, margin) => convert(sumTrees(row), row[exposure], margin);
 }
 
 /** Returns a function for the interval around the prediction for a row; undefined if the model has no intervals. */

@@ -33,6 +33,17 @@ async function sumScores(session: Session, sums: Float64Array, count: number): P
   return local.map((_, i) => all.reduce((sum, x, at) => (at % count === i ? sum + x : sum), 0));
 }
 
+/** How the rows' offsets enter the predictions: with a log link as factors, and else as terms of the scores. */
+function readOffsetInput(
+  { host }: Session,
+  { facts }: TrainedModel<TreesMetadata>,
+  data: Samples,
+): Pick<ScoreInput, 'exposures' | 'margins'> {
+  if (facts.link !== 'exp') return { margins: data.offsets ?? 0 };
+  const exposures = readExposures(host.arena, data, facts.exposure);
+  return exposures ? { exposures } : {};
+}
+
 /** Quality of a ranking: the mean NDCG of its groups. */
 async function evaluateRanking(
   session: Session,
@@ -41,7 +52,11 @@ async function evaluateRanking(
 ): Promise<Metrics> {
   const [partitions, top] = [defaultPartitionCount(session.world), Number(trained.facts.top)];
   const { data, groups } = await arrangeRows(session, rows, { partitions, top });
-  const run = await scoreRows(session, trained, { data, groups });
+  const run = await scoreRows(session, trained, {
+    data,
+    groups,
+    ...readOffsetInput(session, trained, data),
+  });
   const [sum = 0, count = 0] = (await sumScores(session, run.buffers.sums, rankCell + 2)).slice(
     rankCell,
   );
@@ -64,10 +79,11 @@ export async function evaluateTrees(
   rows: Pick<ScoreInput, 'data' | 'bags' | 'hasLocalBags' | 'trainingBins'>,
 ): Promise<Metrics> {
   if (trained.facts.task === 'ranking') return evaluateRanking(session, trained, rows.data);
-  const { exposure, classes } = trained.facts;
-  const exposures =
-    exposure !== undefined && readExposures(session.host.arena, rows.data, exposure);
-  const run = await scoreRows(session, trained, { ...rows, ...(exposures && { exposures }) });
+  const { classes } = trained.facts;
+  const run = await scoreRows(session, trained, {
+    ...rows,
+    ...readOffsetInput(session, trained, rows.data),
+  });
   const sums = await sumScores(session, run.buffers.sums, 4);
   return sums[3] === 0 ? {} : roundMetrics(metricsFromSums(sums, classes.length > 0));
 }
@@ -172,11 +188,9 @@ export async function predictTrees(
   trained: TrainedModel<TreesMetadata>,
   data: Samples,
 ): Promise<Predictions> {
-  const { classes, loss, exposure, interval } = trained.facts;
-  const exposures =
-    exposure === undefined ? undefined : readExposures(session.host.arena, data, exposure);
-  const exposureOptions = exposures && { exposures };
-  const run = await scoreRows(session, trained, { data, ...exposureOptions });
+  const { classes, loss, interval } = trained.facts;
+  const { margins = 0, ...exposureOptions } = readOffsetInput(session, trained, data);
+  const run = await scoreRows(session, trained, { data, margins, ...exposureOptions });
   if (classes.length === 0) {
     const values = run.buffers.numbers;
     const ends = interval && (await predictIntervals(session, trained, { data, values }));

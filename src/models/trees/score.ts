@@ -42,6 +42,8 @@ type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
     readonly groups: Groups | undefined;
     /** Address of the rows' exposures, which multiply the predictions; 0 if there are none. */
     readonly exposures: number;
+    /** Address of an f64 for each row, which is added to its score; 0 if there are none. */
+    readonly margins: number;
     /** True if only the sums of the trees are needed, not predictions. */
     readonly sums: boolean;
     readonly encodings: RowEncodings | undefined;
@@ -170,7 +172,7 @@ function scoreGroups(ctx: Worker, range: Range, sums: number): void {
 
 function scorePartition(ctx: Worker, { index, scan }: typeof solver.Partition): void {
   const { arena, data, options } = ctx;
-  const { outputs, K, offset, groups, exposures } = options;
+  const { outputs, K, offset, groups, exposures, margins } = options;
   const { extend } = getState(ctx);
   const range = alignPartitionRows(ctx, { rows: data.rows, groups }, index);
   const sums = viewSums(ctx.buffers.sums, index).fill(0).byteOffset;
@@ -180,6 +182,8 @@ function scorePartition(ctx: Worker, { index, scan }: typeof solver.Partition): 
     const extended = extend({ first: row, last: row + count, directory });
     addTreeScores(ctx, { row, count, directory: extended, scores });
     if (options.sums) return;
+    for (let i = 0; margins !== 0 && i < count; i++)
+      arena.f32[scores / 4 + 2 * i]! += arena.f64[margins / 8 + row + i]!;
     const factors = exposures === 0 ? 0 : exposures + row * 4;
     const params = { K, width: outputs, link, base: offset, factors, scores, sums };
     predictFromScores(ctx, { row, count, directory }, params);
@@ -211,13 +215,23 @@ export type ScoreInput = {
   readonly trainingBins?: RowEncodings['trainingBins'];
   readonly groups?: Groups | undefined;
   readonly exposures?: Float32Array;
+  readonly margins?: number;
   readonly sums?: boolean;
 };
 
 export async function scoreRows(
   session: Session,
   trained: TrainedModel<TreesMetadata>,
-  { data, bags = 0, hasLocalBags, trainingBins, groups, exposures, sums = false }: ScoreInput,
+  {
+    data,
+    bags = 0,
+    hasLocalBags,
+    trainingBins,
+    groups,
+    exposures,
+    margins = 0,
+    sums = false,
+  }: ScoreInput,
 ) {
   const { link, offset, trees, outputs, classes } = trained.facts;
   const at = (name: string) => tensorAddress(trained, name);
@@ -235,6 +249,7 @@ export async function scoreRows(
     ...locateBagRows(data, hasLocalBags),
     groups,
     sums,
+    margins,
     exposures: exposures === undefined ? 0 : storeFloats(session.host.arena, exposures),
     nodeCount: session.host.arena.i32[at('starts') / 4 + 2 * trees]!,
     nodes: at('nodes'),

@@ -91,6 +91,8 @@ const cases = [
 const longCases = [
   boost(onTable('price,rent', `--test ${other}`)),
   boost(onTable('price', `--loss poisson --exposure w --validation ${other}`)),
+  boost(onTable('price', `--base-margin w --validation ${other}`)),
+  boost(onTable('grade', '--task ranking --group mixed --base-margin w')),
   boost(onTable('grade', '--task ranking --group mixed --weights w')),
   boost(onTable('kind', `--spill ${folder}`)),
   boost(sparse),

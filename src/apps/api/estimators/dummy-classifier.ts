@@ -19,6 +19,7 @@ import {
 } from '../inputs/labels.ts';
 import { withRowList, computeFromRows } from '../inputs/row-list.ts';
 import { requirePositiveWeight, type WeightOptions } from '../inputs/row-values.ts';
+import { refuseBaseMargin } from '../inputs/base-margins.ts';
 import { checkTarget, type AnyData } from '../inputs/rows.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
@@ -58,7 +59,11 @@ function* readLabelled(X: Data, y: string | LabelList | undefined, call: WeightO
   checkTarget(y);
   if (isLabelMatrix(y)) throw configError('y must have one label for each row', y[0]);
   rejectUnknownOptions('DummyClassifier', call, { sampleWeight: true, signal: true });
-  const [cells, { weights }] = [yield* readValues(X, y!, 'y'), yield* readRowValues(X, call)];
+  const [cells, { weights, offsets }] = [
+    yield* readValues(X, y!, 'y'),
+    yield* readRowValues(X, call),
+  ];
+  if (offsets) refuseBaseMargin('DummyClassifier');
   const [labels, kept] = [[] as AnyLabel[], new Float64Array(cells.length)];
   const distinct = new Set<AnyLabel>();
   yield* forEachInSteps(cells.length, cellCost, (row) => {

@@ -86,7 +86,7 @@ type Implementation = LoadSpec & {
 function describeEstimator(
   model: ModelSpec,
   spec: ClassSpec,
-  options: RoleColumns & { readonly sampleWeight?: unknown },
+  options: RoleColumns & { readonly sampleWeight?: unknown; readonly baseMargin?: unknown },
   toStandardName: (name: string) => string,
 ) {
   const table: OptionTable = { ...runTable, ...model.table, ...spec.options };
@@ -95,7 +95,11 @@ function describeEstimator(
     prefixes: [''],
     positiveOption: model.more?.['positive'] && 'positive',
     findOption: (name: string) => table[name] ?? table[toStandardName(name)],
-    columns: { ...('sampleWeight' in table && { weights }), ...('group' in table && { group }) },
+    columns: {
+      ...('sampleWeight' in table && { weights }),
+      ...('group' in table && { group }),
+      ...('baseMargin' in table && { margin: options.baseMargin }),
+    },
   };
 }
 

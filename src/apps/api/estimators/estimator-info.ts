@@ -1,12 +1,16 @@
 // What a search knows about the library's own estimators and pipelines. A user's estimator has no such record.
 import type { OptionSpec } from '../../../models/core/options/options.ts';
 
-export type RoleColumns = { readonly weights?: unknown; readonly group?: unknown };
+export type RoleColumns = {
+  readonly weights?: unknown;
+  readonly group?: unknown;
+  readonly margin?: unknown;
+};
 
 export type EstimatorInfo = {
   /** The prefix of the options of each part: '' for a single estimator, `step.` and `model.` in a pipeline. */
   readonly prefixes: readonly string[];
-  /** The columns with weights and groups that the options of its final model name. */
+  /** The columns with weights, groups and base margins that the options of its final model name. */
   readonly columns: RoleColumns;
   /** For a classifier: the name of its option for the positive class. */
   readonly positiveOption: string | undefined;

@@ -1,4 +1,4 @@
-// Decides where a fit gets its weights, groups and times from: columns that the loader reads, or lists beside the rows.
+// Decides where a fit gets its weights, base margins, groups and times from: columns that the loader reads, or lists beside the rows.
 import type { Model } from '../../../models/core/model.ts';
 import type { ModelOptions } from '../../../models/core/options/options.ts';
 import { selectRowColumns } from '../../../models/core/prepare/row-columns.ts';
@@ -7,8 +7,10 @@ import {
   findRowValues,
   parseRowValues,
   type DependenceOptions,
+  type MarginOptions,
   type WeightOptions,
 } from '../inputs/row-values.ts';
+import { refuseBaseMargin } from '../inputs/base-margins.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { lacksColumn, readValues, type Data } from '../inputs/selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
@@ -16,15 +18,17 @@ import { isDataTable } from '../tables/data-table.ts';
 /** The columns that a call names, as options of the model. */
 export const toColumnOptions = ({
   sampleWeight,
+  baseMargin,
   groups,
-}: WeightOptions & DependenceOptions = {}) => ({
+}: WeightOptions & MarginOptions & DependenceOptions = {}) => ({
+  ...(typeof baseMargin === 'string' && { baseMargin }),
   ...(typeof sampleWeight === 'string' && { sampleWeight }),
   ...(typeof groups === 'string' && { group: groups }),
 });
 
 /** `call`: the options of `fit`. In the result, `time` is a feature that has the times. @throws ERR_CONFIG */
 export function* resolveRoles(
-  model: Pick<Model<never>, 'name' | 'groupBy' | 'weightRules'>,
+  model: Pick<Model<never>, 'name' | 'options' | 'groupBy' | 'weightRules'>,
   options: ModelOptions,
   { X, ...call }: Parameters<typeof parseRowValues>[0] & { readonly X: unknown },
 ) {
@@ -39,6 +43,8 @@ export function* resolveRoles(
     ...findRowValues(X),
     ...(yield* parseRowValues(call, readColumn)),
   };
+  const takesMargins = model.options.some(({ name }) => name === 'base-margin');
+  if (!takesMargins && (dependence.offsets ?? call.baseMargin)) refuseBaseMargin(model.name);
   const takesWeights = model.weightRules !== undefined;
   if (!takesWeights && (weights ?? call.sampleWeight) !== undefined) {
     warnOnce(`${model.name} is fitted without the sample weights, which it does not support`);
@@ -62,6 +68,7 @@ export function* resolveRoles(
       ...selectRowColumns(model, {
         ...options,
         'sample-weight': pickColumn(call.sampleWeight, options['sample-weight'], weights),
+        'base-margin': pickColumn(undefined, options['base-margin'], dependence.offsets),
       }),
       group,
       ...(query === undefined && { groupRole: 'split' as const }),

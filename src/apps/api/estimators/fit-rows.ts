@@ -35,7 +35,12 @@ import type { ThresholdOptions } from '../options/threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
 import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import { resolveRoles, toColumnOptions } from './fit-roles.ts';
-import { findRowValues, type DependenceOptions, type WeightOptions } from '../inputs/row-values.ts';
+import {
+  findRowValues,
+  type DependenceOptions,
+  type MarginOptions,
+  type WeightOptions,
+} from '../inputs/row-values.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { captureInput, captureRowOptions } from '../inputs/capture-input.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
@@ -43,6 +48,7 @@ import { muteSession } from '../../../models/core/holdout/fold-model.ts';
 import { applyReplay, type ResolvedParams } from '../options/replay.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion } from '../../../base/steps.ts';
+import { refuseBaseMargin } from '../inputs/base-margins.ts';
 import { isShort } from '../inputs/row-list.ts';
 
 /** A model, with what an estimator class decides only when it has the data. */
@@ -58,6 +64,7 @@ export type Learner = Defined<Samples, OptionTable> & {
 /** The options of an estimator, with what no option table can hold. */
 export type ClassFitOptions = ResolvedParams &
   WeightOptions &
+  MarginOptions &
   ClassRules & {
     /** All labels, if the rows may lack some. */
     readonly classes?: ArrayLike<ClassLabel> | undefined;
@@ -82,6 +89,7 @@ function selectVariant(
   data: Samples,
 ) {
   const given = Object.keys(toModelOptions(learner.table, fit));
+  if (data.offsets !== undefined) given.push('base-margin');
   const model = fit.replay ? undefined : (learner as Partial<Learner>).selectVariant?.(data, given);
   if (model === undefined) return { model: learner, options };
   const own = Object.entries(options).filter(([name]) => camelCase(name) in model.table);
@@ -183,7 +191,7 @@ function restoreLabelTypes(fitted: Fitted, cells: ReadonlyMap<string, Iterable<u
 
 type FitInput = InputData & {
   readonly validation?: InputData | undefined;
-  readonly roles?: WeightOptions & DependenceOptions;
+  readonly roles?: WeightOptions & MarginOptions & DependenceOptions;
 };
 
 /** Moves a list of weights from an estimator's options to the call. The rows of a fold carry their part of it already. */
@@ -252,6 +260,7 @@ export async function fitRows(
   const replay = applyReplay(params, listReplayable(learner, params), labels);
   const [fit, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
   const model = replay.model ?? variants?.find(({ name }) => findWarmStart(fit, name)) ?? learner;
+  if (fit.baseMargin && !('baseMargin' in model.table)) refuseBaseMargin(model.name);
   const validation =
     given && checkTakesValidation(model, fit) ? captureInput(given, fit) : undefined;
   const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;

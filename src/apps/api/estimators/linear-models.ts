@@ -135,6 +135,7 @@ const leastSquaresNames = [
   'fitIntercept',
   'standardize',
   'sampleWeight',
+  'baseMargin',
   'interval',
   'nonNegative',
 ] as const;

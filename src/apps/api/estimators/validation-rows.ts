@@ -8,7 +8,14 @@ import type { FitOptions } from './estimator.ts';
 import { loadInput, type InputData } from '../inputs/input-data.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { resolveCallOptions, warnOnce } from '../options/resolve-options.ts';
-import { findRowValues, type DependenceOptions, type WeightOptions } from '../inputs/row-values.ts';
+import { runToCompletion } from '../../../base/steps.ts';
+import {
+  findRowValues,
+  parseRowValues,
+  type DependenceOptions,
+  type MarginOptions,
+  type WeightOptions,
+} from '../inputs/row-values.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { readRoleColumns } from '../inputs/selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
@@ -21,10 +28,13 @@ export type LabelledData = {
   readonly X: object;
   /** A label for each row, or the name of the label column. Default: the column that was named to `fit`. */
   readonly y?: string | LabelList | undefined;
+  /** A base margin for each row, if `fit` has a list of them. */
+  readonly baseMargin?: Exclude<MarginOptions['baseMargin'], string>;
 };
 
 /** Options of one call of `fit`. Groups and times apply to the model's inner splits, as for early stopping. */
 export type FitCallOptions = WeightOptions &
+  MarginOptions &
   DependenceOptions & {
     /**
      * A validation set for early stopping of boosting and neural networks: rows with the label column, `{ X, y }`, or
@@ -45,6 +55,7 @@ export const fitCallKeys = {
   verbose: true,
   validation: true,
   sampleWeight: true,
+  baseMargin: true,
   groups: true,
   time: true,
 } as const;
@@ -96,10 +107,12 @@ export function readValidationRows(
   }
   // An object of arrays may have a column named X.
   const isLabelled =
-    'X' in validation && Object.keys(validation).every((key) => key === 'X' || key === 'y');
+    'X' in validation &&
+    Object.keys(validation).every((key) => ['X', 'y', 'baseMargin'].includes(key));
   const labelled: LabelledData = isLabelled ? validation : { X: validation };
-  const { X, y = typeof trainY === 'string' ? trainY : undefined } = labelled;
-  if (y !== undefined) return { X, y };
+  const { X, y = typeof trainY === 'string' ? trainY : undefined, baseMargin } = labelled;
+  const values = runToCompletion(parseRowValues({ baseMargin }));
+  if (y !== undefined) return { X, y, values };
   warnOnce('fit ignores validation without labels: pass { X, y }');
   return undefined;
 }
@@ -152,7 +165,13 @@ export async function loadValidationSet(
       const values = {
         ...(!isTable && (await runCooperatively(readRoleColumns(X, { weights }), session.signal))),
         ...findRowValues(X),
+        ...validation.values,
       };
+      if (
+        values.offsets &&
+        (data.offsets === undefined || (data.marginColumn ?? data.exposureColumn) !== undefined)
+      )
+        throw configError('a list of baseMargin needs one for the training rows too', 'none');
       const loaded = await loadInput(session, { ...validation, values }, inputOptions);
       if (loaded.data.unlabelled !== true) return loaded.data;
       throw configError('the rows must have the label column', 'none');

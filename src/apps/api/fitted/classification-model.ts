@@ -25,10 +25,9 @@ import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import { formatForLibrary } from '../options/option-names.ts';
-import type { RowChecks } from './strict.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
-import type { PredictOptions } from '../options/predict-options.ts';
+import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
+import type { PredictOneOptions, PredictOptions } from '../options/predict-options.ts';
 import {
   computeFeatureImportances,
   countEstimators,
@@ -220,8 +219,13 @@ export class ClassificationModel<L extends ClassLabel = Label> {
       return this.#predictor.mapParts(X, checks, async (...part) =>
         (await computeNetMargins(...part)).map(read),
       );
+    const addMargin = (scores: number[], margin: number) =>
+      scores.with(-1, scores.at(-1)! + margin);
     const score = createMarginScorer(addRowReaders(fitted) as typeof fitted);
-    return score && this.#predictor.mapRows(X, checks, (row) => read(score(row)));
+    return (
+      score &&
+      this.#predictor.mapRows(X, checks, (row, margin) => read(addMargin(score(row), margin)))
+    );
   }
 
   /**
@@ -231,9 +235,9 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   predictOne<R extends OneRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     row: CheckedRow<R, Columns>,
-    checks?: RowChecks,
+    checks?: PredictOneOptions,
   ): Answer<R, L>;
-  predictOne<R extends OneRow>(row: R, checks: RowChecks = {}): Answer<R, L> {
+  predictOne<R extends OneRow>(row: R, checks: PredictOneOptions = {}): Answer<R, L> {
     return this.#predictor.predictOne(row, checks);
   }
 
@@ -241,11 +245,14 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   predictProbaOne<R extends AnyRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     row: CheckedRow<R, Columns> | ArrayLike<number>,
-    checks?: RowChecks,
+    checks?: PredictOneOptions,
   ): number[];
-  predictProbaOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
+  predictProbaOne<R extends AnyRow>(
+    row: R | ArrayLike<number>,
+    checks: PredictOneOptions = {},
+  ): number[] {
     checkCalibrated(this.#predictor.fitted);
-    return this.#predictor.prepareRowModel(row, checks).predictProba(row);
+    return this.#predictor.prepareRowModel(row, checks).predictProba(row, checks);
   }
 
   /** @deprecated Use `predictProba`. */
@@ -288,7 +295,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   async score<R extends AnyRow>(
     X: Data<R>,
     y?: LabelList,
-    options?: WeightOptions,
+    options?: WeightOptions & MarginOptions,
   ): Promise<ClassificationScores> {
     return (await this.#predictor.evaluate(X, y, options)).metrics as ClassificationScores;
   }
@@ -297,7 +304,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   async report<R extends AnyRow>(
     X: Data<R>,
     y?: LabelList,
-    options?: WeightOptions,
+    options?: WeightOptions & MarginOptions,
   ): Promise<ClassificationReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
     if (report?.kind === 'classes') return toPublicResult('report', report) as ClassificationReport;
@@ -310,7 +317,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
    */
   explain<R extends AnyRow>(
     X?: Data<R>,
-    options: ExplainOptions & { readonly y?: LabelList } = {},
+    options: ExplainOptions & MarginOptions & { readonly y?: LabelList } = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);
   }

@@ -1,4 +1,5 @@
 // Explains models, like `perpetuum explain`.
+import type { MarginOptions } from '../inputs/row-values.ts';
 import { configError } from '../../../base/errors.ts';
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import type { explainModel } from '../../../models/explain/explain.ts';
@@ -22,10 +23,11 @@ export type ExplainOptions = AbortOptions & {
 };
 
 /** Options of a classifier's `shapValues`. */
-export type ShapOptions = AbortOptions & {
-  /** The class whose score is explained; by default the positive class, else the last class. */
-  readonly label?: string | number | boolean;
-};
+export type ShapOptions = AbortOptions &
+  MarginOptions & {
+    /** The class whose score is explained; by default the positive class, else the last class. */
+    readonly label?: string | number | boolean;
+  };
 
 export const explainOptionKeys: OptionKeys<ExplainOptions> = {
   signal: true,

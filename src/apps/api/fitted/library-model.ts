@@ -2,10 +2,17 @@
 import { hasEstimator } from './fitted-params.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
+import type { BaseMargin } from '../../../models/core/model/facts.ts';
 import { findFitted } from './fitted.ts';
 
 export const isLibraryModel = (model: object): boolean =>
   hasEstimator(model) || findFitted(model) !== undefined;
+
+/** What a model, or the final model of a pipeline, knows of its base margins; undefined if it has none. */
+export function findSavedMargin(model: object): BaseMargin | undefined {
+  const final: unknown = 'step' in model && Reflect.get(model, 'model');
+  return final ? findSavedMargin(final) : findFitted(model)?.facts.baseMargin;
+}
 
 /** The last argument for a method of `model`; none for a user's model, which is not called once the signal has fired. @throws ERR_ABORTED */
 export function passSignal(model: object, signal: AbortSignal | undefined): [] | [AbortOptions] {

@@ -69,10 +69,16 @@ import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
 import { createRowCheck, type RowChecks } from './strict.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import { listOffsets, restoreIntercept } from '../../../data/offsets/saved.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
+import type { MarginOptions, RowValues, WeightOptions } from '../inputs/row-values.ts';
+import { findBaseMargins } from '../inputs/base-margins.ts';
+import { loadBaseMargins } from '../../../models/core/prepare/base-margin.ts';
 import { withScoringValues } from '../inputs/row-list.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
-import { predictOptionKeys, type PredictOptions } from '../options/predict-options.ts';
+import {
+  predictOptionKeys,
+  type PredictOneOptions,
+  type PredictOptions,
+} from '../options/predict-options.ts';
 import { isLinear } from './attributes.ts';
 import { sampleRows, type SampleRow } from '../../../engine/dataset/rows/samples.ts';
 import { toPublicResult, type Explanation } from '../results.ts';
@@ -182,13 +188,15 @@ export class Predictor<P> {
     );
   }
 
-  /** Applies `compute` to every encoded row, in the caller's thread. */
+  /** Applies `compute` to every encoded row, in the caller's thread. If it has a second parameter, that is the row's base margin. */
   mapRows<T>(
     X: InputData['X'],
     checks: PredictOptions,
-    compute: (row: SampleRow) => T,
+    compute: (row: SampleRow, margin: number) => T,
   ): Promise<T[]> {
-    return this.mapParts(X, checks, ({ host, signal }, _, part) => {
+    const baseMargin = compute.length > 1 ? this.fitted.facts.baseMargin : undefined;
+    return this.mapParts(X, checks, async ({ host, signal }, _, part) => {
+      const margins = baseMargin && (await loadBaseMargins(host.arena, part, baseMargin));
       const rows = sampleRows(host.arena, part, { first: 0, last: part.rows })[Symbol.iterator]();
       // A row may visit every parameter of the model.
       const width =
@@ -198,7 +206,9 @@ export class Predictor<P> {
           sumBy(this.fitted.tensors, ({ values }) => values.length),
         );
       return runCooperatively(
-        mapInSteps(part.rows, width, () => compute(rows.next().value as SampleRow)),
+        mapInSteps(part.rows, width, (i) =>
+          compute(rows.next().value as SampleRow, margins?.[i] ?? 0),
+        ),
         signal,
       );
     });
@@ -226,14 +236,14 @@ export class Predictor<P> {
       }
       return parts.length === 1 ? parts[0]! : ([] as T[]).concat(...parts);
     };
-    return this.#withInput({ X }, inputOptions, predictParts);
+    return this.#withInput({ X, values: this.#findMargins(X, checks) }, inputOptions, predictParts);
   }
 
   /** The prediction for a row, or a promise of it for an image file. */
-  predictOne<R extends OneRow>(row: R, checks: RowChecks): Answer<R, P> {
+  predictOne<R extends OneRow>(row: R, checks: PredictOneOptions): Answer<R, P> {
     const prediction = isImageFile(row, this.fitted)
       ? this.#predictImage(row, checks)
-      : this.prepareRowModel(row, checks).predict(row);
+      : this.prepareRowModel(row, checks).predict(row, checks);
     return prediction as Answer<R, P>;
   }
 
@@ -270,8 +280,8 @@ export class Predictor<P> {
   }
 
   /** The predicted number of a row with the ends of its interval. @throws ERR_CONFIG for a model without intervals */
-  intervalOf(row: object, checks: RowChecks): PredictionInterval {
-    const interval = this.prepareRowModel(row, checks).interval?.(row);
+  intervalOf(row: object, checks: PredictOneOptions): PredictionInterval {
+    const interval = this.prepareRowModel(row, checks).interval?.(row, checks);
     if (interval !== undefined) return interval;
     throw configError(missingIntervalRule, 'none');
   }
@@ -313,7 +323,7 @@ export class Predictor<P> {
   evaluate(
     X: InputData['X'],
     y?: InputData['y'],
-    options: WeightOptions = {},
+    options: WeightOptions & MarginOptions = {},
   ): Promise<Evaluation> {
     return withScoringValues(X, options, (rows, { weights, groups }) => {
       // NDCG is a mean over queries, which have no weights.
@@ -321,7 +331,10 @@ export class Predictor<P> {
         {
           X: rows,
           y,
-          values: this.#group === undefined ? { weights } : { groups },
+          values: {
+            ...(this.#group === undefined ? { weights } : { groups }),
+            ...this.#findMargins(rows, options),
+          },
         },
         options?.signal,
       );
@@ -350,11 +363,12 @@ export class Predictor<P> {
   /** Explains the model by its predictions on `X`. Without `X`, uses the model's weights or trees. */
   async explain(
     X: InputData['X'] | undefined,
-    given: ExplainOptions & Pick<InputData, 'y'>,
+    given: ExplainOptions & MarginOptions & Pick<InputData, 'y'>,
   ): Promise<Explanation> {
-    const { y, signal, ...options } = resolveOptions('explain', given, {
+    const { y, signal, baseMargin, ...options } = resolveOptions('explain', given, {
       ...explainOptionKeys,
       y: true,
+      baseMargin: true,
     });
     const request = createExplainRequest(this.fitted, options, X !== undefined);
     const explain = async (session: Session, trained: TrainedModel, data?: Samples) => {
@@ -373,14 +387,18 @@ export class Predictor<P> {
     // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
     const compared = options.row === undefined && options.rows === undefined;
     return this.#withInput(
-      { X, y: y ?? undefined },
+      { X, y: y ?? undefined, values: this.#findMargins(X, { baseMargin }) },
       { compared, keepsLabels: true, group: this.#group, signal },
       explain,
     );
   }
 
   async shapValues(X: InputData['X'], given: ShapOptions = {}): Promise<ShapValues> {
-    const options = resolveOptions('shapValues', given, { label: true, signal: true });
+    const options = resolveOptions('shapValues', given, {
+      label: true,
+      baseMargin: true,
+      signal: true,
+    });
     const { signal } = options;
     const { label } = createExplainRequest(this.fitted, options, true);
     const explain = (session: Session, trained: TrainedModel, data: Samples) =>
@@ -389,7 +407,8 @@ export class Predictor<P> {
     const { schema, scale } = extractPreprocessing('samples', fitted);
     const isOneRecord =
       Array.isArray(X) && X.length === 1 && !isMatrix(X) && hasNamedFeatures(schema);
-    if (!isOneRecord) return this.#withInput({ X }, { signal }, explain);
+    const values = this.#findMargins(X, options);
+    if (!isOneRecord || values.offsets) return this.#withInput({ X, values }, { signal }, explain);
     // Loading a table would take longer than explaining its only row.
     const row = (this.#encode ??= createEncoder(fitted.facts))(X[0]);
     return withModelOnHost(
@@ -403,8 +422,16 @@ export class Predictor<P> {
     return saveFitted(directory, this.fitted, options);
   }
 
-  #checkOptions(options: PredictOptions): void {
-    resolveOptions('predict', options, this.#spec.optionKeys ?? predictOptionKeys);
+  #findMargins(X: unknown, options: MarginOptions | undefined): RowValues {
+    return findBaseMargins(X, this.fitted.facts.baseMargin, options?.baseMargin);
+  }
+
+  #checkOptions(options: RowChecks): void {
+    resolveOptions(
+      'predict',
+      options as PredictOptions,
+      this.#spec.optionKeys ?? predictOptionKeys,
+    );
   }
 
   /** Column with the groups of a ranking. */
@@ -460,7 +487,7 @@ export class Predictor<P> {
       isInline && !inputOptions.check && (this.#encodeBatch ??= createBatchEncoder(like))(input.X);
     return withCachedInput(
       call,
-      encoded ? { X: encoded } : input,
+      encoded ? { ...input, X: encoded } : input,
       { ...inputOptions, ...spilling, labels, like, coded: this.#model.coded === true },
       async (session, { data }) =>
         body(

@@ -17,12 +17,15 @@ import type { LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor, missingIntervalRule } from './predictor.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
-import type { RowChecks } from './strict.ts';
 import type { RegressionScores } from '../metrics/scores.ts';
 import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
+import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
 import type { OptionKeys } from '../options/resolve-options.ts';
-import { predictOptionKeys, type PredictOptions } from '../options/predict-options.ts';
+import {
+  predictOptionKeys,
+  type PredictOneOptions,
+  type PredictOptions,
+} from '../options/predict-options.ts';
 import {
   computeFeatureImportances,
   countEstimators,
@@ -183,17 +186,17 @@ export class RegressionModel {
   predictOne<R extends OneRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     row: CheckedRow<R, Columns>,
-    checks: WithInterval,
+    checks: Omit<WithInterval, 'baseMargin'> & PredictOneOptions,
   ): PredictionInterval;
   /** Without `interval`, returns the point prediction. */
   predictOne<R extends OneRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     row: CheckedRow<R, Columns>,
-    checks?: RowChecks,
+    checks?: PredictOneOptions,
   ): Answer<R, number>;
   predictOne<R extends OneRow>(
     row: R,
-    checks: RowChecks & { readonly interval?: boolean } = {},
+    checks: PredictOneOptions & { readonly interval?: boolean } = {},
   ): Answer<R, number> | PredictionInterval {
     if (checks.interval !== true) return this.#predictor.predictOne(row, checks);
     return this.#predictor.intervalOf(row as object, checks);
@@ -211,9 +214,9 @@ export class RegressionModel {
   intervalOf<R extends OneRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     row: CheckedRow<R, Columns>,
-    checks?: RowChecks,
+    checks?: PredictOneOptions,
   ): PredictionInterval;
-  intervalOf<R extends OneRow>(row: R, checks: RowChecks = {}): PredictionInterval {
+  intervalOf<R extends OneRow>(row: R, checks: PredictOneOptions = {}): PredictionInterval {
     return this.predictOne(row, { ...checks, interval: true });
   }
 
@@ -224,7 +227,7 @@ export class RegressionModel {
   async score<R extends AnyRow>(
     X: Data<R>,
     y?: LabelList,
-    options?: WeightOptions,
+    options?: WeightOptions & MarginOptions,
   ): Promise<RegressionScores> {
     return (await this.#predictor.evaluate(X, y, options)).metrics as RegressionScores;
   }
@@ -233,7 +236,7 @@ export class RegressionModel {
   async report<R extends AnyRow>(
     X: Data<R>,
     y?: LabelList,
-    options?: WeightOptions,
+    options?: WeightOptions & MarginOptions,
   ): Promise<RegressionReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
     if (report?.kind === 'numbers') return toPublicResult('report', report) as RegressionReport;
@@ -246,13 +249,16 @@ export class RegressionModel {
    */
   explain<R extends AnyRow>(
     X?: Data<R>,
-    options: Omit<ExplainOptions, 'label'> & { readonly y?: LabelList } = {},
+    options: Omit<ExplainOptions, 'label'> & MarginOptions & { readonly y?: LabelList } = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);
   }
 
   /** Computes the SHAP values of every row. @throws ERR_CONFIG unless this is a tree or linear model */
-  shapValues<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<ShapValues> {
+  shapValues<R extends AnyRow>(
+    X: Data<R>,
+    options: AbortOptions & MarginOptions = {},
+  ): Promise<ShapValues> {
     return this.#predictor.shapValues(X, options);
   }
 
@@ -368,7 +374,8 @@ export class RegressionModel {
   }
 }
 
-declareAbortable(RegressionModel, ['save', 'shapValues']);
+declareAbortable(RegressionModel, ['save']);
+declareAbortable(RegressionModel, ['shapValues'], { baseMargin: true });
 
 // `load` has the type of both kinds of model, so the compiler cannot catch these calls.
 for (const name of ['predictProba', 'predictLogProba', 'predictProbaOne', 'decisionFunction']) {

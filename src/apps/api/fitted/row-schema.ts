@@ -150,7 +150,7 @@ export function outOfRangeFeatures(model: object, row: object): readonly string[
   if (schema?.named !== true) throw configError('the row must be a list of numbers', row);
   const numbers = createRowEncoder(schema, features)(row as Row);
   const unusual = schema.features.filter((feature) => {
-    if ('words' in feature || feature.part !== undefined || feature.aside === true) return false;
+    if ('words' in feature || feature.part !== undefined || feature.aside) return false;
     const cell = readCell(row as Row, feature.name, 'row', { convert: findCellConverter(schema) });
     if ('categories' in feature) return isUnknownCategory(feature.categories, cell);
     if (isUnreadable(feature, schema, cell)) return true;

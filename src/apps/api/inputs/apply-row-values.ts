@@ -1,6 +1,11 @@
-// Adds the weights, groups and times of a call (row-values.ts) to its loaded rows.
+// Adds the weights, base margins, groups and times of a call (row-values.ts) to its loaded rows.
 import { lowerBound } from '../../../base/lists.ts';
-import { addWeights, describeWeights, prepareLocalRows } from '../../../data/load/row-columns.ts';
+import {
+  addWeights,
+  attachOffsets,
+  describeWeights,
+  prepareLocalRows,
+} from '../../../data/load/row-columns.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
 import { takeRowValues, type RowValues } from './row-values.ts';
@@ -24,11 +29,11 @@ function* rankTimes(times: Float64Array): Steps<Float32Array> {
 export async function applyRowValues(
   arena: Arena,
   loaded: LoadedInput,
-  { weights, groups, times, like }: RowValues & Pick<InputOptions, 'like'>,
+  { weights, offsets, groups, times, like }: RowValues & Pick<InputOptions, 'like'>,
 ): Promise<LoadedInput> {
   const all = {
     ...(groups && { groups }),
-    ...loaded.data,
+    ...(offsets ? attachOffsets(arena, loaded.data, offsets) : loaded.data),
     ...(times && { times: await runCooperatively(rankTimes(times), undefined) }),
   };
   if (weights === undefined) return { ...loaded, data: all };

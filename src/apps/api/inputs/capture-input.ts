@@ -152,7 +152,7 @@ export function captureRows<X>(X: X): Steps<X> {
 /** The options of a call, with their lists of weights, groups and times as they are now. */
 export function captureRowOptions<Options extends object>(options: Options): Options {
   const lists = Object.entries(options ?? {}).filter(
-    ([name, value]) => /^(sampleWeight|groups?|time)$/.test(name) && isList(value),
+    ([name, value]) => /^(sampleWeight|baseMargin|groups?|time)$/.test(name) && isList(value),
   );
   if (lists.length === 0) return options;
   const copies = Object.fromEntries(

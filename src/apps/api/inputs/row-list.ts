@@ -7,7 +7,13 @@ import { forEachRow } from '../tables/sources.ts';
 import { isPlain, toRecord, listGetters } from '../../../data/cells/records.ts';
 import { isRecord, isList } from '../../../data/cells/values.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
-import { findRowValues, parseRowValues, type RowValues, type WeightOptions } from './row-values.ts';
+import {
+  findRowValues,
+  parseRowValues,
+  type MarginOptions,
+  type RowValues,
+  type WeightOptions,
+} from './row-values.ts';
 import { readRowValues } from './selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { checkSignal, type AbortOptions } from '../options/abort-options.ts';
@@ -126,11 +132,11 @@ export async function withCapturedRows<Y, T>(
 /** Calls `use` with the rows to score, and with their values: those that they carry, and the weights of `options`. */
 export async function withScoringValues<X, T>(
   X: X,
-  options: WeightOptions,
+  options: WeightOptions & MarginOptions,
   use: (rows: X, values: RowValues) => Promise<T>,
 ): Promise<T> {
   const { sampleWeight, signal } = {
-    ...resolveOptions('score', options, { sampleWeight: true, signal: true }),
+    ...resolveOptions('score', options, { sampleWeight: true, baseMargin: true, signal: true }),
   };
   if (typeof sampleWeight !== 'string')
     return use(X, { ...findRowValues(X), ...runToCompletion(parseRowValues({ sampleWeight })) });

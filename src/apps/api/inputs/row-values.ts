@@ -1,5 +1,5 @@
-// Sample weights, groups and times that accompany rows without being features. Callers pass them as lists or name a
-// column. Folds and pipelines attach them to the rows that they hand on, so they reach `fit` and `score` also through a
+// Sample weights, base margins, groups and times that accompany rows without being features. Callers pass them as lists
+// or name a column. Folds and pipelines attach them to the rows that they hand on, so they reach `fit` and `score` also through a
 // user's own estimator.
 import { configError } from '../../../base/errors.ts';
 import { DAY_MS } from '../../../base/format-day.ts';
@@ -33,6 +33,15 @@ export type WeightOptions = AbortOptions & {
   readonly sampleWeight?: string | WeightList | undefined;
 };
 
+/** The base margins of a call, for boosting and generalized linear models. */
+export type MarginOptions = {
+  /**
+   * An offset that is added to each row's raw score: a column, or a list of numbers. A model that was fitted with a column
+   * reads it in every prediction. One that was fitted with a list needs a list in every prediction.
+   */
+  readonly baseMargin?: string | (object & ValueList) | undefined;
+};
+
 /** Rows that depend on each other, and that splits must therefore not divide at random. */
 export type DependenceOptions = {
   /**
@@ -48,23 +57,42 @@ export type DependenceOptions = {
 
 export type RowValues = {
   readonly weights?: Float64Array | undefined;
+  readonly offsets?: Float64Array | undefined;
   readonly groups?: Int32Array | undefined;
   readonly times?: Float64Array | undefined;
 };
 
-/** @throws ERR_CONFIG for a missing or negative weight */
-export function parseWeights(list: ArrayLike<unknown>): Float64Array {
+/** @throws ERR_CONFIG for a number that is not valid; `describeRule` gives the message for its row */
+function parseNumbers(
+  list: ArrayLike<unknown>,
+  isValid: (value: number) => boolean,
+  describeRule: (row: number) => string,
+): Float64Array {
   const { read } = openList(list);
-  const weights = new Float64Array(list.length);
-  for (let row = 0; row < weights.length; row++) {
+  const numbers = new Float64Array(list.length);
+  for (let row = 0; row < numbers.length; row++) {
     const value = read(row);
     const cell = typeof value === 'number' ? value : toCell(value);
-    weights[row] = typeof cell === 'number' ? cell : toNumber(cell);
-    if (isWeight(weights[row]!)) continue;
-    throw configError(`the sample weight of row ${row} must be a non-negative number`, cell);
+    numbers[row] = typeof cell === 'number' ? cell : toNumber(cell);
+    if (!isValid(numbers[row]!)) throw configError(describeRule(row), cell);
   }
-  return weights;
+  return numbers;
 }
+
+/** @throws ERR_CONFIG for a missing or negative weight */
+export const parseWeights = (list: ArrayLike<unknown>): Float64Array =>
+  parseNumbers(
+    list,
+    isWeight,
+    (row) => `the sample weight of row ${row} must be a non-negative number`,
+  );
+
+const parseMargins = (list: ArrayLike<unknown>): Float64Array =>
+  parseNumbers(
+    list,
+    (margin) => Number.isFinite(Math.fround(margin)),
+    (row) => `the baseMargin of row ${row} must be one finite number`,
+  );
 
 /** @throws ERR_CONFIG if all weights are 0 */
 export function requirePositiveWeight(weights: Float64Array): Float64Array {
@@ -136,10 +164,12 @@ function* parseTimes(
  * `dayFirst`: the estimator's `table.dayFirst`. @throws ERR_CONFIG
  */
 export function* parseRowValues(
-  options: WeightOptions & DependenceOptions & { readonly dayFirst?: boolean | undefined },
+  options: WeightOptions &
+    MarginOptions &
+    DependenceOptions & { readonly dayFirst?: boolean | undefined },
   readColumn?: (name: string, option: string) => Steps<ArrayLike<unknown>> | undefined,
 ): Steps<RowValues> {
-  function* readList(option: 'sampleWeight' | 'groups' | 'time') {
+  function* readList(option: 'sampleWeight' | 'baseMargin' | 'groups' | 'time') {
     const source = options[option] ?? undefined;
     if (typeof source === 'string')
       return yield* readColumn?.(source, option) ?? toSteps(undefined);
@@ -149,22 +179,25 @@ export function* parseRowValues(
       source,
     );
   }
-  const [weights, groups, times] = [
+  const [weights, margins, groups, times] = [
     yield* readList('sampleWeight'),
+    yield* readList('baseMargin'),
     yield* readList('groups'),
     yield* readList('time'),
   ];
   return {
     ...(weights && { weights: parseWeights(weights) }),
+    ...(margins && { offsets: parseMargins(margins) }),
     ...(groups && { groups: yield* parseGroups(groups) }),
     ...(times && { times: yield* parseTimes(times, options.dayFirst) }),
   };
 }
 
 /** @throws ERR_CONFIG unless each list has a value for every row */
-export function checkRowCount({ weights, groups, times }: RowValues, rows: number): void {
+export function checkRowCount({ weights, offsets, groups, times }: RowValues, rows: number): void {
   for (const [option, list] of Object.entries({
     sampleWeight: weights,
+    baseMargin: offsets,
     groups,
     time: times,
   })) {
@@ -177,10 +210,11 @@ export const hasRowValues = (values: RowValues = {}): boolean =>
   Object.values(values).some((list) => list !== undefined);
 
 export const takeRowValues = (
-  { weights, groups, times }: RowValues,
+  { weights, offsets, groups, times }: RowValues,
   rows: Int32Array,
 ): RowValues => ({
   ...(weights && { weights: runToCompletion(takeValues(weights, rows)) }),
+  ...(offsets && { offsets: runToCompletion(takeValues(offsets, rows)) }),
   ...(groups && { groups: rows.map((row) => groups[row]!) }),
   ...(times && { times: runToCompletion(takeValues(times, rows)) }),
 });
@@ -192,10 +226,11 @@ const attached = new WeakMap<
 
 /**
  * Returns a shallow copy of a list, a matrix or an object of columns that carries `values`. The original may be the
- * caller's, and stays as it is.
+ * caller's, and stays as it is. `replaced`: values that it carries, and that the copy must not.
  */
-export function attachRowValues<T>(X: T, values: RowValues): T {
-  if (!hasRowValues(values) || typeof X !== 'object' || X === null) return X;
+export function attachRowValues<T>(X: T, values: RowValues, replaced?: RowValues): T {
+  if (!(hasRowValues(values) || hasRowValues(replaced)) || typeof X !== 'object' || X === null)
+    return X;
   const rows = Array.isArray(X) ? (X as readonly unknown[]) : undefined;
   const copy = rows?.slice() ?? (isDataTable(X) ? X.drop() : isPlain(X) ? { ...X } : X);
   attached.set(copy, { ...values, rows });

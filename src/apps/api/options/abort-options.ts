@@ -1,6 +1,6 @@
 // The option `signal`, which every asynchronous call takes.
 import { isList } from '../../../data/cells/values.ts';
-import { isOptionsObject, copyOptions, checkKeys } from './resolve-options.ts';
+import { isOptionsObject, copyOptions, checkKeys, type KeyTree } from './resolve-options.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { requireType, optionTypes } from '../../../base/option-types.ts';
 import { isStream } from '../tables/sources.ts';
@@ -30,25 +30,34 @@ export const addSignal = <Options extends object>(
   signal: AbortSignal | undefined,
 ): Options => (signal ? { ...options, signal } : options);
 
-/** For a function without other options: the signal among the arguments beyond its parameters. @throws ERR_CONFIG for another value */
-export function readAbortOptions(caller: string, extra: readonly unknown[]): AbortOptions {
-  for (const options of extra) checkKeys(caller, options, { signal: true });
-  const { signal }: AbortOptions = extra.findLast(isOptionsObject) ?? {};
-  requireSignal(signal);
-  return signal ? { signal } : {};
+/**
+ * For a function without other options, or only with those of `more`: these and the signal among the arguments beyond its
+ * parameters. @throws ERR_CONFIG for another value
+ */
+export function readAbortOptions(
+  caller: string,
+  extra: readonly unknown[],
+  more: KeyTree = {},
+): AbortOptions {
+  for (const options of extra) checkKeys(caller, options, { signal: true, ...more });
+  const options = (extra.findLast(isOptionsObject) ?? {}) as Readonly<Record<string, never>>;
+  requireSignal(options['signal']);
+  const keys = ['signal', ...Object.keys(more)].filter((key) => options[key] ?? false);
+  return Object.fromEntries(keys.map((key) => [key, options[key]]));
 }
 
 /** Applies `readAbortOptions` to methods of a class, whose last parameter is `options: AbortOptions = {}`. */
 export function declareAbortable<Instance extends object>(
   { prototype }: { readonly prototype: Instance },
   names: readonly (keyof Instance & string)[],
+  more: KeyTree = {},
 ): void {
   for (const name of names) {
     const method = prototype[name] as (...args: unknown[]) => Promise<unknown>;
     Object.assign(prototype, {
       async [name](...args: unknown[]) {
         const data = Array.from({ length: method.length }, (_, i) => args[i]);
-        return method.call(this, ...data, readAbortOptions(name, args.slice(method.length)));
+        return method.call(this, ...data, readAbortOptions(name, args.slice(method.length), more));
       },
     });
   }

@@ -22,6 +22,8 @@ import { configError, SystemError } from '../../../base/errors.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { requireLocalPath } from '../../../base/files/address.ts';
 import { pipelineCardName } from '../../../models/store/library-models.ts';
+import type { RowOptions } from '../../../models/anywhere/row-model.ts';
+import { findBaseMargins } from '../inputs/base-margins.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import {
   addHiddenEntries,
@@ -39,9 +41,9 @@ import {
   hasColumn,
   readRoleColumns,
 } from '../inputs/selection.ts';
-import type { WeightOptions, RowValues } from '../inputs/row-values.ts';
+import type { MarginOptions, WeightOptions, RowValues } from '../inputs/row-values.ts';
 import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.ts';
-import { declareNoOptions } from '../options/resolve-options.ts';
+import { checkKeys } from '../options/resolve-options.ts';
 import { captureLabels, captureData, markCaptured } from '../inputs/capture-input.ts';
 import {
   addRenamedMembers,
@@ -54,7 +56,7 @@ import {
   checkSignal,
   type AbortOptions,
 } from '../options/abort-options.ts';
-import { passSignal, isLibraryModel } from '../fitted/library-model.ts';
+import { findSavedMargin, passSignal, isLibraryModel } from '../fitted/library-model.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
@@ -71,6 +73,10 @@ export type PipelineCard = {
   readonly target?: string | undefined;
   readonly names?: readonly string[] | undefined;
 };
+
+type CallOptions = AbortOptions & MarginOptions;
+
+const marginKeys = { baseMargin: true } as const;
 
 const format = 1;
 /** The parts are written here first, so that a failed save leaves the previous pipeline as it was. */
@@ -118,12 +124,21 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** The prediction of the final model for every row. */
-  readonly predict: { (X: Input, options: AbortOptions): Promise<P[]>; (X: Input): Promise<P[]> } =
+  readonly predict: { (X: Input, options: CallOptions): Promise<P[]>; (X: Input): Promise<P[]> } =
     async (X: Input, ...extra: unknown[]) =>
-      this.#callFinal('predict', X, readAbortOptions('predict', extra), 'model with predict');
+      this.#callFinal(
+        'predict',
+        X,
+        readAbortOptions('predict', extra, marginKeys),
+        'model with predict',
+      );
 
   /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
-  readonly score = async (X: Input, y?: Y, options: WeightOptions = {}): Promise<Metrics> => {
+  readonly score = async (
+    X: Input,
+    y?: Y,
+    options: WeightOptions & MarginOptions = {},
+  ): Promise<Metrics> => {
     const target = y === undefined || y === targets.get(this) ? targets.get(this) : undefined;
     const { group } = (this.model as { readonly params?: RoleColumns }).params ?? {};
     const [given, signal, { step, model }] = [captureLabels(y), options?.signal, this];
@@ -132,6 +147,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
       const labels = target === undefined ? given : ((yield* readLabelColumn(rows, target)) as Y);
       const carried = {
         ...values,
+        ...findBaseMargins(rows, findSavedMargin(model), options?.baseMargin),
         ...(hasColumn(rows, group) && (yield* readRoleColumns(rows, { group }))),
       };
       const score = (output: unknown) =>
@@ -173,35 +189,46 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** Class probabilities of every row. @throws ERR_CONFIG unless the final model is a classifier */
-  predictProba(X: Input, options: AbortOptions = {}): Promise<number[][]> {
+  predictProba(X: Input, options: CallOptions = {}): Promise<number[][]> {
     return this.#callFinal('predictProba', X, options);
   }
 
   /** The logarithms of `predictProba`. @throws as `predictProba` */
-  predictLogProba(X: Input, options: AbortOptions = {}): Promise<number[][]> {
+  predictLogProba(X: Input, options: CallOptions = {}): Promise<number[][]> {
     return this.#callFinal('predictLogProba', X, options);
   }
 
   /** The prediction for one row, computed synchronously. @throws ERR_CONFIG unless every transformer has `transformOne` */
-  predictOne(row: object): P {
-    return this.#predictRow('predict', row) as P;
+  predictOne(row: object, options?: RowOptions | number): P {
+    return this.#predictRow('predict', row, options) as P;
   }
 
   /** Class probabilities of one row, computed synchronously. @throws as `predictOne` */
-  predictProbaOne(row: object): number[] {
-    return this.#predictRow('predictProba', row) as number[];
+  predictProbaOne(row: object, options?: RowOptions | number): number[] {
+    return this.#predictRow('predictProba', row, options) as number[];
   }
 
-  #predictRow(name: string, row: object): unknown {
-    const call = (part: object, key: string, input: unknown): unknown => {
+  #predictRow(name: string, row: object, options: unknown): unknown {
+    checkKeys(`${name}One`, options, marginKeys);
+    const saved = findSavedMargin(this);
+    const isInRow = saved?.name !== undefined && saved.column === undefined;
+    const baseMargin =
+      (options as RowOptions | undefined)?.baseMargin ??
+      (isInRow ? findBaseMargins([row], saved, undefined).offsets?.[0] : undefined);
+    const call = (part: object, key: string, ...input: unknown[]): unknown => {
       const method: unknown = Reflect.get(part, key);
-      if (typeof method === 'function') return method.call(part, input);
+      if (typeof method === 'function') return method.call(part, ...input);
       throw new SystemError(
         'ERR_CONFIG',
         `a step of this pipeline has no ${key}: use await model.${name}([row])`,
       );
     };
-    return call(this.model, `${name}One`, call(this.step, 'transformOne', row));
+    return call(
+      this.model,
+      `${name}One`,
+      call(this.step, 'transformOne', row),
+      ...(baseMargin === undefined ? [] : [{ baseMargin }]),
+    );
   }
 
   /** @deprecated Use `predictProba`. */
@@ -210,7 +237,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   /** The raw scores of the final classifier for every row. @throws ERR_CONFIG if it has none */
   decisionFunction<Score extends number | number[] = number>(
     X: Input,
-    options: AbortOptions = {},
+    options: CallOptions = {},
   ): Promise<Score[]> {
     return this.#callFinal('decisionFunction', X, options);
   }
@@ -218,14 +245,21 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   async #callFinal<T>(
     name: string,
     X: Input,
-    { signal }: AbortOptions,
+    { signal, baseMargin }: CallOptions,
     kind = 'classifier',
   ): Promise<T> {
     const method = findClassifierMember(this.model, name);
     if (typeof method !== 'function')
       throw configError(`${name} needs a pipeline that ends in a ${kind}`, 'another model');
-    const output = await applyStep(this.step, X, { signal, next: this.model });
-    return method.call(this.model, output, ...passSignal(this.model, signal)) as Promise<T>;
+    const saved = findSavedMargin(this);
+    const call = async (rows: unknown) => {
+      const margins = findBaseMargins(rows, saved, baseMargin);
+      const output = await applyStep(this.step, rows, { signal, next: this.model });
+      const input = margins.offsets ? carryRowValues(output, margins) : output;
+      return method.call(this.model, input, ...passSignal(this.model, signal)) as Promise<T>;
+    };
+    // The column of the margins is read apart from the others.
+    return saved?.name === undefined ? call(X) : withRowList(X, signal, call);
   }
 
   /** The hyperparameters of both parts, with the prefixes `step.` and `model.`. */
@@ -266,14 +300,12 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 }
 
-declareNoOptions(PipelineModel, ['predictOne', 'predictProbaOne']);
-declareAbortable(PipelineModel, [
-  'predictProba',
-  'predictLogProba',
-  'decisionFunction',
-  'transform',
-  'save',
-]);
+declareAbortable(
+  PipelineModel,
+  ['predictProba', 'predictLogProba', 'decisionFunction'],
+  marginKeys,
+);
+declareAbortable(PipelineModel, ['transform', 'save']);
 addRenamedMembers(PipelineModel, renamedMembers.PipelineModel);
 
 /** The parts to save, and the text of the card. @throws ERR_CONFIG if a part is not a model of the library */

@@ -24,6 +24,7 @@ import {
   readValues,
   type Data,
 } from '../inputs/selection.ts';
+import { findBaseMargins } from '../inputs/base-margins.ts';
 import { attachRowValues, findRowValues, parseRowValues } from '../inputs/row-values.ts';
 import {
   captureData,
@@ -99,10 +100,18 @@ function findNamedColumns(part: Part): RoleColumns {
  * columns. A user's transformer gets the rows as they are, since it may pass the columns on.
  */
 function* separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
-  const { weights, group } = findNamedColumns(parts.model);
+  const { weights, group, margin: own } = findNamedColumns(parts.model);
+  const { baseMargin, ...others } = options;
+  const margin = typeof baseMargin === 'string' ? baseMargin : own;
   const readColumn = (name: string, option: string) => readValues(X as Data, name, option);
-  const given = { ...findRowValues(X), ...(yield* parseRowValues(options, readColumn)) };
-  const hidden = estimatorInfos.has(parts.step) ? [weights, group] : [];
+  const lists = typeof baseMargin === 'string' ? others : options;
+  const { offsets, ...given } = {
+    ...findRowValues(X),
+    ...(yield* parseRowValues(lists, readColumn)),
+  };
+  if (offsets && hasColumn(X, margin))
+    throw configError('baseMargin must be a column or a list', 'both');
+  const hidden = estimatorInfos.has(parts.step) ? [weights, group, margin] : [];
   const { weights: stepWeights } = findNamedColumns(parts.step);
   const names = [...hidden, options.sampleWeight, options.groups].filter(
     (name) => name !== stepWeights,
@@ -114,10 +123,11 @@ function* separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
     const lost = {
       ...(isLost(weights) && { sampleWeight: weights }),
       ...(isLost(group) && { groups: group }),
+      ...(isLost(margin) && { baseMargin: margin }),
     };
-    return { ...(yield* parseRowValues(lost, readColumn)), ...given };
+    return { ...(yield* parseRowValues(lost, readColumn)), ...given, ...(offsets && { offsets }) };
   }
-  return { features: yield* omitColumns(X, names), given, selectValues };
+  return { features: yield* omitColumns(X, names), given, selectValues, margin };
 }
 
 /** The second parameter of a user's transformer may be a setting with a default value, which labels must not replace. */
@@ -136,30 +146,48 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   const target = typeof y === 'string' && estimatorInfos.has(parts.step) ? y : undefined;
   function* start() {
     const labels = target === undefined ? y : yield* readLabelColumn(X, target);
-    const { given, selectValues, ...separated } = yield* separateRowValues(parts, X, options);
+    const { given, selectValues, margin, ...separated } = yield* separateRowValues(
+      parts,
+      X,
+      options,
+    );
     const features = keepCaptured(
       X,
-      attachRowValues(yield* omitColumns(separated.features, [target]), given),
+      // The margins are for the final model only.
+      attachRowValues(yield* omitColumns(separated.features, [target]), given, findRowValues(X)),
     );
     const fitting = fitStep(parts.step as Fittable<PipelineModel['step']>, features, {
       labels,
       signal,
     });
-    return Promise.resolve(fitting).then((step) => ({ step, labels, features, selectValues }));
+    return Promise.resolve(fitting).then((step) => ({
+      step,
+      labels,
+      features,
+      selectValues,
+      margin,
+    }));
   }
   // A user's transformer gets rows that are not captured, so it must get them at once.
-  const { step, labels, features, selectValues } = await (estimatorInfos.has(parts.step)
+  const { step, labels, features, selectValues, margin } = await (estimatorInfos.has(parts.step)
     ? readInSlices(X, start(), signal)
     : runToCompletion(start()));
   const transform = (data: unknown) => applyStep(step, data, { signal, next: parts.model });
   const rows = readValidationRows(options, y);
+  const transformHeld = async (held: unknown) => {
+    const output = (await transform(held)) as object;
+    const isLost = hasColumn(held, margin) && lacksColumn(output, margin);
+    return carryRowValues(output, {
+      ...(await runCooperatively(readRoleColumns(held, findNamedColumns(parts.model)), signal)),
+      ...findRowValues(held),
+      ...rows!.values,
+      ...(isLost && findBaseMargins(held, { name: margin }, undefined)),
+    });
+  };
   const validation =
     rows &&
     (await withRows(parts, { X: rows.X, signal }, async (held) => ({
-      X: carryRowValues((await transform(held)) as object, {
-        ...(await runCooperatively(readRoleColumns(held, findNamedColumns(parts.model)), signal)),
-        ...findRowValues(held),
-      }),
+      X: await transformHeld(held),
       y:
         target !== undefined && typeof rows.y === 'string'
           ? await runCooperatively(readLabelColumn(held, rows.y), signal)
@@ -170,7 +198,10 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   const input = carryRowValues(output, await runCooperatively(selectValues(output), signal));
   throwIfAborted(signal);
   const call = addSignal(
-    { ...(validation && { validation }) },
+    {
+      ...(validation && { validation }),
+      ...(typeof options.baseMargin === 'string' && { baseMargin: options.baseMargin }),
+    },
     estimatorInfos.has(final) ? signal : undefined,
   );
   const model = await final.fit(input, labels, ...(Object.keys(call).length > 0 ? [call] : []));
@@ -199,7 +230,12 @@ export function createPipeline(parts: Parts): Chain {
       const call = captureRowOptions(resolveFitOptions(options));
       checkSignal(call.signal, X);
       const [labels, given] = [captureLabels(y), readValidationRows(call, y)];
-      const validation = given && captureInput(given, copying);
+      const captured = given && captureInput(given, copying);
+      const validation = captured && {
+        X: captured.X,
+        y: captured.y,
+        baseMargin: captured.values?.offsets,
+      };
       const current = cloneParts(parts, {});
       const fit = (rows: unknown) => fitParts(current, rows, labels, { ...call, validation });
       return registerEstimator(

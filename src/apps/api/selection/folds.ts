@@ -7,13 +7,14 @@ import type { Metrics } from '../../../models/core/options/options.ts';
 import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
 import { countUnits, createCrossValidationSplits } from '../../../models/splits/splitter.ts';
 import { DummyClassifier } from '../estimators/dummy-classifier.ts';
-import { estimatorInfos } from '../estimators/estimator-info.ts';
+import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { isMissing, indexLabels, type Labels } from '../inputs/labels.ts';
 import { warnOnce, type CallKeys } from '../options/resolve-options.ts';
 import {
   attachRowValues,
   takeRowValues,
+  type MarginOptions,
   type WeightList,
   type WeightOptions,
   type RowValues,
@@ -69,6 +70,7 @@ export type Evaluated = { score(X: never, y: never): Promise<Metrics> };
 
 /** Options of a cross-validation. By default, weights and groups are those that the estimator's options name. */
 export type FoldOptions = SplitRules &
+  MarginOptions &
   WeightOptions & {
     /** Number of folds, a splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. Default: 5, or the number of groups if that is less. */
     readonly cv?: number | FoldSource;
@@ -83,6 +85,7 @@ export type FoldOptions = SplitRules &
 export const foldKeys: CallKeys<FoldOptions> = {
   ...splitKeys,
   sampleWeight: true,
+  baseMargin: true,
   cv: true,
   verbose: true,
   nJobs: true,
@@ -190,6 +193,24 @@ function* selectCarrying(
   return { ...part, X: carrier };
 }
 
+/** The values that the options give the rows. A column of margins is named to each fit instead, so that its model remembers it. */
+function* readGivenValues(
+  X: Data,
+  options: FoldOptions,
+  { table, columns }: FitOptions & { readonly columns: RoleColumns },
+) {
+  const { sampleWeight, baseMargin } = options;
+  const isNamed = typeof baseMargin === 'string';
+  const given = yield* readRowValues(X, {
+    ...options,
+    ...(isNamed && { baseMargin: undefined }),
+    sampleWeight:
+      sampleWeight ?? (isList(columns.weights) ? (columns.weights as WeightList) : undefined),
+    dayFirst: table?.dayFirst,
+  });
+  return { given, fitOptions: (isNamed ? [{ baseMargin }] : []) as [] };
+}
+
 /** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name. */
 export type FittedFold<Fitted> = {
   readonly fitted: Fitted;
@@ -211,16 +232,8 @@ export function* createFolds(
   const params = (estimator.params ?? {}) as FitOptions & { readonly group?: unknown };
   const info = estimatorInfos.get(estimator);
   const { columns = { group: params.group }, positiveOption } = info ?? {};
-  const given = yield* readRowValues(X, {
-    ...options,
-    sampleWeight:
-      sampleWeight ?? (isList(columns.weights) ? (columns.weights as WeightList) : undefined),
-    dayFirst: params.table?.dayFirst,
-  });
-  const values = {
-    ...(yield* readRoleColumns(X, info?.columns)),
-    ...given,
-  };
+  const { given, fitOptions } = yield* readGivenValues(X, options, { ...params, columns });
+  const values = { ...(yield* readRoleColumns(X, info?.columns)), ...given };
   const splits = yield* createSplits(X, { rows: countRows(X), labels, ...values }, options);
   const features = yield* omitColumns(
     X,
@@ -236,6 +249,8 @@ export function* createFolds(
   const classLabels = positiveOption === undefined ? undefined : labels;
   return {
     splits,
+    /** The last arguments of each `fit`. */
+    fitOptions,
     /** The labels of all rows, if the estimator is a classifier. */
     classLabels,
     /** Options for the estimators of all folds. */
@@ -254,13 +269,15 @@ export function* createFolds(
     ): Promise<FittedFold<Fitted>> {
       throwIfAborted(signal, 'the cross-validation was aborted');
       const startMs = performance.now();
-      const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
-        const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
-        const constant =
-          isRefusal && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
-        if (!constant) throw error;
-        return constant as Promise<Fitted>;
-      });
+      const fitted = await model
+        .fit(train.X as never, train.y as never, ...fitOptions)
+        .catch((error: unknown) => {
+          const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
+          const constant =
+            isRefusal && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
+          if (!constant) throw error;
+          return constant as Promise<Fitted>;
+        });
       const fitTime = (performance.now() - startMs) / 1000;
       if (options.verbose)
         // oxlint-disable-next-line no-console -- the caller asked for it, and browsers have no stderr

@@ -173,7 +173,10 @@ function defineSearching<Instance extends { readonly params: object }>(
     name: `${Type.name}CV`,
     keys: toKeyTree([...own, ...loading.listKeys().filter((key) => key !== chosen)]),
     delegates: true,
-    columns: (params) => ({ weights: (params as FitCallOptions).sampleWeight }),
+    columns: (params) => ({
+      weights: (params as FitCallOptions).sampleWeight,
+      margin: (params as FitCallOptions).baseMargin,
+    }),
     fit(
       params,
       { X: given, y: labels, call: options, signal }: Omit<Rows, 'signal'> & AbortOptions,

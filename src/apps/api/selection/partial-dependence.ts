@@ -6,7 +6,8 @@ import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
 import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
+import { attachRowValues, type MarginOptions, type WeightOptions } from '../inputs/row-values.ts';
+import { findBaseMargins } from '../inputs/base-margins.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { readRowValues, readValues, measureRowCost, type Data } from '../inputs/selection.ts';
 import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
@@ -14,12 +15,13 @@ import { createGrid, type GridOptions, type GridValue } from './dependence-grid.
 import { callMethod } from './scoring.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
-import { isLibraryModel } from '../fitted/library-model.ts';
+import { findSavedMargin, isLibraryModel } from '../fitted/library-model.ts';
 
 type Feature = string | number;
 
 /** Options of `partialDependence`. */
 export type PartialDependenceOptions = WeightOptions &
+  MarginOptions &
   GridOptions & {
     /** Custom grids, by feature. */
     readonly customValues?: Readonly<Record<Feature, readonly GridValue[]>>;
@@ -45,11 +47,14 @@ const keys: OptionKeys<Omit<PartialDependenceOptions, 'customValues'>> = {
   kind: oneOf('average', 'individual', 'both'),
   responseMethod: true,
   sampleWeight: true,
+  baseMargin: true,
   signal: true,
 };
 
 /** The cells of the features, and a function for the rows with other values in them. @throws ERR_CONFIG */
 function* openFeatures(X: Data, features: readonly Feature[]) {
+  if (features.length !== 1 && features.length !== 2)
+    throw configError('features must be one or two features', features);
   const columns = yield* listColumnNames(X);
   const rows: readonly object[] = columns
     ? yield* listRecords(X)
@@ -118,8 +123,6 @@ export function partialDependence<
   return withCapturedRows({}, { X, y: undefined, signal: named.signal }, async (data) => {
     rejectUnknownOptions('partialDependence', named, keys);
     const list = [features].flat() as Feature[];
-    if (list.length !== 1 && list.length !== 2)
-      throw configError('features must be one or two features', list);
     const { places, cells, replace } = await run(openFeatures(data, list));
     const gridValues: GridValue[][] = [];
     for (const [i, feature] of list.entries())
@@ -135,10 +138,11 @@ export function partialDependence<
     const { weights = new Float64Array(cells[0]!.length).fill(1) } = await run(
       readRowValues(data, named),
     );
+    const margins = findBaseMargins(data, findSavedMargin(model), named.baseMargin);
     const [firsts, seconds] = gridValues as [GridValue[], GridValue[]?];
     const points: { means: number[]; rows: number[][] }[] = [];
     for (const values of firsts.flatMap((a) => seconds?.map((b) => [a, b]) ?? [[a]])) {
-      const changed = await run(replace(values));
+      const changed = attachRowValues(await run(replace(values)), margins);
       if (isLibraryModel(model)) markCaptured(changed);
       const responses = await callMethod(model, responseMethod, {
         X: changed,

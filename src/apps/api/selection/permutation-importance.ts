@@ -6,6 +6,7 @@ import { drawShuffles } from '../../../models/explain/sample.ts';
 import { signedScore } from '../../../models/metrics/compare.ts';
 import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
 import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
+import { findBaseMargins } from '../inputs/base-margins.ts';
 import { checkCount } from '../fitted/explain-request.ts';
 import { getEstimator } from '../fitted/fitted-params.ts';
 import { findFitted } from '../fitted/fitted.ts';
@@ -13,7 +14,7 @@ import type { Evaluated } from './folds.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
+import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { summarizeScores } from './scoring-columns.ts';
 import {
@@ -38,19 +39,20 @@ import {
 } from '../inputs/selection.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, type Steps } from '../../../base/steps.ts';
-import { isLibraryModel } from '../fitted/library-model.ts';
+import { findSavedMargin, isLibraryModel } from '../fitted/library-model.ts';
 
 /** Options of `permutationImportance`. */
-export type PermutationImportanceOptions<Fitted = never> = WeightOptions & {
-  /** A metric's name, or a function. Default: accuracy for classifiers, R² for regressors. */
-  readonly scoring?: string | Scorer<Fitted, never>;
-  /** Number of shuffles of each feature. Default: 5. */
-  readonly nRepeats?: number;
-  /** Random seed. Default: 1. */
-  readonly randomState?: number;
-  /** Has no effect: predictions use the model's threads. */
-  readonly nJobs?: number;
-};
+export type PermutationImportanceOptions<Fitted = never> = WeightOptions &
+  MarginOptions & {
+    /** A metric's name, or a function. Default: accuracy for classifiers, R² for regressors. */
+    readonly scoring?: string | Scorer<Fitted, never>;
+    /** Number of shuffles of each feature. Default: 5. */
+    readonly nRepeats?: number;
+    /** Random seed. Default: 1. */
+    readonly randomState?: number;
+    /** Has no effect: predictions use the model's threads. */
+    readonly nJobs?: number;
+  };
 
 /** How much worse the score is when a feature is shuffled. */
 export type PermutationImportances = {
@@ -70,6 +72,7 @@ const keys: OptionKeys<PermutationImportanceOptions> = {
   randomState: 'number',
   nJobs: 'number',
   sampleWeight: true,
+  baseMargin: true,
   signal: true,
 };
 
@@ -123,6 +126,7 @@ export async function permutationImportance<Fitted extends Evaluated>(
     nRepeats: repeats = 5,
     randomState: seed = 1,
     sampleWeight,
+    baseMargin,
     signal,
   } = captureRowOptions(options);
   checkCount('nRepeats', repeats);
@@ -131,7 +135,11 @@ export async function permutationImportance<Fitted extends Evaluated>(
   const scoring = options.scoring as Scoring;
   const positive = findFitted(model) && getEstimator(model).params['positive'];
   return withCapturedRows({}, { X, y: y ?? undefined, signal }, async (rows, target) => {
-    const values = await runCooperatively(readRowValues(rows, { sampleWeight }), signal);
+    const saved = findSavedMargin(model);
+    const values = {
+      ...(await runCooperatively(readRowValues(rows, { sampleWeight }), signal)),
+      ...findBaseMargins(rows, saved, baseMargin),
+    };
     const score = async (part: Data) => {
       const subset = { X: carryRowValues(part, values), y: target };
       const metrics = await scorePart(model, subset, { scoring, positive, signal });
@@ -142,7 +150,7 @@ export async function permutationImportance<Fitted extends Evaluated>(
     const baseline = await score(rows);
     const { key } = chooseScore([baseline], scoring);
     const features = await runCooperatively(
-      listFeatures(model, rows, [target, sampleWeight]),
+      listFeatures(model, rows, [target, sampleWeight, baseMargin, saved?.name]),
       signal,
     );
     const importances = features.map((): number[] => []);

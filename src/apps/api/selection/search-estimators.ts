@@ -42,7 +42,7 @@ type RefitOptions = {
 type SearchFit<Params, Fitted> = (
   X: AnyData,
   y?: string | LabelList,
-  options?: Pick<GridOptions, 'groups' | 'sampleWeight' | 'time' | 'signal'>,
+  options?: Pick<GridOptions, 'groups' | 'sampleWeight' | 'baseMargin' | 'time' | 'signal'>,
 ) => Promise<FittedSearch<Params, Fitted>>;
 
 type SearchArguments = readonly [
@@ -72,7 +72,12 @@ function createFit<Params, Fitted>(
   rejectUnknownOptions(name, options, keys, (option) => findAdvice(option, Object.keys(keys)));
   return async (X, y, given) => {
     const [[, call], signal] = splitSignal([X, given] as const, (options as AbortOptions).signal);
-    rejectUnknownOptions(`${name}.fit`, call, { groups: true, sampleWeight: true, time: true });
+    rejectUnknownOptions(`${name}.fit`, call, {
+      groups: true,
+      sampleWeight: true,
+      baseMargin: true,
+      time: true,
+    });
     const result = await search(
       kind,
       { model: estimator as never, space, X, y, refit, isStrict: true },

@@ -234,7 +234,9 @@ async function searchRows<Params, Fitted>(
   selected.length = 0;
   const winner = model.clone({ ...refitSettings, ...summary.bestParams });
   const best =
-    call.refit === false ? undefined : await winner.fit(folds.features as never, y as never);
+    call.refit === false
+      ? undefined
+      : await winner.fit(folds.features as never, y as never, ...folds.fitOptions);
   const { cvResults, bestParams } = summary;
   const main = { name: 'score', key: summary.scoring, sign: decisive?.sign ?? 1 };
   const result = toPublicResult('search', { bestEstimator: best, ...summary });

@@ -19,6 +19,7 @@ import { countLocalRows } from '../parallel/rows.ts';
 import type { Predictions } from '../predict/predictions.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 import type { Holdout } from './inner-splits.ts';
+import { viewOffsets } from '../prepare/row-columns.ts';
 import { countWeights } from '../prepare/sample-weights.ts';
 import type { RowWeights } from '../../metrics/weights.ts';
 import { checkRowLimit } from '../../../base/row-counts.ts';
@@ -83,12 +84,13 @@ function joinWeights(
   };
 }
 
-/** The offsets of the training rows, followed by those from the exposures of the validation rows. */
+/** The offsets of the training rows, followed by those of the validation rows: their base margins, or from their exposures. */
 function joinOffsets(arena: Arena, data: Samples, validation: Samples): Pick<Samples, 'offsets'> {
-  const { offsets, exposureColumn } = data;
-  if (offsets === undefined || exposureColumn === undefined) return {};
-  const train = arena.f64.subarray(offsets / 8, offsets / 8 + countLocalRows(data));
-  const all = concatArrays([train, readOffsets(arena, validation, exposureColumn)], Float64Array);
+  const train = viewOffsets(arena, data);
+  if (train === undefined) return {};
+  const more =
+    viewOffsets(arena, validation) ?? readOffsets(arena, validation, data.exposureColumn!);
+  const all = concatArrays([train, more], Float64Array);
   return { offsets: allocateRowValues(arena, all) };
 }
 

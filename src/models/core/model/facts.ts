@@ -33,6 +33,17 @@ export type ColumnFacts = {
 /** The ids of a model of ratings: their number, and the first one if they are a range of integers. */
 export type IdFacts = Readonly<Record<'users' | 'items' | 'userBase' | 'itemBase', number>>;
 
+/** How a model got the numbers that are added to its raw scores. */
+export type BaseMargin = {
+  /** The column that the option named; absent for a list. */
+  readonly name?: string;
+  /** Its index; absent if the margins accompany the rows, as they do in a pipeline. */
+  readonly column?: number;
+  /** The link is the identity, and the model has learned the labels minus the margins. */
+  readonly shiftsLabels?: true;
+  readonly isLogarithm?: true;
+};
+
 /** The facts that mean the same in every model that has them. */
 export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
   /** The columns of the training table. Later data is read with the same schema. */
@@ -45,6 +56,8 @@ export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
   readonly weightColumn?: number;
   /** The column with each row's exposure. For a row without an exposure, the prediction is a rate. */
   readonly exposure?: number;
+  /** Present if every prediction needs the rows' base margins. */
+  readonly baseMargin?: BaseMargin;
   /** Statistics of the training columns, for explanations and range checks. */
   readonly seen?: FeatureStats;
   /** The weight of the rows of all trainings so far. A warm start weighs its batch against it. */

@@ -1,5 +1,6 @@
 // Predictions of a model for new rows, as data; src/jobs/predict/predictions.ts writes them. Arrays are views of the host's
 // memory: copy them to keep them longer than the host.
+import { assert } from '../../../base/assert.ts';
 import { countOffsetDigits, getLabelOffset } from '../prepare/label-offset.ts';
 
 import { concatArrays } from '../../../base/concat.ts';
@@ -141,13 +142,21 @@ export function joinPredictions(
 export function shiftPredictions<P extends Predictions>(predictions: P, facts: SharedFacts): P {
   const offset = getLabelOffset(facts);
   if (offset === 0 || predictions.kind !== 'numbers') return predictions;
+  return { ...shiftNumbers(predictions, () => offset), offsetDigits: countOffsetDigits(facts) };
+}
+
+/** Adds a number to each row's prediction, and to its interval. */
+export function shiftNumbers<P extends Predictions>(
+  predictions: P,
+  getShift: (row: number) => number,
+): P {
+  assert(predictions.kind === 'numbers', 'only numbers are shifted');
   const shift = (values: Float32Array | Float64Array) =>
-    Float64Array.from(values).map((value) => value + offset);
+    Float64Array.from(values).map((value, row) => value + getShift(row));
   const { values, ends } = predictions;
   return {
     ...predictions,
     values: shift(values),
-    offsetDigits: countOffsetDigits(facts),
     ...(ends && { ends: { ...ends, low: shift(ends.low), high: shift(ends.high) } }),
   };
 }

@@ -7,7 +7,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 
 /** Options that name such a column. */
-const options = { weights: 'sample-weight', exposure: 'exposure' };
+const options = { weights: 'sample-weight', exposure: 'exposure', 'base-margin': 'base-margin' };
 
 /** The reading options for the columns that a model's options name; none if the model takes no sample weights. */
 export function selectRowColumns(
@@ -22,13 +22,28 @@ export function selectRowColumns(
   return { rowColumns: Object.fromEntries(named), weightRules };
 }
 
-/** Exposures of rows to predict; 1 for rows without exposure, so that their prediction is a rate. */
-export function readExposures(arena: Arena, data: Samples, column: number): Float32Array {
+/** The offsets of this host's rows, without a copy; undefined if they have none. */
+export function viewOffsets({ f64 }: Arena, data: Samples): Float64Array | undefined {
   const { offsets } = data;
-  if (offsets === undefined) return readColumn(arena, data, column).map((x) => (x > 0 ? x : 1));
-  return new Float32Array(countLocalRows(data)).map((_, row) =>
-    Math.exp(arena.f64[offsets / 8 + row]!),
-  );
+  return offsets === undefined
+    ? undefined
+    : f64.subarray(offsets / 8, offsets / 8 + countLocalRows(data));
+}
+
+/**
+ * The factors of the predictions of a model with a log link: from the rows' offsets, or else from its exposure `column`.
+ * A row without an exposure gets 1, so that its prediction is a rate.
+ */
+export function readExposures(
+  arena: Arena,
+  data: Samples,
+  column?: number,
+): Float32Array | undefined {
+  const offsets = viewOffsets(arena, data);
+  if (offsets) return new Float32Array(offsets.length).map((_, row) => Math.exp(offsets[row]!));
+  return column === undefined
+    ? undefined
+    : readColumn(arena, data, column).map((x) => (x > 0 ? x : 1));
 }
 
 /** Copies per-row values into the host's memory, and returns their address. */

@@ -9,6 +9,7 @@ import {
 } from '../../core/options/options.ts';
 import { lockStepOnly, type Unused } from '../../core/options/unused.ts';
 import { intervalOption } from '../../core/options/regression-loss.ts';
+import { baseMarginOption } from '../../core/prepare/base-margin.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { generalLossOptions, listUnusedLossOptions } from '../general/losses.ts';
 import { maxAllowedLambda, pathOptions } from '../shared/lambdas.ts';
@@ -58,6 +59,7 @@ export const lassoOptions = {
   ),
   ...standardizeOption,
   ...weightsOption,
+  ...baseMarginOption,
   ...intervalOption,
   ...scheduleOption,
   workingSet: integer('maximum number of variables solved jointly; each pair takes 4 bytes', {

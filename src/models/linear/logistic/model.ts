@@ -16,7 +16,13 @@ import { explainLinearClassifier } from '../shared/explain.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { unusedIfJoint, rejectSampleWeights, solveIndependent } from '../shared/independent.ts';
-import { loadSoftmax, predictSoftmax, computeLinearAccuracy } from '../shared/predict.ts';
+import { computeAccuracyWithOffsets, predictWithOffsets } from './offsets.ts';
+import {
+  loadSoftmax,
+  locateWeights,
+  predictSoftmax,
+  computeLinearAccuracy,
+} from '../shared/predict.ts';
 import type { Session, TrainRequest, ColumnFacts } from '../../core/model.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { requireTwoClasses } from '../../core/prepare/labels.ts';
@@ -170,7 +176,9 @@ async function train(session: Session, request: Request): Promise<FitResult<Clas
     ...(path > 1 && { path: { values, bestIndex } }),
     metrics: {
       ...(lambda === undefined && { lambda: values[bestIndex]?.lambda ?? NaN }),
-      trainAccuracy: await computeLinearAccuracy(session, data, model, wrong),
+      trainAccuracy: await (data.offsets === undefined
+        ? computeLinearAccuracy(session, data, model, wrong)
+        : computeAccuracyWithOffsets(session, data, model)),
       nonzeros: values[bestIndex]!.nonzeros,
     },
   };
@@ -228,5 +236,10 @@ export const logistic = defineModel<
   ),
   explain: explainLinearClassifier,
   predict: (session, trained, data, options) =>
-    predictSoftmax(session, data, { ...loadSoftmax(session, trained), ...options }),
+    data.offsets === undefined
+      ? predictSoftmax(session, data, { ...loadSoftmax(session, trained), ...options })
+      : predictWithOffsets(session, data, {
+          ...locateWeights(trained),
+          classes: trained.facts.classes,
+        }),
 });

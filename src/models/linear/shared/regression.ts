@@ -49,11 +49,10 @@ export async function predictRegression(
 ): Promise<NumberPredictions> {
   const { facts } = trained;
   const { scores } = await scoreLocal(session, locateCoefficients(trained), data);
-  const { loss, exposure = data.exposureColumn } = facts;
+  const { loss, exposure } = facts;
   if (loss === undefined)
     return { kind: 'numbers', values: scores, ...computeIntervals(facts, scores) };
-  const exposures =
-    exposure === undefined ? undefined : readExposures(session.host.arena, data, exposure);
+  const exposures = readExposures(session.host.arena, data, exposure);
   const values = scores.map((score, row) => scoreToPrediction(facts, score, exposures?.[row]));
   return {
     kind: 'numbers',

@@ -47,7 +47,8 @@ const startEntries = 5e6;
 
 /** The ascent's work at its best. Each row undoes some of the steps of those that share its columns. */
 function estimateAscentPasses(data: Samples, loss: Loss): number {
-  if (!ascentLosses.includes(loss.kind)) return Infinity;
+  // Only Newton's method adds offsets to the scores.
+  if (!ascentLosses.includes(loss.kind) || data.offsets !== undefined) return Infinity;
   const { classes, outputs } = countOutputs(data, loss);
   const rowsPerWeight = data.rows / Math.max(1, data.columns * classes);
   // Dense rows share all columns, and Newton's method multiplies several of them at once.

@@ -23,7 +23,8 @@ export function estimateBoostingBytes(
   const rows = countLocalRows(data);
   const layout = { width: chooseGroupWidth(data.columns), sparse: isMostlyZeros(data) };
   // Scores, gradients and a row order for each output. An exposure is an initial score.
-  const rowBytes = 16 * countOutputs(data) + (options.exposure === undefined ? 0 : 8);
+  const rowBytes =
+    16 * countOutputs(data) + ((options.exposure ?? options.baseMargin) === undefined ? 0 : 8);
   const scratch = 5 * Math.min(rows, maxScratchRows);
   return binnedBytes(estimate, layout, options) + rows * rowBytes + scratch;
 }

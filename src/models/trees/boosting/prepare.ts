@@ -5,7 +5,7 @@ import { stopMetric } from '../../core/holdout/holdout.ts';
 import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import type { OptionValues } from '../../core/options/options.ts';
-import { checkInterval } from '../../core/options/regression-loss.ts';
+import { checkInterval, hasLogLink } from '../../core/options/regression-loss.ts';
 import { readExposures } from '../../core/prepare/row-columns.ts';
 import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
 import { arrangeRows } from '../arrange.ts';
@@ -14,7 +14,11 @@ import type { TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
 import { createTargetEncoder } from '../target-encoding/encoder.ts';
 import { resolveInteractions, resolveMonotone } from './constraints.ts';
-import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
+import {
+  computeEquivalentMargin,
+  computeInitialScores,
+  computeMeanExposure,
+} from './initial-scores.ts';
 import { planLeafLimits } from './leaf-rows.ts';
 import { checkLoss, inferLink, lossMetadata, createLoss, resolveLossName } from './loss.ts';
 import type { Loss } from './loss.ts';
@@ -75,8 +79,7 @@ export async function prepareBoosting(
     sparse: await usesSparseBins(session, data),
   });
   const { arena } = session.host;
-  const exposures =
-    data.offsets === undefined ? undefined : readExposures(arena, data, data.exposureColumn!);
+  const exposures = hasLogLink(given.loss) ? readExposures(arena, data) : undefined;
   const isRobust = ['huber', 'quantile'].includes(resolveLossName(given));
   const encoding = { binned, width, seed: request.seed, from, groups, exposures, isRobust };
   const encoder = createTargetEncoder(session, data, {
@@ -102,6 +105,7 @@ export async function prepareBoosting(
     signs: resolveMonotone(data, given),
     together: resolveInteractions(data, given),
     from: await computeInitialScores(session, data, { from, exposures }),
+    margin: from ? 0 : await computeEquivalentMargin(session, data, holdout.heldFrom),
     offset: from?.facts.offset ?? 0,
     exposure: exposures === undefined ? 1 : await computeMeanExposure(session, data, exposures),
     first: locateWarmStartTrees(from),

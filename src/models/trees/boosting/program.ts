@@ -98,7 +98,7 @@ function* initState(ctx: Ctx): Steps<State> {
   } else if (options.first === undefined) {
     // Smooth by half a row per class, since a class may have no rows.
     const odds = Array.from(sums.subarray(0, K), (x) => Math.log((x + 0.5) / (weight + K / 2)));
-    prior = options.outputs === 1 ? [odds[1]! - odds[0]!] : odds;
+    prior = options.outputs === 1 ? [odds[1]! - odds[0]! - (options.margin ?? 0)] : odds;
   } else prior = new Array<number>(options.outputs).fill(0);
   buffers.prior.set(prior);
   ctx.shareArray(buffers.prior);

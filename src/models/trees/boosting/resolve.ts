@@ -86,7 +86,7 @@ async function chooseLoss(
 ): Promise<Pick<BoostSettings, 'loss' | 'hessianUnit'>> {
   if (options.quantile !== undefined) return { loss: 'quantile' };
   // A log link would apply to the labels minus their offset.
-  if (limitsHessians(data, options) || data.labelOffset !== undefined)
+  if (limitsHessians(data, options) || data.labelOffset !== undefined || data.hasResidualLabels)
     return { loss: 'squared_error' };
   const labels = await resampleLabels(session, data, binned);
   const { mean, kurtosis, hasNegative } = await computeMoments(session.world, labels);

@@ -56,8 +56,10 @@ export type BoostOptions = BinnedRows &
     readonly width: number;
     /** Monotone constraints: the prediction may only rise (1) or fall (−1) with the column. */
     readonly signs: readonly (readonly [column: number, sign: number])[];
-    /** Address of the rows' initial scores, from a warm start's model and from exposures; 0 if there is neither. */
+    /** Address of the rows' initial scores, from a warm start's model and from offsets; 0 if there is neither. */
     readonly from: number;
+    /** The constant that is equivalent to the base margins of two classes; default 0. */
+    readonly margin?: number;
     /** Constant term of a warm start's model. */
     readonly offset: number;
     /** Mean exposure of the rows; 1 without exposures. */

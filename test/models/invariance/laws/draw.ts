@@ -9,6 +9,7 @@ import { exemptions } from './exemptions.ts';
 import type { Exports, Options, Subject } from './exports.ts';
 import { areCompatible, drawTable, features } from './features.ts';
 import { fit, isRefusal, type Context, type Law } from './job.ts';
+import { marginLaws } from './margins.ts';
 import { listChoices, listSizes } from './options.ts';
 import { rareLaws } from './rare.ts';
 import { roundTripLaws } from './round-trips.ts';
@@ -26,6 +27,7 @@ const laws: readonly Law[] = [
   ...trainingLaws,
   ...exactRuleLaws,
   ...countLaws,
+  ...marginLaws,
 ];
 
 function drawFeatures(law: Law, subject: Subject, random: Random): string[] {

@@ -1,0 +1,135 @@
+// Base margins: they are added to the raw score on every route, and no prediction can omit them.
+import { join } from 'node:path';
+import * as assert from 'uvu/assert';
+import { labelColumn, mapRows, type Row } from '../../../../bench/quality/table.ts';
+import { assertAlike, assertSame } from './compare.ts';
+import type { Subject } from './exports.ts';
+import { createEstimator, has, isRefusal, toFeatures, toLabels, toWeights } from './job.ts';
+import { respond, unlessRefused, type Duck, type Job, type Law } from './job.ts';
+
+const takesMargins = (subject: Subject) => subject.accepts({ baseMargin: 'margin' });
+
+/** A model is fitted with the margins in the column `margin` of the drawn rows. */
+const drawMargins = <J extends Job>(job: J, draw: () => number): J => ({
+  ...job,
+  table: mapRows(job.table, (row) => ({ ...row, margin: Math.fround(draw()) })),
+});
+
+/** The rows as a call takes them, with their margins as a column or as a list. */
+function present(job: Job, rows: readonly Row[], isColumn: boolean) {
+  const [X, margins] = [toFeatures(job, rows), rows.map((row) => row['margin'] as number)];
+  if (!isColumn) return { X, options: { baseMargin: margins } };
+  return { X: X.map((row, i) => ({ ...(row as object), margin: margins[i] })), options: {} };
+}
+
+/** Undefined if the estimator's options exclude margins. */
+function fitWithMargins(job: Job, isColumn: boolean): Promise<Duck | undefined> {
+  const { train } = job.table;
+  const { X, options } = present(job, train, isColumn);
+  const call = { baseMargin: 'margin', ...options, ...toWeights(train) };
+  return unlessRefused(() => createEstimator(job).fit(X, toLabels(job, train), call));
+}
+
+async function respondWithMargins(job: Job, model: Duck, isColumn: boolean): Promise<number[][]> {
+  const { X, options } = present(job, job.table.test, isColumn);
+  if (job.subject.role === 'classifier') return model.predictProba(X, options);
+  return Array.from<number>(await model.predict(X, options), (value) => [value]);
+}
+
+const drawForm = (job: Job) => !has(job, 'matrix') && job.random.chance(0.5);
+
+const constant: Law = {
+  name: 'a constant base margin changes nothing',
+  applies: takesMargins,
+  // Without margins, long tails select another loss.
+  excludes: ['three classes', 'fitIntercept', 'long tails'],
+  async check(job) {
+    const [value, isColumn] = [job.random.pick([-3, 0, 0.5]), drawForm(job)];
+    const shifted = drawMargins(job, () => value);
+    const model =
+      job.subject.role === 'ranker' ? undefined : await fitWithMargins(shifted, isColumn);
+    if (model)
+      await assertAlike(job, await respondWithMargins(shifted, model, isColumn), `${value}`);
+  },
+};
+
+const residuals: Law = {
+  name: 'with the identity link, a base margin is the same as subtracting it from the labels',
+  applies: (subject) =>
+    takesMargins(subject) && subject.role === 'regressor' && !/Poisson|Gamma/.test(subject.name),
+  excludes: ['loss', 'power', 'long tails', 'label unit'],
+  async check(plain) {
+    const [job, isColumn] = [drawMargins(plain, () => 5 * plain.random.normal()), drawForm(plain)];
+    const add = (row: Row) => ({
+      ...row,
+      [labelColumn]: Number(row[labelColumn]) + Number(row['margin']),
+    });
+    const summed = { ...job, table: mapRows(job.table, add) };
+    const sums = await respondWithMargins(
+      summed,
+      (await fitWithMargins(summed, isColumn))!,
+      isColumn,
+    );
+    const rest = sums.map(([sum], i) => [sum! - Number(job.table.test[i]!['margin'])]);
+    await assertAlike(job, rest, 'labels plus margins');
+  },
+};
+
+const routes: Law = {
+  name: 'a base margin reaches every route to a prediction, and none can omit it',
+  applies: takesMargins,
+  favours: ['pipeline', 'weights', 'matrix'],
+  excludes: ['three classes'],
+  async check(plain) {
+    const [job, isColumn] = [drawMargins(plain, () => plain.random.normal()), drawForm(plain)];
+    const { library, subject, table, folder } = job;
+    const fitted = await fitWithMargins(job, isColumn);
+    if (fitted === undefined) return;
+    await fitted.save(join(folder, 'margins'));
+    const type = has(job, 'pipeline') ? [library.PipelineModel] : [];
+    const model: Duck = await Reflect.apply(library.load, undefined, [
+      join(folder, 'margins'),
+      ...type,
+    ]);
+    const responses = await respondWithMargins(job, model, isColumn);
+    assert.equal(responses, await respondWithMargins(job, fitted, isColumn));
+    const { X, options } = present(job, table.test, isColumn);
+    const one = subject.role === 'classifier' ? 'predictProbaOne' : 'predictOne';
+    const singles = X.map((row, i) =>
+      [model[one](row, { baseMargin: options.baseMargin?.[i] })].flat(),
+    );
+    assertSame(singles as never, responses, one);
+    const bare = toFeatures(job, table.test);
+    const omitting = [
+      () => respond(job, model),
+      () => model[one](bare[0]),
+      () => model.score(bare, toLabels(job, table.test)),
+    ];
+    for (const call of omitting) {
+      const outcome = await Promise.resolve()
+        .then(call as () => unknown)
+        .catch((error: unknown) => error);
+      assert.ok(
+        isRefusal(outcome) || Reflect.get(Object(outcome), 'code') === 'ERR_DATA',
+        String(call),
+      );
+    }
+    if (has(job, 'pipeline')) return;
+    const shap: { scale: string; baseValue: number; values: Float64Array[] } =
+      await model.shapValues(X, {
+        ...options,
+        ...(subject.role === 'classifier' && { label: Reflect.get(model.classes, 1) }),
+      });
+    const invert =
+      { logarithm: Math.exp, 'log odds': (s: number) => 1 / (1 + Math.exp(-s)) }[shap.scale] ??
+      Number;
+    const sums = shap.values.map((row) => [invert(row.reduce((a, b) => a + b, shap.baseValue))]);
+    assertSame(
+      sums,
+      responses.map((row) => row.slice(-1)),
+      'SHAP values',
+    );
+  },
+};
+
+export const marginLaws = [constant, residuals, routes];
