@@ -261,4 +261,29 @@ test('margins that are missing, invalid or of no use are errors', async () => {
     assert.match(await captureRefusal(call), pattern, String(call));
 });
 
+test('ensembles refuse margins, however they arrive', async () => {
+  const [rows, member] = [toRows(classes), new LogisticRegression(options)];
+  const named = member.clone({ baseMargin: 'm' });
+  const scaled = library.makePipeline(new library.StandardScaler(), named);
+  const fitted = await member.fit(X, classes, { baseMargin });
+  for (const create of [
+    (one: library.EnsembleMember) => new library.VotingClassifier([['one', one]]),
+    (one: library.EnsembleMember) => new library.StackingClassifier([['one', one]]),
+    (one: library.EnsembleMember) => new library.CalibratedClassifierCV(one),
+  ])
+    for (const call of [
+      () => create(member).fit(X, classes, { baseMargin }),
+      () => create(named).fit(rows, 'y'),
+      () => create(scaled).fit(rows, 'y'),
+      () => create(fitted).fit(X, classes),
+      () => library.crossValScore(create(member), X, classes, { baseMargin }),
+      () => library.crossValScore(create(member), rows, 'y', { baseMargin: 'm' }),
+      () =>
+        library
+          .makePipeline(new library.StandardScaler(), create(member))
+          .fit(rows, 'y', { baseMargin: 'm' }),
+    ])
+      assert.match(await captureRefusal(call), /ERR_CONFIG.*baseMargin/, String(call));
+});
+
 test.run();

@@ -14,9 +14,11 @@ import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.t
 import { unfittedPrototype } from '../estimators/unfitted.ts';
 import { getEstimator, registerEstimator } from '../fitted/fitted-params.ts';
 import type { Fitted } from '../fitted/fitted.ts';
+import { refuseBaseMargin } from '../inputs/base-margins.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import { createLabelMetadata, isLabelMatrix } from '../inputs/labels.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
+import { findRowValues, type MarginOptions } from '../inputs/row-values.ts';
 import { checkTarget } from '../inputs/rows.ts';
 import type { Target } from '../inputs/selection.ts';
 import { splitSignal } from '../options/abort-options.ts';
@@ -145,7 +147,7 @@ async function fitEnsemble(spec: AnySpec, fit: EnsembleFit, given: EnsembleParam
   return openEnsembleModel(fitted, models, { threads: fit.params.threads });
 }
 
-const callKeys = { sampleWeight: true, groups: true, time: true } as const;
+const callKeys = { sampleWeight: true, groups: true, time: true, baseMargin: true } as const;
 
 /** The first argument is the list of members, the single estimator, or all options. */
 function readArguments({ keys, slot }: ParamSpec, [first, options]: readonly unknown[]) {
@@ -211,6 +213,8 @@ export function defineEnsemble<Params, Class>(typed: EnsembleSpec<Params>): Clas
       const given = omitUndefined(estimator.params) as EnsembleParams;
       const [[, call = {}], signal] = splitSignal([X, options] as const, this.params.signal);
       rejectUnknownOptions(`${spec.name}.fit`, call, callKeys);
+      if ((call as MarginOptions).baseMargin ?? findRowValues(X).offsets)
+        refuseBaseMargin(spec.name);
       checkTarget(y);
       if (isLabelMatrix(y))
         throw configError(`y of ${spec.name} must have one value per row`, y[0]);

@@ -164,6 +164,10 @@ export function describeMember(model: object, name: string): Fitted {
   const plain = describePlainModel(model, fitted, name);
   if (plain !== undefined) return plain;
   const { code, facts } = fitted;
+  if (facts.baseMargin !== undefined)
+    throwConfigError(
+      `an ensemble would predict without the baseMargin of ${name}: fit that model without one, or use it alone`,
+    );
   if (code?.input === 'samples' && code.purpose !== 'patterns' && facts.targets === undefined)
     if (!['ranking', 'autoencoder'].includes(facts.task!)) return loadServedTensors(fitted);
   return throwConfigError(`${name} must be a classifier or a regressor of one target`);
