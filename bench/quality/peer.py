@@ -8,7 +8,7 @@ import warnings
 import lightgbm
 import numpy
 import pandas
-from sklearn import cluster, decomposition, ensemble, linear_model, mixture, naive_bayes, neighbors, neural_network, svm, tree
+from sklearn import calibration, cluster, decomposition, ensemble, linear_model, mixture, naive_bayes, neighbors, neural_network, svm, tree
 from sklearn.base import is_regressor
 from sklearn.compose import make_column_transformer
 from sklearn.feature_extraction.text import CountVectorizer, TfidfVectorizer
@@ -18,7 +18,7 @@ from sklearn.preprocessing import OneHotEncoder, StandardScaler
 from sklearn.utils.validation import has_fit_parameter
 
 warnings.filterwarnings('ignore')
-modules = [cluster, decomposition, ensemble, linear_model, mixture, naive_bayes, neighbors, neural_network, svm, tree, lightgbm]
+modules = [calibration, cluster, decomposition, ensemble, linear_model, mixture, naive_bayes, neighbors, neural_network, svm, tree, lightgbm]
 aliases = {'LinearClassifier': 'LogisticRegression', 'LinearRegressor': 'RidgeCV'}
 log_links = ('Poisson', 'Gamma', 'Tweedie')
 unscaled = ('KMeans', 'TruncatedSVD', 'MultinomialNB', 'BernoulliNB')
@@ -39,9 +39,17 @@ def encode(columns, scales):
     )
 
 
+def create_members(value):
+    """Creates the estimators in an option of an ensemble. Each is a name with options."""
+    if isinstance(value, list):
+        return [(name, create_members(member)) for name, member in value]
+    return create(**value)
+
+
 def create(name, options):
     name = aliases.get(name, name)
-    model = next(getattr(module, name) for module in modules if hasattr(module, name))()
+    members = {key: create_members(options.pop(key)) for key in ('estimator', 'estimators') if key in options}
+    model = next(getattr(module, name) for module in modules if hasattr(module, name))(**members)
     known = model.get_params()
     fixed = {key: value for key, value in {'random_state': 1, 'n_jobs': 1}.items() if key in known}
     quiet = {'verbose': -1} if name.startswith('LGBM') else {}
