@@ -15,7 +15,7 @@ const exceptions = Object.values({
     'data/probe/reject.ts',
     'data/remote/credentials.ts',
     'engine/wasm/adopt.ts',
-    'jobs/custom/user-program.ts',
+    'models/custom/load-module.ts',
     'jobs/launcher/fork-host.ts',
     'jobs/launcher/rank-cores.ts',
     'jobs/launcher/remote/ssh.ts',

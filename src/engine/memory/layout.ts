@@ -72,7 +72,7 @@ export const controlLine = {
   clocks: 64,
   /** First of `actorsMax` lines: pushes finished but not yet folded (bsp's middle gate). */
   pushed: 144,
-  /** First of `actorsMax` lines: activity of an actor, how often it made progress, and its futex. Cell 15: its computing time. */
+  /** First of `actorsMax` lines: activity of an actor, how often it made progress, its futex, and its answered calls. Cell 15: its computing time. */
   state: 224,
   /** First of `actorsMax` lines: number of granted row requests of worker a. Then `lockCells`. */
   granted: 304,

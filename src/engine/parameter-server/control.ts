@@ -272,6 +272,9 @@ function createActivities(i32: Int32Array, stopped: () => boolean) {
       Atomics.add(i32, wordIndex(state, thread, 1), 1);
       if (stopped()) throw new Stopped();
     },
+    /** Number of the calls of `thread` that the supervisor has answered. */
+    countAnswers: (thread: number) => Atomics.load(i32, wordIndex(state, thread, 3)),
+    addAnswer: (thread: number) => void Atomics.add(i32, wordIndex(state, thread, 3), 1),
     /** The activity of `thread`, and a count that grows whenever it makes progress. */
     activityOf(thread: number): { readonly now: Activity; readonly steps: number } {
       const code = Atomics.load(i32, wordIndex(state, thread));

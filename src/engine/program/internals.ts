@@ -35,3 +35,16 @@ export const getRowTraffic = (spec: TableSpec): RowTraffic =>
     changed: spec.rows,
     unread: spec.access === 'rows' ? spec.rows : 0,
   };
+
+const supervisorCallKey = Symbol.for('perpetuum.callSupervisor');
+
+export const withSupervisorCall = (call: ((request: unknown) => void) | undefined): object => ({
+  [supervisorCallKey]: call,
+});
+
+/**
+ * Has the run's `onCall` handle a request on the host's main thread, and waits for it. Results go through the shared memory.
+ * This is for a caller's closures, which no other thread can have. The main thread waits for no actor, so it cannot deadlock.
+ */
+export const callSupervisor = (ctx: object, request: unknown): void =>
+  (Reflect.get(ctx, supervisorCallKey) as (request: unknown) => void)(request);

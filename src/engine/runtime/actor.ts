@@ -12,7 +12,7 @@ import { openRingWriter } from '../memory/ring.ts';
 import { openGauge } from './gauge.ts';
 import { recordLockOrder } from './record/lock-order.ts';
 import { recordWorker } from './record/worker-log.ts';
-import { openControl } from '../parameter-server/control.ts';
+import { openControl, type Control } from '../parameter-server/control.ts';
 import { createLock } from '../parameter-server/lock.ts';
 import type { ActorContext } from './context.ts';
 import type { ThreadMeter } from './meter/thread-meter.ts';
@@ -26,6 +26,7 @@ import { toProgramFault } from './program-fault.ts';
 import { runScheduler, type SchedulerSummary } from './scheduler-loop.ts';
 import type { WorkerSummary } from './data-parallel.ts';
 import { runWorker } from './worker-loop.ts';
+import { importUserModules } from '../program/user-modules.ts';
 
 /** Data for an actor's thread when it is spawned. */
 export type Boot = {
@@ -40,6 +41,8 @@ export type Boot = {
   /** Hands a checkpoint state to the supervisor for saving. */
   readonly keep?: (snapshot: Snapshot) => void;
   readonly file?: (request: FileRequest) => void;
+  /** Sends the supervisor a request for the run's `onCall`. */
+  readonly call?: (request: unknown) => void;
 };
 
 /** A result, or an error as data: structured clone would drop the error's code. */
@@ -81,6 +84,17 @@ const createProgramLoader = (findBuiltIn: FindProgram) => async (source: Program
   return part;
 };
 
+/** The watchdog does not blame a thread while it waits for its answer. */
+const createSupervisorCall =
+  ({ thread, call }: Boot, control: Control) =>
+  (request: unknown): void => {
+    const [answers, { now }] = [control.countAnswers(thread), control.activityOf(thread)];
+    control.setActivity(thread, 'waitingForWork');
+    call!(request);
+    control.waitUntil(thread, () => control.countAnswers(thread) !== answers);
+    control.setActivity(thread, now);
+  };
+
 /** Creates the actor of a thread. `loop` runs the actor's part of a run; `load` loads the program's code for the part. */
 export function createActor<Summary, Program>(
   boot: Boot,
@@ -102,6 +116,7 @@ export function createActor<Summary, Program>(
       control.setActivity(thread, 'starting');
       try {
         const program = await load(plan.program);
+        await importUserModules(plan.userModules);
         const userKernels = instantiateUserKernels(
           userModule,
           memory,
@@ -125,6 +140,7 @@ export function createActor<Summary, Program>(
           ...(gauge && { gauge }),
           ...(keep && { keep }),
           ...(file && { file }),
+          callSupervisor: createSupervisorCall(boot, baseControl),
           ...hooks,
         };
         const value = await loop({ ...resources, ...optional, program, plan });

@@ -25,7 +25,7 @@ import { runtimeScratch, programScratch } from './scratch.ts';
 import { toProgress } from './progress-values.ts';
 import { listHostWorkers, ledgerTable, type RunPlan } from './plan.ts';
 import { openShardedState } from './spaces.ts';
-import { withInternalKernels } from '../program/internals.ts';
+import { withInternalKernels, withSupervisorCall } from '../program/internals.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
 import type { AnyProgram, Context } from '../program/program.ts';
 
@@ -47,6 +47,8 @@ export type ActorContext = {
   readonly keep?: (snapshot: Snapshot) => void;
   /** Asks the supervisor to write or read parts of a state; absent on hosts without threads. See Control.filed. */
   readonly file?: (request: FileRequest) => void;
+  /** See `callSupervisor`. */
+  readonly callSupervisor?: ((request: unknown) => void) | undefined;
   /** For a run that is watched. */
   readonly gauge?: Gauge;
   /** In a profiled run, the mailbox calls this to report which other host it is waiting for. */
@@ -120,6 +122,7 @@ export function createContext(
   return {
     ...createSetup(plan),
     ...withInternalKernels(kernels),
+    ...withSupervisorCall(actor.callSupervisor),
     arena,
     kernels: (actor.publicKernels as Kernels | undefined) ?? kernels,
     userKernels,

@@ -28,6 +28,8 @@ export type RunPlan = ScratchPlan & {
   readonly program: ProgramSource;
   /** URL of the user's kernel module, if the program has one. */
   readonly userKernels: string | undefined;
+  /** URLs of the modules whose functions a built-in program calls. */
+  readonly userModules?: readonly string[] | undefined;
   readonly options: unknown;
   readonly data: Dataset;
   readonly workers: number;

@@ -114,7 +114,7 @@ export function stepSingleHost(
   threads: number,
 ): Steps<RunResult> {
   const onEvent: RunHooks['onEvent'] = (event, thread) => hooks.onEvent?.(event, thread);
-  return stepInline({ ...run, module, threads, onEvent });
+  return stepInline({ ...run, module, threads, onEvent, onCall: hooks.onCall });
 }
 
 export function createJobHosts(options: HostsOptions): readonly JobHost[] {

@@ -11,12 +11,15 @@ import type { MeterConfig, ThreadMeter } from '../runtime/meter/thread-meter.ts'
 /** A snapshot or a file request. It is posted directly: the thread is too busy during a run to reply via comlink. */
 export type CheckpointMessage = { readonly kept: Snapshot } | { readonly filing: FileRequest };
 
+/** A request for the run's `onCall`, which is posted in the same way. */
+export type CallMessage = { readonly calling: unknown };
+
 /** A task and its outcome. They bypass comlink, whose calls are too slow for the thousands of tasks of a large file. */
 export type TaskMessage = { readonly task: unknown };
 export type OutcomeMessage = { readonly outcome: Outcome<unknown> };
 
 /** The first message of the supervisor. */
-export type BootMessage = Omit<Boot, 'meter' | 'keep' | 'file'> & {
+export type BootMessage = Omit<Boot, 'meter' | 'keep' | 'file' | 'call'> & {
   /** Present if the run is profiled. */
   readonly metering?: MeterConfig;
 };
@@ -57,7 +60,7 @@ export function serveActor(create: (boot: Boot) => object, saveCode?: () => void
   const port = parentPort;
   assert(port !== null, 'an actor is a thread');
   const serve = (boot: Boot) => {
-    const post = (message: CheckpointMessage, transferList: ArrayBuffer[] = []) =>
+    const post = (message: CheckpointMessage | CallMessage, transferList: ArrayBuffer[] = []) =>
       port.postMessage(message, transferList);
     const actor = create({
       ...boot,
@@ -67,6 +70,7 @@ export function serveActor(create: (boot: Boot) => object, saveCode?: () => void
           Object.values(snapshot.parts).map(({ buffer }) => buffer as ArrayBuffer),
         ),
       file: (request) => post({ filing: request }),
+      call: (request) => post({ calling: request }),
     });
     if ('runTask' in actor) serveTasks(port, actor as TaskRunner);
     // Only the first worker saves compiled code, since all workers run the same code.

@@ -8,7 +8,13 @@ import { compileFrozenKernels } from '#node/engine/memory/public-kernels';
 import type { Actor, Outcome } from '../runtime/actor.ts';
 import type { RunPlan } from '../runtime/plan.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
-import type { CheckpointMessage, BootMessage, OutcomeMessage, TaskMessage } from './actor-entry.ts';
+import type {
+  CallMessage,
+  CheckpointMessage,
+  BootMessage,
+  OutcomeMessage,
+  TaskMessage,
+} from './actor-entry.ts';
 import { toThreadFault } from './thread-fault.ts';
 
 /** The methods of an actor at the other end of the control port. */
@@ -29,6 +35,8 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
   onSnapshot: ((snapshot: Snapshot) => void) | undefined;
   /** Handles the actor's requests to write or read parts of a checkpoint. */
   onFileRequest: ((request: FileRequest) => void) | undefined;
+  /** Handles the actor's requests for the run's `onCall`. */
+  onCall: ((request: unknown) => void) | undefined;
 
   /** `clock` returns the actor's current clock, for the error message if its thread ends. */
   constructor(thread: Thread, boot: BootMessage, clock: () => number) {
@@ -39,11 +47,12 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
     this.#remote = wrap<A>(nodeEndpoint(this.#thread)) as unknown as Remote<A>;
     this.#thread.on(
       'message',
-      (message: CheckpointMessage | OutcomeMessage | object | undefined) => {
+      (message: CheckpointMessage | CallMessage | OutcomeMessage | object | undefined) => {
         if (message === undefined) return;
         if ('outcome' in message) this.#onOutcome?.(message.outcome);
         else if ('kept' in message) this.onSnapshot?.(message.kept);
         else if ('filing' in message) this.onFileRequest?.(message.filing);
+        else if ('calling' in message) this.onCall?.(message.calling);
       },
     );
     this.#thread.on('error', (error: unknown) => {

@@ -21,6 +21,7 @@ import { createWorkerLoop } from '../runtime/worker-loop.ts';
 import { toRunResult, type RunResult } from './run-result.ts';
 import { openControl, type Control } from '../parameter-server/control.ts';
 import { createLock } from '../parameter-server/lock.ts';
+import { runToCompletion, type Steps } from '../../base/steps.ts';
 
 /** The environment of an actor, on a thread or in a simulation. */
 export type ActorEnvironment = {
@@ -32,6 +33,8 @@ export type ActorEnvironment = {
   onEvent?(event: Event, thread: number): void;
   /** Receives states of the run: see RunRequest.keepEveryMs. */
   keep?(snapshot: Snapshot): void;
+  /** See RunHooks. */
+  readonly onCall?: ((request: unknown) => Steps) | undefined;
 };
 
 /** Creates the context of an actor that has no thread of its own. Its events go to `options.onEvent`. */
@@ -41,7 +44,7 @@ export function createInlineContext(
   thread: number,
 ): ProgramActorContext {
   const { arena, control } = host;
-  const { program, module, userModule, onEvent, keep } = options;
+  const { program, module, userModule, onEvent, keep, onCall } = options;
   const { memory } = arena;
   const kernels = instantiateKernels(module, memory);
   const isCustom = !('builtIn' in host.plan.program);
@@ -56,6 +59,7 @@ export function createInlineContext(
     program,
     userKernels,
     events: { offer },
+    callSupervisor: (request) => runToCompletion(onCall!(request)),
     ...(keep && { keep: keep.bind(undefined) }),
     kernels,
     ...(isCustom && {

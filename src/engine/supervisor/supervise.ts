@@ -18,6 +18,8 @@ import type { Control } from '../parameter-server/control.ts';
 import type { ActorHandle } from './actor-handle.ts';
 import type { Summary } from './run-result.ts';
 import { Watchdog } from './watchdog.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import type { Steps } from '../../base/steps.ts';
 
 /** Called on the main thread with reports of actors. `thread` is the worker's number. */
 export type RunHooks = {
@@ -27,6 +29,8 @@ export type RunHooks = {
   onKept?(snapshot: Snapshot): void;
   /** Writes or reads parts of a state; the run waits for it. */
   onFiling?(request: FileRequest): Promise<void>;
+  /** Handles a request of `callSupervisor`, while the actor waits. */
+  readonly onCall?: ((request: unknown) => Steps) | undefined;
   /**
    * Computes the program's objective from the table values at the addresses in `tables`; dense tables are in the order
    * of the plan. All hosts compute it together; simulations call it after the run.
@@ -167,6 +171,13 @@ function startTicker(tick: (nowMs: number) => boolean) {
   return { hurry: () => setPace(tickMs), stop };
 }
 
+async function answerCall({ control, hooks }: SupervisedRun, { index }: Handle, request: unknown) {
+  if (control.stopped()) return;
+  await runCooperatively(hooks.onCall!(request), hooks.signal);
+  control.addAnswer(index);
+  control.wakeWorkers();
+}
+
 /** Starts the plan on all actors, and waits until each has answered or was terminated. `fault`: the first failure. */
 export async function supervise(
   run: SupervisedRun,
@@ -184,7 +195,13 @@ export async function supervise(
   };
   const pending = new Set(run.handles);
   const summaries: Summary[] = [];
+  const calls = new Map<Handle, Promise<void>>();
   const answers = run.handles.map(async (handle) => {
+    handle.onCall = (request) =>
+      calls.set(
+        handle,
+        answerCall(run, handle, request).catch((thrown: unknown) => fail(toFault(thrown))),
+      );
     handle.onSnapshot = hooks.onKept?.bind(hooks);
     handle.onFileRequest = (request) => {
       assert(hooks.onFiling !== undefined, 'only runs that are saved have files');
@@ -216,6 +233,8 @@ export async function supervise(
   if (hooks.signal?.aborted) abort();
   hooks.signal?.addEventListener('abort', abort, { once: true });
   await Promise.all(answers);
+  // After a failure, a call may still be writing to the run's memory.
+  await Promise.all(calls.values());
   ticker.stop();
   events.end();
   hooks.signal?.removeEventListener('abort', abort);

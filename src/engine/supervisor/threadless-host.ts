@@ -33,14 +33,14 @@ export function createThreadlessHost(
     kernels: instantiateKernels(module, memory),
     wake: () => undefined,
     getTaskPool: () => taskPool,
-    async run(program, request, { onEvent, onKept, signal } = {}) {
+    async run(program, request, { onEvent, onKept, onCall, signal } = {}) {
       const nowMs = () => performance.now();
       const callbacks = {
         ...(onEvent && { onEvent: onEvent.bind(undefined) }),
         ...(onKept && { keep: onKept.bind(undefined) }),
       };
       const userModule = await loadUserKernels(request.userKernels);
-      const options = { arena, program, request, module, threads, nowMs, ...callbacks };
+      const options = { arena, program, request, module, threads, nowMs, onCall, ...callbacks };
       const steps = stepInline({ ...options, ...(userModule && { userModule }) });
       let succeeded = false;
       earlyEnd.begin(program, request);

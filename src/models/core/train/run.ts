@@ -24,6 +24,9 @@ export type RunOptions = {
   readonly partitions: number;
   /** Location of the user's kernels; absent if there are none. */
   readonly userKernels?: string | undefined;
+  /** See `RunPlan` and `RunHooks`. */
+  readonly userModules?: readonly string[] | undefined;
+  readonly onCall?: RunHooks['onCall'];
   /** Approximate nanoseconds of a step on one thread, for `chooseWorkerCount`; default: a few for each entry of the data. */
   readonly stepNs?: number;
   /** Workers on this host; default: by `stepNs`. */
@@ -137,6 +140,7 @@ async function start<L extends Layout>(
     {
       program: { builtIn: program.name },
       userKernels: request.userKernels,
+      ...(request.userModules && { userModules: request.userModules }),
       canary: undefined,
       data: stripForWorkers(data),
       options,
@@ -153,6 +157,7 @@ async function start<L extends Layout>(
     },
     {
       onEvent,
+      onCall: request.onCall,
       signal: session.signal,
       ...(objective && { objective }),
       ...checkpoint.hooks,
