@@ -147,6 +147,7 @@ export {
   type LearningContext,
   type CustomProgram,
 } from './models/custom/define.ts';
+export type { CustomObjective, ObjectiveBatch } from './models/core/options/custom-objective.ts';
 export type { OptionDeclaration } from './models/custom/options.ts';
 export type { Batch } from './models/custom/batches.ts';
 export type { CsrBlock } from './models/custom/csr-blocks.ts';

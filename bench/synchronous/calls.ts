@@ -41,7 +41,7 @@ type Reasons = {
     | 'pipeline'
     | `${string}.${'clone' | 'getParams' | 'setParams' | 'getNSplits'}`;
   'looks up or copies what the model has stored':
-    | `${string}.${'evalsResult' | 'weightOf' | 'getFeatureNamesOut'}`
+    | `${string}.${'evalsResult' | 'truncate' | 'weightOf' | 'getFeatureNamesOut'}`
     | `DummyClassifierModel.${'predictOne' | 'predictProbaOne'}`
     | `MatrixFactorizationModel.${'rowOf' | 'tensor'}`
     | 'TargetsModel.of'

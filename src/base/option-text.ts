@@ -10,8 +10,20 @@ export type ClassWeightList = {
 export type ColumnSigns = { readonly signs: readonly (readonly [column: string, sign: 1 | -1])[] };
 export type ColumnGroups = { readonly groups: readonly (readonly string[])[] };
 export type Points = { readonly points: readonly (readonly number[])[] };
+export type QuantileLevels = { readonly levels: readonly number[] };
+/** A user's function or an object with one; or a text: the path of a module, or `inlineCodeText`. */
+export type UserCode = { readonly code: object | string };
 
-export type StructuredValue = ClassWeightList | ColumnSigns | ColumnGroups | Points;
+/** What a stored file has in place of a function. */
+export const inlineCodeText = 'custom';
+
+export type StructuredValue =
+  | ClassWeightList
+  | ColumnSigns
+  | ColumnGroups
+  | Points
+  | QuantileLevels
+  | UserCode;
 
 const quotedName = /(?<=(?:^|[,;])\s*)"(?:[^"\\]|\\.)*"/g;
 
@@ -60,9 +72,11 @@ export function parsePoints(text: string): Points | undefined {
 /** Turns a structured value into its text. Other values stay as they are. */
 export function toOptionText<T>(value: T | StructuredValue): T | string {
   if (typeof value !== 'object' || value === null) return value;
-  const { weights, signs, groups, points } = value as Partial<
-    ClassWeightList & ColumnSigns & ColumnGroups & Points
+  const { weights, signs, groups, points, levels, code } = value as Partial<
+    ClassWeightList & ColumnSigns & ColumnGroups & Points & QuantileLevels & UserCode
   >;
+  if (code) return typeof code === 'string' ? code : inlineCodeText;
+  if (levels) return levels.length === 1 ? `[${levels[0]}]` : levels.join();
   if (weights) return weights.map(([label, weight]) => `${quoteName(label)}=${weight}`).join();
   if (signs)
     return signs.map(([name, sign]) => `${quoteName(name)}:${sign > 0 ? '+' : '-'}`).join();

@@ -2,7 +2,7 @@
 // unless several are requested.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isProgramPath } from '../../base/program-path.ts';
+import { importsUserCode } from '../../base/program-path.ts';
 import { limits } from '../../base/limits.ts';
 import { isInputSmall, estimateInputBytes } from '../../base/small-files.ts';
 import type { Job, TrainJob } from '../../jobs/job.ts';
@@ -20,7 +20,7 @@ function hasCustomProgram(modelDirectory: string): boolean {
 
 /** True for a training that needs a process of its own. */
 const needsOwnProcess = (job: TrainJob) =>
-  isProgramPath(job.model) ||
+  importsUserCode(job) ||
   (['record', 'spill', 'memory', 'cluster', 'warmStart', 'checkpoint', 'search'] as const).some(
     (name) => job[name] !== undefined,
   ) ||

@@ -237,9 +237,9 @@ export type Samples = SamplesBase & {
   readonly exposureColumn?: number;
   /** The same for the base margins, if they were a column. */
   readonly marginColumn?: number;
-  /** The base margins were subtracted from the labels, so the model must not choose a link function. */
+  /** The base margins were subtracted from the labels, so the model must not choose a link function, nor add `offsets` to its scores. */
   readonly hasResidualLabels?: true;
-  /** The 0-based position of each row in its source, if rows of weight 0 were dropped and this host has all others. */
+  /** The 0-based position of each row in its source, if rows of weight 0 were dropped and this host has all others, or after `numberRows`. */
   readonly rowNumbers?: Int32Array;
   /** The rows on this host, in blocks. */
   readonly blocks: readonly SampleBlock[];

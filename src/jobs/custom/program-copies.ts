@@ -9,6 +9,8 @@ import { isShortForm } from '../../models/custom/define.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { listProgramFiles } from './program-files.ts';
 import { openProgram } from './user-program.ts';
+import { isProgramPath, listCodeModules } from '../../base/program-path.ts';
+import { loadModule } from '../../models/custom/load-module.ts';
 
 /** Compares files as they are, without the rules for the parts of a table. Those of a list are matched by `inner`. */
 function compareFiles(
@@ -33,6 +35,19 @@ const findDifference = (comparing: Promise<unknown>): Promise<Message | undefine
     },
   );
 
+/** For the modules of a built-in model, such as a custom objective. */
+async function verifyModuleCopies(world: World, paths: readonly string[]): Promise<void> {
+  const lists = await collective(world, 'modules', () =>
+    Promise.all(
+      paths.map(async (path) => {
+        const { userKernels } = await loadModule(path, 'a module');
+        return (await listProgramFiles({ path, userKernels }, {})).code;
+      }),
+    ),
+  );
+  await compareFiles(world, lists, 'allowed');
+}
+
 /**
  * All hosts call this. The files in `data` are compared only if the program reads them itself.
  * @throws ERR_DATA, on all hosts, for a file that differs
@@ -42,6 +57,7 @@ export async function verifyProgramCopies(
   { model, data, options }: Pick<TrainJob, 'model' | 'data' | 'options'>,
   { onEvent }: JobHooks,
 ): Promise<void> {
+  if (!isProgramPath(model)) return verifyModuleCopies(world, listCodeModules(options));
   const warn = (text: Message | undefined) =>
     text !== undefined && world.rank === 0 && onEvent({ kind: 'warning', text });
   const { program, code, named } = await collective(world, 'program', async () => {

@@ -41,7 +41,7 @@ const findQuoted = (text: string, pattern: RegExp) =>
  * its code names them by a relative path, or `options` do. The `inner` of a file is the same on all hosts, wherever they keep the program.
  */
 export async function listProgramFiles(
-  { path: entry, userKernels }: ProgramOrigin,
+  { path: entry, userKernels }: Pick<ProgramOrigin, 'path' | 'userKernels'>,
   options: ModelOptions,
 ) {
   const code = new Map([[await realpath(entry), 'the program']]);

@@ -10,7 +10,7 @@
 // The host stays in the same process group, so Ctrl-Z and a closed terminal reach both.
 import { toFault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { isProgramPath } from '../../base/program-path.ts';
+import { importsUserCode } from '../../base/program-path.ts';
 import type { Job, JobEvent } from '../job.ts';
 import { Alarm } from './alarm.ts';
 import type { JoinedRun } from './join.ts';
@@ -68,7 +68,7 @@ function createMachine({ job, deadlineMs, membership }: MonitorOptions): Monitor
     silentTicksMax: limits.hostSilenceMs / limits.aliveMs,
     activity: activities[job.command],
     model: job.command === 'train' ? job.model : undefined,
-    isCustomProgram: job.command === 'train' && isProgramPath(job.model),
+    isCustomProgram: job.command === 'train' && importsUserCode(job),
     hasCheckpoints: job.command === 'train' && job.checkpoint !== undefined,
     follows: (membership?.rankInfo.rank ?? 0) > 0,
     isPod: 'launch' in job && job.launch?.isKubernetesJob === true,

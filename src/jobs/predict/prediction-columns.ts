@@ -85,6 +85,7 @@ const toDateColumn = (days: Float32Array | Float64Array): Column => ({
 function tabulateNumbers({
   values,
   ends,
+  quantiles = [],
   dated,
   beside = [],
   offsetDigits = 0,
@@ -96,10 +97,13 @@ function tabulateNumbers({
   const bounds = (['low', 'high'] as const).flatMap((name) =>
     ends ? listMatrixColumns(ends[name], [name], { digits }) : [],
   );
+  const levels = quantiles.flatMap((each) =>
+    listMatrixColumns(each.values, [`quantile_${each.level}`], { digits }),
+  );
   const predicted = dated
     ? [toDateColumn(values)]
     : listMatrixColumns(values, ['prediction'], { digits });
-  return { predicted, beside: [...bounds, ...beside.map(toColumn)], vector: [] };
+  return { predicted, beside: [...bounds, ...levels, ...beside.map(toColumn)], vector: [] };
 }
 
 function tabulateTopics({ topics, of }: TopicPredictions): Table {

@@ -123,6 +123,7 @@ function listPlainColumns(predictions: OnePrediction): readonly Column[] {
   const { predicted, beside, vector } = tabulate(predictions);
   if (predictions.kind === 'codes') return vector;
   if (predictions.kind === 'classes' || predictions.dated) return predicted;
+  if (predictions.quantiles) return beside.slice(0, predictions.quantiles.length).map(pad);
   if (predictions.ends) return [...predicted, ...beside.slice(0, 2)].map(pad);
   return isFloat64Array(predictions.values) ? predicted.map(pad) : predicted;
 }

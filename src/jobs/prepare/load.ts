@@ -3,7 +3,7 @@
 import { resolveNeighbourWeights } from './neighbour-weights.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
-import { isProgramPath } from '../../base/program-path.ts';
+import { importsUserCode, isProgramPath } from '../../base/program-path.ts';
 import { collective } from '../../base/collective.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
 import type { TableOptions } from '../../data/load/sample-options.ts';
@@ -159,7 +159,7 @@ async function verifyHosts(
   job: TrainJob,
   { model, hooks }: { readonly model: Trainable | Chooser; readonly hooks: JobHooks },
 ): Promise<void> {
-  if (isProgramPath(job.model)) {
+  if (importsUserCode(job)) {
     const { verifyProgramCopies } = await import('#node-lazy/jobs/custom/program-copies');
     await verifyProgramCopies(world, job, hooks);
   }

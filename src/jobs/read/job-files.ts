@@ -1,7 +1,7 @@
 // The files that a job reads, local or at URLs. Remote files are read like local ones. They get names without
 // credentials, which are safe to show in messages, logs and models.
 import { resolve } from 'node:path';
-import { isProgramPath } from '../../base/program-path.ts';
+import { codeOptions, isProgramPath } from '../../base/program-path.ts';
 import { isLanguage } from '../../data/corpus/stop-words.ts';
 import {
   absolutePath,
@@ -27,7 +27,11 @@ const fileOptions = ['validation', 'centers'];
 /** Applies `rename` to the file paths in a model's options. */
 export function mapOptionPaths<O extends ModelOptions>(options: O, rename: Rename): O {
   const named = Object.entries(options).map(([name, value]) => {
-    const isFile = fileOptions.includes(name) && typeof value === 'string' && !parsePoints(value);
+    const isFile =
+      typeof value === 'string' &&
+      (codeOptions.includes(name)
+        ? isProgramPath(value)
+        : fileOptions.includes(name) && !parsePoints(value));
     return [name, isFile ? rename(value, name) : value];
   });
   return Object.fromEntries(named) as O;

@@ -22,7 +22,8 @@ import { listValidationFiles } from './job-files.ts';
 import { explainOrigin } from '../../models/core/prepare/origin.ts';
 import { addTimes } from '../evaluate/row-times.ts';
 import { countInitialPartitions } from './load-partitions.ts';
-import { isProgramPath } from '../../base/program-path.ts';
+import { hasUserCode, isProgramPath } from '../../base/program-path.ts';
+import { numberRows } from '../../engine/dataset/rows/row-values.ts';
 
 export type Trainable = LooseModel &
   Pick<Model<Samples>, 'evaluate' | 'predict'> & {
@@ -91,6 +92,12 @@ function addJobTimes(host: JobHost, data: Dataset, { job, hooks, world }: ReadRe
   return addTimes({ host, warn }, data, { name: job.apart?.time, isRequired });
 }
 
+/** For the errors of a custom objective. The position of a row is not known if the reader has skipped some. */
+function addRowNumbers(data: Dataset, { options }: TrainJob): Dataset {
+  if (data.kind !== 'samples' || data.spill || !hasUserCode(options)) return data;
+  return data.rowCounts?.read === data.rowCounts?.used ? numberRows(data) : data;
+}
+
 /** The data of a training, and its test data with the same classes and columns. */
 export async function readTrainingData(
   host: JobHost,
@@ -155,5 +162,5 @@ export async function readTrainingData(
     { arena, world },
     job.wish?.label ?? readSavedPositiveClass(from),
   );
-  return { ...datasets, data: addJobTimes(host, labelled, request) };
+  return { ...datasets, data: addRowNumbers(addJobTimes(host, labelled, request), job) };
 }

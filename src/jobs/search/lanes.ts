@@ -4,7 +4,7 @@ import type { Dataset } from '../../engine/dataset/dataset.ts';
 import { copyArenaRange, viewArenaRange } from '../../engine/memory/arena.ts';
 import { Host } from '../../engine/supervisor/host.ts';
 import { limits } from '../../base/limits.ts';
-import { isProgramPath } from '../../base/program-path.ts';
+import { importsUserCode } from '../../base/program-path.ts';
 import type { Session } from '../../models/core/model.ts';
 import { planLanes, reportDivergence } from '../../models/search/tune.ts';
 import type { TrainJob } from '../job.ts';
@@ -32,7 +32,7 @@ export function openLanes(session: Session, { job, data, trials }: LaneRequest):
   const hosts = new Map<number, Host>();
   const openHost = (lane: number) => {
     const { pushTimeoutMs, check = false } = job;
-    const builtInOnly = !isProgramPath(job.model);
+    const builtInOnly = !importsUserCode(job);
     const options = { threads: threadsPerLane, loaders: 1, variant, pushTimeoutMs, check };
     const host = new Host({ ...options, builtInOnly });
     hosts.set(lane, host);

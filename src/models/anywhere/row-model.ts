@@ -61,6 +61,8 @@ export type RowModel<P extends Prediction | bigint | TargetsPrediction = Predict
   probabilities(row: RowInput): number[];
   /** Present in regression models that were trained with a prediction interval. */
   interval?(row: RowInput, options?: RowArgument): PredictionInterval;
+  /** Present in regression models that were trained for several quantiles. They are in the order of their levels. */
+  quantiles?(row: RowInput, options?: RowArgument): number[];
   /** Present if there are several targets: one model per target, each with its own classes and probabilities. */
   readonly targets?: Readonly<Record<string, RowModel>>;
 };

@@ -79,7 +79,7 @@ export type MemberRowModel = BaseRowModel & { readonly score?: Scorer };
 const keepRow = (row: RowInput) => row as ArrayLike<number>;
 
 /** The base margin of an encoded row; 0 for a model without one. @throws ERR_CONFIG unless the model gets what it was fitted with */
-function readMargin(
+export function readMargin(
   { baseMargin: saved }: SharedFacts,
   x: ArrayLike<number>,
   options: unknown,

@@ -4,6 +4,8 @@ import { scoreModelOpener } from './samples.ts';
 import { createTensorLookup } from '../store/tensors.ts';
 import { createSumConverter, createTreeSummer, readTreeValues } from '../trees/one-row.ts';
 import type { TreesMetadata } from '../trees/stored.ts';
+import { extractMember } from '../trees/members.ts';
+import { listQuantileMembers, orderQuantiles } from '../trees/quantiles.ts';
 
 /** A row's running sums, in f32 as in a prediction, and the leaves that it reaches. */
 export type StagedRow = {
@@ -54,5 +56,42 @@ export function* iterateStages(
       for (let k = 0; k < outputs; k++) row.sums[k]! += row.leaves[first + k]!;
       return stage[method](row);
     });
+  }
+}
+
+const listQuantileModels = (saved: SavedModel) => {
+  const model = saved as SavedModel & { readonly facts: TreesMetadata };
+  return listQuantileMembers(model.facts).map((member) => extractMember(model, member));
+};
+
+/** `createRowStager` for each of several quantiles. */
+export function createQuantileStager(saved: SavedModel) {
+  const stagers = listQuantileModels(saved).map(createRowStager);
+  return (row: { readonly x: Float32Array }, margin: number) =>
+    stagers.map((stage) => stage(row, margin));
+}
+
+/** Yields the quantiles of all rows, once for each round. A level that has no more rounds keeps its predictions. */
+export function* iterateQuantileStages(
+  saved: SavedModel,
+  rows: readonly (readonly StagedRow[])[],
+): Generator<number[][], void> {
+  const members = listQuantileMembers(saved.facts as TreesMetadata);
+  const levels = listQuantileModels(saved).map((model, i) =>
+    iterateStages(
+      model,
+      rows.map((row) => row[i]!),
+      'predict',
+    ),
+  );
+  let columns: unknown[][] = [];
+  for (let round = Math.max(...members.map(({ trees }) => trees)); round > 0; round--) {
+    columns = levels.map((stages, i) => stages.next().value ?? columns[i]!);
+    yield rows.map((_, row) =>
+      orderQuantiles(
+        members,
+        columns.map((column) => column[row] as number),
+      ),
+    );
   }
 }

@@ -1,19 +1,41 @@
 // Linear and tree models, by name.
 import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
 import { createLinearScorer, createLinearIntervalPredictor } from '../linear/one-row.ts';
-import { createIntervalPredictor, createTreeScorer, readTreeValues } from '../trees/one-row.ts';
+import {
+  createIntervalPredictor,
+  createQuantilePredictor,
+  createTreeScorer,
+  readTreeValues,
+} from '../trees/one-row.ts';
 import { treeEnsembles } from '../trees/stored.ts';
 import type { ModelOpeners } from './row-model.ts';
-import { scoreModelOpener } from './samples.ts';
+import { createEncoder, readMargin, scoreModelOpener } from './samples.ts';
+import { getLabelOffset } from '../core/prepare/label-offset.ts';
+import { createTensorLookup } from '../store/tensors.ts';
 
 const linear = scoreModelOpener(createLinearScorer, createLinearIntervalPredictor);
 
-const trees = scoreModelOpener(
+const openTrees = scoreModelOpener(
   (facts: Parameters<typeof createTreeScorer>[0], tensors) =>
     createTreeScorer(facts, readTreeValues(facts, tensors)),
   createIntervalPredictor,
   { allowsNaN: true },
 );
+
+const trees: ModelOpeners[string] = (saved) => {
+  const facts = saved.facts as Parameters<typeof createTreeScorer>[0];
+  if (!facts.quantiles) return openTrees(saved);
+  const predict = createQuantilePredictor(facts, createTensorLookup(saved.tensors));
+  const [encode, offset] = [createEncoder(facts, true), getLabelOffset(saved.facts)];
+  return {
+    ...openTrees(saved),
+    quantiles(row, options) {
+      const x = encode(row);
+      const margin = readMargin(saved.facts, x, options);
+      return predict(x).map((value) => value + offset + margin);
+    },
+  };
+};
 
 export const tableModels: ModelOpeners = {
   logistic: linear,

@@ -96,6 +96,8 @@ async function encodeModel(format: Format, context: Encoding, trained: TrainedMo
     const rule = `${format.name} export would predict without the base margin of this model`;
     throwConfigError(`${rule}: use perpetuum/anywhere, or train it without one`);
   }
+  if ('quantiles' in facts)
+    throwConfigError(`${format.name} export supports one quantile: train a model for each level`);
   return format.encode(trained, context);
 }
 

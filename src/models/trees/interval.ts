@@ -1,38 +1,27 @@
 // Prediction intervals for regression: an interval contains a new row's true value with a given probability.
 //
-//   boosting   has separate quantile trees for the low and the high end: tensors low.nodes, high.nodes, …
+//   boosting   has separate quantile trees for the low and the high end (members.ts)
 //   a forest   stores in each leaf the label of one random out-of-bag row (tensor `samples`). The leaves that a row
 //              reaches then give a sample of its label's distribution (after Meinshausen 2006)
 import { f32Max } from '../../base/floats.ts';
+import type { Member, MemberTrees } from './members.ts';
 
-/** The trees that predict one bound of the interval. */
-export type IntervalBound = { readonly trees: number; readonly offset: number };
 export type Interval = {
   /** Probability that the interval contains a new row's true value, in percent. */
   readonly percent: number;
   /** For a forest: the share of the samples beyond each bound. Absent in models of 1.0.0, which have the nominal one. */
   readonly tail?: number;
   /** Trees of the two bounds, for boosting. */
-  readonly ends?: { readonly low: IntervalBound; readonly high: IntervalBound };
+  readonly ends?: { readonly low: MemberTrees; readonly high: MemberTrees };
 };
 /** The model metadata (stored.ts) that this file reads or drops. */
-type WithInterval = IntervalBound & {
-  readonly interval?: Interval;
-  readonly exposure?: number;
-  readonly loss?: unknown;
-};
+type WithInterval = MemberTrees & { readonly interval?: Interval };
 
 export const sides = ['low', 'high'] as const;
-export type Side = (typeof sides)[number];
 
-export const boundTensorName = (side: Side, name: string) => `${side}.${name}`;
-
-export function boundMetadata<Facts extends WithInterval>(
-  { interval: { ends } = { percent: 0 }, exposure: _, loss: __, ...facts }: Facts,
-  side: Side,
-) {
-  return { ...facts, ...ends?.[side], link: 'sum' } as const;
-}
+/** The ensembles of the two bounds; empty unless this is an interval of boosting. */
+export const listBoundMembers = (interval: Interval | undefined): readonly Member[] =>
+  interval?.ends ? sides.map((side) => ({ ...interval.ends![side], prefix: `${side}.` })) : [];
 
 /** Metadata of a model that returns the value of each tree instead of their mean. */
 export const sampleMetadata = <Facts extends WithInterval>({ interval: _, ...facts }: Facts) => {

@@ -3,14 +3,14 @@ import type { Tensors } from '../store/tensors.ts';
 import { findBin, readEncodings, type Encoding } from './encodings.ts';
 import {
   includePrediction,
-  boundMetadata,
+  listBoundMembers,
   computeBounds,
   sampleMetadata,
   sampleNodes,
-  sides,
-  boundTensorName,
 } from './interval.ts';
 import { nodeFlags, type TreesMetadata } from './stored.ts';
+import type { Member } from './members.ts';
+import { listQuantileMembers, orderQuantiles } from './quantiles.ts';
 
 export type TreeValues = {
   readonly nodes: Int32Array;
@@ -149,6 +149,12 @@ export function createTreeScorer(
   return (row, margin) => convert(sumTrees(row), row[exposure], margin);
 }
 
+function createMemberPredictor(facts: Metadata, tensors: Tensors, member: Member) {
+  const values = readTreeValues(member, tensors, (name) => member.prefix + name);
+  const sumTrees = createTreeSummer({ ...facts, ...member }, values);
+  return (row: Row) => member.offset + sumTrees(row)[0]!;
+}
+
 /** Returns a function for the interval around the prediction for a row; undefined if the model has no intervals. */
 export function createIntervalPredictor(
   facts: Metadata,
@@ -163,12 +169,19 @@ export function createIntervalPredictor(
     return (row, value) =>
       includePrediction(value, computeBounds(Float32Array.from(listSamples(row)), interval));
   }
-  const [low, high] = sides.map((side) => {
-    const bound = boundMetadata(facts, side);
-    return createTreeScorer(
-      bound,
-      readTreeValues(bound, tensors, (name) => boundTensorName(side, name)),
+  const [low, high] = listBoundMembers(interval).map((member) =>
+    createMemberPredictor(facts, tensors, member),
+  );
+  return (row, value) => includePrediction(value, [low!(row), high!(row)]);
+}
+
+/** Returns a function for the quantiles of a row, in ascending order. */
+export function createQuantilePredictor(facts: Metadata, tensors: Tensors): (row: Row) => number[] {
+  const members = listQuantileMembers(facts);
+  const predictors = members.map((member) => createMemberPredictor(facts, tensors, member));
+  return (row) =>
+    orderQuantiles(
+      members,
+      predictors.map((predict) => predict(row)),
     );
-  });
-  return (row, value) => includePrediction(value, [low!(row)[0]!, high!(row)[0]!]);
 }

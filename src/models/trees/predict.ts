@@ -9,22 +9,27 @@ import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import { metricsFromSums, readClassPredictions } from '../core/evaluate/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import type { Metrics } from '../core/options/options.ts';
-import type { PredictionIntervals, Predictions } from '../core/predict/predictions.ts';
+import type {
+  PredictedQuantile,
+  PredictionIntervals,
+  Predictions,
+} from '../core/predict/predictions.ts';
 import { readExposures, storeFloats } from '../core/prepare/row-columns.ts';
 import { addPartitionSums } from '../core/solver/buffers.ts';
 import { arrangeRows } from './arrange.ts';
 import {
   includePrediction,
-  boundMetadata,
+  listBoundMembers,
   computeBounds,
   sampleMetadata,
   sampleNodes,
-  type Side,
 } from './interval.ts';
 import { predictNumbers, rankCell, scoreRows, type ScoreInput } from './score.ts';
 import type { TreesMetadata } from './stored.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps } from '../../base/steps.ts';
+import { extractMember } from './members.ts';
+import { listQuantileMembers, orderQuantiles } from './quantiles.ts';
 
 /** Adds up the first `count` sums of a scoring run over all hosts. */
 async function sumScores(session: Session, sums: Float64Array, count: number): Promise<number[]> {
@@ -39,6 +44,7 @@ function readOffsetInput(
   { facts }: TrainedModel<TreesMetadata>,
   data: Samples,
 ): Pick<ScoreInput, 'exposures' | 'margins'> {
+  if (data.hasResidualLabels) return {};
   if (facts.link !== 'exp') return { margins: data.offsets ?? 0 };
   const exposures = readExposures(host.arena, data, facts.exposure);
   return exposures ? { exposures } : {};
@@ -112,21 +118,6 @@ export async function forEachTreeSum(
   }
 }
 
-function extractBoundModel(
-  trained: TrainedModel<TreesMetadata>,
-  side: Side,
-): TrainedModel<TreesMetadata> {
-  const tensors = trained.tensors.flatMap((tensor) => {
-    const name = tensor.name.split(`${side}.`)[1];
-    return name === undefined ? [] : [{ ...tensor, name }];
-  });
-  return {
-    ...trained,
-    facts: boundMetadata(trained.facts, side),
-    tensors,
-  };
-}
-
 export function replaceNodes(
   arena: Arena,
   trained: TrainedModel<TreesMetadata>,
@@ -174,13 +165,39 @@ async function predictIntervals(
     );
     return { percent, low, high };
   }
-  const lows = await predictNumbers(session, extractBoundModel(trained, 'low'), data);
-  const highs = await predictNumbers(session, extractBoundModel(trained, 'high'), data);
+  const [lowMember, highMember] = listBoundMembers(interval);
+  const lows = await predictNumbers(session, extractMember(trained, lowMember!), data);
+  const highs = await predictNumbers(session, extractMember(trained, highMember!), data);
   await runCooperatively(
     forEachInSteps(values.length, cellCost, (row) => put(row, [lows[row]!, highs[row]!])),
     session.signal,
   );
   return { percent, low, high };
+}
+
+/** `values`: the predictions of the main level. */
+async function predictQuantiles(
+  session: Session,
+  trained: TrainedModel<TreesMetadata>,
+  { data, values }: { readonly data: Samples; readonly values: Float64Array },
+): Promise<readonly PredictedQuantile[]> {
+  const members = listQuantileMembers(trained.facts);
+  const columns: Float64Array[] = [];
+  for (const member of members)
+    columns.push(
+      member.prefix === ''
+        ? values
+        : await predictNumbers(session, extractMember(trained, member), data),
+    );
+  const ordering = forEachInSteps(values.length, cellCost * members.length, (row) => {
+    const ordered = orderQuantiles(
+      members,
+      columns.map((column) => column[row]!),
+    );
+    columns.forEach((column, i) => (column[row] = ordered[i]!));
+  });
+  await runCooperatively(ordering, session.signal);
+  return trained.facts.quantiles!.map(({ level }, i) => ({ level, values: columns[i]! }));
 }
 
 export async function predictTrees(
@@ -200,6 +217,9 @@ export async function predictTrees(
       ...(loss && { loss }),
       ...exposureOptions,
       ...(ends && { ends }),
+      ...(trained.facts.quantiles && {
+        quantiles: await predictQuantiles(session, trained, { data, values }),
+      }),
     };
   }
   return readClassPredictions(run, classes);

@@ -9,6 +9,8 @@ import type { Encoding } from './encodings.ts';
 import { createSplitTest } from './one-row.ts';
 import { nodeFlags, type TreesMetadata } from './stored.ts';
 import { attachEncodings, viewEncodings } from './target-encoding/tensor.ts';
+import { extractMember, prefixTensors } from './members.ts';
+import { listQuantileMembers } from './quantiles.ts';
 
 /** Words of a set of categories: a bit for each of 256 codes. */
 const setWords = 8;
@@ -31,7 +33,7 @@ function extendBins({ bins }: Encoding, count = bins.length - 1): Uint8Array {
   return extended;
 }
 
-export function remapTrees(
+function remapEnsemble(
   arena: Arena,
   from: TrainedModel<TreesMetadata>,
   { data, columns }: Remapping,
@@ -88,4 +90,15 @@ export function remapTrees(
   };
   const tensors = from.tensors.map((tensor) => ({ ...tensor, ...changed[tensor.name] }));
   return attachEncodings(arena, tensors, encodings);
+}
+
+export function remapTrees(
+  arena: Arena,
+  from: TrainedModel<TreesMetadata>,
+  remapping: Remapping,
+): readonly Tensor[] {
+  if (from.facts.quantiles === undefined) return remapEnsemble(arena, from, remapping);
+  return listQuantileMembers(from.facts).flatMap((member) =>
+    prefixTensors(member.prefix, remapEnsemble(arena, extractMember(from, member), remapping)),
+  );
 }

@@ -7,7 +7,8 @@
 import * as walk from '../../engine/memory/bindings/trees/walk.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
 import { readEncodings } from './encodings.ts';
-import { sides, boundTensorName, type Interval } from './interval.ts';
+import { listBoundMembers, type Interval } from './interval.ts';
+import { listQuantileMembers, type Quantile } from './quantiles.ts';
 import type { RegressionLoss } from '../metrics/losses.ts';
 import type { Tensor } from '../core/model.ts';
 import type { StateRules } from '../store/stored-rules.ts';
@@ -23,7 +24,12 @@ export type TreesMetadata = {
   readonly offset: number;
   /** Loss that a regression model was trained with, if not the squared error. */
   readonly loss?: RegressionLoss;
+  /** Set if the loss was a user's. The model predicts without it. */
+  readonly customObjective?: true;
+  /** The name of the user's metric that early stopping followed. */
+  readonly customMetric?: string;
   readonly interval?: Interval;
+  readonly quantiles?: readonly Quantile[];
   /** Column with each row's exposure. For a new row without an exposure, the prediction is a rate. */
   readonly exposure?: number;
   /** Set if the model has the tensor `encodings`, without which it would predict wrongly. */
@@ -103,14 +109,18 @@ export function validateStoredTrees(stored: StateRules): void {
   stored.choice('link', Object.keys(linkCode));
   checkTrees(stored, { trees, features, classes }, (name) => name);
   const interval = stored.fact('interval') as Interval | undefined;
+  const quantiles = (stored.fact('quantiles') ?? []) as readonly Quantile[];
+  stored.check(Array.isArray(quantiles), '"quantiles" must be a list');
+  const members = listQuantileMembers({ trees, offset: 0, quantiles });
+  const hasMain = members.length === 0 || members.some(({ prefix }) => prefix === '');
+  stored.check(hasMain, '"quantiles" must have a main level');
+  for (const { prefix, ...own } of [...listBoundMembers(interval), ...members])
+    if (prefix !== '')
+      checkTrees(stored, { trees: own.trees, features, classes }, (name) => prefix + name);
   if (interval === undefined) return;
   const { ends, tail = 0 } = interval;
   stored.check(tail >= 0 && tail <= 0.5, 'the "tail" of "interval" must be between 0 and 0.5');
   if (ends === undefined) stored.floats('samples', [stored.length('nodes')]);
-  for (const side of ends === undefined ? [] : sides) {
-    const counts = { trees: ends![side].trees, features, classes };
-    checkTrees(stored, counts, (name) => boundTensorName(side, name));
-  }
 }
 
 /** Checks the tensor of the encodings, if there is one. Returns their number. */

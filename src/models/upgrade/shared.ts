@@ -21,7 +21,7 @@ export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCh
 /** Huber's δ was the scale of the labels. */
 export async function keepHuberDelta(
   session: Session,
-  request: TrainRequest<Samples, { readonly loss?: string | undefined }>,
+  request: TrainRequest<Samples, { readonly loss?: unknown }>,
   old: OldCheckpoint,
 ): Promise<Upgrade> {
   if (request.options.loss !== 'huber' || !old.predates('boundedSteps')) return {};

@@ -50,6 +50,9 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import { refuseBaseMargin } from '../inputs/base-margins.ts';
 import { isShort } from '../inputs/row-list.ts';
+import { hasUserCode, listCodeModules } from '../../../base/program-path.ts';
+import { numberRows } from '../../../engine/dataset/rows/row-values.ts';
+import { copyOptions } from '../options/resolve-options.ts';
 
 /** A model, with what an estimator class decides only when it has the data. */
 export type Learner = Defined<Samples, OptionTable> & {
@@ -144,6 +147,10 @@ async function prepareRows(
   const request = {
     ...call.request,
     data,
+    ...(hasUserCode(options) && {
+      data: numberRows(data, resolved.read.labelledRows),
+      classLabels: resolved.read.classes,
+    }),
     validation,
     options,
     ...(isIncremental && { isIncremental }),
@@ -227,6 +234,7 @@ function* planLoading(
     namesWrappers: hasWrapperColumn([...Object.values(options), columns.group, time].map(String)),
     coded: model.coded,
     sharesOnes: true,
+    ...(hasUserCode(options) && { numbersRows: true }),
     hasRatingIds: model.hasRatingIds,
     keepsFractions: model.comparesRows === true,
     keepsColumns: model.hasFixedColumns,
@@ -247,6 +255,12 @@ function listReplayable(learner: Learner | Chooser, { settings }: ClassFitOption
   if (!('choose' in learner)) return learner.variants ?? [learner];
   const winner = settings && findFitted(settings)?.code;
   return [(winner ?? learner) as unknown as Learner];
+}
+
+/** A custom objective or metric in a module needs threads that can import it, as a custom program does. */
+function createFitCall(fit: ClassFitOptions, options: ModelOptions) {
+  const isCustomProgram = listCodeModules(options).length > 0;
+  return { job: 'fit', options: copyOptions(fit, { ...fit, isCustomProgram }) } as const;
 }
 
 /** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
@@ -283,9 +297,8 @@ export async function fitRows(
   const { values, loadOptions } = isSlow
     ? await runCooperatively(planning, fit.signal)
     : runToCompletion(planning);
-  const call = { job: 'fit', options: fit } as const;
   return withCachedInput(
-    call,
+    createFitCall(fit, options),
     { ...source, values },
     loadOptions,
     async (session, read, reload) => {

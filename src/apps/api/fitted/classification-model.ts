@@ -56,6 +56,7 @@ import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
+import { truncateModel } from './truncate.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 function copyRows<T>(
@@ -429,6 +430,19 @@ export class ClassificationModel<L extends ClassLabel = Label> {
       checks,
       createLeafFinder(this.#predictor.fitted),
     )) as Leaves[];
+  }
+
+  /**
+   * A new model with only the first `rounds` rounds of boosting.
+   * @throws ERR_CONFIG for other models, or if there are fewer rounds
+   */
+  truncate(rounds: number): this {
+    const { options } = this.#predictor;
+    return truncateModel(
+      this,
+      rounds,
+      (fitted) => new ClassificationModel(fitted, options) as this,
+    );
   }
 
   /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */

@@ -1,6 +1,11 @@
 // The parts of a tree ensemble, for classifiers and regressors alike: the trees of a forest, and the stages of boosting.
 import { upTo } from '../../../base/lists.ts';
-import { createRowStager, iterateStages } from '../../../models/anywhere/stages.ts';
+import {
+  createQuantileStager,
+  createRowStager,
+  iterateQuantileStages,
+  iterateStages,
+} from '../../../models/anywhere/stages.ts';
 import { decisionTree, extractTree } from '../../../models/trees/forest/model.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
@@ -50,4 +55,25 @@ export async function predictStages<Result>(
     throwMissingMember(fitted, 'staged predictions', 'they are for gradient boosting');
   const rows = await predictor.mapRows(X, checks, createRowStager(fitted));
   return iterateStages(fitted, rows, method) as IterableIterator<Result[]>;
+}
+
+/** The levels of a model of several quantiles. @throws ERR_CONFIG for another model */
+export function listQuantileLevels(fitted: Fitted): number[] {
+  const quantiles = fitted.facts['quantiles'] as readonly { readonly level: number }[] | undefined;
+  const remedy = 'fit gradient boosting with a list, such as quantile: [0.1, 0.5, 0.9]';
+  return quantiles?.map(({ level }) => level) ?? throwMissingMember(fitted, 'quantiles', remedy);
+}
+
+/** The quantiles after each round of boosting. */
+export async function predictQuantileStages(
+  predictor: Predictor<unknown>,
+  X: AnyData,
+  checks: PredictOptions,
+): Promise<IterableIterator<number[][]>> {
+  const fitted = dropDateLabel(predictor.fitted);
+  listQuantileLevels(fitted);
+  return iterateQuantileStages(
+    fitted,
+    await predictor.mapRows(X, checks, createQuantileStager(fitted)),
+  );
 }

@@ -60,7 +60,7 @@ type StoredSummary = Pick<
 const findBuiltInName = ({ model, facts }: Pick<Fitted, 'model' | 'facts'>): string | undefined =>
   'program' in facts ? undefined : model;
 
-const createSummary = (
+export const createSummary = (
   { objective, metrics, converged, gap, tolerance, passes, clocks, settings }: StoredSummary,
   notes: readonly string[],
   trained: Pick<Fitted, 'model' | 'facts'>,

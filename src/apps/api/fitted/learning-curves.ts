@@ -24,6 +24,7 @@ export function readLossCurve(fitted: Fitted): number[] {
 function convertLosses(fitted: Fitted, curve: readonly number[]): Curves {
   const { link, loss } = fitted.facts;
   const values = dropStart(fitted, curve);
+  if ('customObjective' in fitted.facts) return { loss: values };
   if (link === 'logistic') return { logloss: values };
   if (link === 'softmax') return { mlogloss: values };
   if (fitted.facts.task === 'ranking') return { ndcg: values.map((value) => 1 - value) };
@@ -48,11 +49,12 @@ function readValidationCurves(fitted: Fitted, member: string): Curves {
     );
   const losses = convertLosses(fitted, validation);
   const metric = (fitted.options['eval-metric'] ?? 'loss') as string;
-  if (metric === 'loss' || metric === 'log-loss') return losses;
+  if (metric === 'loss' || (metric === 'log-loss' && !('loss' in losses))) return losses;
   const scores =
     validationScores ??
     throwMissingMember(fitted, member, 'it was saved without its evalMetric curve; use history');
-  return { ...losses, [xgboostNames[metric] ?? camelCase(metric)]: [...scores] };
+  const name = (fitted.facts['customMetric'] as string | undefined) ?? xgboostNames[metric];
+  return { ...losses, [name ?? camelCase(metric)]: [...scores] };
 }
 
 export function readEvalsResult(fitted: Fitted): Record<string, Curves> {

@@ -19,7 +19,7 @@ import * as estimators from '../estimators.ts';
 import { openFolder, type ModelSource } from './model-source.ts';
 import type { Fitted } from './fitted.ts';
 import type { AnyLabel } from '../inputs/labels.ts';
-import type { RegressionModel, WithInterval } from './regression-model.ts';
+import type { RegressionModel, WithInterval, WithQuantiles } from './regression-model.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
 import { loadProgramModel, type ProgramModel, type ProgramOrModule } from '../run.ts';
@@ -67,8 +67,10 @@ type SupervisedModel = (ClassificationModel<AnyLabel> | RegressionModel) &
   > & {
     predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<AnyLabel[]>;
     predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
+    predict<R extends AnyRow>(X: Data<R>, checks: WithQuantiles): Promise<number[][]>;
     predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, AnyLabel>;
     predictOne<R extends OneRow>(row: R, checks: WithInterval): PredictionInterval;
+    predictOne<R extends OneRow>(row: R, checks: WithQuantiles): number[];
   };
 
 /** KMeans comes before MiniBatchKMeans, and ElasticNet before its special cases. */

@@ -1,7 +1,7 @@
 // A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
 import type { PredictionInterval } from '../../../models/anywhere/row-model.ts';
 import { configError } from '../../../base/errors.ts';
-import type { Predictions } from '../../../models/core/predict/predictions.ts';
+import type { NumberPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { copyNumbers, type FitOptions } from '../estimators/estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
@@ -46,17 +46,39 @@ import {
   type PathPoint,
   type RegressionReport,
 } from '../results.ts';
-import { listForestTrees, predictStages } from './ensemble-members.ts';
+import {
+  listForestTrees,
+  listQuantileLevels,
+  predictQuantileStages,
+  predictStages,
+} from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
 import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
+import { truncateModel } from './truncate.ts';
 
 /** Options of a prediction that also returns its interval. */
 export type WithInterval = PredictOptions & { readonly interval: true };
 
-const optionKeys: OptionKeys<WithInterval> = { ...predictOptionKeys, interval: true };
+/** Options of a prediction that returns each of the model's `quantiles`. */
+export type WithQuantiles = PredictOptions & { readonly quantiles: true };
+
+type Views = { readonly interval?: boolean; readonly quantiles?: boolean };
+
+const optionKeys: OptionKeys<PredictOptions & Views> = {
+  ...predictOptionKeys,
+  interval: true,
+  quantiles: true,
+};
+
+function copyQuantiles(predictions: Predictions): Steps<number[][]> {
+  const { values, quantiles = [] } = predictions as NumberPredictions;
+  return mapInSteps(values.length, quantiles.length * cellCost, (row) =>
+    quantiles.map((each) => each.values[row]!),
+  );
+}
 
 function copyIntervals(predictions: Predictions): Steps<PredictionInterval[]> {
   const { ends } = predictions.kind === 'numbers' ? predictions : {};
@@ -169,14 +191,28 @@ export class RegressionModel {
    * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
    */
   predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
+  /** With `quantiles: true`, a list for each row, in the order of `quantiles`. It never descends. */
+  predict<R extends AnyRow>(X: Data<R>, checks: WithQuantiles): Promise<number[][]>;
   /** Without `interval`, returns one point prediction per row. */
   predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<number[]>;
   predict<R extends AnyRow>(
     X: Data<R>,
-    checks: PredictOptions & { readonly interval?: boolean } = {},
-  ): Promise<number[] | PredictionInterval[]> {
-    if (checks.interval !== true) return this.#predictor.predict(X, checks);
-    return this.#predictor.predictWith(X, { probabilities: false, checks }, copyIntervals);
+    checks: PredictOptions & Views = {},
+  ): Promise<number[] | number[][] | PredictionInterval[]> {
+    if (checks.interval === true)
+      return this.#predictor.predictWith(X, { probabilities: false, checks }, copyIntervals);
+    if (checks.quantiles === true) return this.#predictQuantiles(X, checks);
+    return this.#predictor.predict(X, checks);
+  }
+
+  async #predictQuantiles(X: AnyData, checks: PredictOptions): Promise<number[][]> {
+    listQuantileLevels(this.#predictor.fitted);
+    return this.#predictor.predictWith(X, { probabilities: false, checks }, copyQuantiles);
+  }
+
+  /** The levels that `predict` returns with `quantiles: true`. @throws ERR_CONFIG unless boosting was fitted with a list of them */
+  get quantiles(): number[] {
+    return listQuantileLevels(this.#predictor.fitted);
   }
 
   /**
@@ -188,6 +224,12 @@ export class RegressionModel {
     row: CheckedRow<R, Columns>,
     checks: Omit<WithInterval, 'baseMargin'> & PredictOneOptions,
   ): PredictionInterval;
+  /** With `quantiles: true`, returns the row's quantiles. */
+  predictOne<R extends OneRow, Columns = unknown>(
+    this: Noted<FittedOn<Columns>>,
+    row: CheckedRow<R, Columns>,
+    checks: Omit<WithQuantiles, 'baseMargin'> & PredictOneOptions,
+  ): number[];
   /** Without `interval`, returns the point prediction. */
   predictOne<R extends OneRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
@@ -196,10 +238,12 @@ export class RegressionModel {
   ): Answer<R, number>;
   predictOne<R extends OneRow>(
     row: R,
-    checks: PredictOneOptions & { readonly interval?: boolean } = {},
-  ): Answer<R, number> | PredictionInterval {
-    if (checks.interval !== true) return this.#predictor.predictOne(row, checks);
-    return this.#predictor.intervalOf(row as object, checks);
+    checks: PredictOneOptions & Views = {},
+  ): Answer<R, number> | number[] | PredictionInterval {
+    if (checks.interval === true) return this.#predictor.intervalOf(row as object, checks);
+    if (checks.quantiles !== true) return this.#predictor.predictOne(row, checks);
+    listQuantileLevels(this.#predictor.fitted);
+    return this.#predictor.prepareRowModel(row as object, checks).quantiles!(row, checks);
   }
 
   /** The predicted numbers with the bounds of their prediction intervals. @throws ERR_CONFIG for a model without `interval` */
@@ -324,8 +368,15 @@ export class RegressionModel {
    * The predictions of all rows after each round of boosting; the last are those of `predict`.
    * @throws ERR_CONFIG for other models
    */
-  stagedPredict(X: AnyData, checks: PredictOptions = {}): Promise<IterableIterator<number[]>> {
-    return predictStages(this.#predictor, 'predict', { X, checks });
+  stagedPredict(X: AnyData, checks: WithQuantiles): Promise<IterableIterator<number[][]>>;
+  /** Without `quantiles`, each stage has one number per row. */
+  stagedPredict(X: AnyData, checks?: PredictOptions): Promise<IterableIterator<number[]>>;
+  stagedPredict(
+    X: AnyData,
+    checks: PredictOptions & Views = {},
+  ): Promise<IterableIterator<number[] | number[][]>> {
+    if (checks.quantiles === true) return predictQuantileStages(this.#predictor, X, checks);
+    return predictStages<number>(this.#predictor, 'predict', { X, checks });
   }
 
   /**
@@ -341,6 +392,15 @@ export class RegressionModel {
       checks,
       createLeafFinder(this.#predictor.fitted),
     )) as Leaves[];
+  }
+
+  /**
+   * A new model with only the first `rounds` rounds of boosting.
+   * @throws ERR_CONFIG for other models, or if there are fewer rounds
+   */
+  truncate(rounds: number): this {
+    const { options } = this.#predictor;
+    return truncateModel(this, rounds, (fitted) => new RegressionModel(fitted, options) as this);
   }
 
   /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */

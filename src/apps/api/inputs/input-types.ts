@@ -28,6 +28,8 @@ export type InputOptions = RowsOptions & {
   readonly label?: string;
   /** Read the label column if the rows have it, although rows without a label are kept. */
   readonly keepsLabels?: boolean;
+  /** Give the rows of a table their `rowNumbers` if some are skipped. */
+  readonly numbersRows?: boolean;
   /** Decides whether the rows stay in memory. Without it they do. */
   readonly createSpillPolicy?: (session: Session) => Promise<SamplesOptions['spillPolicy']>;
 };

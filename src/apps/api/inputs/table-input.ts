@@ -73,6 +73,7 @@ export async function collectInput(
     targets,
     beside,
     values,
+    isNumbered: hasRowValues(values) || options.numbersRows === true,
     hasClasses: labels === 'class' && isForTraining(options),
     check,
     checkRows: job === 'fit' ? checkRowLimit : undefined,
@@ -128,8 +129,8 @@ function flagZeroWeights({ weights }: RowValues): SharedArrayBuffer | undefined 
 /** Loads a collected table into the session's host. @throws ERR_CONFIG, ERR_DATA */
 export async function loadCollected(
   session: Session,
-  { rows, table, labels, values = {} }: CollectedTable,
-  { check: _check, createSpillPolicy, time, ...options }: InputOptions,
+  { rows, table, labels, values = {}, isNumbered }: CollectedTable,
+  { check: _check, createSpillPolicy, time, numbersRows, ...options }: InputOptions,
 ): Promise<LoadedInput> {
   if (rows === 0) {
     const hint = 'an iterator, a stream or a cursor can be read only once';
@@ -147,14 +148,17 @@ export async function loadCollected(
   const classes = options.labels === 'class' ? restoreClassTypes(read.classes, distinct ?? []) : [];
   const data = addTimes(session, read, { name: time, isRequired: true });
   const loaded = { data, read, classes, ...(options.several && { labelsByTarget: labels }) };
-  if (!hasRowValues(values)) return loaded;
+  if (!isNumbered) return loaded;
   const rowNumbers =
     read.rows === rows ? undefined : await findKeptRows(session, table, loadOptions);
   const kept = rowNumbers ? takeRowValues(values, rowNumbers) : values;
   checkRowCount(kept, read.rows);
   const numbered = {
     ...loaded,
-    data: { ...data, ...(loadOptions.zeroWeights && { rowNumbers: rowNumbers! }) },
+    data: {
+      ...data,
+      ...((loadOptions.zeroWeights ?? numbersRows) && rowNumbers && { rowNumbers }),
+    },
   };
   return applyRowValues(session.host.arena, numbered, { ...kept, like: options.like });
 }

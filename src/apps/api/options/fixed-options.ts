@@ -40,7 +40,10 @@ const rulesByModel = {
   'random-forest': { ...tree, oobScore: anyFlag },
   'extra-trees': { ...tree, oobScore: anyFlag },
   boosting: {
-    baseScore: [[null], 'the initial score is estimated from the labels'],
+    baseScore: [
+      [null],
+      'the initial score is estimated from the labels, unless a custom objective has an initialScore',
+    ],
     booster: [['gbtree']],
     categoricalFeatures: [[null, 'from_dtype'], listCategories],
     ccpAlpha: [[0], limitBoosting],

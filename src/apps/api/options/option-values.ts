@@ -13,6 +13,8 @@ import {
 import type { WrittenOptions } from '../../../models/core/options/written-options.ts';
 import type { CommonOptions } from '../estimators/estimator.ts';
 import { warnOnce } from './resolve-options.ts';
+import { isUrl } from '../../../base/built-ins.ts';
+import { toPath } from './paths.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -26,7 +28,9 @@ function convertValue(spec: OptionSpec, value: unknown): unknown {
   const { form, name } = spec;
   if (value === null) return resolveWord(spec, 'none');
   if (form === 'sizes' && typeof value === 'number') return String(value);
-  const read = form && typeof value === 'object' ? readForm(form, camelCase(name), value) : value;
+  if (form === 'code' && isUrl(value)) return toPath(value, `${name} must be a module`);
+  const isObject = typeof value === 'object' || typeof value === 'function';
+  const read = form && isObject ? readForm(form, camelCase(name), value) : value;
   const isScalar = ['string', 'number', 'boolean'].includes(typeof read);
   return isScalar ? (resolveWord(spec, String(read)) ?? read) : read;
 }

@@ -1,6 +1,9 @@
 // The hyperparameters that are saved with a model. They are told from those that the caller has changed since loading it: in
 // `{ ...model.getParams(), alpha: 2 }`, a saved `lambda` would otherwise compete with the new `alpha`.
 import { isPlain } from '../../../data/cells/records.ts';
+import { isUrl } from '../../../base/built-ins.ts';
+import { inlineCodeText } from '../../../base/option-text.ts';
+import { toPath } from './paths.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -52,6 +55,12 @@ function isJson(value: unknown): boolean {
   return (Array.isArray(value) || isPlain(value)) && Object.values(value).every(isJson);
 }
 
+/** A custom objective or metric becomes a text, so that the other options are kept. */
+function describeCode([name, value]: readonly [string, unknown]): readonly [string, unknown] {
+  if (!['objective', 'loss', 'evalMetric'].includes(name) || isJson(value)) return [name, value];
+  return [name, isUrl(value) ? toPath(value, name) : inlineCodeText];
+}
+
 /** What a card keeps of the options. Undefined if JSON cannot hold them. */
 export function toStoredParams({ estimator, params }: GivenParams): GivenParams | undefined {
   const isKept = ([name, value]: readonly [string, unknown]) =>
@@ -59,7 +68,7 @@ export function toStoredParams({ estimator, params }: GivenParams): GivenParams 
     !resourceOptions.includes(name) &&
     // A list of weights belongs to the rows.
     !(name === 'sampleWeight' && typeof value === 'object');
-  const kept = Object.fromEntries(Object.entries(params).filter(isKept));
+  const kept = Object.fromEntries(Object.entries(params).filter(isKept).map(describeCode));
   if (!isJson(kept)) return undefined;
   const isReplay = params['settings'] !== undefined;
   return { estimator, params: structuredClone({ ...kept, ...(isReplay && { settings: true }) }) };

@@ -15,6 +15,12 @@ import { warnOnce } from '../options/resolve-options.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import { passSignal } from '../fitted/library-model.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import {
+  attachMetric,
+  findCustomMetric,
+  selectResponse,
+  type CustomMetric,
+} from '../../../models/metrics/custom-metric.ts';
 
 /** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
 export type Scorer<Fitted, Row> = {
@@ -103,25 +109,8 @@ export function callMethod(
   );
 }
 
-/** What `makeScorer` was given. A caller that has the predictions, and no model, uses this instead of the scorer. */
-export type CustomMetric = {
-  /** The name of the function; '' if it has none. */
-  readonly name: string;
-  /** Undefined if the direction was left open, which maximizes. */
-  readonly greaterIsBetter: boolean | undefined;
-  readonly responseMethod: NonNullable<ScorerOptions['responseMethod']>;
-  /** The metric itself, never negated. */
-  score(yTrue: unknown, yPred: unknown, sampleWeight?: MetricOptions['sampleWeight']): number;
-};
-
-const customMetrics = new WeakMap<object, CustomMetric>();
-
-/** The metric behind a result of `makeScorer`; undefined for anything else. */
-export const findCustomMetric = (scoring: unknown): CustomMetric | undefined =>
-  customMetrics.get(scoring as object);
-
 /**
- * Turns a metric function into a value for `scoring`. The function gets the true values, the model's response, and
+ * Turns a metric function into a value for `scoring`, or for the `evalMetric` of boosting. The function gets the true values, the model's response, and
  * `{ sampleWeight }` if the rows have weights.
  * @example await crossValScore(new LogisticRegression(), X, y, { scoring: makeScorer(fbetaScore, { beta: 2 }) });
  */
@@ -142,6 +131,7 @@ export function makeScorer(
     name: metric.name,
     greaterIsBetter,
     responseMethod,
+    positive: fixed['posLabel'] ?? fixed['positive'],
     score(yTrue, yPred, sampleWeight) {
       const given = { ...(sampleWeight && { sampleWeight }), ...fixed };
       const score: unknown = metric(yTrue as never, yPred as never, given as never);
@@ -151,19 +141,11 @@ export function makeScorer(
     },
   };
   const scorer: Scorer<object, unknown> = async (model, X, y, weights) => {
-    let predicted = await callMethod(model, responseMethod, { X });
-    const { classes } = model as Partial<Predicting>;
-    if (classes?.length === 2) {
-      const isFirst = classes[0] === (fixed['posLabel'] ?? fixed['positive']);
-      if (/proba/i.test(responseMethod))
-        predicted = predicted.map((row) => (row as number[])[isFirst ? 0 : 1]);
-      else if (isFirst && responseMethod !== 'predict')
-        predicted = predicted.map((score) => -(score as number));
-    }
+    const response = await callMethod(model, responseMethod, { X });
+    const predicted = selectResponse(custom, response, (model as Partial<Predicting>).classes);
     return ((greaterIsBetter ?? true) ? 1 : -1) * custom.score(y, predicted, weights?.sampleWeight);
   };
-  customMetrics.set(scorer, custom);
-  return scorer;
+  return attachMetric(scorer, custom);
 }
 
 /** For a caller that maximizes a score. */

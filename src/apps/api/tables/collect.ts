@@ -10,7 +10,7 @@ import { BatchBuilder } from './batch-builder.ts';
 import type { ColumnChunk } from './chunk.ts';
 import type { FieldRules, FieldSelection } from './field-selection.ts';
 import { isStream, openList, visitChunkRows, visitTable } from './sources.ts';
-import { checkRowCount, hasRowValues, type RowValues } from '../inputs/row-values.ts';
+import { checkRowCount, type RowValues } from '../inputs/row-values.ts';
 import { tableInternals } from './data-table.ts';
 import { noteLabel } from './column-builder.ts';
 
@@ -24,8 +24,10 @@ export type CollectOptions = {
     readonly name: string | undefined;
     readonly cells: ArrayLike<unknown>;
   }[];
-  /** Values for each row that are no columns. With them, the batches get the column `rowNumberColumn`. */
+  /** Values for each row that are no columns. */
   readonly values?: RowValues | undefined;
+  /** Whether the batches get the column `rowNumberColumn`. */
+  readonly isNumbered?: boolean;
   /** Whether to collect the distinct labels. */
   readonly hasClasses: boolean;
   /** An additional check of each row. */
@@ -43,6 +45,7 @@ export type CollectedTable = {
   /** The distinct cells of each column to predict, as the caller passed them. Empty sets without `hasClasses`. */
   readonly labels: ReadonlyMap<string, ReadonlySet<Cell>>;
   readonly values: RowValues | undefined;
+  readonly isNumbered: boolean;
   close(): Promise<void>;
 };
 
@@ -125,7 +128,7 @@ class Collector {
       list.name ??= findFreeName((name) => builder.columns.has(name) || this.#taken.has(name));
       return [list.name, list.column.take(builder.rows)];
     });
-    if (hasRowValues(this.#options.values)) {
+    if (this.#options.isNumbered) {
       const numbers = builder.createColumn(rowNumberColumn, undefined);
       for (let row = 0; row < builder.rows; row++) numbers.put(row, builder.firstRow + row);
       labels.push([rowNumberColumn, numbers.take(builder.rows)]);
@@ -252,7 +255,14 @@ export async function collectTable(
         table.batches = [];
         return store.close();
       };
-      return { rows: collector.rows, table, labels, values, close };
+      return {
+        rows: collector.rows,
+        table,
+        labels,
+        values,
+        isNumbered: options.isNumbered === true,
+        close,
+      };
     }
     // A field first appeared after the column of the labels had taken its name.
     if (isStream(X))

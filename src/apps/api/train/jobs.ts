@@ -15,7 +15,7 @@ import { jobOptions } from '../../../jobs/options/train-options.ts';
 import { trainJob } from '../../../jobs/train/train.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { configError, exitCodeOf, toFault } from '../../../base/errors.ts';
-import { isProgramPath } from '../../../base/program-path.ts';
+import { importsUserCode } from '../../../base/program-path.ts';
 import { callOption, withCallbacks, type SafeCall } from '../hosts/callbacks.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
@@ -61,11 +61,11 @@ async function trainOnThreads(request: TrainCallOptions, { job, hooks }: Run): P
     await findPackageFiles();
     return trainJob(job, hooks);
   }
-  const { threads, consistency, model } = job;
+  const { threads, consistency } = job;
   const hostRequest = {
     threads,
     reproducible: consistency === 'bsp',
-    isCustomProgram: isProgramPath(model),
+    isCustomProgram: importsUserCode(job),
   };
   return sharedHostPool.use({ ...hostRequest, job: 'fit' }, hooks.signal, (host) =>
     trainJob(job, { ...hooks, makeHost: () => host }),

@@ -6,7 +6,7 @@ import { configError, fromFault, SystemError, type Fault } from '../../../base/e
 import { limits } from '../../../base/limits.ts';
 import { requirePackageFile } from '../../../base/package-files.ts';
 import { parsePortRange } from '../../../base/ports.ts';
-import { isProgramPath } from '../../../base/program-path.ts';
+import { hasInlineCode, importsUserCode, isProgramPath } from '../../../base/program-path.ts';
 import type { JobDone, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
 import { gainsFromWideTiles } from '../../../jobs/host/dense.ts';
@@ -70,6 +70,10 @@ export async function trainOnHosts(
   const { ssh = 'ssh', secret, insecure = false, maxRestarts, joinTimeout } = options;
   const aborted = new SystemError('ERR_ABORTED', 'the run was stopped before it finished');
   if (signal.aborted) throw aborted;
+  if (!isProgramPath(job.model) && hasInlineCode(job.options)) {
+    const remedy = 'export it from a module, and pass the path of that module';
+    throw new SystemError('ERR_CONFIG', `a function cannot be sent to other hosts: ${remedy}`);
+  }
   checkElasticJob(plan, job);
   const hostEntry = requirePackageFile('./host-actor.cjs');
   const secretFile = secret === undefined ? undefined : readSecret(secret);
@@ -80,7 +84,7 @@ export async function trainOnHosts(
   await launch({
     plan,
     job: { ...job, launch: { id: randomUUID(), isKubernetesJob: false } },
-    isCustomProgram: isProgramPath(job.model),
+    isCustomProgram: importsUserCode(job),
     deadlineMs: undefined,
     renderer: {
       show: (event) => onEvent(event),

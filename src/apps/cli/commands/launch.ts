@@ -8,7 +8,7 @@ import { isError } from '../../../base/built-ins.ts';
 import { SystemError, type Fault } from '../../../base/errors.ts';
 import { msg, splitLines, type Message } from '../../../base/message.ts';
 import { defaultThreads } from '../../../base/threads.ts';
-import { isProgramPath } from '../../../base/program-path.ts';
+import { importsUserCode } from '../../../base/program-path.ts';
 import { parseHostFile, parseHostList } from '../../../jobs/launcher/hosts.ts';
 import { checkElasticJob, launch } from '../../../jobs/launcher/launch.ts';
 import {
@@ -156,7 +156,7 @@ export async function runLaunch(
   return launch({
     plan,
     job: { ...job, launch: { id: randomUUID(), isKubernetesJob: false } },
-    isCustomProgram: job.command === 'train' && isProgramPath(job.model),
+    isCustomProgram: job.command === 'train' && importsUserCode(job),
     deadlineMs,
     renderer,
     hostEntry,

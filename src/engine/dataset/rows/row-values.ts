@@ -19,3 +19,10 @@ export const takeGroupsAndTimes = (
 });
 
 export const isWeight = (value: number): boolean => value >= 0 && value < Infinity;
+
+/** Gives the rows their positions in the source, which then follow them. `loaded`: the positions of those that were loaded. */
+export function numberRows(data: Samples, loaded?: Int32Array): Samples {
+  const length = data.blocks.reduce((sum, { rows }) => sum + rows, 0);
+  const rows = data.rowNumbers ?? new Int32Array(length).map((_, row) => data.first + row);
+  return { ...data, rowNumbers: loaded ? rows.map((row) => loaded[row]!) : rows };
+}

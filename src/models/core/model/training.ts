@@ -118,6 +118,8 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   readonly tolerance: number | undefined;
   readonly seed: number;
   readonly audit: boolean;
+  /** For a custom metric: the classes, with the types that the caller's labels have. */
+  readonly classLabels?: readonly unknown[];
   /** Only the model's predictions are needed. */
   readonly isTrial?: true;
   /** The model for a warm start. It is of the same kind, and every host has its tensors. */

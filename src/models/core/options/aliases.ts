@@ -11,11 +11,12 @@ import {
   type OptionSpec,
   type ScalarOptions,
 } from './options.ts';
+import { isUserCode } from './forms.ts';
 
 /** Options by their names in programs. */
 type Settings = Readonly<Record<string, unknown>>;
 
-type Named = Pick<OptionSpec, 'name' | 'aliases'>;
+type Named = Pick<OptionSpec, 'name' | 'aliases' | 'form'>;
 
 /** How a route reports an alias that cannot be used, and writes options in that report. */
 export type AliasRoute = {
@@ -76,7 +77,7 @@ function expandShorthands(specs: readonly OptionSpec[], given: Settings, task: u
 
 /** What an alias with this value stands for; or else the rule that it violates. */
 function resolveAlias(
-  { name, alias, target }: ReturnType<typeof listAliases>[number],
+  { name, alias, spec, target }: ReturnType<typeof listAliases>[number],
   settings: Settings,
   { task, spell }: Pick<AliasRoute, 'spell'> & { readonly task: unknown },
 ): Expansion | string {
@@ -85,7 +86,8 @@ function resolveAlias(
   const unmet = Object.entries(requires).find(([other, needed]) => settings[other] !== needed);
   if (unmet && value === peerDefault) return {};
   if (unmet) return [`${spell(name)} needs ${spell(...unmet)}`, ...(hint ? [hint] : [])].join('; ');
-  const valid = values && selectForTask(values, task);
+  const isCode = spec.form === 'code' && isUserCode(value);
+  const valid = values && !isCode ? selectForTask(values, task) : undefined;
   const expansion = valid ? valid.get(String(value)) : { ...alias, sets: { [target]: value } };
   if (expansion === undefined)
     return `${spell(name)} must be one of ${[...valid!.keys()].join(', ')}, got ${formatExcerpt(value)}`;

@@ -5,12 +5,14 @@ import { configError, throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { kebabCase } from '../../../base/name-case.ts';
 import {
+  inlineCodeText,
   parseClassWeights,
   parseGroups,
   parsePoints,
   parseSigns,
   type StructuredValue,
 } from '../../../base/option-text.ts';
+import { isProgramPath } from '../../../base/program-path.ts';
 
 /** What a program may write for an option of each form. */
 export type FormValues = {
@@ -22,6 +24,9 @@ export type FormValues = {
   layers: readonly (string | number)[];
   /** A list, of which only the last item counts, as XGBoost's metrics for early stopping. */
   last: readonly string[];
+  levels: readonly number[];
+  /** See `withCode`. */
+  code: never;
 };
 
 export type Form = keyof FormValues;
@@ -43,6 +48,21 @@ function readSigns(name: string, value: object): StructuredValue {
 const isListOfLists = (value: object): value is ArrayLike<unknown>[] =>
   Array.isArray(value) && value.every((item) => typeof item === 'object' && item !== null);
 
+function readLevels(name: string, items: readonly unknown[]): StructuredValue {
+  const levels = items.filter((item) => typeof item === 'number');
+  const isValid = (level: number, i: number) => level > (levels[i - 1] ?? 0) && level < 1;
+  if (levels.length > 0 && levels.length === items.length && levels.every(isValid))
+    return { levels };
+  const rule = msg`--${kebabCase(name)} must list numbers between 0 and 1 in ascending order`;
+  throw configError(rule, items);
+}
+
+/** True for a value that an option of the form `code` takes beside its words. */
+export const isUserCode = (value: unknown): boolean =>
+  typeof value === 'string'
+    ? isProgramPath(value) || value === inlineCodeText
+    : typeof value === 'function' || (typeof value === 'object' && value !== null);
+
 /** Converts a program's list or object. An invalid one is returned as it is, for `checkOptions` to report. */
 export function readForm(form: Form, name: string, value: object): unknown {
   switch (form) {
@@ -60,6 +80,12 @@ export function readForm(form: Form, name: string, value: object): unknown {
       return Array.isArray(value) ? value.join() : value;
     case 'last':
       return Array.isArray(value) ? value.at(-1) : value;
+    case 'levels':
+      return Array.isArray(value) ? readLevels(name, value) : value;
+    case 'code': {
+      const last: unknown = Array.isArray(value) ? value.at(-1) : value;
+      return typeof last !== 'string' && isUserCode(last) ? { code: last } : last;
+    }
   }
 }
 
@@ -78,6 +104,18 @@ export function parseForm(form: Form, name: string, text: string): StructuredVal
       return parseGroups(text);
     case 'points':
       return parsePoints(text) ?? text;
+    case 'levels':
+      return /[,[]/.test(text)
+        ? readLevels(
+            name,
+            text
+              .replace(/^\[(.*)\]$/, '$1')
+              .split(',')
+              .map(Number),
+          )
+        : text;
+    case 'code':
+      return isUserCode(text) ? { code: text } : text;
     case 'sizes':
     case 'layers':
     case 'last':

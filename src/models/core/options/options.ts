@@ -1,6 +1,11 @@
 // Options, metrics and λ paths of models as data, for the command line, the library and jobs.
 import { camelCase, kebabCase } from '../../../base/name-case.ts';
-import { toOptionText, type StructuredValue } from '../../../base/option-text.ts';
+import {
+  toOptionText,
+  type QuantileLevels,
+  type StructuredValue,
+  type UserCode,
+} from '../../../base/option-text.ts';
 import { joinMessages, msg, type Message } from '../../../base/message.ts';
 import { parseForm, type Form, type FormValues } from './forms.ts';
 
@@ -180,10 +185,12 @@ export const withShorthands = <T extends Value | undefined, X, Word extends stri
 export const withAutoDefault = <T extends number | undefined>(option: Option<T>) =>
   withShorthands(option, { auto: {} });
 
+type ModulePath = `${string}.${'js' | 'mjs' | 'ts' | 'mts'}`;
+
 type AliasTypes<Aliases, Own> = {
   readonly [Name in keyof Aliases]: Aliases[Name] extends { readonly values: infer Values }
-    ? Spelled<keyof Values>
-    : Own;
+    ? Spelled<keyof Values> | Extract<Exclude<Own, StructuredValue>, object | ModulePath>
+    : Exclude<Own, QuantileLevels>;
 };
 
 /** Adds the names that other libraries have for the option. */
@@ -206,6 +213,12 @@ export const withForm = <T extends Value | undefined, X, F extends Form>(
   option: Option<T, X>,
   form: F,
 ) => ({ ...option, form }) as Option<Parsed<T, F>, X | FormValues[F]>;
+
+/** Lets the option take a user's function of the type `Code`, or a module that exports one. */
+export const withCode =
+  <Code>() =>
+  <T extends Value | undefined, X>(option: Option<T, X>) =>
+    ({ ...option, form: 'code' }) as Option<T | UserCode, X | Code | ModulePath | URL>;
 
 export function flag(help: string, defaultValue: boolean): Option<boolean> {
   return { type: 'boolean', help, default: defaultValue };

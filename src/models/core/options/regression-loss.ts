@@ -63,7 +63,7 @@ export function checkInterval({
 }
 
 type LossOptions = {
-  readonly loss: RegressionLoss['kind'] | 'squared_error';
+  readonly loss: RegressionLoss['kind'] | 'squared_error' | 'custom';
   readonly exposure: string | undefined;
 };
 

@@ -1,5 +1,5 @@
 // The type of the options that a program writes, derived from their table: that of a model, or of a job.
-import type { ClassWeightList } from '../../../base/option-text.ts';
+import type { ClassWeightList, QuantileLevels, UserCode } from '../../../base/option-text.ts';
 import type { OptionTable } from './options.ts';
 
 type Declarations = Readonly<Record<string, Pick<OptionTable[string], 'default' | 'types'>>>;
@@ -7,9 +7,11 @@ type Declarations = Readonly<Record<string, Pick<OptionTable[string], 'default' 
 /** A program may also write a structured value as its text. */
 type Written<Value> = Value extends ClassWeightList
   ? `${string}=${string}`
-  : Value extends object
-    ? string
-    : Value;
+  : Value extends UserCode | QuantileLevels
+    ? never
+    : Value extends object
+      ? string
+      : Value;
 
 type Intersect<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
   all: infer All,

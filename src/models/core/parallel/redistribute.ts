@@ -171,7 +171,7 @@ function* selectBlocks(
   return runs.flatMap((run) => sliceSamples(arena, data, run));
 }
 
-/** The weights, offsets, targets, groups and times of this host's rows. */
+/** The weights, offsets, targets, groups, times and numbers of this host's rows. */
 function listRowValues(arena: Arena, data: Samples): readonly Float64Array[] {
   const { i32, f64 } = arena;
   const rows = countLocalRows(data);
@@ -195,13 +195,14 @@ function listRowValues(arena: Arena, data: Samples): readonly Float64Array[] {
     ...(data.targets ?? []).flatMap(listTarget),
     ...pad(data.groups),
     ...pad(data.times),
+    ...pad(data.rowNumbers),
   ];
 }
 
 /** The inverse of `listRowValues`. */
 function storeRowValues(
   arena: Arena,
-  { weights, offsets, targets, groups, times }: Samples,
+  { weights, offsets, targets, groups, times, rowNumbers }: Samples,
   values: Float64Array[],
 ): Partial<Samples> {
   const storeNext = () => allocateRowValues(arena, values.shift()!);
@@ -216,6 +217,7 @@ function storeRowValues(
     ...(targets && { targets: targets.map(storeTarget) }),
     ...(groups && { groups: new Int32Array(values.shift()!) }),
     ...(times && { times: new Float32Array(values.shift()!) }),
+    ...(rowNumbers && { rowNumbers: new Int32Array(values.shift()!) }),
   };
 }
 

@@ -9,7 +9,7 @@ export const linkCode = {
   sum: links.DEFAULT_LINK,
   quantile: links.DEFAULT_LINK,
   exp: links.EXP,
-  // These occur only in converted models of other programs.
+  // These occur only in converted models of other programs, and with custom objectives.
   chance: links.SIGMOID,
   softplus: links.SOFTPLUS,
   square: links.SQUARE,

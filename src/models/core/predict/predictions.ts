@@ -32,6 +32,9 @@ export type PredictionIntervals = {
   readonly high: Float64Array;
 };
 
+/** One of several quantiles, for each row. */
+export type PredictedQuantile = { readonly level: number; readonly values: Float64Array };
+
 /** Numbers: one for each row, as precise as the type of `values`. */
 export type NumberPredictions = {
   readonly kind: 'numbers';
@@ -40,6 +43,8 @@ export type NumberPredictions = {
   readonly loss?: RegressionLoss;
   /** Prediction intervals, if the model was trained for them. */
   readonly ends?: PredictionIntervals;
+  /** In ascending order, if the model was trained for several quantiles. */
+  readonly quantiles?: readonly PredictedQuantile[];
   /** Number of leading digits that all values share, for labels far from 0. Printing adds them to the usual ones. */
   readonly offsetDigits?: number;
   /** The numbers are dates, in days since 1970. */
@@ -145,7 +150,7 @@ export function shiftPredictions<P extends Predictions>(predictions: P, facts: S
   return { ...shiftNumbers(predictions, () => offset), offsetDigits: countOffsetDigits(facts) };
 }
 
-/** Adds a number to each row's prediction, and to its interval. */
+/** Adds a number to each row's prediction, interval and quantiles. */
 export function shiftNumbers<P extends Predictions>(
   predictions: P,
   getShift: (row: number) => number,
@@ -153,10 +158,13 @@ export function shiftNumbers<P extends Predictions>(
   assert(predictions.kind === 'numbers', 'only numbers are shifted');
   const shift = (values: Float32Array | Float64Array) =>
     Float64Array.from(values).map((value, row) => value + getShift(row));
-  const { values, ends } = predictions;
+  const { values, ends, quantiles } = predictions;
   return {
     ...predictions,
     values: shift(values),
+    ...(quantiles && {
+      quantiles: quantiles.map((each) => ({ ...each, values: shift(each.values) })),
+    }),
     ...(ends && { ends: { ...ends, low: shift(ends.low), high: shift(ends.high) } }),
   };
 }

@@ -14,6 +14,7 @@ import { withLabelsAt } from '../../../engine/dataset/targets.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
 import type { BaseMargin, SharedFacts } from '../model/facts.ts';
+import { isUserCode } from '../options/forms.ts';
 import { text } from '../options/options.ts';
 import { hasLogLink } from '../options/regression-loss.ts';
 import { shiftNumbers } from '../predict/predictions.ts';
@@ -65,6 +66,11 @@ export async function loadBaseMargins(
   );
 }
 
+const attachMargins = (arena: Arena, data: Samples, margins: Float64Array): Samples => ({
+  ...data,
+  offsets: data.offsets ?? allocateRowValues(arena, margins),
+});
+
 /** The rows as the model inside gets them. */
 function applyMargins(
   arena: Arena,
@@ -72,7 +78,7 @@ function applyMargins(
   margins: Float64Array,
   { shiftsLabels }: BaseMargin,
 ): Samples {
-  if (!shiftsLabels) return { ...data, offsets: data.offsets ?? allocateRowValues(arena, margins) };
+  if (!shiftsLabels) return attachMargins(arena, data, margins);
   const { offsets: _, ...rows } = data;
   const labels = readExactLabels(arena, data);
   for (let row = 0; row < labels.length; row++) labels[row]! -= margins[row]!;
@@ -95,9 +101,12 @@ function checkTraining({ data, options }: TrainRequest<Samples>): void {
     const rule = msg`--base-margin is one number for each row, so it needs two classes`;
     throwConfigError(msg`${rule}, got ${classes.length}: train each class against the rest`);
   }
-  if (options['interval'] !== undefined && hasLogLink(options['loss']))
+  const loss = isUserCode(options['loss'])
+    ? 'a custom objective'
+    : hasLogLink(options['loss']) && 'a log link';
+  if (options['interval'] !== undefined && loss)
     throwConfigError(
-      msg`with a log link, --interval and --base-margin are mutually exclusive: remove one of them`,
+      msg`with ${loss}, --interval and --base-margin are mutually exclusive: remove one of them`,
     );
   if (options['updates'] === 'independent' && classes.length > 0)
     throwConfigError(msg`--base-margin needs --updates joint`);
@@ -136,13 +145,14 @@ function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
     if (baseMargin === undefined) return model.train(session, request);
     checkTraining(request);
     const [{ arena }, { arrived }] = [session.host, session];
-    const prepare = async (rows: Samples, subject?: string) =>
-      applyMargins(
-        arena,
-        rows,
-        await loadBaseMargins(arena, rows, baseMargin, subject),
-        baseMargin,
-      );
+    const prepare = async (rows: Samples, subject?: string) => {
+      const margins = await loadBaseMargins(arena, rows, baseMargin, subject);
+      const applied = applyMargins(arena, rows, margins, baseMargin);
+      // A custom metric gets the whole labels and predictions, so it needs the margins beside residual labels.
+      return isUserCode(request.options['eval-metric'])
+        ? attachMargins(arena, applied, margins)
+        : applied;
+    };
     const mark = (trained: TrainedModel) => ({
       ...trained,
       facts: { ...trained.facts, baseMargin },

@@ -21,6 +21,7 @@ import { shiftPredictions } from '../predict/predictions.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
 import { hasLogLink } from '../options/regression-loss.ts';
 import { getReplayed } from '../settings/settings.ts';
+import { isUserCode } from '../options/forms.ts';
 
 /** Rows that the scaling is fitted on. Huber's δ starts at the scale, so it is worth the time to sort more. */
 const SAMPLE_ROWS = { usual: 10_000, huber: 100_000 };
@@ -69,6 +70,7 @@ function findFixedOffset(request: TrainRequest<Samples>) {
   const { loss, task } = options;
   // These models depend on where 0 is.
   if (hasLogLink(loss)) return { offset: 0, cause: msg`--loss ${toOptionText(loss)}` };
+  if (isUserCode(loss)) return { offset: 0, cause: 'a custom objective' };
   if (options['fit-intercept'] === false) return { offset: 0, cause: msg`--no-fit-intercept` };
   if (options['intercept-scaling'] !== undefined)
     return { offset: 0, cause: msg`--intercept-scaling` };

@@ -21,10 +21,14 @@ export type Settings = {
   readonly input?: SettingMap;
   /** The columns of a table, grouped by their type and its source. */
   readonly columns?: readonly (Setting & { readonly columnNames: readonly string[] })[];
-  /** If each target has a model of its own: what was chosen for each. */
+  /** If each target or quantile has a model of its own: what was chosen for each. */
   readonly targets?: Readonly<Record<string, SettingMap>>;
 };
 
 /** A replayed setting that is no option, for the stages that all models share. */
 export const getReplayed = (request: { readonly replayed?: Settings | undefined }, name: string) =>
   request.replayed?.options[name]?.value;
+
+/** The replayed settings of one of `targets`. */
+export const selectTargetSettings = (replayed: Settings | undefined, name: string) =>
+  replayed && { options: { ...replayed.options, ...replayed.targets?.[name] } };

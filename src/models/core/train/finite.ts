@@ -3,6 +3,7 @@ import { getMessage, SystemError } from '../../../base/errors.ts';
 import { msg, type Message } from '../../../base/message.ts';
 import { formatOptionFlags, type ModelOptions, type OptionSpec } from '../options/options.ts';
 import type { TrainOutcome } from '../model.ts';
+import { hasUserCode } from '../../../base/program-path.ts';
 
 /** The numeric options that differ from their defaults, such as `--lambda 1e+20 --learning-rate 5`. */
 function formatChangedOptions(specs: readonly OptionSpec[], options: ModelOptions): Message {
@@ -22,7 +23,7 @@ export async function trainFinite(
   const cause = changed === '' ? 'scale the data' : msg`the cause may be ${changed}`;
   const outcome = await train().catch((error: unknown) => {
     const hasDiverged = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
-    if (!hasDiverged || changed === '') throw error;
+    if (!hasDiverged || changed === '' || hasUserCode(options)) throw error;
     throw new SystemError(error.code, msg`${getMessage(error)}; ${cause}`, { cause: error });
   });
   // A user's program may lack an objective.

@@ -1,10 +1,9 @@
 // Learns several targets with a model that predicts one: trains a model for each target, one after the other.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
-import { tensorBytes } from '../../store/tensors.ts';
-import { copyTensor } from '../../store/windows.ts';
 import { averageMetrics } from '../../metrics/compare.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
+import { selectTargetSettings } from '../settings/settings.ts';
+import { keepOnly } from './keep-tensors.ts';
 import { columnMetadata } from '../define.ts';
 import type { FitResult, Train } from './fit-result.ts';
 import type { Tensor } from '../model.ts';
@@ -12,21 +11,7 @@ import type { Metrics } from '../options/options.ts';
 import { listDeclaredTensors } from '../../store/stored.ts';
 import type { StateRules } from '../../store/stored-rules.ts';
 import { mergeTargets, type TargetModel } from '../save/targets.ts';
-
-/** Moves the tensors down to `mark`, and frees all other memory after it. */
-function keepOnly(arena: Arena, mark: number, tensors: readonly Tensor[]): readonly Tensor[] {
-  const copies = tensors.map((tensor) =>
-    tensor.lay
-      ? new Uint8Array(copyTensor(arena, tensor).buffer)
-      : arena.u8.slice(tensor.at, tensor.at + tensorBytes(tensor)),
-  );
-  arena.release(mark);
-  return tensors.map(({ lay: _, pick: __, ...tensor }, i) => {
-    const at = arena.allocate(copies[i]!.length + 16);
-    arena.u8.set(copies[i]!, at);
-    return { ...tensor, at };
-  });
-}
+import { throwConfigError } from '../../../base/errors.ts';
 
 type TargetResult = Pick<FitResult, 'run' | 'passes' | 'converged' | 'settings'> & {
   readonly model: TargetModel<Tensor>;
@@ -46,11 +31,11 @@ export function fitEachTarget<Values>(
     for (const target of data.targets ?? []) {
       const mark = arena.mark();
       const targetData = withTarget(data, target);
-      const replayed = request.replayed && {
-        options: { ...request.replayed.options, ...request.replayed.targets?.[target.name] },
-      };
+      const replayed = selectTargetSettings(request.replayed, target.name);
       const targetRequest = { ...request, data: targetData, test: undefined, replayed };
       const fitResult = await train(session, targetRequest);
+      if ('quantiles' in fitResult.facts)
+        throwConfigError('several quantiles need a single target: fit a model for each target');
       const {
         facts: extraFacts,
         objective,

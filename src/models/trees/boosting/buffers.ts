@@ -11,11 +11,12 @@ import type {
   TypedPushContext,
   TypedScheduleContext,
 } from '../../core/solver/typed-program.ts';
-import { createMergeableMetric } from '../../metrics/mergeable.ts';
+import { createMergeableMetric, type MergeableName } from '../../metrics/mergeable.ts';
 import { readPositiveClass } from '../../metrics/positive-class.ts';
 import type { TreeCounts } from '../stored.ts';
 import { treeBuffers } from '../tree-buffers.ts';
 import type { BoostOptions } from './worker-group.ts';
+import { countObjectiveCells } from './custom-gradients.ts';
 
 /** Number of f64 sums per partition: class weights in the `sumPriors` phase, losses and weights in other phases. */
 export const sumCells = ({ classes }: Samples): number => align(Math.max(classes.length, 4), 8);
@@ -29,7 +30,7 @@ export const stopsByMetric = ({ stopBy, held }: BoostOptions): boolean =>
 export function createStopMetric({ data, options }: Pick<Setup<BoostOptions>, 'data' | 'options'>) {
   const samples = data as Samples;
   const labels = { classes: samples.classes.length, positive: readPositiveClass(samples) };
-  return createMergeableMetric(options.stopBy!, labels);
+  return createMergeableMetric(options.stopBy as MergeableName, labels);
 }
 
 /** Largest possible numbers of trees, nodes and words. */
@@ -46,6 +47,8 @@ export function boostBuffers(setup: Setup<BoostOptions>) {
   const { options, partitions } = setup;
   const data = setup.data as Samples;
   const scores = countLocalRows(data) * options.outputs;
+  const isCustom = options.loss.kind === 'custom';
+  const hasCustomMetric = typeof options.stopBy === 'object';
   return {
     scores: f32(scores),
     gradients: i32(2 * scores),
@@ -62,7 +65,13 @@ export function boostBuffers(setup: Setup<BoostOptions>) {
     results: f64(8),
     /** `State.curve`, and NaN after its end. */
     curve: f64(options.fold === undefined ? 0 : options.turns + 1),
-    holdoutCounts: i32(stopsByMetric(options) ? createStopMetric(setup).cells : 0),
+    holdoutCounts: i32(
+      stopsByMetric(options) && !hasCustomMetric ? createStopMetric(setup).cells : 0,
+    ),
+    customMetric: f64(Number(hasCustomMetric)),
+    /** For a custom objective: the gradient and the score of its last call, laid out like `gradients`. */
+    previous: f32(isCustom ? 2 * scores : 0),
+    objectiveSums: f64(isCustom ? partitions * countObjectiveCells(options.outputs) : 0),
   };
 }
 
@@ -73,5 +82,14 @@ export type BoostScheduler<State = unknown> = TypedScheduleContext<BoostOptions,
 
 export type GroupContext = Pick<
   BoostContext,
-  'arena' | 'kernels' | 'options' | 'data' | 'seed' | 'workers' | 'partitions' | 'hosts' | 'buffers'
+  | 'arena'
+  | 'kernels'
+  | 'userKernels'
+  | 'options'
+  | 'data'
+  | 'seed'
+  | 'workers'
+  | 'partitions'
+  | 'hosts'
+  | 'buffers'
 >;

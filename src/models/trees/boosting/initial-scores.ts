@@ -65,7 +65,7 @@ export async function computeInitialScores(
   },
 ): Promise<number> {
   const { arena } = session.host;
-  const offsets = viewOffsets(arena, data);
+  const offsets = data.hasResidualLabels ? undefined : viewOffsets(arena, data);
   if (offsets === undefined) return from ? computeRawScores(session, from, data) : 0;
   const rows = countLocalRows(data);
   const at = from ? await computeRawScores(session, from, data) : arena.allocate(rows * 8 + 16);

@@ -5,7 +5,8 @@ import { sortWeightedInSteps } from '../../../base/weighted-quantile.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
-import { sides, boundTensorName, type IntervalBound, type Interval } from '../interval.ts';
+import { sides, type Interval } from '../interval.ts';
+import { prefixTensors, type MemberTrees } from '../members.ts';
 import { predictNumbers } from '../score.ts';
 import { readWeight } from '../bins.ts';
 import { gatherLabelSample, resampleLabels } from './labels.ts';
@@ -26,7 +27,7 @@ import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 const defaultHoldout = 0.2;
 
 /** A trained regression model. */
-type BoundModel = { readonly facts: IntervalBound; readonly tensors: readonly Tensor[] };
+type BoundModel = { readonly facts: MemberTrees; readonly tensors: readonly Tensor[] };
 
 type BoundsRequest = {
   readonly data: Samples;
@@ -103,8 +104,6 @@ export async function trainIntervalBounds(
   const [low, high] = bounds.map(({ facts: { trees, offset } }, i) => {
     return { trees, offset: offset + (i === 0 ? -width : width) };
   });
-  const tensors = bounds.flatMap((end, i) =>
-    end.tensors.map((tensor) => ({ ...tensor, name: boundTensorName(sides[i]!, tensor.name) })),
-  );
+  const tensors = bounds.flatMap((end, i) => prefixTensors(`${sides[i]!}.`, end.tensors));
   return { interval: { percent, ends: { low: low!, high: high! } }, tensors };
 }

@@ -7,6 +7,7 @@
 // too few rows. Rarely, a valid child of many light rows is passed over.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { robustRowsPerLeaf, type Options, type TreeOptions } from './options.ts';
+import { resolveLossName } from './loss.ts';
 
 export type LeafRows = { readonly min: number; readonly bits: number };
 
@@ -19,8 +20,9 @@ export const countDefaultLeafRows = ({ loss, delta, minSamplesLeaf }: Options): 
 
 /** True if --min-samples-leaf is a limit on a sum of Hessians, because every row has the Hessian 1. */
 export function limitsHessians({ weights }: Samples, options: Options): boolean {
-  const { task, minSamplesLeaf = 1, loss = 'squared_error' } = options;
-  const isUnit = task === 'regression' && ['squared_error', 'quantile'].includes(loss);
+  const { task, minSamplesLeaf = 1 } = options;
+  const isUnit =
+    task === 'regression' && ['squared_error', 'quantile'].includes(resolveLossName(options));
   return minSamplesLeaf > 1 && isUnit && weights === undefined;
 }
 

@@ -5,7 +5,6 @@ import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
 import * as losses from '../../../engine/memory/bindings/trees/gradients.ts';
-import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { Session } from '../../core/model.ts';
 import {
   checkExposure,
@@ -18,10 +17,14 @@ import type { BinnedRows } from '../bins.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { gatherLabelSample, resampleLabels } from './labels.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { assert } from '../../../base/assert.ts';
+import type { QuantileLevels, UserCode } from '../../../base/option-text.ts';
+import type { CodeSource } from './user-code.ts';
 
 /** The kernels' codes for the losses. Formulas: assembly/trees/gradients.ts, and assembly/trees/rank.ts for ranking. */
 export const lossCode = {
   rank: 0,
+  custom: 0,
   softmax: losses.SOFTMAX,
   logistic: losses.LOGISTIC,
   squared: losses.SQUARES,
@@ -47,6 +50,11 @@ export type Loss = {
   readonly curvature?: number;
   /** Size of a typical row's gain, if it depends on the unit of the labels. */
   readonly unit?: number;
+  /** For a custom objective. `initial`: the scores before the first tree, if it fixes them. */
+  readonly custom?: CodeSource & {
+    readonly link: TreesMetadata['link'];
+    readonly initial: readonly number[] | undefined;
+  };
 };
 
 /**
@@ -54,7 +62,7 @@ export type Loss = {
  * their Hessian grows at most by e^t, so a leaf lowers its loss if η (e^t − 1 − t) < t². That holds up to t = min(3, 1.5 / η).
  */
 export function getMaxLeafValue({
-  loss: { kind },
+  loss: { kind, custom },
   rate,
   maxDeltaStep,
 }: {
@@ -63,7 +71,8 @@ export function getMaxLeafValue({
   readonly maxDeltaStep: number | undefined;
 }): number {
   if (maxDeltaStep !== undefined) return maxDeltaStep || Infinity;
-  if (kind === 'squared' || kind === 'huber' || kind === 'quantile') return Infinity;
+  if (kind === 'squared' || kind === 'huber' || kind === 'quantile' || custom?.link === 'sum')
+    return Infinity;
   return Math.min(maxLogStep, 1.5 / rate) / rate;
 }
 
@@ -96,10 +105,10 @@ export async function quantileLoss(
 
 type LossOptions = {
   readonly task: string;
-  readonly loss: OptionValues<typeof lossOptions>['loss'] | undefined;
+  readonly loss: OptionValues<typeof lossOptions>['loss'] | UserCode | undefined;
   readonly power: number;
   readonly delta: number | undefined;
-  readonly quantile: number | undefined;
+  readonly quantile: number | QuantileLevels | undefined;
   readonly exposure: string | undefined;
   readonly monotoneConstraints: object | undefined;
   readonly hessianUnit?: number | undefined;
@@ -110,13 +119,18 @@ export const resolveLossName = ({
   loss = 'squared_error',
   quantile,
 }: Partial<Pick<LossOptions, 'loss' | 'quantile'>>) =>
-  loss === 'squared_error' && quantile !== undefined ? 'quantile' : loss;
+  typeof loss === 'object'
+    ? 'custom'
+    : loss === 'squared_error' && quantile !== undefined
+      ? 'quantile'
+      : loss;
 
 /** @throws ERR_CONFIG for options that exclude each other */
 export function checkLoss(options: LossOptions): void {
   const { task, quantile, monotoneConstraints } = options;
   const loss = resolveLossName(options);
   checkExposure({ ...options, loss });
+  if (loss === 'custom' && quantile === undefined) return;
   if (loss === 'squared_error') return;
   const option = quantile === undefined ? msg`--loss ${loss}` : msg`--quantile`;
   if (task !== 'regression')
@@ -143,10 +157,12 @@ export async function createLoss(
   binned: BinnedRows,
 ): Promise<Loss> {
   const { task, power, delta, quantile = 0.5, hessianUnit } = options;
+  assert(typeof quantile === 'number', 'each of several quantiles has a training of its own');
   const [{ length }, { labelScale = 1 }] = [data.classes, data];
   if (task === 'ranking') return { kind: 'rank', shape: 0 };
   if (length > 0) return { kind: length > 2 ? 'softmax' : 'logistic', shape: 0 };
   const loss = resolveLossName(options);
+  assert(loss !== 'custom', 'a custom objective has its loss from open-code.ts');
   const { host, world } = session;
   await collective(world, 'targets', () =>
     Promise.resolve(checkTargets(host.arena, data, { loss })),
@@ -184,13 +200,19 @@ export const getRowCurvature = ({ kind, curvature, unit = 1 }: Loss): number =>
   kind === 'tweedie' && curvature === undefined ? unit : 1;
 
 /** The conversion of scores to predictions. */
-export function inferLink({ kind }: Loss): TreesMetadata['link'] {
+export function inferLink({ kind, custom }: Loss): TreesMetadata['link'] {
+  if (custom) return custom.link;
   if (kind === 'softmax' || kind === 'logistic' || kind === 'quantile') return kind;
   return kind === 'tweedie' ? 'exp' : 'sum';
 }
 
 /** The loss as model metadata, for evaluations. */
-export function lossMetadata({ kind, shape, curvature }: Loss): { readonly loss?: RegressionLoss } {
+export function lossMetadata({
+  kind,
+  shape,
+  curvature,
+}: Loss): Pick<TreesMetadata, 'loss' | 'customObjective'> {
+  if (kind === 'custom') return { customObjective: true };
   if (curvature !== undefined) return {};
   if (kind === 'quantile') return { loss: { kind, quantile: shape } };
   if (kind === 'huber') return { loss: { kind, delta: shape } };

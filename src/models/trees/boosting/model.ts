@@ -29,6 +29,9 @@ import { trainBoosting } from './train.ts';
 import { estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
+import { withQuantiles } from './each-quantile.ts';
+
+export { countRounds, truncateTrees } from './truncate.ts';
 
 export const boosting = defineModel<'samples', typeof options, ColumnFacts & TreesMetadata>({
   name: 'boosting',
@@ -55,7 +58,8 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   ],
   ...({ input: 'samples', coded: true } as const),
   labelsBy: ({ task = 'auto', ...userOptions }) => {
-    const isNumber = task === 'auto' && resolveLossName(userOptions) !== 'squared_error';
+    const isNumber =
+      task === 'auto' && !['squared_error', 'custom'].includes(resolveLossName(userOptions));
     return isNumber ? 'number' : labellingForTask(String(task));
   },
   groupBy: ({ task, group = 'qid' }) => (task === 'ranking' ? String(group) : undefined),
@@ -117,7 +121,7 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   // The trees of the classes alternate, so their number is fixed.
   axes: () => ({ remap: remapTrees, fixedClasses: true, sharedParameters: 'added trees' }),
   sampleWeights: treeWeights,
-  train: withFeatureStats(resolveThenTrain(resolveBoosting, trainBoosting)),
+  train: withFeatureStats(withQuantiles(resolveThenTrain(resolveBoosting, trainBoosting))),
   predict: predictTrees,
   async explain(...args) {
     return (await import('../explain/explain.ts')).explainTrees(...args);

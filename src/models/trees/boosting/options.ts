@@ -2,6 +2,7 @@
 import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { evalMetricOption, validationOption } from '../../core/holdout/holdout.ts';
 import {
+  withCode,
   withForm,
   withShorthands,
   withAliases,
@@ -21,6 +22,7 @@ import { baseMarginOption } from '../../core/prepare/base-margin.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { maxFeaturesOption } from '../feature-count.ts';
 import type { EncodingSettings } from '../target-encoding/statistics.ts';
+import type { CustomObjective } from '../../core/options/custom-objective.ts';
 
 /**
  * Tables with at most this many rows are easily overfitted. They get smaller trees, and more thorough trials.
@@ -88,10 +90,16 @@ export const options = {
   }),
   top: integer('ranking: NDCG cutoff', { default: 10, min: 1, max: 1000 }),
   quantile: withAliases(
-    number('regression: predict this quantile instead of the mean', {
-      above: 0,
-      max: 0.9999,
-    }),
+    withForm(
+      number(
+        'regression: predict this quantile instead of the mean, or several, as in 0.1,0.5,0.9',
+        {
+          above: 0,
+          max: 0.9999,
+        },
+      ),
+      'levels',
+    ),
     {
       quantileAlpha: {},
       alpha: {
@@ -103,9 +111,14 @@ export const options = {
   ),
   ...lossOptions,
   loss: withAliases(
-    withShorthands(
-      dataDependent(lossOptions.loss, 'squared_error; tweedie for heavily skewed targets'),
-      { log_loss: classification, absolute_error: absoluteError },
+    withCode<CustomObjective>()(
+      withShorthands(
+        dataDependent(
+          { ...lossOptions.loss, help: 'regression loss, or a module with a custom objective' },
+          'squared_error; tweedie for heavily skewed targets',
+        ),
+        { log_loss: classification, absolute_error: absoluteError },
+      ),
     ),
     { objective: { values: objectives } },
   ),
@@ -226,9 +239,17 @@ export const options = {
   ),
   ...validationOption,
   // The loss of a ranking is 1 − NDCG.
-  evalMetric: withShorthands(evalMetricOption.evalMetric, {
-    ndcg: { sets: { task: 'ranking', evalMetric: 'loss' } },
-  }),
+  evalMetric: withCode<(...args: never[]) => unknown>()(
+    withShorthands(
+      {
+        ...evalMetricOption.evalMetric,
+        help: 'validation metric for early stopping, or a module with a custom one',
+      },
+      {
+        ndcg: { sets: { task: 'ranking', evalMetric: 'loss' } },
+      },
+    ),
+  ),
   monotoneConstraints: withForm(
     text(
       'monotonic constraints: features in which the prediction can only increase (+) or decrease (-)',

@@ -2,6 +2,7 @@
 //
 //   prior   sums the weights of each class, or the labels for regression
 //   pairs   for rankings: sums the gradients of pairs of rows
+//   custom  calls a custom objective
 //   turn    starts a round: computes gradients and losses. With `grows`, then does the same as `grow`
 //   grow    all workers grow the round's trees together, and add them to the scores
 
@@ -25,6 +26,7 @@ export type RoundParams = {
 export type Phase =
   | { readonly kind: 'prior' }
   | { readonly kind: 'pairs'; readonly turn: number }
+  | { readonly kind: 'custom'; readonly turn: number; readonly offset: number }
   | (RoundParams & { readonly kind: 'turn'; readonly grows: boolean });
 
 export type GrowPhase = RoundParams & { readonly kind: 'grow' };

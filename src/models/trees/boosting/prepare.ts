@@ -7,7 +7,7 @@ import type { Session, TrainRequest } from '../../core/model.ts';
 import type { OptionValues } from '../../core/options/options.ts';
 import { checkInterval, hasLogLink } from '../../core/options/regression-loss.ts';
 import { readExposures } from '../../core/prepare/row-columns.ts';
-import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
+import { checkShape, throwWarmStartError } from '../../core/warm-start/warm-start-checks.ts';
 import { arrangeRows } from '../arrange.ts';
 import { toFeatureShare } from '../feature-count.ts';
 import type { TreesMetadata } from '../stored.ts';
@@ -26,15 +26,29 @@ import { chooseGroupWidth, usesSparseBins } from './memory.ts';
 import type { BoostSettings, options, Options, TreeOptions } from './options.ts';
 import { planHistograms } from './quantization.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
+import { linkCode } from '../../core/predict/link-functions.ts';
+import { openUserCode } from './open-code.ts';
+import { msg } from '../../../base/message.ts';
 
 export type BoostRequest = TrainRequest<Samples, OptionValues<typeof options>, TreesMetadata>;
 
 /** The loss to minimize. @throws ERR_CONFIG if the model of a warm start has a different loss */
 export async function resolveLoss(session: Session, table: BoostTable, given: Options) {
-  const loss = await createLoss(session, table.data, given, table.binned);
+  const loss = table.code?.loss ?? (await createLoss(session, table.data, given, table.binned));
   const from = table.from?.facts;
   const link = inferLink(loss);
   if (from === undefined || (link === 'quantile' && from.link === 'quantile')) return loss;
+  if (loss.custom ?? from.customObjective) {
+    if (!loss.custom)
+      session.warn(
+        msg`warm start: the model has a custom objective, but this run has none; set --objective`,
+      );
+    if (linkCode[link] === linkCode[from.link]) return loss;
+    throwWarmStartError(
+      'the model has another link function than the loss of this run',
+      'use a loss with the same link',
+    );
+  }
   const lossName = (facts: Pick<TreesMetadata, 'loss' | 'link'>) =>
     facts.loss?.kind ?? (facts.link === 'exp' ? 'tweedie' : 'squared_error');
   checkShape(
@@ -62,6 +76,7 @@ export async function prepareBoosting(
 ) {
   const { from, passes = Infinity, partitions = defaultPartitionCount(session.world) } = request;
   const { task } = given;
+  const code = await openUserCode(session, request, given);
   const { data, holdout, groups, bounds } = await arrangeRows(session, request.data, {
     partitions,
     validation: request.validation,
@@ -69,7 +84,8 @@ export async function prepareBoosting(
     top: task === 'ranking' ? given.top : undefined,
   });
   const width = chooseGroupWidth(data.columns);
-  const stopBy = stopMetric(given.evalMetric, task);
+  const stopBy =
+    typeof given.evalMetric === 'object' ? code!.stopBy : stopMetric(given.evalMetric, task);
   const turns = Math.min(given.nEstimators, passes);
   const { binned, columns } = await buildBinnedTable(session, data, {
     ...given,
@@ -110,7 +126,7 @@ export async function prepareBoosting(
     exposure: exposures === undefined ? 1 : await computeMeanExposure(session, data, exposures),
     first: locateWarmStartTrees(from),
   };
-  return { data, task, from, binned, encoder, fixed, trainingRows: request.data.rows };
+  return { data, task, from, binned, encoder, code, fixed, trainingRows: request.data.rows };
 }
 
 export type BoostTable = Awaited<ReturnType<typeof prepareBoosting>>;

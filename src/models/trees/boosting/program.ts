@@ -32,6 +32,8 @@ import { describeScores, registerScores } from './scores.ts';
 import { computeHoldoutMetric, evaluateHeldRows } from './stop-by.ts';
 import type { HeldRows, HoldoutReply, HoldoutWork } from './stop-by.ts';
 import { runWorkerPhase, startWorker } from './worker.ts';
+import { throwConfigError } from '../../../base/errors.ts';
+import { checkDerivatives, readObjectiveSums, searchInitialScores } from './custom-objective.ts';
 
 type Work =
   | PartitionTask<Phase | GrowPhase | { readonly kind: 'register' }>
@@ -56,6 +58,8 @@ type State = GradientBounds & {
   curve?: number[];
   forest: TreeCounts;
   blocks?: BlockPlan;
+  /** For a custom objective: the change of the loss since the start, of the training rows and of the held-out rows. */
+  changes?: readonly [training: number, held: number];
   /** Constant added to regression scores. */
   readonly offset: number;
 };
@@ -78,30 +82,44 @@ function initialOffset({ loss, exposure }: BoostOptions, mean: number, weight: n
   if (loss.kind === 'rank') return 0;
   // If all labels are 0, assume half an event to avoid log(0).
   if (loss.kind === 'tweedie') return Math.log((mean || 0.5 / weight) / exposure);
+  if (loss.custom?.link === 'exp') return mean > 0 ? Math.log(mean) : 0;
+  if (loss.custom?.link === 'chance') return 0;
   return loss.start ?? mean;
+}
+
+/** Makes these the scores before the first tree. Returns the offset, which only regression has. */
+function setInitialScores(ctx: Ctx, scores: readonly number[]): number {
+  const isRegression = (ctx.data as Samples).classes.length === 0;
+  ctx.buffers.prior.set(isRegression ? [0] : scores);
+  ctx.shareArray(ctx.buffers.prior);
+  return isRegression ? scores[0]! : 0;
 }
 
 /** Sets the initial scores (the classes' log odds, or the mean), and computes the total weight. */
 function* initState(ctx: Ctx): Steps<State> {
-  const { options, buffers } = ctx;
+  const { options } = ctx;
   const K = (ctx.data as Samples).classes.length;
   yield* runPhase(ctx, { kind: 'prior' });
   const sums = sumPartitions(ctx);
   const weight = K > 0 ? sums.subarray(0, K).reduce((a, b) => a + b, 0) : sums[0]!;
-  let prior = [0];
-  let { offset } = options;
+  let scores: readonly number[] = Array<number>(options.outputs).fill(options.offset);
   let loss = 0;
   if (K === 0) {
     const mean = weight > 0 ? sums[1]! / weight : 0;
-    if (options.first === undefined) offset = initialOffset(options, mean, weight);
+    if (options.first === undefined) scores = [initialOffset(options, mean, weight)];
+    const [offset = 0] = scores;
     loss = Math.max(0, sums[2]! - 2 * offset * sums[1]! + offset * offset * weight) / 2;
   } else if (options.first === undefined) {
     // Smooth by half a row per class, since a class may have no rows.
     const odds = Array.from(sums.subarray(0, K), (x) => Math.log((x + 0.5) / (weight + K / 2)));
-    prior = options.outputs === 1 ? [odds[1]! - odds[0]! - (options.margin ?? 0)] : odds;
-  } else prior = new Array<number>(options.outputs).fill(0);
-  buffers.prior.set(prior);
-  ctx.shareArray(buffers.prior);
+    scores = options.outputs === 1 ? [odds[1]! - odds[0]! - (options.margin ?? 0)] : odds;
+  }
+  if (options.loss.custom && options.first === undefined) {
+    const evaluate = (tried: readonly number[]) =>
+      runPhase(ctx, { kind: 'custom', turn: 0, offset: setInitialScores(ctx, tried) });
+    scores = options.loss.custom.initial ?? (yield* searchInitialScores(ctx, scores, evaluate));
+  }
+  const offset = setInitialScores(ctx, scores);
   const best = { turn: 0, score: Infinity, objective: Infinity };
   const forest = beginForest(ctx);
   const huber = options.loss.isAdaptive && { delta: options.loss.shape };
@@ -135,10 +153,34 @@ function* measureGradients(ctx: Ctx, state: State): Steps<void> {
   }
 }
 
+/** Calls a custom objective with the present scores. Returns the sums of the partitions. */
+function* callObjective(ctx: Ctx, state: State): Steps<Float64Array> {
+  yield* runPhase(ctx, { kind: 'custom', turn: state.turn, offset: state.offset });
+  checkDerivatives(ctx, state.turn);
+  const total = sumPartitions(ctx);
+  state.sizes = readSizes(ctx, total);
+  return total;
+}
+
+/** A round ends with the gradients of the next, so a run begins by computing them. @throws ERR_CONFIG if a checkpoint has others */
+function* beginObjective(ctx: Ctx, state: State): Steps<void> {
+  const saved = state.sizes;
+  yield* callObjective(ctx, state);
+  state.changes ??= [0, 0];
+  if (
+    state.turn === 0 ||
+    [0, 1].every((i) => Math.abs(state.sizes[i]! - saved[i]!) <= 1e-6 * saved[i]!)
+  )
+    return;
+  throwConfigError(
+    'the custom objective gives other gradients than when the checkpoint was saved: restore it, or use another checkpoint folder',
+  );
+}
+
 /** The ratio Var(gradient) / hessian of a row, assuming that the model's predictions are correct. */
-function estimateNoise({ options }: Ctx, { loss, weight, delta }: State): number {
+function estimateNoise(ctx: Ctx, { loss, weight, delta }: State): number {
   if (delta !== undefined) return clippedShare * delta ** 2;
-  const { kind, shape, unit } = options.loss;
+  const { kind, shape, unit } = ctx.options.loss;
   const deviance = (2 * loss) / Math.max(weight, 1e-30);
   switch (kind) {
     case 'squared':
@@ -148,6 +190,8 @@ function estimateNoise({ options }: Ctx, { loss, weight, delta }: State): number
       return Math.min(deviance, shape ** 2);
     case 'tweedie':
       return unit === undefined ? 1 : deviance;
+    case 'custom':
+      return readObjectiveSums(ctx).noise;
     case 'softmax':
       return 0.5;
     case 'quantile':
@@ -161,7 +205,8 @@ function estimateNoise({ options }: Ctx, { loss, weight, delta }: State): number
 /** Evaluates the trees so far. Returns the early-stopping metric, unless that is the loss. */
 function* evaluateRound(ctx: Ctx, state: State): Steps<number | undefined> {
   const total = sumPartitions(ctx);
-  const [sum = 0, weight = 0, holdoutLoss = 0, holdoutWeight = 0] = total;
+  const [, weight = 0, , holdoutWeight = 0] = total;
+  const [sum, holdoutLoss] = state.changes ?? [total[0]!, total[2]!];
   state.loss = sum;
   state.sizes = readSizes(ctx, total);
   state.objective = holdoutWeight > 0 ? holdoutLoss / holdoutWeight : sum / Math.max(weight, 1e-10);
@@ -239,6 +284,10 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   state.grows = grew || sample < 1 || (plan !== undefined && !hasBlocks);
   if (delta !== undefined) state.delta = updateDelta(state.sizes[0] / state.sizes[1], loss.shape);
   state.turn += 1;
+  if (state.changes) {
+    const total = yield* callObjective(ctx, state);
+    state.changes = [state.changes[0] + total[0]!, state.changes[1] + total[2]!];
+  }
   return false;
 }
 
@@ -304,9 +353,14 @@ export const boostGrow = defineTypedProgram({
   *steps(ctx: Ctx) {
     yield* onEveryPartition(ctx, { kind: 'register' as const });
     const pickContext = createContextPicker(ctx);
+    let lacksGradients = ctx.options.loss.kind === 'custom';
     const last = yield* walkPasses<BoostOptions, Work, HoldoutReply, State>(ctx, {
       begin: () => initState(ctx),
-      pass: (state) => runRound(pickContext(state.turn), state),
+      *pass(state) {
+        if (lacksGradients) yield* beginObjective(ctx, state);
+        lacksGradients = false;
+        return yield* runRound(pickContext(state.turn), state);
+      },
       checkpoint: ({ forest }) => toParts(viewTrees(ctx.buffers, forest)),
       sharded: describeScores(ctx),
     });

@@ -41,7 +41,7 @@ export type GradientBounds = {
   turn: number;
   /** Loss of the previous round. */
   loss: number;
-  /** For rankings and log links: bounds on the sums of |gradients| and of hessians, and on either in a single row. */
+  /** For rankings, custom objectives and log links: bounds on the sums of |gradients| and of hessians, and on either in a single row. */
   sizes: readonly [gradients: number, hessians: number, row?: number];
   /** Huber's δ in this round, if it follows the residuals. */
   delta?: number;
@@ -75,9 +75,10 @@ function boundGradients(
     case 'huber':
       return [(delta ?? shape) * weight, weight];
     case 'rank':
+    case 'custom':
     case 'tweedie': {
       // A log link has the sizes of the previous round, whose tree has changed a score by at most `maxLogStep`.
-      const growth = kind === 'rank' || needsDryRound(options, turn) ? 1 : Math.exp(maxLogStep);
+      const growth = kind !== 'tweedie' || needsDryRound(options, turn) ? 1 : Math.exp(maxLogStep);
       return maxWeight === undefined
         ? [growth * gradients, growth * hessians]
         : [growth * row, growth * row];

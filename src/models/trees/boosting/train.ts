@@ -30,7 +30,7 @@ export async function trainBoosting(
   const [{ options, seed }, { table, loss }] = [request, shared];
   const { data, task } = table;
   const trees = configureTrees(table, loss, { ...options, task });
-  const grow = createTrainer(session, { ...request, data }, table.encoder);
+  const grow = createTrainer(session, { ...request, data }, table);
   const patience = trees.held > 0 || options.earlyStopping ? trees.patience : 0;
   const { run, passes, ...fitted } = await grow(
     { ...trees, ...limitRounds(trees, options), patience },
@@ -43,6 +43,7 @@ export async function trainBoosting(
     outputs: trees.outputs,
     link: inferLink(loss),
     ...lossMetadata(loss),
+    ...(typeof trees.stopBy === 'object' && { customMetric: trees.stopBy.name }),
     ...(task === 'ranking' && { group: options.group ?? 'qid', top: options.top }),
     ...fitted.facts,
     ...addSeenWeight(request),
@@ -51,7 +52,9 @@ export async function trainBoosting(
   const isOwnTrial = trees.held > 0 && patience > 0 && options.rounds === undefined;
   const rounds = { value: passes, source: 'trial', by: 'boosting-trees' } as const;
   const objective = shared.objective ?? fitted.objective;
-  const beatsConstant = !trees.first && fitted.validation.after <= fitted.validation.before;
+  // Only the objective itself can say whether a custom one has beaten the constant.
+  const beatsConstant =
+    loss.kind === 'custom' || (!trees.first && fitted.validation.after <= fitted.validation.before);
   const settings = { options: isOwnTrial ? { rounds } : {} };
   const summary = { run, objective, passes, beatsConstant, settings };
   const { interval: percent } = options;

@@ -3,9 +3,9 @@ import { collective } from '../../../base/collective.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { run } from '../../core/train/run.ts';
+import { run, type RunOptions } from '../../core/train/run.ts';
 import { treeTensors, type TreeCounts } from '../stored.ts';
-import type { TargetEncoder } from '../target-encoding/encoder.ts';
+import type { BoostTable } from './prepare.ts';
 import { addBlockOptions } from './block-rounds.ts';
 import { boostGrow } from './program.ts';
 import { type BoostOptions, boostStepNs } from './worker-group.ts';
@@ -33,6 +33,29 @@ async function countResumedTrees({ checkpointer, world }: Session) {
   return (await collective(world, 'resumed trees', (comm) => comm.allGather(state?.forest)))[0];
 }
 
+/** An error of an inline function is thrown as it is, with its cause. */
+async function runWithCode(
+  session: Session,
+  request: RunOptions & { readonly data: Samples; readonly options: BoostOptions },
+  code: BoostTable['code'],
+) {
+  if (code === undefined) return run(session, boostGrow, request);
+  let failure: unknown;
+  function* onCall(call: unknown) {
+    try {
+      yield* code!.answer(request, call as never);
+    } catch (thrown) {
+      throw (failure ??= thrown);
+    }
+  }
+  const { userModules, userKernels } = code;
+  return run(session, boostGrow, { ...request, userModules, userKernels, onCall }).catch(
+    (thrown: unknown) => {
+      throw failure ?? thrown;
+    },
+  );
+}
+
 /** Returns a function that runs boosting with given options. `loss` renames the objective in progress reports. */
 export const createTrainer =
   (
@@ -42,7 +65,7 @@ export const createTrainer =
       seed,
       partitions = defaultPartitionCount(session.world),
     }: Pick<TrainRequest<Samples>, 'data' | 'seed' | 'partitions'>,
-    encoder: TargetEncoder | undefined,
+    { encoder, code }: Pick<BoostTable, 'encoder' | 'code'>,
   ) =>
   async (unscaled: BoostOptions, loss?: string) => {
     // `minLeaf` and `lambda` are given in rows; the kernels expect them in units of the hessian.
@@ -65,7 +88,7 @@ export const createTrainer =
       ? addBlockOptions(session.host.arena, options, encoded.blocks)
       : options;
     const runOptions = { data, seed, partitions, options: extended, stepNs, onEvent };
-    const result = await run(session, boostGrow, runOptions);
+    const result = await runWithCode(session, runOptions, code);
     const { results, curve } = result.buffers;
     const [trees = 0, nodes = 0, words = 0, passes = 0, offset = 0, objective = 0] = results;
     const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);

@@ -98,7 +98,7 @@ export async function tuneTrees(session: Session, request: BoostRequest, tuning:
     folds,
     async score(own, shape, fold) {
       const trees = { ...configureTrees(table, loss, { ...usual, ...shape }), ...limits };
-      const grow = createTrainer(own, { ...request, data: table.data }, table.encoder);
+      const grow = createTrainer(own, { ...request, data: table.data }, table);
       const fitted = await grow({ ...trees, fold: folds > 1 ? fold : undefined }, 'heldOutLoss');
       const { passes, objective, validation, curve } = fitted;
       return { passes, loss: objective, validations: [validation], curve };

@@ -11,6 +11,14 @@ import type { LeafRows } from './leaf-rows.ts';
 import type { Loss } from './loss.ts';
 import type { Holdout } from '../../core/holdout/inner-splits.ts';
 import type { StepCost } from '../../core/parallel/single-host.ts';
+import type { CodeSource } from './user-code.ts';
+
+/** A user's metric. `labels`: the classes, as it gets them. */
+export type CustomStop = CodeSource & {
+  readonly name: string;
+  readonly greaterIsBetter: boolean;
+  readonly labels: readonly unknown[];
+};
 
 /** Options that the boosting model passes to its program. */
 export type BoostOptions = BinnedRows &
@@ -40,7 +48,7 @@ export type BoostOptions = BinnedRows &
     readonly alpha?: number;
     readonly gamma?: number;
     /** Metric of the held-out rows that picks the best round; if undefined, the loss does. */
-    readonly stopBy: MergeableName | undefined;
+    readonly stopBy: MergeableName | CustomStop | undefined;
     /** Share of the rows sampled in each round. */
     readonly sample: number;
     /** Columns that trees may split on. `width` columns are interleaved in memory. */

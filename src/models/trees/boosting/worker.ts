@@ -12,8 +12,16 @@ import { rank_pairs } from '../../../engine/memory/bindings/trees/rank.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { Phase, RoundParams } from './phases.ts';
 import { encodeHoldout } from '../../core/holdout/inner-splits.ts';
-import { callKernel, viewRecord } from '../../core/solver/buffers.ts';
+import { callKernel, toAddresses, viewRecord } from '../../core/solver/buffers.ts';
 import { sumCells, type BoostWorker, type GroupContext } from './buffers.ts';
+import { callSupervisor } from '../../../engine/program/internals.ts';
+import { rangeItems } from '../../core/parallel/phases.ts';
+import {
+  computeDerivatives,
+  countObjectiveCells,
+  countObjectiveWorkBytes,
+} from './custom-gradients.ts';
+import { getModuleObjective } from './user-code.ts';
 
 export type WorkerState = ReturnType<typeof startWorker>;
 
@@ -22,12 +30,13 @@ type Ctx = GroupContext & Pick<BoostWorker<WorkerState>, 'state' | 'poll' | 'sha
 export function startWorker({ arena, data, options, seed }: GroupContext) {
   const rows = countLocalRows(data as Samples);
   const ranks = options.groups === undefined ? 0 : rankBytes(options.groups);
+  const custom = options.loss.custom ? countObjectiveWorkBytes(options.outputs) : 0;
   return {
     /** Number of rows on this host. */
     rows,
     /** The seed and the held-out rows, as kernels take them. */
     draws: encodeHoldout(options, seed, (data as Samples).first),
-    spare: arena.allocate(Math.max(ranks, FILL_WORK_BYTES)),
+    spare: arena.allocate(Math.max(ranks, custom, FILL_WORK_BYTES)),
   };
 }
 
@@ -112,6 +121,45 @@ function computePairGradients(ctx: Ctx, partitions: Range, round: number): void 
   });
 }
 
+function computeCustomGradients(
+  ctx: Ctx,
+  partitions: Range,
+  { turn, offset }: Readonly<Record<'turn' | 'offset', number>>,
+): void {
+  const { arena, options, state, userKernels } = ctx;
+  const [{ sums, objectiveSums }, data] = [ctx.buffers, ctx.data as Samples];
+  const [cells, extraCells] = [sumCells(data), countObjectiveCells(options.outputs)];
+  if (turn === 0) initScores(ctx, rowRange(ctx, partitions));
+  const parts = rangeItems(partitions).map((p) => ({
+    ...rowRange(ctx, { first: p, last: p + 1 }),
+    sums: viewRecord(sums, p, cells).fill(0).byteOffset,
+    extras: viewRecord(objectiveSums, p, extraCells).fill(0).byteOffset,
+  }));
+  const { scores, gradients, previous } = toAddresses(ctx.buffers);
+  const addresses = { scores, gradients, previous, work: state.spare };
+  const call = {
+    kind: 'objective',
+    turn,
+    offset,
+    parts,
+    draws: state.draws,
+    ...addresses,
+  } as const;
+  const { url } = options.loss.custom!;
+  if (url === undefined) callSupervisor(ctx, call);
+  else
+    for (const _ of computeDerivatives(
+      { arena, data, options, userKernels },
+      getModuleObjective(url),
+      call,
+    ))
+      ctx.poll();
+  ctx.shareArray(sums.subarray(partitions.first * cells, partitions.last * cells));
+  ctx.shareArray(
+    objectiveSums.subarray(partitions.first * extraCells, partitions.last * extraCells),
+  );
+}
+
 function computeGradients(
   ctx: Ctx,
   partitions: Range,
@@ -122,17 +170,18 @@ function computeGradients(
   const { outputs: K, loss, labels, weights, sample } = options;
   const rows = rowRange(ctx, partitions);
   const hScale = scales[1] / 2 ** (options.leafRows?.bits ?? 0);
-  if (loss.kind === 'rank') {
-    callKernel(ctx, 'boost_cells', {
-      first: rows.first,
-      last: rows.last,
-      seed,
-      turn: round,
-      sample: sample * 2 ** 32,
-      gScale: scales[0],
-      hScale,
-      gradients: ctx.buffers.gradients.byteOffset,
-    });
+  if (loss.kind === 'rank' || loss.kind === 'custom') {
+    for (let k = 0; k < K; k++)
+      callKernel(ctx, 'boost_cells', {
+        first: rows.first,
+        last: rows.last,
+        seed,
+        turn: round,
+        sample: sample * 2 ** 32,
+        gScale: scales[0],
+        hScale,
+        gradients: ctx.buffers.gradients.byteOffset + 8 * k * state.rows,
+      });
     return;
   }
   if (round === 0) initScores(ctx, rows);
@@ -185,6 +234,8 @@ export function runWorkerPhase(ctx: Ctx, phase: Phase, partitions: Range): void 
       return sumPriors(ctx, partitions);
     case 'pairs':
       return computePairGradients(ctx, partitions, phase.turn);
+    case 'custom':
+      return computeCustomGradients(ctx, partitions, phase);
     case 'turn':
       computeGradients(ctx, partitions, phase);
       return ctx.options.leafRows && markRows(ctx, partitions, ctx.options.leafRows);

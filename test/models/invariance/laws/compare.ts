@@ -61,7 +61,11 @@ function chooseRegressionLoss({ options, subject }: Job) {
   if (options['quantile'] === 0.8) return losses.pinball;
   const loss = options['loss'];
   if (loss === 'poisson' || loss === 'gamma' || loss === 'tweedie') return losses[loss];
-  const isRobust = loss === 'huber' || loss === 'quantile' || subject.model === 'svr';
+  const isRobust =
+    loss === 'huber' ||
+    loss === 'quantile' ||
+    Array.isArray(options['quantile']) ||
+    subject.model === 'svr';
   return isRobust ? losses.absolute : losses.squared;
 }
 

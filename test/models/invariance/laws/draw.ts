@@ -16,6 +16,7 @@ import { roundTripLaws } from './round-trips.ts';
 import { scaleLaws } from './scale.ts';
 import { trainingLaws } from './training.ts';
 import { viewLaws } from './views.ts';
+import { boostingLaws } from './boosting.ts';
 
 const laws: readonly Law[] = [
   ...batchLaws,
@@ -28,6 +29,7 @@ const laws: readonly Law[] = [
   ...exactRuleLaws,
   ...countLaws,
   ...marginLaws,
+  ...boostingLaws,
 ];
 
 function drawFeatures(law: Law, subject: Subject, random: Random): string[] {
@@ -66,7 +68,9 @@ function drawChoices(law: Law, subject: Subject, count: number, random: Random):
 const describe = (subject: Subject, options: Options, has: readonly string[], law: Law) =>
   [
     `${subject.name} (${subject.model} ${subject.role}${subject.members ? ` of ${subject.members}` : ''})`,
-    JSON.stringify(options).replaceAll('"', ''),
+    JSON.stringify(options, (_, value: unknown) =>
+      typeof value === 'function' ? value.name : value,
+    ).replaceAll('"', ''),
     `[${has.join(', ')}]: ${law.name}`,
   ].join(' ');
 

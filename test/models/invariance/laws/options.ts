@@ -2,6 +2,7 @@
 import { camelCase } from '../../../../src/base/name-case.ts';
 import { variants, type Task } from '../variants.ts';
 import type { Options, Role, Subject } from './exports.ts';
+import { logLoss, squaredError } from '../../../helpers/objectives.ts';
 
 const tasks: Readonly<Record<Role, readonly Task[]>> = {
   classifier: ['binary', 'multiclass'],
@@ -30,6 +31,13 @@ const commonOptions: readonly Options[] = [
   { degree: 3 },
   { strategy: 'most_frequent' },
 ];
+
+/** Options that the command line has no text for. */
+function listBoostingChoices({ model, role }: Subject): readonly Options[] {
+  if (model !== 'boosting' || role === 'ranker') return [];
+  if (role === 'classifier') return [{ objective: logLoss }];
+  return [{ objective: squaredError }, { quantile: [0.2, 0.5, 0.8] }];
+}
 
 /** Turns `--max-depth 4 --no-bias` into `{ maxDepth: 4, bias: false }`. */
 function parseOptions(text: string): Options {
@@ -64,7 +72,7 @@ export function listChoices(subject: Subject): readonly (readonly Options[])[] {
     .filter(({ task }) => tasks[subject.role].includes(task))
     .map(({ options }) => parseOptions(options))
     .map((options) => filterEntries(options, (key, value) => sizes[key] !== value));
-  return [subject.choices ?? own, commonOptions]
+  return [subject.choices ?? own, commonOptions, listBoostingChoices(subject)]
     .map((list) => list.filter((one) => Object.keys(one).length > 0 && subject.accepts(one)))
     .filter((list) => list.length > 0);
 }

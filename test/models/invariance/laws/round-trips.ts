@@ -80,8 +80,11 @@ const cloning: Law = {
         (subject.model === 'ensemble' || !subject.name.endsWith('CV')) && {
           'model.clone': () => model.clone(change),
           'model.getParams': () => construct(model),
-          'loaded.clone': () => loaded.clone(change),
-          'loaded.getParams': () => construct(loaded),
+          // A saved model has no functions.
+          ...(typeof job.options['objective'] !== 'function' && {
+            'loaded.clone': () => loaded.clone(change),
+            'loaded.getParams': () => construct(loaded),
+          }),
         }),
     };
     const expected = await respond(job, changed);

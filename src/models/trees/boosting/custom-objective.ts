@@ -1,0 +1,91 @@
+// The schedule's part of a custom objective (custom-gradients.ts): its sums, its errors and its initial scores.
+import { SystemError } from '../../../base/errors.ts';
+import { sumBy, upTo } from '../../../base/lists.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { viewRecord } from '../../core/solver/buffers.ts';
+import type { BoostScheduler } from './buffers.ts';
+import { countObjectiveCells, objectiveCell } from './custom-gradients.ts';
+
+const listPartitionCells = ({ partitions, options, buffers }: BoostScheduler) =>
+  upTo(partitions).map((p) =>
+    viewRecord(buffers.objectiveSums, p, countObjectiveCells(options.outputs)),
+  );
+
+const findFault = (ctx: BoostScheduler) =>
+  listPartitionCells(ctx)
+    .find((cells) => cells[objectiveCell.fault]! > 0)
+    ?.subarray(objectiveCell.fault);
+
+/** The sums of the last call. `noise`: the ratio Var(gradient) / hessian of a row. */
+export function readObjectiveSums(ctx: BoostScheduler) {
+  const partitions = listPartitionCells(ctx);
+  const add = (cell: number) => sumBy(partitions, (cells) => cells[cell]!);
+  const [gradients = [], hessians = []] = [0, 1].map((i) =>
+    upTo(ctx.options.outputs).map((k) => add(objectiveCell.byOutput + 2 * k + i)),
+  );
+  return { gradients, hessians, noise: add(objectiveCell.squares) / (sumBy(hessians) || 1) };
+}
+
+function nameRow(
+  { options: { heldFrom = Infinity } }: BoostScheduler,
+  row: number,
+  position: number,
+): string {
+  if (row > heldFrom) return `row ${row - heldFrom} of the validation set`;
+  return Number.isNaN(position)
+    ? `row ${row} of those that are not skipped or held out`
+    : `row ${position + 1}`;
+}
+
+/** @throws ERR_NOT_FINITE for the first row with such a result; ERR_PROGRAM if no tree could grow */
+export function checkDerivatives(ctx: BoostScheduler, turn: number): void {
+  const fault = findFault(ctx);
+  if (fault !== undefined) {
+    const [row = 0, position = 0, ...values] = fault.subarray(0, 6);
+    const [label = 0, score, gradient, hessian] = values.map((x) => Number(x.toPrecision(7)));
+    const found = Number.isFinite(gradient) ? `the Hessian ${hessian}` : `the gradient ${gradient}`;
+    const place = `${nameRow(ctx, row, position)} in round ${turn + 1}`;
+    const inputs = `label ${(ctx.data as Samples).classes[label] ?? label}, raw score ${score}`;
+    const text = `the custom objective gave ${found} for ${place} (${inputs})`;
+    throw new SystemError(
+      'ERR_NOT_FINITE',
+      `${text}\nits results must be finite 32-bit floats for every score`,
+    );
+  }
+  if (turn > 0 || sumBy(readObjectiveSums(ctx).hessians) > 0) return;
+  const remedy =
+    'fill the arrays gradients and hessians; for a loss without curvature, set hessians to weights';
+  throw new SystemError('ERR_PROGRAM', `the custom objective gave no positive Hessian\n${remedy}`);
+}
+
+const maxProbes = 30;
+
+/**
+ * The constant scores with the lowest loss, by Newton's method. A step is shortened until it shrinks the gradient.
+ * `evaluate` calls the objective with the given scores.
+ */
+export function* searchInitialScores<Work, Reply>(
+  ctx: BoostScheduler,
+  start: readonly number[],
+  evaluate: (scores: readonly number[]) => Generator<Work, void, Reply>,
+): Generator<Work, readonly number[], Reply> {
+  yield* evaluate(start);
+  checkDerivatives(ctx, 0);
+  let best = { scores: start, ...readObjectiveSums(ctx) };
+  for (let probe = 0, share = 1; probe < maxProbes; probe++) {
+    const { gradients, hessians, noise } = best;
+    const steps = gradients.map((G, k) => (hessians[k]! > 0 ? -G / hessians[k]! : 0));
+    // The step is below a tenth of its standard error.
+    if (sumBy(steps.map((step, k) => step * step * hessians[k]!)) <= noise / 100) break;
+    const scores = best.scores.map((score, k) => score + share * steps[k]!);
+    yield* evaluate(scores);
+    const next = { scores, ...readObjectiveSums(ctx) };
+    const isBetter =
+      !findFault(ctx) &&
+      sumBy(next.hessians) > 0 &&
+      Math.hypot(...next.gradients) < Math.hypot(...gradients);
+    if (isBetter) best = next;
+    share = isBetter ? Math.min(1, 2 * share) : share / 4;
+  }
+  return best.scores;
+}
