@@ -26,11 +26,15 @@ const parts: Readonly<Record<string, readonly [before: string, behind: string]>>
   ],
 };
 
+/** A program with types in its comments is checked as JavaScript, since TypeScript ignores them. */
+const toFile = (name: string, code: string) =>
+  [`${name}.${/@(param|type) \{/.test(code) ? 'js' : 'ts'}`, code] as const;
+
 /** Programs by the names of their files. */
 function listProgramFiles(page: Page): ReadonlyMap<string, string> {
   const { named, others } = findPrograms(page, ['js', 'ts']);
   const own = page.path.replaceAll('/', '-');
-  const files = new Map(named.map(({ path, code }) => [`${own}-${path}.ts`, code]));
+  const files = new Map(named.map(({ path, code }) => toFile(`${own}-${path}`, code)));
   const whole = others.filter((code) => {
     const found = Object.entries(parts).find(([start]) => code.startsWith(start));
     if (found === undefined) return true;
@@ -41,7 +45,7 @@ function listProgramFiles(page: Page): ReadonlyMap<string, string> {
     );
     return false;
   });
-  if (whole.length > 0) files.set(`${own}.ts`, joinProgram(whole));
+  if (whole.length > 0) files.set(...toFile(own, joinProgram(whole)));
   const scripts = findPrograms(page, ['html'])
     .others.join('')
     .matchAll(/<script type="module">([^]*?)<\/script>/g);
@@ -56,7 +60,7 @@ function listProgramFiles(page: Page): ReadonlyMap<string, string> {
 function readReleasedPrograms(file: string): readonly (readonly [string, string])[] {
   const text = readFileSync(join(packageFolder, 'test/testdata/programs', file), 'utf8');
   const found = text.matchAll(/^## (.*)\n\n```ts\n([^]*?)^```$/gm);
-  return Array.from(found, ([, name, code]) => [`${file}-${name}.ts`, code!]);
+  return Array.from(found, ([, name, code]) => toFile(`${file}-${name}`, code!));
 }
 
 function storePrograms(release: string, pages: readonly Page[]): void {
@@ -65,7 +69,7 @@ function storePrograms(release: string, pages: readonly Page[]): void {
     .map(([name, code]) => {
       // The sample data that `joinProgram` adds matters only for its type.
       const short = code.replace(/^const texts = \[".*$/m, 'declare const texts: string[];');
-      return `## ${name.replace(/\.ts$/, '')}\n\n\`\`\`ts\n${short.trimEnd()}\n\`\`\`\n`;
+      return `## ${name.replace(/\.[jt]s$/, '')}\n\n\`\`\`ts\n${short.trimEnd()}\n\`\`\`\n`;
     });
   const title = `# Programs of ${release}\n\nFrom its manual. They compile in every later release.\n`;
   const path = join(packageFolder, 'test/testdata/programs', `${release}.md`);
@@ -76,6 +80,8 @@ const settings = {
   extends: join(packageFolder, 'tsconfig.json'),
   compilerOptions: {
     noEmit: true,
+    allowJs: true,
+    checkJs: true,
     composite: false,
     declaration: false,
     emitDeclarationOnly: false,
@@ -92,7 +98,7 @@ const settings = {
       ),
     },
   },
-  include: ['*.ts', join(packageFolder, 'src/**/*.d.ts')],
+  include: ['*.ts', '*.js', join(packageFolder, 'src/**/*.d.ts')],
   exclude: [],
 };
 
@@ -134,7 +140,10 @@ longTest('docs: those programs compile against the shipped declarations', async 
     ),
   };
   const compilerOptions = { ...settings.compilerOptions, skipLibCheck: false, paths };
-  assert.equal(await compilePrograms({ ...settings, compilerOptions, include: ['*.ts'] }), []);
+  assert.equal(
+    await compilePrograms({ ...settings, compilerOptions, include: ['*.ts', '*.js'] }),
+    [],
+  );
 });
 
 test.run();
