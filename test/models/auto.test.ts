@@ -1,5 +1,5 @@
 // auto selects and saves the model that suits the data, within its time budget.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -12,6 +12,7 @@ import { pickBestEntry, signedScore } from '../../src/models/metrics/compare.ts'
 import { listCandidates, formatCandidate } from '../../src/models/auto/candidates.ts';
 import { orderCandidates, extrapolateSeconds } from '../../src/models/auto/trials.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { takeSamples } from '../../src/models/core/holdout/subset.ts';
 import { withHost } from '../helpers/hosts.ts';
 import { createTestPrng } from '../helpers/lab.ts';
@@ -277,6 +278,59 @@ test('auto: an exhausted budget still gives a model, and an invalid one is rejec
     ({ code, message }: { code: string; message: string }) => `${code} ${message}`,
   );
   assert.match(wrong, /ERR_CONFIG .*60s, 10m or 2h, got "soon"/);
+});
+
+const curves = join(folder, 'curves.csv');
+{
+  const own = createTestPrng(5);
+  const lines = Array.from({ length: 1000 }, (_, i) => {
+    const [x, z, city] = [own.uniform(), own.uniform(), own.below(4)];
+    const y = 4 * x + (z > 0.5 ? city : 0) + own.uniform();
+    return `${x},${i % 11 === 0 ? '' : z},c${city},${y},${y > 3.2 ? 'high' : 'low'}`;
+  });
+  writeFileSync(curves, `x,z,city,y,level\n${lines.join('\n')}\n`);
+}
+/** One pass keeps the candidates quick. */
+const quick = { model: 'auto', data: curves, table: { drop: ['y'] }, maxIter: 1 } as const;
+
+test('auto: threads and hosts share the trials, and select the model of one thread', async () => {
+  const request = { ...quick, options: { cv: 2 } };
+  const one = await train({ ...request, threads: 1 });
+  for (const place of [...(all ? [{ threads: 2 }] : []), { hosts: 2, threads: 1 }]) {
+    const done = await train({ ...request, ...place });
+    assert.equal([done.metrics, done.modelHash], [one.metrics, one.modelHash]);
+  }
+});
+
+/** Trains on a host that fails after `runsMax` runs. Returns the result or the error, and the number of runs. */
+async function runUntil(line: string, runsMax = Infinity) {
+  let runs = 0;
+  const makeHost: typeof createInlineHost = (options) => {
+    const host = createInlineHost(options);
+    const fail = () => Promise.reject(new Error('interrupted'));
+    return { ...host, run: (...args) => (++runs > runsMax ? fail() : host.run(...args)) };
+  };
+  const site = { threads: [1], makeHost };
+  const done = await trainOnSite(parseTrainJob(line), site, () => ({})).catch(String);
+  return { runs, outcome: typeof done === 'string' ? done : [done.modelHash, done.metrics] };
+}
+
+test('auto: resumes its trials from a checkpoint, which no other job may use', async () => {
+  const state = join(folder, 'state');
+  for (const flags of ['']) {
+    const line = `auto ${curves} --drop y --max-iter 1 --cv 2 ${flags}`;
+    const expected = await runUntil(line);
+    const saved = `${line} --checkpoint ${state}`;
+    for (const runsMax of [0.7 * expected.runs, ...(all ? [expected.runs - 2] : [])]) {
+      assert.match(String((await runUntil(saved, runsMax)).outcome), /interrupted/);
+      const other = await runUntil(`${saved} --scoring auc`);
+      assert.match(String(other.outcome), /from a different training run: --scoring was/);
+      const { outcome, runs } = await runUntil(saved);
+      assert.equal(outcome, expected.outcome);
+      assert.ok(runs < 0.6 * expected.runs, `${runs} of ${expected.runs} runs`);
+      assert.not.ok(existsSync(state));
+    }
+  }
 });
 
 test.run();

@@ -19,7 +19,7 @@ import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
-import { createCheckpointer, type SharedState } from './checkpointer.ts';
+import { createCheckpointer, hasAutoTrials, type SharedState } from './checkpointer.ts';
 import { decodeSnapshot, encodeSnapshot } from './snapshot-codec.ts';
 import {
   modelCopyName,
@@ -180,7 +180,9 @@ export function loadResumeInfo(
       localStates[0] ? listMissedChanges(localStates[0]) : [],
     );
     const [first] = states;
-    const inheritsPartitions = first !== undefined && partitions === undefined;
+    // On one host, each candidate of auto has the partitions that suit it.
+    const hasOwnCounts = hasAutoTrials(states) && world.size === 1 && first!.kept.hosts === 1;
+    const inheritsPartitions = first !== undefined && partitions === undefined && !hasOwnCounts;
     return {
       world: inheritsPartitions
         ? { ...world, partitions: chooseResumePartitions(first, world) }

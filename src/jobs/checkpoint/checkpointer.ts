@@ -136,6 +136,10 @@ export const listFinishedTrials = (states: readonly SharedState[]) =>
     })
     .sort((a, b) => a.run - b.run);
 
+/** True if the states are of the trials of `auto`, or of the training that has followed them. */
+export const hasAutoTrials = (states: readonly SharedState[]): boolean =>
+  states.some(({ trial, trials = {} }) => [trial, ...Object.keys(trials)].includes('/0 auto'));
+
 export function createCheckpointer(states: readonly SharedState[], ports: Ports): Checkpointer {
   const trials = mergeTrials(states);
   const byAge = states.toSorted((a, b) => a.written.localeCompare(b.written));

@@ -8,7 +8,7 @@ import type { Checkpointer, Session, TrainRequest } from '../../models/core/mode
 import { trainingChanges } from '../../models/upgrade/upgrade.ts';
 import type { ReadingRules, TrainJob } from '../job.ts';
 import type { Trainable } from '../read/training-data.ts';
-import { listFinishedTrials, type SharedState } from './checkpointer.ts';
+import { hasAutoTrials, listFinishedTrials, type SharedState } from './checkpointer.ts';
 
 /** The changes to the reading of data, oldest first, by the keys that mark them in an identity. */
 const readingChanges = [
@@ -77,6 +77,8 @@ export function upgradeCheckpoint(
     Object.fromEntries(changes.filter((change) => !predates(change)).map((each) => [each, true]));
   return {
     reading: upgradeReading(predates, job),
+    /** For `auto`: the states are of its winner alone, and have that model's identity. */
+    lacksAutoTrials: states.length > 0 && !hasAutoTrials(states),
     /** The header of a new state, with its marks. */
     addMarks: <Header extends { readonly identity: object }>(header: Header): Header => ({
       ...header,

@@ -24,14 +24,24 @@ function forwardEndRequests(host: JobHost, world: World, hooks: JobHooks): void 
   }
 }
 
+type Hosts = {
+  readonly world: World;
+  readonly hooks: JobHooks;
+  /** What the other ranks do while they wait. */
+  readonly help?: (() => Promise<void>) | undefined;
+};
+
 /** Calls `train` on rank 0, and returns its result on all hosts. */
 export async function runOnRankZero(
   host: JobHost,
-  { world, hooks }: { readonly world: World; readonly hooks: JobHooks },
+  { world, hooks, help }: Hosts,
   train: () => Promise<TrainDone>,
 ): Promise<TrainDone> {
   forwardEndRequests(host, world, hooks);
-  const done = await broadcast(world, () => host.workAlone!(train));
+  const [done] = await Promise.all([
+    broadcast(world, () => host.workAlone!(train)),
+    help && world.rank > 0 ? host.workAlone!(help) : undefined,
+  ]);
   // Only the other ranks stop their meters here: rank 0 stopped its own when its training ended.
   const profiles = world.rank === 0 ? undefined : await host.meters?.end();
   for (const profile of profiles ?? []) hooks.onEvent(profile);

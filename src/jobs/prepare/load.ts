@@ -16,7 +16,7 @@ import { reserveFolder, type ModelFolder } from '../../models/store/model-folder
 import type { Chooser } from '../../models/auto/model.ts';
 import { findModel, loadModels } from '../../models/registry.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
+import type { Checkpoint, ResumeInfo } from '../checkpoint/checkpoint.ts';
 import { resolveTraining } from '../resolve/resolve.ts';
 import { createResolveContext, createTrainingRequest, updateJob } from './resolve-context.ts';
 import { choosePartitionCount } from '../read/partition-count.ts';
@@ -71,6 +71,18 @@ async function findCheckpoints(
   if (checkpoint === undefined) return undefined;
   const { loadResumeInfo } = await import('#node-lazy/jobs/checkpoint/checkpoint');
   return loadResumeInfo({ ...job, checkpoint }, { world, hooks });
+}
+
+/** Undefined for a job without checkpoints. All hosts must call this. @throws ERR_CONFIG */
+export async function openTrainingCheckpoint(
+  job: TrainJob,
+  resumed: ResumeInfo | undefined,
+  context: { readonly kernels: string; readonly hooks: JobHooks; readonly host: JobHost },
+): Promise<Checkpoint | undefined> {
+  const { checkpoint } = job;
+  if (checkpoint === undefined || resumed === undefined) return undefined;
+  const { openJobCheckpoint } = await import('#node-lazy/jobs/checkpoint/checkpoint');
+  return openJobCheckpoint({ ...job, checkpoint }, resumed, context);
 }
 
 /** Adds what the trials of the original run have chosen (../resolve) to the table options that the user has repeated. */
@@ -202,13 +214,16 @@ async function prepareJob(
   return { job, resumed, world, model, from, userNames: listUserNames(requestedJob) };
 }
 
-type PreparedJob = Awaited<ReturnType<typeof prepareJob>>;
+type PreparedJob = Awaited<ReturnType<typeof prepareJob>> & {
+  /** The hosts of the job, if each reads all rows to run trials of `auto`. `world` is then this host alone. */
+  readonly pooled?: World;
+};
 
 /** The steps after the data is read. */
 async function finishLoading(
   host: JobHost,
   { hooks: allHooks, startMs }: LoadRequest,
-  { job, resumed, world, model, from, userNames }: PreparedJob,
+  { job, resumed, world, model, from, userNames, pooled }: PreparedJob,
   read: TrainingData,
 ): Promise<LoadedTraining> {
   const hooks = filterHooks(world, allHooks);
@@ -230,6 +245,15 @@ async function finishLoading(
       ...createResolveContext({ host, hooks, job, world, model, from }, read),
       isResumed,
       keepsScaling,
+      trialSite: { job, pooled, hooks: allHooks },
+      openCheckpoint: async (setup) =>
+        (pooled?.rank ?? 0) > 0 || resumed?.upgrade.lacksAutoTrials
+          ? undefined
+          : openTrainingCheckpoint(updateJob(job, setup), resumed, {
+              kernels: host.variant ?? 'release',
+              hooks: allHooks,
+              host,
+            }),
     },
     { options: job.options, table: job.input.table, read },
   );
@@ -249,6 +273,7 @@ async function finishLoading(
     model: resolved.model,
     sources: { userNames, input: flattenInput(job), resolved: resolved.settings ?? {} },
     trials: resolved.trials,
+    checkpoint: resolved.checkpoint,
     // The trials of auto count as training.
     ...(chosen ? { chosen, loadedMs: readMs } : { loadedMs: performance.now() }),
   };
@@ -270,7 +295,9 @@ async function switchToSingleHost(
   const reason = `${prepared.model.name} is faster on one host with data of this size`;
   const text = option
     ? msg`${option} needs all rows on one host: rank 0 trains alone`
-    : msg`${reason}: rank 0 trains alone; --partitions N would use all hosts`;
+    : 'choose' in prepared.model
+      ? 'the hosts share the trials of auto, and rank 0 trains the final model alone'
+      : msg`${reason}: rank 0 trains alone; --partitions N would use all hosts`;
   hooks.onEvent({ kind: 'facts', text });
   const world = singleHostWorld(host.threads);
   prepared.resumed?.release();
@@ -323,6 +350,15 @@ const withWorld = (prepared: PreparedJob, world: World): PreparedJob => ({
 const withPartitions = (prepared: PreparedJob, partitions: number | undefined): PreparedJob =>
   partitions === undefined ? prepared : withWorld(prepared, { ...prepared.world, partitions });
 
+/** On a rank other than 0: reads all rows, and runs the trials of `auto` that rank 0 hands out. */
+async function helpWithTrials(host: JobHost, request: LoadRequest, prepared: PreparedJob) {
+  const { onCanEndEarly: _, ...others } = request.hooks;
+  const hooks = { ...others, onEvent: () => undefined };
+  const alone = { ...prepared, world: singleHostWorld(host.threads), pooled: prepared.world };
+  const rows = await readTrainingData(host, prepared.model, { ...alone, hooks });
+  await finishLoading(host, { ...request, hooks }, alone, rows);
+}
+
 /** Reads the data, and runs `train` on all hosts or on rank 0 alone. */
 async function loadAndTrain(
   host: JobHost,
@@ -361,13 +397,15 @@ async function loadAndTrain(
     readTrainingData(host, model, { ...reading, world: updated.world });
   if (partitions !== 1) return trainOn(partitioned, await readFor(partitioned));
   const { runOnRankZero } = await import('../host/rank-zero.ts');
+  const pooled = 'choose' in model && { pooled: world };
   const trainSingleHost = async () => {
     const alone = await switchToSingleHost(host, loadRequest, prepared);
     const rows = await readFor(alone);
     const count = countDataPartitions({ ...alone, options: job.options }, measureData(rows.data));
-    return trainOn(withPartitions(alone, count), rows);
+    return trainOn({ ...withPartitions(alone, count), ...pooled }, rows);
   };
-  return runOnRankZero(host, { world, hooks: loadRequest.hooks }, trainSingleHost);
+  const help = pooled ? () => helpWithTrials(host, loadRequest, prepared) : undefined;
+  return runOnRankZero(host, { world, hooks: loadRequest.hooks, help }, trainSingleHost);
 }
 
 /** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */

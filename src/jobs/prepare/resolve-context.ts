@@ -88,6 +88,7 @@ export function createResolveContext(training: Training, read: TrainingData) {
       ...Object.keys(job.replay?.settings.options ?? {}).map(kebabCase),
     ],
     given: job.typed ?? [],
+    trialSite: { job },
     warnOfUnused: session.warn,
     template: job.replay?.template,
     ...(world.size > 1 && { readAlone }),

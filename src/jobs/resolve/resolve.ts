@@ -4,6 +4,8 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Choice, Chooser } from '../../models/auto/model.ts';
 import type { Model, TrialReport } from '../../models/core/model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
+import type { Checkpoint } from '../checkpoint/checkpoint.ts';
+import type { TrialSite } from '../search/auto-trials.ts';
 import { listUnusedWarnings } from '../options/unused-warnings.ts';
 import type { Trainable } from '../read/training-data.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
@@ -21,6 +23,10 @@ export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload
   readonly reload?: DefaultsContext<Read>['reload'] | undefined;
   /** For `auto`: reads the data again for a model that takes categories and missing cells as they are, or needs all rows. */
   readCoded?(model: Model<Samples>, table: TrainingSetup<Read>['table']): Promise<Read>;
+  /** For `auto`: where its trials run. */
+  readonly trialSite: Omit<TrialSite, 'checkpoint'>;
+  /** For `auto`: opens the checkpoint of its trials, which is that of the final training too. */
+  openCheckpoint?(setup: TrainingSetup<Read>): Promise<Checkpoint | undefined>;
   /** The options to warn about if they have no effect, by their command-line names. */
   readonly given: readonly string[];
   warnOfUnused(text: Message): void;
@@ -28,10 +34,11 @@ export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload
   readonly template?: ReplaySource['template'] | undefined;
 };
 
-/** `chosen`: set if `auto` has selected the model. */
+/** `chosen`: set if `auto` has selected the model. `checkpoint`: set if it has opened one. */
 export type ResolvedTraining<Read> = TrainingSetup<Read> & {
   readonly model: Trainable;
   readonly chosen?: Choice;
+  readonly checkpoint?: Checkpoint | undefined;
   readonly trials: readonly TrialReport[];
 };
 
@@ -62,7 +69,7 @@ async function resolveDataDefaults<Read extends WithData>(
 
 /** Picks the model that suits the data best, and continues as if it had been requested. */
 async function selectModel<Read extends WithData>(
-  { session, request, readCoded }: ResolveContext<Read>,
+  { session, request, readCoded, trialSite, openCheckpoint }: ResolveContext<Read>,
   { choose }: Chooser,
   setup: TrainingSetup<Read>,
 ): Promise<Omit<ResolvedTraining<Read>, 'trials'>> {
@@ -76,11 +83,17 @@ async function selectModel<Read extends WithData>(
     if (!readings.has(form)) readings.set(form, readCoded(model, setup.table));
     return readings.get(form)!;
   };
+  const { createTrialRunner } = await import('../search/auto-trials.ts');
+  const checkpoint = await openCheckpoint?.(setup);
   const chosen = await choose(session, {
     ...request,
     data,
     options: setup.options,
     rowsFor: async (model) => (await readFor(model)).data as Samples,
+    runTrials: createTrialRunner(session, { ...trialSite, checkpoint }),
+  }).catch(async (thrown: unknown) => {
+    await checkpoint?.suspend();
+    throw thrown;
   });
   const { model } = chosen;
   const options = { ...listDefaults(model.options), ...chosen.options };
@@ -89,6 +102,7 @@ async function selectModel<Read extends WithData>(
     model,
     options,
     chosen,
+    checkpoint,
     settings: { ...setup.settings, ...describeWinner('auto', chosen.options) },
     read: { ...(await readFor(model)), data: chosen.data },
   };

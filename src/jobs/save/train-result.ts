@@ -9,7 +9,7 @@ import { isShardedModel } from '../../models/store/windows.ts';
 import type { Host, JobHost } from '../../engine/supervisor/host.ts';
 import { toPortableJob } from '../read/job-files.ts';
 import { asThreadedHost } from '../host/job-host.ts';
-import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
+import type { Checkpoint, ResumeInfo } from '../checkpoint/checkpoint.ts';
 import type { JobHooks, TimeShares, TrainDone, Trained, TrainJob } from '../job.ts';
 import { summarizeData } from '../read/data-summary.ts';
 import type { Trainable } from '../read/training-data.ts';
@@ -39,6 +39,8 @@ export type LoadedTraining = {
   readonly from: TrainedModel | undefined;
   /** Set for `train auto`. `job` and `model` are then the ones that `auto` chose. */
   readonly chosen?: Choice;
+  /** Set if `auto` has opened the checkpoint for its trials. */
+  readonly checkpoint?: Checkpoint | undefined;
   readonly sources: SettingSources;
   readonly trials: readonly TrialReport[];
   readonly startMs: number;

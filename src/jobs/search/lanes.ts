@@ -2,7 +2,7 @@
 // of its own, with a copy of the loaded data at the same addresses.
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import { copyArenaRange, viewArenaRange } from '../../engine/memory/arena.ts';
-import { Host } from '../../engine/supervisor/host.ts';
+import { Host, type HostOptions } from '../../engine/supervisor/host.ts';
 import { limits } from '../../base/limits.ts';
 import { importsUserCode } from '../../base/program-path.ts';
 import type { Session } from '../../models/core/model.ts';
@@ -16,10 +16,20 @@ export type Lanes = {
   close(): Promise<void>;
 };
 
-type LaneRequest = { readonly job: TrainJob; readonly data: Dataset; readonly trials: number };
+export type LaneJob = Pick<TrainJob, 'model' | 'options' | 'memory' | 'check'> &
+  Pick<HostOptions, 'pushTimeoutMs'>;
+
+type LaneRequest = {
+  readonly job: LaneJob;
+  readonly data: Dataset;
+  readonly trials: number;
+  /** The session's host is the first lane. It then needs no copy, and a request to end early reaches a training. */
+  readonly startsOnOwnHost?: boolean;
+};
 
 /** Opens the lanes of a host. Data that is large, on disk or under a memory limit is not copied: its host is the only lane. */
-export function openLanes(session: Session, { job, data, trials }: LaneRequest): Lanes {
+export function openLanes(session: Session, request: LaneRequest): Lanes {
+  const { job, data, trials, startsOnOwnHost = false } = request;
   const { arena, threads, variant } = session.host;
   const loaded = viewArenaRange(arena, arena.layout.arenaAt);
   const { length } = loaded.bytes;
@@ -31,7 +41,7 @@ export function openLanes(session: Session, { job, data, trials }: LaneRequest):
   const { lanes, threadsPerLane } = planLanes(threads, trials, length);
   const hosts = new Map<number, Host>();
   const openHost = (lane: number) => {
-    const { pushTimeoutMs, check = false } = job;
+    const { pushTimeoutMs = limits.pushTimeoutMs, check = false } = job;
     const builtInOnly = !importsUserCode(job);
     const options = { threads: threadsPerLane, loaders: 1, variant, pushTimeoutMs, check };
     const host = new Host({ ...options, builtInOnly });
@@ -42,6 +52,8 @@ export function openLanes(session: Session, { job, data, trials }: LaneRequest):
   return {
     count: lanes,
     run(lane, trial) {
+      if (lane === 0 && startsOnOwnHost)
+        return trial(lanes > 1 ? { ...session, byWork: true } : session);
       const host = hosts.get(lane) ?? openHost(lane);
       return trial({ ...session, host, world: host.world }).catch(async (error: unknown) => {
         // A failed run leaves its host unusable.

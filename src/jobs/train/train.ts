@@ -29,7 +29,12 @@ import {
   createThresholdMetadata,
 } from '../evaluate/holdout-evaluation.ts';
 import { createTrainingRequest } from '../prepare/resolve-context.ts';
-import { type LoadRequest, resolveThresholdSpec, withLoadedTraining } from '../prepare/load.ts';
+import {
+  type LoadRequest,
+  openTrainingCheckpoint,
+  resolveThresholdSpec,
+  withLoadedTraining,
+} from '../prepare/load.ts';
 
 /** Interval at which the event loop's lag is sampled. Each sample wakes the thread, and may push a worker aside. */
 const lagTickMs = 25;
@@ -43,13 +48,13 @@ function describeEnd(outcome: TrainOutcome, host: JobHost, reported: number) {
 
 /** Opens the checkpoint, which saves the states of the job. @throws ERR_CONFIG */
 async function maybeOpenCheckpoint(
-  { job, resumed, allHooks: hooks, host }: LoadedTraining,
+  loaded: LoadedTraining,
   kernels: string,
 ): Promise<Checkpoint | undefined> {
-  const { checkpoint } = job;
-  if (checkpoint === undefined || resumed === undefined) return undefined;
-  const { openJobCheckpoint } = await import('#node-lazy/jobs/checkpoint/checkpoint');
-  const opened = await openJobCheckpoint({ ...job, checkpoint }, resumed, { kernels, hooks, host });
+  const { job, resumed, allHooks: hooks, host } = loaded;
+  const opened =
+    loaded.checkpoint ?? (await openTrainingCheckpoint(job, resumed, { kernels, hooks, host }));
+  if (opened === undefined) return undefined;
   hooks.onCanCheckpoint?.(() => {
     opened.announce();
     host.keepState?.();

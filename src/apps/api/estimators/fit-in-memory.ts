@@ -1,14 +1,14 @@
 // Fits a model to a program's data, once that is in a host's memory: rows, ratings or texts. The stages are those of a
 // training on files (src/jobs/train/fit.ts); here the model is copied out of the host instead of being saved.
-import { throwConfigError } from '../../../base/errors.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import {
   resolveTraining,
   type ResolveContext,
   type ResolvedTraining,
 } from '../../../jobs/resolve/resolve.ts';
+import type { TrainingSetup } from '../../../jobs/resolve/data-defaults-types.ts';
 import { countFreeBytes } from '../../../jobs/memory/budget.ts';
-import { fit } from '../../../jobs/train/fit.ts';
+import { fit, type Fit } from '../../../jobs/train/fit.ts';
 import type { Chooser } from '../../../models/auto/model.ts';
 import type { Model, Session, TrainOutcome, TrainRequest } from '../../../models/core/model.ts';
 import {
@@ -61,6 +61,7 @@ function createResolveContext<Read>(session: Session, source: Source<Read>): Res
     session,
     request,
     template: params.replay?.template,
+    trialSite: { job: { model: model.name, options: source.options, memory: params.memory } },
     typed: set.map(([name]) => name),
     // The options of a loaded model include the defaults.
     given: (params.givenKeys ?? [])
@@ -70,18 +71,26 @@ function createResolveContext<Read>(session: Session, source: Source<Read>): Res
   };
 }
 
-/** @throws ERR_CONFIG, ERR_NOT_FINITE, ERR_LIMIT, ERR_CHECKPOINT, or ERR_ABORTED when the signal fires */
-export async function fitInMemory<Read extends Loaded>(
+type Training = { readonly session: Session; readonly request: TrainRequest<Dataset> };
+
+/** Locks the folder of a training's checkpoints, and continues from them. Undefined for a fit without one. */
+type Resume = (
+  training: Training & Pick<ResolveContext<never>, 'typed'> & { readonly model: string },
+) => Promise<(Training & { open: Fit<never, never>['openCheckpoint'] }) | undefined>;
+
+async function resolveAndFit<Read extends Loaded>(
   outer: Session,
   source: Source<Read>,
+  resume: Resume,
 ): Promise<Fitted> {
   const { params } = source;
-  const { checkpoint } = resolveCheckpoint(params.checkpoint);
-  if (checkpoint && 'choose' in source.model)
-    throwConfigError('checkpoint cannot be combined with automatic model selection: remove it');
   const context = createResolveContext(outer, source);
+  const openCheckpoint = async ({ read, options }: TrainingSetup<Read>) => {
+    const request = { ...context.request, data: read.data, options };
+    return (await resume({ ...context, request, model: source.model.name }))?.open();
+  };
   const setup = { options: source.options, table: params.table ?? undefined, read: source.loaded };
-  const resolved = await resolveTraining(context, setup);
+  const resolved = await resolveTraining({ ...context, openCheckpoint }, setup);
   const { model, options, read: loaded, chosen } = resolved;
   const added = (await source.prepare?.(resolved)) ?? {};
   const fresh = {
@@ -91,11 +100,7 @@ export async function fitInMemory<Read extends Loaded>(
     },
     request: { ...context.request, data: loaded.data, options, ...added.request },
   };
-  const resumed =
-    checkpoint &&
-    (await (
-      await import('#node-lazy/jobs/checkpoint/in-memory')
-    ).resumeInMemory(fresh.session, { ...context, ...fresh, model: model.name, checkpoint }));
+  const resumed = chosen ? undefined : await resume({ ...context, ...fresh, model: model.name });
   const { session, request } = resumed ?? fresh;
   const notes = [...(loaded.read?.notes ?? []), ...(resolved.notes ?? [])];
   const read = { warnings: [], ...loaded.read, notes };
@@ -111,7 +116,7 @@ export async function fitInMemory<Read extends Loaded>(
     trials: resolved.trials,
     job: { data: [], options: request.options, memory: params.memory },
     world: session.world,
-    openCheckpoint: async () => resumed?.open(),
+    openCheckpoint: async () => resolved.checkpoint ?? resumed?.open(),
     evaluate: (outcome) =>
       Promise.resolve({ ...outcome, metrics: { ...outcome.metrics, ...chosen?.metrics } }),
     async save(outcome) {
@@ -124,5 +129,20 @@ export async function fitInMemory<Read extends Loaded>(
       });
       return { ...fitted, ...(await added.complete?.(fitted, outcome)) };
     },
-  }).finally(() => resumed?.release());
+  });
+}
+
+/** @throws ERR_CONFIG, ERR_NOT_FINITE, ERR_LIMIT, ERR_CHECKPOINT, or ERR_ABORTED when the signal fires */
+export async function fitInMemory<Read extends Loaded>(
+  session: Session,
+  source: Source<Read>,
+): Promise<Fitted> {
+  const { checkpoint } = resolveCheckpoint(source.params.checkpoint);
+  let lock: { release(): void } | undefined;
+  const resume: Resume = async (training) => {
+    if (checkpoint === undefined) return undefined;
+    const { resumeInMemory } = await import('#node-lazy/jobs/checkpoint/in-memory');
+    return (lock = await resumeInMemory(training.session, { ...training, checkpoint }));
+  };
+  return resolveAndFit(session, source, resume).finally(() => lock?.release());
 }

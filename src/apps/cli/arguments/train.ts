@@ -142,7 +142,7 @@ function parseTest(words: readonly string[] = []) {
 }
 
 /** Refuses combinations that `train()` has always let pass. @throws ERR_CONFIG */
-function checkCombinations(flags: Flags, model: string, testFiles: number): void {
+function checkCombinations(flags: Flags, testFiles: number): void {
   const has = (name: string) => flags[name] !== undefined;
   const needs = { 'fallback-out': 'out', 'checkpoint-interval': 'checkpoint', fresh: 'checkpoint' };
   for (const [name, other] of Object.entries(needs)) {
@@ -153,10 +153,9 @@ function checkCombinations(flags: Flags, model: string, testFiles: number): void
     const remedy = 'use it with --time COLUMN, and without --test FILE';
     throw usageError('--time-gap is for splits by time', remedy);
   }
-  const other = ['record', 'spill', 'audit'].find(has);
-  const conflict = model === 'auto' ? model : other && `--${other}`;
+  const conflict = ['record', 'spill', 'audit'].find(has);
   if (has('checkpoint') && conflict !== undefined)
-    throw usageError(`--checkpoint cannot be combined with ${conflict}`, 'remove one of them');
+    throw usageError(`--checkpoint cannot be combined with --${conflict}`, 'remove one of them');
 }
 
 /** Reads the options for log, dashboard and profile. `launch` has some of them, too. */
@@ -219,7 +218,7 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
   const search = parseSearch(model, { ...given, scoring: general['scoring'] });
   const explicit = pickExplicit(trainOptions, general);
   const evaluation = parseTest(explicit.test);
-  checkCombinations(general, name, evaluation.test.length);
+  checkCombinations(general, evaluation.test.length);
   // A search keeps all cores busy, even with small files.
   const { threads, memory } = resolveResources(given, search ? [] : [...data, ...evaluation.test]);
   const values: TrainValues = {
