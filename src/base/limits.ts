@@ -202,6 +202,8 @@ export const limits = {
    */
   searchLanesMax: 32,
   searchCopyBytes: 2 ** 29,
+  /** Out-of-fold numbers or probabilities of a candidate, to which `auto --ensemble` fits its few weights. More are sampled. */
+  blendValuesMax: 100_000,
   /**
    * Held-out evaluation needs at least `holdoutRowsMin` rows. It runs by default only if the data has at most
    * `holdoutCellsMax` cells and trains within `holdoutMs`. Below `crossValidationRows` rows, cross-validation is used.

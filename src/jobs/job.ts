@@ -416,8 +416,16 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   readonly rowCounts?: RowCounts;
   /** The target and the feature columns. */
   readonly training?: DataSummary;
-  /** If several models were tried: the best, with its options. */
-  readonly bestModel?: { readonly model: string; readonly options: ScalarOptions };
+  /** If several models were tried: the best, with its options. An ensemble lists its members. */
+  readonly bestModel?: {
+    readonly model: string;
+    readonly options: ScalarOptions;
+    readonly members?: readonly {
+      readonly model: string;
+      readonly options: ScalarOptions;
+      readonly weight: number;
+    }[];
+  };
   /** The results of a hyperparameter search. Options have their command-line names. */
   readonly search?: SearchSummary<ScalarOptions>;
   /** The evaluation on the test set or on held-out rows. */

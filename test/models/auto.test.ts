@@ -294,11 +294,13 @@ const curves = join(folder, 'curves.csv');
 const quick = { model: 'auto', data: curves, table: { drop: ['y'] }, maxIter: 1 } as const;
 
 test('auto: threads and hosts share the trials, and select the model of one thread', async () => {
-  const request = { ...quick, options: { cv: 2 } };
-  const one = await train({ ...request, threads: 1 });
-  for (const place of [...(all ? [{ threads: 2 }] : []), { hosts: 2, threads: 1 }]) {
-    const done = await train({ ...request, ...place });
-    assert.equal([done.metrics, done.modelHash], [one.metrics, one.modelHash]);
+  for (const ensemble of all ? [false, true] : [true]) {
+    const request = { ...quick, options: { cv: 2, ensemble } };
+    const one = await train({ ...request, threads: 1 });
+    for (const place of [...(all ? [{ threads: 2 }] : []), { hosts: 2, threads: 1 }]) {
+      const done = await train({ ...request, ...place });
+      assert.equal([done.metrics, done.modelHash], [one.metrics, one.modelHash]);
+    }
   }
 });
 
@@ -312,19 +314,22 @@ async function runUntil(line: string, runsMax = Infinity) {
   };
   const site = { threads: [1], makeHost };
   const done = await trainOnSite(parseTrainJob(line), site, () => ({})).catch(String);
-  return { runs, outcome: typeof done === 'string' ? done : [done.modelHash, done.metrics] };
+  return {
+    runs,
+    outcome: typeof done === 'string' ? done : JSON.stringify([done.modelHash, done.metrics]),
+  };
 }
 
 test('auto: resumes its trials from a checkpoint, which no other job may use', async () => {
   const state = join(folder, 'state');
-  for (const flags of ['']) {
+  for (const flags of all ? ['', '--ensemble'] : ['--ensemble']) {
     const line = `auto ${curves} --drop y --max-iter 1 --cv 2 ${flags}`;
     const expected = await runUntil(line);
     const saved = `${line} --checkpoint ${state}`;
     for (const runsMax of [0.7 * expected.runs, ...(all ? [expected.runs - 2] : [])]) {
-      assert.match(String((await runUntil(saved, runsMax)).outcome), /interrupted/);
+      assert.match((await runUntil(saved, runsMax)).outcome, /interrupted/);
       const other = await runUntil(`${saved} --scoring auc`);
-      assert.match(String(other.outcome), /from a different training run: --scoring was/);
+      assert.match(other.outcome, /from a different training run: --scoring was/);
       const { outcome, runs } = await runUntil(saved);
       assert.equal(outcome, expected.outcome);
       assert.ok(runs < 0.6 * expected.runs, `${runs} of ${expected.runs} runs`);

@@ -393,6 +393,7 @@ const apart = [
   'lda title',
   'medlda title',
   'auto budget',
+  'auto cv',
   'auto scoring',
   'mf implicit',
   'boosting importance-type',

@@ -224,6 +224,10 @@ export function toStoredOptions<T>(model: string, options: Dictionary<T>): Dicti
     stored['window'] ??= releasedWindow;
   }
   if (model === 'nmf') stored['start'] ??= 'nndsvd';
+  if (model === 'auto' && stored['ensemble'] !== true) {
+    delete stored['ensemble'];
+    stored['folds'] ??= 5;
+  }
   // An imported model has no options.
   if (!('class-weight' in stored && 'balanced' in listRenamedOptions(model))) return stored;
   if (model === 'boosting') {

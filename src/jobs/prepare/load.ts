@@ -219,6 +219,12 @@ type PreparedJob = Awaited<ReturnType<typeof prepareJob>> & {
   readonly pooled?: World;
 };
 
+/** An ensemble has its scores from the folds, and an evaluation that nobody has asked for would train them all again. */
+function omitDefaultHoldout(job: TrainJob): TrainJob {
+  const { heldBack, ...others } = job;
+  return heldBack?.asked === true || job.apart !== undefined ? job : others;
+}
+
 /** The steps after the data is read. */
 async function finishLoading(
   host: JobHost,
@@ -269,7 +275,10 @@ async function finishLoading(
     startMs,
     ...resolved.read,
     givenJob: job,
-    job: updateJob(job, { ...resolved, model: chosen?.model.name ?? job.model }),
+    job: updateJob(chosen?.members ? omitDefaultHoldout(job) : job, {
+      ...resolved,
+      model: chosen?.model.name ?? job.model,
+    }),
     model: resolved.model,
     sources: { userNames, input: flattenInput(job), resolved: resolved.settings ?? {} },
     trials: resolved.trials,

@@ -8,6 +8,7 @@ import { readCardOptions } from '../../models/store/card.ts';
 import { inputSettings } from '../resolve/collect-settings.ts';
 import {
   checkReplayedModel,
+  checkReplayIsSingle,
   createReplaySource,
   incompleteReplayWarning,
   listSettingValues,
@@ -63,7 +64,8 @@ export const readReplaySource = (path: string, world: World, hooks: JobHooks) =>
 /** The job with the replayed settings. One for `auto` becomes one for `model`. @throws ERR_CONFIG */
 export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySource): TrainJob {
   const isAuto = job.model === 'auto';
-  if (!isAuto) checkReplayedModel(job.model, source.model);
+  if (isAuto) checkReplayIsSingle(job.options);
+  else checkReplayedModel(job.model, source.model);
   const userNames = listUserNames(job);
   const given = { task: job.options['task'], label: job.input.label };
   const stored = listSettingValues({ ...source.settings.options, ...source.settings.input });

@@ -7,6 +7,7 @@ import type { SamplesOptions } from '../../data/load/sample-options.ts';
 import type { LooseModel, SharedFacts } from '../../models/core/model.ts';
 import { camelCase } from '../../models/core/options/options.ts';
 import type { SettingMap, Settings } from '../../models/core/settings/settings.ts';
+import { isEnsemble } from '../../models/ensemble/stored.ts';
 import { omitUndefined } from '../../base/optional-fields.ts';
 import { nameTargets } from './collect-settings.ts';
 
@@ -45,11 +46,15 @@ function inferSettings({ facts, options }: TrainedWith): Settings {
   return { options: describe({ ...options, task }), input: describe(input) };
 }
 
-/** `stored`: undefined for a model of an earlier version. */
+/** `stored`: undefined for a model of an earlier version. @throws ERR_CONFIG for an ensemble */
 export function createReplaySource(
   trained: TrainedWith,
   stored: Settings | undefined,
 ): ReplaySource {
+  if (isEnsemble(trained)) {
+    const rule = msg`--settings must come from a single model, but comes from an ensemble`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nremove --settings, and train it again`);
+  }
   const { schema, classes = [], features, operatingPoint } = trained.facts;
   const settings = stored ?? inferSettings(trained);
   const threshold = operatingPoint && {
@@ -92,6 +97,13 @@ export function checkReplayedModel(name: string, stored: string): void {
   if (name === stored) return;
   const rule = msg`--settings must come from ${name}, but comes from ${stored}`;
   throw new SystemError('ERR_CONFIG', msg`${rule}\nuse ${stored}, or remove --settings`);
+}
+
+/** `options`: those of the training that has --settings. @throws ERR_CONFIG if they ask `auto` for an ensemble */
+export function checkReplayIsSingle(options: object): void {
+  if (Reflect.get(options, 'ensemble') !== true) return;
+  const rule = msg`--ensemble cannot be combined with --settings, which trains one model again`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\nremove one of them`);
 }
 
 /** Says where an option came from that a replaying training refuses. */

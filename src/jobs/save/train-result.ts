@@ -122,6 +122,7 @@ async function summarizeResult(
   const hasShares = 'shares' in outcome.trained.facts && outcome.topics === undefined;
   const { describeFactors } = hasShares ? await import('../../models/explain/factors.ts') : {};
   const factors = describeFactors?.(session, model, outcome.trained, max);
+  const members = chosen?.members && { members: chosen.members };
   const { trained: _, policy, workers: threads, ...reported } = outcome;
   return {
     model: chosen === undefined ? job.model : 'auto',
@@ -129,7 +130,7 @@ async function summarizeResult(
     ...end,
     ...pickRowCounts(data),
     ...(dataSummary && { training: dataSummary }),
-    ...(chosen && { bestModel: { model: job.model, options: chosen.options } }),
+    ...(chosen && { bestModel: { model: job.model, options: chosen.options, ...members } }),
     ...(test && { test }),
     ...(clusters && { clusters }),
     ...(factors && { factors }),

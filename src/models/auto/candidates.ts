@@ -1,6 +1,7 @@
-// The models that auto compares on a table: first one of each kind, then variants.
+// The models that auto compares on a table: first one of each kind, then variants. And those that it combines.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Defined } from '../core/define.ts';
+import type { TrainRequest } from '../core/model.ts';
 import {
   formatOptionFlags,
   type ScalarOptions,
@@ -16,12 +17,16 @@ import { hasUniformScale } from '../core/parallel/moments.ts';
 import { dnn } from '../nets/dnn.ts';
 import { neighbours } from '../neighbours/model.ts';
 import { boosting } from '../trees/boosting/model.ts';
-import { randomForest } from '../trees/forest/model.ts';
+import { extraTrees, randomForest } from '../trees/forest/model.ts';
 import { formatMessage } from '../../base/message.ts';
 
 export type Candidate = {
   readonly model: Defined<Samples, OptionTable>;
   readonly options: ScalarOptions;
+  /** Replaces the model's default of --max-iter. */
+  readonly passes?: number;
+  /** An ensemble trains it with so many seeds, which share its weight. Default 1. */
+  readonly seeds?: number;
 };
 
 /**
@@ -86,6 +91,32 @@ export function listCandidates(
   ];
 }
 
+/**
+ * Five models that err in different ways, the quickest first. The network and the extra trees may overfit: on their own
+ * they often lose, but they add the most to the others.
+ */
+export function listMembers(data: Samples, taskOptions: ScalarOptions): readonly Candidate[] {
+  const [linear] = listLinearCandidates(data) as [Candidate];
+  const penalty = data.labels === 'number' ? { cv: 3, path: 12 } : { lambda: 3 / weightOf(data) };
+  const add = (model: Candidate['model'], options: ScalarOptions): Candidate => ({
+    model,
+    options: { ...taskOptions, ...options },
+  });
+  const sampling = { subsample: 0.8, 'max-features': 0.5 };
+  const shallow = { 'max-depth': 3, 'min-samples-leaf': 5, 'reg-lambda': 5, ...sampling };
+  const network = { 'hidden-layer-sizes': '64,64', activation: 'gelu', 'weight-decay': 0.001 };
+  const deepTrees = [
+    add(extraTrees, { 'n-estimators': 50, 'min-samples-leaf': 2, 'max-features': 0.6 }),
+    add(boosting, {}),
+  ];
+  return [
+    { ...linear, options: { ...linear.options, ...penalty } },
+    add(boosting, shallow),
+    { ...add(dnn, { ...network, 'validation-fraction': 0 }), passes: 30, seeds: 2 },
+    ...(isTextData(data) ? [] : deepTrees),
+  ];
+}
+
 /** The candidate's options with every fold count capped at `rows`. */
 export const capFolds = ({ options }: Candidate, rows: number): ScalarOptions =>
   Object.fromEntries(
@@ -97,6 +128,17 @@ export const capFolds = ({ options }: Candidate, rows: number): ScalarOptions =>
       ];
     }),
   );
+
+/** The request that trains the candidate on so many rows. */
+export const applyCandidate = (
+  candidate: Candidate,
+  request: TrainRequest<Samples>,
+  rows: number,
+): TrainRequest<Samples> => ({
+  ...request,
+  options: capFolds(candidate, rows),
+  passes: request.passes ?? candidate.passes,
+});
 
 /** The candidate as a command line, such as `logistic --lambda 0.01 --standardize`. */
 export function formatCandidate({ model, options }: Candidate): string {

@@ -1,9 +1,10 @@
 // auto: tries several models that suit the data, and finds the one with the best score on held-out rows. The job then
 // continues with that model, as if the user had asked for it.
 //
-//   plan.ts     the trials: a candidate on a fold, or on a sample of large data
-//   search.ts   which of them run within the time budget
-//   best.ts     successive halving
+//   plan.ts       the trials: a candidate on a fold, or on a sample of large data
+//   search.ts     which of them run within the time budget
+//   best.ts       successive halving
+//   ensemble.ts   with --ensemble: several candidates as one model
 import { SystemError } from '../../base/errors.ts';
 import { parseSeconds } from '../../base/seconds.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -11,27 +12,34 @@ import { checkWarmStart } from '../core/warm-start/warm-start-checks.ts';
 import type { Defined } from '../core/define.ts';
 import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
 import { metricWords, resolveMetricKey, metricNames } from '../core/options/metrics.ts';
-import type { Session } from '../core/model.ts';
+import type { Model, Session } from '../core/model.ts';
 import {
   withWords,
   dataDependent,
   choice,
+  flag,
   integer,
   listDefaults,
   toOptionSpecs,
   text,
   resolveOptions,
   type Metrics,
+  type ScalarOptions,
 } from '../core/options/options.ts';
 import { countTrialFolds } from '../core/holdout/trial-folds.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { boosting } from '../trees/boosting/model.ts';
 import { selectBest } from './best.ts';
-import { listCandidates, capFolds, type Candidate } from './candidates.ts';
+import { listCandidates, listMembers, capFolds, type Candidate } from './candidates.ts';
 import { startBudgetClock } from './clock.ts';
-import { isLarge, planTrials, type CandidateRequest } from './plan.ts';
+import type { ChosenMember } from './members.ts';
+import { isLarge, planTrials, type CandidateRequest, type TrialPlan } from './plan.ts';
 import { openCandidateRows, pickLocalRows } from './rows.ts';
 import type { TrialRunner } from './runner.ts';
+import type { Search } from './search.ts';
+
+/** An ensemble trains every candidate on every fold, but fits only their weights to the results. */
+const defaultFolds = { best: 5, ensemble: 3 };
 
 const table = {
   budget: text('time budget: 60s, 10m, 2h', { placeholder: 'TIME', defaultText: '60s' }),
@@ -41,7 +49,7 @@ const table = {
     'regression',
   ]),
   cv: integer('number of cross-validation folds', {
-    default: 5,
+    defaultText: `${defaultFolds.best}; ${defaultFolds.ensemble} with --ensemble`,
     min: 2,
     max: 100,
   }),
@@ -49,16 +57,24 @@ const table = {
     withWords(choice('metric used for model selection', metricNames), metricWords),
     'log-loss; rmse for regression',
   ),
+  ensemble: flag(
+    'combine up to five models: usually a lower loss, but slower to predict and harder to explain',
+    false,
+  ),
   ...weightsOption,
 };
 
 export type ChoiceRequest = CandidateRequest & { readonly runTrials: TrialRunner };
 
 /** The best model and its options. `data`: its training rows, a subset if time is short. */
-export type Choice = Candidate & {
+export type Choice = {
+  readonly model: Model<Samples>;
+  readonly options: ScalarOptions;
   readonly data: Samples;
   /** Mean metrics on the held-out rows of its trials. */
   readonly metrics: Metrics;
+  /** For an ensemble. */
+  readonly members?: readonly ChosenMember[];
 };
 
 function checkRequest({ data, from, options }: ChoiceRequest): void {
@@ -91,37 +107,75 @@ const nameHeldOut = (metrics: Metrics): Metrics =>
     ]),
   );
 
+/** Runs `select` where the job decides, and returns its result on all hosts. */
+type Decide = <Decision>(select: (search: Search) => Promise<Decision>) => Promise<Decision>;
+
+type Selection = { readonly plan: TrialPlan; readonly by: string; readonly decide: Decide };
+
+async function chooseBest(
+  session: Session,
+  request: ChoiceRequest,
+  { plan, decide }: Selection,
+): Promise<Choice> {
+  const firstFolds = Math.min(plan.folds, await countTrialFolds(session, { data: request.data }));
+  const { candidate, rows, metrics } = await decide((search) => selectBest(search, firstFolds));
+  const best = plan.candidates[candidate]!;
+  const data = await takeFinalRows(session, request, best, rows);
+  return { model: best.model, options: capFolds(best, data.rows), data, metrics };
+}
+
+async function chooseEnsemble(
+  session: Session,
+  request: ChoiceRequest,
+  { plan, by, decide }: Selection,
+): Promise<Choice> {
+  const { createEnsembleTrainer, describeColumns, selectEnsemble } = await import('./ensemble.ts');
+  const { weights, combiner, rows, metrics } = await decide(selectEnsemble);
+  const members = plan.candidates
+    .map((candidate, i) => ({ ...candidate, weight: weights[i]! }))
+    .filter(({ weight }) => weight > 0);
+  const [encoded, objective] = [describeColumns(request.data), metrics[by] ?? NaN];
+  return {
+    model: await createEnsembleTrainer({ members, combiner, encoded, objective }),
+    options: {},
+    // The columns of all members derive from those of the trees.
+    data: await takeFinalRows(session, request, { model: boosting, options: {} }, rows),
+    metrics,
+    members: members.map(({ model, options, weight, passes }) => ({
+      model: model.name,
+      options: { ...options, ...(passes && { 'max-iter': request.passes ?? passes }) },
+      weight,
+    })),
+  };
+}
+
 async function choose(session: Session, request: ChoiceRequest): Promise<Choice> {
   const { data } = request;
   const startMs = performance.now();
   checkRequest(request);
   const options = resolveOptions(table, request.options);
-  const { budget = '60s', task: kind, sampleWeight } = options;
+  const { budget = '60s', task: kind, sampleWeight, ensemble } = options;
   const task = resolveTask(data, kind);
   const metric = options.scoring ?? (task === 'classification' ? 'log-loss' : 'rmse');
   const budgetSeconds = parseSeconds('budget', budget);
   const by = resolveMetricKey('scoring', metric, { task });
-  const candidates = listCandidates(data, kind === 'auto' ? {} : { task });
-  const plan = await planTrials(session, request, { candidates, folds: options.cv });
-  const firstFolds = Math.min(plan.folds, await countTrialFolds(session, { data }));
-  const decision = await request.runTrials(plan, async (pool) => {
-    const spent = pool.spentSeconds + (performance.now() - startMs) / 1000;
-    const clock = await startBudgetClock(session, budgetSeconds - spent);
-    const metricLabel = metric.replaceAll('-', ' ');
-    const search = { session, plan, pool, clock, budgetSeconds, by, metricLabel };
-    return selectBest(search, firstFolds);
+  const plan = await planTrials(session, request, {
+    candidates: (ensemble ? listMembers : listCandidates)(data, kind === 'auto' ? {} : { task }),
+    folds: options.cv ?? defaultFolds[ensemble ? 'ensemble' : 'best'],
+    keepsPredictions: ensemble,
   });
-  const best = candidates[decision.candidate]!;
-  const rows = await takeFinalRows(session, request, best, decision.rows);
-  return {
-    model: best.model,
-    options: {
-      ...capFolds(best, rows.rows),
-      ...(sampleWeight !== undefined && { 'sample-weight': sampleWeight }),
-    },
-    data: rows,
-    metrics: nameHeldOut(decision.metrics),
-  };
+  const decide: Decide = (select) =>
+    request.runTrials(plan, async (pool) => {
+      const spent = pool.spentSeconds + (performance.now() - startMs) / 1000;
+      const clock = await startBudgetClock(session, budgetSeconds - spent);
+      const metricLabel = metric.replaceAll('-', ' ');
+      return select({ session, plan, pool, clock, budgetSeconds, by, metricLabel });
+    });
+  const selection = { plan, by, decide };
+  const chosen = await (ensemble ? chooseEnsemble : chooseBest)(session, request, selection);
+  const weights = sampleWeight !== undefined && { 'sample-weight': sampleWeight };
+  const metrics = nameHeldOut(chosen.metrics);
+  return { ...chosen, options: { ...chosen.options, ...weights }, metrics };
 }
 
 /** The first candidate, which is the quickest. It judges columns for `auto` and `fm`. */
@@ -141,7 +195,7 @@ export const auto: Chooser = {
   traits: { duration: 'long' },
   classPrefix: 'Auto',
   purpose: 'column',
-  everyday: ['budget', 'scoring', 'task'],
+  everyday: ['budget', 'ensemble', 'scoring', 'task'],
   input: 'samples',
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options: toOptionSpecs(table),

@@ -1,5 +1,6 @@
 // The trials that auto may run: each candidate on each fold, and for large data on two samples of the rows.
 import { assert } from '../../base/assert.ts';
+import { limits } from '../../base/limits.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Model, Session, TrainRequest } from '../core/model.ts';
@@ -7,7 +8,8 @@ import { selectLocalRows } from '../core/parallel/rows.ts';
 import { runTrial } from '../search/trial.ts';
 import type { Split } from '../splits/attributes.ts';
 import { createFeasibleSplits } from '../splits/splitter.ts';
-import { capFolds, type Candidate } from './candidates.ts';
+import { applyCandidate, type Candidate } from './candidates.ts';
+import { runRecordedTrial } from './held-out.ts';
 import { countSplitRows, divideRows, drawSample, openCandidateRows } from './rows.ts';
 import type { Trials } from './runner.ts';
 
@@ -62,11 +64,13 @@ async function splitFolds(session: Session, request: CandidateRequest, requested
   return split((rows) => createFeasibleSplits(rows, { folds, seed: request.seed }));
 }
 
+type PlanOptions = Pick<TrialPlan, 'candidates' | 'folds'> & { readonly keepsPredictions: boolean };
+
 /** All hosts must call this. */
 export async function planTrials(
   session: Session,
   request: CandidateRequest,
-  { candidates, folds: requested }: Pick<TrialPlan, 'candidates' | 'folds'>,
+  { candidates, folds: requested, keepsPredictions }: PlanOptions,
 ): Promise<TrialPlan> {
   const { data: all } = request;
   const samples = isLarge(all) ? await splitSamples(session, request) : undefined;
@@ -88,10 +92,13 @@ export async function planTrials(
       const data = await request.rowsFor(model);
       assert(data.rows === all.rows, 'models read the same rows');
       const rows = await countSplitRows(lane, split);
-      const options = capFolds(candidate, rows.train);
-      const trial = { model, request: { ...request, data, options } };
-      const take = await openCandidateRows(lane, trial, all);
-      return { ...(await runTrial(lane, trial, { ...split, take })), rows };
+      const trial = { model, request: applyCandidate(candidate, { ...request, data }, rows.train) };
+      const fold = { ...split, take: await openCandidateRows(lane, trial, all) };
+      if (!keepsPredictions || typeof task.split !== 'number')
+        return { ...(await runTrial(lane, trial, fold)), rows };
+      const values = folds.length * rows.holdout * (all.classes.length || 1);
+      const step = Math.ceil(values / limits.blendValuesMax);
+      return { ...(await runRecordedTrial(lane, trial, { ...fold, step })), rows };
     },
   };
 }

@@ -7,12 +7,17 @@ import type { Metrics } from '../core/options/options.ts';
 /** `candidate`: its index. `split`: the number of a fold, or one of the two samples of large data. */
 export type TrialTask = { readonly candidate: number; readonly split: number | 'small' | 'large' };
 
+/** Held-out rows of a trial. `values`: the predicted number of each, or its probability of each class. */
+export type HeldOutRows = Readonly<Record<'labels' | 'weights' | 'values', Float64Array>>;
+
 export type TrialScore = {
   readonly metrics: Metrics;
   /** Of the training alone. */
   readonly seconds: number;
   /** Over all hosts. */
   readonly rows: Readonly<Record<'train' | 'holdout', number>>;
+  /** For an ensemble. */
+  readonly heldOut?: HeldOutRows;
 };
 
 export type TrialPool = {

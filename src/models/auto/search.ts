@@ -13,7 +13,7 @@ import { runRounds, type Rounds, type Standing } from '../search/rounds.ts';
 import { formatCandidate } from './candidates.ts';
 import type { BudgetClock } from './clock.ts';
 import { sampleRows, type TrialPlan } from './plan.ts';
-import type { TrialPool, TrialTask } from './runner.ts';
+import type { HeldOutRows, TrialPool, TrialTask } from './runner.ts';
 import { extrapolateSeconds, orderCandidates } from './trials.ts';
 
 /** Share of the budget that the final training always gets, even if the trials ran over. */
@@ -25,6 +25,8 @@ export type Entry = Standing & {
   readonly name: string;
   /** The number of folds that have begun. */
   startedFolds: number;
+  /** For an ensemble: by fold. */
+  readonly heldOut: HeldOutRows[];
   /** Estimated seconds of a training on all rows. */
   seconds: number;
   /** The candidate's score on a sample of the rows. `trial` holds all metrics of that sample. */
@@ -66,7 +68,7 @@ export async function enterCandidates(search: Search): Promise<readonly Entry[]>
   const { data, sampleSizes: sizes } = plan;
   const entries = plan.candidates.map((each, candidate): Entry => {
     const results = { scores: [], testRowCounts: [], startedFolds: 0, seconds: 0, trialScore: 0 };
-    return { candidate, name: formatCandidate(each), ...results };
+    return { candidate, name: formatCandidate(each), heldOut: [], ...results };
   });
   if (sizes === undefined) return entries;
   const half = clock.secondsLeft / 2;
@@ -91,7 +93,7 @@ export async function enterCandidates(search: Search): Promise<readonly Entry[]>
   return entries;
 }
 
-type Comparison = Pick<Rounds<Entry>, 'halveBy' | 'firstFolds'> & {
+type Comparison = Pick<Rounds<Entry>, 'halveBy' | 'firstFolds' | 'isByFold'> & {
   /** The seconds of the final training, if `entry` stays in the comparison. */
   estimateFinalSeconds(entry: Entry): number;
 };
@@ -116,7 +118,8 @@ export function crossValidate(
     async runTrial(entry, fold, lane) {
       entry.startedFolds += 1;
       const task = { candidate: entry.candidate, split: fold };
-      const { metrics, seconds, rows } = await trainAndScore(search, task, lane);
+      const { metrics, seconds, rows, heldOut } = await trainAndScore(search, task, lane);
+      if (heldOut) entry.heldOut[fold] = heldOut;
       entry.seconds = (seconds * plan.data.rows) / rows.train;
       return { metrics, weight: rows.holdout };
     },

@@ -1,6 +1,6 @@
 // Combines the outputs of an ensemble's members for one row. Batches and single rows share this code.
-import { lowerBound, sumBy } from '../../base/lists.ts';
-import { createOutputReader, type RowOutput } from './outputs.ts';
+import { lowerBound, maxBy, sumBy } from '../../base/lists.ts';
+import { createOutputReader, toBoundedLog, type RowOutput } from './outputs.ts';
 import {
   listMemberClasses,
   type CalibrationCurve,
@@ -61,10 +61,28 @@ function createFinalReader({ members, classes }: EnsembleFacts): Combine {
   };
 }
 
+/** The members of a pool have all classes. */
+function createLogPool({ members, classes }: EnsembleFacts): Combine {
+  return (readOutput) => {
+    const scores = classes.map(() => 0);
+    members.forEach(({ weight = 1 }, m) => {
+      const { probabilities } = readOutput(m);
+      for (let k = 0; k < scores.length; k++)
+        scores[k]! += weight * toBoundedLog(probabilities![k]!);
+    });
+    const largest = maxBy(scores, (score) => score);
+    const powers = scores.map((score) => Math.exp(score - largest));
+    const total = sumBy(powers);
+    const probabilities = powers.map((power) => power / total);
+    return { value: findLargest(probabilities), probabilities };
+  };
+}
+
 /** The `scores` of a vote are the shares of the classes. */
 export function createCombiner(facts: EnsembleFacts): Combine {
   const { combiner, members, classes } = facts;
   if (combiner === 'final') return createFinalReader(facts);
+  if (combiner === 'log-pool') return createLogPool(facts);
   const total = sumBy(members, ({ weight = 1 }) => weight);
   const voters = members
     .map((member, m) => ({

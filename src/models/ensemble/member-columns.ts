@@ -62,7 +62,8 @@ class ColumnRoutes {
     const { to, missing } = own;
     if (shared.kind === 'words' && own.kind === 'words') {
       const indices = new Map(own.words.map((word, i) => [word, to + i]));
-      const text = own.rarity === undefined ? -1 : this.texts.push(own) - 1;
+      const needsWeights = own.rarity !== undefined && shared.rarity === undefined;
+      const text = needsWeights ? this.texts.push(own) - 1 : -1;
       shared.words.forEach((word, i) => {
         this.columns[shared.to + i] = indices.get(word) ?? -1;
         this.textIndices[shared.to + i] = text;

@@ -18,7 +18,7 @@ export type RowOutput = {
 /** Bounds the log odds, so that a member that is certain and wrong does not dominate a linear model. */
 const MIN_PROBABILITY = 0.002;
 
-const toBoundedLog = (p: number) =>
+export const toBoundedLog = (p: number) =>
   Math.log(Math.min(1 - MIN_PROBABILITY, Math.max(MIN_PROBABILITY, p)));
 
 export const countOutputColumns = (kind: OutputKind, classCount: number): number =>

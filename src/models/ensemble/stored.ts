@@ -53,8 +53,11 @@ export type StoredMember = MemberRole & {
   readonly facts: SampleFacts & AnyFacts;
 };
 
-/** The weighted mean of probabilities or numbers, the weighted vote of classes, or the output of the last member. */
-export type Combiner = 'mean' | 'vote' | 'final';
+/**
+ * The weighted mean of probabilities or numbers, the weighted vote of classes, or the output of the last member.
+ * `log-pool`: the product of the probabilities, each to the power of its member's weight, normalized.
+ */
+export type Combiner = 'mean' | 'vote' | 'final' | 'log-pool';
 
 export type EnsembleFacts = SampleFacts & {
   readonly combiner: Combiner;
@@ -105,7 +108,7 @@ export function hasOutput(
   if (isEnsemble(saved)) {
     const { combiner, members } = facts as EnsembleFacts;
     if (combiner === 'final') return hasOutput(members.at(-1)!, output);
-    return combiner === 'mean' && output === 'probabilities';
+    return combiner !== 'vote' && output === 'probabilities';
   }
   if (output === 'scores') return scoringModels.includes(model);
   return model !== 'svm' || explainUncalibrated(facts) === undefined;

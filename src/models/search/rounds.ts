@@ -31,6 +31,8 @@ export type Rounds<Entry> = {
   readonly halveBy?: (() => string) | undefined;
   /** For successive halving: the number of folds in the first round; 1 by default. */
   readonly firstFolds?: number;
+  /** Begins each fold for all candidates before the next, so that a time budget leaves them the same folds. */
+  readonly isByFold?: boolean;
   /** Number of trials that run at once. */
   readonly lanes: number;
   /** False skips the trial. The candidate then gets no later fold. */
@@ -61,7 +63,7 @@ async function runOnLanes<T>(
 async function runRound<Entry extends Standing>(
   entries: readonly Entry[],
   folds: readonly number[],
-  { lanes, canStart, runTrial, onRecord }: Rounds<Entry>,
+  { lanes, isByFold, canStart, runTrial, onRecord }: Rounds<Entry>,
 ): Promise<void> {
   const entryIndex = (trial: number) => Math.floor(trial / folds.length);
   const outcomes = new Map<number, TrialOutcome>();
@@ -79,7 +81,9 @@ async function runRound<Entry extends Standing>(
       onRecord?.(entry);
     }
   };
-  await runOnLanes(upTo(entries.length * folds.length), lanes, async (trial, lane) => {
+  const queue = upTo(entries.length * folds.length);
+  if (isByFold === true) queue.sort((a, b) => (a % folds.length) - (b % folds.length));
+  await runOnLanes(queue, lanes, async (trial, lane) => {
     const [entry, fold] = [entries[entryIndex(trial)]!, folds[trial % folds.length]!];
     if (entry.error !== undefined || !canStart(entry, fold)) return;
     record(trial, await runTrial(entry, fold, lane));

@@ -102,9 +102,16 @@ function describeNmfDefaults(): readonly string[] {
   return [`--start is ${start}`, `--init is ${start}`];
 }
 
+/** Likewise the folds of auto, which are fewer for an ensemble. */
+function describeAutoDefaults(): readonly string[] {
+  const { folds } = downgradeJob(parseTrainJob('auto a')).options as ScalarOptions;
+  return [`--folds is ${folds}`, `--cv is ${folds}`];
+}
+
 /** Holds each released flag and value against the standard ones that the parser reads them as. */
 function holdOptions(subject: string, scope: AliasScope): void {
   const describe = {
+    auto: describeAutoDefaults,
     boosting: describeEarlyStopping,
     lda: describeLdaDefaults,
     nmf: describeNmfDefaults,

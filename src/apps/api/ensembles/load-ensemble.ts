@@ -44,7 +44,7 @@ export async function loadEnsemble(
   for (const source of listMemberSources(name, fitted)) models.push(await loadMember(source));
   const model = openEnsembleModel(fitted, models, {});
   if (Own === undefined) {
-    const params = readGivenParams(fitted, Auto.name, model) ?? {};
+    const params = readGivenParams(fitted, Auto.name, model) ?? { ensemble: true };
     return registerEstimator(model, findLoadSpec(Auto)!.create(params));
   }
   return given

@@ -10,6 +10,7 @@ import { createCellParser } from '../../../data/cells/parser.ts';
 import { toNumber } from '../../../data/cells/values.ts';
 import { isDate } from '../../../base/built-ins.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
+import { isEnsemble } from '../../../models/ensemble/stored.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
 import { estimatorInfos, setInAllParts } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
@@ -182,10 +183,13 @@ export type HeldOutFold = {
 };
 
 /** A fold replays the settings of the member's model of all rows: it has the same column types, and repeats no trial. */
-const replaySettings = ({ estimator, model }: TrainedMember): Part =>
-  findLoadSpec(estimator.constructor) && findFitted(model) && !isFrozen(estimator)
+function replaySettings({ estimator, model }: TrainedMember): Part {
+  const fitted = findFitted(model);
+  const hasSettings = findLoadSpec(estimator.constructor) && fitted && !isEnsemble(fitted);
+  return hasSettings && !isFrozen(estimator)
     ? (estimator.clone!({ settings: model } as never) as Part)
     : estimator;
+}
 
 const listClassIndices = (targets: Float64Array, rows: Int32Array) =>
   new Set(Array.from(rows, (row) => targets[row]!).filter((target) => target >= 0));

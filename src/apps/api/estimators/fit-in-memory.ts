@@ -9,7 +9,8 @@ import {
 import type { TrainingSetup } from '../../../jobs/resolve/data-defaults-types.ts';
 import { countFreeBytes } from '../../../jobs/memory/budget.ts';
 import { fit, type Fit } from '../../../jobs/train/fit.ts';
-import type { Chooser } from '../../../models/auto/model.ts';
+import { formatMembers } from '../../../models/auto/members.ts';
+import type { Choice, Chooser } from '../../../models/auto/model.ts';
 import type { Model, Session, TrainOutcome, TrainRequest } from '../../../models/core/model.ts';
 import {
   kebabCase,
@@ -71,6 +72,11 @@ function createResolveContext<Read>(session: Session, source: Source<Read>): Res
   };
 }
 
+const describeChoice = ({ members }: Choice) =>
+  members
+    ? `ensemble of ${formatMembers(members)}`
+    : 'ensemble: true combines several models, usually for a lower loss';
+
 type Training = { readonly session: Session; readonly request: TrainRequest<Dataset> };
 
 /** Locks the folder of a training's checkpoints, and continues from them. Undefined for a fit without one. */
@@ -103,6 +109,7 @@ async function resolveAndFit<Read extends Loaded>(
   const resumed = chosen ? undefined : await resume({ ...context, ...fresh, model: model.name });
   const { session, request } = resumed ?? fresh;
   const notes = [...(loaded.read?.notes ?? []), ...(resolved.notes ?? [])];
+  if (chosen) notes.push(describeChoice(chosen));
   const read = { warnings: [], ...loaded.read, notes };
   return fit({
     session,

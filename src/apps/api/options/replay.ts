@@ -3,10 +3,12 @@ import { applyWording, throwConfigError } from '../../../base/errors.ts';
 import { inputSettings } from '../../../jobs/resolve/collect-settings.ts';
 import {
   checkReplayedModel,
+  checkReplayIsSingle,
   createReplaySource,
   incompleteReplayWarning,
   listSettingValues,
   selectReplayed,
+  type ReplaySource,
 } from '../../../jobs/resolve/replay.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import type { LooseModel } from '../../../models/core/model.ts';
@@ -39,12 +41,14 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   const { settings } = fitted.summary;
   if (settings === undefined)
     warnOnce(formatForLibrary(incompleteReplayWarning), 'INCOMPLETE_SETTINGS');
-  const source = createReplaySource(fitted, settings);
-  const model = models.find(({ name }) => name === source.model) ?? models[0]!;
+  const model = models.find(({ name }) => name === fitted.model) ?? models[0]!;
   // Classes of one model, such as Ridge and LinearRegression, differ in options that they do not take.
   const { className } = params as { readonly className?: string };
   const { estimator = className } = fitted.training as { readonly estimator?: string };
+  let source: ReplaySource;
   try {
+    source = createReplaySource(fitted, settings);
+    checkReplayIsSingle(params);
     if (className && ![className, estimator].some((name) => /^Auto[CR]/.test(name!)))
       checkReplayedModel(className, estimator!);
     checkReplayedModel(model.name, source.model);

@@ -14,6 +14,7 @@ import { isProgramPath } from '../../../base/program-path.ts';
 import type { InputOptions, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import type { DataSummary } from '../../../jobs/read/data-summary.ts';
 import { isConvergenceMetric, stepInfoNames } from '../../../tools/dashboard/reading/progress.ts';
+import { formatMembers } from '../../../models/auto/members.ts';
 import { catalogue } from '../../../models/catalogue.ts';
 import type { NextStep } from '../../../models/core/model.ts';
 import { traits } from '../../../models/traits/by-model.ts';
@@ -206,7 +207,7 @@ const predictStep: NextStep = ['predict', 'FILE', 'predict new rows'];
 
 /** True for black-box models, which `explain` can only probe by predicting rows. */
 const needsRows = (model: string, { options }: TrainJob) =>
-  traits[model]?.isBlackBox === true || options['kernel'] === 'rbf';
+  traits[model]?.isBlackBox === true || model === 'ensemble' || options['kernel'] === 'rbf';
 
 function createExplainStep(model: string, { training }: TrainDone, job: TrainJob): NextStep {
   const target = training?.targets?.[0];
@@ -284,6 +285,17 @@ function formatScoreWarnings(done: TrainDone): string {
     .join('');
 }
 
+function formatBestModel({ bestModel }: TrainDone): string {
+  if (bestModel === undefined) return '';
+  const { model, members } = bestModel;
+  return members ? `Ensemble: ${formatMembers(members)}.\n` : `Best model: ${model}.\n`;
+}
+
+const suggestEnsemble = ({ bestModel, stoppedEarly }: TrainDone) =>
+  bestModel && bestModel.members === undefined && stoppedEarly === undefined
+    ? 'Add --ensemble to combine several models, usually for a lower loss.\n'
+    : '';
+
 /** The run comes first and the scores last, where the eye is when the command returns. */
 export function formatTraining(done: TrainDone, job: TrainJob, style: OutputStyle): string {
   const { width, details, quiet = false, program } = style;
@@ -291,10 +303,13 @@ export function formatTraining(done: TrainDone, job: TrainJob, style: OutputStyl
   // Without --details, the report has to fit on one screen.
   const topicsShown = done.test?.report === undefined ? 10 : 3;
   const ending = wrapText(formatEnding(done, quiet), width);
-  const advice = wrapText(formatTimeShares(done) + suggestHoldout(done, job), width);
+  const advice = wrapText(
+    formatTimeShares(done) + suggestHoldout(done, job) + suggestEnsemble(done),
+    width,
+  );
   const model = [
     quiet ? '' : wrapText(formatTargetSummary(done), width),
-    bestModel === undefined ? '' : `Best model: ${bestModel.model}.\n`,
+    wrapText(formatBestModel(done), width),
   ].join('');
   return joinBlocks([
     quiet ? ending + model : ending + advice + formatNextSteps(done, job, program),

@@ -24,6 +24,11 @@ export function checkWarmStart(
     const rule = 'multi-target models do not support warm start';
     throwWarmStartError(rule, msg`remove --warm-start, or use one model per target`);
   }
+  if (from.model === 'ensemble')
+    throwWarmStartError(
+      'an ensemble cannot be continued',
+      msg`remove --warm-start to train from scratch`,
+    );
   const why = refuseWarmStart?.(options);
   if (why !== undefined) throwWarmStartError(why, msg`remove --warm-start to train from scratch`);
   if (from.model !== name) {

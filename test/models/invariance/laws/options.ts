@@ -72,6 +72,7 @@ export function listChoices(subject: Subject): readonly (readonly Options[])[] {
     .filter(({ task }) => tasks[subject.role].includes(task))
     .map(({ options }) => parseOptions(options))
     .map((options) => filterEntries(options, (key, value) => sizes[key] !== value));
+  if (subject.model === 'auto') own.push({ ensemble: true });
   return [subject.choices ?? own, commonOptions, listBoostingChoices(subject)]
     .map((list) => list.filter((one) => Object.keys(one).length > 0 && subject.accepts(one)))
     .filter((list) => list.length > 0);
