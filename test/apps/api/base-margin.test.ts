@@ -261,6 +261,35 @@ test('margins that are missing, invalid or of no use are errors', async () => {
     assert.match(await captureRefusal(call), pattern, String(call));
 });
 
+test("a user's estimator passes the margins on, or is refused", async () => {
+  const { crossValScore, makePipeline, StandardScaler } = library;
+  const ridge = new library.Ridge(options);
+  const wrap = (fit: typeof ridge.fit) => ({ params: {}, clone: () => wrap(fit), fit });
+  const passing = wrap((...parts: [never, never]) => ridge.fit(...parts));
+  const dropping = wrap((rows: never, y: never) => ridge.fit([...(rows as [])], y));
+  for (const [rows, y, call] of [
+    [X, scores, { baseMargin }],
+    [toRows(scores), 'y', { baseMargin: 'm' }],
+  ] as [never, never, object][]) {
+    const folds = { ...call, cv: 2 };
+    assert.equal(
+      await crossValScore(passing, rows, y, folds),
+      await crossValScore(ridge, rows, y, folds),
+    );
+    for (const run of [
+      () => crossValScore(dropping, rows, y, folds),
+      () => makePipeline(new StandardScaler(), dropping).fit(rows, y, call),
+    ])
+      assert.match(await captureRefusal(run), /ERR_CONFIG.*yours has none/);
+  }
+});
+
+test('a fold with one class to train on predicts it, whatever the margins', async () => {
+  const [first, second] = [0, 1].map((k) => upTo(200).filter((i) => classes[i] === k));
+  const call = { baseMargin, cv: [[first!, second!]] as const };
+  assert.equal(await library.crossValScore(new LogisticRegression(options), X, classes, call), [0]);
+});
+
 test('ensembles refuse margins, however they arrive', async () => {
   const [rows, member] = [toRows(classes), new LogisticRegression(options)];
   const named = member.clone({ baseMargin: 'm' });

@@ -18,7 +18,7 @@ import {
   type LabelList,
 } from '../inputs/labels.ts';
 import { withRowList, computeFromRows } from '../inputs/row-list.ts';
-import { requirePositiveWeight, type WeightOptions } from '../inputs/row-values.ts';
+import { findRowValues, requirePositiveWeight, type WeightOptions } from '../inputs/row-values.ts';
 import { refuseBaseMargin } from '../inputs/base-margins.ts';
 import { checkTarget, type AnyData } from '../inputs/rows.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
@@ -59,11 +59,7 @@ function* readLabelled(X: Data, y: string | LabelList | undefined, call: WeightO
   checkTarget(y);
   if (isLabelMatrix(y)) throw configError('y must have one label for each row', y[0]);
   rejectUnknownOptions('DummyClassifier', call, { sampleWeight: true, signal: true });
-  const [cells, { weights, offsets }] = [
-    yield* readValues(X, y!, 'y'),
-    yield* readRowValues(X, call),
-  ];
-  if (offsets) refuseBaseMargin('DummyClassifier');
+  const [cells, { weights }] = [yield* readValues(X, y!, 'y'), yield* readRowValues(X, call)];
   const [labels, kept] = [[] as AnyLabel[], new Float64Array(cells.length)];
   const distinct = new Set<AnyLabel>();
   yield* forEachInSteps(cells.length, cellCost, (row) => {
@@ -244,6 +240,7 @@ export const DummyClassifier = definePlainEstimator<DummyClassifier>({
   ) {
     const [given, options] = [captureLabels(y), call && captureRowOptions(call)];
     return computeFromRows(X, signal, function* (rows) {
+      if (findRowValues(rows).offsets) refuseBaseMargin('DummyClassifier');
       const labelled = yield* readLabelled(rows, given, options);
       const [{ weights }, { classes, targets: codes }] = [labelled, indexLabels(labelled.distinct)];
       const targets = yield* expandTargets(labelled, codes);

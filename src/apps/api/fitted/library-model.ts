@@ -1,6 +1,7 @@
 // Pipelines, scorers and searches also call models of the user's, whose methods may have other parameters.
 import { hasEstimator } from './fitted-params.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
+import { throwConfigError } from '../../../base/errors.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import type { BaseMargin } from '../../../models/core/model/facts.ts';
 import { findFitted } from './fitted.ts';
@@ -12,6 +13,15 @@ export const isLibraryModel = (model: object): boolean =>
 export function findSavedMargin(model: object): BaseMargin | undefined {
   const final: unknown = 'step' in model && Reflect.get(model, 'model');
   return final ? findSavedMargin(final) : findFitted(model)?.facts.baseMargin;
+}
+
+/** For a model whose `fit` was given base margins: a user's estimator may have dropped them. @throws ERR_CONFIG */
+export function requireSavedMargin(model: object): void {
+  if (findSavedMargin(model) !== undefined) return;
+  const rule = 'with baseMargin, an estimator must return a model that was fitted with it';
+  const remedy =
+    'its fit must pass its rows and options on to boosting or a generalized linear model';
+  throwConfigError(`${rule}, and yours has none: ${remedy}`);
 }
 
 /** The last argument for a method of `model`; none for a user's model, which is not called once the signal has fired. @throws ERR_ABORTED */

@@ -24,6 +24,7 @@ import {
   readValues,
   type Data,
 } from '../inputs/selection.ts';
+import { requireSavedMargin } from '../fitted/library-model.ts';
 import { findBaseMargins } from '../inputs/base-margins.ts';
 import { attachRowValues, findRowValues, parseRowValues } from '../inputs/row-values.ts';
 import {
@@ -205,6 +206,7 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
     estimatorInfos.has(final) ? signal : undefined,
   );
   const model = await final.fit(input, labels, ...(Object.keys(call).length > 0 ? [call] : []));
+  if (options.baseMargin ?? findRowValues(input).offsets) requireSavedMargin(model);
   return new PipelineModel(step, model, target);
 }
 

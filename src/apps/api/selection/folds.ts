@@ -9,6 +9,7 @@ import { countUnits, createCrossValidationSplits } from '../../../models/splits/
 import { DummyClassifier } from '../estimators/dummy-classifier.ts';
 import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
+import { requireSavedMargin } from '../fitted/library-model.ts';
 import { isMissing, indexLabels, type Labels } from '../inputs/labels.ts';
 import { warnOnce, type CallKeys } from '../options/resolve-options.ts';
 import {
@@ -271,6 +272,10 @@ export function* createFolds(
       const startMs = performance.now();
       const fitted = await model
         .fit(train.X as never, train.y as never, ...fitOptions)
+        .then((own) => {
+          if (options.baseMargin ?? given.offsets) requireSavedMargin(own as object);
+          return own;
+        })
         .catch((error: unknown) => {
           const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
           const constant =
