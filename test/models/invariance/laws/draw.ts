@@ -8,6 +8,7 @@ import { exactRuleLaws } from './exact-rules.ts';
 import { exemptions } from './exemptions.ts';
 import type { Exports, Options, Subject } from './exports.ts';
 import { areCompatible, drawTable, features } from './features.ts';
+import { foldLaws } from './folds.ts';
 import { fit, isRefusal, type Context, type Law } from './job.ts';
 import { marginLaws } from './margins.ts';
 import { listChoices, listSizes } from './options.ts';
@@ -30,6 +31,7 @@ const laws: readonly Law[] = [
   ...countLaws,
   ...marginLaws,
   ...boostingLaws,
+  ...foldLaws,
 ];
 
 function drawFeatures(law: Law, subject: Subject, random: Random): string[] {

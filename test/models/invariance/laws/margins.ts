@@ -1,7 +1,7 @@
 // Base margins: they are added to the raw score on every route, and no prediction can omit them.
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
-import { labelColumn, mapRows, type Row } from '../../../../bench/quality/table.ts';
+import { labelColumn, mapRows, weightColumn, type Row } from '../../../../bench/quality/table.ts';
 import { assertAlike, assertSame } from './compare.ts';
 import type { Subject } from './exports.ts';
 import { createEstimator, has, isRefusal, toFeatures, toLabels, toWeights } from './job.ts';
@@ -132,4 +132,38 @@ const routes: Law = {
   },
 };
 
-export const marginLaws = [constant, residuals, routes];
+const folds: Law = {
+  name: 'each row keeps its base margin in the folds of a cross-validation',
+  applies: (subject) => takesMargins(subject) && subject.role !== 'ranker',
+  favours: ['pipeline', 'weights', 'matrix'],
+  excludes: ['three classes', 'rare class'],
+  async check(plain) {
+    const [job, isColumn] = [drawMargins(plain, () => plain.random.normal()), drawForm(plain)];
+    const { library, subject, table } = job;
+    const fitted = await fitWithMargins(job, isColumn);
+    if (fitted === undefined) return;
+    // The test rows come first, so that no row of the fold has its own index.
+    const all = [...table.test, ...table.train];
+    const [indices, count] = [[...all.keys()], table.test.length];
+    const { X, options } = present(job, all, isColumn);
+    const predicted: number[] = await library.crossValPredict(
+      createEstimator(job) as never,
+      X as never,
+      toLabels(job, all),
+      {
+        baseMargin: 'margin',
+        ...options,
+        ...(toWeights(table.train) && { sampleWeight: all.map((row) => row[weightColumn] ?? 1) }),
+        cv: [[indices.slice(count), indices.slice(0, count)]],
+        method: subject.role === 'classifier' ? 'predictProba' : 'predict',
+      } as never,
+    );
+    assertSame(
+      predicted.slice(0, count).map((row) => [row].flat()),
+      await respondWithMargins(job, fitted, isColumn),
+      'crossValPredict',
+    );
+  },
+};
+
+export const marginLaws = [constant, residuals, routes, folds];
