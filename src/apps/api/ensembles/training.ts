@@ -16,13 +16,19 @@ import { estimatorInfos, setInAllParts } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { findFitted, type Fitted } from '../fitted/fitted.ts';
 import { isMissing, type ClassLabel } from '../inputs/labels.ts';
-import { attachRowValues, findRowValues, type RowValues } from '../inputs/row-values.ts';
+import {
+  attachRowValues,
+  findRowValues,
+  takeRowValues,
+  type RowValues,
+} from '../inputs/row-values.ts';
 import {
   countRows,
   omitColumns,
   readRoleColumns,
   readRowValues,
   readValues,
+  selectRows,
   type Data,
   type Target,
 } from '../inputs/selection.ts';
@@ -194,6 +200,25 @@ function replaySettings({ estimator, model }: TrainedMember): Part {
 const listClassIndices = (targets: Float64Array, rows: Int32Array) =>
   new Set(Array.from(rows, (row) => targets[row]!).filter((target) => target >= 0));
 
+/** The folds of the rows that count, so that a skipped row moves no other. Folds that the caller gives are those of all rows. */
+function* createCountedFolds(training: Training, targets: Float64Array) {
+  const { estimator, features, y, params } = training;
+  const { cv, shuffle, gap, randomState, signal } = params;
+  const options = { cv, shuffle, gap, randomState, signal } as FoldOptions;
+  if (typeof cv === 'object' || !targets.includes(NaN))
+    return yield* createFolds(estimator, { X: features, y }, options);
+  const kept = listIndices(targets.length).filter((row) => !Number.isNaN(targets[row]));
+  const part = yield* selectRows(features, y, kept);
+  const X = attachRowValues(part.X, takeRowValues(findRowValues(features), kept));
+  const folds = yield* createFolds(estimator, { X, y: part.y }, options);
+  const restore = (rows: Int32Array) => rows.map((row) => kept[row]!);
+  const splits = folds.splits.map(({ train, holdout }) => ({
+    train: restore(train),
+    holdout: restore(holdout),
+  }));
+  return { ...folds, splits };
+}
+
 /**
  * Fits the members to each fold in turn. A fold with one class to train on is skipped. If no other fold holds out the
  * classes that it lacks, the models of all rows stand in for it.
@@ -202,15 +227,14 @@ export async function* iterateFolds(
   training: Training,
   targets: Float64Array,
 ): AsyncGenerator<HeldOutFold> {
-  const { estimator, members, features, y, params, classes } = training;
-  const { cv, shuffle, gap, randomState, signal } = params;
+  const { members, features, params, classes } = training;
+  const { signal } = params;
   const fullModels = members.map(({ model }) => model);
   if (members.every((member) => isFrozen(member.estimator))) {
     yield { models: fullModels, X: features, rows: listIndices(countRows(features)) };
     return;
   }
-  const options = { cv, shuffle, gap, randomState, signal } as FoldOptions;
-  const folds = await runCooperatively(createFolds(estimator, { X: features, y }, options), signal);
+  const folds = await runCooperatively(createCountedFolds(training, targets), signal);
   const isTrainable = folds.splits.map(
     ({ train }) => classes.length === 0 || listClassIndices(targets, train).size > 1,
   );
