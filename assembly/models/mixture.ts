@@ -21,6 +21,8 @@ import { high64, low64, madd64 } from '../simd';
 const LINE: usize = <usize>MIXTURE_ROWS << 3;
 /** A row with a smaller responsibility is left out of a component's moments. Most are, once components are apart. */
 const MIN_RESPONSIBILITY: f64 = 1e-12;
+/** The same after an E-step in f32, whose responsibilities are off by more than this. */
+const MIN_FLOAT_RESPONSIBILITY: f64 = 1e-7;
 
 @binding
 @inline
@@ -198,16 +200,18 @@ export function mixture_sum_densities(count: i32, K: i32, weights: usize, lines:
 
 /** Adds the rows of the last mixture_expect to the `moments` of all components. */
 export function mixture_add_moments(
-  count: i32, d: i32, K: i32, isFull: i32, weights: usize, means: usize, lines: usize, scratch: usize, moments: usize,
+  count: i32, d: i32, K: i32, isFull: i32, usesFloats: i32, weights: usize, means: usize, lines: usize, scratch: usize,
+  moments: usize,
 ): void {
   const padded = paddedColumns(d), rowBytes = <usize>padded << 3, block = <usize>padded * LINE;
   const scaled = scratch + 2 * block, mean = scaled + block + 4 * LINE, panelBytes = <usize>count << 5;
+  const least = isFull && usesFloats ? MIN_FLOAT_RESPONSIBILITY : MIN_RESPONSIBILITY;
   for (; K > 0; K--, means += <usize>d << 2, lines += LINE, moments += <usize>countMomentCells(d, isFull) << 3) {
     for (let j = 0; j < padded; j++) store<f64>(mean + (<usize>j << 3), j < d ? <f64>load<f32>(means + (<usize>j << 2)) : 0);
     const first = moments + 16, second = first + rowBytes;
     let kept = 0;
     for (let i: usize = 0, x = scratch; i < <usize>count << 3; i += 8, x += rowBytes) {
-      if (load<f64>(lines + i) < MIN_RESPONSIBILITY) continue;
+      if (load<f64>(lines + i) < least) continue;
       const weight = load<f64>(lines + i) * (weights ? load<f64>(weights + i) : 1), w = f64x2.splat(weight), root = f64x2.sqrt(w);
       store<f64>(moments, load<f64>(moments) + weight);
       for (let at: usize = 0, to = scaled + (<usize>kept << 5); at < rowBytes; at += 32, to += panelBytes) {

@@ -115,7 +115,7 @@ export const modelArguments = {
   mixture_read_lines: ['count', 'K', 'lines', 'best', 'probabilities', 'densities'],
   mixture_harden: ['count', 'K', 'lines'],
   mixture_sum_densities: ['count', 'K', 'weights', 'lines'],
-  mixture_add_moments: ['count', 'd', 'K', 'isFull', 'weights', 'means', 'lines', 'scratch', 'moments'],
+  mixture_add_moments: ['count', 'd', 'K', 'isFull', 'usesFloats', 'weights', 'means', 'lines', 'scratch', 'moments'],
   near_entries: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'metric', 'starts', 'columns', 'values', 'work'],
   near_search_sparse: ['storage', 'count', 'directory', 'd', 'scale', 'scales', 'metric', 'first', 'last', 'starts', 'columns', 'values', 'own', 'k', 'lists', 'candidates', 'work'],
   near_search_tree: ['count', 'd', 'metric', 'rows', 'first', 'last', 'points', 'own', 'k', 'lists', 'work'],

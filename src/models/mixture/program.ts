@@ -59,9 +59,9 @@ const sumMoments = solver.task(
   { reads: ['means', 'factors', 'constants'], sums: 'moments' },
   (ctx, { scan, term }, isHard: boolean) => {
     const { means, factors, constants } = ctx.buffers;
-    const operands = { ...getScratch(ctx), means, factors, constants, moments: term };
     const usesFloats = ctx.options.tolerance >= minFloatTolerance;
-    const expectation = { ...operands, usesFloats, isFull: operands.isFull && !isHard };
+    const operands = { ...getScratch(ctx), means, factors, constants, usesFloats, moments: term };
+    const expectation = { ...operands, isFull: operands.isFull && !isHard };
     let logLikelihood = 0;
     scan((chunk) => {
       callKernel(ctx, 'mixture_expect', expectation, chunk);
