@@ -4,7 +4,7 @@
 //   scores   b_k + Σ_j (l_jk x_j + q_jk x_j²), the joint log-likelihood of a row and class k
 //
 // Zeros add nothing to either, so only the other values are read. All sums are f64.
-import { openRow, pairArrayBytes, rowColumns, rowValues } from '../data';
+import { openRow, pairArrayBytes, rowColumns, rowValues, rowWorkBytes, STORAGE_F32 } from '../data';
 import { high64, low64, madd64 } from '../simd';
 
 /** The x of an open row's `bytes` of values. With a threshold they are written to the values of `work`. */
@@ -68,6 +68,34 @@ function addTerm(sum: v128, x: v128, cell: usize, squares: usize): v128 {
   return f64x2.add(sum, f64x2.mul(x, squares ? f64x2.add(v128.load(cell), f64x2.mul(x, v128.load(cell + squares))) : v128.load(cell)));
 }
 
+/** addTerm for a value as it is stored. A zero adds nothing, even if l is infinite. */
+// @ts-ignore: decorator
+@inline
+function addValue(sum: v128, at: usize, cell: usize, squares: usize): v128 {
+  const x = low64(v128.load32_splat(at)), factor = squares ? madd64(x, v128.load(cell + squares), v128.load(cell)) : v128.load(cell);
+  return f64x2.add(sum, v128.and(f64x2.mul(x, factor), f64x2.ne(x, f64x2.splat(0))));
+}
+
+/** The totals of four dense rows, `bytes` apart. With few classes, one row would wait for each of its additions. */
+function sumFourRows(directory: usize, d: i32, bytes: usize, squares: usize, table: usize, totals: usize): void {
+  const p = load<usize>(directory), q = load<usize>(directory, 16), r = load<usize>(directory, 32), s = load<usize>(directory, 48);
+  for (let k: usize = 0; k < bytes; k += 16, totals += 16) {
+    let a = v128.load(table + k), b = a, c = a, e = a;
+    for (let at: usize = 0, cell = table + bytes + k; at < <usize>d << 2; at += 4, cell += bytes + squares) {
+      a = addValue(a, p + at, cell, squares), b = addValue(b, q + at, cell, squares);
+      c = addValue(c, r + at, cell, squares), e = addValue(e, s + at, cell, squares);
+    }
+    v128.store(totals, a), v128.store(totals + bytes, b), v128.store(totals + 2 * bytes, c), v128.store(totals + 3 * bytes, e);
+  }
+}
+
+function writeScores(K: i32, totals: usize, scores: usize): void {
+  let highest = -Infinity;
+  for (let k: usize = 0; k < <usize>K; k++) if (load<f64>(totals + (k << 3)) > highest) highest = load<f64>(totals + (k << 3));
+  for (let k: usize = 0; k < <usize>K; k++) store<f32>(scores + (k << 2), <f32>(load<f64>(totals + (k << 3)) - highest));
+  store<f32>(scores + (<usize>K << 2), 1);
+}
+
 /**
  * Writes the scores of `count` rows, less their largest, in the layout of assembly/trees/predict.ts. `table` has b, then
  * for each column l, and with `hasSquares` q. Each of these has `width` f64: K, rounded up to even. totals: scratch for one.
@@ -77,6 +105,12 @@ export function bayes_scores(
   totals: usize, scores: usize, work: usize,
 ): void {
   const bytes = <usize>(K + 1 & ~1) << 3, squares = hasSquares ? bytes : 0, columnBytes = bytes + squares;
+  if (storage == STORAGE_F32 && scale == 1 && isNaN(threshold) && K <= 4 && bytes << 2 <= rowWorkBytes(d)) {
+    for (; count >= 4; count -= 4, directory += 64) {
+      sumFourRows(directory, d, bytes, squares, table, work);
+      for (let i: usize = 0; i < 4; i++, scores += <usize>(K + 1) << 2) writeScores(K, work + i * bytes, scores);
+    }
+  }
   for (; count > 0; count--, directory += 16, scores += <usize>(K + 1) << 2) {
     const end = <usize>openRow(storage, directory, d, scale, work) << 2;
     const columns = rowColumns(storage, directory, work), values = readValues(storage, directory, d, end, threshold, work);
@@ -98,9 +132,6 @@ export function bayes_scores(
       }
       v128.store(totals + k, sum);
     }
-    let highest = -Infinity;
-    for (let k: usize = 0; k < <usize>K; k++) if (load<f64>(totals + (k << 3)) > highest) highest = load<f64>(totals + (k << 3));
-    for (let k: usize = 0; k < <usize>K; k++) store<f32>(scores + (k << 2), <f32>(load<f64>(totals + (k << 3)) - highest));
-    store<f32>(scores + (<usize>K << 2), 1);
+    writeScores(K, totals, scores);
   }
 }

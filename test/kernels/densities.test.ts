@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../src/base/lists.ts';
+import { align } from '../../src/engine/memory/address.ts';
 import { rowWorkBytes, STORAGE_F32 } from '../../src/engine/memory/bindings/data.ts';
 import { countClassCells } from '../../src/engine/memory/bindings/models/bayes.ts';
 import {
@@ -15,16 +16,16 @@ import { allClose, close, noise, onEveryBuild, same, type Lab } from '../helpers
 import { estimate, expect } from '../oracle/mixture.ts';
 
 /** Eight classes are scored at a time, and then two. */
-const [K, width] = [11, 12];
+const K = 11;
 
-/** Rows with some zeros. The class of row i is i mod K. */
-function placeRows(lab: Lab, count: number, d: number) {
+/** Rows with some zeros. The class of row i is i mod `classes`. */
+function placeRows(lab: Lab, count: number, d: number, classes = K) {
   const X = upTo(count).map((i) =>
     Array.from(noise(d, i + d), (x) => (x > 0.6 ? 0 : Math.fround(x))),
   );
   const x = lab.input(Float32Array.from([...X.flat(), 0, 0, 0]));
   const directory = lab.input(
-    Int32Array.from(upTo(count).flatMap((i) => [x + 4 * d * i, 0, d, i % K])),
+    Int32Array.from(upTo(count).flatMap((i) => [x + 4 * d * i, 0, d, i % classes])),
   );
   const w = upTo(count).map((i) => 1 + (i % 4));
   const weights = lab.input(Float64Array.from(w));
@@ -50,13 +51,21 @@ const readings = [
 ];
 
 onEveryBuild('bayes_sums and bayes_scores are the sums of their definitions', (lab) => {
-  for (const d of [1, 4, 9]) {
+  // With up to four classes, four rows are scored at a time.
+  for (const [d, classes] of [
+    [1, K],
+    [4, K],
+    [9, K],
+    [1, 2],
+    [9, 3],
+  ] as const) {
+    const width = align(classes, 2);
     for (const { threshold, hasSquares } of readings) {
-      const { X, w, chunk } = placeRows(lab, 25, d);
+      const { X, w, chunk } = placeRows(lab, 25, d, classes);
       const rows = X.map((x) =>
         x.map((value) => (Number.isNaN(threshold) ? value : Number(value > threshold))),
       );
-      const cells = K * countClassCells(d, hasSquares);
+      const cells = classes * countClassCells(d, hasSquares);
       const sums = lab.output(new Float64Array(cells));
       const negative = callKernel(lab, 'bayes_sums', { threshold, hasSquares, sums }, chunk);
       assert.is(
@@ -64,14 +73,16 @@ onEveryBuild('bayes_sums and bayes_scores are the sums of their definitions', (l
         !hasSquares && Number.isNaN(threshold),
       );
       const terms = rows.map((x) => [1, ...x, ...(hasSquares ? x.map((value) => value ** 2) : [])]);
-      const expected = upTo(K).flatMap((k) =>
-        terms[0]!.map((_, j) => sumBy(upTo(25), (i) => (i % K === k ? w[i]! * terms[i]![j]! : 0))),
+      const expected = upTo(classes).flatMap((k) =>
+        terms[0]!.map((_, j) =>
+          sumBy(upTo(25), (i) => (i % classes === k ? w[i]! * terms[i]![j]! : 0)),
+        ),
       );
       allClose(lab.f64(sums, cells), expected, 1e-13, 'sums');
       const table = noise(width * (1 + (1 + hasSquares) * d), 5);
-      const scores = lab.output(4 * 25 * (K + 1));
+      const scores = lab.output(4 * 25 * (classes + 1));
       const operands = {
-        K,
+        K: classes,
         threshold,
         hasSquares,
         table: lab.input(table),
@@ -82,7 +93,7 @@ onEveryBuild('bayes_sums and bayes_scores are the sums of their definitions', (l
       const wanted = rows.flatMap((x) => {
         const coefficient = (j: number, line: number, k: number) =>
           table[width * (1 + (1 + hasSquares) * j + line) + k]!;
-        const own = upTo(K).map(
+        const own = upTo(classes).map(
           (k) =>
             table[k]! +
             sumBy(
@@ -176,7 +187,7 @@ for (const isFull of [0, 1]) {
           'sum',
         );
         const moments = lab.output(new Float64Array(K * countMomentCells(d, isFull)));
-        callKernel(lab, 'mixture_add_moments', { moments }, common);
+        callKernel(lab, 'mixture_add_moments', { moments, usesFloats: 0 }, common);
         const wanted = estimate(
           X,
           steps.map(({ shares }, i) => w[i]! * shares[0]!),
