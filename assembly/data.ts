@@ -313,25 +313,37 @@ const MOMENTS_BYTES: usize = offsetof<ColumnMoments>();
 /** Rows that `addDenseMoments` adds between a load and a store of the sums. */
 const MOMENT_ROWS: i32 = 8;
 
-/** Adds MOMENT_ROWS unweighted f32 rows to the moments, two columns at a time, in the order of the rows. */
+/** Adds the counts (i32) and replaces the sums of two columns. Where they coincide, the first is kept. */
+@inline
+function storeMoments(first: usize, second: usize, counts: v128, sums: v128, squares: v128): void {
+  const totals = f64x2.add(loadMoments(first, second), f64x2.convert_low_i32x4_s(counts));
+  v128.store(second, f64x2.shuffle(totals, sums, 1, 3));
+  v128.store64_lane(second, squares, 1, 16);
+  v128.store(first, f64x2.shuffle(totals, sums, 0, 2));
+  v128.store64_lane(first, squares, 0, 16);
+}
+
+@inline
+function loadMoments(first: usize, second: usize): v128 {
+  return v128.load64_lane(second, v128.load64_zero(first), 1);
+}
+
+/** Adds MOMENT_ROWS unweighted f32 rows to the moments, four columns at a time, in the order of the rows. */
 function addDenseMoments(directory: usize, d: i32, moments: usize): void {
-  const zero = f64x2.splat(0), one = f64x2.splat(1), end = directory + (<usize>MOMENT_ROWS << 4);
-  for (let j = 0; j < d; j += 2, moments += 2 * MOMENTS_BYTES) {
-    // The partner of an odd last column is padding: it reads the column's own cells, which are stored after it.
-    const next = j + 1 < d ? moments + MOMENTS_BYTES : moments;
-    let counts = f64x2.replace_lane(v128.load64_splat(moments), 1, load<f64>(next));
-    let sums = f64x2.replace_lane(v128.load64_splat(moments, 8), 1, load<f64>(next, 8));
-    let squares = f64x2.replace_lane(v128.load64_splat(moments, 16), 1, load<f64>(next, 16));
+  const zero = f32x4.splat(0), end = directory + (<usize>MOMENT_ROWS << 4), last = moments + <usize>(d - 1) * MOMENTS_BYTES;
+  for (let at: usize = 0; moments <= last; at += 16, moments += 4 * MOMENTS_BYTES) {
+    // Padding goes to the cells of the last column, whose own sums are stored after it.
+    const a = moments, b = min(a + MOMENTS_BYTES, last), c = min(b + MOMENTS_BYTES, last), e = min(c + MOMENTS_BYTES, last);
+    let counts = zero, lowSums = loadMoments(a + 8, b + 8), highSums = loadMoments(c + 8, e + 8);
+    let lowSquares = loadMoments(a + 16, b + 16), highSquares = loadMoments(c + 16, e + 16);
     for (let entry = directory; entry < end; entry += 16) {
-      const x = f64x2.promote_low_f32x4(v128.load64_zero(load<usize>(entry) + (<usize>j << 2)));
-      counts = f64x2.add(counts, v128.and(one, f64x2.ne(x, zero)));
-      sums = f64x2.add(sums, x);
-      squares = f64x2.add(squares, f64x2.mul(x, x));
+      const x = v128.load(load<usize>(entry) + at), low = low64(x), high = high64(x);
+      counts = i32x4.sub(counts, f32x4.ne(x, zero));
+      lowSums = f64x2.add(lowSums, low), highSums = f64x2.add(highSums, high);
+      lowSquares = f64x2.add(lowSquares, f64x2.mul(low, low)), highSquares = f64x2.add(highSquares, f64x2.mul(high, high));
     }
-    v128.store(next, f64x2.shuffle(counts, sums, 1, 3));
-    store<f64>(next, f64x2.extract_lane(squares, 1), 16);
-    v128.store(moments, f64x2.shuffle(counts, sums, 0, 2));
-    store<f64>(moments, f64x2.extract_lane(squares, 0), 16);
+    if (c > b) storeMoments(c, e, v128.shuffle<i64>(counts, counts, 1, 1), highSums, highSquares);
+    storeMoments(a, b, counts, lowSums, lowSquares);
   }
 }
 

@@ -44,6 +44,7 @@ export { bayes_sums, bayes_scores } from './models/bayes';
 export { codes_settle } from './models/codes-newton';
 export { codes_descend, codes_scale, codes_gram, codes_moments, codes_extrapolate, codes_extrapolate_positive, codes_penalty } from './models/codes';
 export { divergence_dense, divergence_ratios, divergence_codes, divergence_sparse, divergence_columns } from './models/divergence';
+export { columns_describe } from './models/feature-stats';
 export { fm_classify, fm_place, fm_penalties, fm_initialize, fm_expand, fm_count_rare } from './models/fm-layout';
 export { fm_split, fm_update } from './models/fm-update';
 export { fm_count, fm_scores } from './models/fm';

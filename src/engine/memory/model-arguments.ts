@@ -74,6 +74,7 @@ export const modelArguments = {
   codes_scale: ['count', 'k', 'width', 'G', 'l1', 'l2', 'weights', 'A', 'W', 'work'],
   codes_moments: ['count', 'k', 'width', 'weights', 'W', 'Z', 'S', 'work'],
   divergence_sparse: ['count', 'directory', 'k', 'width', 'H', 'totals', 'l1', 'l2', 'steps', 'weights', 'W', 'N', 'sizes', 'work'],
+  columns_describe: ['storage', 'count', 'step', 'directory', 'd', 'scale', 'weights', 'K', 'stats'],
   fm_classify: ['first', 'last', 'minCount', 'rank', 'outputs', 'savedBytes', 'counts', 'saved', 'map', 'histogram'],
   fm_place: ['first', 'last', 'replicated', 'frequent', 'counts', 'map', 'next', 'features', 'uses'],
   fm_initialize: ['count', 'hasFactors', 'rank', 'outputs', 'rowBytes', 'savedBytes', 'seed', 'range', 'rate', 'root', 'constant', 'linear', 'earlierShare', 'earlierSquare', 'squaredNorm', 'features', 'counts', 'peaks', 'saved', 'out'],

@@ -4,11 +4,11 @@ import type { Steps } from '../../../base/steps.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { createRowReader, visitRows } from '../../../engine/dataset/rows/blocks.ts';
 import { leasedRows } from '../../../engine/dataset/rows/file-blocks.ts';
+import { writeRowIndex, type KernelContext } from '../../../engine/dataset/rows/row-index.ts';
 import { readAddress, readInteger } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../model.ts';
 import { countLocalRows } from '../parallel/rows.ts';
-import { nextTurn } from '../../../base/next-turn.ts';
 
 /** The values of a row. Sparse rows also have their column indices. */
 export type SampledRow = {
@@ -26,7 +26,7 @@ export type SampledRow = {
 type Visit = (row: SampledRow) => void;
 
 /** Visits every `step`-th row in memory, and returns the number of visited rows. */
-export function* visitSampleInMemory(
+function* visitSampleInMemory(
   { u8, f32, i32 }: Arena,
   { columns, storage, stride, scale, blocks, first }: Samples,
   step: number,
@@ -79,43 +79,54 @@ export function readIndexedRow(
   };
 }
 
-/** Visits spilled rows, read a block at a time or singly. Yields to the event loop after each read. */
-async function visitSampleOnDisk(
-  { host }: Session,
+/** `count` sampled rows, whose entries are `step` apart in the row index at `directory`. `localIndex`: that of the first. */
+export type SampledChunk = Readonly<Record<'count' | 'directory' | 'localIndex', number>>;
+
+/** Rows in memory that are indexed at a time. */
+const indexedRows = 1 << 13;
+
+/** Visits every `step`-th row in chunks, for kernels. Spilled rows are read a block at a time, or singly. */
+export function* visitSampledChunks(
+  host: KernelContext,
   data: Samples,
   step: number,
-  visit: Visit,
-): Promise<number> {
+  visit: (chunk: SampledChunk) => void,
+): Steps<number> {
   const { arena } = host;
   const end = data.first + countLocalRows(data);
-  const grain = leasedRows(data, 1);
-  const reader = createRowReader(host, data, { directory: 0, grain });
+  const grain = data.spill ? leasedRows(data, 1) : indexedRows;
+  const reader = data.spill && createRowReader(host, data, { directory: 0, grain });
   const mark = arena.mark();
+  const index = reader ? 0 : arena.allocate(Math.min(grain, end - data.first) * 16);
   let rows = 0;
   for (let first = Math.ceil(data.first / step) * step; first < end;) {
-    const more = Math.floor((Math.min(end, first + grain) - 1 - first) / step);
-    const last = first + more * step + 1;
+    const count = Math.ceil((Math.min(end, first + grain) - first) / step);
+    const range = { first, last: first + (count - 1) * step + 1 };
     const localIndex = first - data.first;
-    visitRows(reader, { first, last }, ({ directory }) => {
-      for (let i = 0; i <= more; i++) {
-        visit(readIndexedRow(arena, data, directory + i * step * 16, localIndex + i * step));
-      }
-    });
-    rows += more + 1;
-    first = last - 1 + step;
-    await nextTurn();
+    if (reader)
+      visitRows(reader, range, ({ directory }) => visit({ count, directory, localIndex }));
+    else visit({ count, directory: writeRowIndex(host, data, range, index).at, localIndex });
+    rows += count;
+    first += count * step;
+    yield;
   }
   arena.release(mark);
   return rows;
 }
 
 /** Visits every `step`-th row, wherever the rows are. */
-export const visitSample = (
-  session: Session,
+export function visitSample(
+  { host }: Session,
   data: Samples,
   step: number,
   visit: Visit,
-): Promise<number> =>
-  data.spill === undefined
-    ? runCooperatively(visitSampleInMemory(session.host.arena, data, step, visit), undefined)
-    : visitSampleOnDisk(session, data, step, visit);
+): Promise<number> {
+  const visitChunk = ({ count, directory, localIndex }: SampledChunk) => {
+    for (let i = 0; i < count * step; i += step)
+      visit(readIndexedRow(host.arena, data, directory + i * 16, localIndex + i));
+  };
+  const steps = data.spill
+    ? visitSampledChunks(host, data, step, visitChunk)
+    : visitSampleInMemory(host.arena, data, step, visit);
+  return runCooperatively(steps, undefined);
+}

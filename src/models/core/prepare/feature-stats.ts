@@ -2,13 +2,15 @@
 // weights alone do not show which values occur, or how large a typical change is.
 import { concatArrays } from '../../../base/concat.ts';
 import { roundToDigits } from '../../../base/decimal.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import { allReduce, collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
+import { storageCode, type KernelContext } from '../../../engine/dataset/rows/row-index.ts';
 import type { Train } from '../train/fit-result.ts';
 import type { Session, AnyFacts, FeatureStats } from '../model.ts';
-import { visitSampleInMemory, visitSample, type SampledRow } from '../holdout/visit-sample.ts';
+import { visitSampledChunks } from '../holdout/visit-sample.ts';
+import { allocateArray, callKernel, f64 } from '../solver/buffers.ts';
 import { countWeights } from './sample-weights.ts';
 
 /** Wider data gets no statistics: they would be the largest part of the saved model. */
@@ -19,40 +21,6 @@ type Sums = Readonly<
   Record<'counts' | 'sums' | 'squares' | 'least' | 'most' | 'classRows' | 'classSums', Float64Array>
 >;
 
-/** Adds one row to the sums. V8 optimises a function that is called per row much sooner than one long loop. */
-function addRow(all: Sums, row: SampledRow, label: number, weight: number): void {
-  const { counts, sums, squares, least, most, classRows, classSums } = all;
-  const { cells, from, count, scale, columns } = row;
-  const hasClass = label >= 0 && label < classRows.length;
-  const first = label * counts.length;
-  if (hasClass) classRows[label]! += weight;
-  for (let i = 0; i < count; i++) {
-    const x = cells[from + i]! * scale;
-    if (Number.isNaN(x)) continue;
-    const column = columns === undefined ? i : columns[from + i]!;
-    counts[column]! += weight;
-    sums[column]! += weight * x;
-    squares[column]! += weight * x * x;
-    if (x < least[column]!) least[column] = x;
-    if (x > most[column]!) most[column] = x;
-    if (hasClass) classSums[first + column]! += weight * x;
-  }
-}
-
-/** Adds rows to the sums. `rows` is their number so far, each counted by its weight. */
-function createAdder(arena: Arena, data: Samples, all: Sums) {
-  const weights = countWeights(arena, data);
-  const adder = {
-    rows: 0,
-    add: (row: SampledRow) => {
-      const weight = weights === undefined ? 1 : weights[row.localIndex]!;
-      adder.rows += weight;
-      addRow(all, row, arena.i32[row.target]!, weight);
-    },
-  };
-  return adder;
-}
-
 /** Maximum number of cells sampled for the statistics. Reading them takes a few milliseconds. */
 const cellsMax = 1_000_000;
 
@@ -61,18 +29,35 @@ const samplingStep = ({ rows, columns }: Samples): number =>
 
 const roundTo7Digits = (x: number) => roundToDigits(x, 7);
 
-function createSums({ columns, classes }: Pick<Samples, 'columns' | 'classes'>): Sums {
-  const cells = (x: number) => new Float64Array(columns).fill(x);
-  const classCount = columns * classes.length <= columnsMax ? classes.length : 0;
-  return {
-    counts: cells(0),
-    sums: cells(0),
-    squares: cells(0),
-    least: cells(Infinity),
-    most: cells(-Infinity),
-    classRows: new Float64Array(classCount),
-    classSums: new Float64Array(classCount * columns),
+/** Sums the sample of this host's rows. `rows` is their number, each counted by its weight. */
+function* sumSample(host: KernelContext, data: Samples, classes: readonly string[]) {
+  const [{ arena }, { columns: d, scale }, step] = [host, data, samplingStep(data)];
+  const K = d * classes.length <= columnsMax ? classes.length : 0;
+  const mark = arena.mark();
+  const stats = allocateArray(host, f64((5 + K) * d + K)).fill(0);
+  stats.fill(Infinity, 0, d).fill(-Infinity, d, 2 * d);
+  const counts = countWeights(arena, data);
+  const weights = counts && allocateArray(host, f64(Math.ceil(counts.length / step)));
+  const operands = { storage: storageCode[data.storage], step, d, scale, weights: weights ?? 0, K };
+  let rows = 0;
+  yield* visitSampledChunks(host, data, step, ({ count, directory, localIndex }) => {
+    if (!weights) rows += count;
+    else for (let i = 0; i < count; i++) rows += weights[i] = counts[localIndex + i * step]!;
+    callKernel(host, 'columns_describe', { count, directory, stats }, operands);
+  });
+  let at = 0;
+  const take = (length: number) => stats.slice(at, (at += length));
+  const sums: Sums = {
+    least: take(d),
+    most: take(d),
+    counts: take(d),
+    sums: take(d),
+    squares: take(d),
+    classRows: take(K),
+    classSums: take(K * d),
   };
+  arena.release(mark);
+  return { rows, sums };
 }
 
 function summarizeSums(data: Samples, rows: number, totals: Sums): FeatureStats | undefined {
@@ -105,13 +90,14 @@ function summarizeSums(data: Samples, rows: number, totals: Sums): FeatureStats 
   };
 }
 
-/** Statistics of this host's rows in memory; undefined for data with too many columns. */
-export function computeLocalFeatureStats(arena: Arena, data: Samples): FeatureStats | undefined {
+/** Statistics of this host's rows; undefined for data with too many columns. */
+export function computeLocalFeatureStats(
+  host: KernelContext,
+  data: Samples,
+): FeatureStats | undefined {
   if (data.columns > columnsMax) return undefined;
-  const sums = createSums(data);
-  const adder = createAdder(arena, data, sums);
-  runToCompletion(visitSampleInMemory(arena, data, samplingStep(data), adder.add));
-  return summarizeSums(data, adder.rows, sums);
+  const { rows, sums } = runToCompletion(sumSample(host, data, data.classes));
+  return summarizeSums(data, rows, sums);
 }
 
 /** Adds the sums of the other hosts to `local`, and returns the number of rows on all hosts. */
@@ -140,10 +126,8 @@ async function computeFeatureStats(
   classes: readonly string[],
 ): Promise<FeatureStats | undefined> {
   if (data.columns > columnsMax) return undefined;
-  const sums = createSums({ ...data, classes });
-  const adder = createAdder(session.host.arena, data, sums);
-  await visitSample(session, data, samplingStep(data), adder.add);
-  return summarizeSums(data, await reduceSums(session, adder.rows, sums), sums);
+  const { rows, sums } = await runCooperatively(sumSample(session.host, data, classes), undefined);
+  return summarizeSums(data, await reduceSums(session, rows, sums), sums);
 }
 
 /** Wraps `train`: adds the statistics of the data's columns to the model. `eachClass`: also for each class. */

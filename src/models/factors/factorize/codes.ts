@@ -17,8 +17,8 @@ import { prepareWarmStart } from './warm-start.ts';
 const maxNamedColumns = 5;
 
 /** Names the columns that have negative values in a sample of the rows, for a message. Empty if too many or none. */
-function formatNegativeColumns({ host: { arena } }: Pick<Session, 'host'>, data: Samples): string {
-  const { least = [] } = (data.spill === undefined && computeLocalFeatureStats(arena, data)) || {};
+function formatNegativeColumns({ host }: Pick<Session, 'host'>, data: Samples): string {
+  const { least = [] } = (data.spill === undefined && computeLocalFeatureStats(host, data)) || {};
   const names = least.flatMap((x, column) =>
     x < 0 ? [data.columnNames[column] ?? String(column + data.base)] : [],
   );

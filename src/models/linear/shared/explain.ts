@@ -75,7 +75,7 @@ export function explainLinearModel(
 ): Explainer {
   const model = createExplainedModel(linear, classIndex, {
     facts,
-    seen: facts.seen ?? (data && computeLocalFeatureStats(host.arena, data)),
+    seen: facts.seen ?? (data && computeLocalFeatureStats(host, data)),
   });
   const allFields = listFields(facts, true);
   const importances = allFields.map((field) => computeImportance(model, field));
