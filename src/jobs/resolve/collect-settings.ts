@@ -81,10 +81,12 @@ function describeColumns(
 ): NonNullable<Settings['columns']> {
   const columns = [
     ...uniqueBySourceColumn(features).map((feature) => {
-      return { ...feature, name: sourceColumnName(feature), value: nameColumnType(feature) };
+      const name = sourceColumnName(feature);
+      const { heading = name, at } = feature;
+      return { name, heading, at, value: nameColumnType(feature) };
     }),
-    ...leftOut.map((column) => ({ ...column, value: 'unused' })),
-  ].map(({ name, heading = name, at, value }) => ({ name, heading, at, value }));
+    ...leftOut.map(({ name, heading = name, at }) => ({ name, heading, at, value: 'unused' })),
+  ];
   const sources = new Map<number, Omit<Setting, 'value'>>();
   const mark = (names: unknown, source: Omit<Setting, 'value'>) => {
     // A list may also name the label, or a column that was never read.
@@ -98,12 +100,16 @@ function describeColumns(
   for (const list of columnLists.slice(1)) mark(input[list], { source: 'user' });
   if (input['columns'] !== undefined)
     for (const { at, why } of leftOut) if (why === 'asked') sources.set(at, { source: 'user' });
-  const described = columns.map(({ name, at, value }) => {
-    return { name: name || String(at), setting: { value, ...(sources.get(at) ?? otherwise) } };
-  });
-  return [...groupBy(described, ({ setting }) => JSON.stringify(setting)).values()].map((same) => {
-    return { ...same[0]!.setting, columnNames: same.map(({ name }) => name) };
-  });
+  const getSource = (at: number) => sources.get(at) ?? otherwise;
+  const keys = new Map(
+    [otherwise, ...sources.values()].map((each) => [each, JSON.stringify(each)]),
+  );
+  const groups = groupBy(columns, ({ at, value }) => value + keys.get(getSource(at))!);
+  return [...groups.values()].map((same) => ({
+    value: same[0]!.value,
+    ...getSource(same[0]!.at),
+    columnNames: same.map(({ name, at }) => name || String(at)),
+  }));
 }
 
 /** Settings for the values that are defined. `otherwise`: the source of those that the user has not set. */

@@ -38,9 +38,12 @@ import { createLibraryOnlyError, pipelineCardName } from './library-models.ts';
 import { loadLatest } from './reload.ts';
 import type { HostGroup } from './host-group.ts';
 
-/** Removes files of interrupted saves, and weights that the card does not name. */
-async function removeStaleFiles(directory: string): Promise<void> {
-  const { card } = (await readCard(directory).catch(() => undefined)) ?? {};
+/** Removes files of interrupted saves, and weights that the card does not name. `written`: the card, if this run has written it. */
+async function removeStaleFiles(
+  directory: string,
+  written?: Pick<Card['card'], 'modelHash' | 'parts'>,
+): Promise<void> {
+  const card = written ?? (await readCard(directory).catch(() => undefined))?.card;
   const named =
     card && (card.parts?.map(({ file }) => file) ?? [pendingWeightsName(card.modelHash)]);
   const isOld = (name: string) =>
@@ -63,12 +66,13 @@ async function withFolder<T>(
   const isVisible = await canSeeLock(group, at(lockName));
   const destination: ModelDestination = {
     ...folderDestination(directory, what),
-    async complete(card, { modelHash, parts }) {
+    async complete(card, weights) {
+      const { modelHash, parts } = weights;
       await writeFileAtomic(at(cardName), what, [card]);
       // Renaming may fail while a reader has the old weights open. The new weights then keep their temporary name.
       const named = at(pendingWeightsName(modelHash));
       if (parts === undefined) await replaceFile(named, at(weightsName)).catch(() => undefined);
-      await removeStaleFiles(directory).catch(() => undefined);
+      await removeStaleFiles(directory, weights).catch(() => undefined);
     },
   };
   try {

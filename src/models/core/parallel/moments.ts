@@ -220,8 +220,9 @@ export function warnIfScalesDiffer(
 ): void {
   if (world.rank > 0 || data.storage === 'u8' || hasUniformScale(data)) return;
   const varying = listMeasuredColumns(data).filter((column) => deviations[column]! > 0);
-  const sorted = varying.toSorted((a, b) => deviations[a]! - deviations[b]!);
-  const [smallest, largest] = [sorted[0] ?? 0, sorted.at(-1) ?? 0];
+  const [first = 0] = varying;
+  const smallest = varying.reduce((a, b) => (deviations[b]! < deviations[a]! ? b : a), first);
+  const largest = varying.reduce((a, b) => (deviations[b]! >= deviations[a]! ? b : a), first);
   const ratio = deviations[largest]! / deviations[smallest]!;
   if (!(ratio > unitRatioMax)) return;
   const columnName = (column: number) => data.columnNames[column] ?? `column ${column + data.base}`;
