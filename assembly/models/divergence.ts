@@ -17,29 +17,36 @@ function divide(x: v128, y: v128): v128 {
 
 // @ts-ignore: decorator
 @inline
+function boundRatios(x: v128, quotient: v128): v128 {
+  return v128.bitselect(f32x4.pmin(quotient, v128.load32_splat(LIMITS, 4)), v128.load32_splat(LIMITS, 12), f32x4.eq(x, x));
+}
+
+// @ts-ignore: decorator
+@inline
 function computeRatios(x: v128, y: v128): v128 {
-  return v128.bitselect(f32x4.pmin(divide(x, y), v128.load32_splat(LIMITS, 4)), v128.load32_splat(LIMITS, 12), f32x4.eq(x, x));
+  return boundRatios(x, divide(x, y));
 }
 
 /** x log(x / y) − x + y, or 0 where x is missing. log4 is finite at 0. */
 // @ts-ignore: decorator
 @inline
-function computeTerms(x: v128, y: v128): v128 {
-  const log = log4(f32x4.pmin(divide(x, y), v128.load32_splat(LIMITS, 8)));
+function computeTerms(x: v128, y: v128, quotient: v128): v128 {
+  const log = log4(f32x4.pmin(quotient, v128.load32_splat(LIMITS, 8)));
   return v128.and(madd(x, log, f32x4.sub(y, x)), f32x4.eq(x, x));
 }
 
-/** Σ x log(x / y) − x + y over the known values of a row. */
+/** Σ x log(x / y) − x + y over the known values of a row. Replaces y by its ratio, which shares the division. */
 function sumDivergence(bytes: usize, X: usize, Y: usize): f64 {
   let sum = f64x2.splat(0);
   for (let j: usize = 0; j < bytes; j += 16) {
-    const terms = computeTerms(v128.load(X + j), v128.load(Y + j));
+    const x = v128.load(X + j), y = v128.load(Y + j), quotient = divide(x, y), terms = computeTerms(x, y, quotient);
+    v128.store(Y + j, boundRatios(x, quotient));
     sum = f64x2.add(sum, f64x2.add(low64(terms), high64(terms)));
   }
   return hsum64(sum);
 }
 
-/** The weighted divergence of `count` dense rows X from Y. A row has `bytes` bytes, a multiple of 16. */
+/** The weighted divergence of `count` dense rows X from Y, which then has the result of divergence_ratios. A row has `bytes` bytes, a multiple of 16. */
 export function divergence_dense(count: i32, bytes: i32, weights: usize, X: usize, Y: usize): f64 {
   if (!weights) return sumDivergence(count * bytes, X, Y);
   let total: f64 = 0;
@@ -99,10 +106,10 @@ function sumNumerators(n: usize, bytes: usize, X: usize, a: usize, w: usize, z: 
 function measureRow(n: usize, bytes: usize, X: usize, h: usize, w: usize): f64 {
   let sum = f64x2.splat(0);
   for (const end = X + n; X < end; X += 16, h += bytes << 2) {
-    const x = v128.load(X), y = multiplyFour(bytes, w, h, h + bytes, h + 2 * bytes, h + 3 * bytes);
-    const terms = f32x4.sub(computeTerms(x, y), y);
+    const x = v128.load(X), y = multiplyFour(bytes, w, h, h + bytes, h + 2 * bytes, h + 3 * bytes), quotient = divide(x, y);
+    const terms = f32x4.sub(computeTerms(x, y, quotient), y);
     sum = f64x2.add(sum, f64x2.add(low64(terms), high64(terms)));
-    v128.store(X, computeRatios(x, y));
+    v128.store(X, boundRatios(x, quotient));
   }
   return hsum64(sum);
 }

@@ -366,8 +366,9 @@ onEveryBuild('dense divergence kernels handle zeros and missing values', (lab) =
     2 ** -21 * want,
     'divergence',
   );
-  lab.kernels.divergence_ratios(8, X, Y);
-  assert.equal([...lab.f32(Y, 8)], [3, 0, 1, 0, 0.25, 1, 0, 0]);
+  const ratios = lab.output(Float32Array.of(2, 3, 5, 0, 4, 2, 0, 0));
+  lab.kernels.divergence_ratios(8, X, ratios);
+  for (const at of [Y, ratios]) assert.equal([...lab.f32(at, 8)], [3, 0, 1, 0, 0.25, 1, 0, 0]);
   const W = lab.output(Float32Array.of(2, 2, 1, 0));
   lab.kernels.divergence_codes(1, 4, lab.input(Float32Array.of(3, 1, 1, 0)), 1, 2, Y, W);
   assert.equal([...lab.f32(W, 4)], [0.75, 0, 0.25, 0]);

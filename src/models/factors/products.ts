@@ -110,6 +110,8 @@ export type RowBlock = {
 
 export type Workspace = {
   readonly width: number;
+  /** Number of columns of V and z that are not padding, which is 0; default: all. */
+  readonly rank?: number;
   /** Address of the thread's scratch memory, of size `productBytes`. */
   readonly work: number;
   /**
@@ -125,7 +127,7 @@ type BlockContext = Pick<Context<unknown>, 'kernels' | 'poll' | 'arena'>;
 function forEachDenseBlock(
   ctx: BlockContext,
   { storage, count: rowCount, directory: rowIndex, d, scale }: Chunk,
-  { width, work, origin, sums }: Workspace,
+  { width, rank = width, work, origin, sums }: Workspace,
   visit: (block: RowBlock) => void,
 ): void {
   const { kernels } = ctx;
@@ -136,7 +138,9 @@ function forEachDenseBlock(
   const [gemm, sum] = [work + layout.gemm, work + layout.sums];
   const isPlain = origin === 0 && scale === 1 && storage === storageCode.f32;
   const kernel = isPacked ? 'gemm' : 'f32_gemm_strided';
-  const common = { n: width, aBytes: xBytes, bBytes: zBytes, cBytes: zBytes, work: gemm };
+  const n = isPacked ? width : paddedLength(rank);
+  if (n < width) ctx.arena.wipe(sum, d * zBytes);
+  const common = { n, aBytes: xBytes, bBytes: zBytes, cBytes: zBytes, work: gemm };
   const product = { add: 0, transposed: 0, across: xBytes, along: 4, ...common };
   const transposedProduct = { transposed: 1, across: 4, along: xBytes, ...common };
   let collected = 0;
@@ -155,6 +159,7 @@ function forEachDenseBlock(
       rowBytes: xBytes,
       multiply({ V, panels: packed }, rows = x) {
         const operands = { m: count, k: d, A: rows, panels: packed, B: V, C: z };
+        if (n < width) ctx.arena.wipe(z, count * zBytes);
         callKernel(ctx, kernel, operands, product);
       },
       addTransposedProduct(from = z, rows = x) {

@@ -173,7 +173,6 @@ function encodeDivergence(ctx: Encoder, coded: CodedBlock, args: PassArgs): void
   const penalty = computePenalty(ctx, count, coded);
   term[0]! += kernels.divergence_dense(count, rowBytes, weights, x, y) + penalty;
   term[1]! += penalty;
-  kernels.divergence_ratios(cells, x, y);
   block.addTransposedProduct(applyWeights(ctx, coded), y);
 }
 
@@ -191,6 +190,7 @@ function encodePartition(
   // Missing values are imputed in a copy of the rows, which an origin of zeros provides.
   const workspace = {
     width,
+    rank: k,
     work: y + denseBlockBytes(data),
     origin: gaps ? origin.byteOffset : 0,
     sums: products,
