@@ -6,9 +6,9 @@
 //
 //   sums   tiles of 8 × 8 f64, for the panels (p, q) with p ≤ q: (0, 0), (0, 1), …, (1, 1), (1, 2), …
 import { loadValues4, STORAGE_U8 } from '../data';
-import { f32_gemm_strided } from './gemm-strided';
-import { f64_add_floats } from './products';
-import { clearPadding, createRounder, multiplyPanels, quantizationStep, quantizedBytes, padToPanels } from './quantized';
+import { low64 } from '../simd';
+import { createRounder, multiplyPanels, quantizationStep, quantizedBytes, padToPanels } from './quantized';
+import { ADJACENT, multiplyRows } from './tile';
 
 const TILE_BYTES: usize = 512;
 /** The products of two tiles are computed side by side. */
@@ -158,16 +158,41 @@ export function covariance_add(
 /** Rows whose products are summed in f32. */
 const FLOAT_ROWS: i32 = 128;
 
-/** Writes √w y of each row to Y, whose rows are `bytes` apart. */
+/** A panel has 8 columns of these rows. */
+const FLOAT_PANEL_BYTES: usize = 32 * FLOAT_ROWS + PANEL_GAP;
+
+/** Writes √w y of each row to the panels. Columns from d on are 0. */
 function centreRows(
-  storage: i32, count: i32, directory: usize, d: i32, origin: usize, factors: usize, weights: usize, bytes: i32, Y: usize,
+  storage: i32, count: i32, directory: usize, d: i32, origin: usize, factors: usize, weights: usize, panels: usize,
 ): void {
-  for (let i = 0; i < count; i++, Y += bytes, directory += 16) {
+  for (let i = 0; i < count; i++, panels += 32, directory += 16) {
     const x = load<usize>(directory), root = rootWeight(i, count, weights);
-    for (let j: usize = 0; j < <usize>d << 2; j += 16) {
-      v128.store(Y + j, f32x4.mul(root, centre4(storage, x, j >> 2, v128.load(origin + j), v128.load(factors + j))));
+    for (let j: usize = 0; j < <usize>d; j += 4) {
+      const y = f32x4.mul(root, centre4(storage, x, j, v128.load(origin + (j << 2)), v128.load(factors + (j << 2))));
+      v128.store(panels + (j >> 3) * FLOAT_PANEL_BYTES + ((j & 4) << 2), y);
     }
-    clearPadding(d, Y);
+    for (let j = <usize>d; j & 7; j++) store<f32>(panels + (j >> 3) * FLOAT_PANEL_BYTES + ((j & 7) << 2), 0);
+  }
+}
+
+/** Adds 8 × 8 f32 products to a tile. */
+function addFloatTile(products: usize, tile: usize): void {
+  for (const end = tile + TILE_BYTES; tile < end; tile += 64, products += PRODUCT_ROW) {
+    v128.store(tile, f64x2.add(v128.load(tile), low64(v128.load64_zero(products))));
+    v128.store(tile, f64x2.add(v128.load(tile, 16), low64(v128.load64_zero(products, 8))), 16);
+    v128.store(tile, f64x2.add(v128.load(tile, 32), low64(v128.load64_zero(products, 16))), 32);
+    v128.store(tile, f64x2.add(v128.load(tile, 48), low64(v128.load64_zero(products, 24))), 48);
+  }
+}
+
+/** Adds the products of panel A with the `count` panels from itself on to their tiles. */
+function multiplyFloatPanel(rows: usize, A: usize, count: usize, tile: usize, products: usize): void {
+  for (let q: usize = 0; q < count; q += 2) {
+    const taken = min<usize>(2, count - q), B = A + q * FLOAT_PANEL_BYTES;
+    for (let a = A, out = products; a < A + 32; a += 16, out += PRODUCT_ROW << 2) {
+      multiplyRows<f32, f32>(ADJACENT, 0, 4, taken << 5, 0, 0, 0, 0, a, 32, a + (rows << 5), B, 32, FLOAT_PANEL_BYTES, PRODUCT_ROW, out);
+    }
+    for (let i: usize = 0; i < taken; i++, tile += TILE_BYTES) addFloatTile(products + (i << 5), tile);
   }
 }
 
@@ -175,19 +200,13 @@ function centreRows(
 export function covariance_add_floats(
   storage: i32, count: i32, directory: usize, d: i32, origin: usize, factors: usize, weights: usize, sums: usize, work: usize,
 ): void {
-  // An odd number of tiles in a row keeps the rows in different cache sets.
-  const width = d + 7 & -8, bytes = (width | 8) << 2, Y = work + PRODUCTS_BYTES;
+  const panels = work + PRODUCTS_BYTES;
   for (let first = 0; first < count; first += FLOAT_ROWS) {
     const rows = min(FLOAT_ROWS, count - first);
-    centreRows(storage, rows, directory + (first << 4), d, origin, factors, weights ? weights + (first << 3) : 0, bytes, Y);
-    for (let p = 0, tile = sums; p < d; p += 8) {
-      for (let q = p, m = min(8, d - p); q < d; q += 16) {
-        const taken = min(16, width - q);
-        f32_gemm_strided(0, m, taken, rows, 4, bytes, Y + (p << 2), bytes, Y + (q << 2), <i32>PRODUCT_ROW, work);
-        for (let j = 0; j < taken; j += 8, tile += TILE_BYTES) {
-          for (let i: usize = 0; i < <usize>m; i++) f64_add_floats(8, work + i * PRODUCT_ROW + (j << 2), tile + (i << 6));
-        }
-      }
+    centreRows(storage, rows, directory + (first << 4), d, origin, factors, weights ? weights + (first << 3) : 0, panels);
+    for (let left = <usize>(d + 7 >> 3), A = panels, tile = sums; left > 0; left--, A += FLOAT_PANEL_BYTES) {
+      multiplyFloatPanel(rows, A, left, tile, work);
+      tile += left * TILE_BYTES;
     }
   }
 }

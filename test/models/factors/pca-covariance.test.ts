@@ -89,6 +89,14 @@ test('components with very small variance are refined in extra passes', async ()
   });
 });
 
+test('many directions of many columns need no refinement', async () => {
+  const [columns, { uniform }] = [392, createPrng(2)];
+  const data = Float32Array.from({ length: count * columns }, uniform);
+  const estimator = new Pca({ components: columns / 8, threads: 2 });
+  const { summary } = await estimator.fit({ data, shape: [count, columns] });
+  assert.equal([summary.passes, summary.converged], [1, true]);
+});
+
 test('bytes and floats are bit-identical on threads and hosts', async () => {
   await withFolder(async (folder) => {
     for (const unit of [1, 0.25]) {

@@ -19,6 +19,8 @@ export type CovarianceOptions = {
   readonly components: number;
   /** If set, only the directions that explain this share of the variance are computed. */
   readonly share?: number | undefined;
+  /** True for f32 products, false for integer ones. */
+  readonly usesFloats: boolean;
   /** Addresses of d f32 each: the arguments of covariance_add. */
   readonly origin: number;
   readonly factors: number;
@@ -61,8 +63,25 @@ export const maxFloatColumns = 384;
 /** Rounding error of a sum of f32 products, as a share of the columns' norms. */
 const floatError = 1e-7;
 
-const hasFloatProducts = (data: Samples) =>
-  !hasExactProducts(data) && data.columns <= maxFloatColumns;
+/** Up to this many columns per direction, a refinement takes longer than quantizing has saved. */
+const refinedColumnsPerDirection = 8;
+
+const estimateIntegerError = (data: Samples) =>
+  hasExactProducts(data) ? 0 : quantizationError * Math.sqrt(blockRows / data.rows);
+
+/** True if f32 products are the faster way. The last of many directions varies about as much as one column. */
+export function suitsFloats(
+  data: Samples,
+  { components, tolerance }: Readonly<Record<'components' | 'tolerance', number>>,
+): boolean {
+  const { columns } = data;
+  const needsRefinement = 2 * estimateIntegerError(data) * Math.sqrt(columns) > tolerance;
+  return (
+    !hasExactProducts(data) &&
+    (columns <= maxFloatColumns ||
+      (needsRefinement && columns <= refinedColumnsPerDirection * components))
+  );
+}
 
 export type ColumnStats = Readonly<Record<'means' | 'deviations' | 'scales', Float64Array>>;
 
@@ -115,8 +134,8 @@ const sumProducts = solver.task(
   'multiply',
   { sums: 'sums', sparse: true },
   (ctx, { scan, term }) => {
-    const { origin, factors } = ctx.options;
-    const kernel = hasFloatProducts(ctx.data) ? 'covariance_add_floats' : 'covariance_add';
+    const { origin, factors, usesFloats } = ctx.options;
+    const kernel = usesFloats ? 'covariance_add_floats' : 'covariance_add';
     scan((rows) => callKernel(ctx, kernel, { origin, factors, sums: term }, rows));
   },
 );
@@ -141,10 +160,8 @@ function estimateGap(
 ): number {
   const { data } = ctx;
   const total = columnVariances.reduce((sum, variance) => sum + variance, 0);
-  const integerError = hasExactProducts(data)
-    ? 0
-    : quantizationError * Math.sqrt(blockRows / data.rows);
-  const noise = (hasFloatProducts(data) ? floatError : integerError) * Math.sqrt(total);
+  const noise =
+    (ctx.options.usesFloats ? floatError : estimateIntegerError(data)) * Math.sqrt(total);
   const { vectors } = ctx.buffers;
   const gaps = values.map((value, t) => {
     const first = t * data.columns;

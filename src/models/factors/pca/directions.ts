@@ -12,6 +12,7 @@ import {
   computeCovarianceVectors,
   covarianceProgram,
   suitsCovariance,
+  suitsFloats,
   type ColumnStats,
 } from './covariance.ts';
 import { migratePcaCheckpoint } from '#node/models/factors/pca/lanczos/migrate';
@@ -88,12 +89,17 @@ type DirectionRequest = SearchOptions & {
   readonly usesCovariance?: boolean | undefined;
 };
 
-async function runCovariance(session: Session, data: Samples, request: DirectionRequest) {
-  const { components, stats, seed, partitions } = request;
+async function runCovariance(
+  session: Session,
+  data: Samples,
+  request: DirectionRequest & { readonly usesFloats: boolean },
+) {
+  const { components, stats, seed, partitions, usesFloats } = request;
   const { arena } = session.host;
   const { origin, factors, scales, means } = computeCovarianceVectors(data, stats);
   const options = {
     ...(components < 1 ? { components: data.columns, share: components } : { components }),
+    usesFloats,
     origin: allocateFloats(arena, origin),
     factors: allocateFloats(arena, factors),
     scales: allocateDoubles(arena, scales),
@@ -111,11 +117,10 @@ export async function findDirections(session: Session, data: Samples, request: D
   const { components, total, stats: _, usesCovariance = true, ...search } = request;
   const { tolerance, passes } = search;
   const isShare = components < 1;
-  if (
-    usesCovariance &&
-    suitsCovariance(data, { components: isShare ? assumedComponents : components, tolerance })
-  ) {
-    const direct = await runCovariance(session, data, request);
+  const task = { components: isShare ? assumedComponents : components, tolerance };
+  if (usesCovariance && suitsCovariance(data, task)) {
+    const usesFloats = suitsFloats(data, task);
+    const direct = await runCovariance(session, data, { ...request, usesFloats });
     const found = direct.variances.length;
     if (found > 0) {
       if (direct.gap <= tolerance || passes === 1) return direct;
