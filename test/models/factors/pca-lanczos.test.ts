@@ -79,6 +79,17 @@ test('Lanczos finds an eigenvalue whose multiplicity exceeds the block size', as
   for (const v of factors) assert.ok(Math.hypot(...v.slice(0, 14)) > 0.99);
 });
 
+test('close eigenvalues are not taken for copies at a loose tolerance', async () => {
+  const scale = (j: number) => (j < 20 ? 2 + j / 50 : 1);
+  const X = upTo(2000).map(() => upTo(400).map((j) => scale(j) * uniform()));
+  const countPasses = async (tolerance: number) => {
+    const options = { components: 30, tolerance, standardize: false, threads: 1 };
+    return (await new Pca(options).fit(X)).summary.passes;
+  };
+  const [loose, strict] = [await countPasses(0.1), await countPasses(1e-3)];
+  assert.ok(loose < strict, `${loose} and ${strict} passes`);
+});
+
 test('the row side is bit-identical on threads and hosts, dense and sparse', async () => {
   const X = drawRows(70, 150);
   const formatSparse = (row: readonly number[]) =>

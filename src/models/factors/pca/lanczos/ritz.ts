@@ -95,18 +95,22 @@ function computeRefinedPairs(basis: Basis): RitzPairs {
 export const computeRitzPairs = (basis: Basis): RitzPairs =>
   basis.state.isRefining ? computeRefinedPairs(basis) : computeInitialPairs(basis);
 
+/** Eigenvalues that differ by twice this share count as copies even if their vectors are exact, unless the tolerance is smaller. */
+const copyShare = 1e-3;
+
 /**
  * A Krylov space has at most `band` eigenvectors of a multiple eigenvalue, as of balanced categories. True if that many
- * agree within the tolerance, so that further copies could displace the last requested value.
+ * agree within their errors, so that further copies could displace the last requested value by more than the tolerance.
  */
-export function mayHideCopies(
-  { ctx, state: { band, m }, length }: Basis,
-  { values }: Eigen,
-): boolean {
+export function mayHideCopies(basis: Basis, eigen: Eigen): boolean {
+  const [{ ctx, state, length }, { values }] = [basis, eigen];
   const { k } = ctx.shape;
-  const margin = 1 + 2 * Math.max(ctx.options.tolerance, minError);
+  const tolerance = Math.max(ctx.options.tolerance, minError);
   const last = Math.max(values[k - 1]!, productError * values[0]!);
-  const endsCluster = (value: number, t: number) =>
-    values[t]! <= margin * value && value > margin * last;
-  return m < length && values.slice(band - 1, k).some(endsCluster);
+  const endsCluster = (value: number, t: number) => {
+    if (!(value > (1 + 2 * tolerance) * last)) return false;
+    const error = Math.hypot(...computeResidual(basis, eigen, t + state.band - 1)) / value;
+    return values[t]! <= (1 + 2 * Math.min(tolerance, Math.max(copyShare, error))) * value;
+  };
+  return state.m < length && values.slice(state.band - 1, k).some(endsCluster);
 }
