@@ -42,12 +42,19 @@ export function sumError(bytes: usize): f32 {
   return <f32>(bytes + 32) * <f32>6e-8;
 }
 
-/** Bound on the error of an integer product. It includes the rounding of the f32 product that it stands for. */
+/** Bound on the error of an integer product. */
+// @ts-ignore: decorator
+@inline
+export function quantizationError(bytes: usize): f32 {
+  const d = <f32>(bytes >> 1);
+  return <f32>1.02 * LENGTH * sqrt<f32>(d) + d;
+}
+
+/** The same, with the rounding of the f32 product that it stands for. */
 // @ts-ignore: decorator
 @inline
 export function productError(bytes: usize): f32 {
-  const d = <f32>(bytes >> 1);
-  return <f32>1.02 * LENGTH * sqrt<f32>(d) + d + LENGTH * LENGTH * sumError(bytes);
+  return quantizationError(bytes) + LENGTH * LENGTH * sumError(bytes);
 }
 
 // @ts-ignore: decorator

@@ -2,20 +2,26 @@
 //
 //   ‖x‖² + ‖y‖² − 2 step_x step_y X·Y ± (margin_x + margin_y)
 //
-// These bounds select candidates (near-candidates.ts), whose distances are computed in f32, so the search is exact.
+// The distance that is computed in f32 differs from that by a share of its own size. These bounds select candidates
+// (near-candidates.ts), whose distances are then computed, so the search is exact.
 // The margins grow with the norms, so rows and points are first centred on a typical point.
 import {
-  clearPadding, multiplyPanels, paddedNorm, productError, quantizationStep, quantize, quantizedBytes,
+  clearPadding, multiplyPanels, paddedNorm, quantizationError, quantizationStep, quantize, quantizedBytes,
   storeInPanels, sumError, padToPanels,
 } from '../linalg/quantized';
 import { addCandidate, Candidates, locateCandidates, markMeasured } from './near-candidates';
 import { addSquare, insertNeighbour, isBall, isFinished } from './near-distance';
 
-/** Writes the median of three points, column by column. Unlike a mean, it is not moved by one outlier. */
-function writeMedian(d: i32, a: usize, b: usize, c: usize, to: usize): void {
-  for (let j: usize = 0; j < <usize>d << 2; j += 4) {
-    const x = load<f32>(a + j), y = load<f32>(b + j);
-    store<f32>(to + j, max(min(x, y), min(max(x, y), load<f32>(c + j))));
+/** Writes the mean of four medians of three points, column by column. Unlike a plain mean, it is not moved by one outlier. */
+function writeCentre(d: i32, count: i32, points: usize, to: usize): void {
+  const rowBytes = <usize>d << 2, step = <usize>(count / 12) * rowBytes, third = <usize>(count / 3) * rowBytes;
+  memory.fill(to, 0, rowBytes);
+  for (let i = 0; i < 4; i++, points += step) {
+    for (let j: usize = 0; j < rowBytes; j += 4) {
+      const x = v128.load32_zero(points + j), y = v128.load32_zero(points + third + j), z = v128.load32_zero(points + 2 * third + j);
+      const median = f32x4.pmax(f32x4.pmin(x, y), f32x4.pmin(f32x4.pmax(x, y), z));
+      store<f32>(to + j, load<f32>(to + j) + f32x4.extract_lane(median, 0) / 4);
+    }
   }
 }
 
@@ -73,9 +79,9 @@ export function measureCandidates(d: i32, x: usize, points: usize, row: Candidat
 function quantizeCentred(d: i32, x: usize, centre: usize, to: usize, terms: usize, stride: usize): void {
   const bytes = quantizedBytes(d), centred = centre + 2 * bytes;
   const norm = subtractCentre(d, x, centre, centred), step = quantizationStep(norm);
-  // 2 step_x step_y ≤ step_x² + step_y², which splits the error of a product between its factors. productError also
-  // covers the rounding of the exact distance; the first term covers that of the norm and of the centring.
-  const margin: f32 = sumError(bytes) / 2 * norm + productError(bytes) * step * step;
+  // 2 step_x step_y ≤ step_x² + step_y², which splits the error of a product between its factors. The first term covers the
+  // rounding of the norm, which has eight sums, of the centring, and of the bounds.
+  const margin: f32 = sumError((bytes >> 4) + 32) * norm + quantizationError(bytes) * step * step;
   quantize(bytes, step, centred, to);
   store<f32>(terms, step);
   store<f32>(terms + stride, margin);
@@ -145,8 +151,9 @@ export function findByQuantizedProducts(
   const vectors = centre + 4 * bytes, terms = vectors + 4 * bytes;
   const steps = terms + 48, margins = steps + width, norms = margins + width, limits = norms + width, hits = limits + width;
   const products = hits + width, panels = products + 4 * width;
-  const middle = points + <usize>(first + (last - first >> 1)) * rowBytes;
-  writeMedian(d, points + <usize>first * rowBytes, middle, points + <usize>(last - 1) * rowBytes, centre);
+  // An exact distance is a sum of d positive terms, so it is off by at most this share.
+  const error: f32 = sumError(bytes) / 2, stretch: f32 = 1 / (1 - error);
+  writeCentre(d, last - first, points + <usize>first * rowBytes, centre);
   for (let i: usize = 0, at: usize = 0; at < width; i++, at += 4) {
     store<f32>(steps + at, 0);
     store<f32>(limits + at, -Infinity);
@@ -154,7 +161,7 @@ export function findByQuantizedProducts(
     const index = load<usize>(open + at);
     quantizeCentred(d, rows + index * rowBytes, centre, vectors, steps + at, width);
     storeInPanels(usedBytes, vectors, <i32>i, panels);
-    store<f32>(limits + at, locateCandidates(candidates, k, index).limit - load<f32>(norms + at));
+    store<f32>(limits + at, locateCandidates(candidates, k, index).limit * stretch - load<f32>(norms + at));
   }
   for (; first < last; first += 4) {
     for (let p: usize = 0; p < 4; p++) {
@@ -169,9 +176,9 @@ export function findByQuantizedProducts(
         if (at >= <usize>count << 2 || point >= last || (own && load<i32>(own + (i << 2)) == point)) continue;
         const product = <f32>load<i32>(products + p * width + at) * load<f32>(steps + at) * (2 * load<f32>(term));
         const lower = load<f32>(term, 32) - product + load<f32>(norms + at), row = locateCandidates(candidates, k, i);
-        const margin = load<f32>(term, 16) + load<f32>(margins + at);
-        if (addCandidate(row, point, lower, 2 * margin)) measureCandidates(d, rows + i * rowBytes, points, row);
-        store<f32>(limits + at, row.limit - load<f32>(norms + at));
+        const margin = load<f32>(term, 16) + load<f32>(margins + at), rounding = error * (abs(lower) + 2 * margin);
+        if (addCandidate(row, point, lower - rounding, 2 * (margin + rounding))) measureCandidates(d, rows + i * rowBytes, points, row);
+        store<f32>(limits + at, row.limit * stretch - load<f32>(norms + at));
       }
     }
   }
