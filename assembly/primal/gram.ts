@@ -8,7 +8,7 @@
 //   panels:   the i32 products of a tile │ panel │ panel │ …
 //   panel:    PANEL_DEPTH × 32 bytes │ the quantization steps of its 8 elements (f64)
 
-import { loadValue, openRow, rowColumns, rowValues } from '../data';
+import { loadValue, openRow, rowColumns, rowValues, STORAGE_F32 } from '../data';
 import { ADJACENT, multiplyRows } from '../linalg/tile';
 import { high64, hsum64, low64, madd64 } from '../simd';
 
@@ -223,12 +223,29 @@ export function gram_add_sparse(
   }
 }
 
+function centreFloats(d: i32, root: f64, x: usize, means: usize, stride: i32, out: usize): void {
+  const roots = f64x2.splat(root);
+  let j: usize = 0;
+  for (; j < <usize>(d & -2) << 2; j += 8) {
+    const centred = f64x2.sub(low64(v128.load64_zero(x + j)), v128.load(means + 2 * j));
+    v128.store64_lane(out + j, f32x4.demote_f64x2_zero(f64x2.mul(roots, centred)), 0);
+  }
+  for (; j < <usize>stride << 2; j += 4) {
+    store<f32>(out + j, j < <usize>d << 2 ? <f32>(root * (<f64>load<f32>(x + j) - load<f64>(means + 2 * j))) : 0);
+  }
+}
+
 /** Writes √u (x − means) of `count` rows of any storage as dense f32 rows of `stride` values. */
 export function rows_centre(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, U: usize, means: usize, stride: i32, out: usize, work: usize,
 ): void {
   for (let i = 0; i < count; i++, directory += 16, U += 8, out += <usize>stride << 2) {
-    const root = sqrt(load<f64>(U)), n = openRow(storage, directory, d, scale, work);
+    const root = sqrt(load<f64>(U));
+    if (storage == STORAGE_F32 && scale == 1) {
+      centreFloats(d, root, load<usize>(directory), means, stride, out);
+      continue;
+    }
+    const n = openRow(storage, directory, d, scale, work);
     const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
     for (let j = n < d ? 0 : d; j < stride; j++) {
       store<f32>(out + (<usize>j << 2), j < d ? <f32>(-root * load<f64>(means + (<usize>j << 3))) : 0);

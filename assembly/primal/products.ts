@@ -3,6 +3,9 @@
 //
 // Dense f32 rows are multiplied in register tiles. Other rows are (column, value) pairs. `work` has `rowWorkBytes`: room
 // to unpack a row, or for a strip of dense ones.
+//
+// The functions with tiles are large, and each has two callers, so it is not inlined. V8 then compiles none of them for a
+// model with one output.
 
 import { STORAGE_F32, openRow, rowColumns, rowValues, rowWorkBytes } from '../data';
 import { addRow, dotRow } from '../linalg/row64';
@@ -79,13 +82,17 @@ export function rows_multiply(
     for (const next = Z + 2 * quarter; Z < next; Z += 16) v128.store(Z, madd64(factor, v128.load(Z), v128.load64_splat(bias)));
     return;
   }
-  for (; directory < end; directory += 64) {
-    const a = load<usize>(directory), b = load<usize>(min(directory + 16, last));
-    const c = load<usize>(min(directory + 32, last)), e = load<usize>(min(directory + 48, last));
-    multiplyFourByMatrix<f64>(d, rowBytes, a, b, c, e, V, Z);
-    for (let i = 0; i < 4; i++) {
-      for (let k: usize = 0; k < rowBytes; k += 16, Z += 16) v128.store(Z, madd64(factor, v128.load(Z), v128.load(bias + k)));
-    }
+  const first = Z;
+  for (; directory + 64 <= end; directory += 64, Z += rowBytes << 2) {
+    const a = load<usize>(directory), b = load<usize>(directory, 16);
+    multiplyFourByMatrix<f64>(d, rowBytes, a, b, load<usize>(directory, 32), load<usize>(directory, 48), V, Z);
+  }
+  if (directory < end) {
+    const a = load<usize>(directory), b = load<usize>(min(directory + 16, last)), c = load<usize>(last);
+    multiplyFourByMatrix<f64>(d, rowBytes, a, b, c, c, V, Z);
+  }
+  for (let i = 0, z = first; i < (count + 3 & -4); i++) {
+    for (let k: usize = 0; k < rowBytes; k += 16, z += 16) v128.store(z, madd64(factor, v128.load(z), v128.load(bias + k)));
   }
 }
 
@@ -158,7 +165,8 @@ export function rows_multiply_transposed(
   if (storage == STORAGE_F32 && width > 1) {
     for (const most = min(STRIP_ROWS, <i32>(rowWorkBytes(d) >> 5)); directory < end; ) {
       const rows = min(most, <i32>((end - directory) >> 4));
-      addRowsToMatrix<f64>(squared != 0, rows, directory, d, <f64>scale, rowBytes, u, G, work);
+      if (squared) addRowsToMatrix<f64>(true, rows, directory, d, <f64>scale, rowBytes, u, G, work);
+      else addRowsToMatrix<f64>(false, rows, directory, d, <f64>scale, rowBytes, u, G, work);
       directory += <usize>rows << 4;
       u += <usize>rows * rowBytes;
     }
@@ -249,6 +257,32 @@ function multiplyHessianVector(count: usize, directory: usize, d: i32, scale: f3
   return sum;
 }
 
+/** hessian_multiply_f32 for several outputs, and up to STRIP_ROWS rows. */
+function multiplyHessianStrip(
+  rows: usize, directory: usize, d: i32, scale: f32, width: i32, H: usize, V: usize, bias: usize, G: usize, biasSums: usize, work: usize,
+): void {
+  const wide = <usize>width << 3, rowBytes = ((wide >> 1) + 8) & ~15, factor = f64x2.splat(<f64>scale);
+  const Z = work + 16 * STRIP_ROWS, U = Z + (wide << 2), last = directory + ((rows - 1) << 4);
+  for (let top: usize = 0; top < rows; top += 4, H += wide << 2) {
+    const entry = directory + (top << 4), narrow = U + top * rowBytes, four = min<usize>(4, rows - top);
+    const b = load<usize>(min(entry + 16, last)), c = load<usize>(min(entry + 32, last));
+    multiplyFourByMatrix<f32>(d, rowBytes, load<usize>(entry), b, c, load<usize>(min(entry + 48, last)), V, narrow);
+    for (let i: usize = 0; i < four; i++) {
+      for (let k: usize = 0; k < wide; k += 16) {
+        v128.store(Z + i * wide + k, madd64(factor, loadTwo(narrow + i * rowBytes + (k >> 1)), v128.load(bias + k)));
+      }
+    }
+    curvature_multiply(<i32>four, width, H, Z);
+    addToIntercepts(<i32>four, wide, Z, biasSums);
+    for (let i: usize = 0; i < four; i++) {
+      for (let k: usize = 0; k < wide; k += 16) {
+        v128.store64_lane(narrow + i * rowBytes + (k >> 1), f32x4.demote_f64x2_zero(v128.load(Z + i * wide + k)), 0);
+      }
+    }
+  }
+  addRowsToMatrix<f32>(false, <i32>rows, directory, d, scale, rowBytes, U, G, work);
+}
+
 /** A strip, the f64 scores of four rows, and the f32 ones of the strip's rows. */
 @binding
 function hessianWorkBytes(width: i32): usize {
@@ -268,29 +302,10 @@ export function hessian_multiply_f32(
     store<f64>(biasSums, load<f64>(biasSums) + sum);
     return;
   }
-  const wide = <usize>width << 3, rowBytes = ((wide >> 1) + 8) & ~15, factor = f64x2.splat(<f64>scale);
-  const Z = work + 16 * STRIP_ROWS, U = Z + (wide << 2);
-  for (; count > 0; count -= STRIP_ROWS, directory += 16 * STRIP_ROWS) {
-    const rows = <usize>min(STRIP_ROWS, count), last = directory + ((rows - 1) << 4);
-    for (let top: usize = 0; top < rows; top += 4, H += wide << 2) {
-      const entry = directory + (top << 4), narrow = U + top * rowBytes, four = min<usize>(4, rows - top);
-      const b = load<usize>(min(entry + 16, last)), c = load<usize>(min(entry + 32, last));
-      multiplyFourByMatrix<f32>(d, rowBytes, load<usize>(entry), b, c, load<usize>(min(entry + 48, last)), V, narrow);
-      for (let i: usize = 0; i < four; i++) {
-        for (let k: usize = 0; k < wide; k += 16) {
-          v128.store(Z + i * wide + k, madd64(factor, loadTwo(narrow + i * rowBytes + (k >> 1)), v128.load(bias + k)));
-        }
-      }
-      curvature_multiply(<i32>four, width, H, Z);
-      addToIntercepts(<i32>four, wide, Z, biasSums);
-      for (let i: usize = 0; i < four; i++) {
-        for (let k: usize = 0; k < wide; k += 16) {
-          v128.store64_lane(narrow + i * rowBytes + (k >> 1), f32x4.demote_f64x2_zero(v128.load(Z + i * wide + k)), 0);
-        }
-      }
-    }
-    addRowsToMatrix<f32>(false, <i32>rows, directory, d, scale, rowBytes, U, G, work);
+  for (; count > STRIP_ROWS; count -= STRIP_ROWS, directory += 16 * STRIP_ROWS, H += <usize>width * (8 * STRIP_ROWS)) {
+    multiplyHessianStrip(STRIP_ROWS, directory, d, scale, width, H, V, bias, G, biasSums, work);
   }
+  if (count > 0) multiplyHessianStrip(count, directory, d, scale, width, H, V, bias, G, biasSums, work);
 }
 
 /** Adds the f32 `sums`, whose rows are padded to a multiple of 4, to the f64 matrix G, and clears them. */

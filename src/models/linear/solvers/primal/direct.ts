@@ -11,6 +11,7 @@ import { align } from '../../../../engine/memory/address.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
+import { isQuadratic } from '../problem.ts';
 import {
   computeFeatureGram,
   computeRowGram,
@@ -33,6 +34,12 @@ const quantizationError = 1e-6;
 
 /** Products that conjugate gradients spend on the errors of a quantized Gram matrix. */
 const refinementProducts = 3;
+
+/** A sample of 8 rows per feature leaves about a third of the residual in each product: this many gain all digits of f32. */
+const sampleProducts = 16;
+
+/** For each cell, the work of gathering the active rows, and of the solves over them. Other losses have several directions for a factor. */
+const rowCellCost = { quadratic: 60, other: 200 } as const;
 
 /** Columns of the factor that take one clock. */
 const blockColumns = 64;
@@ -226,31 +233,38 @@ function hidesQuantization(run: Run, order: number): boolean {
   return quantizationError * trace < order * getPenalty(run).l2;
 }
 
-/** The cheapest side and precision, and their cost in multiply-adds: Infinity if no side fits into memory. */
+/**
+ * The cheapest side and precision, and their cost in multiply-adds: Infinity if no side fits into memory. `products`: those
+ * that conjugate gradients spend on the errors of a sample, which also hide the errors of quantization.
+ */
 export function planFactor(run: Run) {
   const { ctx, point } = run;
   const { columns: d, classes, maxFeatures, maxRows } = ctx.shape;
   const { precision } = run.state.progress;
   const m = point.active;
   const rows = Math.min(m, countSampleRows(run));
+  const products = rows < m ? sampleProducts : 0;
   const planFeatures = (isQuantized: boolean) => {
     const fits =
       maxFeatures > 0 && (!isQuantized || precision === 'f32' || hidesQuantization(run, d));
     const factors = classes * (estimateGramCost(ctx, { order: d, rows, isQuantized }) + d ** 3 / 6);
-    const refinement = isQuantized ? refinementProducts * estimateProductCost(run) : 0;
+    const refinement =
+      isQuantized && products === 0 ? refinementProducts * estimateProductCost(run) : 0;
     return {
       cost: fits ? factors + refinement : Infinity,
+      products,
       precision: isQuantized ? precision : ('f64' as const),
       build: () => factorFeatures(run, isQuantized),
     };
   };
   const planRows = (isQuantized: boolean) => {
     const fits = m > 0 && m <= maxRows && (!isQuantized || hidesQuantization(run, Math.min(m, d)));
-    // A solve over rows also multiplies by them twice, and a factor serves several solves.
-    const factor = m * d * ((m * estimateSquareCost(isQuantized)) / 2 + 200) + m ** 3 / 6;
+    const perCell = rowCellCost[isQuadratic(ctx.options.loss) ? 'quadratic' : 'other'];
+    const factor = m * d * ((m * estimateSquareCost(isQuantized)) / 2 + perCell) + m ** 3 / 6;
     const refinement = isQuantized ? refinementProducts * estimateProductCost(run, 'f64') : 0;
     return {
       cost: fits ? factor + refinement : Infinity,
+      products: 0,
       // Woodbury's formula divides the rounding errors by l2.
       precision: 'f64' as const,
       build: () => factorActiveRows(run, isQuantized),

@@ -101,7 +101,8 @@ export function* computeNewtonDirection(run: Run, { squares }: Certificate): Ste
   const { credit } = progress;
   // Rounding errors would lead away from the minimum-norm solution, and hide the flat directions of a smoothed loss.
   if (getPenalty(run).l2 === 0 || isSmoothed(run)) progress.precision = 'f64';
-  const factorCost = 1 + planFactor(run).cost / estimateProductCost(run);
+  const plan = planFactor(run);
+  const factorCost = 1 + plan.cost / estimateProductCost(run);
   let isCurrent = yield* refreshPreconditioner(run, factorCost);
   const hadFactor = progress.preconditioner === 'factor';
   const hasNewFactor = () => isCurrent && progress.preconditioner === 'factor';
@@ -118,7 +119,7 @@ export function* computeNewtonDirection(run: Run, { squares }: Certificate): Ste
     if (hasNewFactor())
       return progress.precision === 'f32' &&
         ctx.shape.classes === 1 &&
-        iterate.products > factorCost
+        iterate.products > factorCost + plan.products
         ? 'slow'
         : 'open';
     if (iterate.products <= factoredProducts) return 'open';
