@@ -355,6 +355,23 @@ test('custom code: a module on hosts gives the model of inline functions on thre
     await assertRejects(train({ ...job, hosts: 2 }), 'ERR_CONFIG', /export it from a module/);
   }));
 
+test('custom objective: a module leaves the task to the labels', () =>
+  withFolder(async (folder) => {
+    const [data, objective] = [join(folder, 'rows.csv'), join(folder, 'loss.mjs')];
+    writeFileSync(objective, `export const objective = ${logLoss.toString()}`);
+    writeFileSync(data, ['a,y', ...rows.map((row) => `${row.a},${toClass(row.y)}`), ''].join('\n'));
+    const out = join(folder, 'model');
+    await train({
+      model: 'boosting',
+      data,
+      label: 'y',
+      out,
+      threads: 1,
+      options: { objective, nEstimators: 2 },
+    });
+    assert.equal((await load(out)).classes.toSorted(), ['high', 'low', 'middle']);
+  }));
+
 longTest('custom objective: a module calls its kernels, and its errors name lines and rows', () =>
   withFolder(async (folder) => {
     const { data } = writeFiles(folder, 3000);

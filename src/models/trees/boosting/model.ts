@@ -29,6 +29,7 @@ import { trainBoosting } from './train.ts';
 import { estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
+import { isUserCode } from '../../core/options/forms.ts';
 import { withQuantiles } from './each-quantile.ts';
 
 export { countRounds, truncateTrees } from './truncate.ts';
@@ -59,7 +60,9 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   ...({ input: 'samples', coded: true } as const),
   labelsBy: ({ task = 'auto', ...userOptions }) => {
     const isNumber =
-      task === 'auto' && !['squared_error', 'custom'].includes(resolveLossName(userOptions));
+      task === 'auto' &&
+      !isUserCode(userOptions['loss']) &&
+      resolveLossName(userOptions) !== 'squared_error';
     return isNumber ? 'number' : labellingForTask(String(task));
   },
   groupBy: ({ task, group = 'qid' }) => (task === 'ranking' ? String(group) : undefined),
