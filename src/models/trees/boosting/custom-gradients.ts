@@ -100,31 +100,36 @@ function callObjective(
   throw new SystemError('ERR_CONFIG', `${rule}: multiply gradients and hessians by weights`);
 }
 
-/** A block's part of the buffers. */
+/** A block's results for output `k`, and its part of the buffers. */
 function viewOutput(
-  { arena: { f32 }, data, options }: Context,
+  { arena, data, options }: Context,
   call: ObjectiveCall,
-  { first, last }: Range,
+  block: Part & Arrays,
   k: number,
 ) {
+  const { first, last, gradients, hessians } = block;
   const [K, start] = [options.outputs, 2 * (k * countLocalRows(data) + first)];
   const view = (at: number, from: number, length: number) =>
-    f32.subarray(at / 4 + from, at / 4 + from + length);
+    arena.f32.subarray(at / 4 + from, at / 4 + from + length);
   return {
+    arena,
+    first,
+    k,
+    K,
+    gradients,
+    hessians,
     pairs: view(call.gradients, start, 2 * (last - first)),
     previous: view(call.previous, start, 2 * (last - first)),
     scores: view(call.scores, first * K, (last - first) * K),
     weights: options.weights === 0 ? undefined : view(options.weights, first, last - first),
+    draws: call.draws.held === 0 ? undefined : call.draws,
   };
 }
 
-/** Stores output `k` of a block, and adds it to the sums of its partition. Returns false if a result is not finite. */
-function storeOutput(ctx: Context, call: ObjectiveCall, block: Part & Arrays, k: number): boolean {
-  const { pairs, previous, scores, weights } = viewOutput(ctx, call, block, k);
-  const { first, gradients, hessians } = block;
-  const { arena } = ctx;
-  const K = ctx.options.outputs;
-  const draws = call.draws.held === 0 ? undefined : call.draws;
+/** Stores the results, and returns their sums. It sees only objects of one shape: V8 would else drop its code for every block. */
+function storeResults(views: ReturnType<typeof viewOutput>) {
+  const { arena, first, k, K, gradients, hessians, pairs, previous, scores, weights, draws } =
+    views;
   // Not destructured from a list: V8 would then box the sums in every iteration.
   let change = 0,
     weight = 0,
@@ -161,7 +166,15 @@ function storeOutput(ctx: Context, call: ObjectiveCall, block: Part & Arrays, k:
     pairs[2 * row] = g;
     pairs[2 * row + 1] = h;
   }
-  const { f64 } = arena;
+  return { change, weight, heldChange, heldWeight, size, peak, squares, G, H, check };
+}
+
+/** Stores output `k` of a block, and adds it to the sums of its partition. Returns false if a result is not finite. */
+function storeOutput(ctx: Context, call: ObjectiveCall, block: Part & Arrays, k: number): boolean {
+  const { change, weight, heldChange, heldWeight, size, peak, squares, G, H, check } = storeResults(
+    viewOutput(ctx, call, block, k),
+  );
+  const { f64 } = ctx.arena;
   const [sums, extras, once] = [block.sums / 8, block.extras / 8, Number(k === 0)];
   [change / 2, once * weight, heldChange / 2, once * heldWeight, size, H].forEach(
     (sum, cell) => (f64[sums + cell]! += sum),
