@@ -1,5 +1,5 @@
 // Boosting with a user's objective or metric, and models that are cut at a round.
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
@@ -21,7 +21,7 @@ import {
   type GradientBoostingOptions,
   type ObjectiveBatch,
 } from '../../../src/index.ts';
-import { built, lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
+import { built, lastEvent, packageFolder, perpetuum, withFolder } from '../../helpers/command.ts';
 import { longTest } from '../../helpers/long.ts';
 import { logLoss, squaredError } from '../../helpers/objectives.ts';
 
@@ -326,7 +326,7 @@ function writeFiles(folder: string, count: number) {
   return { data, module };
 }
 
-test('custom code: a module on hosts gives the model of inline functions on threads', () =>
+longTest('custom code: a module on hosts gives the model of inline functions on threads', () =>
   withFolder(async (folder) => {
     const { data, module } = writeFiles(folder, 600);
     const evalMetric = makeScorer(meanAbsoluteError, { greaterIsBetter: false });
@@ -353,7 +353,8 @@ test('custom code: a module on hosts gives the model of inline functions on thre
     const result = await perpetuum(['launch', '--local', '2', '--', ...command]);
     assert.is(lastEvent(result)['modelHash'], inline.modelHash, result.out + result.err);
     await assertRejects(train({ ...job, hosts: 2 }), 'ERR_CONFIG', /export it from a module/);
-  }));
+  }),
+);
 
 test('custom objective: a module leaves the task to the labels', () =>
   withFolder(async (folder) => {
@@ -382,6 +383,9 @@ longTest('custom objective: a module calls its kernels, and its errors name line
           store<f32>(gradients + at, load<f32>(scores + at) - load<f32>(labels + at));
       }`,
     );
+    const compiler = 'node_modules/assemblyscript';
+    mkdirSync(join(folder, 'node_modules'));
+    symlinkSync(join(packageFolder, compiler), join(folder, compiler), 'junction');
     assert.is((await perpetuum(['kernel', 'build', join(folder, 'loss.kernel.ts')])).code, 0);
     const run = (text: string, launch: readonly string[] = []) => {
       writeFileSync(join(folder, 'own.mjs'), text);
