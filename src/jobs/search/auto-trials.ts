@@ -68,15 +68,18 @@ export const createTrialRunner =
       if (typeof score === 'string') throw new SystemError('ERR_NOT_FINITE', score);
       return score;
     };
-    const decision = await poolLanes(
-      pooled,
-      { count: own.count, run: runHere, signal: session.signal },
-      (lanes) =>
-        runCheckpointedTrial(
-          { ...session, checkpointer: checkpoint?.checkpointer },
-          { name: 'auto' },
-          (saving) => resumeTrials(saving, { ...site, lanes }, decide),
-        ),
-    ).finally(() => own.close());
+    const coordinate = (lanes: LanePool<TrialTask, TrialScore>) =>
+      runCheckpointedTrial(
+        { ...session, checkpointer: checkpoint?.checkpointer },
+        { name: 'auto' },
+        (saving) => resumeTrials(saving, { ...site, lanes }, decide),
+      );
+    const { signal } = session;
+    // A pool needs Node, and a browser has only one lane.
+    const deciding =
+      own.count === 1 && pooled.size === 1
+        ? coordinate({ count: 1, run: (task, lane) => runHere(task, lane, signal) })
+        : poolLanes(pooled, { count: own.count, run: runHere, signal }, coordinate);
+    const decision = await deciding.finally(() => own.close());
     return broadcast(pooled, () => Promise.resolve(decision!));
   };

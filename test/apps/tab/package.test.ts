@@ -77,6 +77,16 @@ for (const name of ['Logistic', 'RandomForest', 'Boosting'] satisfies Name[]) {
   });
 }
 
+test('tab: auto combines the same members as in Node', async () => {
+  const [options, few] = [{ ensemble: true, cv: 2, maxIter: 2 }, rows.slice(0, 100)];
+  const fit = `new tab.AutoClassifier(${JSON.stringify(options)}).fit(${JSON.stringify(few)}, 'left')`;
+  const found = await evaluate<number>(
+    `(await ${fit}).predictProbaOne(${JSON.stringify(few[1])})[0]`,
+  );
+  const own = await new library.AutoClassifier({ ...options, threads: 1 }).fit(few, 'left');
+  assert.ok(Math.abs(found - own.predictProbaOne(few[1]!)[0]!) < 1e-4);
+});
+
 test('tab: Mf gives the same recommendations as in Node', async () => {
   const ratings = rows
     .slice(0, 90)
