@@ -28,7 +28,8 @@ const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
   dml: async () => (await import('./factors/dml/model.ts')).dml,
   mf: async () => (await import('./factors/mf/model.ts')).mf,
   lda: async () => (await import('./topics/lda/model.ts')).lda,
-  medlda: async () => (await import('./topics/medlda/model.ts')).medlda,
+  // It has no estimator class, so a browser never needs it.
+  medlda: async () => (await import('#node-lazy/models/topics/medlda/model')).medlda,
   cnn: async () => (await import('./nets/cnn.ts')).cnn,
   fm: async () => (await import('./factors/fm/model.ts')).fm,
   'isolation-forest': async () => (await import('./isolation/model.ts')).isolationForest,

@@ -11,7 +11,8 @@ import { runCheckpointedTrial } from '../../models/core/train/checkpoint-hooks.t
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
 import type { TrainJob } from '../job.ts';
 import { poolLanes, type LanePool } from './lane-pool.ts';
-import { openLanes, type LaneJob } from './lanes.ts';
+import type { LaneJob } from './lane-host.ts';
+import { openLanes } from './lanes.ts';
 import { keepTrials, type CheckpointRequests } from './trial-states.ts';
 
 export type TrialSite = {

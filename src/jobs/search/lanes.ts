@@ -1,13 +1,13 @@
 // The hosts on which the trials of a search run side by side. A host runs one program at a time, so each lane is a host
 // of its own, with a copy of the loaded data at the same addresses.
 import type { Dataset } from '../../engine/dataset/dataset.ts';
-import { copyArenaRange, viewArenaRange } from '../../engine/memory/arena.ts';
-import { Host, type HostOptions } from '../../engine/supervisor/host.ts';
+import { viewArenaRange } from '../../engine/memory/arena.ts';
+import type { Host } from '../../engine/supervisor/host.ts';
 import { limits } from '../../base/limits.ts';
-import { importsUserCode } from '../../base/program-path.ts';
 import type { Session } from '../../models/core/model.ts';
 import { planLanes, reportDivergence } from '../../models/search/tune.ts';
-import type { TrainJob } from '../job.ts';
+import { startLaneHost } from '#node/jobs/search/lane-host';
+import type { LaneJob } from './lane-host.ts';
 
 export type Lanes = {
   readonly count: number;
@@ -15,9 +15,6 @@ export type Lanes = {
   run<T>(lane: number, trial: (session: Session) => Promise<T>): Promise<T | string>;
   close(): Promise<void>;
 };
-
-export type LaneJob = Pick<TrainJob, 'model' | 'options' | 'memory' | 'check'> &
-  Pick<HostOptions, 'pushTimeoutMs'>;
 
 type LaneRequest = {
   readonly job: LaneJob;
@@ -41,12 +38,8 @@ export function openLanes(session: Session, request: LaneRequest): Lanes {
   const { lanes, threadsPerLane } = planLanes(threads, trials, length);
   const hosts = new Map<number, Host>();
   const openHost = (lane: number) => {
-    const { pushTimeoutMs = limits.pushTimeoutMs, check = false } = job;
-    const builtInOnly = !importsUserCode(job);
-    const options = { threads: threadsPerLane, loaders: 1, variant, pushTimeoutMs, check };
-    const host = new Host({ ...options, builtInOnly });
+    const host = startLaneHost(job, loaded, { threads: threadsPerLane, variant });
     hosts.set(lane, host);
-    copyArenaRange(loaded, host.arena);
     return host;
   };
   return {

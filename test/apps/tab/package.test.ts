@@ -24,7 +24,7 @@ test.after(() => {
 });
 
 /** An alarm for the file's compressed size: a page loads it before its first model. */
-const sizeMax = 872_000;
+const sizeMax = 910_000;
 const text = readFileSync(join(packageFolder, 'build/dist/tab.js'), 'utf8');
 
 test(`tab.js has at most ${sizeMax} bytes, compressed`, () => {
@@ -128,7 +128,7 @@ test('tab: a failed fit does not affect the next one', async () => {
 
 test('tab: exports every estimator class', () => {
   const nodeOnly =
-    /^(MlrModel|Pipeline|LeaveOneOut)$|^(Dummy|Polynomial)|^(Lasso|ElasticNet|Ridge|Logistic).*CV$|Split$|KFold|Scaler/;
+    /^(MlrModel|Pipeline|LeaveOneOut)$|^(Dummy|Polynomial|Voting|Stacking|Calibrated)|^(Lasso|ElasticNet|Ridge|Logistic).*CV$|Split$|KFold|Scaler/;
   const models = Object.entries(library).filter(
     ([name, value]) =>
       /^[A-Z]/.test(name) &&

@@ -27,6 +27,7 @@ export const { compileFrozenKernels, instantiatePublicKernels } =
   stubModule<typeof import('../../../engine/memory/public-kernels.ts')>();
 export const { openSearchCheckpoint } =
   stubModule<typeof import('../../../jobs/search/checkpoint.ts')>();
+export const { startLaneHost } = stubModule<typeof import('../../../jobs/search/lane-host.ts')>();
 export const { loadReplica, mergeReplica, restartReplica, sendChanges } =
   stubModule<typeof import('../../../models/nets/replica.ts')>();
 export const { withReservedFolder } =
