@@ -124,6 +124,7 @@ test('fit and all fitted-model methods report unknown options', () =>
         report: data,
         save: [join(folder, `${index}`)],
         clone: [],
+        truncate: [1],
         recommend: [1],
         recommendAll: [],
         similarItems: [1],
@@ -143,7 +144,7 @@ test('fit and all fitted-model methods report unknown options', () =>
         }
         // Only trees have leaves.
         if (name === 'apply') target = await new library.DecisionTreeRegressor(one).fit(X, y);
-        if (name.startsWith('staged'))
+        if (/^(staged|truncate)/.test(name))
           target = await new library.GradientBoostingClassifier({ ...one, nEstimators: 2 }).fit(
             X,
             y,

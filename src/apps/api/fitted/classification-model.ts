@@ -25,6 +25,7 @@ import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import { formatForLibrary } from '../options/option-names.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
 import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
 import type { PredictOneOptions, PredictOptions } from '../options/predict-options.ts';
@@ -477,4 +478,5 @@ export class ClassificationModel<L extends ClassLabel = Label> {
 }
 
 declareAbortable(ClassificationModel, ['save']);
+declareNoOptions(ClassificationModel, ['truncate']);
 addRenamedMembers(ClassificationModel, renamedMembers.ClassificationModel);

@@ -20,7 +20,7 @@ import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import type { RegressionScores } from '../metrics/scores.ts';
 import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
 import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
-import type { OptionKeys } from '../options/resolve-options.ts';
+import { declareNoOptions, type OptionKeys } from '../options/resolve-options.ts';
 import {
   predictOptionKeys,
   type PredictOneOptions,
@@ -435,6 +435,7 @@ export class RegressionModel {
 }
 
 declareAbortable(RegressionModel, ['save']);
+declareNoOptions(RegressionModel, ['truncate']);
 declareAbortable(RegressionModel, ['shapValues'], { baseMargin: true });
 
 // `load` has the type of both kinds of model, so the compiler cannot catch these calls.
