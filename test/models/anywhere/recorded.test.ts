@@ -97,7 +97,7 @@ async function inPackage(card: Card, weights: Buffer): Promise<ReturnType<typeof
   return open(card, weights);
 }
 
-/** The cells of a line of predictions: of several targets side by side, with the ends of an interval or the probabilities. */
+/** The cells of a line of predictions: of several targets side by side, with quantiles, the ends of an interval or the probabilities. */
 function predictCells(
   model: ReturnType<typeof openAny>,
   row: object,
@@ -107,6 +107,7 @@ function predictCells(
   if (targets !== undefined) {
     return Object.values(targets).flatMap((own) => predictCells(own as typeof model, row, shares));
   }
+  if (model.quantiles !== undefined) return model.quantiles(row);
   if (model.interval !== undefined) return Object.values(model.interval(row));
   const likely = shares && model.classes.length > 0 ? model.probabilities(row) : [];
   return [model.predict(row), ...likely].flat() as Prediction[];
