@@ -30,6 +30,8 @@ export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload
   /** The options to warn about if they have no effect, by their command-line names. */
   readonly given: readonly string[];
   warnOfUnused(text: Message): void;
+  /** The call has validation rows, in place of the file that the option `validation` names. */
+  readonly hasValidationRows?: boolean;
   /** In a replay: what the other model was trained on. */
   readonly template?: ReplaySource['template'] | undefined;
 };
@@ -43,9 +45,18 @@ export type ResolvedTraining<Read> = TrainingSetup<Read> & {
 };
 
 async function warnOfInput<Read extends WithData>(
-  { session, model, given, request, template, warnOfUnused }: ResolveContext<Read>,
-  { options, read }: TrainingSetup<Read>,
+  {
+    session,
+    model,
+    given,
+    request,
+    template,
+    warnOfUnused,
+    hasValidationRows,
+  }: ResolveContext<Read>,
+  { options: own, read }: TrainingSetup<Read>,
 ): Promise<void> {
+  const options = hasValidationRows ? { ...own, validation: 'rows' } : own;
   // TypeScript cannot know that the data has the kind that the model reads.
   const usage = { typed: given, options, data: read.data as Samples, ...request.policy };
   listUnusedWarnings(model, usage).forEach((text) => warnOfUnused(text));

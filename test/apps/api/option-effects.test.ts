@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import * as library from '../../../src/index.ts';
 import { packageFolder, withFolder } from '../../helpers/command.ts';
+import { assertRefused } from '../../helpers/refused-calls.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
 
 const { GradientBoostingRegressor, LogisticRegression, load, run } = library;
@@ -90,6 +91,22 @@ test('evalSet takes a table in a list, like rows', async () => {
     new GradientBoostingRegressor({ ...one, nEstimators: 2 }).fit(train, 'price', { evalSet });
   const [fromTable, fromRows] = [await fit([validation]), await fit([validation.toArray()])];
   assert.equal(fromTable.history.validation, fromRows.history.validation);
+});
+
+test('evalSet takes a list of weights, also in a pipeline, and counts for evalMetric', async () => {
+  const sampleWeight = y.map((label, i) => 1 + 4 * label + (i % 2));
+  const trees = new GradientBoostingRegressor({ ...one, nEstimators: 2, evalMetric: 'rmse' });
+  const evalSet = { X, y, sampleWeight };
+  const call = { evalSet, sampleWeight: sampleWeight.toReversed() };
+  const warnings = await captureWarnings(async () => {
+    const model = await trees.fit(X, y, call);
+    const { rmse } = await model.score(X, y, { sampleWeight });
+    assert.ok(Math.abs(model.bestScore - rmse) < 1e-6, `${model.bestScore} against ${rmse}`);
+    const piped = await library.makePipeline(new library.MinMaxScaler(), trees).fit(X, y, call);
+    assert.ok(Math.abs(piped.model.bestScore - rmse) < 1e-6);
+  });
+  assert.equal(warnings, []);
+  await assertRefused(() => trees.fit(X, y, { evalSet }), 'weights for the training rows too');
 });
 
 test('a custom algorithm warns about fields that have no effect', async () => {

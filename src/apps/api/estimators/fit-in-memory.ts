@@ -36,7 +36,10 @@ type Additions = {
   complete?(fitted: Fitted, outcome: TrainOutcome): Promise<Partial<Fitted>>;
 };
 
-type Source<Read> = Pick<ResolveContext<Read>, 'reload' | 'readCoded' | 'classRules'> & {
+type Source<Read> = Pick<
+  ResolveContext<Read>,
+  'reload' | 'readCoded' | 'classRules' | 'hasValidationRows'
+> & {
   readonly model: AnyModel | Model<never> | Chooser;
   /** The options of the call. `givenKeys`: those that the caller has set; a class may have added others. */
   readonly params: ResolvedParams & { readonly givenKeys?: readonly string[] };

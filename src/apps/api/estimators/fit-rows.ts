@@ -312,6 +312,7 @@ export async function fitRows(
         ...selectVariant(model, fit, options, data),
         params: fit,
         classRules: fit,
+        hasValidationRows: validation !== undefined,
         loaded,
         request,
         ...(reload &&

@@ -28,6 +28,8 @@ export type LabelledData = {
   readonly X: object;
   /** A label for each row, or the name of the label column. Default: the column that was named to `fit`. */
   readonly y?: string | LabelList | undefined;
+  /** A weight for each row, for the validation loss and `evalMetric`. */
+  readonly sampleWeight?: Exclude<WeightOptions['sampleWeight'], string>;
   /** A base margin for each row, if `fit` has a list of them. */
   readonly baseMargin?: Exclude<MarginOptions['baseMargin'], string>;
 };
@@ -108,12 +110,20 @@ export function readValidationRows(
   // An object of arrays may have a column named X.
   const isLabelled =
     'X' in validation &&
-    Object.keys(validation).every((key) => ['X', 'y', 'baseMargin'].includes(key));
+    Object.keys(validation).every((key) => ['X', 'y', 'sampleWeight', 'baseMargin'].includes(key));
   const labelled: LabelledData = isLabelled ? validation : { X: validation };
   const { X, y = typeof trainY === 'string' ? trainY : undefined, baseMargin } = labelled;
-  const values = runToCompletion(parseRowValues({ baseMargin }));
+  const { sampleWeight } = labelled;
+  if (typeof sampleWeight === 'string')
+    throw configError(
+      'the sampleWeight of a validation set must be a list; a column is that of the training rows',
+      sampleWeight,
+    );
+  const values = runToCompletion(parseRowValues({ sampleWeight, baseMargin }));
   if (y !== undefined) return { X, y, values };
-  warnOnce('fit ignores validation without labels: pass { X, y }');
+  warnOnce(
+    'fit ignores validation without labels: pass { X, y }, with no other key than sampleWeight and baseMargin',
+  );
   return undefined;
 }
 
@@ -172,6 +182,8 @@ export async function loadValidationSet(
         (data.offsets === undefined || (data.marginColumn ?? data.exposureColumn) !== undefined)
       )
         throw configError('a list of baseMargin needs one for the training rows too', 'none');
+      if (values.weights && data.weights === undefined)
+        throw configError('sampleWeight needs weights for the training rows too', 'none');
       const loaded = await loadInput(session, { ...validation, values }, inputOptions);
       if (loaded.data.unlabelled !== true) return loaded.data;
       throw configError('the rows must have the label column', 'none');

@@ -236,6 +236,7 @@ export function createPipeline(parts: Parts): Chain {
       const validation = captured && {
         X: captured.X,
         y: captured.y,
+        sampleWeight: captured.values?.weights,
         baseMargin: captured.values?.offsets,
       };
       const current = cloneParts(parts, {});
