@@ -14,6 +14,7 @@ import { openModel } from '../../../src/models/anywhere/row-model.ts';
 import { tableModels } from '../../../src/models/anywhere/table-models.ts';
 import { findFitted } from '../../../src/apps/api/fitted/fitted.ts';
 import { perpetuum, withFolder } from '../../helpers/command.ts';
+import { assertRefused } from '../../helpers/refused-calls.ts';
 
 test.after(close);
 
@@ -67,6 +68,11 @@ test('quantiles: a warm start continues each level, also with a new category', a
   const lowest = await alone.predict(more);
   assert.ok(joint.every((row, i) => row[0]! <= lowest[i]!));
   assert.ok(joint.filter((row, i) => row[0] === lowest[i]).length > more.length / 2);
+  const warmStart = await fit({});
+  await assertRefused(
+    () => new GradientBoostingRegressor({ warmStart }).fit(more, 'y'),
+    'quantile to its levels: 0.3,0.4,0.5,0.6',
+  );
 });
 
 test('quantiles: a base margin shifts every level, in every view', async () => {

@@ -49,7 +49,7 @@ export function* applyMetric(
   if (Number.isNaN(value))
     throw new SystemError(
       'ERR_NOT_FINITE',
-      `the custom metric ${stop.name} returned NaN; it must return a number for all predictions`,
+      `the custom metric "${stop.name}" returned NaN; it must return a number for all predictions`,
     );
   arena.f64[result / 8] = value;
 }

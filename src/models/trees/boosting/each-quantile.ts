@@ -6,6 +6,7 @@ import type { Session, Tensor } from '../../core/model.ts';
 import { selectTargetSettings, type SettingMap } from '../../core/settings/settings.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { keepOnly } from '../../core/train/keep-tensors.ts';
+import { throwWarmStartError } from '../../core/warm-start/warm-start-checks.ts';
 import { extractMember, prefixTensors, type MemberTrees } from '../members.ts';
 import { listQuantileMembers, quantilePrefix, type Quantile } from '../quantiles.ts';
 import type { BoostRequest } from './prepare.ts';
@@ -18,6 +19,13 @@ function selectWarmStart(
   level: number | undefined,
 ): Pick<BoostRequest, 'from'> {
   if (from?.facts.quantiles === undefined) return {};
+  if (level === undefined) {
+    const quantile = from.facts.quantiles.map((each) => each.level);
+    throwWarmStartError(
+      'the model has several quantiles, but this run has none',
+      msg`set --quantile to its levels: ${quantile.join(',')}`,
+    );
+  }
   const members = listQuantileMembers(from.facts);
   const same = members[from.facts.quantiles.findIndex((each) => each.level === level)];
   return { from: extractMember(from, same ?? members.find(({ prefix }) => prefix === '')!) };
