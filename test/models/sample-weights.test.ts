@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import { sortWeighted } from '../../src/base/weighted-quantile.ts';
-import { rescaleWeights } from '../../src/data/load/weight-scale.ts';
+import { rescaleWeights } from '../../src/engine/dataset/rows/weight-scale.ts';
 import * as P from '../../src/index.ts';
 import { withFolder } from '../helpers/command.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';

@@ -21,7 +21,7 @@ import {
 } from '../../engine/dataset/rows/columns.ts';
 import { keepRows } from './drop-rows.ts';
 import type { SamplesOptions } from './sample-options.ts';
-import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';
+import { rescaleWeights, sumWeights, type Gather } from '../../engine/dataset/rows/weight-scale.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
 import { yieldIfDue } from '../../base/run-cooperatively.ts';

@@ -209,7 +209,7 @@ export type Samples = SamplesBase & {
   readonly times?: Float32Array;
   /**
    * Weights of this host's rows, f64 at `at`; absent if all rows weigh the same. They are loaded as numbers of rows
-   * (load/weight-scale.ts), and a model may get them in another scale (core/prepare/sample-weights.ts).
+   * (rows/weight-scale.ts), and a model may get them in another scale (core/prepare/sample-weights.ts).
    */
   readonly weights?: {
     readonly at: number;

@@ -54,11 +54,12 @@ export const readReplaySource = (path: string, world: World, hooks: JobHooks) =>
       throw editMessage(thrown, (text) => msg`--settings: ${text}`);
     });
     const settings = card.training['settings'] as Settings | undefined;
+    const model = card.facts.program ?? card.model;
+    const source = createReplaySource({ ...card, model, options: readCardOptions(card) }, settings);
     if (settings === undefined) hooks.onEvent({ kind: 'warning', text: incompleteReplayWarning });
     const text = describeEarlyStop(path, card);
     if (text !== undefined) hooks.onEvent({ kind: 'warning', text, code: 'STOPPED_EARLY' });
-    const model = card.facts.program ?? card.model;
-    return createReplaySource({ ...card, model, options: readCardOptions(card) }, settings);
+    return source;
   });
 
 /** The job with the replayed settings. One for `auto` becomes one for `model`. @throws ERR_CONFIG */

@@ -9,6 +9,7 @@ import * as P from '../../../src/index.ts';
 import { open } from '../../../src/models/anywhere/index.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { assertRefused } from '../../helpers/refused-calls.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
 
 process.removeAllListeners('warning');
 test.after(P.close);
@@ -197,6 +198,63 @@ test('calibration: several classes, with the models of the folds or one of all r
   }
 });
 
+test('calibration: folds that hold out a single class share one curve', async () => {
+  const sorted = upTo(X.length).sort((a, b) => Number(flags[a]) - Number(flags[b]));
+  const splitByClass = (held: (row: number) => boolean) => [
+    sorted.filter((row) => !held(row)),
+    sorted.filter(held),
+  ];
+  const cv = [false, true].map((flag) =>
+    splitByClass((row) => row % 2 === 0 && flags[row] === flag),
+  );
+  const fit = (options: object) =>
+    new P.CalibratedClassifierCV(linear(), { cv: cv as never, ...options }).fit(X, flags);
+  const pooled = await fit({ ensemble: false });
+  assert.ok((await pooled.score(X, flags)).auc > 0.7);
+  assert.equal(await (await fit({})).predictProba(X), await pooled.predictProba(X));
+  await assertRefused(() => fit({ ensemble: true }), 'use ensemble: false');
+});
+
+test('ensembles: a fitted model needs rows of its own classes', async () => {
+  const fitted = await tree().fit(
+    X,
+    grades.map((grade) => (grade === 'low' ? 'mid' : grade)),
+  );
+  const calibrated = new P.CalibratedClassifierCV(fitted);
+  for (const estimator of [calibrated, new P.StackingClassifier([['tree', fitted]])])
+    await assertRefused(() => estimator.fit(X, grades), 'fitted model, got "low"', 'ERR_DATA');
+  await assertRefused(
+    () =>
+      calibrated.fit(
+        X,
+        X.map(() => 'mid'),
+      ),
+    'need two classes',
+  );
+});
+
+test('ensembles: curves and default final estimators suit any unit of weights and targets', async () => {
+  const [narrow, unit] = [X.map((row) => row.slice(0, 2)), 2 ** -12];
+  const weigh = (scale: number) => ({ sampleWeight: X.map((_, i) => scale * (1 + (i % 3))) });
+  for (const estimator of [
+    new P.CalibratedClassifierCV(tree(), { cv: 2 }),
+    new P.StackingClassifier([['tree', tree()]], { cv: 2, threads }),
+  ]) {
+    const predict = async (scale: number) =>
+      (await estimator.fit(narrow, flags, weigh(scale))).predictProba(narrow);
+    assertClose(await predict(unit), await predict(1));
+  }
+  const stack = new P.StackingRegressor([['line', new P.LinearRegression()]], { cv: 2, threads });
+  const predict = async (scale: number) => {
+    const model = await stack.fit(
+      narrow,
+      numbers.map((y) => scale * y),
+    );
+    return (await model.predict(narrow)).map((y) => y / scale);
+  };
+  assertClose(await predict(unit), await predict(1), 1e-3);
+});
+
 test('ensembles: with times, no model learns from later rows', async () => {
   const time = upTo(X.length);
   const calibrated = new P.CalibratedClassifierCV(tree(), { cv: 2 });
@@ -257,6 +315,10 @@ test('ensembles: what they cannot do is refused', async () => {
   await assertRefused(() => fit(own), 'one is your own');
   await assertRefused(() => fit(clusters), 'the step kmeans');
   await assertRefused(() => fit(new P.Ridge({ threads })), 'one must be a classifier');
+  await assertRefused(
+    () => new P.VotingClassifier([['one', new P.Ridge()]]).fit(X, grades),
+    'one must be a classifier',
+  );
   await assertRefused(() => fit(svm(), { voting: 'soft' }), 'CalibratedClassifierCV');
   await assertRefused(() => fit(tree(), { signal: AbortSignal.abort() }), 'abort', 'ERR_ABORTED');
   await assertRefused(
@@ -265,6 +327,8 @@ test('ensembles: what they cannot do is refused', async () => {
   );
   const model = await new P.VotingClassifier(pair()).fit(X, flags);
   await assertRefused(() => model.predict([[NaN, 0, 1e9]]), 'finite number for the member linear');
+  const replay = () => new P.LogisticRegression({ settings: model }).fit(X, flags);
+  assert.equal(await captureWarnings(() => assertRefused(replay, 'from a single model')), []);
 });
 
 test.run();

@@ -22,7 +22,16 @@ import {
   type EnsembleMember,
   type EnsembleOptions,
 } from './options.ts';
-import { iterateFolds, readTargets, type TrainedMember, type Training } from './training.ts';
+import {
+  isFrozen,
+  iterateFolds,
+  listClassIndices,
+  readCountWeights,
+  readTargets,
+  type HeldOutFold,
+  type TrainedMember,
+  type Training,
+} from './training.ts';
 
 /** Options of `CalibratedClassifierCV`. */
 export type CalibratedClassifierCVOptions = EnsembleOptions &
@@ -32,7 +41,7 @@ export type CalibratedClassifierCVOptions = EnsembleOptions &
     readonly estimator?: EnsembleMember | null;
     /** `'sigmoid'` has two parameters for each class. `'isotonic'` is any rising curve, and needs a thousand rows. Default: `'sigmoid'`. */
     readonly method?: (typeof calibrationMethods)[number];
-    /** `true` averages the calibrated model of each fold. `false` calibrates one model of all rows, on out-of-fold scores. Default: `'auto'`, which is `true` unless the classifier is fitted. */
+    /** `true` averages the calibrated model of each fold. `false` calibrates one model of all rows, on out-of-fold scores. Default: `'auto'`, which is `true` unless the classifier is fitted, or a fold holds out a single class. */
     readonly ensemble?: boolean | 'auto';
   };
 
@@ -53,16 +62,41 @@ function describeFoldModel(model: object, { name, model: full, stored }: Trained
   return { ...own, training: { ...own.training, given: stored.training['given'] } };
 }
 
+/**
+ * The folds, and whether they share their curves. The rows of a single class give a flat curve, whatever their scores.
+ * @throws ERR_CONFIG if all curves would be flat
+ */
+async function planCurves(
+  training: Training,
+  targets: Float64Array,
+  ensemble: CalibratedClassifierCVOptions['ensemble'],
+) {
+  const isFitted = isFrozen(training.members[0]!.estimator);
+  if (ensemble === false && !isFitted)
+    return { folds: iterateFolds(training, targets), isPooled: true };
+  const folds: HeldOutFold[] = [];
+  for await (const fold of iterateFolds(training, targets)) folds.push(fold);
+  const counts = folds.map(({ rows }) => listClassIndices(targets, rows).size);
+  if (!counts.includes(1)) return { folds, isPooled: false };
+  if (isFitted) throw configError('the rows that calibrate a model need two classes', 'one');
+  if (ensemble === true && counts.every((count) => count < 2))
+    throwConfigError(
+      'with ensemble: true, a fold must hold out two classes, but none does\nuse ensemble: false, or fewer folds',
+    );
+  return { folds, isPooled: ensemble !== true };
+}
+
 async function calibrate(
   training: Training,
   { method = 'sigmoid', ensemble }: CalibratedClassifierCVOptions,
 ): Promise<Combination> {
-  const { members, classes, values } = training;
+  const { members, classes } = training;
   const [member, { signal }] = [members[0]!, training.params];
   const output =
     chooseCalibratedOutput(member.stored) ??
     throwConfigError('estimator must have predictProba or decisionFunction to be calibrated');
   const targets = await runCooperatively(readTargets(training), signal);
+  const weights = await readCountWeights(training);
   /** Calibrates `model` on the outputs of the folds' models. Nothing if they hold out no row that counts. */
   const calibrateOn = async (model: object, folds: Parameters<typeof collectOutputs>[0]) => {
     const own = nameClasses(model, classes);
@@ -73,14 +107,14 @@ async function calibrate(
     const fitting = fitCurves(method, {
       columns,
       targets: rows.map((row) => indices[targets[row]!] ?? -1),
-      weights: Float64Array.from(rows, (row) => values.weights?.[row] ?? 1),
+      weights: Float64Array.from(rows, (row) => weights?.[row] ?? 1),
     });
     const calibration = { output, curves: await runCooperatively(fitting, signal) };
     return [{ name: member.name, calibration, model, trained: describeFoldModel(model, member) }];
   };
-  const folds = iterateFolds(training, targets);
-  const calibrated = ensemble === false ? await calibrateOn(member.model, folds) : [];
-  if (ensemble !== false)
+  const { folds, isPooled } = await planCurves(training, targets, ensemble);
+  const calibrated = isPooled ? await calibrateOn(member.model, folds) : [];
+  if (!isPooled)
     for await (const fold of folds)
       calibrated.push(...(await calibrateOn(fold.models[0]!, [fold])));
   if (calibrated.length === 0) throwNoRows();

@@ -6,6 +6,7 @@ import { camelCase } from '../../../base/name-case.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { countOutputColumns } from '../../../models/ensemble/outputs.ts';
 import { hasOutput } from '../../../models/ensemble/stored.ts';
+import { findLoadSpec } from '../estimators/estimator-class.ts';
 import { LogisticRegression } from '../estimators/linear-models.ts';
 import { attachRowValues, takeRowValues } from '../inputs/row-values.ts';
 import { isMatrix } from '../inputs/rows.ts';
@@ -31,10 +32,12 @@ import {
 } from './options.ts';
 import { appendOutputs } from './passthrough.ts';
 import {
+  checkTask,
   configurePart,
   fitPart,
   isFrozen,
   iterateFolds,
+  readCountWeights,
   readTargets,
   type Part,
   type TrainedMember,
@@ -46,7 +49,7 @@ export type StackingRegressorOptions = EnsembleOptions &
   EnsembleFoldOptions & {
     /** The members, each with its name. */
     readonly estimators: NamedEstimators;
-    /** Learns from the members' out-of-fold predictions. Default: `LogisticRegression`, or `RidgeCV` for numbers. */
+    /** Learns from the members' out-of-fold predictions. Default: `LogisticRegression`, or for numbers `RidgeCV` with `standardize`. */
     readonly finalEstimator?: EnsembleMember | null;
     /** The final estimator also gets the columns of the data. Default: false. */
     readonly passthrough?: boolean;
@@ -121,6 +124,7 @@ async function stackMembers(
 ): Promise<Combination> {
   const { members, classes, labels, task, features } = training;
   const { signal } = training.params;
+  checkTask('finalEstimator', findLoadSpec(final.constructor)?.classifies, task);
   const allowed = task === 'regression' ? ['prediction' as const] : listAllowedOutputs(options);
   const outputs = members.map((member) => chooseOutput(member, allowed));
   const targets = await runCooperatively(readTargets(training), signal);
@@ -135,10 +139,7 @@ async function stackMembers(
   const tableNames = isMatrix(features) ? undefined : names;
   const estimator = configurePart(final, selectSharedParams(training, tableNames));
   const model = await fitPart(estimator, { X, y, signal });
-  if (listLabels(model).length > 0 !== (task === 'classification'))
-    throwConfigError(
-      `finalEstimator must be a ${task === 'regression' ? 'regressor' : 'classifier'}`,
-    );
+  checkTask('finalEstimator', listLabels(model).length > 0, task);
   const trained = describeMember(model, 'finalEstimator');
   const own = trained.facts.schema?.features;
   // A baseline reads no column, and a table's reader may leave out a constant one.
@@ -177,12 +178,13 @@ const describeStack = (createDefault: () => Part) =>
       if (options.finalEstimator && isFrozen(options.finalEstimator as Part))
         throw configError('finalEstimator must be an estimator', 'a fitted model');
     },
-    combine: (training, options) =>
-      stackMembers(
-        training,
-        options,
-        (options.finalEstimator as Part | undefined) ?? createDefault(),
-      ),
+    async combine(training, options) {
+      if (options.finalEstimator)
+        return stackMembers(training, options, options.finalEstimator as Part);
+      // The default penalty must not depend on the unit of the weights.
+      const values = { ...training.values, weights: await readCountWeights(training) };
+      return stackMembers({ ...training, values }, options, createDefault());
+    },
   }) satisfies Partial<EnsembleSpec<StackingClassifierOptions>>;
 
 /** The type of a `StackingClassifier` estimator. */
@@ -220,5 +222,5 @@ export const StackingRegressor: EnsembleConstructor<StackingRegressorOptions, St
     name: 'StackingRegressor',
     task: 'regression',
     keys,
-    ...describeStack(() => new RidgeCV()),
+    ...describeStack(() => new RidgeCV({ standardize: true })),
   });

@@ -1,13 +1,14 @@
 // What the fits of all ensembles share: the rows with their weights, groups and times, the members that are fitted to all
 // of them, and the members' models of each fold.
 import { throwIfAborted } from '../../../base/abort.ts';
-import { configError, throwConfigError } from '../../../base/errors.ts';
+import { configError, SystemError, throwConfigError } from '../../../base/errors.ts';
 import { listIndices } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 import { findCategory, indexCategories } from '../../../data/cells/categories.ts';
 import { createCellParser } from '../../../data/cells/parser.ts';
 import { toNumber } from '../../../data/cells/values.ts';
+import { rescaleWeights } from '../../../engine/dataset/rows/weight-scale.ts';
 import { isDate } from '../../../base/built-ins.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import { isEnsemble } from '../../../models/ensemble/stored.ts';
@@ -130,6 +131,16 @@ function listClasses(members: readonly TrainedMember[]) {
   return { classes, labels };
 }
 
+/** `classifies`: undefined if it is not known yet. @throws ERR_CONFIG for a part of the other task */
+export function checkTask(
+  name: string,
+  classifies: boolean | undefined,
+  task: EnsembleFit['task'],
+) {
+  if (classifies === (task === 'regression'))
+    throwConfigError(`${name} must be a ${task === 'regression' ? 'regressor' : 'classifier'}`);
+}
+
 /** Fits each member to all rows. @throws ERR_CONFIG for a member of the other task, or one that cannot be stored */
 export async function trainMembers(
   fit: EnsembleFit,
@@ -141,11 +152,11 @@ export async function trainMembers(
   for (const [name, part] of parts) {
     if (params.cv === 'prefit' && !isFrozen(part))
       throw configError(`with cv: 'prefit', ${name} must be a fitted model`, 'an estimator');
+    checkTask(name, findLoadSpec(part.constructor)?.classifies, task);
     const estimator = isFrozen(part) ? part : configurePart(part, params);
     const model = await fitPart(estimator, { X: rows.features, y, signal: params.signal });
     const stored = describeMember(model, name);
-    if (listLabels(model).length > 0 !== (task === 'classification'))
-      throwConfigError(`${name} must be a ${task === 'regression' ? 'regressor' : 'classifier'}`);
+    checkTask(name, listLabels(model).length > 0, task);
     members.push({ name, estimator, model, stored });
   }
   return { ...fit, ...rows, ...listClasses(members), members };
@@ -164,7 +175,13 @@ function createNumberReader(schema: Schema | undefined) {
   };
 }
 
-/** Each row's number, or the index of its class, −1 for an unknown one. NaN for a row without a label or without weight. */
+const areAllFrozen = (members: readonly TrainedMember[]) =>
+  members.every((member) => isFrozen(member.estimator));
+
+/**
+ * Each row's number, or the index of its class, −1 for an unknown one. NaN for a row without a label or without weight.
+ * @throws ERR_DATA for a class that fitted members cannot predict
+ */
 export function* readTargets({ X, y, classes, members, values }: Training) {
   const cells = yield* readValues(X, y, 'y');
   const indices = indexCategories(classes);
@@ -178,7 +195,19 @@ export function* readTargets({ X, y, classes, members, values }: Training) {
     if (cell === null || cell === undefined || values.weights?.[row] === 0) targets[row] = NaN;
     else targets[row] = classes.length > 0 ? readClass(cell) : readNumber(cell);
   });
-  return targets;
+  const row = classes.length > 0 && areAllFrozen(members) ? targets.indexOf(-1) : -1;
+  if (row < 0) return targets;
+  const rule = `the label of row ${row} must be a class of the fitted model`;
+  throw new SystemError(
+    'ERR_DATA',
+    `${rule}, got "${String(cells[row])}"\nleave out its rows, or pass an estimator instead`,
+  );
+}
+
+/** The weights on the scale of rows, for a prior or a penalty that the caller has not chosen. */
+export async function readCountWeights({ values: { weights } }: Training) {
+  if (!weights?.some((weight) => weight > 0)) return weights;
+  return (await rescaleWeights(weights, (local) => Promise.resolve([local]))).weights;
 }
 
 /** The model of each member for a fold, the rows `X` that it has not been trained on, and their numbers. */
@@ -197,7 +226,7 @@ function replaySettings({ estimator, model }: TrainedMember): Part {
     : estimator;
 }
 
-const listClassIndices = (targets: Float64Array, rows: Int32Array) =>
+export const listClassIndices = (targets: Float64Array, rows: Int32Array) =>
   new Set(Array.from(rows, (row) => targets[row]!).filter((target) => target >= 0));
 
 /** The folds of the rows that count, so that a skipped row moves no other. Folds that the caller gives are those of all rows. */
@@ -230,7 +259,7 @@ export async function* iterateFolds(
   const { members, features, params, classes } = training;
   const { signal } = params;
   const fullModels = members.map(({ model }) => model);
-  if (members.every((member) => isFrozen(member.estimator))) {
+  if (areAllFrozen(members)) {
     yield { models: fullModels, X: features, rows: listIndices(countRows(features)) };
     return;
   }

@@ -42,6 +42,8 @@ export interface BuiltInEstimator<Params> extends BaseEstimator<Params> {
 export type LoadSpec = {
   /** True if the models predict a column: `load` then opens them without the class. */
   readonly predicts?: boolean;
+  /** For a supervised class: true if its models predict classes. */
+  readonly classifies?: boolean;
   readonly open: (fitted: Fitted) => object | Promise<object>;
 };
 

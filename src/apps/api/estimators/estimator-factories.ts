@@ -103,6 +103,7 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
   return createEstimatorClass<Instance>({ ...model, classifies, more }, spec, {
     createMembers,
     predicts: true,
+    classifies,
     open,
   });
 }

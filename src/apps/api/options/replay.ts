@@ -39,8 +39,6 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
     findFitted(from) ??
     throwConfigError('settings must be a model returned by fit or load, or a step of a pipeline');
   const { settings } = fitted.summary;
-  if (settings === undefined)
-    warnOnce(formatForLibrary(incompleteReplayWarning), 'INCOMPLETE_SETTINGS');
   const model = models.find(({ name }) => name === fitted.model) ?? models[0]!;
   // Classes of one model, such as Ridge and LinearRegression, differ in options that they do not take.
   const { className } = params as { readonly className?: string };
@@ -55,6 +53,8 @@ export function applyReplay<Params extends ResolvedParams, Model extends Replayi
   } catch (thrown) {
     throw applyWording(thrown, libraryWording);
   }
+  if (settings === undefined)
+    warnOnce(formatForLibrary(incompleteReplayWarning), 'INCOMPLETE_SETTINGS');
   const replayed = selectReplayed(model, source.settings, [
     ...userNames,
     ...Object.keys(table ?? {}),
