@@ -124,6 +124,13 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   'survey.csv':
     'age,region,design_weight,voted\n' +
     lines(60, (i) => `${20 + i},r${i % 3},${1 + (i % 4) / 2},${(i * 7) % 60 > 25 ? 'yes' : 'no'}`),
+  'trips.csv':
+    'distance,bus,car,train,mode\n' +
+    lines(
+      60,
+      (i) =>
+        `${1 + ((i * 13) % 50)},${(i % 7) / 4},${(i % 5) / 3},${(i % 4) / 2},${['bus', 'car', 'train'][i % 3]}`,
+    ),
   'loans.csv':
     'income,bureau_log_odds,default\n' +
     lines(

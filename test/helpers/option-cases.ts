@@ -65,6 +65,7 @@ const usages: Readonly<Record<string, readonly string[]>> = {
   'one-standard-error': ['--one-standard-error --cv 2 --path 2'],
   exposure: ['--exposure weight --loss poisson --label count'],
   'base-margin': ['--base-margin b'],
+  'mlr base-margin': ['--base-margin b,weight,b'],
   power: ['--power 1.2 --loss tweedie --label count'],
   delta: ['--delta 2 --loss huber --label count'],
   group: ['--group patient --task ranking --label count'],

@@ -14,7 +14,10 @@ const byForm = {
   points: [{ value: '[[1,2]]', text: '[[1,2]]' }],
   sizes: [{ value: [6, 4], text: '6,4' }],
   layers: [{ value: ['conv 2', 5], text: 'conv 2,5' }],
+  names: [{ value: ['a', 'b', 'c'], text: 'a,b,c' }],
   last: [{ value: ['rmse', 'auc'], text: 'auc' }],
+  levels: [{ value: [0.1, 0.9], text: '0.1,0.9' }],
+  code: [],
 };
 
 const numbers = [2, 0.3, 50, 0.9, 5, 1.2, 0.01, 1, 1000];

@@ -2,7 +2,7 @@
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
-import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
+import { takeGroupsAndTimes, takeOffsets } from '../../engine/dataset/rows/row-values.ts';
 import { skipRows } from '../../base/row-counts.ts';
 import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
 import { isInFile } from '../../engine/dataset/spill/locations.ts';
@@ -89,9 +89,7 @@ export async function keepRows(
     return { ...target, classes: dropAbsentClasses(target.classes, [remaining]) };
   });
   const labels = blocks.map((block) => view(block.target, block.rows));
-  const { ids, offsets } = data;
-  if (offsets !== undefined)
-    rows.forEach((row, i) => (arena.f64[offsets / 8 + i] = arena.f64[offsets / 8 + row]!));
+  const { ids } = data;
   const names = ids?.parts.flatMap(({ lines }) => lines.split('\n')) ?? [];
   const lines = names.filter((_, row) => isKept[row]).join('\n');
   return {
@@ -104,6 +102,7 @@ export async function keepRows(
     blocks,
     classes: fixedClasses ? data.classes : dropAbsentClasses(data.classes, labels),
     ...(targets && { targets }),
+    ...takeOffsets(arena, data, rows),
     ...takeGroupsAndTimes(data, rows),
     ...(ids && { ids: { ...ids, parts: [{ rows: rows.length, lines }] } }),
   };

@@ -3,7 +3,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import { describeLostDigits, fitOffset, losesDigits } from '../offsets/fit.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import type { Probe } from '../probe/shapes.ts';
-import type { SamplesOptions } from './sample-options.ts';
+import { listRowColumnNames, type SamplesOptions } from './sample-options.ts';
 
 /** An offset for the entries with this index in the file. */
 type IndexOffset = { readonly index: number; readonly offset: number };
@@ -13,7 +13,7 @@ export function chooseIndexOffsets(
   probe: Probe | undefined,
   options: SamplesOptions,
 ): { readonly offsets: readonly IndexOffset[]; readonly warnings: readonly string[] } {
-  const { like, rowColumns = {}, needsOrigin } = options;
+  const { like, needsOrigin } = options;
   if (like !== undefined) {
     const offsets = listOffsets(like).map(({ column, offset }) => ({
       index: column + like.base,
@@ -21,7 +21,7 @@ export function chooseIndexOffsets(
     }));
     return { offsets, warnings: [] };
   }
-  const roles = Object.values(rowColumns).map(Number);
+  const roles = listRowColumnNames(options).map(Number);
   const far = (probe?.far ?? []).filter(
     (range) => !roles.includes(range.field) && fitOffset(range, options) !== undefined,
   );

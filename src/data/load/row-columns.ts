@@ -3,10 +3,14 @@
 //   --sample-weight COLUMN    → Samples.weights; rows of weight 0 are dropped. A table with a header loses the column. Data
 //                         whose columns go by position keeps it, zeroed: Samples.weightColumn.
 //   --exposure COLUMN   → Samples.offsets, its logarithm. The column stays, zeroed: predictions read it in later data.
-//   --base-margin COLUMN → Samples.offsets, likewise. In later data a missing cell is NaN, which predictions refuse.
+//   --base-margin COLUMNS → Samples.offsets, likewise. In later data a missing cell is NaN, which predictions refuse.
 import { SystemError, throwConfigError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
-import { allocateRowValues, isWeight } from '../../engine/dataset/rows/row-values.ts';
+import {
+  allocateRowValues,
+  interleaveColumns,
+  isWeight,
+} from '../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { NumberColumn } from '../../engine/dataset/schema.ts';
@@ -20,7 +24,7 @@ import {
   clearWeightColumn,
 } from '../../engine/dataset/rows/columns.ts';
 import { keepRows } from './drop-rows.ts';
-import type { SamplesOptions } from './sample-options.ts';
+import { splitColumnNames, type SamplesOptions } from './sample-options.ts';
 import { rescaleWeights, sumWeights, type Gather } from '../../engine/dataset/rows/weight-scale.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
@@ -50,7 +54,19 @@ const valueRules = {
   'base-margin': { isValid: Number.isFinite, kind: 'finite' },
 };
 
-type OffsetOption = 'exposure' | 'base-margin';
+const offsetOptions = ['exposure', 'base-margin'] as const;
+type OffsetOption = (typeof offsetOptions)[number];
+
+/** The columns that an option names. Only base margins may have several. */
+function listOffsetNames(
+  { columnNames }: Samples,
+  rowColumns: SamplesOptions['rowColumns'],
+  option: OffsetOption,
+): string[] {
+  const text = rowColumns?.[option];
+  const isOne = (name: string) => option === 'exposure' || columnNames.includes(name);
+  return text ? splitColumnNames(text, isOne) : [];
+}
 
 /** The message for the first invalid value of a column, if there is one. */
 function describeInvalid(
@@ -162,7 +178,9 @@ async function takeWeights(
     keepsWeightLayout,
   );
   // A column that has the offsets too is read from later data.
-  const isExposed = name === (rowColumns?.['exposure'] ?? rowColumns?.['base-margin']);
+  const isExposed = offsetOptions.some((option) =>
+    listOffsetNames(data, rowColumns, option).includes(name),
+  );
   const keepsColumn = isExposed || like?.schema?.features.some((feature) => feature.name === name);
   const isRemoved =
     data.schema?.named === true && data.columns > 1 && !keepsColumn && !keepsWeightLayout;
@@ -215,14 +233,18 @@ export const readOffsets = (arena: Arena, data: Samples, column: number): Float6
   toOffsets(data, column, readColumn(arena, data, column), 'exposure');
 
 /** Gives rows their offsets. @throws ERR_CONFIG if they have some already */
-export function attachOffsets(arena: Arena, data: Samples, offsets: Float64Array): Samples {
+export function attachOffsets(
+  arena: Arena,
+  data: Samples,
+  { values, width }: { readonly values: Float64Array; readonly width: number },
+): Samples {
   if (data.exposureColumn !== undefined) {
     const rule = msg`--base-margin and --exposure are mutually exclusive`;
     throwConfigError(msg`${rule}: add the logarithm of the exposure to the margin`);
   }
   if (data.offsets !== undefined)
     throwConfigError(msg`--base-margin must be a column or a list, got both: remove one of them`);
-  return { ...data, offsets: allocateRowValues(arena, offsets) };
+  return { ...data, offsets: allocateRowValues(arena, values), offsetWidth: width };
 }
 
 /** Moves weights and offsets out of the columns. @throws ERR_CONFIG, ERR_DATA */
@@ -233,16 +255,24 @@ export async function takeRowColumns(
 ): Promise<Samples> {
   const { arena, gather } = context;
   let rest = await takeWeights(context, data, options);
-  for (const option of ['exposure', 'base-margin'] as const) {
-    const name = options.rowColumns?.[option];
-    if (!name) continue;
-    const column = findColumn(rest, name, option);
-    const offsets = toOffsets(rest, column, await loadColumn(arena, rest, column), option);
-    rest = attachOffsets(arena, rest, offsets);
-    rest =
-      option === 'exposure'
-        ? { ...(await reserveColumn(arena, rest, column)), exposureColumn: column }
-        : { ...(await reserveColumn(arena, rest, column, 'required')), marginColumn: column };
+  for (const option of offsetOptions) {
+    const names = listOffsetNames(rest, options.rowColumns, option);
+    if (names.length === 0) continue;
+    const columns = names.map((name) => findColumn(rest, name, option));
+    const offsets: Float64Array[] = [];
+    for (const column of columns)
+      offsets.push(toOffsets(rest, column, await loadColumn(arena, rest, column), option));
+    rest = attachOffsets(arena, rest, {
+      values: interleaveColumns(offsets),
+      width: columns.length,
+    });
+    const isExposure = option === 'exposure';
+    for (const column of columns)
+      rest = await reserveColumn(arena, rest, column, isExposure || 'required');
+    rest = {
+      ...rest,
+      ...(isExposure ? { exposureColumn: columns[0]! } : { marginColumns: columns }),
+    };
   }
   if (data.storage !== 'csr') return rest;
   const entries = await gather(sumBy(rest.blocks, ({ nonzeros }) => nonzeros));

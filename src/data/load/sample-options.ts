@@ -163,5 +163,17 @@ export function listScalarColumns({
   const lists = [table.categorical, table.text, table.tags, label, group]
     .flatMap((names) => names ?? [])
     .map(String);
-  return lists.flatMap((list) => [list, ...list.split(',').map((name) => name.trim())]);
+  return lists.flatMap((list) => [list, ...splitColumnNames(list)]);
 }
+
+/** The columns that a text such as `a,b,c` names. A column whose own name is the whole text comes first. */
+export const splitColumnNames = (text: string, isColumn?: (name: string) => boolean): string[] =>
+  isColumn?.(text) ? [text] : text.split(',').map((name) => name.trim());
+
+/** All names that `rowColumns` may refer to, where the columns are not known yet. */
+export const listRowColumnNames = ({
+  rowColumns = {},
+}: Pick<SamplesOptions, 'rowColumns'>): string[] =>
+  Object.entries(rowColumns).flatMap(([option, text]) =>
+    option === 'base-margin' ? [text, ...splitColumnNames(text)] : [text],
+  );

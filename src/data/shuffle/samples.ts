@@ -86,7 +86,7 @@ async function shuffleRowValues(shuffle: Shuffle, others: readonly Transfer[]): 
     shuffleSeed: shuffle.seed,
     blocks: withLabelsAt(data.blocks, addCopy(labels, 4), copyExact(data)),
     ...(weights && { weights: { ...weights, at: copyFlat(weights.at, 8) } }),
-    ...(offsets !== undefined && { offsets: copyFlat(offsets, 8) }),
+    ...(offsets !== undefined && { offsets: copyFlat(offsets, 8 * (data.offsetWidth ?? 1)) }),
     ...(targets && { targets: targets.map(copyTarget) }),
   };
   // Groups and times are outside the shared memory, through which all transfers go.

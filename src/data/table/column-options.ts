@@ -1,7 +1,7 @@
 // Resolves the options that name columns of a table (--label, --drop, --text, …) to column indices.
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
-import type { SamplesOptions } from '../load/sample-options.ts';
+import { splitColumnNames, type SamplesOptions } from '../load/sample-options.ts';
 import type { CsvShape } from '../probe/shapes.ts';
 import { chooseDefaultLabel, type DefaultLabel } from './default-label.ts';
 import type { ColumnStats } from './column-stats.ts';
@@ -35,9 +35,12 @@ const mapColumnRoles = (
   { rowColumns: { weights, ...offsets } = {}, group }: SamplesOptions,
 ): ReadonlyMap<number, string> =>
   new Map(
-    Object.entries({ 'sample-weight': weights, ...offsets, group }).flatMap(([option, name]) =>
-      name === undefined ? [] : [[findColumn(columns, name, option), option] as const],
-    ),
+    Object.entries({ 'sample-weight': weights, ...offsets, group }).flatMap(([option, text]) => {
+      if (text === undefined) return [];
+      const isOne = option !== 'base-margin' || columns.some(({ name }) => name === text);
+      const names = splitColumnNames(text, () => isOne);
+      return names.map((name) => [findColumn(columns, name, option), option] as const);
+    }),
   );
 
 /** Index of the column with each row's group; −1 if the options name none. @throws ERR_CONFIG */

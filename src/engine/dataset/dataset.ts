@@ -233,10 +233,12 @@ export type Samples = SamplesBase & {
   readonly weightColumn?: number;
   /** Address of an f64 for each of this host's rows, which is added to the row's score: its base margin, or the log of its exposure. */
   readonly offsets?: number;
+  /** The number of `offsets` of each row, which are adjacent: one for each of more than two classes. Default: 1. */
+  readonly offsetWidth?: number;
   /** The column that had the exposures. It is 0 in the training set. */
   readonly exposureColumn?: number;
-  /** The same for the base margins, if they were a column. */
-  readonly marginColumn?: number;
+  /** The same for the base margins, if they were columns. */
+  readonly marginColumns?: readonly number[];
   /** The base margins were subtracted from the labels, so the model must not choose a link function, nor add `offsets` to its scores. */
   readonly hasResidualLabels?: true;
   /** The 0-based position of each row in its source, if rows of weight 0 were dropped and this host has all others, or after `numberRows`. */

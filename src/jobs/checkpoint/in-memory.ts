@@ -29,7 +29,7 @@ function visitSamples({ host }: Session, data: Samples, add: Add): void {
   const rows = countLocalRows(data);
   for (const { name, place } of data.targets ?? []) add(`target ${name}`, place, 4 * rows);
   if (data.weights) add('weights', data.weights.at, 8 * rows);
-  if (data.offsets !== undefined) add('offsets', data.offsets, 8 * rows);
+  if (data.offsets !== undefined) add('offsets', data.offsets, 8 * rows * (data.offsetWidth ?? 1));
 }
 
 function hashDataset(session: Session, data: Dataset): DataHash {

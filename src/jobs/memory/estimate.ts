@@ -10,6 +10,7 @@ import type { JobHooks, TrainJob } from '../job.ts';
 import { estimateRowBytes } from './budget.ts';
 import type { LooseModel, TrainedModel } from '../../models/core/model.ts';
 import { pointToOnes } from '../../engine/dataset/shared-ones.ts';
+import { splitColumnNames } from '../../data/load/sample-options.ts';
 
 /** A training whose memory is planned. */
 export type PlannedTraining = {
@@ -94,11 +95,12 @@ export function estimateMemory(
 ): MemoryEstimate {
   const { threads, workers = threads, ratingShare = 1 } = parallelism;
   const { numbers: allNumbers, others: labels } = estimateRowBytes(sizes);
+  const margins = options['base-margin'];
   // Weights are kept as loaded, and in the model's scale.
   const rowValueBytes =
     (options['sample-weight'] ? 16 : 0) +
     (options['exposure'] ? 8 : 0) +
-    (options['base-margin'] ? 20 : 0);
+    (typeof margins === 'string' ? 20 * splitColumnNames(margins).length : 0);
   const others = labels + (sizes.kind === 'samples' ? rowValueBytes * sizes.rows : 0);
   const numbers = ratingShare * allNumbers;
   // TypeScript cannot know that the data has the kind that the model reads.

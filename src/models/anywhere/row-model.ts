@@ -39,8 +39,8 @@ export type RowInput = object | string;
 
 /** Options of the prediction for one row. */
 export type RowOptions = {
-  /** The row's base margin, for a model that was fitted with a list of them. */
-  readonly baseMargin?: number | undefined;
+  /** The row's base margin, for a model that was fitted with a list of them. With more than two classes, one for each. */
+  readonly baseMargin?: number | ArrayLike<number> | undefined;
 };
 
 /** A number is ignored: it is the index that `rows.map(model.predict)` passes. */

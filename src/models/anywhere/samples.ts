@@ -27,7 +27,7 @@ import type { ColumnFacts, SharedFacts, SampleFacts } from '../core/model/facts.
 type EncodingFacts = SharedFacts & Pick<ColumnFacts, 'features'>;
 
 /** Computes a model's output from the numbers of a row. */
-type Scorer = (row: ArrayLike<number>, margin?: number) => readonly number[];
+type Scorer = (row: ArrayLike<number>, margins?: ArrayLike<number>) => readonly number[];
 type ScorerFactory<Facts> = (facts: Facts, tensors: Tensors) => Scorer;
 /** Ends of the interval around the prediction for a row; undefined if the model has none. */
 type IntervalFunction = (
@@ -78,20 +78,28 @@ export type MemberRowModel = BaseRowModel & { readonly score?: Scorer };
 
 const keepRow = (row: RowInput) => row as ArrayLike<number>;
 
-/** The base margin of an encoded row; 0 for a model without one. @throws ERR_CONFIG unless the model gets what it was fitted with */
-export function readMargin(
+/** The base margins of an encoded row, if the model has any. @throws ERR_CONFIG unless the model gets what it was fitted with */
+export function readMargins(
   { baseMargin: saved }: SharedFacts,
   x: ArrayLike<number>,
   options: unknown,
-): number {
+): number[] | undefined {
   const given = (options as RowOptions | undefined)?.baseMargin;
   const isGiven = saved !== undefined && saved.column === undefined;
   if (!isGiven && given !== undefined)
     throw configError('baseMargin is for a model that was fitted with a list of them', given);
-  const margin = isGiven ? given : saved ? x[saved.column!] : 0;
-  if (Number.isFinite(margin)) return margin!;
-  const place = isGiven ? 'the option baseMargin' : `the column "${saved!.name}"`;
-  throw configError(`the model has a base margin, so ${place} must have a number`, margin);
+  if (saved === undefined) return undefined;
+  const { name, column, width = 1 } = saved;
+  const margins = isGiven
+    ? Array.from(given && typeof given === 'object' ? given : [given!])
+    : [column!].flat().map((at) => x[at]!);
+  if (margins.length === width && margins.every(Number.isFinite)) return margins;
+  const place = isGiven ? 'the option baseMargin' : `the column "${name}"`;
+  const needed = width > 1 ? `${width} numbers` : 'a number';
+  throw configError(
+    `the model has a base margin, so ${place} must have ${needed}`,
+    isGiven ? given : margins.join(),
+  );
 }
 
 /** Models whose output is the prediction: one number, or several. */
@@ -118,7 +126,7 @@ export const scoreModelOpener =
     const encode = saved.isMember ? keepRow : openEncoder(facts, allowsNaN);
     const scoreRow = (row: RowInput, options: unknown) => {
       const x = encode(row);
-      return score(x, readMargin(facts, x, options));
+      return score(x, readMargins(facts, x, options));
     };
     const { classes: names, operatingPoint: point } = facts;
     const classes = readClassLabels(facts) as readonly Prediction[];
@@ -135,7 +143,7 @@ export const scoreModelOpener =
         const value = score(x)[0]!;
         const [low, high] = computeInterval!(x, value);
         // Only models with the identity link have both margins and intervals.
-        const shift = offset + readMargin(facts, x, options);
+        const shift = offset + (readMargins(facts, x, options)?.[0] ?? 0);
         return { value: value + shift, low: low + shift, high: high + shift };
       };
       return {

@@ -12,31 +12,31 @@ export type StagedRow = {
   readonly sums: Float32Array;
   readonly leaves: Float32Array;
   readonly exposure: number | undefined;
-  readonly margin: number;
+  readonly margins: ArrayLike<number> | undefined;
 };
 
 /** Returns a function that prepares a loaded row for `iterateStages`. */
 export function createRowStager(
   saved: SavedModel,
-): (row: { readonly x: Float32Array }, margin: number) => StagedRow {
+): (row: { readonly x: Float32Array }, margins: StagedRow['margins']) => StagedRow {
   const facts = saved.facts as TreesMetadata;
   const { trees, outputs, exposure = -1 } = facts;
   const values = readTreeValues(facts, createTensorLookup(saved.tensors));
   // With an output for each tree, nothing is added up. Loaded rows are already scaled.
   const listLeaves = createTreeSummer({ ...facts, outputs: trees, scale: 1 }, values);
-  return ({ x }, margin) => ({
+  return ({ x }, margins) => ({
     sums: new Float32Array(outputs),
     leaves: Float32Array.from(listLeaves(x)),
     exposure: x[exposure],
-    margin,
+    margins,
   });
 }
 
 /** The model of the first `trees` trees. Its input is a `StagedRow`. */
 function openStage(saved: SavedModel, trees: number): BaseRowModel {
   const convert = createSumConverter({ ...(saved.facts as TreesMetadata), trees });
-  const score = ({ sums, exposure, margin }: StagedRow) =>
-    convert(Array.from(sums), exposure, margin);
+  const score = ({ sums, exposure, margins }: StagedRow) =>
+    convert(Array.from(sums), exposure, margins);
   const openEncoder = () => (row: unknown) => row as never;
   // The rows have their margins already.
   const facts = { ...saved.facts, baseMargin: undefined };
@@ -67,8 +67,8 @@ const listQuantileModels = (saved: SavedModel) => {
 /** `createRowStager` for each of several quantiles. */
 export function createQuantileStager(saved: SavedModel) {
   const stagers = listQuantileModels(saved).map(createRowStager);
-  return (row: { readonly x: Float32Array }, margin: number) =>
-    stagers.map((stage) => stage(row, margin));
+  return (row: { readonly x: Float32Array }, margins: StagedRow['margins']) =>
+    stagers.map((stage) => stage(row, margins));
 }
 
 /** Yields the quantiles of all rows, once for each round. A level that has no more rounds keeps its predictions. */

@@ -9,7 +9,7 @@ import {
 } from '../trees/one-row.ts';
 import { treeEnsembles } from '../trees/stored.ts';
 import type { ModelOpeners } from './row-model.ts';
-import { createEncoder, readMargin, scoreModelOpener } from './samples.ts';
+import { createEncoder, readMargins, scoreModelOpener } from './samples.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import { createTensorLookup } from '../store/tensors.ts';
 
@@ -31,7 +31,7 @@ const trees: ModelOpeners[string] = (saved) => {
     ...openTrees(saved),
     quantiles(row, options) {
       const x = encode(row);
-      const margin = readMargin(saved.facts, x, options);
+      const margin = readMargins(saved.facts, x, options)?.[0] ?? 0;
       return predict(x).map((value) => value + offset + margin);
     },
   };

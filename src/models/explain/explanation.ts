@@ -156,8 +156,13 @@ export type Effects = Pick<ColumnExplanation, 'coefficient' | 'categories'> &
 export type Contributions = { readonly mean: number; readonly adds: readonly number[] };
 
 export type Explainer = {
-  /** The base margin is part of a row's score, and counts as one more feature, whose SHAP value is the margin itself. */
+  /** The base margin is part of a row's score, and counts as one more feature. `load` gives its SHAP values. */
   readonly margin?: { readonly name: string; load(rows: Samples): Promise<Float64Array> };
+  /** For a model that takes a base margin for each class: the rows' raw scores without them, and how they give the explained score. */
+  readonly rawScores?: {
+    forEach(rows: Samples, visit: (row: number, scores: number[]) => void): Promise<void>;
+    toExplained(scores: readonly number[]): number;
+  };
   /** Kind of scores, as a phrase before the name of a class: `log odds of`. Empty if numbers are predicted. */
   readonly what: string;
   readonly unit: ScoreUnit;

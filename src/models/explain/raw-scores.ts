@@ -18,17 +18,17 @@ type SavedModel = Pick<TrainedModel<ColumnFacts>, 'model' | 'facts'> & {
   })[];
 };
 
-type RowScorer = (row: SampleRow) => number[];
+type RowScorer = (row: SampleRow, baseMargins?: ArrayLike<number>) => number[];
 
-/** Visits only the nonzero values of a row. */
+/** Visits only the nonzero values of a row. A single base margin belongs to the last score. */
 function createSparseScorer(features: number, { floats }: Tensors): RowScorer {
   const [weights, intercepts] = [floats('weights'), floats('intercept')];
   const outputs = upTo(weights.length / features);
-  return ({ indices, values }) =>
+  return ({ indices, values }, baseMargins = []) =>
     outputs.map((k) =>
       indices.reduce(
         (sum, j, i) => sum + values[i]! * weights[j * outputs.length + k]!,
-        intercepts[k] ?? 0,
+        (intercepts[k] ?? 0) + (baseMargins[k - outputs.length + baseMargins.length] ?? 0),
       ),
     );
 }
@@ -50,7 +50,7 @@ export function createMarginScorer({ model, facts, tensors }: SavedModel): RowSc
     model === 'boosting'
       ? createTreeScorer(unscaled, readTreeValues(unscaled, lookup))
       : facts.kernel === 'rbf' && createKernelScorer(unscaled, lookup);
-  if (scoreDense) return ({ x }) => scoreDense(x);
+  if (scoreDense) return ({ x }, baseMargins) => scoreDense(x, baseMargins);
   if (!['logistic', 'mlr', 'svm'].includes(model)) return undefined;
   return createSparseScorer(facts.features, lookup);
 }

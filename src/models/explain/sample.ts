@@ -6,9 +6,9 @@ import { align } from '../../engine/memory/address.ts';
 import type { Session } from '../core/model.ts';
 import { buildRowIndex, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { allocateExactLabels, readExactLabels } from '../../data/exact-labels.ts';
-import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
+import { takeOffsets } from '../../engine/dataset/rows/row-values.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
-import { listIndices } from '../../base/lists.ts';
+import { listIndices, upTo } from '../../base/lists.ts';
 
 /** Length of the longest prefix of at most `maxRows` rows that ends at a group boundary, but at least one group. */
 function findGroupBoundary(groups: Int32Array, maxRows: number): number {
@@ -22,18 +22,15 @@ function findGroupBoundary(groups: Int32Array, maxRows: number): number {
 /** Allocates dense rows with the columns and classes of some data. With `findSourceRow`, they get its offsets. */
 export function allocateDenseRows(
   { arena }: Session['host'],
-  {
-    offsets,
-    ...data
-  }: Pick<Samples, 'kind' | 'columns' | 'classes' | 'base' | 'columnNames' | 'offsets'>,
+  source: Pick<
+    Samples,
+    'kind' | 'columns' | 'classes' | 'base' | 'columnNames' | 'offsets' | 'offsetWidth'
+  >,
   rows: number,
   findSourceRow?: (row: number) => number,
 ): Samples {
-  const copyOffsets = (from: number) =>
-    allocateRowValues(
-      arena,
-      new Float64Array(rows).map((_, row) => arena.f64[from / 8 + findSourceRow!(row)]!),
-    );
+  const { offsets, ...data } = source;
+  const sourceRows = offsets !== undefined && findSourceRow && upTo(rows).map(findSourceRow);
   const stride = align(data.columns, 4);
   const x = arena.allocate(rows * stride * 4 + 64);
   const target = arena.allocate(rows * 4 + 64);
@@ -50,7 +47,7 @@ export function allocateDenseRows(
     nonzeros: 0,
     scale: 1,
     blocks: [block],
-    ...(offsets !== undefined && findSourceRow && { offsets: copyOffsets(offsets) }),
+    ...(sourceRows && takeOffsets(arena, source, sourceRows)),
   };
 }
 

@@ -58,12 +58,14 @@ export const createLinearIntervalPredictor = ({
 export function createLinearScorer(
   { classes, features, scale, intercept, loss, exposure = -1 }: LinearMetadata,
   { floats }: Tensors,
-): (row: ArrayLike<number>, margin?: number) => number[] {
+): (row: ArrayLike<number>, margins?: ArrayLike<number>) => number[] {
   const weights = floats('weights', features);
   const width = weights.length / features;
   const intercepts = typeof intercept === 'number' ? [intercept] : floats('intercept');
-  return (row, margin = 0) => {
-    const scores = new Array<number>(width).fill(margin);
+  return (row, margins = []) => {
+    const scores = new Array<number>(width).fill(0);
+    // A single margin belongs to the last score.
+    for (let k = 0; k < margins.length; k++) scores[width - margins.length + k] = margins[k]!;
     for (let j = 0; j < features; j++) {
       const x = row[j]! * scale;
       if (x === 0) continue;

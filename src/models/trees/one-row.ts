@@ -125,11 +125,11 @@ function equalizeTies(scores: readonly number[], link: TreesMetadata['link']): n
   return scores.map((score, k) => (shares[k] === largest ? maxScore : score));
 }
 
-/** Returns a function that converts the sums of a row's trees, its exposure and its base margin to what `createTreeScorer` gives. */
+/** Returns a function that converts the sums of a row's trees, its exposure and its base margins to what `createTreeScorer` gives. */
 export function createSumConverter({ trees, link, offset, classes }: TreesMetadata) {
   const inverseLink = getInverseLink(link);
-  return (ofTrees: readonly number[], exposure = 1, margin = 0): number[] => {
-    const sums = margin ? ofTrees.map((sum) => sum + margin) : ofTrees;
+  return (ofTrees: readonly number[], exposure = 1, margins?: Row): number[] => {
+    const sums = margins ? ofTrees.map((sum, k) => sum + margins[k]!) : ofTrees;
     if (classes.length === 0) {
       const factor = exposure > 0 ? exposure : 1;
       return [factor * inverseLink(offset + sums[0]! / (link === 'votes' ? trees : 1))];
@@ -143,10 +143,10 @@ export function createSumConverter({ trees, link, offset, classes }: TreesMetada
 export function createTreeScorer(
   facts: Metadata,
   values: EncodedTrees,
-): (row: Row, margin?: number) => number[] {
+): (row: Row, margins?: Row) => number[] {
   const { exposure = -1 } = facts;
   const [sumTrees, convert] = [createTreeSummer(facts, values), createSumConverter(facts)];
-  return (row, margin) => convert(sumTrees(row), row[exposure], margin);
+  return (row, margins) => convert(sumTrees(row), row[exposure], margins);
 }
 
 function createMemberPredictor(facts: Metadata, tensors: Tensors, member: Member) {

@@ -176,14 +176,16 @@ function scorePartition(ctx: Worker, { index, scan }: typeof solver.Partition): 
   const { extend } = getState(ctx);
   const range = alignPartitionRows(ctx, { rows: data.rows, groups }, index);
   const sums = viewSums(ctx.buffers.sums, index).fill(0).byteOffset;
-  const link = linkCode[options.link];
+  const [link, width] = [linkCode[options.link], data.offsetWidth ?? 1];
   scan(({ row, count, directory, scores }) => {
     arena.f32.fill(0, scores / 4, scores / 4 + count * (outputs + 1));
     const extended = extend({ first: row, last: row + count, directory });
     addTreeScores(ctx, { row, count, directory: extended, scores });
     if (options.sums) return;
     for (let i = 0; margins !== 0 && i < count; i++)
-      arena.f32[scores / 4 + 2 * i]! += arena.f64[margins / 8 + row + i]!;
+      for (let k = 0; k < width; k++)
+        arena.f32[scores / 4 + (outputs + 1) * i + k]! +=
+          arena.f64[margins / 8 + (row + i) * width + k]!;
     const factors = exposures === 0 ? 0 : exposures + row * 4;
     const params = { K, width: outputs, link, base: offset, factors, scores, sums };
     predictFromScores(ctx, { row, count, directory }, params);

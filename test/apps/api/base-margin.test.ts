@@ -7,6 +7,7 @@ import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import * as library from '../../../src/index.ts';
 import { open } from '../../../src/models/anywhere/index.ts';
+import { assertClose } from '../../helpers/close-lists.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
 
@@ -29,15 +30,6 @@ const toRows = (y: readonly number[]) =>
   X.map(([a, b], i) => ({ a, b, m: baseMargin[i], y: y[i] }));
 const options = { threads: 1 };
 const trees = { ...options, nEstimators: 8, maxDepth: 2 };
-
-function assertClose(actual: ArrayLike<number>, expected: ArrayLike<number>, tolerance = 1e-5) {
-  assert.is(actual.length, expected.length);
-  for (const [i, x] of Array.from(expected).entries())
-    assert.ok(
-      Math.abs(actual[i]! - x) <= tolerance * (1 + Math.abs(x)),
-      `${i}: ${actual[i]} for ${x}`,
-    );
-}
 
 test('generalized linear models solve their score equations, also where rows weigh 0', async () => {
   const sampleWeight = X.map((_, i) => i % 3);
@@ -220,7 +212,6 @@ test('margins that are missing, invalid or of no use are errors', async () => {
   const [rows, poisson] = [toRows(amounts), new PoissonRegressor({ ...options, alpha: 0.1 })];
   const byName = await poisson.fit(rows, 'y', { baseMargin: 'm' });
   const plain = await poisson.fit(X, amounts);
-  const three = X.map((_, i) => i % 3);
   for (const [call, pattern] of [
     [() => byName.predict([{ a: 1, b: 1 }]), /ERR_DATA.*"m"/],
     [() => byName.predict([{ a: 1, b: 1, m: null }]), /ERR_DATA.*"m"/],
@@ -239,14 +230,6 @@ test('margins that are missing, invalid or of no use are errors', async () => {
     [
       () => poisson.clone({ exposure: 'y' }).fit(rows, amounts, { baseMargin }),
       /ERR_CONFIG.*exclusive/,
-    ],
-    [
-      () => new LogisticRegression(options).fit(X, three, { baseMargin }),
-      /ERR_CONFIG.*two classes/,
-    ],
-    [
-      () => new GradientBoostingClassifier(trees).fit(X, three, { baseMargin }),
-      /ERR_CONFIG.*two classes/,
     ],
     [() => new library.LinearSVR(options).fit(X, amounts, { baseMargin }), /ERR_CONFIG.*takes no/],
     [

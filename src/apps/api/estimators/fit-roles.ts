@@ -10,7 +10,7 @@ import {
   type MarginOptions,
   type WeightOptions,
 } from '../inputs/row-values.ts';
-import { refuseBaseMargin } from '../inputs/base-margins.ts';
+import { lacksMarginColumns, refuseBaseMargin, toMarginOption } from '../inputs/base-margins.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { lacksColumn, readValues, type Data } from '../inputs/selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
@@ -21,7 +21,7 @@ export const toColumnOptions = ({
   baseMargin,
   groups,
 }: WeightOptions & MarginOptions & DependenceOptions = {}) => ({
-  ...(typeof baseMargin === 'string' && { baseMargin }),
+  ...toMarginOption(baseMargin),
   ...(typeof sampleWeight === 'string' && { sampleWeight }),
   ...(typeof groups === 'string' && { group: groups }),
 });
@@ -68,7 +68,10 @@ export function* resolveRoles(
       ...selectRowColumns(model, {
         ...options,
         'sample-weight': pickColumn(call.sampleWeight, options['sample-weight'], weights),
-        'base-margin': pickColumn(undefined, options['base-margin'], dependence.offsets),
+        'base-margin':
+          dependence.offsets && lacksMarginColumns(X, options['base-margin'])
+            ? undefined
+            : options['base-margin'],
       }),
       group,
       ...(query === undefined && { groupRole: 'split' as const }),

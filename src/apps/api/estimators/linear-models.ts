@@ -77,7 +77,7 @@ type WithDual = {
 
 /** Options of `LogisticRegression`. */
 export type LogisticRegressionOptions = ClassifierOptions<typeof mlr, 'solver'> &
-  NaturalSettings<typeof logistic> &
+  Omit<NaturalSettings<typeof logistic>, 'baseMargin'> &
   WithPenalty &
   WithDual & {
     /** `'sgd'` trains by mini-batches. All other names select the same batch solver, which never regularizes the intercept. */

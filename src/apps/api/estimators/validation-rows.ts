@@ -10,6 +10,7 @@ import type { LabelList } from '../inputs/labels.ts';
 import { resolveCallOptions, warnOnce } from '../options/resolve-options.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import {
+  findMarginNames,
   findRowValues,
   parseRowValues,
   type DependenceOptions,
@@ -119,6 +120,11 @@ export function readValidationRows(
       'the sampleWeight of a validation set must be a list; a column is that of the training rows',
       sampleWeight,
     );
+  if (findMarginNames(baseMargin) !== undefined)
+    throw configError(
+      'the baseMargin of a validation set must be a list of numbers; columns are those of the training rows',
+      baseMargin,
+    );
   const values = runToCompletion(parseRowValues({ sampleWeight, baseMargin }));
   if (y !== undefined) return { X, y, values };
   warnOnce(
@@ -179,7 +185,7 @@ export async function loadValidationSet(
       };
       if (
         values.offsets &&
-        (data.offsets === undefined || (data.marginColumn ?? data.exposureColumn) !== undefined)
+        (data.offsets === undefined || (data.marginColumns ?? data.exposureColumn) !== undefined)
       )
         throw configError('a list of baseMargin needs one for the training rows too', 'none');
       if (values.weights && data.weights === undefined)

@@ -221,12 +221,10 @@ export class ClassificationModel<L extends ClassLabel = Label> {
       return this.#predictor.mapParts(X, checks, async (...part) =>
         (await computeNetMargins(...part)).map(read),
       );
-    const addMargin = (scores: number[], margin: number) =>
-      scores.with(-1, scores.at(-1)! + margin);
     const score = createMarginScorer(addRowReaders(fitted) as typeof fitted);
     return (
       score &&
-      this.#predictor.mapRows(X, checks, (row, margin) => read(addMargin(score(row), margin)))
+      this.#predictor.mapRowsWithMargins(X, checks, (row, margins) => read(score(row, margins)))
     );
   }
 

@@ -53,7 +53,7 @@ export async function predictStages<Result>(
   const fitted = dropDateLabel(predictor.fitted);
   if (fitted.model !== 'boosting')
     throwMissingMember(fitted, 'staged predictions', 'they are for gradient boosting');
-  const rows = await predictor.mapRows(X, checks, createRowStager(fitted));
+  const rows = await predictor.mapRowsWithMargins(X, checks, createRowStager(fitted));
   return iterateStages(fitted, rows, method) as IterableIterator<Result[]>;
 }
 
@@ -74,6 +74,6 @@ export async function predictQuantileStages(
   listQuantileLevels(fitted);
   return iterateQuantileStages(
     fitted,
-    await predictor.mapRows(X, checks, createQuantileStager(fitted)),
+    await predictor.mapRowsWithMargins(X, checks, createQuantileStager(fitted)),
   );
 }

@@ -85,6 +85,8 @@ import { toPublicResult, type Explanation } from '../results.ts';
 import { addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, STEP_NUMBERS, type Steps } from '../../../base/steps.ts';
+import type { BaseMargin } from '../../../models/core/model/facts.ts';
+import { viewRecord } from '../../../models/core/solver/buffers.ts';
 
 /** Copies predictions of all rows out of the host's memory. */
 type PredictionReader<T> = (predictions: Predictions) => T[] | Steps<T[]>;
@@ -112,6 +114,8 @@ export function dropDateLabel(fitted: Fitted): Fitted {
   const schema: Schema = { ...fitted.facts.schema!, label: null };
   return { ...fitted, facts: { ...fitted.facts, schema } };
 }
+
+type RowFunction<T> = (row: SampleRow, margins: Float64Array | undefined) => T;
 
 export class Predictor<P> {
   readonly fitted: Fitted<ColumnFacts & AnyFacts>;
@@ -188,13 +192,30 @@ export class Predictor<P> {
     );
   }
 
-  /** Applies `compute` to every encoded row, in the caller's thread. If it has a second parameter, that is the row's base margin. */
+  /** Applies `compute` to every encoded row, in the caller's thread. It needs no base margins. */
   mapRows<T>(
     X: InputData['X'],
     checks: PredictOptions,
-    compute: (row: SampleRow, margin: number) => T,
+    compute: (row: SampleRow) => T,
   ): Promise<T[]> {
-    const baseMargin = compute.length > 1 ? this.fitted.facts.baseMargin : undefined;
+    return this.#mapRows(X, checks, compute, undefined);
+  }
+
+  /** Like `mapRows`, for raw scores: `compute` also gets the row's base margins, if the model has any. */
+  mapRowsWithMargins<T>(
+    X: InputData['X'],
+    checks: PredictOptions,
+    compute: RowFunction<T>,
+  ): Promise<T[]> {
+    return this.#mapRows(X, checks, compute, this.fitted.facts.baseMargin);
+  }
+
+  #mapRows<T>(
+    X: InputData['X'],
+    checks: PredictOptions,
+    compute: RowFunction<T>,
+    baseMargin: BaseMargin | undefined,
+  ): Promise<T[]> {
     return this.mapParts(X, checks, async ({ host, signal }, _, part) => {
       const margins = baseMargin && (await loadBaseMargins(host.arena, part, baseMargin));
       const rows = sampleRows(host.arena, part, { first: 0, last: part.rows })[Symbol.iterator]();
@@ -207,7 +228,10 @@ export class Predictor<P> {
         );
       return runCooperatively(
         mapInSteps(part.rows, width, (i) =>
-          compute(rows.next().value as SampleRow, margins?.[i] ?? 0),
+          compute(
+            rows.next().value as SampleRow,
+            margins && viewRecord(margins, i, baseMargin.width ?? 1),
+          ),
         ),
         signal,
       );

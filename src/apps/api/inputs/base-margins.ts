@@ -2,8 +2,35 @@
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import type { BaseMargin } from '../../../models/core/model/facts.ts';
-import { findRowValues, parseRowValues, type MarginOptions, type RowValues } from './row-values.ts';
-import { hasColumn, readValues, type Data } from './selection.ts';
+import { splitColumnNames } from '../../../data/load/sample-options.ts';
+import {
+  findMarginNames,
+  findRowValues,
+  parseRowValues,
+  type MarginOptions,
+  type RowValues,
+} from './row-values.ts';
+import { hasColumn, lacksColumn, readValues, type Data } from './selection.ts';
+
+/** The columns that a value of the option `baseMargin` names in `X`, which may lack them. */
+export function listMarginColumns(X: unknown, given: unknown): string[] {
+  const text = findMarginNames(given);
+  return text === undefined ? [] : splitColumnNames(text, (name) => hasColumn(X, name));
+}
+
+/** True if `X` has any of these columns. To read the others is then an error. */
+export const hasMarginColumn = (X: unknown, given: unknown): boolean =>
+  listMarginColumns(X, given).some((name) => hasColumn(X, name));
+
+/** True if `X` is known to have none of them. */
+export const lacksMarginColumns = (X: unknown, given: unknown): boolean =>
+  listMarginColumns(X, given).every((name) => lacksColumn(X, name));
+
+/** The option that makes a model remember the columns that a call names; none for a list of numbers. */
+export function toMarginOption(given: unknown): { readonly baseMargin: string } | undefined {
+  const baseMargin = findMarginNames(given);
+  return baseMargin === undefined ? undefined : { baseMargin };
+}
 
 /**
  * The margins that must accompany `X`; none if the model has none, or reads them from its own column. `saved`: what the
@@ -15,14 +42,14 @@ export function findBaseMargins(
   given: MarginOptions['baseMargin'],
 ): RowValues {
   if (saved !== undefined && saved.column === undefined) {
-    const baseMargin = given ?? (hasColumn(X, saved.name) ? saved.name : undefined);
+    const baseMargin = given ?? (hasMarginColumn(X, saved.name) ? saved.name : undefined);
     const readColumn = (name: string, option: string) => readValues(X as Data, name, option);
     const { offsets = findRowValues(X).offsets } = runToCompletion(
-      parseRowValues({ baseMargin }, readColumn),
+      parseRowValues({ baseMargin, isColumn: (name) => hasColumn(X, name) }, readColumn),
     );
     return offsets ? { offsets } : {};
   }
-  if ((given ?? saved?.name) === saved?.name) return {};
+  if ((findMarginNames(given) ?? given ?? saved?.name) === saved?.name) return {};
   throw configError(
     saved
       ? `the model reads its baseMargin from the column "${saved.name}"`

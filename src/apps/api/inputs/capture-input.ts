@@ -149,6 +149,12 @@ export function captureRows<X>(X: X): Steps<X> {
   })();
 }
 
+/** Base margins may be a list of rows. */
+const copyList = (list: readonly unknown[]) =>
+  isList(list[0])
+    ? Array.from(list, (row) => (isList(row) ? copyArray(row) : row))
+    : copyArray(list);
+
 /** The options of a call, with their lists of weights, groups and times as they are now. */
 export function captureRowOptions<Options extends object>(options: Options): Options {
   const lists = Object.entries(options ?? {}).filter(
@@ -156,7 +162,7 @@ export function captureRowOptions<Options extends object>(options: Options): Opt
   );
   if (lists.length === 0) return options;
   const copies = Object.fromEntries(
-    lists.map(([name, list]) => [name, copyArray(list as unknown[])]),
+    lists.map(([name, list]) => [name, copyList(list as unknown[])]),
   );
   return copyOptions(options, { ...options, ...copies });
 }

@@ -10,7 +10,7 @@ import {
   type Interval,
   type OffsetRules,
 } from '../../../data/offsets/fit.ts';
-import type { SamplesOptions } from '../../../data/load/sample-options.ts';
+import { listRowColumnNames, type SamplesOptions } from '../../../data/load/sample-options.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import { type ColumnOffset } from '../../../engine/dataset/dataset.ts';
 import { createCellReader, countMatrixRows, type Numbers } from './matrix.ts';
@@ -78,7 +78,7 @@ export function* chooseOffsets(
       : labelled;
   const rows = kept?.length ?? countMatrixRows(X);
   if (rows === 0) return { offsets, warnings };
-  const roles = Object.values(rowColumns).map(Number);
+  const roles = listRowColumnNames({ rowColumns }).map(Number);
   for (const column of candidates) {
     if (column % 1024 === 1023) yield;
     const readValue = (row: number) => readCell(kept?.[row] ?? row, column);

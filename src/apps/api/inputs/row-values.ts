@@ -5,12 +5,12 @@ import { configError } from '../../../base/errors.ts';
 import { DAY_MS } from '../../../base/format-day.ts';
 import { trimZeroFraction } from '../../../data/cells/categories.ts';
 import { parseDate } from '../../../data/cells/dates.ts';
-import { isCell, toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
+import { isCell, isList, toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
 import { formatPlainCell, type Cell } from '../../../data/convert/tables/cells.ts';
 import { takeValues } from './pack-rows.ts';
 import { openList } from '../tables/sources.ts';
 import { isPlain } from '../../../data/cells/records.ts';
-import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
+import { interleaveColumns, isWeight } from '../../../engine/dataset/rows/row-values.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import {
@@ -21,6 +21,8 @@ import {
   toSteps,
   type Steps,
 } from '../../../base/steps.ts';
+import { splitColumnNames } from '../../../data/load/sample-options.ts';
+import { joinColumnNames } from '../../../models/core/options/forms.ts';
 
 /** A non-negative weight for each row. */
 export type WeightList = object & ArrayLike<Cell | DriverValue>;
@@ -37,9 +39,10 @@ export type WeightOptions = AbortOptions & {
 export type MarginOptions = {
   /**
    * An offset that is added to each row's raw score: a column, or a list of numbers. A model that was fitted with a column
-   * reads it in every prediction. One that was fitted with a list needs a list in every prediction.
+   * reads it in every prediction. One that was fitted with a list needs a list in every prediction. Boosting with more than
+   * two classes takes one for each of `classes`: a list of columns, or a list of rows as `decisionFunction` returns them.
    */
-  readonly baseMargin?: string | (object & ValueList) | undefined;
+  readonly baseMargin?: string | (object & ValueList) | readonly ValueList[] | undefined;
 };
 
 /** Rows that depend on each other, and that splits must therefore not divide at random. */
@@ -55,9 +58,12 @@ export type DependenceOptions = {
   readonly time?: string | ValueList;
 };
 
+/** The base margins of `length` rows, row by row. Each has `width` of them. */
+type Margins = { readonly values: Float64Array; readonly length: number; readonly width: number };
+
 export type RowValues = {
   readonly weights?: Float64Array | undefined;
-  readonly offsets?: Float64Array | undefined;
+  readonly offsets?: Margins | undefined;
   readonly groups?: Int32Array | undefined;
   readonly times?: Float64Array | undefined;
 };
@@ -87,12 +93,52 @@ export const parseWeights = (list: ArrayLike<unknown>): Float64Array =>
     (row) => `the sample weight of row ${row} must be a non-negative number`,
   );
 
-const parseMargins = (list: ArrayLike<unknown>): Float64Array =>
+/** The columns that `baseMargin` names, as the text of the option; undefined if it has numbers, which may be texts too. */
+export function findMarginNames(given: unknown): string | undefined {
+  const isName = (item: unknown) => typeof item === 'string' && Number.isNaN(toNumber(item));
+  const text =
+    Array.isArray(given) && given.every(isName) ? joinColumnNames('baseMargin', given) : given;
+  return typeof text === 'string' ? text : undefined;
+}
+
+const parseMarginNumbers = (list: ArrayLike<unknown>, describe: (index: number) => string) =>
   parseNumbers(
     list,
     (margin) => Number.isFinite(Math.fround(margin)),
-    (row) => `the baseMargin of row ${row} must be one finite number`,
+    (index) => `${describe(index)} must be one finite number`,
   );
+
+/** `list` has a number for each row, or a list of them. @throws ERR_CONFIG unless all rows have equally many */
+function* parseMargins(list: ArrayLike<unknown> | undefined): Steps<Margins | undefined> {
+  if (list === undefined) return undefined;
+  const { length, 0: first } = list;
+  if (!isList(first) || first.length === 0)
+    return {
+      values: parseMarginNumbers(list, (row) => `the baseMargin of row ${row}`),
+      length,
+      width: 1,
+    };
+  const [width, values] = [first.length, new Float64Array(length * first.length)];
+  yield* forEachInSteps(length, cellCost * width, (row) => {
+    const own = list[row];
+    if (!isList(own) || own.length !== width)
+      throw configError(
+        `the baseMargin of row ${row} must have ${width} numbers, like the first`,
+        own,
+      );
+    values.set(
+      parseMarginNumbers(own, (k) => `item ${k} of the baseMargin of row ${row}`),
+      row * width,
+    );
+  });
+  return { values, length, width };
+}
+
+/** Parsed margins as the option `baseMargin` takes them. */
+export const listMargins = ({ values, length, width }: Margins) =>
+  width === 1
+    ? values
+    : Array.from({ length }, (_, row) => values.subarray(row * width, (row + 1) * width));
 
 /** @throws ERR_CONFIG if all weights are 0 */
 export function requirePositiveWeight(weights: Float64Array): Float64Array {
@@ -161,12 +207,15 @@ function* parseTimes(
 
 /**
  * Parses the values that options give. `readColumn` returns a named column, or undefined to leave it to the loader.
- * `dayFirst`: the estimator's `table.dayFirst`. @throws ERR_CONFIG
+ * `dayFirst`: the estimator's `table.dayFirst`. `isColumn`: tells a name with a comma from several names. @throws ERR_CONFIG
  */
 export function* parseRowValues(
   options: WeightOptions &
     MarginOptions &
-    DependenceOptions & { readonly dayFirst?: boolean | undefined },
+    DependenceOptions & {
+      readonly dayFirst?: boolean | undefined;
+      readonly isColumn?: (name: string) => boolean;
+    },
   readColumn?: (name: string, option: string) => Steps<ArrayLike<unknown>> | undefined,
 ): Steps<RowValues> {
   function* readList(option: 'sampleWeight' | 'baseMargin' | 'groups' | 'time') {
@@ -179,15 +228,30 @@ export function* parseRowValues(
       source,
     );
   }
-  const [weights, margins, groups, times] = [
+  function* readMargins() {
+    const text = findMarginNames(options.baseMargin);
+    if (text === undefined) return yield* parseMargins(yield* readList('baseMargin'));
+    const columns: Float64Array[] = [];
+    for (const name of splitColumnNames(text, options.isColumn)) {
+      const column = yield* readColumn?.(name, 'baseMargin') ?? toSteps(undefined);
+      if (column === undefined) return undefined;
+      columns.push(parseMarginNumbers(column, (row) => `the baseMargin "${name}" of row ${row}`));
+    }
+    return {
+      values: interleaveColumns(columns),
+      length: columns[0]!.length,
+      width: columns.length,
+    };
+  }
+  const [weights, offsets, groups, times] = [
     yield* readList('sampleWeight'),
-    yield* readList('baseMargin'),
+    yield* readMargins(),
     yield* readList('groups'),
     yield* readList('time'),
   ];
   return {
     ...(weights && { weights: parseWeights(weights) }),
-    ...(margins && { offsets: parseMargins(margins) }),
+    ...(offsets && { offsets }),
     ...(groups && { groups: yield* parseGroups(groups) }),
     ...(times && { times: yield* parseTimes(times, options.dayFirst) }),
   };
@@ -214,7 +278,13 @@ export const takeRowValues = (
   rows: Int32Array,
 ): RowValues => ({
   ...(weights && { weights: runToCompletion(takeValues(weights, rows)) }),
-  ...(offsets && { offsets: runToCompletion(takeValues(offsets, rows)) }),
+  ...(offsets && {
+    offsets: {
+      ...offsets,
+      values: runToCompletion(takeValues(offsets.values, rows, offsets.width)),
+      length: rows.length,
+    },
+  }),
   ...(groups && { groups: rows.map((row) => groups[row]!) }),
   ...(times && { times: runToCompletion(takeValues(times, rows)) }),
 });

@@ -59,7 +59,10 @@ export function* readRowValues(
   X: Data,
   options: Parameters<typeof parseRowValues>[0],
 ): Steps<RowValues> {
-  const values = yield* parseRowValues(options, (name, option) => readValues(X, name, option));
+  const values = yield* parseRowValues(
+    { ...options, isColumn: (name) => hasColumn(X, name) },
+    (name, option) => readValues(X, name, option),
+  );
   checkRowCount(values, countRows(X));
   return { ...findRowValues(X), ...values };
 }

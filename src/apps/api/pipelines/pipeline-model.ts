@@ -214,7 +214,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     const isInRow = saved?.name !== undefined && saved.column === undefined;
     const baseMargin =
       (options as RowOptions | undefined)?.baseMargin ??
-      (isInRow ? findBaseMargins([row], saved, undefined).offsets?.[0] : undefined);
+      (isInRow ? findBaseMargins([row], saved, undefined).offsets?.values : undefined);
     const call = (part: object, key: string, ...input: unknown[]): unknown => {
       const method: unknown = Reflect.get(part, key);
       if (typeof method === 'function') return method.call(part, ...input);

@@ -25,8 +25,20 @@ import {
   type Data,
 } from '../inputs/selection.ts';
 import { requireSavedMargin } from '../fitted/library-model.ts';
-import { findBaseMargins } from '../inputs/base-margins.ts';
-import { attachRowValues, findRowValues, parseRowValues } from '../inputs/row-values.ts';
+import {
+  findBaseMargins,
+  hasMarginColumn,
+  lacksMarginColumns,
+  listMarginColumns,
+  toMarginOption,
+} from '../inputs/base-margins.ts';
+import {
+  attachRowValues,
+  findMarginNames,
+  findRowValues,
+  listMargins,
+  parseRowValues,
+} from '../inputs/row-values.ts';
 import {
   captureData,
   captureInput,
@@ -103,16 +115,19 @@ function findNamedColumns(part: Part): RoleColumns {
 function* separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
   const { weights, group, margin: own } = findNamedColumns(parts.model);
   const { baseMargin, ...others } = options;
-  const margin = typeof baseMargin === 'string' ? baseMargin : own;
+  const named = findMarginNames(baseMargin);
+  const margin = named ?? findMarginNames(own);
   const readColumn = (name: string, option: string) => readValues(X as Data, name, option);
-  const lists = typeof baseMargin === 'string' ? others : options;
+  const lists = named === undefined ? options : others;
   const { offsets, ...given } = {
     ...findRowValues(X),
     ...(yield* parseRowValues(lists, readColumn)),
   };
-  if (offsets && hasColumn(X, margin))
+  if (offsets && hasMarginColumn(X, margin))
     throw configError('baseMargin must be a column or a list', 'both');
-  const hidden = estimatorInfos.has(parts.step) ? [weights, group, margin] : [];
+  const hidden = estimatorInfos.has(parts.step)
+    ? [weights, group, ...listMarginColumns(X, margin)]
+    : [];
   const { weights: stepWeights } = findNamedColumns(parts.step);
   const names = [...hidden, options.sampleWeight, options.groups].filter(
     (name) => name !== stepWeights,
@@ -124,7 +139,9 @@ function* separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
     const lost = {
       ...(isLost(weights) && { sampleWeight: weights }),
       ...(isLost(group) && { groups: group }),
-      ...(isLost(margin) && { baseMargin: margin }),
+      ...(hasMarginColumn(X, margin) &&
+        lacksMarginColumns(output, margin) && { baseMargin: margin }),
+      isColumn: (name: string) => hasColumn(X, name),
     };
     return { ...(yield* parseRowValues(lost, readColumn)), ...given, ...(offsets && { offsets }) };
   }
@@ -177,12 +194,12 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   const rows = readValidationRows(options, y);
   const transformHeld = async (held: unknown) => {
     const output = (await transform(held)) as object;
-    const isLost = hasColumn(held, margin) && lacksColumn(output, margin);
+    const isLost = hasMarginColumn(held, margin) && lacksMarginColumns(output, margin);
     return carryRowValues(output, {
       ...(await runCooperatively(readRoleColumns(held, findNamedColumns(parts.model)), signal)),
       ...findRowValues(held),
       ...rows!.values,
-      ...(isLost && findBaseMargins(held, { name: margin }, undefined)),
+      ...(isLost && findBaseMargins(held, { name: margin! }, undefined)),
     });
   };
   const validation =
@@ -201,7 +218,7 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
   const call = addSignal(
     {
       ...(validation && { validation }),
-      ...(typeof options.baseMargin === 'string' && { baseMargin: options.baseMargin }),
+      ...toMarginOption(options.baseMargin),
     },
     estimatorInfos.has(final) ? signal : undefined,
   );
@@ -237,7 +254,7 @@ export function createPipeline(parts: Parts): Chain {
         X: captured.X,
         y: captured.y,
         sampleWeight: captured.values?.weights,
-        baseMargin: captured.values?.offsets,
+        baseMargin: captured.values?.offsets && listMargins(captured.values.offsets),
       };
       const current = cloneParts(parts, {});
       const fit = (rows: unknown) => fitParts(current, rows, labels, { ...call, validation });

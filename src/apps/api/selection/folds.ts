@@ -41,6 +41,7 @@ import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
 import { isList } from '../../../data/cells/values.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
+import { toMarginOption } from '../inputs/base-margins.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
@@ -201,15 +202,15 @@ function* readGivenValues(
   { table, columns }: FitOptions & { readonly columns: RoleColumns },
 ) {
   const { sampleWeight, baseMargin } = options;
-  const isNamed = typeof baseMargin === 'string';
+  const named = toMarginOption(baseMargin);
   const given = yield* readRowValues(X, {
     ...options,
-    ...(isNamed && { baseMargin: undefined }),
+    ...(named && { baseMargin: undefined }),
     sampleWeight:
       sampleWeight ?? (isList(columns.weights) ? (columns.weights as WeightList) : undefined),
     dayFirst: table?.dayFirst,
   });
-  return { given, fitOptions: (isNamed ? [{ baseMargin }] : []) as [] };
+  return { given, fitOptions: (named ? [named] : []) as [] };
 }
 
 /** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name. */

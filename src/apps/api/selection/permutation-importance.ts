@@ -6,7 +6,7 @@ import { drawShuffles } from '../../../models/explain/sample.ts';
 import { signedScore } from '../../../models/metrics/compare.ts';
 import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
 import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
-import { findBaseMargins } from '../inputs/base-margins.ts';
+import { findBaseMargins, listMarginColumns } from '../inputs/base-margins.ts';
 import { checkCount } from '../fitted/explain-request.ts';
 import { getEstimator } from '../fitted/fitted-params.ts';
 import { findFitted } from '../fitted/fitted.ts';
@@ -150,7 +150,12 @@ export async function permutationImportance<Fitted extends Evaluated>(
     const baseline = await score(rows);
     const { key } = chooseScore([baseline], scoring);
     const features = await runCooperatively(
-      listFeatures(model, rows, [target, sampleWeight, baseMargin, saved?.name]),
+      listFeatures(model, rows, [
+        target,
+        sampleWeight,
+        ...listMarginColumns(rows, baseMargin),
+        ...listMarginColumns(rows, saved?.name),
+      ]),
       signal,
     );
     const importances = features.map((): number[] => []);

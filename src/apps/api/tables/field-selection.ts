@@ -2,6 +2,7 @@
 // never run.
 import { optionTypes, requireType } from '../../../base/option-types.ts';
 import {
+  listRowColumnNames,
   isForTraining,
   listScalarColumns,
   type SamplesOptions,
@@ -55,8 +56,12 @@ export function selectFields(
   options: SelectionOptions,
   targets: readonly string[],
 ): FieldSelection {
-  const { like, compared = false, table = {}, group, rowColumns = {} } = options;
-  const roles = [...targets, ...Object.values(rowColumns), ...(group === undefined ? [] : [group])];
+  const { like, compared = false, table = {}, group } = options;
+  const roles = [
+    ...targets,
+    ...listRowColumnNames(options),
+    ...(group === undefined ? [] : [group]),
+  ];
   const schema = like?.schema;
   if (schema === undefined) {
     const { columns = [], drop = [], categorical = [], numeric = [], text = [], tags = [] } = table;

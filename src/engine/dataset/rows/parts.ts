@@ -35,7 +35,7 @@ function loadRows(tools: KernelContext, data: Samples, range: Range): Samples {
     first: 0,
     rows: range.last - range.first,
     ...(weights && { weights: { ...weights, at: weights.at + skipped } }),
-    ...(offsets !== undefined && { offsets: offsets + skipped }),
+    ...(offsets !== undefined && { offsets: offsets + skipped * (data.offsetWidth ?? 1) }),
   };
   if (spill === undefined) return { ...part, blocks: sliceSamples(tools.arena, data, range) };
   const copier = createBlockCopier(tools, data, spill);

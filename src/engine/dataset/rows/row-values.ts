@@ -9,6 +9,29 @@ export function allocateRowValues(arena: Arena, values: ArrayLike<number>): numb
   return at;
 }
 
+/** Copies the offsets of some rows of this host, as far as the data has them. */
+export function takeOffsets(
+  arena: Arena,
+  { offsets, offsetWidth: width = 1 }: Pick<Samples, 'offsets' | 'offsetWidth'>,
+  rows: ArrayLike<number>,
+): Pick<Samples, 'offsets'> {
+  if (offsets === undefined) return {};
+  const [at, { f64 }] = [arena.allocate(rows.length * width * 8 + 16), arena];
+  for (let i = 0; i < rows.length; i++)
+    for (let k = 0; k < width; k++)
+      f64[at / 8 + i * width + k] = f64[offsets / 8 + rows[i]! * width + k]!;
+  return { offsets: at };
+}
+
+/** Turns columns of numbers into consecutive rows. */
+export function interleaveColumns(columns: readonly ArrayLike<number>[]): Float64Array {
+  const values = new Float64Array(columns.length * columns[0]!.length);
+  columns.forEach((column, k) => {
+    for (let row = 0; row < column.length; row++) values[row * columns.length + k] = column[row]!;
+  });
+  return values;
+}
+
 /** The groups and times of some rows, as far as the data has them. */
 export const takeGroupsAndTimes = (
   { groups, times }: Pick<Samples, 'groups' | 'times'>,

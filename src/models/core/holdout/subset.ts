@@ -13,7 +13,7 @@ import { upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 import type { RowAttributes } from '../../splits/attributes.ts';
-import { takeGroupsAndTimes } from '../../../engine/dataset/rows/row-values.ts';
+import { takeGroupsAndTimes, takeOffsets } from '../../../engine/dataset/rows/row-values.ts';
 import { createLocationCopier } from '../../../engine/dataset/rows/file-blocks.ts';
 import {
   cellCost,
@@ -108,7 +108,7 @@ function* takeExactLabels(
 function takeRowValues(arena: Arena, data: Samples, rows: ArrayLike<number>): Partial<Samples> {
   const [{ i32, f64 }, count] = [arena, rows.length];
   const alloc = (bytes: number) => arena.allocate(bytes + 16);
-  const { weights, offsets, targets, rowNumbers } = data;
+  const { weights, targets, rowNumbers } = data;
   const takeTarget = (target: Target): Target => {
     const place = alloc(count * 4);
     for (let i = 0; i < count; i++) i32[place / 4 + i] = i32[target.place / 4 + rows[i]!]!;
@@ -132,7 +132,7 @@ function takeRowValues(arena: Arena, data: Samples, rows: ArrayLike<number>): Pa
     ...takeGroupsAndTimes(data, rows),
     ...(rowNumbers && { rowNumbers: new Int32Array(rows).map((row) => rowNumbers[row]!) }),
     ...(weights && { weights: takeWeights(weights) }),
-    ...(offsets !== undefined && { offsets: takeF64(offsets) }),
+    ...takeOffsets(arena, data, rows),
     ...(targets && { targets: targets.map(takeTarget) }),
   };
 }

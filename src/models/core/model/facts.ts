@@ -35,10 +35,12 @@ export type IdFacts = Readonly<Record<'users' | 'items' | 'userBase' | 'itemBase
 
 /** How a model got the numbers that are added to its raw scores. */
 export type BaseMargin = {
-  /** The column that the option named; absent for a list. */
+  /** The column that the option named, or several with commas; absent for a list. */
   readonly name?: string;
-  /** Its index; absent if the margins accompany the rows, as they do in a pipeline. */
-  readonly column?: number;
+  /** Its index, or theirs; absent if the margins accompany the rows, as they do in a pipeline. */
+  readonly column?: number | readonly number[];
+  /** The number of margins of a row, if it has one for each class. Default: 1. */
+  readonly width?: number;
   /** The link is the identity, and the model has learned the labels minus the margins. */
   readonly shiftsLabels?: true;
   readonly isLogarithm?: true;

@@ -22,6 +22,8 @@ export type FormValues = {
   points: readonly ArrayLike<number>[];
   sizes: number | readonly number[];
   layers: readonly (string | number)[];
+  /** Columns, which the command line separates by commas. */
+  names: readonly string[];
   /** A list, of which only the last item counts, as XGBoost's metrics for early stopping. */
   last: readonly string[];
   levels: readonly number[];
@@ -57,6 +59,15 @@ function readLevels(name: string, items: readonly unknown[]): StructuredValue {
   throw configError(rule, items);
 }
 
+/** Turns a list of column names into the text of an option. Any other value stays. @throws ERR_CONFIG for a name with a comma */
+export function joinColumnNames<T>(option: string, value: T): T | string {
+  const isText = (item: unknown) => typeof item === 'string';
+  if (!Array.isArray(value) || value.length === 0 || !value.every(isText)) return value;
+  const split = value.length > 1 && value.find((name: string) => name.includes(','));
+  if (split) throw configError(`the columns of ${option} must have no comma in their names`, split);
+  return value.join();
+}
+
 /** True for a value that an option of the form `code` takes beside its words. */
 export const isUserCode = (value: unknown): boolean =>
   typeof value === 'string'
@@ -78,6 +89,8 @@ export function readForm(form: Form, name: string, value: object): unknown {
     case 'layers':
       // Layers have a language of their own, which may also stand in a file.
       return Array.isArray(value) ? value.join() : value;
+    case 'names':
+      return joinColumnNames(name, value);
     case 'last':
       return Array.isArray(value) ? value.at(-1) : value;
     case 'levels':
@@ -118,6 +131,7 @@ export function parseForm(form: Form, name: string, text: string): StructuredVal
       return isUserCode(text) ? { code: text } : text;
     case 'sizes':
     case 'layers':
+    case 'names':
     case 'last':
       return text;
   }

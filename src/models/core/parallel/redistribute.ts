@@ -4,9 +4,9 @@
 import { collective, type Communicator } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import { limits } from '../../../base/limits.ts';
-import { lowerBound, sumBy } from '../../../base/lists.ts';
+import { lowerBound, sumBy, upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { allocateRowValues } from '../../../engine/dataset/rows/row-values.ts';
+import { allocateRowValues, interleaveColumns } from '../../../engine/dataset/rows/row-values.ts';
 import type { SampleBlock, Samples, Target } from '../../../engine/dataset/dataset.ts';
 import { rowBytes } from '../../../engine/dataset/rows/file-blocks.ts';
 import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
@@ -189,9 +189,16 @@ function listRowValues(arena: Arena, data: Samples): readonly Float64Array[] {
     Float64Array.from(i32.subarray(target.place / 4, target.place / 4 + rows)),
     ...(target.labels === 'number' ? [readExactLabels(arena, withTarget(data, target))] : []),
   ];
+  const { offsets, offsetWidth: width = 1 } = data;
+  const listOffsetColumns = () =>
+    offsets === undefined
+      ? []
+      : upTo(width).map((k) =>
+          new Float64Array(rows).map((_, row) => f64[offsets / 8 + row * width + k]!),
+        );
   return [
     ...view(data.weights?.at),
-    ...view(data.offsets),
+    ...listOffsetColumns(),
     ...(data.targets ?? []).flatMap(listTarget),
     ...pad(data.groups),
     ...pad(data.times),
@@ -202,7 +209,7 @@ function listRowValues(arena: Arena, data: Samples): readonly Float64Array[] {
 /** The inverse of `listRowValues`. */
 function storeRowValues(
   arena: Arena,
-  { weights, offsets, targets, groups, times, rowNumbers }: Samples,
+  { weights, offsets, offsetWidth = 1, targets, groups, times, rowNumbers }: Samples,
   values: Float64Array[],
 ): Partial<Samples> {
   const storeNext = () => allocateRowValues(arena, values.shift()!);
@@ -213,7 +220,9 @@ function storeRowValues(
   });
   return {
     ...(weights && { weights: { ...weights, at: storeNext() } }),
-    ...(offsets !== undefined && { offsets: storeNext() }),
+    ...(offsets !== undefined && {
+      offsets: allocateRowValues(arena, interleaveColumns(values.splice(0, offsetWidth))),
+    }),
     ...(targets && { targets: targets.map(storeTarget) }),
     ...(groups && { groups: new Int32Array(values.shift()!) }),
     ...(times && { times: new Float32Array(values.shift()!) }),

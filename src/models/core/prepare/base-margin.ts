@@ -1,21 +1,23 @@
-// Base margins: a number for each row that is added to the model's raw score, in training and in every prediction.
+// Base margins: a number for each raw score of a row, which is added to it in training and in every prediction.
 // `defineModel` wraps the models that have the option in this. The rows bring their margins as `Samples.offsets`, or in
 // the column that the saved model names, and a prediction without them is an error.
 //
 //   identity link   the model learns label − margin, and sees no margins; they are added to its predictions here
 //   other links     the model gets them as `Samples.offsets`, as it gets the logarithms of exposures
 import { SystemError, throwConfigError } from '../../../base/errors.ts';
+import { formatTruncatedList } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
 import { allocateExactLabels, readExactLabels } from '../../../data/exact-labels.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { loadColumn } from '../../../engine/dataset/rows/columns.ts';
-import { allocateRowValues } from '../../../engine/dataset/rows/row-values.ts';
+import { allocateRowValues, interleaveColumns } from '../../../engine/dataset/rows/row-values.ts';
 import { withLabelsAt } from '../../../engine/dataset/targets.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Explainer } from '../../explain/explanation.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
 import type { BaseMargin, SharedFacts } from '../model/facts.ts';
 import { isUserCode } from '../options/forms.ts';
-import { text } from '../options/options.ts';
+import { text, withForm, type OptionTable } from '../options/options.ts';
 import { hasLogLink } from '../options/regression-loss.ts';
 import { shiftNumbers } from '../predict/predictions.ts';
 import { storeFloats, viewOffsets } from './row-columns.ts';
@@ -23,38 +25,59 @@ import { storeFloats, viewOffsets } from './row-columns.ts';
 export const baseMarginOption = {
   baseMargin: text(
     'column with an offset that is added to the raw score; predictions need it too',
-    {
-      placeholder: 'COLUMN',
-    },
+    { placeholder: 'COLUMN' },
+  ),
+};
+
+/** The same option, for a model that also takes more than two classes. */
+export const classMarginsOption = {
+  baseMargin: withForm(
+    text(
+      'column with an offset that is added to the raw score, or one for each of more than two classes, in their order; predictions need them too',
+      { placeholder: 'COLUMNS' },
+    ),
+    'names',
   ),
 };
 
 /** The exponential of a larger margin is beyond the range of 32-bit floats. */
 const maxLogMargin = 80;
 
+const absentClassRemedy = 'train on rows of every class, also in each fold';
+
 const identityLosses: readonly unknown[] = [undefined, 'squared_error', 'huber', 'quantile'];
 
-/** The margins of this host's rows. `subject`: how a message names the rows. @throws ERR_CONFIG, ERR_DATA if they have none */
+async function loadColumns(arena: Arena, data: Samples, columns: readonly number[]) {
+  const values: Float32Array[] = [];
+  for (const column of columns) values.push(await loadColumn(arena, data, column));
+  return interleaveColumns(values);
+}
+
+/** The margins of this host's rows, row by row. `subject`: how a message names the rows. @throws ERR_CONFIG, ERR_DATA unless they have all */
 export async function loadBaseMargins(
   arena: Arena,
   data: Samples,
-  { name, column, isLogarithm }: BaseMargin,
+  { name, column, width = 1, isLogarithm }: BaseMargin,
   subject = 'each row',
 ): Promise<Float64Array> {
   const margins =
     viewOffsets(arena, data) ??
-    (column === undefined ? undefined : new Float64Array(await loadColumn(arena, data, column)));
-  const rule = `the model was trained with base margins, so ${subject} needs one`;
+    (column === undefined ? undefined : await loadColumns(arena, data, [column].flat()));
+  const needed = width > 1 ? `one for each of its ${width} classes` : 'one';
+  const rule = `the model was trained with base margins, so ${subject} needs ${needed}`;
+  const place = `the column${width > 1 ? 's' : ''} "${name}"`;
   if (margins === undefined) {
-    const remedy =
-      name === undefined ? 'pass a list as the option baseMargin' : `add the column "${name}"`;
+    const remedy = name === undefined ? 'pass a list as the option baseMargin' : `add ${place}`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, got none: ${remedy}`);
   }
+  if (data.offsets !== undefined && (data.offsetWidth ?? 1) !== width)
+    throwConfigError(msg`${rule}, got ${data.offsetWidth ?? 1}`);
   if (margins.includes(NaN)) {
-    const count = margins.filter(Number.isNaN).length;
+    const rows = new Set<number>();
+    margins.forEach((margin, i) => Number.isNaN(margin) && rows.add(Math.floor(i / width)));
     throw new SystemError(
       'ERR_DATA',
-      msg`${rule} in the column "${name}"; ${count} of ${margins.length} rows have no number there`,
+      msg`${rule} in ${place}; ${rows.size} of ${margins.length / width} rows have no number there`,
     );
   }
   const far = isLogarithm && margins.find((margin) => Math.abs(margin) > maxLogMargin);
@@ -66,9 +89,10 @@ export async function loadBaseMargins(
   );
 }
 
-const attachMargins = (arena: Arena, data: Samples, margins: Float64Array): Samples => ({
+const attachMargins = (arena: Arena, data: Samples, margins: Float64Array, width = 1): Samples => ({
   ...data,
   offsets: data.offsets ?? allocateRowValues(arena, margins),
+  offsetWidth: width,
 });
 
 /** The rows as the model inside gets them. */
@@ -76,9 +100,9 @@ function applyMargins(
   arena: Arena,
   data: Samples,
   margins: Float64Array,
-  { shiftsLabels }: BaseMargin,
+  { shiftsLabels, width }: BaseMargin,
 ): Samples {
-  if (!shiftsLabels) return attachMargins(arena, data, margins);
+  if (!shiftsLabels) return attachMargins(arena, data, margins, width);
   const { offsets: _, ...rows } = data;
   const labels = readExactLabels(arena, data);
   for (let row = 0; row < labels.length; row++) labels[row]! -= margins[row]!;
@@ -90,6 +114,33 @@ function applyMargins(
   return { ...rows, blocks, hasResidualLabels: true };
 }
 
+/** @throws ERR_CONFIG unless the rows have a margin for each raw score of the model */
+function checkWidth(
+  name: string,
+  table: OptionTable,
+  { classes, offsetWidth: width = 1 }: Samples,
+): void {
+  if (classes.length <= 2) {
+    if (width === 1) return;
+    const task = classes.length === 0 ? 'a numeric target' : `the classes ${classes.join(' and ')}`;
+    const rule = msg`with ${task}, --base-margin is one number for each row, got ${width}`;
+    throwConfigError(
+      classes.length === 0
+        ? rule
+        : msg`${rule}: give the log odds of the second class, or ${absentClassRemedy}`,
+    );
+  }
+  if (table['baseMargin'] !== classMarginsOption.baseMargin)
+    throwConfigError(
+      msg`--base-margin of ${name} needs two classes, got ${classes.length}: use mlr or boosting`,
+    );
+  if (width === classes.length) return;
+  const rule = msg`--base-margin needs a number for each of the ${classes.length} classes of the training rows`;
+  const remedy =
+    width > classes.length ? `: remove those of other classes, or ${absentClassRemedy}` : '';
+  throwConfigError(msg`${rule} (${formatTruncatedList(classes, 20)}), got ${width}${remedy}`);
+}
+
 /** @throws ERR_CONFIG for a training that cannot take margins */
 function checkTraining({ data, options }: TrainRequest<Samples>): void {
   const { targets, classes } = data;
@@ -97,10 +148,6 @@ function checkTraining({ data, options }: TrainRequest<Samples>): void {
     throwConfigError(
       msg`--base-margin needs one target, got ${targets.length}: train a model for each`,
     );
-  if (classes.length > 2) {
-    const rule = msg`--base-margin is one number for each row, so it needs two classes`;
-    throwConfigError(msg`${rule}, got ${classes.length}: train each class against the rest`);
-  }
   const loss = isUserCode(options['loss'])
     ? 'a custom objective'
     : hasLogLink(options['loss']) && 'a log link';
@@ -114,13 +161,14 @@ function checkTraining({ data, options }: TrainRequest<Samples>): void {
 
 /** Undefined if the rows have no margins. */
 function describeMargins({ data, options }: TrainRequest<Samples>): BaseMargin | undefined {
-  const { offsets, exposureColumn, marginColumn: column, labels } = data;
+  const { offsets, exposureColumn, marginColumns: columns, offsetWidth: width = 1, labels } = data;
   if (offsets === undefined || exposureColumn !== undefined) return undefined;
   const { 'base-margin': name, loss, task } = options;
   const isIdentity = labels === 'number' && task !== 'ranking' && identityLosses.includes(loss);
   return {
     ...(typeof name === 'string' && { name }),
-    ...(column !== undefined && { column }),
+    ...(columns && { column: width > 1 ? columns : columns[0]! }),
+    ...(width > 1 && { width }),
     ...(isIdentity && { shiftsLabels: true }),
     ...(hasLogLink(loss) && { isLogarithm: true }),
   };
@@ -130,7 +178,9 @@ function describeMargins({ data, options }: TrainRequest<Samples>): BaseMargin |
 function checkWarmStart({ baseMargin: saved }: SharedFacts, given: BaseMargin | undefined): void {
   const [before, now] = [saved, given].map((margin) => {
     if (margin === undefined) return 'none';
-    return margin.column === undefined ? 'a list' : `the column "${margin.name}"`;
+    const { name, column, width } = margin;
+    if (width === undefined) return column === undefined ? 'a list' : `the column "${name}"`;
+    return column === undefined ? `a list for ${width} classes` : `the columns "${name}"`;
   });
   if (before !== now)
     throwConfigError(
@@ -138,19 +188,20 @@ function checkWarmStart({ baseMargin: saved }: SharedFacts, given: BaseMargin | 
     );
 }
 
-function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
+function wrapTraining(model: Model<Samples>, table: OptionTable): Model<Samples>['train'] {
   return async (session, request) => {
     const baseMargin = describeMargins(request);
     if (request.from !== undefined) checkWarmStart(request.from.facts, baseMargin);
     if (baseMargin === undefined) return model.train(session, request);
     checkTraining(request);
+    checkWidth(model.name, table, request.data);
     const [{ arena }, { arrived }] = [session.host, session];
     const prepare = async (rows: Samples, subject?: string) => {
       const margins = await loadBaseMargins(arena, rows, baseMargin, subject);
       const applied = applyMargins(arena, rows, margins, baseMargin);
       // A custom metric gets the whole labels and predictions, so it needs the margins beside residual labels.
       return isUserCode(request.options['eval-metric'])
-        ? attachMargins(arena, applied, margins)
+        ? attachMargins(arena, applied, margins, baseMargin.width)
         : applied;
     };
     const mark = (trained: TrainedModel) => ({
@@ -171,7 +222,21 @@ function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
   };
 }
 
-export function withBaseMargins<M extends Model<Samples>>(model: M): M {
+/** The log odds of one class against the rest are not linear in the margins. Their effect is the change that they make last. */
+async function explainClassMargins(
+  rawScores: NonNullable<Explainer['rawScores']>,
+  rows: Samples,
+  { margins, width }: { readonly margins: Float64Array; readonly width: number },
+): Promise<Float64Array> {
+  const changes = new Float64Array(margins.length / width);
+  await rawScores.forEach(rows, (row, scores) => {
+    const shifted = scores.map((score, k) => score + margins[row * width + k]!);
+    changes[row] = rawScores.toExplained(shifted) - rawScores.toExplained(scores);
+  });
+  return changes;
+}
+
+export function withBaseMargins<M extends Model<Samples>>(model: M, table: OptionTable): M {
   const prepare = async (
     { host: { arena } }: Session,
     { facts: { baseMargin } }: TrainedModel,
@@ -185,7 +250,7 @@ export function withBaseMargins<M extends Model<Samples>>(model: M): M {
     };
   };
   const wrapped: Pick<Model<Samples>, 'train' | 'predict' | 'evaluate' | 'explain'> = {
-    train: wrapTraining(model),
+    train: wrapTraining(model, table),
     async predict(session, trained, data, options) {
       const { rows, shifts } = await prepare(session, trained, data);
       const predictions = await model.predict(session, trained, rows, options);
@@ -197,12 +262,14 @@ export function withBaseMargins<M extends Model<Samples>>(model: M): M {
       const explainer = await model.explain!(session, trained, request);
       const { baseMargin, classes = [], schema } = trained.facts;
       if (explainer === undefined || baseMargin === undefined) return explainer;
-      // A margin is added to the log odds of the second class.
+      // A single margin is added to the log odds of the second class.
       const sign = classes.length > 0 && request.one === 0 ? -1 : 1;
-      const load = async (rows: Samples) =>
-        (await loadBaseMargins(session.host.arena, rows, baseMargin)).map(
-          (margin) => sign * margin,
-        );
+      const load = async (rows: Samples) => {
+        const margins = await loadBaseMargins(session.host.arena, rows, baseMargin);
+        return baseMargin.width === undefined
+          ? margins.map((margin) => sign * margin)
+          : explainClassMargins(explainer.rawScores!, rows, { margins, width: baseMargin.width });
+      };
       return {
         ...explainer,
         margin: { name: (schema?.named && baseMargin.name) || 'baseMargin', load },

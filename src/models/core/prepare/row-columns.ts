@@ -24,10 +24,10 @@ export function selectRowColumns(
 
 /** The offsets of this host's rows, without a copy; undefined if they have none. */
 export function viewOffsets({ f64 }: Arena, data: Samples): Float64Array | undefined {
-  const { offsets } = data;
+  const { offsets, offsetWidth = 1 } = data;
   return offsets === undefined
     ? undefined
-    : f64.subarray(offsets / 8, offsets / 8 + countLocalRows(data));
+    : f64.subarray(offsets / 8, offsets / 8 + countLocalRows(data) * offsetWidth);
 }
 
 /**

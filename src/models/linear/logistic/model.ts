@@ -16,13 +16,8 @@ import { explainLinearClassifier } from '../shared/explain.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { unusedIfJoint, rejectSampleWeights, solveIndependent } from '../shared/independent.ts';
-import { computeAccuracyWithOffsets, predictWithOffsets } from './offsets.ts';
-import {
-  loadSoftmax,
-  locateWeights,
-  predictSoftmax,
-  computeLinearAccuracy,
-} from '../shared/predict.ts';
+import { computeAccuracyWithOffsets, predictClasses } from '../shared/offsets.ts';
+import { computeLinearAccuracy } from '../shared/predict.ts';
 import type { Session, TrainRequest, ColumnFacts } from '../../core/model.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { requireTwoClasses } from '../../core/prepare/labels.ts';
@@ -235,11 +230,5 @@ export const logistic = defineModel<
       classes.length === 2 && classWeight === 'none' && positiveWeight === 1 ? 1 : undefined,
   ),
   explain: explainLinearClassifier,
-  predict: (session, trained, data, options) =>
-    data.offsets === undefined
-      ? predictSoftmax(session, data, { ...loadSoftmax(session, trained), ...options })
-      : predictWithOffsets(session, data, {
-          ...locateWeights(trained),
-          classes: trained.facts.classes,
-        }),
+  predict: predictClasses,
 });

@@ -27,13 +27,12 @@ import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { mlrOptions } from './options.ts';
 import {
-  predictSoftmax,
   evaluateSoftmax,
-  loadSoftmax,
   type Softmax,
   computeLinearAccuracy,
   locateWeights,
 } from '../shared/predict.ts';
+import { computeAccuracyWithOffsets, predictClasses } from '../shared/offsets.ts';
 import { checkMlrState } from '../stored.ts';
 import { toSoftmaxWeights, toBinaryWeights } from './binary.ts';
 import {
@@ -114,12 +113,10 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
   });
   const width = data.classes.length;
   const tensors = splitWeights(isBinary ? toSoftmaxWeights(session, data, at) : at, data, width);
-  const trainAccuracy = await computeLinearAccuracy(
-    session,
-    data,
-    { ...tensors, width, hasIntercept: intercept },
-    wrong,
-  );
+  const model = { ...tensors, width, hasIntercept: intercept };
+  const trainAccuracy = await (data.offsets === undefined
+    ? computeLinearAccuracy(session, data, model, wrong)
+    : computeAccuracyWithOffsets(session, data, model));
   return { ...fit, tolerance, facts: { intercept }, tensors, metrics: { trainAccuracy } };
 }
 
@@ -240,6 +237,10 @@ async function train(session: Session, request: Request): Promise<FitResult<Clas
     throwConfigError(
       msg`L1 regularization needs Newton's method: remove --solver sgd and --method ascent`,
     );
+  if (data.offsets !== undefined && (options.solver === 'sgd' || options.method === 'ascent'))
+    throwConfigError(
+      msg`--base-margin needs Newton's method: remove --solver sgd and --method ascent`,
+    );
   requireClasses('mlr', data);
   await warnIfNumericLabels(session, 'mlr', data);
   const solve = options.solver === 'sgd' ? resolveThenTrain(resolveSteps, trainSgd) : trainBatch;
@@ -325,6 +326,5 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
     classes.length > 1 ? classes.length : undefined,
   ),
   explain: explainLinearClassifier,
-  predict: (session, trained, data, options) =>
-    predictSoftmax(session, data, { ...loadSoftmax(session, trained), ...options }),
+  predict: predictClasses,
 });

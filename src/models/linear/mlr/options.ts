@@ -1,4 +1,5 @@
 // The options of mlr.
+import { classMarginsOption } from '../../core/prepare/base-margin.ts';
 import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { withAutoDefault, choice, flag, integer, number } from '../../core/options/options.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
@@ -30,6 +31,7 @@ export const mlrOptions = {
   ...standardizeOption,
   ...classWeightOption,
   ...weightsOption,
+  ...classMarginsOption,
   learningRate: number('sgd: initial learning rate; decays linearly to 0', {
     above: 0,
     max: 1e38,

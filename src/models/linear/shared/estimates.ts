@@ -40,7 +40,7 @@ function copyRow({ cells, columns, from, count, scale }: SampledRow, to: Float64
 /** Copies every n-th row. */
 async function sampleRows(session: Session, data: Samples, step: number): Promise<SampledRows> {
   const { f32, f64, i32 } = session.host.arena;
-  const { columns, labels, weights, offsets } = data;
+  const { columns, labels, weights, offsets, offsetWidth = 1 } = data;
   const maxRows = Math.ceil(countLocalRows(data) / step);
   const stride = countPaddedColumns(columns);
   const sample: SampledRows = {
@@ -50,7 +50,8 @@ async function sampleRows(session: Session, data: Samples, step: number): Promis
     targets: new Float64Array(maxRows),
     weights: new Float64Array(maxRows).fill(1),
     counts: new Float64Array(maxRows).fill(1),
-    offsets: new Float64Array(maxRows),
+    offsets: new Float64Array(maxRows * offsetWidth),
+    offsetWidth,
   };
   const counts = weights?.byClass ? undefined : countWeights(session.host.arena, data);
   let n = 0;
@@ -61,7 +62,8 @@ async function sampleRows(session: Session, data: Samples, step: number): Promis
     sample.targets[n] = labels === 'number' ? f32[target]! : i32[target]!;
     if (weights !== undefined) sample.weights[n] = f64[weights.at / 8 + localIndex]!;
     if (counts !== undefined) sample.counts[n] = counts[localIndex]!;
-    if (offsets !== undefined) sample.offsets[n] = f64[offsets / 8 + localIndex]!;
+    for (let k = 0; offsets !== undefined && k < offsetWidth; k++)
+      sample.offsets[n * offsetWidth + k] = f64[offsets / 8 + localIndex * offsetWidth + k]!;
     n += 1;
   });
   return { ...sample, targets: sample.targets.subarray(0, rows) };

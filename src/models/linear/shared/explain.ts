@@ -19,6 +19,7 @@ import {
 } from './linear-model.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import type { LinearFacts } from './facts.ts';
+import { forEachClassScores } from './offsets.ts';
 
 /** A column hardly matters if it moves the score by less than this fraction of the most important one. */
 const minorFraction = 0.1;
@@ -136,5 +137,11 @@ export function explainLinearClassifier(
     width: shape[1] ?? 1,
   };
   const linear = createClassifierModel(session, addresses, logOddsLabels);
-  return explainLinearModel(session, trained, { linear, classIndex, data });
+  return {
+    ...explainLinearModel(session, trained, { linear, classIndex, data }),
+    rawScores: {
+      forEach: (rows, visit) => forEachClassScores(session, rows, addresses, visit),
+      toExplained: (scores) => selectExplainedScore(scores, classIndex),
+    },
+  };
 }

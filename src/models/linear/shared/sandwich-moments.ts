@@ -15,7 +15,7 @@ import {
 /** A row of `cells` has `countPaddedColumns` values. `counts`: the number of rows that each stands for. */
 export type SampledRows = Readonly<
   Record<'cells' | 'targets' | 'weights' | 'counts' | 'offsets', Float64Array>
-> & { readonly columns: number; readonly areWeightsWhole: boolean };
+> & { readonly columns: number; readonly offsetWidth: number; readonly areWeightsWhole: boolean };
 
 /** Sums for one output: a number, or a class against all others. */
 export type OutputSums = SandwichMoments & { predicted: number; rows: number };
@@ -52,14 +52,20 @@ function allocateBlock(host: KernelHost, model: Model, columns: number) {
 type Block = ReturnType<typeof allocateBlock>;
 
 /** Fills the block's scores. Those of classes become probabilities. */
-function scoreBlock(host: KernelHost, block: Block, outputs: number, offsets: Float64Array): void {
+function scoreBlock(
+  host: KernelHost,
+  block: Block,
+  outputs: number,
+  { offsets, offsetWidth: width }: SampledRows,
+): void {
   const { rows, stride, scoreStride: n, cells, coefficients, scores, work } = block;
   const left = { add: false, m: rows, k: stride, across: 8 * stride, along: 8, A: cells };
   const right = { n, bBytes: 8 * n, B: coefficients, cBytes: 8 * n, C: scores, work };
   callKernel(host, 'f64_gemm', left, right);
   if (outputs === 1) return;
   for (let at = 0; at < rows * n; at += n) {
-    scores[at + outputs - 1]! += offsets[block.first + at / n]!;
+    for (let k = 0; k < width; k++)
+      scores[at + outputs - width + k]! += offsets[(block.first + at / n) * width + k]!;
     let max = -Infinity;
     let sum = 0;
     for (let k = at; k < at + outputs; k++) max = Math.max(max, scores[k]!);
@@ -118,7 +124,7 @@ export function sumSandwichMoments(
   for (; block.first < targets.length; block.first += blockRows) {
     block.rows = Math.min(blockRows, targets.length - block.first);
     block.cells.set(viewRecord(sample.cells, block.first / blockRows, block.cells.length));
-    scoreBlock(host, block, model.outputs, sample.offsets);
+    scoreBlock(host, block, model.outputs, sample);
     outputSums.forEach((sums, k) => {
       sums.predicted += differentiate(block, sample, model, firstOutput + k);
       addMoments(host, block, sums);

@@ -8,48 +8,76 @@ import { viewOffsets } from '../../core/prepare/row-columns.ts';
 import { countWeights } from '../../core/prepare/sample-weights.ts';
 import { computeRawScores } from '../score.ts';
 import type { TreesMetadata } from '../stored.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { yieldIfDue } from '../../../base/run-cooperatively.ts';
 
-/** Usual margins take about four steps. */
+/** Usual margins take about four steps for two classes, and ten for more. */
 const maxNewtonSteps = 50;
 
+/** The probability of each output's class. A single output is the log odds of the second class. */
+function toProbabilities(scores: Float64Array): void {
+  let top = scores.length === 1 ? 0 : -Infinity;
+  for (let k = 0; k < scores.length; k++) top = Math.max(top, scores[k]!);
+  let total = scores.length === 1 ? Math.exp(-top) : 0;
+  for (let k = 0; k < scores.length; k++) total += scores[k] = Math.exp(scores[k]! - top);
+  for (let k = 0; k < scores.length; k++) scores[k]! /= total;
+}
+
 /**
- * The constant margin that is equivalent to those of the first `rows` rows: the log odds of the second class, minus the
- * best intercept beside the margins.
+ * For each output, the constant margin that is equivalent to those of the first `rows` rows: the prior score of its class,
+ * minus the best intercept beside the margins.
  */
-export async function computeEquivalentMargin(
+export async function computeEquivalentMargins(
   { host: { arena }, world }: Session,
   data: Samples,
   rows = data.rows,
-): Promise<number> {
-  const margins = viewOffsets(arena, data);
-  if (margins === undefined || data.classes.length === 0) return 0;
+): Promise<number[]> {
+  const [margins, K] = [viewOffsets(arena, data), data.classes.length];
+  if (margins === undefined || K === 0) return [];
   const [labels, weights] = [readLabels(arena, data), countWeights(arena, data)];
-  const count = Math.min(labels.length, rows - data.first);
-  const sum = (constant: number) =>
-    scanHosts(world, 5, (sums) => {
-      for (let row = 0; row < count; row++) {
-        const [weight, margin] = [weights?.[row] ?? 1, margins[row]!];
-        const p = 1 / (1 + Math.exp(-margin - constant));
-        sums[0]! += weight;
-        sums[1]! += weight * labels[row]!;
-        sums[2]! += weight * margin;
-        sums[3]! += weight * p;
-        sums[4]! += weight * p * (1 - p);
+  const [count, width] = [Math.min(labels.length, rows - data.first), data.offsetWidth ?? 1];
+  /** Sums over the rows of all hosts. */
+  const sum = async (
+    length: number,
+    add: (sums: Float64Array, row: number, weight: number) => void,
+  ) => {
+    await yieldIfDue();
+    const { total } = await scanHosts(world, length, (sums) => {
+      for (let row = 0; row < count; row++) add(sums, row, weights?.[row] ?? 1);
+    });
+    return Array.from(total);
+  };
+  const counts = await sum(K, (sums, row, weight) => (sums[labels[row]!]! += weight));
+  const marginSums = await sum(width, (sums, row, weight) => {
+    for (let k = 0; k < width; k++) sums[k]! += weight * margins[row * width + k]!;
+  });
+  const total = sumBy(counts);
+  const shares = counts.slice(-width).map((own) => (own + 0.5) / (total + K / 2));
+  const priors = shares.map((share) => Math.log(width === 1 ? share / (1 - share) : share));
+  const constants = priors.map((prior, k) => prior - marginSums[k]! / total);
+  const [radii, previous, p] = [priors.map(() => 1), priors.map(() => 0), new Float64Array(width)];
+  // Each class takes its own Newton step. Together they overshoot by the inverse of this, if all are equally likely.
+  const damping = width === 1 ? 1 : (K - 1) / K;
+  for (let i = 0; i < maxNewtonSteps; i++) {
+    const moments = await sum(2 * width, (sums, row, weight) => {
+      for (let k = 0; k < width; k++) p[k] = margins[row * width + k]! + constants[k]!;
+      toProbabilities(p);
+      for (let k = 0; k < width; k++) {
+        sums[k]! += weight * p[k]!;
+        sums[width + k]! += weight * p[k]! * (1 - p[k]!);
       }
     });
-  const [weight = 0, positives = 0, marginSum = 0] = (await sum(0)).total;
-  const share = (positives + 0.5) / (weight + 1);
-  const logOdds = Math.log(share / (1 - share));
-  let [constant, radius] = [logOdds - marginSum / weight, 1];
-  for (let i = 0, previous = 0; i < maxNewtonSteps; i++) {
-    const [, , , expected = 0, curvature = 0] = (await sum(constant)).total;
-    const newton = (share * weight - expected) / curvature;
-    if (!(Math.abs(newton) > 1e-6)) break;
-    // The longest step grows until the root is passed, and then shrinks.
-    radius *= newton * previous < 0 ? 0.25 : 1.5;
-    constant += previous = Math.max(-radius, Math.min(radius, newton));
+    const steps = shares.map(
+      (share, k) => (damping * (share * total - moments[k]!)) / moments[width + k]! || 0,
+    );
+    if (steps.every((step) => Math.abs(step) <= 1e-6)) break;
+    steps.forEach((step, k) => {
+      // The longest step grows until the root is passed, and then shrinks.
+      const radius = (radii[k]! *= step * previous[k]! < 0 ? 0.25 : 1.5);
+      constants[k]! += previous[k] = Math.max(-radius, Math.min(radius, step));
+    });
   }
-  return logOdds - constant;
+  return priors.map((prior, k) => prior - constants[k]!);
 }
 
 /** Address of the rows' initial scores, from their offsets and from a warm start's model; 0 if there is neither. */
@@ -67,14 +95,16 @@ export async function computeInitialScores(
   const { arena } = session.host;
   const offsets = data.hasResidualLabels ? undefined : viewOffsets(arena, data);
   if (offsets === undefined) return from ? computeRawScores(session, from, data) : 0;
-  const rows = countLocalRows(data);
-  const at = from ? await computeRawScores(session, from, data) : arena.allocate(rows * 8 + 16);
-  // Stride 2: each row has its score, then its tree count.
-  const scores = arena.f32.subarray(at / 4, at / 4 + 2 * rows);
+  const width = data.offsetWidth ?? 1;
+  // Each row has its scores, then its tree count.
+  const cells = countLocalRows(data) * (width + 1);
+  const at = from ? await computeRawScores(session, from, data) : arena.allocate(cells * 4 + 16);
+  const scores = arena.f32.subarray(at / 4, at / 4 + cells);
   if (from === undefined) scores.fill(0);
   // Predictions multiply by the rounded exposure.
   offsets.forEach(
-    (offset, row) => (scores[2 * row]! += exposures ? Math.log(exposures[row]!) : offset),
+    (offset, i) =>
+      (scores[i + Math.floor(i / width)]! += exposures ? Math.log(exposures[i]!) : offset),
   );
   return at;
 }

@@ -24,7 +24,8 @@ export function estimateBoostingBytes(
   const layout = { width: chooseGroupWidth(data.columns), sparse: isMostlyZeros(data) };
   // Scores, gradients and a row order for each output. An exposure is an initial score.
   const rowBytes =
-    16 * countOutputs(data) + ((options.exposure ?? options.baseMargin) === undefined ? 0 : 8);
+    16 * countOutputs(data) +
+    ((options.exposure ?? options.baseMargin) === undefined ? 0 : 4 * (countOutputs(data) + 1));
   const customBytes = typeof options.loss === 'object' ? 8 * countOutputs(data) : 0;
   const scratch = 5 * Math.min(rows, maxScratchRows);
   return binnedBytes(estimate, layout, options) + rows * (rowBytes + customBytes) + scratch;

@@ -18,7 +18,7 @@ import {
   type OptionValues,
 } from '../../core/options/options.ts';
 import { intervalOption, lossOptions } from '../../core/options/regression-loss.ts';
-import { baseMarginOption } from '../../core/prepare/base-margin.ts';
+import { classMarginsOption } from '../../core/prepare/base-margin.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { maxFeaturesOption } from '../feature-count.ts';
 import type { EncodingSettings } from '../target-encoding/statistics.ts';
@@ -266,7 +266,7 @@ export const options = {
     defaultText: '1',
   }),
   ...weightsOption,
-  ...baseMarginOption,
+  ...classMarginsOption,
 };
 
 export type Options = Omit<OptionValues<typeof options>, 'task'> & { readonly task: string };

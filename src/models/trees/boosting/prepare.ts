@@ -15,7 +15,7 @@ import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
 import { createTargetEncoder } from '../target-encoding/encoder.ts';
 import { resolveInteractions, resolveMonotone } from './constraints.ts';
 import {
-  computeEquivalentMargin,
+  computeEquivalentMargins,
   computeInitialScores,
   computeMeanExposure,
 } from './initial-scores.ts';
@@ -121,7 +121,7 @@ export async function prepareBoosting(
     signs: resolveMonotone(data, given),
     together: resolveInteractions(data, given),
     from: await computeInitialScores(session, data, { from, exposures }),
-    margin: from ? 0 : await computeEquivalentMargin(session, data, holdout.heldFrom),
+    margins: from ? [] : await computeEquivalentMargins(session, data, holdout.heldFrom),
     offset: from?.facts.offset ?? 0,
     exposure: exposures === undefined ? 1 : await computeMeanExposure(session, data, exposures),
     first: locateWarmStartTrees(from),

@@ -112,7 +112,8 @@ function* initState(ctx: Ctx): Steps<State> {
   } else if (options.first === undefined) {
     // Smooth by half a row per class, since a class may have no rows.
     const odds = Array.from(sums.subarray(0, K), (x) => Math.log((x + 0.5) / (weight + K / 2)));
-    scores = options.outputs === 1 ? [odds[1]! - odds[0]! - (options.margin ?? 0)] : odds;
+    const priors = options.outputs === 1 ? [odds[1]! - odds[0]!] : odds;
+    scores = priors.map((prior, k) => prior - (options.margins?.[k] ?? 0));
   }
   if (options.loss.custom && options.first === undefined) {
     const evaluate = (tried: readonly number[]) =>

@@ -66,8 +66,8 @@ export type BoostOptions = BinnedRows &
     readonly signs: readonly (readonly [column: number, sign: number])[];
     /** Address of the rows' initial scores, from a warm start's model and from offsets; 0 if there is neither. */
     readonly from: number;
-    /** The constant that is equivalent to the base margins of two classes; default 0. */
-    readonly margin?: number;
+    /** For each output of a classifier, the constant that is equivalent to its base margins; default 0. */
+    readonly margins?: readonly number[];
     /** Constant term of a warm start's model. */
     readonly offset: number;
     /** Mean exposure of the rows; 1 without exposures. */

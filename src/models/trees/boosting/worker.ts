@@ -86,8 +86,9 @@ function initScores(ctx: Ctx, { first, last }: Range): void {
   const { prior, scores } = ctx.buffers;
   ctx.kernels.boost_start(first, last, outputs, prior.byteOffset, from, scores.byteOffset);
   // Base margins come beside the prior. The scores of a warm start include it, and `prior` is then 0.
-  if (from !== 0 && prior[0] !== 0)
-    for (let row = first; row < last; row++) scores[row]! += prior[0]!;
+  for (let k = 0; from !== 0 && k < outputs; k++)
+    for (let row = first; prior[k] !== 0 && row < last; row++)
+      scores[row * outputs + k]! += prior[k]!;
 }
 
 /** For ranking: sums each row's pairwise gradients, group by group, into the buffer `gradients`. */

@@ -9,6 +9,7 @@ import { thin, partialDependence, listThresholds } from './columns.ts';
 import { createScoreTransform, type ScoreTransform } from './score-transform.ts';
 import { computeRowShap, computeShap, mapColumns } from './shap.ts';
 import { readScoreTrees, summarizeTrees, type ScoreTrees, type TreeSummary } from './trees.ts';
+import { forEachTreeSum } from '../predict.ts';
 
 type Metadata = TreesMetadata & SampleFacts;
 
@@ -130,5 +131,10 @@ export function explainTrees(
       return { mean, adds };
     },
     explainRows: (data) => computeShap(session, shap, data),
+    rawScores: {
+      forEach: (data, visit) =>
+        forEachTreeSum(session, trained, { data }, (row, sums) => visit(row, Array.from(sums))),
+      toExplained: (sums) => transform.apply(sums),
+    },
   };
 }

@@ -9,24 +9,35 @@ import { respond, unlessRefused, type Duck, type Job, type Law } from './job.ts'
 
 const takesMargins = (subject: Subject) => subject.accepts({ baseMargin: 'margin' });
 
-/** A model is fitted with the margins in the column `margin` of the drawn rows. */
-const drawMargins = <J extends Job>(job: J, draw: () => number): J => ({
+/** The columns of the margins: one, or one for each of three classes. */
+const listMarginColumns = (job: Job) =>
+  has(job, 'three classes') ? ['margin', 'margin b', 'margin c'] : ['margin'];
+
+/** A model is fitted with the margins in these columns of the drawn rows. `draw` gets the index of the column. */
+const drawMargins = <J extends Job>(job: J, draw: (column: number) => number): J => ({
   ...job,
-  table: mapRows(job.table, (row) => ({ ...row, margin: Math.fround(draw()) })),
+  table: mapRows(job.table, (row) => ({
+    ...row,
+    ...Object.fromEntries(listMarginColumns(job).map((name, k) => [name, Math.fround(draw(k))])),
+  })),
 });
 
-/** The rows as a call takes them, with their margins as a column or as a list. */
+/** The rows as a call takes them, with their margins as columns or as a list. `named`: the option for a fit to the columns. */
 function present(job: Job, rows: readonly Row[], isColumn: boolean) {
-  const [X, margins] = [toFeatures(job, rows), rows.map((row) => row['margin'] as number)];
-  if (!isColumn) return { X, options: { baseMargin: margins } };
-  return { X: X.map((row, i) => ({ ...(row as object), margin: margins[i] })), options: {} };
+  const [X, names] = [toFeatures(job, rows), listMarginColumns(job)];
+  const unwrap = <T>(list: T[]) => (list.length > 1 ? list : list[0]);
+  const named = { baseMargin: unwrap(names) };
+  const margins = rows.map((row) => unwrap(names.map((name) => row[name] as number)));
+  if (!isColumn) return { X, named, options: { baseMargin: margins } };
+  const cells = rows.map((row) => Object.fromEntries(names.map((name) => [name, row[name]])));
+  return { X: X.map((row, i) => ({ ...(row as object), ...cells[i] })), named, options: {} };
 }
 
 /** Undefined if the estimator's options exclude margins. */
 function fitWithMargins(job: Job, isColumn: boolean): Promise<Duck | undefined> {
   const { train } = job.table;
-  const { X, options } = present(job, train, isColumn);
-  const call = { baseMargin: 'margin', ...options, ...toWeights(train) };
+  const { X, named, options } = present(job, train, isColumn);
+  const call = { ...named, ...options, ...toWeights(train) };
   return unlessRefused(() => createEstimator(job).fit(X, toLabels(job, train), call));
 }
 
@@ -42,10 +53,11 @@ const constant: Law = {
   name: 'a constant base margin changes nothing',
   applies: takesMargins,
   // Without margins, long tails select another loss.
-  excludes: ['three classes', 'fitIntercept', 'long tails'],
+  favours: ['three classes'],
+  excludes: ['fitIntercept', 'long tails'],
   async check(job) {
     const [value, isColumn] = [job.random.pick([-3, 0, 0.5]), drawForm(job)];
-    const shifted = drawMargins(job, () => value);
+    const shifted = drawMargins(job, (k) => value * (1 - k));
     const model =
       job.subject.role === 'ranker' ? undefined : await fitWithMargins(shifted, isColumn);
     if (model)
@@ -78,8 +90,7 @@ const residuals: Law = {
 const routes: Law = {
   name: 'a base margin reaches every route to a prediction, and none can omit it',
   applies: takesMargins,
-  favours: ['pipeline', 'weights', 'matrix'],
-  excludes: ['three classes'],
+  favours: ['pipeline', 'weights', 'matrix', 'three classes'],
   async check(plain) {
     const [job, isColumn] = [drawMargins(plain, () => plain.random.normal()), drawForm(plain)];
     const { library, subject, table, folder } = job;
@@ -126,7 +137,7 @@ const routes: Law = {
     const sums = shap.values.map((row) => [invert(row.reduce((a, b) => a + b, shap.baseValue))]);
     assertSame(
       sums,
-      responses.map((row) => row.slice(-1)),
+      responses.map((row) => [row[1] ?? row[0]!]),
       'SHAP values',
     );
   },
@@ -135,8 +146,8 @@ const routes: Law = {
 const folds: Law = {
   name: 'each row keeps its base margin in the folds of a cross-validation',
   applies: (subject) => takesMargins(subject) && subject.role !== 'ranker',
-  favours: ['pipeline', 'weights', 'matrix'],
-  excludes: ['three classes', 'rare class'],
+  favours: ['pipeline', 'weights', 'matrix', 'three classes'],
+  excludes: ['rare class'],
   async check(plain) {
     const [job, isColumn] = [drawMargins(plain, () => plain.random.normal()), drawForm(plain)];
     const { library, subject, table } = job;
@@ -145,13 +156,13 @@ const folds: Law = {
     // The test rows come first, so that no row of the fold has its own index.
     const all = [...table.test, ...table.train];
     const [indices, count] = [[...all.keys()], table.test.length];
-    const { X, options } = present(job, all, isColumn);
+    const { X, named, options } = present(job, all, isColumn);
     const predicted: number[] = await library.crossValPredict(
       createEstimator(job) as never,
       X as never,
       toLabels(job, all),
       {
-        baseMargin: 'margin',
+        ...named,
         ...options,
         ...(toWeights(table.train) && { sampleWeight: all.map((row) => row[weightColumn] ?? 1) }),
         cv: [[indices.slice(count), indices.slice(0, count)]],

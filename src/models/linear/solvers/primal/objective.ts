@@ -57,16 +57,30 @@ export function describeLoss(run: Run) {
 }
 type LossArguments = ReturnType<typeof describeLoss>;
 
-export const locateOffsets = ({ offsets, first }: Samples, row: number): number =>
-  offsets === undefined ? 0 : offsets + (row - first) * 8;
+export const locateOffsets = ({ offsets, offsetWidth = 1, first }: Samples, row: number): number =>
+  offsets === undefined ? 0 : offsets + (row - first) * offsetWidth * 8;
+
+/** The kernel for several classes takes no offsets, so it gets a copy of the scores that has them. A single one is the last class's. */
+function addClassOffsets(ctx: Worker, { row, count }: Chunk<unknown>, Z: number): number {
+  const [{ arena, data }, { width, classes }, { shifted }] = [ctx, ctx.shape, getMemory(ctx)];
+  if (shifted === 0) return Z;
+  const [{ f64 }, { offsetWidth = 1 }] = [arena, data];
+  const [from, to] = [locateOffsets(data, row) / 8, shifted / 8 + classes - offsetWidth];
+  arena.copy(shifted, Z, count * width * 8);
+  for (let i = 0; i < count; i++)
+    for (let k = 0; k < offsetWidth; k++)
+      f64[to + i * width + k]! += f64[from + i * offsetWidth + k]!;
+  return shifted;
+}
 
 /** Evaluates the scores at `Z` into the scratch U, the curvatures at `H`, and the worker's sums. */
 function evaluateScores(
   ctx: Worker,
   chunk: Chunk<unknown>,
   { code: loss, parameter, sigma, slack, isSmoothed: smooths }: LossArguments,
-  { Z, H, multipliers }: Readonly<Record<'Z' | 'H' | 'multipliers', number>>,
+  { Z: scores, H, multipliers }: Readonly<Record<'Z' | 'H' | 'multipliers', number>>,
 ): void {
+  const Z = addClassOffsets(ctx, chunk, scores);
   const [{ classes }, { U, sums, work }] = [ctx.shape, getMemory(ctx)];
   const [offsets, duals] = [locateOffsets(ctx.data, chunk.row), smooths ? multipliers : 0];
   const operands = { loss, classes, parameter, sigma, slack, offsets, duals, Z, U, H, sums, work };

@@ -18,7 +18,7 @@ export const countNarrowBytes = ({ data, columns, width }: Shape): number =>
 export const countRowBytes = ({ width, scoreCopies, hasMultipliers }: Shape): number =>
   width * (4 + 8 * scoreCopies + (hasMultipliers ? 8 : 0));
 
-function createMemory({ arena, shape }: Worker) {
+function createMemory({ arena, shape, data }: Worker) {
   const cells = (shape.chunkRows + 4) * shape.width;
   const { length } = lossSumNames;
   return {
@@ -26,6 +26,8 @@ function createMemory({ arena, shape }: Worker) {
     U: arena.allocate(cells * 8),
     H: arena.allocate(cells * 4),
     change: arena.allocate(cells * 8),
+    /** Scores of several classes, with their offsets. */
+    shifted: data.offsets !== undefined && shape.classes > 1 ? arena.allocate(cells * 8) : 0,
     work: arena.allocate(Math.max(lossWorkBytes(shape.chunkRows), hessianWorkBytes(shape.width))),
     /** Two vectors in f32. */
     narrow: arena.allocate(2 * countNarrowBytes(shape)),
