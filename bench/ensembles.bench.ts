@@ -1,4 +1,5 @@
 // Calibration and stacking against scikit-learn, with the same members, on the synthetic tables of the quality sweep.
+// On categories and text the linear members differ: ours also standardize these columns.
 //
 //   --seed N    draws other tables
 //   --count N   the number of tables for each ensemble
@@ -107,15 +108,21 @@ async function compare(job: Job): Promise<number[]> {
   return [];
 }
 
-const lines: string[][] = [];
-for (const [e, ensemble] of ensembles.entries()) {
-  const ratios: number[] = [];
-  for (const i of upTo(Number(values.count)))
-    ratios.push(...(await compare(drawJob(ensemble, 1000 * e + i))));
-  ratios.sort((a, b) => a - b);
-  const quantiles = [0.5, 0, 1].map((level) => ratios[Math.round(level * (ratios.length - 1))]!);
-  lines.push([ensemble[0], String(ratios.length), ...quantiles.map((ratio) => ratio.toFixed(3))]);
+function summarize(title: string, ratios: readonly number[]): string[] {
+  const sorted = ratios.toSorted((a, b) => a - b);
+  const quantiles = [0.5, 0, 1].map((level) => sorted[Math.round(level * (sorted.length - 1))]!);
+  return [title, String(sorted.length), ...quantiles.map((ratio) => ratio.toFixed(3))];
 }
+
+const ratios = ensembles.map((): number[] => []);
+for (const [e, ensemble] of ensembles.entries())
+  for (const i of upTo(Number(values.count)))
+    ratios[e]!.push(...(await compare(drawJob(ensemble, 1000 * e + i))));
+const lines = [
+  ...ensembles.map(([title], e) => summarize(title, ratios[e]!)),
+  summarize('all calibrations', ratios.slice(0, calibrations.length).flat()),
+  summarize('all stacks', ratios.slice(calibrations.length).flat()),
+];
 table(
   `Test loss over ${peer ? "scikit-learn's" : "a constant's"}`,
   ['ensemble', 'tables', 'median', 'lowest', 'highest'],
