@@ -193,6 +193,17 @@ test('the …CV classes return the model of the best candidate', async () => {
   await assertRefused(() => new P.RidgeCV({ alpha: 1 } as never), 'no option alpha');
 });
 
+test('LassoCV takes path and pathRatio like alphas and eps', async () => {
+  const listAlphas = async (options: P.LassoCVOptions) =>
+    (await new P.LassoCV({ ...one, ...options }).fit(line.X, line.y)).path.map(
+      ({ alpha }) => alpha,
+    );
+  assert.equal(
+    await listAlphas({ path: 4, pathRatio: 0.1 }),
+    await listAlphas({ alphas: 4, eps: 0.1 }),
+  );
+});
+
 test('RidgeCV chooses one alpha for all targets of a two-dimensional y', async () => {
   const { X, y } = line;
   const [Y, alphas] = [y.map((value, i) => [value, X[i]![0]! + Math.sin(i)]), [1e4, 0.1, 300]];

@@ -40,9 +40,9 @@ type SearchOptions = Pick<FoldOptions, 'cv'> & {
 };
 
 type PathOptions = Pick<FoldOptions, 'cv'> & {
-  /** The candidates, or their number on a path down from the smallest value that zeroes all coefficients. Default: 100. */
+  /** The candidates, or their number on a path down from the smallest value that zeroes all coefficients. Default: `path`, or 100. */
   readonly alphas?: number | readonly number[];
-  /** The last value of the path, as a fraction of the first. Default: 0.001. */
+  /** The last value of the path, as a fraction of the first. Default: `pathRatio`, or 0.001. */
   readonly eps?: number;
 };
 
@@ -125,7 +125,7 @@ async function searchGrid(
 }
 
 async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): Promise<object> {
-  const { alphas = 100, eps = 1e-3, cv = 5, l1Ratio } = params;
+  const { alphas = params.path || 100, eps = params.pathRatio ?? 1e-3, cv = 5, l1Ratio } = params;
   const mixes =
     l1Ratio === undefined ? [{}] : [l1Ratio].flat().map((share) => ({ l1Ratio: share }));
   if (mixes.length === 0) throw configError('l1Ratio must have a candidate', 'an empty list');
