@@ -1,6 +1,7 @@
 // Voting, stacking and calibration, against what their members give when they are fitted by hand.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createRandom } from '../../../bench/quality/random.ts';
@@ -253,6 +254,38 @@ test('ensembles: curves and default final estimators suit any unit of weights an
     return (await model.predict(narrow)).map((y) => y / scale);
   };
   assertClose(await predict(unit), await predict(1), 1e-3);
+});
+
+const createTunedVote = () =>
+  new P.VotingClassifier(
+    [
+      ['unused', 'drop'],
+      ['tuned', new P.KNeighborsClassifier({ threads })],
+    ],
+    { voting: 'soft' },
+  );
+
+test('stacking: the folds replay the members of a nested ensemble', async () => {
+  /** Messages to the threads are a measure of work that no load affects. */
+  async function countMessages(member: P.EnsembleMember) {
+    const spy = mock.method(MessagePort.prototype, 'postMessage');
+    await new P.StackingClassifier([['one', member]], { cv: 3, threads }).fit(X, flags);
+    spy.mock.restore();
+    return spy.mock.callCount();
+  }
+  const nested = await countMessages(createTunedVote());
+  const plain = await countMessages(new P.KNeighborsClassifier({ threads }));
+  assert.ok(nested <= 1.1 * plain, `${nested} against ${plain}`);
+});
+
+test('calibration: the clone of a loaded nested ensemble replays nothing', async () => {
+  const fresh = new P.CalibratedClassifierCV(createTunedVote(), { cv: 2 });
+  const loaded = await P.load(await P.toBytes(await fresh.fit(X, flags)), P.CalibratedClassifierCV);
+  const other = numbers.map((y) => y > 2);
+  assert.equal(
+    await (await loaded.clone().fit(X, other)).predictProba(X),
+    await (await fresh.fit(X, other)).predictProba(X),
+  );
 });
 
 test('ensembles: with times, no model learns from later rows', async () => {

@@ -75,7 +75,8 @@ async function planCurves(
   if (ensemble === false && !isFitted)
     return { folds: iterateFolds(training, targets), isPooled: true };
   const folds: HeldOutFold[] = [];
-  for await (const fold of iterateFolds(training, targets)) folds.push(fold);
+  for await (const fold of iterateFolds(training, targets, { storesModels: true }))
+    folds.push(fold);
   const counts = folds.map(({ rows }) => listClassIndices(targets, rows).size);
   if (!counts.includes(1)) return { folds, isPooled: false };
   if (isFitted) throw configError('the rows that calibrate a model need two classes', 'one');

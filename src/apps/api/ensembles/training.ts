@@ -217,12 +217,35 @@ export type HeldOutFold = {
   readonly rows: Int32Array;
 };
 
+/** The options that make `part` replay `model`. Those of an ensemble go to its members. */
+function listReplayOptions(part: Part | undefined, model: object): [string, object][] {
+  if (!part || isFrozen(part)) return [];
+  if (!ensembleEstimators.has(part)) {
+    const fitted = findLoadSpec(part.constructor) && findFitted(model);
+    return fitted && !isEnsemble(fitted) ? [['settings', model]] : [];
+  }
+  const { estimator, estimators = [['estimator', estimator]] } = part.params as {
+    readonly estimator?: Part;
+    readonly estimators?: readonly (readonly [string, Part | 'drop' | undefined])[];
+  };
+  const models = Reflect.get(model, 'estimators') as readonly object[];
+  return estimators
+    .filter(([, member]) => member !== 'drop')
+    .flatMap(([name, member], m) =>
+      listReplayOptions(member as Part, models[m]!).map(([key, own]): [string, object] => [
+        `${name}__${key}`,
+        own,
+      ]),
+    );
+}
+
 /** A fold replays the settings of the member's model of all rows: it has the same column types, and repeats no trial. */
-function replaySettings({ estimator, model }: TrainedMember): Part {
-  const fitted = findFitted(model);
-  const hasSettings = findLoadSpec(estimator.constructor) && fitted && !isEnsemble(fitted);
-  return hasSettings && !isFrozen(estimator)
-    ? (estimator.clone!({ settings: model } as never) as Part)
+function replaySettings({ estimator, model }: TrainedMember, isStored: boolean): Part {
+  // The members of a stored ensemble would keep the replay among their options.
+  if (isStored && ensembleEstimators.has(estimator)) return estimator;
+  const options = listReplayOptions(estimator, model);
+  return options.length > 0
+    ? (estimator.clone!(Object.fromEntries(options) as never) as Part)
     : estimator;
 }
 
@@ -255,6 +278,7 @@ function* createCountedFolds(training: Training, targets: Float64Array) {
 export async function* iterateFolds(
   training: Training,
   targets: Float64Array,
+  { storesModels = false } = {},
 ): AsyncGenerator<HeldOutFold> {
   const { members, features, params, classes } = training;
   const { signal } = params;
@@ -277,7 +301,7 @@ export async function* iterateFolds(
     const { train, test } = await runCooperatively(folds.select(fold, isPrivate), signal);
     const models = isTrainable[fold] ? [] : fullModels;
     for (const member of isTrainable[fold] ? members : [])
-      models.push(await fitPart(replaySettings(member), { ...train, signal }));
+      models.push(await fitPart(replaySettings(member, storesModels), { ...train, signal }));
     yield { models, X: test.X, rows: holdout };
   }
 }
