@@ -384,7 +384,14 @@ function selectHoldout({ host, world }: Session, request: NetRequest, heldOut: n
       msg`${rule}: use --validation-fraction, a validation fraction`,
     );
   }
-  return joinValidation(host.arena, data, { validation, heldOut });
+  // A pass's loss is divided by the number of rows, so their weights need a mean of 1.
+  const weights = validation?.weights && {
+    ...validation.weights,
+    sum: validation.rows,
+    areWhole: false,
+  };
+  const scaled = validation && { ...validation, ...(weights && { weights }) };
+  return joinValidation(host.arena, data, { validation: scaled, heldOut });
 }
 
 /** Chooses the rows that a run holds out. */

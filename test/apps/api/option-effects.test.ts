@@ -109,6 +109,15 @@ test('evalSet takes a list of weights, also in a pipeline, and counts for evalMe
   await assertRefused(() => trees.fit(X, y, { evalSet }), 'weights for the training rows too');
 });
 
+test("a network's validation loss is the weighted mean", async () => {
+  const sampleWeight = y.map((label, i) => 1 + 4 * label + (i % 2));
+  const call = { evalSet: { X, y, sampleWeight }, sampleWeight: sampleWeight.toReversed() };
+  const model = await new library.MLPClassifier({ ...one, maxIter: 3 }).fit(X, y, call);
+  const { logLoss } = await model.score(X, y, { sampleWeight });
+  const best = Math.min(...model.history.validation);
+  assert.ok(best >= 0.999 * logLoss && best < 1.2 * logLoss, `${best} against ${logLoss}`);
+});
+
 test('a custom algorithm warns about fields that have no effect', async () => {
   const program = library.defineSamples({
     passes: 1,
