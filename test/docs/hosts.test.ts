@@ -1,4 +1,4 @@
-// The custom programs in docs/, trained with their documented commands,
+// The custom programs and objectives in docs/, trained with their documented commands,
 // are bit-identical on 1, 2 and 3 hosts.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,8 +29,8 @@ for (const page of readPages()) {
       const own = createPageFolder(folder, page, path);
       process.chdir(own);
       writeFileSync(path, code);
-      const isTrain = ([command, model]: readonly string[]) =>
-        command === 'train' && model === `./${path}`;
+      const isTrain = (words: readonly string[]) =>
+        words[0] === 'train' && words.includes(`./${path}`);
       const words = [...(commands.find(isTrain) ?? []), '--consistency', 'bsp'];
       const request = parseCommandLine(words, await listAvailableModels(words, models));
       assert.ok(request.kind === 'job' && request.job.command === 'train', words.join(' '));
