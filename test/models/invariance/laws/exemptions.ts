@@ -38,6 +38,11 @@ export const exemptions: readonly Entry[] = [
       'a matrix is not standardized, so a penalty that suits a column of millions zeroes all others, and no label is outlying for a constant',
   },
   {
+    cells: /^MultinomialNB .*\[.*rare class.*: more rows/,
+    reason:
+      'it maximizes the joint likelihood, not that of the classes: on dependent counts, more rows of a rare class make it confidently wrong',
+  },
+  {
     cells: /^MultinomialNB .*\[.*offsets.*: a search by any metric/,
     reason:
       'it sees only proportions, which large offsets make almost constant, so neither model is the better one',
