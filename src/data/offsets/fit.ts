@@ -11,8 +11,8 @@ export type Interval = { readonly least: number; readonly largest: number };
 export type OffsetRules = {
   /** Why the model allows no column offsets. A column far from zero then gets a warning instead. */
   readonly needsOrigin?: string | undefined;
-  /** True if the model needs the last digits of fractions. Others do without that offset, so their exports take float32. */
-  readonly keepsFractions?: boolean | undefined;
+  /** True if the model compares rows, and so needs the last digits of fractions. Others do without that offset, so their exports take float32. */
+  readonly comparesRows?: boolean | undefined;
   /** Replaces `ROUNDED_RATIO`. */
   readonly roundedRatio?: number | undefined;
 };
@@ -52,13 +52,13 @@ export function mayBeFar(range: Interval): boolean {
 /** True if float32 loses digits that an offset would keep; without rules, for any model. `examples`: other values of the column. */
 function gainsDigits(
   range: Interval,
-  { needsOrigin, keepsFractions, roundedRatio = ROUNDED_RATIO }: OffsetRules = {
-    keepsFractions: true,
+  { needsOrigin, comparesRows, roundedRatio = ROUNDED_RATIO }: OffsetRules = {
+    comparesRows: true,
   },
   examples: readonly number[] = [],
 ): boolean {
   if (needsOrigin !== undefined || !hasRatio(range, roundedRatio)) return false;
-  if (keepsFractions !== true) return magnitude(range) > FLOAT32_INTEGERS;
+  if (comparesRows !== true) return magnitude(range) > FLOAT32_INTEGERS;
   return [range.least, range.largest, ...examples].some(isRounded);
 }
 

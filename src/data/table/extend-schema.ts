@@ -78,7 +78,7 @@ async function extendWords(
   session: Session,
   probes: Probes,
   { feature, column }: { readonly feature: WordsColumn; readonly column: ColumnStats },
-  { keepsColumns = false, table }: SamplesOptions,
+  { keepsColumns = false, comparesRows = false, table }: SamplesOptions,
 ): Promise<WordsColumn> {
   const { words, rarity, cells } = feature;
   const mark = session.arena.mark();
@@ -88,7 +88,8 @@ async function extendWords(
     field: column.at,
     rows: column.rows,
     pairs: words.some(isBigram) || (cells !== undefined && table?.phrases === true),
-    keepsRare: !keepsColumns,
+    // Stored rows have lost their rare words. New rows that kept theirs would be further from every query.
+    keepsRare: !keepsColumns && !comparesRows,
   });
   session.arena.release(mark);
   const added = selectNewWords(batch, new Set(words));

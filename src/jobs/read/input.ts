@@ -96,7 +96,7 @@ export type ReadContext = Pick<
   | 'coded'
   | 'manyCategories'
   | 'hasRatingIds'
-  | 'keepsFractions'
+  | 'comparesRows'
   | 'splitsTagsIntoWords'
   | 'distinctValuesMax'
   | 'keepsWeightLayout'

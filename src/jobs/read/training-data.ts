@@ -128,7 +128,7 @@ export async function readTrainingData(
     ids: model.ids,
     template: job.replay?.template,
     hasRatingIds: model.hasRatingIds === true,
-    keepsFractions: model.comparesRows === true,
+    comparesRows: model.comparesRows === true,
     keepsColumns: model.hasFixedColumns === true || isProgramPath(job.model),
     needsOrigin: explainOrigin(model, job.options),
     ...reading,

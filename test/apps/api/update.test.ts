@@ -356,6 +356,23 @@ test('a network learns from single rows, in any unit, and converges to the share
   near((await classes.at(-1).predictProba([[1]]))[0]![1]!, 0.25, 0.07, 'probability');
 });
 
+test('neighbours: the tags of a single row do not move new rows away from the queries', async () => {
+  const draw = (batch: number, y: number) =>
+    times(60, (i) => ({ x: prng.uniform(), tags: `t${i % 2},r${batch}n${i},s${batch}n${i}`, y }));
+  const options = { ...oneThread, nNeighbors: 3, table: { tags: ['tags'] } };
+  const warmStart = await new P.KNeighborsRegressor(options).fit(
+    draw(0, 0).with(0, { x: 0, tags: 't0', y: 0.1 }),
+    'y',
+  );
+  const model = await new P.KNeighborsRegressor({ ...options, warmStart }).fit(draw(1, 1), 'y');
+  near(
+    (await model.predict(draw(2, 0))).reduce((a, b) => a + b) / 60,
+    0.5,
+    0.2,
+    'share of new rows',
+  );
+});
+
 test('k-means gives a scale to a column that was constant', async () => {
   const rows = drawMachines(40).map(({ state: _, ...row }) => row);
   const options = { ...oneThread, nClusters: 2, standardize: true };

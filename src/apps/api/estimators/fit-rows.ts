@@ -236,7 +236,7 @@ function* planLoading(
     sharesOnes: true,
     ...(hasUserCode(options) && { numbersRows: true }),
     hasRatingIds: model.hasRatingIds,
-    keepsFractions: model.comparesRows === true,
+    comparesRows: model.comparesRows === true,
     keepsColumns: model.hasFixedColumns,
     isIncremental: fit.isIncremental,
     manyCategories: model.takesManyCategories?.(options),

@@ -63,7 +63,7 @@ export function* chooseOffsets(
     like,
     rowColumns = {},
     needsOrigin,
-    keepsFractions,
+    comparesRows,
   }: Pick<SamplesOptions, 'like' | 'rowColumns'> & OffsetRules,
 ): Steps<{ readonly offsets: readonly ColumnOffset[]; readonly warnings: readonly string[] }> {
   if (like !== undefined) return { offsets: listOffsets(like), warnings: [] };
@@ -83,7 +83,7 @@ export function* chooseOffsets(
     if (column % 1024 === 1023) yield;
     const readValue = (row: number) => readCell(kept?.[row] ?? row, column);
     if (isOrdinaryColumn(rows, replaceMissing(rows, readValue))) continue;
-    const range = yield* findFarRange(rows, readValue, { needsOrigin, keepsFractions });
+    const range = yield* findFarRange(rows, readValue, { needsOrigin, comparesRows });
     if (range === undefined || roles.includes(column)) continue;
     if (needsOrigin === undefined) offsets.push({ column, offset: fitOffset(range)! });
     else if (losesDigits(range)) {

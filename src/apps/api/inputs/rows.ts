@@ -103,7 +103,7 @@ export type RowsOptions = Pick<
   | 'rowColumns'
   | 'weightRules'
   | 'needsOrigin'
-  | 'keepsFractions'
+  | 'comparesRows'
   | 'sharesOnes'
   | 'compared'
   | 'like'
