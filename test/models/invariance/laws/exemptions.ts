@@ -14,6 +14,23 @@ export const exemptions: readonly Entry[] = [
   },
   {
     cells:
+      /\(ensemble \w+ of (linear|calibrated svm|svm).*\[.*(matrix|pipeline).*: the unit of the weights/,
+    reason:
+      'on a matrix, its linear member has a penalty that is relative to the sum of the weights',
+  },
+  {
+    cells:
+      /\(boosting regressor\).*\[.*(rare categories|integer ids).*: a built-in loss, written as/,
+    reason:
+      "a split on many categories is penalized by the noise variance, which the built-in loss estimates before the last round's tree, and a custom one after it",
+  },
+  {
+    cells: /\(cnn classifier\).*maxIter:.*\[.*rare class.*: at a learning rate/,
+    reason:
+      'it starts at equal probabilities, and a step of Adam moves a bias by at most about the rate: few steps cannot reach the log odds of a rare class',
+  },
+  {
+    cells:
       /(fitIntercept:false|interceptScaling|withMean:false|metric:cosine).*: a shift of a column/,
     reason: 'the option makes the model depend on the origin',
   },
