@@ -132,6 +132,22 @@ const otherSubjects: readonly Subject[] = [
   define('NMF', 'unlabelled', { ...once, nComponents: 2 }),
   define('DictionaryLearning', 'unlabelled', { ...once, nComponents: 2 }),
   define('MetricLearning', 'classes', { ...once, nComponents: 2 }),
+  define('VotingClassifier', 'classes', { estimators: [['bayes', createBayes()]], voting: 'soft' }),
+  define('VotingRegressor', 'numbers', { estimators: [['ridge', new library.Ridge()]] }),
+  define('StackingClassifier', ['classes', 'records'], {
+    estimators: [['bayes', createBayes()]],
+    cv: 2,
+  }),
+  define('StackingRegressor', 'numbers', {
+    estimators: [['ridge', new library.Ridge()]],
+    cv: 2,
+    passthrough: true,
+  }),
+  define('CalibratedClassifierCV', 'classes', {
+    estimator: createBayes(),
+    cv: 2,
+    method: 'isotonic',
+  }),
   define('MinMaxScaler', 'unlabelled'),
   define('RobustScaler', 'unlabelled'),
   {

@@ -25,7 +25,7 @@ import {
 import {
   isFrozen,
   iterateFolds,
-  listClassIndices,
+  findTwoClasses,
   readCountWeights,
   readTargets,
   type HeldOutFold,
@@ -77,7 +77,7 @@ async function planCurves(
   const folds: HeldOutFold[] = [];
   for await (const fold of iterateFolds(training, targets, { storesModels: true }))
     folds.push(fold);
-  const counts = folds.map(({ rows }) => listClassIndices(targets, rows).size);
+  const counts = folds.map(({ rows }) => findTwoClasses(targets, rows).size);
   if (!counts.includes(1)) return { folds, isPooled: false };
   if (isFitted) throw configError('the rows that calibrate a model need two classes', 'one');
   if (ensemble === true && counts.every((count) => count < 2))
@@ -108,7 +108,7 @@ async function calibrate(
     const fitting = fitCurves(method, {
       columns,
       targets: rows.map((row) => indices[targets[row]!] ?? -1),
-      weights: Float64Array.from(rows, (row) => weights?.[row] ?? 1),
+      weights: new Float64Array(rows).map((row) => weights?.[row] ?? 1),
     });
     const calibration = { output, curves: await runCooperatively(fitting, signal) };
     return [{ name: member.name, calibration, model, trained: describeFoldModel(model, member) }];

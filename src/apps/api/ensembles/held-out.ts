@@ -43,7 +43,7 @@ export async function collectOutputs(
   const order = await runCooperatively(sorting, signal);
   const ordering = mapInSteps(order.length, cellCost, (i) => columns[order[i]!]!);
   return {
-    rows: Int32Array.from(order, (i) => rows[i]!),
+    rows: new Int32Array(order).map((i) => rows[i]!),
     columns: await runCooperatively(ordering, signal),
   };
 }

@@ -4,10 +4,12 @@ import { configError, throwConfigError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { camelCase } from '../../../base/name-case.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { cellCost, mapInSteps } from '../../../base/steps.ts';
 import { countOutputColumns } from '../../../models/ensemble/outputs.ts';
 import { hasOutput } from '../../../models/ensemble/stored.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
 import { LogisticRegression } from '../estimators/linear-models.ts';
+import { markCaptured } from '../inputs/capture-input.ts';
 import { attachRowValues, takeRowValues } from '../inputs/row-values.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { omitColumns, selectRows } from '../inputs/selection.ts';
@@ -135,7 +137,11 @@ async function stackMembers(
   if (heldOut.rows.length === 0) throwNoRows();
   const names = options.passthrough === true ? nameOutputs(training, outputs) : undefined;
   const X = await runCooperatively(createFinalRows(training, heldOut, names), signal);
-  const y = Array.from(heldOut.rows, (row) => labels[known[row]!] ?? known[row]);
+  const readLabel = (row: number) => labels[known[row]!] ?? known[row];
+  const labelling = mapInSteps(heldOut.rows.length, cellCost, (i) => readLabel(heldOut.rows[i]!));
+  const y = await runCooperatively(labelling, signal);
+  // Nobody else has these rows, so `fit` need not copy them before it returns.
+  markCaptured(X);
   const tableNames = isMatrix(features) ? undefined : names;
   const estimator = configurePart(final, selectSharedParams(training, tableNames));
   const model = await fitPart(estimator, { X, y, signal });

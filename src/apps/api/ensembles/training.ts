@@ -249,8 +249,13 @@ function replaySettings({ estimator, model }: TrainedMember, isStored: boolean):
     : estimator;
 }
 
-export const listClassIndices = (targets: Float64Array, rows: Int32Array) =>
-  new Set(Array.from(rows, (row) => targets[row]!).filter((target) => target >= 0));
+/** The first two classes among the rows, as far as they have any. */
+export function findTwoClasses(targets: Float64Array, rows: Int32Array): Set<number> {
+  const found = new Set<number>();
+  for (let i = 0; i < rows.length && found.size < 2; i++)
+    if (targets[rows[i]!]! >= 0) found.add(targets[rows[i]!]!);
+  return found;
+}
 
 /** The folds of the rows that count, so that a skipped row moves no other. Folds that the caller gives are those of all rows. */
 function* createCountedFolds(training: Training, targets: Float64Array) {
@@ -289,10 +294,10 @@ export async function* iterateFolds(
   }
   const folds = await runCooperatively(createCountedFolds(training, targets), signal);
   const isTrainable = folds.splits.map(
-    ({ train }) => classes.length === 0 || listClassIndices(targets, train).size > 1,
+    ({ train }) => classes.length === 0 || findTwoClasses(targets, train).size > 1,
   );
   const heldOut = folds.splits.flatMap(({ holdout }, fold) =>
-    isTrainable[fold] && classes.length > 0 ? [...listClassIndices(targets, holdout)] : [],
+    isTrainable[fold] && classes.length > 0 ? [...findTwoClasses(targets, holdout)] : [],
   );
   const needsAllFolds = new Set(heldOut).size < 2;
   const isPrivate = members.every((one) => estimatorInfos.get(one.estimator)?.prefixes[0] === '');
