@@ -99,7 +99,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/custom/',
       'src/models/anywhere/',
       'src/models/ensemble/',
-      'src/models/auto/members.ts',
       'src/models/auto/model.ts',
       'src/models/auto/runner.ts',
       'src/models/search/',

@@ -17,7 +17,7 @@ import { findModel } from '../registry.ts';
 import { chooseBlend, type Blend } from './blend.ts';
 import { applyCandidate, type Candidate } from './candidates.ts';
 import { joinHeldOutRows } from './held-out.ts';
-import { formatMembers } from './members.ts';
+import { formatMembers } from '../ensemble/chosen-members.ts';
 import {
   crossValidate,
   enterCandidates,

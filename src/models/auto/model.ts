@@ -32,7 +32,7 @@ import { boosting } from '../trees/boosting/model.ts';
 import { selectBest } from './best.ts';
 import { listCandidates, listMembers, capFolds, type Candidate } from './candidates.ts';
 import { startBudgetClock } from './clock.ts';
-import type { ChosenMember } from './members.ts';
+import type { ChosenMember } from '../ensemble/chosen-members.ts';
 import { isLarge, planTrials, type CandidateRequest, type TrialPlan } from './plan.ts';
 import { openCandidateRows, pickLocalRows } from './rows.ts';
 import type { TrialRunner } from './runner.ts';

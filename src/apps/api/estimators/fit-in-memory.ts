@@ -9,7 +9,7 @@ import {
 import type { TrainingSetup } from '../../../jobs/resolve/data-defaults-types.ts';
 import { countFreeBytes } from '../../../jobs/memory/budget.ts';
 import { fit, type Fit } from '../../../jobs/train/fit.ts';
-import { formatMembers } from '../../../models/auto/members.ts';
+import { formatMembers } from '../../../models/ensemble/chosen-members.ts';
 import type { Choice, Chooser } from '../../../models/auto/model.ts';
 import type { Model, Session, TrainOutcome, TrainRequest } from '../../../models/core/model.ts';
 import {

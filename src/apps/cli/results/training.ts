@@ -14,7 +14,7 @@ import { isProgramPath } from '../../../base/program-path.ts';
 import type { InputOptions, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import type { DataSummary } from '../../../jobs/read/data-summary.ts';
 import { isConvergenceMetric, stepInfoNames } from '../../../tools/dashboard/reading/progress.ts';
-import { formatMembers } from '../../../models/auto/members.ts';
+import { formatMembers } from '../../../models/ensemble/chosen-members.ts';
 import { catalogue } from '../../../models/catalogue.ts';
 import type { NextStep } from '../../../models/core/model.ts';
 import { traits } from '../../../models/traits/by-model.ts';
