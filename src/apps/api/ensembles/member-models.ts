@@ -84,7 +84,7 @@ function describeNumberColumns(
   return { ...facts, columnNames: names, schema };
 }
 
-/** The stored form of a model that has no code in the registry: see models/ensemble/plain-members.ts. */
+/** The stored form of a model that has no code in the registry: a scaler, polynomial features or a baseline. */
 function describePlainModel(model: object, fitted: Fitted, name: string): Fitted | undefined {
   const { options, summary, training, facts } = fitted;
   const scaler = training['scaler'] as ScalerState | undefined;
