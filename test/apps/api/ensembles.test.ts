@@ -345,7 +345,7 @@ test('ensembles: what they cannot do is refused', async () => {
   await assertRefused(() => new P.VotingClassifier([linear()] as never), 'takes named estimators');
   await assertRefused(() => new P.VotingClassifier(pair(), { weights: [1] }), 'weights must be 2');
   await assertRefused(() => new P.VotingClassifier(pair(), { forest__C: 1 }), 'linear__ or tree__');
-  await assertRefused(() => fit(own), 'one is your own');
+  await assertRefused(() => fit(own), 'one is a custom one');
   await assertRefused(() => fit(clusters), 'the step kmeans');
   await assertRefused(() => fit(new P.Ridge({ threads })), 'one must be a classifier');
   await assertRefused(

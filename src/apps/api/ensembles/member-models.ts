@@ -121,7 +121,8 @@ function describeStep(step: object, name: string): Fitted {
   const { code, model, facts } = fitted ?? {};
   const givesCodes = code?.input === 'samples' && (code.codes ?? model === 'dml');
   if (givesCodes && facts!.task !== 'classification') return fitted!;
-  const rule = `an ensemble cannot store the step ${model ?? 'of your own'} of the pipeline ${name}`;
+  const which = model === undefined ? 'a custom step' : `the step ${model}`;
+  const rule = `an ensemble cannot store ${which} of the pipeline ${name}`;
   return throwConfigError(`${rule}\nput the ensemble at the end of the pipeline instead`);
 }
 
@@ -159,7 +160,7 @@ export function describeMember(model: object, name: string): Fitted {
   const fitted = findFitted(model);
   if (fitted === undefined || 'program' in fitted.facts) {
     const rule = `an ensemble is saved as one model, so its members must be models of the library`;
-    return throwConfigError(`${rule}, and ${name} is your own`);
+    return throwConfigError(`${rule}, and ${name} is a custom one`);
   }
   const plain = describePlainModel(model, fitted, name);
   if (plain !== undefined) return plain;
