@@ -5,9 +5,10 @@ import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import { defineModel } from '../core/define.ts';
 import { integer, standardizeFlag } from '../core/options/options.ts';
 import { singlePassOptions } from '../core/options/unused.ts';
+import { storeSearchPoints } from './graph.ts';
 import { explainMetricOrigin, metricOption } from './metric.ts';
 import { describeNeighbours, findNearestPoints, runSearch } from './search.ts';
-import { estimatePointBytes, storePoints } from './store.ts';
+import { estimatePointBytes } from './store.ts';
 import { checkPoints, collectRowNames, declarePointAxes, type NeighboursFacts } from './stored.ts';
 
 export { createPointFinder } from './one-row.ts';
@@ -46,10 +47,10 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   keptOptions: () => ({ standardize: 'because the saved rows are stored with their scaling' }),
   axes: declarePointAxes,
   async train(session, { data, options: values, from }) {
-    const { run, facts, tensors } = await storePoints(session, data, { ...values, from });
+    const { run, facts, tensors } = await storeSearchPoints(session, data, { ...values, from });
     return {
       run,
-      tensors: tensors.filter(({ name }) => name !== 'targets'),
+      tensors,
       facts: { ...facts, neighbours: values.nNeighbors, ...collectRowNames(data, undefined, from) },
       passes: 1,
       objective: 0,
