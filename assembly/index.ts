@@ -51,6 +51,7 @@ export { fm_count, fm_scores } from './models/fm';
 export { kmeans_pack, kmeans_assign_dense } from './models/kmeans-dense';
 export { kmeans_measure, kmeans_compare, kmeans_sum_dense } from './models/kmeans-rows';
 export { kmeans_weights, kmeans_assign, kmeans_sum_cluster, kmeans_move_sums, kmeans_step } from './models/kmeans';
+export { medoid_cost } from './models/medoids';
 export { mf_rows_cg } from './models/mf-cg';
 export { mf_choice_users, mf_choice_items, mf_choice_rows, mf_choice_turn, mf_choice_scores } from './models/mf-choices';
 export { mf_row_starts, mf_place_rows, mf_confidence, mf_first_rows } from './models/mf-columns';
@@ -71,6 +72,9 @@ export { near_scale, near_search, near_votes, near_shares } from './models/neigh
 export { pairs_pull, pairs_nearest } from './models/pairs';
 export { rows_squares, rows_likeness, triangle_inverse } from './models/rbf';
 export { mlr_gradient, mlr_evaluate, mlr_sgd_step, batch_columns } from './models/softmax';
+export { span_start, span_offer, span_offer_links, span_list_open, span_merge } from './models/span-forest';
+export { span_open_links, span_close_links } from './models/span-link';
+export { span_build_tree, span_label_tree, span_search_tree } from './models/span-tree';
 export { net_move } from './nets/augmentation';
 export { net_rows, net_sparse, net_sparse_gradient, net_activate, net_activate_back } from './nets/layers';
 export { net_classes_loss, net_numbers_loss, net_columns_loss, net_targets_loss } from './nets/losses';

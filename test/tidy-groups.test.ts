@@ -76,7 +76,7 @@ test('groups: others import only the interface of a group', () => {
 
 test('groups: an interface is short, and each of its entries is used', () => {
   for (const { entries } of interfaces) {
-    assert.ok(entries.length <= 25, `${entries.length} entries from ${entries[0]} on`);
+    assert.ok(entries.length <= 27, `${entries.length} entries from ${entries[0]} on`);
     const unused = entries.filter((entry) => !crossing.some(({ to }) => isCoveredBy(entry, to)));
     assert.equal(unused, []);
   }

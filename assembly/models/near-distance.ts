@@ -2,6 +2,7 @@
 // they find the same points.
 import { hsum, madd } from '../simd';
 import { Ball, BALL_MARKER, visitBall } from './near-ball';
+import { cannotShorten, Link, LINK_MARKER, visitLink } from './span-link';
 
 /** Rounding error of a squared distance per column, relative to ‖x‖² + ‖y‖². */
 export const ROUNDING: f32 = 2.5e-7;
@@ -13,11 +14,24 @@ export function worstDistance(list: usize, k: i32): f32 {
   return load<f32>(list + (<usize>(k - 1) << 3));
 }
 
-/** True if a radius search has put a ball in the place of the list. */
+// @ts-ignore: decorator
+@inline
+function readMarker(list: usize, k: i32): i32 {
+  return load<i32>(list + (<usize>(k - 1) << 3), 4);
+}
+
+/** True if a radius search has put a ball, or a link, in the place of the list. */
 // @ts-ignore: decorator
 @inline
 export function isBall(list: usize, k: i32): bool {
-  return load<i32>(list + (<usize>(k - 1) << 3), 4) == BALL_MARKER;
+  return readMarker(list, k) <= BALL_MARKER;
+}
+
+/** True if a point need not be measured, because a link has no use for it. */
+// @ts-ignore: decorator
+@inline
+export function isRuledOut(list: usize, k: i32, point: i32): bool {
+  return readMarker(list, k) == LINK_MARKER && cannotShorten(changetype<Link>(list), point);
 }
 
 /** True for a ball that has found enough points. */
@@ -31,7 +45,11 @@ export function insertNeighbour(list: usize, k: i32, distance: f32, point: i32):
   const key = <u64>reinterpret<u32>(distance) << 32 | <u64>point;
   let at = list + (<usize>(k - 1) << 3);
   if (!(distance < Infinity) || rotl<u64>(load<u64>(at), 32) < key) return false;
-  if (isBall(list, k)) return visitBall(changetype<Ball>(list), point);
+  if (isBall(list, k)) {
+    if (readMarker(list, k) == BALL_MARKER) return visitBall(changetype<Ball>(list), point);
+    visitLink(changetype<Link>(list), distance, point);
+    return true;
+  }
   for (; at >= list + 32 && load<f32>(at - 32) > distance; at -= 32) {
     v128.store(at - 8, v128.load(at - 16));
     v128.store(at - 24, v128.load(at - 32));

@@ -24,11 +24,18 @@ export function near_normalize(count: i32, d: i32, rows: usize): void {
   for (; count > 0; count--, rows += <usize>d << 2) if (!normalize(d, rows)) store<f32>(rows, NO_DIRECTION);
 }
 
+/** The distance, from what a search ranks by. */
+// @ts-ignore: decorator
+@inline
+export function toDistance(metric: i32, rank: f32): f32 {
+  return metric == EUCLIDEAN ? sqrt(rank) : metric == COSINE ? min<f32>(rank / 2, 2) : rank;
+}
+
 /** Replaces what a search has ranked by with the squared distance, in `count` entries of lists. */
 export function near_square_distances(count: i32, metric: i32, lists: usize): void {
   for (; count > 0 && metric != EUCLIDEAN; count--, lists += 8) {
     if (load<i32>(lists, 4) < 0) continue;
-    const distance = metric == COSINE ? min<f32>(load<f32>(lists) / 2, 2) : load<f32>(lists);
+    const distance = toDistance(metric, load<f32>(lists));
     store<f32>(lists, distance * distance);
   }
 }

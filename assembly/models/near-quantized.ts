@@ -10,7 +10,7 @@ import {
   storeInPanels, sumError, padToPanels,
 } from '../linalg/quantized';
 import { addCandidate, Candidates, locateCandidates, markMeasured } from './near-candidates';
-import { addSquare, insertNeighbour, isBall, isFinished } from './near-distance';
+import { addSquare, insertNeighbour, isBall, isFinished, isRuledOut } from './near-distance';
 
 /** Writes the mean of four medians of three points, column by column. Unlike a plain mean, it is not moved by one outlier. */
 function writeCentre(d: i32, count: i32, points: usize, to: usize): void {
@@ -174,8 +174,10 @@ export function findByQuantizedProducts(
         const p = <usize>ctz(mask) >> 2, at = load<usize>(hit) + (<usize>(ctz(mask) & 3) << 2);
         const i = load<usize>(open + at), point = first + <i32>p, term = terms + (p << 2);
         if (at >= <usize>count << 2 || point >= last || (own && load<i32>(own + (i << 2)) == point)) continue;
+        const row = locateCandidates(candidates, k, i);
+        if (isRuledOut(row.list, k, point)) continue;
         const product = <f32>load<i32>(products + p * width + at) * load<f32>(steps + at) * (2 * load<f32>(term));
-        const lower = load<f32>(term, 32) - product + load<f32>(norms + at), row = locateCandidates(candidates, k, i);
+        const lower = load<f32>(term, 32) - product + load<f32>(norms + at);
         const margin = load<f32>(term, 16) + load<f32>(margins + at), rounding = error * (abs(lower) + 2 * margin);
         if (addCandidate(row, point, lower - rounding, 2 * (margin + rounding))) measureCandidates(d, rows + i * rowBytes, points, row);
         store<f32>(limits + at, row.limit * stretch - load<f32>(norms + at));

@@ -12,7 +12,7 @@ import { padToPanels } from '../linalg/quantized';
 import { openRow, rowColumns, rowValues } from '../data';
 import { madd } from '../simd';
 import { Candidates, clearCandidates, tightenLimit } from './near-candidates';
-import { insertNeighbour, isFinished, ROUNDING, squaredNorm, worstDistance } from './near-distance';
+import { insertNeighbour, isFinished, isRuledOut, ROUNDING, squaredNorm, worstDistance } from './near-distance';
 import { COSINE, MANHATTAN, NO_DIRECTION, normalize } from './near-metric';
 
 /** Added to upper bounds, to cover squares that underflow. */
@@ -57,7 +57,7 @@ function computeNorm(isManhattan: bool, n: usize, x: usize): f32 {
 }
 
 /** ‖x − y‖² or ‖x − y‖₁ for two sparse rows, summed in ascending order of columns. */
-function sparseDistance(isManhattan: bool, x: usize, xEnd: usize, xValues: usize, y: usize, yEnd: usize, yValues: usize): f32 {
+export function sparseDistance(isManhattan: bool, x: usize, xEnd: usize, xValues: usize, y: usize, yEnd: usize, yValues: usize): f32 {
   let sum: f32 = 0;
   while (x < xEnd && y < yEnd) {
     // Masks instead of branches: which row has the next column is unpredictable.
@@ -207,6 +207,7 @@ export function near_search_sparse(
       tightenLimit(row, load<f32>(sums + at) + norm + margin + 2 * load<f32>(margins + at) + MIN_MARGIN);
     }
     for (let at: usize = 0; (at = findBelow(sums, at, end, min(row.limit, worstDistance(lists, k)) - norm + margin)) < end; at += 4) {
+      if (isRuledOut(lists, k, first + <i32>(at >> 2))) continue;
       const from = load<usize>(starts + at) << 2, to = load<usize>(starts + at, 4) << 2;
       const distance = sparseDistance(isManhattan, xColumns, xColumns + (entries << 2), xValues, columns + from, columns + to, values + from);
       insertNeighbour(lists, k, distance, first + <i32>(at >> 2));

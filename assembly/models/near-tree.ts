@@ -10,7 +10,7 @@ const LEAF_POINTS: usize = 96;
 const SAMPLE_POINTS: usize = 24;
 
 @unmanaged
-class Tree {
+export class Tree {
   rowBytes: usize;
   points: usize;
   /** Nodes from this number on are leaves. */
@@ -31,7 +31,7 @@ const TREE_BYTES: usize = 64;
 
 /** `column` and `middle` are byte offsets. The points before `middle` are less than `split`. */
 @unmanaged
-class Node {
+export class Node {
   column: usize;
   split: f32;
   middle: usize;
@@ -40,7 +40,13 @@ const NODE_BYTES: usize = 12;
 
 // @ts-ignore: decorator
 @inline
-function isLeaf(tree: Tree, index: usize, begin: usize, end: usize): bool {
+export function locateNode(tree: Tree, index: usize): Node {
+  return changetype<Node>(tree.nodes + index * NODE_BYTES);
+}
+
+// @ts-ignore: decorator
+@inline
+export function isLeaf(tree: Tree, index: usize, begin: usize, end: usize): bool {
   return index >= tree.firstLeaf || end - begin <= LEAF_POINTS << 2;
 }
 
@@ -65,7 +71,7 @@ function chooseSplit(tree: Tree, node: Node, begin: usize, end: usize): void {
 
 function buildNode(tree: Tree, index: usize, begin: usize, end: usize): void {
   if (isLeaf(tree, index, begin, end)) return;
-  const node = changetype<Node>(tree.nodes + index * NODE_BYTES), order = tree.order, rowBytes = tree.rowBytes;
+  const node = locateNode(tree, index), order = tree.order, rowBytes = tree.rowBytes;
   chooseSplit(tree, node, begin, end);
   const values = tree.points + node.column, split = node.split, others = tree.columns;
   let middle = begin;
@@ -88,11 +94,11 @@ function addTerm(isManhattan: bool, sum: v128, difference: v128): v128 {
   return isManhattan ? f32x4.add(sum, f32x4.abs(difference)) : addSquare(sum, difference);
 }
 
-/** Measures 16 points at a time. Their distances go to the 64 bytes before the nodes. */
+/** Measures 16 points at a time. Their distances go to the 64 bytes after the gaps. */
 // @ts-ignore: decorator
 @inline
-function scanLeaf(isManhattan: bool, tree: Tree, begin: usize, end: usize): void {
-  const rowEnd = tree.row + tree.rowBytes, columnBytes = tree.columnBytes, distances = tree.nodes - 64;
+function scanPoints(isManhattan: bool, tree: Tree, begin: usize, end: usize): void {
+  const rowEnd = tree.row + tree.rowBytes, columnBytes = tree.columnBytes, distances = tree.gaps + tree.rowBytes;
   for (; begin < end; begin += 64) {
     let a = f32x4.splat(0), b = a, c = a, d = a;
     for (let x = tree.row, y = tree.columns + begin; x < rowEnd; x += 4, y += columnBytes) {
@@ -123,13 +129,19 @@ function scanLeaf(isManhattan: bool, tree: Tree, begin: usize, end: usize): void
   }
 }
 
+// @ts-ignore: decorator
+@inline
+export function scanLeaf(tree: Tree, begin: usize, end: usize): void {
+  if (tree.isManhattan) scanPoints(true, tree, begin, end);
+  else scanPoints(false, tree, begin, end);
+}
+
 function searchNode(tree: Tree, index: usize, begin: usize, end: usize): void {
   if (isLeaf(tree, index, begin, end)) {
-    if (tree.isManhattan) scanLeaf(true, tree, begin, end);
-    else scanLeaf(false, tree, begin, end);
+    scanLeaf(tree, begin, end);
     return;
   }
-  const node = changetype<Node>(tree.nodes + index * NODE_BYTES), middle = node.middle, gaps = tree.gaps;
+  const node = locateNode(tree, index), middle = node.middle, gaps = tree.gaps;
   const gap = load<f32>(tree.row + node.column) - node.split, outerGap = load<f32>(gaps + node.column);
   if (gap < 0) searchNode(tree, 2 * index, begin, middle);
   else searchNode(tree, 2 * index + 1, middle, end);
@@ -152,21 +164,18 @@ function treeWorkBytes(count: i32, d: i32, points: i32): usize {
   return TREE_BYTES + gaps + <usize>count * NODE_BYTES + order + <usize>d * (order + 64);
 }
 
-/** Like near_search, for points with few columns, and for the Manhattan metric. It needs no candidates. */
-export function near_search_tree(
-  count: i32, d: i32, metric: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
-): void {
+/** Builds a tree of the points [first, last), with at most `leaves` leaves. */
+export function buildTree(leaves: i32, d: i32, metric: i32, first: i32, last: i32, points: usize, work: usize): Tree {
   const tree = changetype<Tree>(work), rowBytes = <usize>d << 2, end = <usize>(last - first) << 2, columnBytes = end + 64;
-  const gaps = work + TREE_BYTES, nodes = gaps + rowBytes + 64, order = nodes + <usize>count * NODE_BYTES, columns = order + end;
+  const gaps = work + TREE_BYTES, nodes = gaps + rowBytes + 64, order = nodes + <usize>leaves * NODE_BYTES, columns = order + end;
   tree.rowBytes = rowBytes;
   tree.points = points;
-  tree.firstLeaf = <usize>count;
+  tree.firstLeaf = <usize>leaves;
   tree.gaps = gaps;
   tree.nodes = nodes;
   tree.order = order;
   tree.columns = columns;
   tree.columnBytes = columnBytes;
-  tree.k = k;
   tree.isManhattan = metric == MANHATTAN;
   memory.fill(gaps, 0, rowBytes);
   for (let at: usize = 0; at < end; at += 4) store<i32>(order + at, first++);
@@ -175,6 +184,23 @@ export function near_search_tree(
     const point = points + load<usize>(order + at) * rowBytes;
     for (let j: usize = 0, to = columns + at; j < rowBytes; j += 4, to += columnBytes) store<u32>(to, load<u32>(point + j));
   }
+  return tree;
+}
+
+/** A tree with the nodes and points of another, and its own gaps, so that several threads can search them. */
+export function copyTree(shared: usize, work: usize): Tree {
+  const tree = changetype<Tree>(work);
+  memory.copy(work, shared, TREE_BYTES);
+  tree.gaps = work + TREE_BYTES;
+  return tree;
+}
+
+/** Like near_search, for points with few columns, and for the Manhattan metric. It needs no candidates. */
+export function near_search_tree(
+  count: i32, d: i32, metric: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
+): void {
+  const tree = buildTree(count, d, metric, first, last, points, work), rowBytes = tree.rowBytes, end = <usize>(last - first) << 2;
+  tree.k = k;
   for (let i: usize = 0; i < <usize>count; i++) {
     tree.row = rows + i * rowBytes;
     tree.skip = own ? load<i32>(own + (i << 2)) : -1;

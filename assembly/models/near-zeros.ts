@@ -1,7 +1,7 @@
 // Nearest neighbours among dense points that are mostly 0, such as one-hot categories. Only the nonzero values of a
 // point are multiplied by the rows. ‖x‖² + ‖y‖² − 2 x·y has rounding errors, so it only selects candidates.
 import { madd } from '../simd';
-import { insertNeighbour, ROUNDING, squaredDistance, squaredNorm } from './near-distance';
+import { insertNeighbour, isRuledOut, ROUNDING, squaredDistance, squaredNorm } from './near-distance';
 
 /** Numbers of rows and of points that are multiplied at once. */
 const ROW_BLOCK: i32 = 64;
@@ -66,7 +66,7 @@ function filterCandidates(
     if (!near) continue;
     for (; near; near &= near - 1) {
       const i = j + ctz(near);
-      if (i >= pointCount || first + i == skip) continue;
+      if (i >= pointCount || first + i == skip || isRuledOut(list, k, first + i)) continue;
       insertNeighbour(list, k, squaredDistance(d, x, points + (<usize>i * <usize>d << 2)), first + i);
     }
     limit = f32x4.splat(load<f32>(worst) + slack);

@@ -261,6 +261,19 @@ const neighbourCalls = [
     timeModel((P, { X }) => new P.DBSCAN({ threads, eps: 0.03 }).fit(X), predictOne),
     callPeer('neighbors.NearestNeighbors(n_neighbors=1).fit(X)', 'kneighbors(row)'),
   ),
+  onPoints(100_000, 3)(
+    'HDBSCANModel.predictOne',
+    timeModel((P, { X }) => new P.HDBSCAN({ threads }).fit(X), predictOne),
+    callPeer('neighbors.NearestNeighbors(n_neighbors=10).fit(X)', 'kneighbors(row)'),
+  ),
+  onPoints(20_000, 3)(
+    'HDBSCANModel.dbscanClustering',
+    timeModel(
+      (P, { X }) => new P.HDBSCAN({ threads }).fit(X),
+      (model) => model.dbscanClustering(0.05),
+    ),
+    callPeer('cluster.HDBSCAN(copy=True).fit(X)', 'dbscan_clustering(0.05)'),
+  ),
 ];
 
 const fitPca = (P: Library, { X }: Table) => new P.PCA({ threads, nComponents }).fit(X);

@@ -25,6 +25,8 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'lanczos': async () => (await import('./factors/pca/lanczos/program.ts')).lanczosProgram,
   'code-variance': async () => (await import('./factors/pca/uncentred.ts')).codeVarianceProgram,
   'project-rows': async () => (await import('./factors/project.ts')).projectRows,
+  'hdbscan-medoids': async () => (await import('./hdbscan/centers.ts')).hdbscanMedoids,
+  'hdbscan-tree': async () => (await import('./hdbscan/program.ts')).hdbscanTree,
   'isolation-grow': async () => (await import('./isolation/grow.ts')).isolationGrow,
   'isolation-score': async () => (await import('./isolation/score.ts')).isolationScore,
   'mlr-evaluate': async () => (await import('./linear/mlr/evaluate.ts')).mlrEvaluate,

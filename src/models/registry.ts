@@ -38,6 +38,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
   'naive-bayes': async () => (await import('./bayes/model.ts')).naiveBayes,
   'gaussian-mixture': async () => (await import('./mixture/model.ts')).gaussianMixture,
   dbscan: async () => (await import('./dbscan/model.ts')).dbscan,
+  hdbscan: async () => (await import('./hdbscan/model.ts')).hdbscan,
   'truncated-svd': async () => (await import('./factors/pca/model.ts')).truncatedSvd,
   'neighbour-search': async () => (await import('./neighbours/unsupervised.ts')).neighbourSearch,
 };

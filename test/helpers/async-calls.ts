@@ -81,6 +81,7 @@ const mainSubjects: readonly Subject[] = [
   define('KMeans', 'unlabelled', { ...once, nClusters: 2 }),
   define('GaussianMixture', 'unlabelled', { ...once, nComponents: 2 }),
   define('DBSCAN', 'unlabelled', { eps: 0.25, minSamples: 2 }, 0.1),
+  define('HDBSCAN', 'unlabelled', { minSamples: 2, storeCenters: 'centroid' }, 0.1),
   define('IsolationForest', 'unlabelled', { nEstimators: 2, contamination: 0.1 }),
   define('NearestNeighbors', 'unlabelled', { nNeighbors: 2 }),
   define('LatentDirichletAllocation', ['texts', 'counts'], { ...once, nComponents: 2 }),
@@ -210,7 +211,7 @@ function listArguments(method: string, context: MethodContext): unknown[] | Prom
   if (isOne('recommend')) return ['u1'];
   if (isOne('similarItems')) return ['i1'];
   if (isOne('recommendAll')) return [];
-  const takesRows = `predict predictProba predictLogProba predictIntervals decisionFunction stagedPredict stagedPredictProba apply transform scoreSamples kneighbors explain shapValues aic bic perplexity`;
+  const takesRows = `predict predictProba predictLogProba predictIntervals decisionFunction stagedPredict stagedPredictProba apply transform scoreSamples kneighbors approximatePredict explain shapValues aic bic perplexity`;
   if (isOne(takesRows)) return [X];
   throw new Error(`the asynchronous method ${method} has no case`);
 }

@@ -116,6 +116,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/bayes/model.ts',
       'src/models/clusters/kmeans.ts',
       'src/models/dbscan/model.ts',
+      'src/models/hdbscan/model.ts',
       'src/models/factors/dictionary/model.ts',
       'src/models/factors/dml/model.ts',
       'src/models/factors/mf/ids.ts',

@@ -14,6 +14,7 @@ const options: Readonly<Record<string, string>> = {
   'naive-bayes': '',
   'neighbour-search': '',
   dbscan: '--eps 38',
+  hdbscan: '--min-cluster-size 3',
   'isolation-forest': '--n-estimators 2',
   lasso: '--lambda 0.01 --passes 1',
   'elastic-net': '--lambda 0.01 --passes 1',

@@ -58,6 +58,8 @@ const runs: readonly Run[] = [
   ['boosting', 'numbers', { 'n-estimators': 6 }],
   ['cnn', 'sparse', { layers: 'conv 2, mean', 'batch-size': 30 }],
   ['dbscan', 'classes', { eps: 0.3 }],
+  ['hdbscan', 'classes', { 'store-centers': 'both' }],
+  ['hdbscan', 'sparse', { 'store-centers': 'both' }],
   ['decision-tree', 'classes', { 'max-leaf-nodes': 9 }],
   ['extra-trees', 'numbers', { 'n-estimators': 6 }],
   ['gaussian-mixture', 'classes', { 'n-components': 2 }],

@@ -194,6 +194,11 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   'dbscan metric': [
     { file: 'number', stated: 'euclidean', other: 'manhattan', beside: { eps: 1.2 } },
   ],
+  'hdbscan metric': [{ file: 'number', stated: 'euclidean', other: 'manhattan' }],
+  'hdbscan min-samples': [{ file: 'number', stated: 5, other: 2 }],
+  'hdbscan max-cluster-size': [
+    { file: 'number', stated: 1e9, other: 5, beside: { 'min-samples': 2 } },
+  ],
   'boosting group': [
     {
       file: 'groups',

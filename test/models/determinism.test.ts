@@ -21,6 +21,7 @@ const onAnyHosts = [
   `truncated-svd ${wide} --passes 2`,
   `neighbour-search ${numbers}`,
   `dbscan ${numbers} --standardize`,
+  `hdbscan ${numbers} --min-samples 2 --store-centers both`,
   `isolation-forest ${wide} --n-estimators 5 --max-samples 9 --contamination 0.1`,
   `kmeans ${wide} --clusters 3 --batch-size 20 --passes 2`,
   `pca ${wide} --components 2 --passes 2`,

@@ -5,6 +5,7 @@ export type { BaseEstimator, BuiltInEstimator } from './estimators/estimator-cla
 export type * from './estimators/estimator-types.ts';
 export type { CommonOptions } from './estimators/estimator.ts';
 export * from './estimators/dbscan.ts';
+export * from './estimators/hdbscan.ts';
 export * from './estimators/factors.ts';
 export * from './estimators/gaussian-mixture.ts';
 export * from './estimators/naive-bayes.ts';

@@ -89,6 +89,7 @@ export const modelArguments = {
   kmeans_compare: ['storage', 'list', 'end', 'directory', 'd', 'scale', 'K', 'centres', 'first', 'discount', 'near', 'lower', 'nearest', 'scratch'],
   kmeans_sum_dense: ['storage', 'count', 'directory', 'd', 'scale', 'weights', 'nearest', 'sums'],
   kmeans_assign: ['storage', 'count', 'directory', 'd', 'scale', 'K', 'rowBytes', 'w', 's', 'weights', 'first', 'moved', 'near', 'lower', 'nearest', 'sums', 'work'],
+  medoid_cost: ['point', 'count', 'members', 'weights', 'd', 'metric', 'points', 'starts', 'columns'],
   mf_choice_users: ['runCount', 'end', 'rowBytes', 'runs', 'ix', 'values', 'users', 'items', 'code'],
   mf_choice_items: ['runCount', 'end', 'rowBytes', 'runs', 'ix', 'values', 'users', 'items', 'code'],
   mf_choice_rows: ['n', 'rowBytes', 'middle', 'unit', 'areScores', 'part', 'own', 'others'],

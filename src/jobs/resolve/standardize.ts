@@ -1,6 +1,6 @@
 // Decides whether to standardise columns. Table columns have different units: a salary is not more important than an
 // age because its numbers are larger. Tables are standardised by default, unless
-// --C, --alpha or --lambda gives a penalty in the columns' units, or --eps a radius.
+// --C, --alpha or --lambda gives a penalty in the columns' units, or --eps or --cluster-selection-epsilon a radius.
 import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
@@ -15,9 +15,15 @@ import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 
 type Context = DefaultsContext<unknown>;
 
+const penaltyOptions = ['C', 'lambda', 'alpha'];
+const radiusOptions = ['eps', 'cluster-selection-epsilon'];
+
 /** The given option whose value is meant for unscaled columns. With an RBF kernel, the penalty is on weights of rows. */
-const findUnscaledOption = ({ typed }: Context, { kernel }: ModelOptions) =>
-  typed.find((name) => ['C', 'lambda', 'alpha', 'eps'].includes(name) && kernel !== 'rbf');
+function findUnscaledOption({ typed, model }: Context, options: ModelOptions) {
+  if (model.comparesRows === true)
+    return typed.find((name) => radiusOptions.includes(name) && options[name] !== 0);
+  return typed.find((name) => penaltyOptions.includes(name) && options['kernel'] !== 'rbf');
+}
 
 /** True if no option decides the scaling. Centring would change the directions that the cosine compares. */
 export const isScalingOpen = (context: Context, options: ModelOptions): boolean =>

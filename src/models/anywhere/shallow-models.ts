@@ -10,6 +10,7 @@ import { createPcaProjector, createDmlProjector } from '../factors/one-row.ts';
 import { createAnomalyScorer } from '../isolation/one-row.ts';
 import { createBayesScorer } from '../bayes/one-row.ts';
 import { createDbscanPredictor } from '../dbscan/one-row.ts';
+import { createHdbscanPredictor } from '../hdbscan/one-row.ts';
 import type { MixtureFacts } from '../mixture/components.ts';
 import { createMixtureScorer } from '../mixture/one-row.ts';
 import { createIndexFinder, createNeighboursPredictor } from '../neighbours/one-row.ts';
@@ -78,6 +79,7 @@ export const shallowModels: ModelOpeners = {
   }),
   'gaussian-mixture': openMixtureModel,
   dbscan: scoreModelOpener(createDbscanPredictor),
+  hdbscan: scoreModelOpener(createHdbscanPredictor),
   'neighbour-search': vectorModelOpener(createIndexFinder),
   dml: vectorModelOpener(createDmlProjector),
   nmf: vectorModelOpener(createNmfEncoder),

@@ -23,6 +23,7 @@ import { explainMetricOrigin, metricOption } from '../neighbours/metric.ts';
 import { estimateSearchNs, findNearestPoints, locatePoints } from '../neighbours/search.ts';
 import { estimatePointBytes, storePoints } from '../neighbours/store.ts';
 import { checkPoints } from '../neighbours/stored.ts';
+import { countNoise, toClusterPredictions } from './labels.ts';
 import { isWithin, noise, type DbscanFacts } from './one-row.ts';
 import { dbscanBalls } from './program.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
@@ -128,8 +129,6 @@ async function clusterCorePoints(
 }
 
 const toMetrics = (noiseRows: number, { rows }: Samples) => ({ noiseRate: noiseRows / rows });
-const countNoise = (labels: Int32Array) =>
-  labels.reduce((n, label) => n + Number(label === noise), 0);
 
 /** Steps of float32 up to this share of eps move few rows across the radius. */
 const COARSE_SHARE = 1 / 8;
@@ -230,10 +229,7 @@ export const dbscan = defineModel<'samples', typeof options, DbscanFacts>({
   sampleWeights: { scale: 'given' },
   train,
   async predict(session, trained, data) {
-    const { clusters } = trained.facts;
-    const classes = [...Array.from({ length: clusters }, (_, k) => `${k}`), `${noise}`];
-    const labels = await assignRows(session, trained, data);
-    return { kind: 'classes', classes, best: labels.map((k) => (k === noise ? clusters : k)) };
+    return toClusterPredictions(await assignRows(session, trained, data), trained.facts.clusters);
   },
   async evaluate(session, trained, data) {
     const [noiseRows = 0] = await sumOverParts(session, data, async (part) => [

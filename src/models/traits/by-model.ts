@@ -25,6 +25,7 @@ export const traits: Readonly<Record<string, Traits>> = {
   'extra-trees': { stepUnit: 'tree' },
   'naive-bayes': { duration: 'short', isBlackBox: true },
   dbscan: { containsRows: true },
+  hdbscan: { containsRows: true },
   'truncated-svd': { duration: 'short' },
   'neighbour-search': { containsRows: true, duration: 'short', hasNoObjective: true },
 };

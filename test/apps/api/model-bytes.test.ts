@@ -35,6 +35,8 @@ const cases: readonly Case[] = [
   [new P.GaussianMixture({ ...one, nComponents: 2 }), 'scoreSamples'],
   [new P.DBSCAN(one), 'predict'],
   [new P.DBSCAN({ ...one, eps: 1e-6 }), 'predict'],
+  [new P.HDBSCAN({ ...one, storeCenters: 'both' }), 'approximatePredict'],
+  [new P.HDBSCAN({ ...one, storeCenters: 'both', minClusterSize: 1e6, minSamples: 2 }), 'predict'],
   [new P.NearestNeighbors({ ...one, p: 1 }), 'kneighbors'],
   [new P.TruncatedSVD(one), 'transform'],
   [new P.LatentDirichletAllocation({ ...one, nComponents: 2, maxIter: 3 }), 'transform'],
@@ -77,6 +79,7 @@ for (const [estimator, method, labels, type = estimator.constructor] of cases) {
 test('load gives each model the class that fit returns', async () => {
   for (const [Estimator, Model] of [
     [P.DBSCAN, P.DBSCANModel],
+    [P.HDBSCAN, P.HDBSCANModel],
     [P.GaussianMixture, P.GaussianMixtureModel],
     [P.NearestNeighbors, P.NearestNeighborsModel],
   ] as const) {

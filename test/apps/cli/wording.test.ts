@@ -125,6 +125,7 @@ const trainings: Readonly<Record<string, readonly [string, RegExp]>> = {
     /far from the overall mean/,
   ],
   dbscan: ['digits.csv --eps 20', /noise rate/],
+  hdbscan: ['digits.csv', /noise rate/],
   'neighbour-search': ['digits.csv', /the nearest rows of each row$/],
   nmf: ['digits.csv --passes 5', /error/],
   'sparse-coding': ['digits.csv --passes 2', /^ +\D+ [\d.]+$/],

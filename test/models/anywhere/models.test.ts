@@ -186,6 +186,7 @@ const numbers = [
   'gaussian-mixture --n-components 3',
   'dbscan --eps 1 --standardize',
   'dbscan --eps 2.5 --standardize',
+  'hdbscan --min-samples 2',
   'pca --components 90% --whiten',
   'dml --rank 2 --pairs 100 --passes 3',
   'dnn --task autoencoder --layers 6,2,6 --passes 5',

@@ -63,6 +63,7 @@ const numericOptions: Readonly<Record<string, readonly string[]>> = {
   'decision-tree': ['--max-leaf-nodes 6', '--min-weight-fraction-leaf 0.1'],
   'extra-trees': ['--interval 80'],
   'gaussian-mixture': ['--n-init 3'],
+  hdbscan: ['--min-samples 2', '--alpha 1.5', '--max-cluster-size 40'],
   boosting: [
     '--max-features 50%',
     '--interval 80',

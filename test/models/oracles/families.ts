@@ -9,6 +9,7 @@ const families = {
   splits: ['decision-tree', 'extra-trees'],
   densities: ['naive-bayes', 'gaussian-mixture'],
   neighbourhoods: ['neighbour-search', 'dbscan'],
+  hierarchies: ['hdbscan'],
   isolation: ['isolation-forest'],
   distances: ['neighbours', 'kmeans', 'dml'],
   factors: ['pca', 'truncated-svd', 'nmf', 'sparse-coding', 'mf', 'fm'],

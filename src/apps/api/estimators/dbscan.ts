@@ -2,11 +2,10 @@
 //
 //     const { labels } = await new DBSCAN({ eps: 0.3 }).fit(points); // from 0; −1 for noise
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
-import { assert } from '../../../base/assert.ts';
-import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import { dbscan } from '../../../models/dbscan/model.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { cachePerModel, throwMissingMember } from '../fitted/attributes.ts';
+import { readClusterLabels } from '../fitted/cluster-labels.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import { Predictor } from '../fitted/predictor.ts';
@@ -20,17 +19,10 @@ import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { trainingLabels } from './fit-and-apply.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
-import { mapInSteps, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 
 /** Options of `DBSCAN`. */
 export type DBSCANOptions = CommonOptions & NaturalSettings<typeof dbscan> & FixedOptions<'dbscan'>;
-
-function readLabels(found: Predictions): Steps<number[]> {
-  assert(found.kind === 'classes', 'the model predicts clusters');
-  const labels = found.classes.map(Number);
-  return mapInSteps(found.best.length, 4, (row) => labels[found.best[row]!]!);
-}
 
 const readLists = cachePerModel(({ tensors }) => {
   const { integers } = createTensorLookup(tensors);
@@ -42,7 +34,10 @@ export class DBSCANModel {
   readonly #predictor: Predictor<number>;
 
   constructor(fitted: Fitted, options: FitOptions) {
-    this.#predictor = new Predictor(this, fitted, options, { labels: 'none', read: readLabels });
+    this.#predictor = new Predictor(this, fitted, options, {
+      labels: 'none',
+      read: readClusterLabels,
+    });
     const { labels } = readLists(this.#predictor.fitted);
     if (labels.length > 0) trainingLabels.set(this, labels);
   }

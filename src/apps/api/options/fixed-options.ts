@@ -77,6 +77,7 @@ const rulesByModel = {
   },
   'neighbour-search': neighbours,
   dbscan: neighbours,
+  hdbscan: { leafSize: anyNumber, metricParams: [[null]] },
   'naive-bayes': { forceAlpha: anyFlag },
   'gaussian-mixture': {
     meansInit: [[null], 'use nInit, or warmStart'],

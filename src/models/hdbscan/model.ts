@@ -1,0 +1,233 @@
+// HDBSCAN: the most persistent clusters of DBSCAN over all radii (Campello, Moulavi and Sander 2013).
+//
+//   core distance         from a row to its --min-samples-th nearest row, itself included
+//   mutual reachability   of two rows: the greatest of their core distances and their distance / --alpha
+//   hierarchy             single linkage by mutual reachability, condensed to clusters of --min-cluster-size rows
+//
+// The objective is the share of noise; it is reported, not minimized.
+import { roundToDigits } from '../../base/decimal.ts';
+import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { forEachInSteps } from '../../base/steps.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
+import { defineModel } from '../core/define.ts';
+import type { Session, Tensor, TrainedModel, TrainRequest } from '../core/model.ts';
+import {
+  choice,
+  flag,
+  integer,
+  number,
+  standardizeFlag,
+  withWords,
+  type OptionValues,
+} from '../core/options/options.ts';
+import { singlePassOptions } from '../core/options/unused.ts';
+import type { FitResult } from '../core/train/fit-result.ts';
+import { runLocal } from '../core/train/run.ts';
+import { estimateBufferBytes } from '../core/train/size-estimate.ts';
+import { findTensor } from '../core/warm-start/axes.ts';
+import { countNoise, toClusterPredictions } from '../dbscan/labels.ts';
+import { noise } from '../dbscan/one-row.ts';
+import { buildNeighbourGraph, findNeighbourLists } from '../neighbours/graph.ts';
+import { explainMetricOrigin, metricOption } from '../neighbours/metric.ts';
+import { estimateSearchNs, locatePoints } from '../neighbours/search.ts';
+import { estimatePointBytes } from '../neighbours/store.ts';
+import { checkPoints } from '../neighbours/stored.ts';
+import { computeCenters } from './centers.ts';
+import { countCandidates, createPlacer, type HdbscanFacts } from './one-row.ts';
+import { hdbscanTree } from './program.ts';
+
+export { cutTree } from './hierarchy.ts';
+
+const rowCount = { max: 2 ** 30 } as const;
+
+const options = {
+  minClusterSize: integer('fewest rows of a cluster', { default: 5, min: 2, ...rowCount }),
+  minSamples: integer('neighbours of a core point, with itself; more make more rows noise', {
+    min: 1,
+    ...rowCount,
+    defaultText: '--min-cluster-size',
+  }),
+  clusterSelectionMethod: choice('select the most persistent clusters, or the smallest', [
+    'eom',
+    'leaf',
+  ]),
+  clusterSelectionEpsilon: number('merge clusters that are nearer than this', {
+    default: 0,
+    min: 0,
+    max: 1e18,
+  }),
+  maxClusterSize: integer('most rows of a cluster, for eom', {
+    min: 1,
+    ...rowCount,
+    defaultText: 'no limit',
+  }),
+  allowSingleCluster: flag('allow a result of one cluster', false),
+  alpha: number('divides distances, but not core distances', { default: 1, min: 1e-9, max: 1e9 }),
+  ...metricOption,
+  algorithm: withWords(choice('search for neighbours', ['exact', 'approximate']), {
+    auto: 'exact',
+    brute: 'exact',
+    kd_tree: 'exact',
+    ball_tree: 'exact',
+  }),
+  storeCenters: choice('centers of the clusters to save', ['none', 'centroid', 'medoid', 'both']),
+  standardize: standardizeFlag('standardize numeric features to unit variance'),
+};
+type Options = OptionValues<typeof options>;
+type Graph = Awaited<ReturnType<typeof buildNeighbourGraph>>;
+
+/** Neighbours beyond the core distance. Their edges spare most rows a search, and connect an approximate graph. */
+const extraNeighbours = 10;
+
+const resolveMinSamples = ({ minSamples, minClusterSize }: Options) => minSamples ?? minClusterSize;
+
+function requireEnoughRows({ rows }: Samples, values: Options): void {
+  if (rows < 2) throw new SystemError('ERR_DATA', `hdbscan needs at least 2 rows, got ${rows}`);
+  const minSamples = resolveMinSamples(values);
+  if (minSamples <= rows) return;
+  const origin = values.minSamples === undefined ? msg`; its default is --min-cluster-size` : '';
+  const rule = msg`--min-samples must be at most the number of rows, ${rows}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}, got ${minSamples}${origin}`);
+}
+
+const toTensor = (name: string, values: Float32Array | Int32Array, type?: 'I32'): Tensor => ({
+  name,
+  shape: [values.length],
+  at: values.byteOffset,
+  ...(type && { type }),
+});
+
+/** Clusters the rows of a graph, whose lists must reach their core distances. */
+async function clusterGraph(
+  session: Session,
+  { data, options: values }: Pick<TrainRequest<Samples, Options>, 'data' | 'options'>,
+  graph: Graph,
+): Promise<FitResult<HdbscanFacts>> {
+  const [minSamples, points] = [resolveMinSamples(values), locatePoints(graph)];
+  const { minClusterSize, alpha, algorithm, storeCenters } = values;
+  const settings = { minSamples, minClusterSize, alpha, isExact: algorithm === 'exact' };
+  const run = await runLocal(session, hdbscanTree, {
+    data,
+    partitions: Math.min(data.rows, session.host.threads),
+    stepNs: estimateSearchNs(data, data.rows),
+    options: { ...points, ...settings, lists: graph.lists, selection: values },
+  });
+  const { labels, strengths, cores, ends, heights, births, deaths } = run.buffers;
+  const clusters = run.buffers.clusters[0]!;
+  if (clusters < 0) {
+    const what = 'distances between the rows overflow 32-bit floats';
+    throw new SystemError('ERR_DATA', msg`${what}: scale the columns, or add --standardize`);
+  }
+  if (clusters === 0) {
+    const remedy = msg`lower --min-cluster-size or --min-samples, or add --allow-single-cluster`;
+    session.warn(
+      msg`all rows are noise: no two clusters of ${minClusterSize} rows were found; ${remedy}`,
+    );
+  }
+  const tensors = [
+    ...graph.tensors,
+    toTensor('labels', labels, 'I32'),
+    toTensor('strengths', strengths),
+    toTensor('cores', cores),
+    toTensor('ends', ends, 'I32'),
+    toTensor('heights', heights),
+    toTensor('births', births.subarray(0, clusters)),
+    toTensor('deaths', deaths.subarray(0, clusters)),
+    ...(await computeCenters(session, { data, points, clusters, labels, strengths }, storeCenters)),
+  ];
+  const noiseRate = countNoise(labels) / data.rows;
+  const facts = { ...graph.facts, minSamples, alpha, clusters };
+  const metrics = { clusters, trainNoiseRate: noiseRate };
+  return { run, facts, tensors, passes: 1, objective: noiseRate, metrics };
+}
+
+async function placeRows(session: Session, model: TrainedModel<HdbscanFacts>, data: Samples) {
+  const { f32, i32 } = session.host.arena;
+  const locate = (name: string) => {
+    const { at, shape } = findTensor(model, name)!;
+    return [at / 4, at / 4 + shape[0]!] as const;
+  };
+  const place = createPlacer(model.facts, {
+    floats: (name) => f32.subarray(...locate(name)),
+    integers: (name) => i32.subarray(...locate(name)),
+  });
+  const lists = await findNeighbourLists(session, model, { data, k: countCandidates(model.facts) });
+  const [labels, strengths] = [new Int32Array(data.rows), new Float32Array(data.rows)];
+  const placeRow = (row: number) => {
+    const span = (at: number) => [at / 4 + row * lists.k, at / 4 + (row + 1) * lists.k] as const;
+    const distances = f32.subarray(...span(lists.distances));
+    const found = place({ distances, indices: i32.subarray(...span(lists.indices)) });
+    [labels[row], strengths[row]] = [found.label, found.probability];
+  };
+  await runCooperatively(forEachInSteps(data.rows, 64 + 4 * lists.k, placeRow), session.signal);
+  return { labels, strengths };
+}
+
+export const hdbscan = defineModel<'samples', typeof options, HdbscanFacts>({
+  name: 'hdbscan',
+  summary: 'clusters of varying density, which leave out noise',
+  traits: { containsRows: true },
+  nextSteps: [['predict', 'FILE', 'the cluster of each row (-1: noise)']],
+  noWeights: 'a core distance counts rows',
+  purpose: 'patterns',
+  everyday: ['minClusterSize', 'minSamples', 'metric', 'algorithm', 'standardize'],
+  input: 'samples',
+  labels: 'none',
+  whole: true,
+  noProbabilities: 'each row is noise, or in one cluster, with a strength of membership',
+  options,
+  defaultPasses: 1,
+  needsOrigin: explainMetricOrigin,
+  comparesRows: true,
+  unused: ({ clusterSelectionMethod }) => ({
+    ...singlePassOptions('because it does not iterate'),
+    maxClusterSize: clusterSelectionMethod === 'leaf' && msg`with --cluster-selection-method leaf`,
+  }),
+  refuseWarmStart: () => 'new rows can change all clusters',
+  needs(estimate, values) {
+    const { data, threads } = estimate;
+    const k = Math.min(data.rows, resolveMinSamples(values) + extraNeighbours);
+    const tree = { options: {} as never, partitions: threads };
+    // The lists exist twice while they are built.
+    const listBytes = 2 * 8 * k * data.rows;
+    return (
+      estimatePointBytes(estimate) + listBytes + estimateBufferBytes(hdbscanTree, estimate, tree)
+    );
+  },
+  state(stored) {
+    const [rows, clusters] = [checkPoints(stored, 2), stored.count('clusters', 0)];
+    stored.count('minSamples', 1);
+    stored.number('alpha');
+    stored.integers('labels', rows, [noise, clusters]);
+    stored.integers('ends', 2 * (rows - 1), [0, rows]);
+    stored.floats('heights', [rows - 1]);
+    for (const name of ['strengths', 'cores']) stored.floats(name, [rows]);
+    for (const name of ['births', 'deaths']) stored.floats(name, [clusters]);
+    for (const name of ['centroids', 'medoids'])
+      if (stored.length(name) > 0) stored.floats(name, [clusters, stored.count('features', 1)]);
+  },
+  async train(session, request) {
+    const { data, options: values, seed } = request;
+    requireEnoughRows(data, values);
+    const k = resolveMinSamples(values) + extraNeighbours;
+    return clusterGraph(
+      session,
+      request,
+      await buildNeighbourGraph(session, data, { ...values, k, seed }),
+    );
+  },
+  async predict(session, trained, data) {
+    const { labels, strengths } = await placeRows(session, trained, data);
+    const strength = { name: 'strength', of: (row: number) => roundToDigits(strengths[row]!, 6) };
+    return { ...toClusterPredictions(labels, trained.facts.clusters), beside: [strength] };
+  },
+  async evaluate(session, trained, data) {
+    const [noiseRows = 0] = await sumOverParts(session, data, async (part) => [
+      countNoise((await placeRows(session, trained, part)).labels),
+    ]);
+    return { noiseRate: noiseRows / data.rows };
+  },
+});
