@@ -75,6 +75,10 @@ export { mlr_gradient, mlr_evaluate, mlr_sgd_step, batch_columns } from './model
 export { span_start, span_offer, span_offer_links, span_list_open, span_merge } from './models/span-forest';
 export { span_open_links, span_close_links } from './models/span-link';
 export { span_build_tree, span_label_tree, span_search_tree } from './models/span-tree';
+export { umap_weigh, umap_unite, umap_link, umap_visit } from './models/umap-graph';
+export { umap_draw, umap_step } from './models/umap-layout';
+export { umap_place } from './models/umap-place';
+export { umap_degrees, umap_normalize, umap_multiply, umap_gram, umap_rotate } from './models/umap-spectral';
 export { net_move } from './nets/augmentation';
 export { net_rows, net_sparse, net_sparse_gradient, net_activate, net_activate_back } from './nets/layers';
 export { net_classes_loss, net_numbers_loss, net_columns_loss, net_targets_loss } from './nets/losses';

@@ -266,6 +266,14 @@ const neighbourCalls = [
     timeModel((P, { X }) => new P.HDBSCAN({ threads }).fit(X), predictOne),
     callPeer('neighbors.NearestNeighbors(n_neighbors=10).fit(X)', 'kneighbors(row)'),
   ),
+  onPoints(20_000, 20)(
+    'UMAPModel.transformOne',
+    timeModel(
+      (P, { X }) => new P.UMAP({ threads, nEpochs: 1, init: 'random' }).fit(X),
+      (model, row) => model.transformOne(Array.from(row, (x) => x + 0.01)),
+    ),
+    callPeer('neighbors.NearestNeighbors(n_neighbors=15).fit(X)', 'kneighbors(row)'),
+  ),
   onPoints(20_000, 3)(
     'HDBSCANModel.dbscanClustering',
     timeModel(

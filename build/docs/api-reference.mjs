@@ -20,7 +20,7 @@ const topics = [
   ['Fitted models', /api\/(fitted\/(?!recommend)|hosts|estimators\/history)|explain/],
   [
     'Clustering and dimensionality reduction',
-    /api\/estimators\/(kmeans|dbscan|hdbscan|gaussian-mixture|factors|autoencoder)\.ts/,
+    /api\/estimators\/(kmeans|dbscan|hdbscan|gaussian-mixture|factors|umap|autoencoder)\.ts/,
   ],
   ['Nearest neighbour search', /api\/estimators\/nearest-neighbors/],
   ['Anomaly detection', /api\/estimators\/isolation-forest/],

@@ -55,6 +55,8 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'forest-grow': async () => (await import('./trees/forest/program.ts')).forestGrow,
   'trees-score': async () => (await import('./trees/score.ts')).treesScore,
   'target-encoding': async () => (await import('./trees/target-encoding/program.ts')).encodingProgram,
+  'umap-layout': async () => (await import('./umap/layout.ts')).umapLayout,
+  'umap-place': async () => (await import('./umap/place.ts')).umapPlace,
 };
 
 export async function findProgram(name: string): Promise<AnyProgram | undefined> {

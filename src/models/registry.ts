@@ -41,6 +41,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
   hdbscan: async () => (await import('./hdbscan/model.ts')).hdbscan,
   'truncated-svd': async () => (await import('./factors/pca/model.ts')).truncatedSvd,
   'neighbour-search': async () => (await import('./neighbours/unsupervised.ts')).neighbourSearch,
+  umap: async () => (await import('./umap/model.ts')).umap,
 };
 
 export async function findModel(name: string): Promise<AnyModel | undefined> {

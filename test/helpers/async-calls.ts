@@ -78,6 +78,7 @@ const mainSubjects: readonly Subject[] = [
   define('DummyClassifier', ['classes', 'records']),
   define('Autoencoder', 'unlabelled', net),
   define('PCA', 'unlabelled', { nComponents: 2 }),
+  define('UMAP', 'unlabelled', { nEpochs: 1, nNeighbors: 3 }, 0.1),
   define('KMeans', 'unlabelled', { ...once, nClusters: 2 }),
   define('GaussianMixture', 'unlabelled', { ...once, nComponents: 2 }),
   define('DBSCAN', 'unlabelled', { eps: 0.25, minSamples: 2 }, 0.1),

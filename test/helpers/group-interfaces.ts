@@ -139,6 +139,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/topics/lda/model.ts',
       'src/models/trees/boosting/model.ts',
       'src/models/trees/forest/model.ts',
+      'src/models/umap/model.ts',
     ],
   },
   // Jobs as data, and the functions that run them.

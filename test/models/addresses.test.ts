@@ -66,6 +66,7 @@ const runs: readonly Run[] = [
   ['naive-bayes', 'sparse'],
   ['neighbour-search', 'sparse', { metric: 'cosine' }],
   ['truncated-svd', 'sparse'],
+  ['umap', 'classes', { 'n-components': 3 }],
   ['dml', 'classes', { 'n-components': 1, pairs: 200 }],
   ['dnn', 'classes', { 'hidden-layer-sizes': '4', 'batch-size': 30 }],
   ['elastic-net', 'numbers'],

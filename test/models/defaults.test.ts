@@ -403,6 +403,9 @@ const apart = [
   'mf implicit',
   'boosting importance-type',
   'neighbour-search metric',
+  'umap metric',
+  'umap a',
+  'umap b',
 ];
 
 test('every computed default that the help describes has a test', () => {
@@ -478,6 +481,11 @@ test('importances default to the total gain, and a search to the Euclidean dista
   assert.not.equal(await measure({}), await measure({ importanceType: 'gain' }));
   const index = await new NearestNeighbors({ nNeighbors: 1 }).fit([[3, 4]]);
   assert.equal(index.kneighborsOne([0, 0]).distances, [5]);
+});
+
+test('a map defaults to the Euclidean distance, and to the a and b of its minimum distance', async () => {
+  const { a, b, metric } = await trainForMetadata('umap', 'number', { 'min-dist': 0.5 });
+  assert.equal([a!.toFixed(2), b!.toFixed(2), metric], ['0.58', '1.33', undefined]);
 });
 
 test('pairs without ratings default to implicit feedback with ALS', async () => {

@@ -24,6 +24,7 @@ const onAnyHosts = [
   `hdbscan ${numbers} --min-samples 2 --store-centers both`,
   `isolation-forest ${wide} --n-estimators 5 --max-samples 9 --contamination 0.1`,
   `kmeans ${wide} --clusters 3 --batch-size 20 --passes 2`,
+  `umap ${numbers} --passes 3`,
   `pca ${wide} --components 2 --passes 2`,
   `nmf ${numbers} --rank 2 --passes 2`,
   `sparse-coding ${numbers} --atoms 3 --passes 2`,

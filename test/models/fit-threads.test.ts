@@ -68,7 +68,7 @@ for (const [name, line] of some(
   test(`fewer threads: ${name} gives the same model after running out of memory at any stage`, async () => {
     await checkRepeatable(line);
     // These have no warm start.
-    if (!all || name === 'decision-tree' || name.endsWith('dbscan')) return;
+    if (!all || /^(decision-tree|h?dbscan|umap)$/.test(name)) return;
     await train(`${line} --out ${join(folder, name)}`, { threads: [1] });
     await checkRepeatable(`${line} --warm-start ${join(folder, name)}`);
     if (['lda', 'lasso', 'boosting', 'dnn'].includes(name))

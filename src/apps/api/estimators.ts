@@ -10,6 +10,7 @@ export * from './estimators/factors.ts';
 export * from './estimators/gaussian-mixture.ts';
 export * from './estimators/naive-bayes.ts';
 export * from './estimators/nearest-neighbors.ts';
+export * from './estimators/umap.ts';
 export * from './fitted/export-text.ts';
 export type { FittedModel } from './fitted/fitted-model.ts';
 export type { FittedOn } from './fitted/row-types.ts';

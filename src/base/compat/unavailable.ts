@@ -28,7 +28,7 @@ export const SVR = refuse('SVR', 'use LinearSVR, or KNeighborsRegressor for a no
 /** @deprecated It only throws an error that names the replacement. */
 export const AgglomerativeClustering = refuse('AgglomerativeClustering', 'use KMeans or DBSCAN');
 /** @deprecated It only throws an error that names the replacement. */
-export const TSNE = refuse('TSNE', 'use PCA');
+export const TSNE = refuse('TSNE', 'use UMAP or PCA');
 /** @deprecated It only throws an error that names the replacement. */
 export const TfidfVectorizer = refuse(
   'TfidfVectorizer',

@@ -22,7 +22,7 @@ const reported = new Map([
     'higher',
     ['accuracy', 'plainAccuracy', 'balancedAccuracy', 'auc', 'averagePrecision'],
     ['macroF1', 'microF1', 'guessMicroF1', 'r2', 'ndcg'],
-    ['explained', 'logLikelihood', 'coherence', 'tokens'],
+    ['explained', 'logLikelihood', 'coherence', 'tokens', 'neighbourRecall'],
   ),
 ]);
 

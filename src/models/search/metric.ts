@@ -14,6 +14,7 @@ const definingOptions: Readonly<Record<string, readonly string[]>> = {
   ndcg: ['top'],
   inertia: ['standardize'],
   meanDistance: ['standardize'],
+  neighbourRecall: ['nNeighbors', 'metric', 'standardize'],
   distance: ['standardize'],
   loss: ['loss', 'standardize'],
   objective: ['alpha', 'lambda', 'margin'],

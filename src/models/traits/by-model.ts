@@ -28,4 +28,5 @@ export const traits: Readonly<Record<string, Traits>> = {
   hdbscan: { containsRows: true },
   'truncated-svd': { duration: 'short' },
   'neighbour-search': { containsRows: true, duration: 'short', hasNoObjective: true },
+  umap: { stepUnit: 'epoch', containsRows: true, hasNoObjective: true },
 };

@@ -39,6 +39,7 @@ const cases: readonly Case[] = [
   [new P.HDBSCAN({ ...one, storeCenters: 'both', minClusterSize: 1e6, minSamples: 2 }), 'predict'],
   [new P.NearestNeighbors({ ...one, p: 1 }), 'kneighbors'],
   [new P.TruncatedSVD(one), 'transform'],
+  [new P.UMAP({ ...one, nEpochs: 5 }), 'transform'],
   [new P.LatentDirichletAllocation({ ...one, nComponents: 2, maxIter: 3 }), 'transform'],
   [new P.DummyClassifier({ strategy: 'stratified' }), 'predict', y],
   [new P.RobustScaler(), 'transform'],
@@ -80,6 +81,7 @@ test('load gives each model the class that fit returns', async () => {
   for (const [Estimator, Model] of [
     [P.DBSCAN, P.DBSCANModel],
     [P.HDBSCAN, P.HDBSCANModel],
+    [P.UMAP, P.UMAPModel],
     [P.GaussianMixture, P.GaussianMixtureModel],
     [P.NearestNeighbors, P.NearestNeighborsModel],
   ] as const) {

@@ -127,6 +127,7 @@ const trainings: Readonly<Record<string, readonly [string, RegExp]>> = {
   dbscan: ['digits.csv --eps 20', /noise rate/],
   hdbscan: ['digits.csv', /noise rate/],
   'neighbour-search': ['digits.csv', /the nearest rows of each row$/],
+  umap: ['digits.csv --max-iter 5', /the place of each row on the map$/],
   nmf: ['digits.csv --passes 5', /error/],
   'sparse-coding': ['digits.csv --passes 2', /^ +\D+ [\d.]+$/],
   dml: ['digits.csv --passes 2', /^ +1-NN accuracy, learned metric +[\d.]+%$/],

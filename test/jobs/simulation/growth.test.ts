@@ -17,7 +17,7 @@ import { models } from '../../helpers/registry.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 
 const quickJobs = ['loader', 'fm', 'logistic-sparse', 'kmeans'];
-const wholeModels = ['neighbours', 'dbscan', 'hdbscan', 'neighbour-search'];
+const wholeModels = ['neighbours', 'dbscan', 'hdbscan', 'neighbour-search', 'umap'];
 /** These also run on 256 hosts, which takes about a minute each. */
 const largeJobs = ['boosting', 'logistic'];
 

@@ -118,6 +118,7 @@ const losses: Readonly<Record<string, (value: number) => number>> = {
   inertia: (value) => value,
   meanScore: (value) => value,
   meanDistance: (value) => value,
+  neighbourRecall: (value) => 1 - value,
   noiseRate: (value) => value,
   logLikelihood: (value) => -value,
   explained: (value) => 1 - value,

@@ -10,6 +10,7 @@ const families = {
   densities: ['naive-bayes', 'gaussian-mixture'],
   neighbourhoods: ['neighbour-search', 'dbscan'],
   hierarchies: ['hdbscan'],
+  maps: ['umap'],
   isolation: ['isolation-forest'],
   distances: ['neighbours', 'kmeans', 'dml'],
   factors: ['pca', 'truncated-svd', 'nmf', 'sparse-coding', 'mf', 'fm'],

@@ -1,5 +1,6 @@
 // Training in memory: arrays in, arrays out. The supervisor runs in the caller's process, and never blocks it.
 import { assert } from '../../../base/assert.ts';
+import { cellCost, mapInSteps, type Steps } from '../../../base/steps.ts';
 import { tableOptions } from '../../../jobs/options/input-options.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
@@ -209,4 +210,13 @@ export function copyNumbers(predictions: Predictions): number[] {
   const numbers = Array<number>(values.length);
   for (let i = 0; i < values.length; i++) numbers[i] = values[i]!;
   return numbers;
+}
+
+/** Copies the numbers of each row out of the host's memory. */
+export function copyCodes(predictions: Predictions): Steps<Float32Array[]> {
+  assert(predictions.kind === 'codes', 'the model turns rows into numbers');
+  const [values, { columns }] = [predictions.values.slice() as Float32Array, predictions];
+  return mapInSteps(values.length / columns, cellCost, (row) =>
+    values.subarray(row * columns, (row + 1) * columns),
+  );
 }

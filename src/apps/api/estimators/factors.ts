@@ -2,9 +2,7 @@
 //
 //     const model = await new PCA({ nComponents: 2 }).fit(rows); // objects, arrays, typed arrays
 //     const scores = await model.transform(rows);                   // two numbers a row
-import { assert } from '../../../base/assert.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
-import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import { sumOuterProducts } from '#node/models/core/predict/outer-products';
 import { dml } from '../../../models/factors/dml/model.ts';
 import { sparseCoding } from '../../../models/factors/dictionary/model.ts';
@@ -19,7 +17,7 @@ import {
 } from '../../../models/factors/pca/model.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { createEstimatorClass } from './estimator-class.ts';
-import type { CommonOptions, FitOptions } from './estimator.ts';
+import { copyCodes, type CommonOptions, type FitOptions } from './estimator.ts';
 import { fitRows } from './fit-rows.ts';
 import {
   copyParams,
@@ -48,7 +46,7 @@ import type { PredictOptions } from '../options/predict-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
+import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 
 /** Options of `MetricLearning`. */
@@ -65,15 +63,6 @@ export type PCAOptions = CommonOptions & NaturalSettings<typeof pca> & FixedOpti
 export type TruncatedSVDOptions = CommonOptions &
   NaturalSettings<typeof truncatedSvd> &
   FixedOptions<'truncated-svd'>;
-
-/** Copies the numbers of each row out of the host's memory. */
-function copyCodes(predictions: Predictions): Steps<Float32Array[]> {
-  assert(predictions.kind === 'codes', 'the model turns rows into numbers');
-  const [values, { columns }] = [predictions.values.slice() as Float32Array, predictions];
-  return mapInSteps(values.length / columns, cellCost, (row) =>
-    values.subarray(row * columns, (row + 1) * columns),
-  );
-}
 
 /** A fitted decomposition or learned metric. `transform` maps rows to their embeddings. */
 export class FactorModel {

@@ -78,6 +78,16 @@ const rulesByModel = {
   'neighbour-search': neighbours,
   dbscan: neighbours,
   hdbscan: { leafSize: anyNumber, metricParams: [[null]] },
+  umap: {
+    angularRpForest: anyFlag,
+    densmap: [[false]],
+    forceApproximationAlgorithm: anyFlag,
+    lowMemory: anyFlag,
+    metricKwds: [[null]],
+    outputMetric: [['euclidean']],
+    transformSeed: anyNumber,
+    unique: [[false], 'copies of a row get the same place anyway'],
+  },
   'naive-bayes': { forceAlpha: anyFlag },
   'gaussian-mixture': {
     meansInit: [[null], 'use nInit, or warmStart'],

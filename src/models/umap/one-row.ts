@@ -1,0 +1,66 @@
+// Places one row in the caller's thread, as umap-graph.ts and umap-place.ts in assembly/models do for many rows.
+import { sumBy } from '../../base/lists.ts';
+import { SIGMA_RANGE, SIGMA_STEPS } from '../../engine/memory/bindings/models/umap-graph.ts';
+import {
+  COPY_SHARE,
+  PLACE_SMOOTHING,
+  PLACE_STEPS,
+} from '../../engine/memory/bindings/models/umap-place.ts';
+import { createPointFinder, type DenseScan } from '../neighbours/one-row.ts';
+import type { PointFacts } from '../neighbours/stored.ts';
+import type { Tensors } from '../store/tensors.ts';
+
+export type UmapFacts = PointFacts & {
+  readonly neighbours: number;
+  readonly components: number;
+  readonly a: number;
+  readonly b: number;
+  /** The option `localConnectivity`. */
+  readonly connectivity: number;
+};
+
+function weighNeighbours(distances: readonly number[], connectivity: number): number[] {
+  const [ranks, rank] = [[0, ...distances.filter((d) => d > 0)], Math.floor(connectivity)];
+  const [below, above] = [ranks[rank]!, ranks[rank + 1]];
+  const rho = above === undefined ? ranks.at(-1)! : below + (connectivity - rank) * (above - below);
+  const unit = (distances.length + 1) / sumBy(distances);
+  const weigh = (factor: number) =>
+    distances.map((d) => Math.exp(Math.min(rho - d, 0) * unit * factor));
+  let [low, high] = [1 / SIGMA_RANGE, SIGMA_RANGE];
+  for (let step = 0; step < SIGMA_STEPS; step++) {
+    const middle = Math.sqrt(low * high);
+    if (sumBy(weigh(middle)) >= Math.log2(distances.length)) low = middle;
+    else high = middle;
+  }
+  return weigh(low);
+}
+
+function average(points: readonly Float32Array[], weights: readonly number[]): number[] {
+  const total = sumBy(weights);
+  return Array.from(points[0]!, (_, t) =>
+    points.reduce((sum, point, j) => sum + (weights[j]! / total) * point[t]!, 0),
+  );
+}
+
+export function createUmapProjector(
+  facts: UmapFacts & { readonly scale: number },
+  tensors: Tensors,
+  scan?: DenseScan,
+): (row: ArrayLike<number>) => number[] {
+  const { neighbours, components, a, b, connectivity } = facts;
+  const find = createPointFinder(facts, tensors, scan);
+  const embedding = tensors.floats('embedding', components);
+  return (row) => {
+    const { distances, indices } = find(row, neighbours);
+    const points = indices.map((i) => embedding.subarray(i * components, (i + 1) * components));
+    if (distances[0]! <= COPY_SHARE * distances.at(-1)!) return [...points[0]!];
+    const weights = weighNeighbours(distances, connectivity);
+    let place = average(points, weights);
+    const reweigh = (point: Float32Array, j: number) => {
+      const s = place.reduce((sum, y, t) => sum + (y - point[t]!) ** 2, PLACE_SMOOTHING);
+      return (weights[j]! * a) / (s * (a + s ** -b));
+    };
+    for (let step = 0; step < PLACE_STEPS; step++) place = average(points, points.map(reweigh));
+    return place;
+  };
+}

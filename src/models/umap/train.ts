@@ -1,0 +1,110 @@
+// Trains UMAP: neighbours, fuzzy graph, initial embedding, layout. Every host has all rows and the whole graph.
+import { SystemError } from '../../base/errors.ts';
+import { sumBy } from '../../base/lists.ts';
+import { msg } from '../../base/message.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { forEachInSteps, type Steps } from '../../base/steps.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import type { Session, Tensor, TrainRequest } from '../core/model.ts';
+import type { FitResult } from '../core/train/fit-result.ts';
+import { run } from '../core/train/run.ts';
+import { denseTensor } from '../custom/trained-tables.ts';
+import { buildNeighbourGraph, type NeighbourLists } from '../neighbours/graph.ts';
+import { fitCurve } from './curve.ts';
+import { buildFuzzyGraph } from './fuzzy-graph.ts';
+import { initializeEmbedding } from './initial.ts';
+import { epochClocks, umapLayout, type LayoutOptions } from './layout.ts';
+import type { UmapFacts } from './one-row.ts';
+import type { UmapOptions } from './options.ts';
+
+type Request = TrainRequest<Samples, UmapOptions & { readonly epochs: number }>;
+type NeighbourGraph = Awaited<ReturnType<typeof buildNeighbourGraph>>;
+
+/** Nanoseconds of one attraction or repulsion. */
+const forceNs = 8;
+
+/** Approximate nanoseconds of a clock on one thread. A row has about 2 log₂ k edges that are due in an epoch. */
+const estimateClockNs = (rows: number, { nNeighbors, negativeSampleRate }: UmapOptions) =>
+  (forceNs * rows * 2 * Math.log2(nNeighbors) * (1 + negativeSampleRate)) / epochClocks;
+
+function runLayout(session: Session, request: Request, options: LayoutOptions) {
+  const { data, seed, audit, policy, stalenessCap } = request;
+  const { partitions = sumBy(session.world.threads) } = request;
+  const stepNs = estimateClockNs(data.rows, request.options);
+  return run(session, umapLayout, {
+    data,
+    options,
+    partitions,
+    seed,
+    audit,
+    policy,
+    stalenessCap,
+    stepNs,
+  });
+}
+
+/** @throws ERR_DATA if a squared distance has overflowed, so that the row's neighbours are arbitrary */
+function checkDistances({ f32 }: Arena, { rows, k, distances }: NeighbourLists): Steps {
+  return forEachInSteps(rows, 4, (row) => {
+    if (Number.isFinite(f32[distances / 4 + (row + 1) * k - 1])) return;
+    const rule = `row ${row + 1}: the distances to its neighbours are too large for 32-bit floats`;
+    throw new SystemError('ERR_DATA', msg`${rule}; rescale the columns, or use --standardize`);
+  });
+}
+
+/** Gives copies of a row the place of the first, which is also the one that `transform` finds for them. */
+function joinCopies({ f32, i32 }: Arena, lists: NeighbourLists, { at, shape }: Tensor): Steps {
+  const { rows, k, distances, indices } = lists;
+  const locate = (row: number) => at / 4 + row * shape[1]!;
+  return forEachInSteps(k > 1 ? rows : 0, 4, (row) => {
+    const nearest = i32[indices / 4 + row * k + 1]!;
+    if (f32[distances / 4 + row * k + 1] === 0 && nearest < row)
+      f32.copyWithin(locate(row), locate(nearest), locate(nearest + 1));
+  });
+}
+
+/** `given`: the neighbour graph of these rows, by this metric and scaling, with at least `nNeighbors` entries in a list. */
+export async function trainUmap(
+  session: Session,
+  request: Request,
+  given?: NeighbourGraph,
+): Promise<FitResult<UmapFacts>> {
+  const [{ host, signal }, { data, options, seed }] = [session, request];
+  const { nNeighbors, nComponents, learningRate, negativeSampleRate, repulsionStrength } = options;
+  const [curve, epochs] = [fitCurve(options), request.passes ?? options.epochs];
+  const { lists, ...points } =
+    given ?? (await buildNeighbourGraph(session, data, { ...options, k: nNeighbors, seed }));
+  await runCooperatively(checkDistances(host.arena, lists), signal);
+  const graph = await runCooperatively(
+    buildFuzzyGraph(host, lists, { ...options, epochs }),
+    signal,
+  );
+  const initial = await initializeEmbedding(session, request, graph);
+  const result = await runLayout(session, request, {
+    ...graph,
+    ...curve,
+    nComponents,
+    learningRate,
+    negativeSampleRate,
+    repulsionStrength,
+    initial: initial.byteOffset,
+    passes: epochs,
+    isSynchronous: request.policy.staleness === 0,
+  });
+  const embedding = await runCooperatively(denseTensor(session, result.plan.tables[0]!), undefined);
+  await runCooperatively(joinCopies(host.arena, lists, embedding), undefined);
+  return {
+    run: result,
+    facts: {
+      ...points.facts,
+      ...curve,
+      neighbours: nNeighbors,
+      components: nComponents,
+      connectivity: options.localConnectivity,
+    },
+    tensors: [...points.tensors, embedding],
+    passes: result.clocks / epochClocks,
+    objective: 0,
+  };
+}
