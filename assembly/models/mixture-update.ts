@@ -44,3 +44,21 @@ export function mixture_factor(d: i32, isFull: i32, covariance: usize, ridge: us
   }
   return failed;
 }
+
+/** A sum of squares below this is made of f32 products that have lost digits to underflow. */
+const MIN_FLOAT_SQUARE: f64 = 1e-30;
+
+/**
+ * The factor by which a full W magnifies the relative errors of the second moments: the mean over the columns j of
+ * (Σ w r δ_j² / Σ w r) (Σ⁻¹)_jj. It is 1 for independent columns, and large for collinear ones.
+ */
+export function mixture_conditioning(d: i32, moments: usize, factor: usize): f64 {
+  const rowBytes = <usize>paddedColumns(d) << 3, across = <usize>d << 2, weight = load<f64>(moments);
+  let sum: f64 = 0;
+  for (let j: usize = 0, end = factor + <usize>d * across; weight > 0 && j < <usize>d; j++) {
+    let precision: f64 = 0;
+    for (let at = factor + j * (across + 4); at < end; at += across) precision += <f64>load<f32>(at) * <f64>load<f32>(at);
+    sum += precision * (load<f64>(moments + 16 + rowBytes + j * (rowBytes + 8)) + MIN_FLOAT_SQUARE) / weight;
+  }
+  return sum / <f64>d;
+}

@@ -8,7 +8,7 @@
 //   moments   Σ w r │ padding │ Σ w r δ │ Σ w r δ δᵀ, of which the lower triangle counts; or Σ w r δ²
 //
 // Products read their operands as panels, which are contiguous: four rows, column after column, or four columns, row
-// after row.
+// after row. A panel of f32 has eight columns.
 import { row_dense, STORAGE_F32 } from '../data';
 import { multiplyStrided } from '../linalg/gemm-strided';
 import { ADJACENT, multiplyRows } from '../linalg/tile';
@@ -21,7 +21,7 @@ import { high64, low64, madd64 } from '../simd';
 const LINE: usize = <usize>MIXTURE_ROWS << 3;
 /** A row with a smaller responsibility is left out of a component's moments. Most are, once components are apart. */
 const MIN_RESPONSIBILITY: f64 = 1e-12;
-/** The same after an E-step in f32, whose responsibilities are off by more than this. */
+/** The same for f32 products. They follow an E-step in f32, whose responsibilities are off by more than this. */
 const MIN_FLOAT_RESPONSIBILITY: f64 = 1e-7;
 
 @binding
@@ -37,7 +37,7 @@ export function countMomentCells(d: i32, isFull: i32): i32 {
   return 2 + 2 * paddedColumns(d);
 }
 
-/** The rows; their panels; their differences from a mean; 4 lines of products; a row, a mean or a panel of W. */
+/** The rows; their panels; their differences from a mean; 4 lines of products; a row, a panel of W, or a mean and 4 rows of f32. */
 @binding
 function mixtureScratchBytes(d: i32): usize {
   return LINE * <usize>(3 * paddedColumns(d) + 4) + 32 * <usize>paddedColumns(d);
@@ -198,14 +198,31 @@ export function mixture_sum_densities(count: i32, K: i32, weights: usize, lines:
   return sum;
 }
 
-/** Adds the rows of the last mixture_expect to the `moments` of all components. */
+/** Adds Σ z zᵀ over `count` rows z in panels of f32 to the lower triangle of `sums`. strip: scratch for 4 rows of f32. */
+function addFloatProducts(count: i32, padded: usize, panels: usize, panelBytes: usize, strip: usize, sums: usize): void {
+  for (let top: usize = 0, stripBytes = padded << 2; top < padded; top += 4) {
+    const first = panels + (top >> 3) * panelBytes + ((top & 4) << 2), bytes = top + 4 << 2;
+    multiplyRows<f32, f32>(ADJACENT, 0, 4, bytes, 0, 0, 0, 0, first, 32, first + (<usize>count << 5), panels, 32, panelBytes, stripBytes, strip);
+    for (let row = strip; row < strip + 4 * stripBytes; row += stripBytes, sums += padded << 3) {
+      for (let at = row, to = sums; at < row + bytes; at += 16, to += 32) {
+        v128.store(to, f64x2.add(v128.load(to), low64(v128.load64_zero(at))));
+        v128.store(to, f64x2.add(v128.load(to, 16), low64(v128.load64_zero(at, 8))), 16);
+      }
+    }
+  }
+}
+
+/**
+ * Adds the rows of the last mixture_expect to the `moments` of all components. usesFloats: the products δ δᵀ of this call
+ * are summed in f32; mixture_conditioning tells whether that was accurate enough.
+ */
 export function mixture_add_moments(
   count: i32, d: i32, K: i32, isFull: i32, usesFloats: i32, weights: usize, means: usize, lines: usize, scratch: usize,
   moments: usize,
 ): void {
   const padded = paddedColumns(d), rowBytes = <usize>padded << 3, block = <usize>padded * LINE;
   const scaled = scratch + 2 * block, mean = scaled + block + 4 * LINE, panelBytes = <usize>count << 5;
-  const least = isFull && usesFloats ? MIN_FLOAT_RESPONSIBILITY : MIN_RESPONSIBILITY;
+  const hasFloats = isFull && usesFloats, least = hasFloats ? MIN_FLOAT_RESPONSIBILITY : MIN_RESPONSIBILITY;
   for (; K > 0; K--, means += <usize>d << 2, lines += LINE, moments += <usize>countMomentCells(d, isFull) << 3) {
     for (let j = 0; j < padded; j++) store<f64>(mean + (<usize>j << 3), j < d ? <f64>load<f32>(means + (<usize>j << 2)) : 0);
     const first = moments + 16, second = first + rowBytes;
@@ -214,14 +231,18 @@ export function mixture_add_moments(
       if (load<f64>(lines + i) < least) continue;
       const weight = load<f64>(lines + i) * (weights ? load<f64>(weights + i) : 1), w = f64x2.splat(weight), root = f64x2.sqrt(w);
       store<f64>(moments, load<f64>(moments) + weight);
-      for (let at: usize = 0, to = scaled + (<usize>kept << 5); at < rowBytes; at += 32, to += panelBytes) {
+      for (let at: usize = 0, to = scaled + (<usize>kept << 5); at < rowBytes; at += 32) {
         const low = f64x2.sub(v128.load(x + at), v128.load(mean + at)), high = f64x2.sub(v128.load(x + at, 16), v128.load(mean + at, 16));
         const weightedLow = f64x2.mul(w, low), weightedHigh = f64x2.mul(w, high);
         v128.store(first + at, f64x2.add(v128.load(first + at), weightedLow));
         v128.store(first + at, f64x2.add(v128.load(first + at, 16), weightedHigh), 16);
-        if (isFull) {
+        if (hasFloats) {
+          v128.store(to, v128.shuffle<f64>(f32x4.demote_f64x2_zero(f64x2.mul(root, low)), f32x4.demote_f64x2_zero(f64x2.mul(root, high)), 0, 2));
+          to += at & 32 ? panelBytes - 16 : 16;
+        } else if (isFull) {
           v128.store(to, f64x2.mul(root, low));
           v128.store(to, f64x2.mul(root, high), 16);
+          to += panelBytes;
         } else {
           v128.store(second + at, madd64(weightedLow, low, v128.load(second + at)));
           v128.store(second + at, madd64(weightedHigh, high, v128.load(second + at, 16)), 16);
@@ -229,7 +250,12 @@ export function mixture_add_moments(
       }
       kept++;
     }
-    for (let top: usize = 0, panel = scaled; isFull && kept > 0 && top < rowBytes; top += 32, panel += panelBytes) {
+    if (!isFull || kept == 0) continue;
+    if (hasFloats) {
+      addFloatProducts(kept, padded, scaled, panelBytes, mean + rowBytes, second);
+      continue;
+    }
+    for (let top: usize = 0, panel = scaled; top < rowBytes; top += 32, panel += panelBytes) {
       const end = panel + (<usize>kept << 5), sums = second + top * <usize>padded;
       multiplyRows<f64, f64>(ADJACENT, 1, 4, top + 32, 0, 0, 0, 0, panel, 32, end, scaled, 32, panelBytes, rowBytes, sums);
     }

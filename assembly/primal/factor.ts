@@ -33,9 +33,6 @@ function subtractDots(bytes: usize, rowBytes: usize, a: usize, b: usize, c: usiz
   subtractPair(s3, t3, c + 3 * rowBytes);
 }
 
-/** Bytes of a row that are multiplied at once: four rows then stay in the L1 cache, and those of a block in L2. */
-const DEPTH_BYTES: usize = 4096;
-
 /**
  * Computes the block of rows [first, last) and columns [left, right) of the Cholesky factor, in place; all are multiples
  * of 4. The columns to its left must be done, and so must the diagonal block above it. The diagonal is stored inverted.
@@ -43,18 +40,10 @@ const DEPTH_BYTES: usize = 4096;
  */
 export function factor_block(first: i32, last: i32, left: i32, right: i32, floors: usize, stride: i32, L: usize): void {
   const rowBytes = <usize>stride << 3;
-  let done: usize = 0;
-  for (; done + DEPTH_BYTES < <usize>left << 3; done += DEPTH_BYTES) {
-    for (let top = first, row = L + <usize>top * rowBytes; top < last; top += 4, row += rowBytes << 2) {
-      for (let j = left; j < min(right, top + 4); j += 2) {
-        subtractDots(DEPTH_BYTES, rowBytes, row + done, L + <usize>j * rowBytes + done, row + (<usize>j << 3));
-      }
-    }
-  }
-  for (let top = first, row = L + <usize>top * rowBytes; top < last; top += 4, row += rowBytes << 2) {
+  for (let top = first; top < last; top += 4) {
     for (let j = left; j < min(right, top + 4); j += 2) {
       const at = <usize>j << 3, upper = L + <usize>j * rowBytes + at, lower = upper + rowBytes;
-      subtractDots(at - done, rowBytes, row + done, upper - at + done, row + at);
+      subtractDots(at, rowBytes, L + <usize>top * rowBytes, upper - at, L + <usize>top * rowBytes + at);
       for (let i = max(top, j); i < top + 4; i++) {
         const cell = L + <usize>i * rowBytes + at, floor = load<f64>(floors + (<usize>i << 3));
         const x = load<f64>(cell);

@@ -139,6 +139,28 @@ function placeComponents(lab: Lab, d: number, isFull: number) {
   return { components, operands };
 }
 
+/** Compares the second moments from f32 products with the exact ones of the first component, and checks their conditioning. */
+function checkFloatMoments(lab: Lab, common, { moments, count, d }) {
+  const cells = countMomentCells(d, 1);
+  const rough = lab.output(new Float64Array(K * cells));
+  callKernel(lab, 'mixture_add_moments', { moments: rough, usesFloats: 1 }, common);
+  const read = (at: number, i: number, j: number) =>
+    lab.f64(at, cells)[2 + (1 + i) * align(d, 4) + j]!;
+  for (let i = 0; i < d; i++) {
+    for (let j = 0; j <= i; j++) {
+      // A rounding for each row and for both factors; and rows below 1e-7 are left out, with products below 100.
+      const size = Math.sqrt(read(moments, i, i) * read(moments, j, j));
+      const error = Math.abs(read(rough, i, j) - read(moments, i, j));
+      assert.ok(error <= (count + 3) * 2 ** -24 * size + count * 1e-5, `moment ${i}, ${j}`);
+    }
+  }
+  const [W, weight] = [lab.f32(common.factors, d * d), lab.f64(moments, 1)[0]!];
+  const precision = (j: number) => sumBy(upTo(d - j), (i) => W[(j + i) * d + j]! ** 2);
+  const wanted = sumBy(upTo(d), (j) => precision(j) * read(moments, j, j)) / (d * weight || 1);
+  const found = callKernel(lab, 'mixture_conditioning', { d, moments, factor: common.factors });
+  close(found, wanted, 1e-12 * (1 + wanted), 'conditioning');
+}
+
 for (const isFull of [0, 1]) {
   onEveryBuild(
     `the kernels of a mixture do a step of EM, ${isFull ? 'full' : 'diagonal'}`,
@@ -148,6 +170,7 @@ for (const isFull of [0, 1]) {
         [13, 3],
         [64, 4],
         [41, 9],
+        [30, 22],
       ] as const) {
         lab.reset();
         const { X, w, chunk } = placeRows(lab, count, d);
@@ -188,6 +211,7 @@ for (const isFull of [0, 1]) {
         );
         const moments = lab.output(new Float64Array(K * countMomentCells(d, isFull)));
         callKernel(lab, 'mixture_add_moments', { moments, usesFloats: 0 }, common);
+        if (isFull) checkFloatMoments(lab, common, { moments, count, d });
         const wanted = estimate(
           X,
           steps.map(({ shares }, i) => w[i]! * shares[0]!),

@@ -113,6 +113,7 @@ export const modelArguments = {
   mf_predict: ['count', 'rowBytes', 'bias', 'mean', 'scale', 'low', 'high', 'user', 'item', 'value', 'userRow', 'itemRow', 'users', 'items', 'out', 'sums'],
   mixture_covariance: ['d', 'isFull', 'weight', 'moments', 'mean', 'covariance'],
   mixture_factor: ['d', 'isFull', 'covariance', 'ridge', 'factor', 'work'],
+  mixture_conditioning: ['d', 'moments', 'factor'],
   mixture_expect: ['storage', 'count', 'directory', 'd', 'scale', 'K', 'isFull', 'usesFloats', 'means', 'factors', 'constants', 'lines', 'scratch', 'work'],
   mixture_read_lines: ['count', 'K', 'lines', 'best', 'probabilities', 'densities'],
   mixture_harden: ['count', 'K', 'lines'],

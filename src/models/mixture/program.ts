@@ -53,15 +53,22 @@ type Driver = typeof solver.Driver;
 /** From this tolerance on, the E-step multiplies in f32. Its noise would keep a smaller one from being reached. */
 const minFloatTolerance = 1e-4;
 
-/** `isHard`: the factors are diagonal, and each row goes to one component. */
+/** Up to this `mixture_conditioning`, f32 products leave each variance, in any direction, exact to about 1e-4. */
+export const maxFloatConditioning = 1000;
+
+/** `hard`: the factors are diagonal, and each row goes to one component. Otherwise the precision of the moments' products. */
+type Summation = 'hard' | 'f32' | 'f64';
+
 const sumMoments = solver.task(
   'expect',
   { reads: ['means', 'factors', 'constants'], sums: 'moments' },
-  (ctx, { scan, term }, isHard: boolean) => {
+  (ctx, { scan, term }, summation: Summation) => {
     const { means, factors, constants } = ctx.buffers;
     const usesFloats = ctx.options.tolerance >= minFloatTolerance;
-    const operands = { ...getScratch(ctx), means, factors, constants, usesFloats, moments: term };
-    const expectation = { ...operands, isFull: operands.isFull && !isHard };
+    const isHard = summation === 'hard';
+    const common = { ...getScratch(ctx), means, factors, constants, moments: term };
+    const operands = { ...common, usesFloats: summation === 'f32' };
+    const expectation = { ...common, usesFloats, isFull: common.isFull && !isHard };
     let logLikelihood = 0;
     scan((chunk) => {
       callKernel(ctx, 'mixture_expect', expectation, chunk);
@@ -143,11 +150,42 @@ function* initialize(ctx: Driver): Steps<number> {
   const scales = readScales(ctx);
   for (let k = 0; k < shape.K; k++) factors.set(scales, k * shape.d);
   buffers.constants.fill(0);
-  yield* sumMoments(ctx, true);
+  yield* sumMoments(ctx, 'hard');
   return maximize(ctx).singular;
 }
 
-type State = Record<'pass' | 'logLikelihood' | 'change' | 'singular', number>;
+/** True if the last M-step would have been accurate with moments from f32 products. */
+function isWellConditioned(ctx: Driver): boolean {
+  const { K, d, factorCells, momentCells } = ctx.shape;
+  return upTo(K).every((k) => {
+    const moments = viewRecord(ctx.buffers.moments, k, momentCells);
+    const factor = viewRecord(ctx.buffers.factors, k, factorCells);
+    return callKernel(ctx, 'mixture_conditioning', { d, moments, factor }) <= maxFloatConditioning;
+  });
+}
+
+type State = Record<'pass' | 'logLikelihood' | 'change' | 'singular', number> & {
+  /** True until a covariance is too ill-conditioned for f32 products. Absent in checkpoints of earlier releases. */
+  hasFloatMoments?: boolean;
+};
+
+/** An E-step and an M-step. If f32 products turn out to be too coarse, both are repeated, and all later ones are f64. */
+function* iterate(ctx: Driver, state: State) {
+  function* step(summation: Summation) {
+    const { logLikelihood } = yield* sumMoments(ctx, summation);
+    const { total, singular } = maximize(ctx);
+    return { logLikelihood: logLikelihood / total, singular };
+  }
+  if (state.hasFloatMoments === true) {
+    const { means, factors, constants } = ctx.buffers;
+    const before = [means, factors, constants].map((array) => ({ array, copy: array.slice() }));
+    const result = yield* step('f32');
+    if (result.singular === 0 && isWellConditioned(ctx)) return result;
+    for (const { array, copy } of before) array.set(copy);
+    state.hasFloatMoments = false;
+  }
+  return yield* step('f64');
+}
 
 export const mixtureProgram = solver.program(
   ['means', 'factors', 'weights', 'results'],
@@ -158,13 +196,15 @@ export const mixtureProgram = solver.program(
     const last = yield* walkPasses<MixtureOptions, TaskCall, unknown, State>(ctx, {
       *begin() {
         const singular = yield* initialize(ctx);
-        return { pass: 0, logLikelihood: -Number.MAX_VALUE, change: 0, singular };
+        const hasFloatMoments =
+          ctx.shape.isFull === 1 &&
+          tolerance >= minFloatTolerance &&
+          (ctx.options.saved !== undefined || isWellConditioned(ctx));
+        return { pass: 0, logLikelihood: -Number.MAX_VALUE, change: 0, singular, hasFloatMoments };
       },
       *pass(state) {
         if (state.singular > 0) return true;
-        const sums = yield* sumMoments(ctx, false);
-        const { total, singular } = maximize(ctx);
-        const logLikelihood = sums.logLikelihood / total;
+        const { logLikelihood, singular } = yield* iterate(ctx, state);
         const change = Math.abs(logLikelihood - state.logLikelihood);
         Object.assign(state, { pass: state.pass + 1, logLikelihood, change, singular });
         ctx.report({ pass: state.pass, objective: -logLikelihood });

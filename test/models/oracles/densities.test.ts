@@ -164,6 +164,26 @@ for (const [covarianceType, constrain] of Object.entries(constraints)) {
   });
 }
 
+oracleTest('gaussian-mixture: collinear columns keep their exact small variance', async () => {
+  const { X: pairs } = makeBlobs({ nSamples: 200, centers: 1, clusterStd: 100 });
+  const collinear = pairs.map(([a, b]) => [a!, a! + 1e-4 * b!].map(Math.fround));
+  const {
+    covariance: [[aa], [ab, bb]],
+  } = estimate(
+    collinear,
+    collinear.map(() => 1 / 200),
+  );
+  const wanted = 1 / (bb! - ab! ** 2 / aa!);
+  const estimator = new GaussianMixture({ regCovar: 0, threads: 1 });
+  // A warm start from independent columns finds out only after its first f32 products.
+  const warm = estimator.clone({ warmStart: await estimator.fit(pairs), maxIter: 1, tol: 1e9 });
+  for (const each of [estimator, warm]) {
+    const found = (await each.fit(collinear)).precisions[0]![1]![1]!;
+    // The variance is 1e-8 of the column's, to which 1e-12 is added.
+    close(found / wanted, 1, 1e-3, 'precision');
+  }
+});
+
 oracleTest('gaussian-mixture: BIC finds the number of blobs', async () => {
   const { X } = makeBlobs({
     nSamples: 600,
