@@ -74,7 +74,10 @@ async function scoreSample(session: Session, fitted: Fitted, count: number): Pro
     drawRows(session, data, count / world.size),
     undefined,
   );
-  const sample = await runCooperatively(takeSamplesInSteps(host.arena, data, rows), undefined);
+  const sample =
+    world.size === 1 && rows.length === data.rows
+      ? data
+      : await runCooperatively(takeSamplesInSteps(host.arena, data, rows), undefined);
   const local = await fetchLocalModel(session, model, trained, sample);
   if (rows.length === 0) return { rows: [] };
   const alone = { ...session, world: singleHostWorld(host.threads) };

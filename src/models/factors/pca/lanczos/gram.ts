@@ -1,9 +1,15 @@
 // The Gram matrix Y Yᵀ of a few dense rows, which then stands in for the data. A batch of rows is gathered as packed
 // panels, and multiplied by the rows from there on: half a product for each row, in wide blocks.
 import type { Range } from '../../../../base/ranges.ts';
-import type { Steps } from '../../../core/solver/solver.ts';
+import { defineState, type Steps } from '../../../core/solver/solver.ts';
 import { forEachRowBlock, type RowBlock } from '../../products.ts';
 import { gramBatch, solver, type Driver } from './solver.ts';
+
+/** The origin of the rows. A truncated SVD has none, so its rows are read in place, unless their gaps must be filled. */
+const getOrigin = defineState(({ arena, options, shape }: typeof solver.Worker) => {
+  const means = arena.f32.subarray(options.means / 4, options.means / 4 + shape.d);
+  return options.gaps === true || means.some((mean) => mean !== 0) ? options.means : 0;
+});
 
 /** Visits the centred rows of a partition that are in `range`. `root(i)`: the square root of a row's weight. */
 function scanRange(
@@ -13,7 +19,7 @@ function scanRange(
 ): void {
   const [first, last] = [Math.max(rows.first, range.first), Math.min(rows.last, range.last)];
   if (first >= last) return;
-  const { means: origin, gaps } = ctx.options;
+  const [{ gaps }, origin] = [ctx.options, getOrigin(ctx)];
   const workspace = { width: gramBatch, work: ctx.work.byteOffset, origin, sums: 0 };
   rows.scan(
     (chunk) =>
