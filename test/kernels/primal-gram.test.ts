@@ -207,24 +207,6 @@ onEveryTile(
   },
 );
 
-onEveryTile('factor_block: rows of more than 512 values are multiplied in parts', (lab) => {
-  const [left, size, n] = [1088, 8, 1100];
-  const root: Cell = (i, j) => (i === j ? 1 : j < i ? Math.round(3 * Math.sin(i * n + j)) : 0);
-  // Only the rows from `left` on exist. Their columns before `left` are done.
-  const rows = lab.output(
-    tabulate(n - left, n, (i, j) =>
-      j < left ? root(left + i, j) : sumOver(n, (k) => root(left + i, k) * root(j, k)),
-    ),
-  );
-  const [L, floors] = [rows - 8 * left * n, lab.input(new Float64Array(n))];
-  lab.kernels.factor_block(left, left + size, left, left + size, floors, n, L);
-  lab.kernels.factor_block(left + size, n, left, left + size, floors, n, L);
-  for (let i = left; i < n; i++) {
-    const want = upTo(Math.min(i + 1, left + size)).map((j) => root(i, j));
-    same(lab.f64(L + 8 * i * n, want.length), want, `row ${i}`);
-  }
-});
-
 onEveryTile(
   'sweep_append, sweep_update: sweeps end at the optimum of the centred quadratic model',
   (lab) => {

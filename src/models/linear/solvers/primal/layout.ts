@@ -83,9 +83,6 @@ function planMatrices(
   };
 }
 
-/** Out of core, the scores of this many rows are kept: they take 2 MB, and save two reads of the rows for each trial step. */
-export const maxKeptScores = 1 << 17;
-
 /** A working set may double in an iteration, or grow by this many features. */
 export const minNewFeatures = 256;
 
@@ -105,7 +102,6 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
   const hasMultipliers = hasMargin(loss) && alpha === 0;
   // Squares and a softmax rarely need a line search.
   const probesScores = loss.kind !== 'softmax' && !isQuadratic(loss);
-  const recomputesScores = data.spill !== undefined && rows * width > maxKeptScores;
   return {
     data,
     rows,
@@ -130,8 +126,8 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
       countEntries(data) <= 2 * matrixCells.max,
     hasMultipliers,
     probesScores,
-    /** Multipliers need the latest scores, and so do shards, which send one vector a task. */
-    scoreCopies: !probesScores ? 0 : recomputesScores ? Number(hasMultipliers || isSharded) : 2,
+    /** Out of core, scores are recomputed. Multipliers need the latest ones, and so do shards, which send one vector a task. */
+    scoreCopies: !probesScores ? 0 : data.spill ? Number(hasMultipliers || isSharded) : 2,
     solutions: Math.max(problems, path),
     /** A chunk stays in the cache between its two products. */
     chunkRows: align(Math.ceil(2 ** 18 / (rowEntries + 16 * width + 32)), 4),
