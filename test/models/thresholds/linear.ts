@@ -4,6 +4,7 @@ import { columnsMin } from '../../../src/models/core/prepare/non-empty-columns.t
 import { maxAutoCvCells, minRowsPerColumn } from '../../../src/models/linear/lasso/options.ts';
 import { safeRowsPerColumn } from '../../../src/models/linear/shared/default-penalty.ts';
 import { maxCopiedValues } from '../../../src/models/linear/shared/scaled-rows.ts';
+import { sampleRowsPerFeature } from '../../../src/models/linear/solvers/primal/direct.ts';
 import { shardedColumns } from '../../../src/models/linear/solvers/primal/solve.ts';
 import { maxClasses } from '../../../src/models/linear/svm/couple.ts';
 import { tuningSizes } from '../../../src/models/linear/svm/kernel/tuning.ts';
@@ -38,6 +39,12 @@ export const linearThresholds: readonly Threshold[] = [
     measure: (rows) =>
       measureLoss('logistic --standardize', 'logLoss', drawDense({ rows, columns: 64 })),
     isLong: true,
+  },
+  {
+    name: 'logistic, rows of 128 columns: a Gram matrix of all rows or of a sample',
+    limit: sampleRowsPerFeature * 128,
+    measure: (rows) =>
+      measureLoss('logistic --lambda 1e-5', 'logLoss', drawDense({ rows, columns: 128 })),
   },
   {
     name: 'logistic, rows of 30 columns: λ by a trial or fixed',

@@ -15,7 +15,10 @@ import {
   maxFloatColumns,
   minDirections,
   minRows,
+  refinedColumnsPerDirection,
 } from '../../../src/models/factors/pca/covariance.ts';
+import { copyShare } from '../../../src/models/factors/pca/lanczos/ritz.ts';
+import { maxFloatConditioning } from '../../../src/models/mixture/program.ts';
 import { maxTreeColumns } from '../../../src/models/neighbours/scan.ts';
 import {
   maxGramRowsPerDirection,
@@ -24,7 +27,14 @@ import {
 import { minHoldoutRows } from '../../../src/models/nets/options.ts';
 import { minTrialRows } from '../../../src/models/nets/resolve.ts';
 import { maxDenseColumns } from '../../../src/models/nets/train.ts';
-import { drawBytes, drawDense, drawPadded, drawRatings, drawSparse } from './problems.ts';
+import {
+  drawBytes,
+  drawCollinear,
+  drawDense,
+  drawPadded,
+  drawRatings,
+  drawSparse,
+} from './problems.ts';
 import { measureLoss, readKernelConstant, type Threshold } from './threshold.ts';
 
 export const otherThresholds: readonly Threshold[] = [
@@ -100,6 +110,37 @@ export const otherThresholds: readonly Threshold[] = [
         drawDense({ rows: minRows, columns, classes: 4 }),
       ),
     isLong: true,
+  },
+  {
+    name: 'pca, components of 400 columns: integers and a refinement, or floats',
+    limit: 400 / refinedColumnsPerDirection,
+    measure: (components) =>
+      measureLoss(
+        `pca --label y --components ${components}`,
+        'explained',
+        drawDense({ rows: minRows, columns: 400, classes: 4 }),
+      ),
+    isLong: true,
+  },
+  {
+    name: 'pca, tolerance: copies of an eigenvalue by the tolerance or by their errors',
+    limit: copyShare,
+    step: copyShare / 2,
+    measure: (tolerance) =>
+      measureLoss(
+        `pca --components 30 --tol ${tolerance}`,
+        'distance',
+        drawDense({ columns: 200, classes: 4 }),
+      ),
+  },
+  {
+    name: 'gaussian-mixture, conditioning: moments from f32 or f64 products',
+    limit: maxFloatConditioning,
+    step: maxFloatConditioning / 2,
+    // The density grows with the square root of the conditioning.
+    measure: async (conditioning) =>
+      Math.log(conditioning) / 2 -
+      (await measureLoss('gaussian-mixture', 'logLikelihood', drawCollinear(conditioning))),
   },
   {
     name: 'pca, columns: Lanczos on the columns or on the rows',

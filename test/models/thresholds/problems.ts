@@ -97,6 +97,15 @@ export function drawPadded(columns: number): Problem {
   return createProblem({}, formatRow, `${formatHeader(columns)},y\n`);
 }
 
+/** Two normal columns. The first leaves 1 / `ratio` of the second's variance unexplained. */
+export function drawCollinear(ratio: number): Problem {
+  const formatRow = (prng: Prng) => {
+    const x = drawNormal(prng);
+    return [x, x + drawNormal(prng) / Math.sqrt(ratio)].join();
+  };
+  return createProblem({}, formatRow, `${formatHeader(2)}\n`);
+}
+
 /** Eight columns of positive bytes; the others are 0. */
 export const drawBytes = (columns: number): Problem =>
   createProblem({}, (prng) =>

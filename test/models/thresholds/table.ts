@@ -8,7 +8,8 @@
 //   rank 0 or all hosts       minTokens, minBatchEntries, minItemRatings, minSharedPassNs, lasso's minEntries
 //   the same sums             minReducedBytes, relayedBytesMax, MAX_DIRECT_CENTRES, MAX_DIRECT_TERMS,
 //                             MAX_UNPACKED_FILTERS, and the limits of Winograd convolutions
-//   no effect on the loss     minHoldoutRows of prediction intervals
+//   a cost, not a size        linear: rowCellCost, which only decides when a Newton step changes to a factor
+//   no effect on the loss     minHoldoutRows of prediction intervals; a mixture's least responsibilities
 import { linearThresholds } from './linear.ts';
 import { otherThresholds } from './others.ts';
 import type { Threshold } from './threshold.ts';

@@ -64,7 +64,7 @@ export const maxFloatColumns = 384;
 const floatError = 1e-7;
 
 /** Up to this many columns per direction, a refinement takes longer than quantizing has saved. */
-const refinedColumnsPerDirection = 8;
+export const refinedColumnsPerDirection = 8;
 
 const estimateIntegerError = (data: Samples) =>
   hasExactProducts(data) ? 0 : quantizationError * Math.sqrt(blockRows / data.rows);

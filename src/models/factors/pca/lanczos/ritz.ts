@@ -96,7 +96,7 @@ export const computeRitzPairs = (basis: Basis): RitzPairs =>
   basis.state.isRefining ? computeRefinedPairs(basis) : computeInitialPairs(basis);
 
 /** Eigenvalues that differ by twice this share count as copies even if their vectors are exact, unless the tolerance is smaller. */
-const copyShare = 1e-3;
+export const copyShare = 1e-3;
 
 /**
  * A Krylov space has at most `band` eigenvectors of a multiple eigenvalue, as of balanced categories. True if that many

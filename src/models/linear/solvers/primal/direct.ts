@@ -35,7 +35,10 @@ const quantizationError = 1e-6;
 /** Products that conjugate gradients spend on the errors of a quantized Gram matrix. */
 const refinementProducts = 3;
 
-/** A sample of 8 rows per feature leaves about a third of the residual in each product: this many gain all digits of f32. */
+/** The fewest dense rows that a sampled Gram matrix has for each feature. */
+export const sampleRowsPerFeature = 8;
+
+/** Such a sample leaves about a third of the residual in each product: this many gain all digits of f32. */
 const sampleProducts = 16;
 
 /** For each cell, the work of gathering the active rows, and of the solves over them. Other losses have several directions for a factor. */
@@ -157,7 +160,10 @@ function countSampleRows(run: Run): number {
   const whole = estimateGramCost(run.ctx, { order: columns, rows, isQuantized: false });
   if (whole <= estimateProductCost(run)) return Infinity;
   // A sparse row tells about few of the features.
-  const sample = Math.max((8 * columns ** 2) / rowEntries, (8 * rows) / (rowEntries + 16));
+  const sample = Math.max(
+    (sampleRowsPerFeature * columns ** 2) / rowEntries,
+    (8 * rows) / (rowEntries + 16),
+  );
   return sample < run.point.active ? sample : Infinity;
 }
 
