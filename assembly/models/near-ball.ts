@@ -1,9 +1,11 @@
-// Radius searches, for DBSCAN. A ball takes the place of a row's list of BALL_ENTRIES neighbours. Its radius stands where
-// the list has its largest distance, so every search prunes by it. A point within it is used at once, and not stored.
+// Radius searches. A ball takes the place of a row's list of BALL_ENTRIES neighbours. Its radius stands where
+// the list has its largest distance, so every search prunes by it. A point within it is used at once.
 
 @binding export const BALL_ENTRIES: i32 = 4;
 /** Stands where a list has the index of its last point. */
 export const BALL_MARKER: i32 = -2;
+/** The `row` of a ball that lists its points (i32) at `parents`. */
+@binding export const LISTS_POINTS: i32 = -1;
 
 @binding
 @unmanaged
@@ -61,6 +63,11 @@ function joinSets(parents: usize, a: i32, b: i32): i32 {
 /** Takes note of a point within the radius. Returns false if the ball needs no more. */
 export function visitBall(ball: Ball, point: i32): bool {
   const parents = ball.parents;
+  if (ball.row == LISTS_POINTS) {
+    store<i32>(parents, point);
+    ball.parents += 4;
+    return true;
+  }
   if (parents) {
     if (point < ball.row && load<i32>(parents + (<usize>point << 2)) != ball.root) ball.root = joinSets(parents, ball.root, point);
     return true;

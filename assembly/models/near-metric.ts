@@ -1,10 +1,11 @@
 // The metrics of nearest neighbours, and what a search ranks by.
 //
-//   Euclidean   ‖x − y‖²
-//   Manhattan   ‖x − y‖₁
-//   cosine      ‖x − y‖² = 2 (1 − cos), after rows and points were scaled to length 1
+//   Euclidean       ‖x − y‖²
+//   Manhattan       ‖x − y‖₁
+//   cosine          ‖x − y‖² = 2 (1 − cos), after rows and points were scaled to length 1
+//   inner product   −x·y, which only the kernels of ../hnsw measure
 
-@binding export const EUCLIDEAN: i32 = 0, MANHATTAN: i32 = 1, COSINE: i32 = 2;
+@binding export const EUCLIDEAN: i32 = 0, MANHATTAN: i32 = 1, COSINE: i32 = 2, INNER_PRODUCT: i32 = 3;
 
 /** A row of zeros has no direction. It gets this first coordinate, which is farther from any unit vector than its opposite. */
 @binding export const NO_DIRECTION: f32 = 3;

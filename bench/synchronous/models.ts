@@ -248,6 +248,14 @@ const neighbourCalls = [
       callPeer(`neighbors.NearestNeighbors(metric='${metric}').fit(X)`, 'kneighbors(row)'),
     ),
   ),
+  onPoints(100_000, 3)(
+    'NearestNeighborsModel.radiusNeighborsOne',
+    timeModel(
+      (P, { X }) => new P.NearestNeighbors({ threads }).fit(X),
+      (model, row) => model.radiusNeighborsOne(row, 0.03),
+    ),
+    callPeer('neighbors.NearestNeighbors(radius=0.03).fit(X)', 'radius_neighbors(row)'),
+  ),
   onPoints(100_000, 20)(
     ['ClassificationModel.predictOne', 'nearest neighbours'],
     timeModel(

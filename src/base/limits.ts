@@ -39,6 +39,8 @@ export const limits = {
   /** A prediction runs on the caller's thread up to this many rows, and this product of rows and model parameters. */
   inlineRowsMax: 64,
   inlineWorkMax: 2 ** 22,
+  /** Neighbours that a radius query finds for all rows of a call. As lists of numbers they take about 1 GiB of the heap. */
+  radiusNeighboursMax: 50_000_000,
   /** Phases of a scheduled program that may be in flight before the oldest is pulled. */
   pipelineMax: 64,
   /** Time limits of the whole report, which takes some minutes, and of one of its runs, which takes seconds. */

@@ -212,7 +212,7 @@ function listArguments(method: string, context: MethodContext): unknown[] | Prom
   if (isOne('recommend')) return ['u1'];
   if (isOne('similarItems')) return ['i1'];
   if (isOne('recommendAll')) return [];
-  const takesRows = `predict predictProba predictLogProba predictIntervals decisionFunction stagedPredict stagedPredictProba apply transform scoreSamples kneighbors approximatePredict explain shapValues aic bic perplexity`;
+  const takesRows = `predict predictProba predictLogProba predictIntervals decisionFunction stagedPredict stagedPredictProba apply transform scoreSamples kneighbors radiusNeighbors approximatePredict explain shapValues aic bic perplexity`;
   if (isOne(takesRows)) return [X];
   throw new Error(`the asynchronous method ${method} has no case`);
 }
@@ -240,7 +240,9 @@ function listMethodCalls({
       const inputs = context.getInputs(rows);
       const [owner, [X, y]] = [await getOwner(), await inputs.forms[form]()];
       const args = await listArguments(method, { ...context, inputs, owner, X, y });
-      return (options) => invoke(owner, method, [...args, options]);
+      const required = method === 'radiusNeighbors' && { radius: 0.05 };
+      return (options) =>
+        invoke(owner, method, [...args, required ? { ...required, ...options } : options]);
     },
   }));
 }

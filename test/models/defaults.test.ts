@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
+import { findFitted } from '../../src/apps/api/fitted/fitted.ts';
 import { close, NearestNeighbors, XGBRegressor } from '../../src/index.ts';
 import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import { models, trainable } from '../helpers/registry.ts';
@@ -406,6 +407,10 @@ const apart = [
   'umap metric',
   'umap a',
   'umap b',
+  'neighbour-search algorithm',
+  'neighbour-search m',
+  'neighbour-search ef-construction',
+  'neighbour-search ef-search',
 ];
 
 test('every computed default that the help describes has a test', () => {
@@ -486,6 +491,14 @@ test('importances default to the total gain, and a search to the Euclidean dista
 test('a map defaults to the Euclidean distance, and to the a and b of its minimum distance', async () => {
   const { a, b, metric } = await trainForMetadata('umap', 'number', { 'min-dist': 0.5 });
   assert.equal([a!.toFixed(2), b!.toFixed(2), metric], ['0.58', '1.33', undefined]);
+});
+
+test('a search is exact by default; a graph index has m = 16, efConstruction = 200 and efSearch = 64', async () => {
+  const readIndex = async (options: object) =>
+    findFitted(await new NearestNeighbors(options).fit([[3, 4]]))!.facts['hnsw'];
+  assert.is(await readIndex({}), undefined);
+  const index = { m: 16, efConstruction: 200, efSearch: 64, entry: 0, nodes: 1 };
+  assert.equal(await readIndex({ algorithm: 'approximate' }), index);
 });
 
 test('pairs without ratings default to implicit feedback with ALS', async () => {

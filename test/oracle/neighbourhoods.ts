@@ -8,6 +8,7 @@ export const distances = {
   euclidean: (a: Vector, b: Vector) => Math.hypot(...a.map((x, j) => x - b[j]!)),
   manhattan: (a: Vector, b: Vector) => sum(a.map((x, j) => Math.abs(x - b[j]!))),
   cosine: (a: Vector, b: Vector) => 1 - dot(a, b) / Math.sqrt(dot(a, a) * dot(b, b)),
+  'inner-product': (a: Vector, b: Vector) => 1 - dot(a, b),
 };
 
 /** The cluster of each core point, and for each other row the clusters of its nearest core points within `eps`. */

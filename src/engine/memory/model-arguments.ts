@@ -9,6 +9,7 @@ export const modelArguments = {
   dual_multiclass_measure: ['storage', 'count', 'directory', 'd', 'scale', 'costs', 'loss', 'K', 'width', 'limit', 'duals', 'skips', 'w', 'sums', 'work'],
   dual_scalar_ascend: ['storage', 'count', 'batch', 'd', 'scale', 'loss', 'positive', 'epsilon', 'limit', 'inset', 'inverse', 'rate', 'boost', 'w', 'stepSizes', 'out', 'sums', 'work'],
   dual_scalar_measure: ['storage', 'count', 'directory', 'd', 'scale', 'costs', 'loss', 'positive', 'epsilon', 'limit', 'duals', 'skips', 'w', 'sums', 'work'],
+  hnsw_chain: ['first', 'last', 'before', 'slots', 'table', 'hashes', 'nodes', 'search'],
   lda_place: ['first', 'last', 'k', 'place', 'rowStart', 'index', 'count', 'cursors', 'documents', 'places', 'topics'],
   lda_mh_place: ['first', 'last', 'k', 'place', 'rowStart', 'index', 'count', 'cursors', 'documents', 'places'],
   lda_documents: ['count', 'k', 'bits', 'alphaSum', 'documents', 'alpha', 'totals', 'sums'],

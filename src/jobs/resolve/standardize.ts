@@ -25,11 +25,12 @@ function findUnscaledOption({ typed, model }: Context, options: ModelOptions) {
   return typed.find((name) => penaltyOptions.includes(name) && options['kernel'] !== 'rbf');
 }
 
-/** True if no option decides the scaling. Centring would change the directions that the cosine compares. */
+/** True if no option decides the scaling. Centring would change the directions that the cosine and the inner product compare. */
 export const isScalingOpen = (context: Context, options: ModelOptions): boolean =>
   !context.typed.includes('standardize') &&
   findUnscaledOption(context, options) === undefined &&
-  options['metric'] !== 'cosine';
+  options['metric'] !== 'cosine' &&
+  options['metric'] !== 'inner-product';
 
 const hasUnits = (data: Dataset): data is Samples =>
   data.kind === 'samples' && data.image === undefined && data.scale === 1 && !hasUniformScale(data);

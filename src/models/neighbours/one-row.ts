@@ -2,7 +2,8 @@
 // Every operation is rounded to f32, as in the kernel: distances that tie in f32 might not tie in f64.
 import { NO_DIRECTION } from '../../engine/memory/bindings/models/near-metric.ts';
 import type { Tensors } from '../store/tensors.ts';
-import type { NearestPoints } from './search.ts';
+import type { SearchMetric } from './metric.ts';
+import { toDistance, toSquare, type NearestPoints } from './ranks.ts';
 import type { NeighboursFacts, PointFacts } from './stored.ts';
 import { sharedVotes, weighByDistance } from './votes.ts';
 
@@ -17,10 +18,14 @@ const { fround } = Math;
 
 type Neighbour = { readonly distance: number; readonly point: number };
 
-const addSquare = (sum: number, difference: number) =>
-  fround(fround(difference * difference) + sum);
+const addSquare = (sum: number, x: number, y: number) => fround(fround(fround(x - y) ** 2) + sum);
 
-const addMagnitude = (sum: number, difference: number) => fround(Math.abs(difference) + sum);
+const termAdders: Record<SearchMetric, typeof addSquare> = {
+  euclidean: addSquare,
+  cosine: addSquare,
+  manhattan: (sum, x, y) => fround(Math.abs(fround(x - y)) + sum),
+  'inner-product': (sum, x, y) => fround(sum - fround(x * y)),
+};
 
 /** Returns a function for what the points are ranked by. */
 function createDistanceFunction(
@@ -33,7 +38,7 @@ function createDistanceFunction(
     return (point: number) => {
       let sum = 0;
       for (let j = 0; j < length; j++) {
-        sum = addTerm(sum, fround(query[j]! - points[point * length + j]!));
+        sum = addTerm(sum, query[j]!, points[point * length + j]!);
       }
       return sum;
     };
@@ -46,10 +51,10 @@ function createDistanceFunction(
       const column = at < starts[point + 1]! ? columns[at]! : length;
       // Skip columns that are 0 in both the row and the point: they add nothing.
       for (; nonzero[i]! <= column; i++) {
-        if (nonzero[i]! < column) sum = addTerm(sum, query[nonzero[i]!]!);
+        if (nonzero[i]! < column) sum = addTerm(sum, query[nonzero[i]!]!, 0);
       }
       if (column === length) return sum;
-      sum = addTerm(sum, fround(query[column]! - points[at]!));
+      sum = addTerm(sum, query[column]!, points[at]!);
     }
   };
 }
@@ -61,25 +66,42 @@ type ChunkReader = (first: number) => Float32Array;
 export type DenseScan = (
   query: Float32Array,
   points: Float32Array,
-  isManhattan: boolean,
+  metric: SearchMetric,
 ) => ChunkReader;
 
-/** The `k` points with the smallest distances, the nearest first. */
-function findNearest(readChunk: ChunkReader, rows: number, k: number) {
+/** The `k` nearest of the points that a filter `allows`, and that rank at most `limit`. `efSearch` is for a graph. */
+export type RowQuery = {
+  readonly k: number;
+  readonly limit?: number;
+  readonly efSearch?: number;
+  readonly allows?: ((point: number) => unknown) | undefined;
+};
+
+/** The points of a query, the nearest first. */
+function findNearest(readChunk: ChunkReader, rows: number, query: RowQuery) {
+  const { k, limit = Infinity, allows } = query;
   const near: Neighbour[] = [];
-  for (let point = 0, limit = NaN; point < rows;) {
+  const keepNearest = () => near.sort((a, b) => a.distance - b.distance).splice(k);
+  for (let point = 0, worst = NaN; point < rows;) {
     const distances = readChunk(point);
     for (let i = 0; i < distances.length; i++, point++) {
       const distance = distances[i]!;
-      if (distance >= limit) continue;
-      let index = near.length;
-      while (index > 0 && near[index - 1]!.distance > distance) index -= 1;
-      near.splice(index, 0, { distance, point });
-      if (near.length > k) near.pop();
-      limit = near[k - 1]?.distance ?? NaN;
+      if (distance >= worst || distance > limit || (allows && !allows(point))) continue;
+      if (near.push({ distance, point }) < 2 * k) continue;
+      keepNearest();
+      worst = near[k - 1]!.distance;
     }
   }
+  keepNearest();
   return near;
+}
+
+function readAll(readChunk: ChunkReader, rows: number): ChunkReader {
+  const all = new Float32Array(rows);
+  for (let first = 0, chunk; first < rows; first += chunk.length) {
+    all.set((chunk = readChunk(first)), first);
+  }
+  return () => all;
 }
 
 function normalize(query: Float32Array): void {
@@ -88,44 +110,50 @@ function normalize(query: Float32Array): void {
   else query.forEach((x, j) => (query[j] = factor * x));
 }
 
-type RowFacts = PointFacts & { readonly scale: number };
+export type RowFacts = PointFacts & { readonly scale: number };
 
-/** Returns a function for the `k` nearest points of a row, with their squared distances. */
-function createSearch(facts: RowFacts, { floats, integers }: Tensors, scan?: DenseScan) {
-  const { rows, features, scale, metric = 'euclidean' } = facts;
+/** Returns a function that scales a row like the points. Its result is valid until its next call. */
+export function createRowScaler({ features, scale, metric }: RowFacts, { floats }: Tensors) {
+  const [centres, scales] = [floats('centres'), floats('scales')];
+  const query = new Float32Array(features);
+  return (row: ArrayLike<number>): Float32Array => {
+    for (let j = 0; j < features; j++) {
+      query[j] = fround(fround(row[j]! * scale) - centres[j]!) * scales[j]!;
+    }
+    if (metric === 'cosine') normalize(query);
+    return query;
+  };
+}
+
+/** Returns a function for the points of a row's query, with what they are ranked by. */
+function createSearch(facts: RowFacts, tensors: Tensors, scan?: DenseScan) {
+  const [{ rows, features, metric = 'euclidean' }, { floats, integers }] = [facts, tensors];
   const stored = {
     // A DBSCAN model may have no core point.
     points: floats('points', rows === 0 ? undefined : facts.entries ? 1 : features),
     starts: integers('starts'),
     columns: integers('columns'),
   };
-  const [centres, scales] = [floats('centres'), floats('scales')];
-  const addTerm = metric === 'manhattan' ? addMagnitude : addSquare;
-  const query = new Float32Array(features);
-  return (row: ArrayLike<number>, k: number): Neighbour[] => {
-    for (let j = 0; j < features; j++) {
-      query[j] = fround(fround(row[j]! * scale) - centres[j]!) * scales[j]!;
-    }
-    if (metric === 'cosine') normalize(query);
-    const distanceTo = createDistanceFunction(query, stored, addTerm);
+  const scaleRow = createRowScaler(facts, tensors);
+  return (row: ArrayLike<number>, query: RowQuery): Neighbour[] => {
+    const x = scaleRow(row);
+    const distanceTo = createDistanceFunction(x, stored, termAdders[metric]);
     const readChunk =
       scan && !stored.starts.length
-        ? scan(query, stored.points, metric === 'manhattan')
+        ? scan(x, stored.points, metric)
         : () => new Float32Array(rows).map((_, point) => distanceTo(point));
-    const near = findNearest(readChunk, rows, k);
-    if (metric === 'euclidean') return near;
-    const square = (x: number) => fround((metric === 'cosine' ? Math.min(x / 2, 2) : x) ** 2);
-    return near.map(({ distance, point }) => ({ distance: square(distance), point }));
+    // A filter may run other kernels, which would overwrite the scan's memory.
+    return findNearest(query.allows ? readAll(readChunk, rows) : readChunk, rows, query);
   };
 }
 
-/** Returns a function for the `k` nearest points of a row. */
+/** Returns a function for the nearest points of a row, by an exact search. A number is the query's `k`. */
 export function createPointFinder(facts: RowFacts, tensors: Tensors, scan?: DenseScan) {
   const search = createSearch(facts, tensors, scan);
-  return (row: ArrayLike<number>, k: number): NearestPoints => {
-    const near = search(row, k);
+  return (row: ArrayLike<number>, query: RowQuery | number): NearestPoints => {
+    const near = search(row, typeof query === 'number' ? { k: query } : query);
     return {
-      distances: near.map(({ distance }) => Math.sqrt(distance)),
+      distances: near.map(({ distance }) => toDistance(distance, facts.metric)),
       indices: near.map(({ point }) => point),
     };
   };
@@ -158,7 +186,10 @@ export function createNeighboursPredictor(
   const weights = floats('weights');
   const voters = Math.min(neighbours, rows);
   return (row) => {
-    const near = search(row, neighbours + 1);
+    const near = search(row, { k: neighbours + 1 }).map(({ distance, point }) => ({
+      distance: toSquare(distance, facts.metric),
+      point,
+    }));
     const isNearer = votes === 'nearer';
     const next = isNearer ? near[voters]?.distance : undefined;
     const ballots = near.slice(0, voters).map(({ distance, point }) => {

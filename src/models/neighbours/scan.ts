@@ -8,7 +8,7 @@ import type { Context } from '../../engine/program/program.ts';
 import { chunkRows, scaleRows, type Scaling } from '../core/parallel/points.ts';
 import { callKernel } from '../core/solver/buffers.ts';
 import type { Chunk } from '../core/solver/partition.ts';
-import { metricCodes, type Metric } from './metric.ts';
+import { metricCodes, type SearchMetric } from './metric.ts';
 import type { SparseLists } from './sparse-points.ts';
 
 /** Up to this many columns, a k-d tree is used. Products and scans catch up about here, for any metric or search. */
@@ -28,7 +28,7 @@ export type PointSet = Scaling & {
   readonly listed: SparseLists | undefined;
   /** Number of points. */
   readonly count: number;
-  readonly metric: Metric;
+  readonly metric: SearchMetric;
 };
 
 type ScanContext = Pick<Context<PointSet>, 'arena' | 'kernels' | 'options'> & {

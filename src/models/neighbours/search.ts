@@ -6,6 +6,7 @@ import type { ExtraColumn } from '../core/predict/predictions.ts';
 import { countEntries, runLocal } from '../core/train/run.ts';
 import { findTensor } from '../core/warm-start/axes.ts';
 import { neighboursFind } from './program.ts';
+import type { NearestPoints } from './ranks.ts';
 import type { PointSet } from './scan.ts';
 import type { PointFacts } from './stored.ts';
 import type { Votes } from './votes.ts';
@@ -60,9 +61,6 @@ export function runSearch(session: Session, model: Points, { data, ...input }: S
     },
   });
 }
-
-/** The nearest points of a row, the nearest first. */
-export type NearestPoints = { readonly distances: number[]; readonly indices: number[] };
 
 /** Returns a reader of the `kept` points of each row, or all points if there are fewer. */
 export function createListReader(near: Float32Array, kept: number): (row: number) => NearestPoints {

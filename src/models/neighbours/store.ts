@@ -16,7 +16,7 @@ import { runLocal } from '../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
 import { findTensor } from '../core/warm-start/axes.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
-import type { Metric } from './metric.ts';
+import type { Metric, SearchMetric } from './metric.ts';
 import { neighboursEntries } from './sparse-points.ts';
 import type { PointFacts } from './stored.ts';
 
@@ -35,7 +35,7 @@ const listBooleanColumns = ({ schema }: Samples): readonly number[] =>
 async function fitScaling(
   session: Session,
   data: Samples,
-  { standardize, scales: fixedScales }: ScalingOptions,
+  { standardize, scales: fixedScales }: Omit<ScalingOptions, 'metric'>,
 ): Promise<Scaling> {
   const { arena, threads } = session.host;
   const [centres, scales] = [0, 1].map((value) => {
@@ -158,7 +158,8 @@ function isStoredSparse(arena: Arena, data: Samples, { scaling, from }: StoreInp
   return isMostlyZeros(data) && centres.every((centre) => centre === 0);
 }
 
-export type StoreOptions = ScalingOptions & {
+export type StoreOptions = Omit<ScalingOptions, 'metric'> & {
+  readonly metric?: SearchMetric | undefined;
   readonly from?: TrainedModel<PointFacts> | undefined;
   /** A model whose scaling is used, but not its points. Default: `from`. */
   readonly like?: Pick<TrainedModel, 'tensors'> | undefined;

@@ -7,7 +7,8 @@ import type { TrainedModel } from '../core/model.ts';
 import type { Axes, Remapping } from '../core/warm-start/axes.ts';
 import { checkShape } from '../core/warm-start/warm-start-checks.ts';
 import type { StateRules } from '../store/stored-rules.ts';
-import { metricCodes, type Metric } from './metric.ts';
+import { checkGraph, type HnswFacts } from './hnsw/stored.ts';
+import { metricCodes, type SearchMetric } from './metric.ts';
 import type { Votes } from './votes.ts';
 
 export type PointFacts = {
@@ -18,10 +19,14 @@ export type PointFacts = {
   /** Total number of nonzero entries, if the points are stored sparsely (sparse-points.ts). */
   readonly entries?: number;
   /** Absent for the Euclidean one. */
-  readonly metric?: Metric;
+  readonly metric?: SearchMetric;
+  /** Present if the points have a graph index. */
+  readonly hnsw?: HnswFacts;
   /** Names of the rows, if their table has a column with names. */
   readonly names?: readonly string[];
 };
+
+export type PointModel = Pick<TrainedModel<PointFacts>, 'facts' | 'tensors'>;
 
 export type NeighboursFacts = PointFacts & {
   readonly neighbours: number;
@@ -45,6 +50,7 @@ export function checkPoints(stored: StateRules, minRows = 1): number {
   } else stored.floats('points', [rows, features]);
   stored.floats('centres', [features]);
   stored.floats('scales', [features]);
+  if (stored.fact('hnsw') !== undefined) checkGraph(stored, rows);
   if (stored.fact('names') !== undefined) {
     stored.check(stored.texts('names').length === rows, `"names" must have ${rows} strings`);
   }
@@ -69,7 +75,7 @@ function remapEntries(arena: Arena, { tensors }: TrainedModel<PointFacts>, { col
 /** @throws ERR_CONFIG if the options ask for another metric */
 export function declarePointAxes(
   { facts }: TrainedModel<PointFacts>,
-  { metric }: { readonly metric: Metric | undefined },
+  { metric }: { readonly metric: SearchMetric | undefined },
 ): Axes {
   if (metric) checkShape({ facts: { metric: facts.metric ?? 'euclidean' } }, 'metric', metric);
   const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };

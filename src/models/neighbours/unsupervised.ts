@@ -1,24 +1,89 @@
-// Nearest neighbour search: stores rows without labels, and finds the most similar ones of a new row. The search is exact.
+// Nearest neighbour search: stores rows without labels, and finds the most similar ones of a new row. The search is exact,
+// unless --algorithm approximate adds a graph index: an HNSW (Malkov and Yashunin 2018), in ./hnsw.
 //
-// Nothing is minimized, so the objective is 0. A warm start appends the new rows to the model's rows.
+// Nothing is minimized, so the objective is 0. A warm start appends the new rows to the model's rows, and to its graph.
+import { msg } from '../../base/message.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps } from '../../base/steps.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import { defineModel } from '../core/define.ts';
-import { integer, standardizeFlag } from '../core/options/options.ts';
+import {
+  choice,
+  dataDependent,
+  ignoredByReleases,
+  integer,
+  standardizeFlag,
+  withAliases,
+  withWords,
+  type OptionValues,
+} from '../core/options/options.ts';
 import { singlePassOptions } from '../core/options/unused.ts';
+import { checkShape } from '../core/warm-start/warm-start-checks.ts';
 import { storeSearchPoints } from './graph.ts';
-import { explainMetricOrigin, metricOption } from './metric.ts';
-import { describeNeighbours, findNearestPoints, runSearch } from './search.ts';
+import { estimateIndexBytes } from './hnsw/build.ts';
+import { hnswLimits, type HnswOptions } from './hnsw/stored.ts';
+import { explainMetricOrigin, searchMetricOption } from './metric.ts';
+import { queryPoints } from './query.ts';
+import { describeNeighbours } from './search.ts';
 import { estimatePointBytes } from './store.ts';
 import { checkPoints, collectRowNames, declarePointAxes, type NeighboursFacts } from './stored.ts';
 
-export { createPointFinder } from './one-row.ts';
-export { findNearestPoints, type NeighboursFacts };
+export { createPointFinder, type RowFacts, type RowQuery } from './one-row.ts';
+export { askFilter, estimateVisits, resolveGoal, type PointQuery } from './query.ts';
+export type { NearestPoints } from './ranks.ts';
+export { queryPoints, type NeighboursFacts };
+
+const indexDefaults: HnswOptions = { m: 16, efConstruction: 200, efSearch: 64 };
+
+/** These options have no constant default, since a warm start keeps the model's values. */
+const indexOptions = {
+  algorithm: withWords(
+    dataDependent(
+      choice('search method; approximate: a graph index (HNSW)', ['exact', 'approximate']),
+      'exact',
+    ),
+    { auto: 'exact', brute: 'exact', kd_tree: 'exact', ball_tree: 'exact' },
+  ),
+  m: withAliases(
+    integer('links that a row gets in the graph index', {
+      min: hnswLimits.minM,
+      max: hnswLimits.maxM,
+      defaultText: `${indexDefaults.m}`,
+    }),
+    { M: { isLibraryOnly: true } },
+  ),
+  efConstruction: integer(
+    'candidates for the links of a row; more give a better graph, and take longer',
+    { min: 1, max: hnswLimits.maxEf, defaultText: `${indexDefaults.efConstruction}` },
+  ),
+  efSearch: withAliases(
+    integer('candidates that a query keeps; more give a higher recall, and take longer', {
+      min: 1,
+      max: hnswLimits.maxEf,
+      defaultText: `${indexDefaults.efSearch}`,
+    }),
+    { ef: {} },
+  ),
+};
 
 const options = {
   nNeighbors: integer('number of neighbours', { default: 5, min: 1, max: 1000 }),
-  ...metricOption,
+  ...searchMetricOption,
   standardize: standardizeFlag('standardize numeric features to unit variance'),
+  ...ignoredByReleases(indexOptions),
 };
+
+/** The options of the graph index; undefined for the exact search. @throws ERR_CONFIG if the saved graph has another `m` */
+function resolveIndex(
+  values: OptionValues<typeof indexOptions>,
+  saved?: HnswOptions,
+): HnswOptions | undefined {
+  if (values.algorithm !== 'approximate') return values.algorithm ? undefined : saved;
+  const base = saved ?? indexDefaults;
+  const { m = base.m, efConstruction = base.efConstruction, efSearch = base.efSearch } = values;
+  if (saved) checkShape({ facts: saved }, 'm', m);
+  return { m, efConstruction, efSearch };
+}
 
 export const neighbourSearch = defineModel<'samples', typeof options, NeighboursFacts>({
   name: 'neighbour-search',
@@ -28,7 +93,7 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   nextSteps: [['predict', 'FILE', 'the nearest rows of each row']],
   noWeights: 'a distance does not depend on weights',
   purpose: 'patterns',
-  everyday: ['nNeighbors', 'metric', 'standardize'],
+  everyday: ['nNeighbors', 'metric', 'algorithm', 'standardize'],
   input: 'samples',
   labels: 'none',
   whole: true,
@@ -38,16 +103,32 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   defaultPasses: 1,
   needsOrigin: explainMetricOrigin,
   comparesRows: true,
-  unused: () => singlePassOptions('because it only stores the training rows'),
-  needs: estimatePointBytes,
+  unused({ algorithm }) {
+    const reason = algorithm !== 'approximate' && msg`without --algorithm approximate`;
+    const index = { m: reason, efConstruction: reason, efSearch: reason };
+    return { ...singlePassOptions('because it only stores the training rows'), ...index };
+  },
+  needs(estimate, values) {
+    const index = resolveIndex(values);
+    return (
+      estimatePointBytes(estimate) +
+      (index ? estimateIndexBytes(estimate, { ...values, ...index }) : 0)
+    );
+  },
   state(stored) {
     checkPoints(stored);
     stored.count('neighbours', 1);
   },
   keptOptions: () => ({ standardize: 'because the saved rows are stored with their scaling' }),
   axes: declarePointAxes,
-  async train(session, { data, options: values, from }) {
-    const { run, facts, tensors } = await storeSearchPoints(session, data, { ...values, from });
+  async train(session, { data, options: values, from, seed }) {
+    const chosen = resolveIndex(values, from?.facts.hnsw);
+    const index = chosen && { ...chosen, seed };
+    const { run, facts, tensors } = await storeSearchPoints(session, data, {
+      ...values,
+      from,
+      index,
+    });
     return {
       run,
       tensors,
@@ -58,15 +139,18 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   },
   async predict(session, trained, data) {
     const { neighbours: kept } = trained.facts;
-    const lists = await findNearestPoints(session, trained, { data, kept });
+    const lists = await queryPoints(session, trained, { data, k: kept });
     const [distance, nearest] = describeNeighbours(lists, trained.facts, kept);
     const values = Float32Array.from({ length: data.rows }, (_, row) => Number(distance.of(row)));
     return { kind: 'numbers', values, beside: [nearest] };
   },
   async evaluate(session, trained, data) {
     const [sum = 0] = await sumOverParts(session, data, async (part) => {
-      const { near } = (await runSearch(session, trained, { data: part, kept: 1 })).buffers;
-      return [near.reduce((total, x, i) => (i % 2 === 0 ? total + Math.sqrt(x) : total), 0)];
+      const read = await queryPoints(session, trained, { data: part, k: 1 });
+      let total = 0;
+      const add = (row: number) => (total += read(row).distances[0] ?? Infinity);
+      await runCooperatively(forEachInSteps(part.rows, cellCost, add), session.signal);
+      return [total];
     });
     return { meanDistance: sum / data.rows };
   },

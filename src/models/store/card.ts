@@ -42,9 +42,20 @@ const needsFormat7 = ({ schema, metric, program }: AnyFacts): boolean =>
   (metric !== undefined && program === undefined) ||
   schema?.features.some((feature) => 'separator' in feature) === true;
 
-/** True for an ensemble, which a reader of format 7 does not know, and for base margins and several quantiles, which it would omit. */
-const needsFormat8 = ({ combiner, baseMargin, quantiles, program }: AnyFacts): boolean =>
-  (combiner ?? baseMargin ?? quantiles) !== undefined && program === undefined;
+/**
+ * True for an ensemble, which a reader of format 7 does not know, and for base margins, several quantiles, a graph index
+ * and the inner product, which it would omit or refuse.
+ */
+const needsFormat8 = ({
+  combiner,
+  baseMargin,
+  quantiles,
+  hnsw,
+  metric,
+  program,
+}: AnyFacts): boolean =>
+  ((combiner ?? baseMargin ?? quantiles ?? hnsw) !== undefined || metric === 'inner-product') &&
+  program === undefined;
 
 /**
  * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and

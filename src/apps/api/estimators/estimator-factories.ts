@@ -145,15 +145,24 @@ export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOpt
   spec: ClassSpec<Instance['params']>,
 ): new (options?: Instance['params']) => Instance =>
   createEstimatorClass<Instance>(model, spec, {
-    createMembers(options: FitOptions, check) {
+    createMembers(options: FitOptions, check, batches) {
       async function fit(X: AnyData, y?: unknown, call?: WeightOptions) {
         // Labels are ignored, so the options may take their place.
         check(call ?? y, { sampleWeight: true });
         const roles = resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined));
         return new Model(await fitRows(model, options, { X, roles }, 'none'), options);
       }
+      function partialFit(X: AnyData, ...rest: unknown[]) {
+        check(rest[1] ?? rest[0], {});
+        const input = captureInput({ X }, options);
+        return addBatch(batches, async (warmStart = options.warmStart, batch) => {
+          const own = { ...spec.batchOptions!(options, batch), isIncremental: true, warmStart };
+          return new Model(await fitRows(model, own as ClassFitOptions, input, 'none'), options);
+        });
+      }
       return {
         fit,
+        ...(spec.batchOptions && { partialFit }),
         ...('transform' in Model.prototype && {
           fitTransform: fitAndApply(fit, 'transform', options),
         }),

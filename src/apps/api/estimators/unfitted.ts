@@ -3,7 +3,7 @@
 import { throwConfigError } from '../../../base/errors.ts';
 
 const methods =
-  /^(predict\w*|transform(One)?|inverseTransform|decisionFunction|score|report|save|explain|shapValues|recommend|similarItems|kneighbors|scoreSamples|bic|aic)$/;
+  /^(predict\w*|transform(One)?|inverseTransform|decisionFunction|score|report|save|explain|shapValues|recommend|similarItems|kneighbors|radiusNeighbors|scoreSamples|bic|aic)$/;
 const attributes =
   /^(coef|intercept|classes|featureImportances|clusterCenters|labels|inertia|components|factors|explainedVariance(Ratio)?|best(Params|Score|Estimator|Iteration)|cvResults|[a-z]\w*_)$/;
 
@@ -22,7 +22,7 @@ export const unfittedPrototype: object = new Proxy(
       if (name === 'partialFit')
         return () =>
           throwConfigError(
-            'partialFit is for naive Bayes and MLPs: use estimator.clone({ warmStart: model }).fit(…)',
+            'partialFit is for naive Bayes, MLPs and NearestNeighbors: use estimator.clone({ warmStart: model }).fit(…)',
           );
       if (methods.test(name)) return () => fail('(…)');
       return attributes.test(name) ? fail('') : Reflect.get(target, key, receiver);

@@ -24,10 +24,11 @@ const tree = {
   monotonicCst: [[null], 'gradient boosting has monotoneConstraints'],
 } as const;
 
+const searchTrees = { leafSize: anyNumber, metricParams: [[null]] } as const;
+
 const neighbours = {
   algorithm: [['auto', 'ball_tree', 'kd_tree', 'brute']],
-  leafSize: anyNumber,
-  metricParams: [[null]],
+  ...searchTrees,
 } as const;
 
 const randomizedSvd = {
@@ -75,7 +76,7 @@ const rulesByModel = {
     powerT: [[0.5]],
     shuffle: [[true]],
   },
-  'neighbour-search': neighbours,
+  'neighbour-search': searchTrees,
   dbscan: neighbours,
   hdbscan: { leafSize: anyNumber, metricParams: [[null]] },
   umap: {

@@ -6,6 +6,7 @@ export * from './single-host.ts';
 
 // Browsers do without the kernels of synchronous calls, as `perpetuum/anywhere` does.
 export const scanDensePoints = undefined;
+export const openGraph = undefined;
 export const sumOuterProducts = undefined;
 
 export const { makeFolder, openAtomicFile, writeFileAtomic, writeFilesAtomic } =

@@ -72,6 +72,16 @@ async function fitBatches(job: FittedJob, batches: readonly (readonly Row[])[]):
   return model;
 }
 
+/** A search has all rows of its batches, and a graph index finds in them what the exact search does. */
+async function assertRowsAdded(job: FittedJob, model: Duck, batches: readonly (readonly Row[])[]) {
+  assert.is(Reflect.get(model, 'nSamplesFit'), batches.flat().length);
+  const options = { ...job.options, algorithm: 'exact' };
+  const exact = await fitBatches({ ...job, options }, batches);
+  const [found, wanted] = [await respond(job, model), await respond(job, exact)];
+  const recall = mean(found.map((list, i) => Number(String(list) === String(wanted[i]))));
+  assert.ok(recall > 0.95, `only ${recall} of the lists are the exact ones`);
+}
+
 const partialFit: Law = {
   name: 'any split into batches gives about the model of all rows',
   applies: (subject) => subject.has('partialFit'),
@@ -88,6 +98,7 @@ const partialFit: Law = {
     const batches = split(train, size, count);
     const first = degenerate(job, more.slice(0, 20));
     const model = await fitBatches(job, [first, ...batches]);
+    if ('kneighbors' in model) return assertRowsAdded(job, model, [first, ...batches]);
     // One pass in small steps is another optimizer than `fit`, so a network's reference takes the same steps, but not on single rows.
     const reference = await (isIterative
       ? fitBatches(job, [train, ...(size === 1 ? split(train, 8, count / 8) : batches)])

@@ -1,5 +1,6 @@
 // The build writes this file from assembly/models/near-ball.ts.
 export const BALL_ENTRIES = 4;
+export const LISTS_POINTS = -1;
 export const Ball = {
   bytes: 32,
   fields: {

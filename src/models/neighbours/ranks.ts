@@ -1,0 +1,46 @@
+// From what a search ranks by (assembly/models/near-metric.ts) to distances, and back.
+import type { SearchMetric } from './metric.ts';
+
+/** The nearest points of a row, the nearest first. */
+export type NearestPoints = { readonly distances: number[]; readonly indices: number[] };
+
+/** The squared distance of a rank, as the kernel near_square_distances computes it. */
+export const toSquare = (rank: number, metric: SearchMetric = 'euclidean'): number =>
+  metric === 'euclidean'
+    ? rank
+    : Math.fround((metric === 'cosine' ? Math.min(rank / 2, 2) : rank) ** 2);
+
+export const toDistance = (rank: number, metric?: SearchMetric): number =>
+  metric === 'inner-product' ? 1 + rank : Math.sqrt(toSquare(rank, metric));
+
+/** The largest finite f32 rank whose distance is at most `radius`, by bisection of its bits; or −∞. */
+export function findRankLimit(metric: SearchMetric | undefined, radius: number): number {
+  const bits = new Int32Array(1);
+  const floats = new Float32Array(bits.buffer);
+  const toRank = (ordinal: number) => {
+    bits[0] = Math.abs(ordinal);
+    return ordinal < 0 ? -floats[0]! : floats[0]!;
+  };
+  const infinite = 0x7f800000;
+  let [within, beyond] = [metric === 'inner-product' ? -infinite : 0, infinite];
+  while (beyond - within > 1) {
+    const middle = Math.floor((within + beyond) / 2);
+    if (toDistance(toRank(middle), metric) <= radius) within = middle;
+    else beyond = middle;
+  }
+  return toRank(within);
+}
+
+/** Reads `count` entries {rank f32, point i32}. */
+export function readEntries(
+  { f32, i32 }: { readonly f32: Float32Array; readonly i32: Int32Array },
+  { at, count }: Readonly<Record<'at' | 'count', number>>,
+  metric: SearchMetric | undefined,
+): NearestPoints {
+  const [distances, indices]: [number[], number[]] = [[], []];
+  for (let cell = at / 4; indices.length < count; cell += 2) {
+    distances.push(toDistance(f32[cell]!, metric));
+    indices.push(i32[cell + 1]!);
+  }
+  return { distances, indices };
+}
