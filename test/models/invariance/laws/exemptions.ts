@@ -60,6 +60,11 @@ export const exemptions: readonly Entry[] = [
       'it maximizes the joint likelihood, not that of the classes: on dependent counts, more rows of a rare class make it confidently wrong',
   },
   {
+    cells: /nonNegative:true.*\[.*rare categories.*: more rows/,
+    reason:
+      'an unseen category has no indicator, so non-negative coefficients rank it below all others, and the lowest of more categories is lower',
+  },
+  {
     cells: /^MultinomialNB .*\[.*offsets.*: a search by any metric/,
     reason:
       'it sees only proportions, which large offsets make almost constant, so neither model is the better one',
