@@ -96,7 +96,7 @@ export async function broadcastValue<T>(
  */
 export async function passAlong(
   world: World,
-  step: (received: Uint8Array | undefined) => Uint8Array,
+  step: (received: Uint8Array | undefined) => Uint8Array | Promise<Uint8Array>,
 ): Promise<Uint8Array> {
   const { rank, size } = world;
   if (size === 1) return step(undefined);
@@ -107,7 +107,7 @@ export async function passAlong(
   let message: Uint8Array | undefined;
   try {
     for (let from = 0; from < rank; from++) message = (await hop(from))[from];
-    message = appendTag(tags.value, step(message && unwrapMessage(message)));
+    message = appendTag(tags.value, await step(message && unwrapMessage(message)));
   } catch (error) {
     message = appendTag(tags.fault, encodeFault(error));
   }

@@ -48,14 +48,23 @@ async function invoke(owner: object, name: string, args: readonly unknown[]): Pr
 type Subject = {
   /** The name of an exported class. */
   readonly name: string;
+  /** Tells subjects of one class apart. */
+  readonly title?: string;
   readonly forms: readonly Form[];
   readonly create: () => object;
   /** The share of the rows that it gets, if its time grows faster than their number. */
   readonly share?: number;
 };
 
-const define = (name: string, forms: Form | Form[], options: object = {}, share = 1): Subject => ({
+const define = (
+  name: string,
+  forms: Form | Form[],
+  options: object = {},
+  share = 1,
+  variant?: string,
+): Subject => ({
   name,
+  title: variant ? `${name} with ${variant}` : name,
   forms: [forms].flat(),
   create: () => new exported[name]!(options),
   share,
@@ -65,6 +74,14 @@ const tables: Form[] = ['records', 'nested', 'sparse', 'columns', 'table'];
 const [trees, once] = [{ nEstimators: 2, maxDepth: 3 }, { maxIter: 1 }];
 const net = { ...once, hiddenLayerSizes: [4] };
 const createBayes = () => new library.GaussianNB();
+const userCode = {
+  objective({ labels, scores, gradients, hessians }: Record<string, Float32Array>) {
+    for (let i = 0; i < labels.length; i++) gradients[i] = scores[i] - labels[i];
+    hessians.fill(1);
+  },
+  evalMetric: library.makeScorer(library.meanAbsoluteError, { greaterIsBetter: false }),
+  validationFraction: 0.2,
+};
 const grid = { varSmoothing: [1e-9, 1e-3] };
 
 const scaleThen = (last: { fit(...data: never): unknown }) =>
@@ -106,6 +123,14 @@ const mainSubjects: readonly Subject[] = [
 /** Other algorithms behind the same classes of models. They are fitted, and predict or transform. */
 const otherSubjects: readonly Subject[] = [
   define('GradientBoostingRanker', ['queries', 'mixedQueries'], { ...trees, group: 'g' }),
+  define(
+    'GradientBoostingRegressor',
+    'numbers',
+    { ...trees, quantile: [0.1, 0.9] },
+    1,
+    'quantiles',
+  ),
+  define('GradientBoostingRegressor', 'numbers', { ...trees, ...userCode }, 1, 'custom code'),
   define('RandomForestClassifier', ['classes', 'records'], trees),
   define('RandomForestRegressor', 'numbers', trees),
   define('ExtraTreesClassifier', 'classes', trees),
@@ -130,6 +155,7 @@ const otherSubjects: readonly Subject[] = [
   define('CNNRegressor', 'numbers', { ...once, layers: 'conv 2', image: '2x4x1' }),
   define('AutoClassifier', 'classes', { budget: '1s' }),
   define('AutoRegressor', 'numbers', { budget: '1s' }),
+  define('AutoClassifier', 'classes', { budget: '8s', ensemble: true }, 1, 'ensemble'),
   define('TruncatedSVD', 'unlabelled', { nComponents: 2 }),
   define('NMF', 'unlabelled', { ...once, nComponents: 2 }),
   define('DictionaryLearning', 'unlabelled', { ...once, nComponents: 2 }),
@@ -249,7 +275,7 @@ function listMethodCalls({
 
 /** `called`: the methods that have a call, each with the class of its model. */
 async function listSubjectCalls(subject: Subject, context: Context, called: Set<string>) {
-  const { name, create, forms, share = 1 } = subject;
+  const { name, title = name, create, forms, share = 1 } = subject;
   const getInputs = (rows: number) => context.getInputs(Math.max(200, share * rows));
   const calls: AsyncCall[] = [];
   let kind: unknown;
@@ -269,8 +295,8 @@ async function listSubjectCalls(subject: Subject, context: Context, called: Set<
     const methods = model ? selectNew(model, 'model') : usual;
     const common = { ...context, getInputs, form, isVariant: !model };
     calls.push(
-      ...listMethodCalls({ ...common, title: name, methods: own, getOwner: create }),
-      ...listMethodCalls({ ...common, title: `${name} model`, methods, getOwner: getModel }),
+      ...listMethodCalls({ ...common, title, methods: own, getOwner: create }),
+      ...listMethodCalls({ ...common, title: `${title} model`, methods, getOwner: getModel }),
     );
     if (model) kind = model.constructor;
   }
@@ -314,8 +340,8 @@ async function listOtherModelCalls(context: Context, module: string) {
 type Case = readonly [title: string, listArguments: () => unknown[] | Promise<unknown[]>];
 
 /** The arguments of each function. The last is its options. */
-function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, module: string) {
-  const { forms } = inputs;
+function listFunctionCases(context: Context, inputs: Inputs, module: string) {
+  const [{ sample, createFolder, getInputs }, { forms }] = [context, inputs];
   const cv = { cv: 2 };
   const withForms = (
     names: Form[],
@@ -355,6 +381,14 @@ function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, mo
         sampleWeight: inputs.weights(),
         groups: inputs.groups(),
       })),
+      [
+        'margins by class',
+        () => [
+          new library.GradientBoostingClassifier(trees),
+          ...forms.threeClasses(),
+          { ...cv, baseMargin: inputs.margins(3) },
+        ],
+      ],
       validateWith('times', () => ({ time: inputs.times() })),
       validateWith('a splitter', () => ({
         cv: new library.StratifiedKFold({ nSplits: 2, shuffle: true }),
@@ -433,6 +467,31 @@ function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, mo
     };
     return [new library.GradientBoostingClassifier(trees), ...forms[form](), values];
   };
+  const withMargins = (title: string, form: Form, width: number, create: () => object) => {
+    const listFitArguments = async (own: Inputs) => [
+      ...(await own.forms[form]()),
+      { baseMargin: own.margins(width) },
+    ];
+    const fit = async () => invoke(create(), 'fit', await listFitArguments(sample));
+    const name = `${title} with ${width === 1 ? 'margins' : 'margins by class'}`;
+    return {
+      fit: [name, async () => [create(), ...(await listFitArguments(inputs))]],
+      predict: [
+        name,
+        async () => [await fit(), ...(await listFitArguments(inputs)).toSpliced(1, 1)],
+      ],
+      score: [name, async () => [await fit(), ...(await listFitArguments(inputs))]],
+    } satisfies Record<string, Case>;
+  };
+  const createBoosting = () => new library.GradientBoostingClassifier(trees);
+  const margins = [
+    withMargins('boosting', 'classes', 1, createBoosting),
+    withMargins('boosting', 'threeClasses', 3, createBoosting),
+    withMargins('a pipeline', 'threeClasses', 3, () => scaleThen(createBoosting())),
+    withMargins('logistic', 'threeClasses', 3, () => new library.LogisticRegression()),
+    withMargins('ridge', 'numbers', 1, () => new library.Ridge()),
+    withMargins('Poisson', 'numbers', 1, () => new library.PoissonRegressor()),
+  ];
   /** Methods with arguments that `listArguments` does not make. The first is the owner. */
   const methodCases: Readonly<Record<string, readonly Case[]>> = {
     save: [['a forest', async () => [await fitForest(), createFolder(), {}]]],
@@ -452,11 +511,28 @@ function listFunctionCases({ sample, createFolder }: Context, inputs: Inputs, mo
         ],
       ],
     ],
-    predict: [['a forest', async () => [await fitForest(), sample.forms.classes()[0], {}]]],
-    fit: (['classes', 'records'] as const).map((form) => [
-      `${form} with weights, groups and times`,
-      () => withValues(form),
-    ]),
+    predict: [
+      ['a forest', async () => [await fitForest(), sample.forms.classes()[0], {}]],
+      ...margins.map(({ predict }) => predict),
+    ],
+    score: margins.map(({ score }) => score),
+    fit: [
+      ...(['classes', 'records'] as const).map((form): Case => [
+        `${form} with weights, groups and times`,
+        () => withValues(form),
+      ]),
+      ...margins.map(({ fit }) => fit),
+      [
+        'a validation set with margins by class',
+        () => {
+          const [[X, y], baseMargin] = [forms.threeClasses(), inputs.margins(3)];
+          const fifth = getInputs(Math.max(200, baseMargin.length / 5));
+          const [rows, labels] = fifth.forms.threeClasses();
+          const validation = { X: rows, y: labels, baseMargin: fifth.margins(3) };
+          return [createBoosting(), X, y, { baseMargin, validation }];
+        },
+      ],
+    ],
   };
   return { ...cases, ...methodCases };
 }

@@ -64,12 +64,16 @@ export function createInputs(rows: number, folder: string) {
     weights: () => list(rows, (row) => 1 + draw(row, 3, 3)),
     groups: () => list(rows, (row) => `g${draw(row, 4, rows / 10)}`),
     times: () => list(rows, (row) => draw(row, 5, 1e6)),
+    /** Base margins: a number for each row, or a list of `width`. */
+    margins: (width = 1) =>
+      list(rows, (row) => (width === 1 ? cell(row, 6) : list(width, (k) => cell(row, 4 + k)))),
     /** Ratings of a third as many items. */
     catalogue: () =>
       ratings().map((rating, row) => ({ ...rating, item: `i${Math.floor(row / 3)}` })),
     /** The arguments `X` and `y`. */
     forms: {
       classes: () => [flat(), classes()],
+      threeClasses: () => [flat(), numbers().map(Math.floor)],
       numbers: () => [flat(), numbers()],
       outputs: () => [flat(), classes().map((label, row) => [label, draw(row, 2, 2)])],
       unlabelled: () => [flat()],

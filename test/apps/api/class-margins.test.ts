@@ -73,6 +73,25 @@ test('multinomial regression solves its score equations, also with far margins a
   }
 });
 
+test('a flat matrix of margins equals their list, and both are read as they were at the call', async () => {
+  const pipeline = makePipeline(new StandardScaler(), boosting);
+  const expected = await (await pipeline.fit(X, y, { baseMargin })).predictProba(X, { baseMargin });
+  const flat = { data: baseMargin.flat(), shape: [240, 3] as const };
+  const list = structuredClone(baseMargin);
+  const fits = [flat, list].map((given) => pipeline.fit(X, y, { baseMargin: given }));
+  for (const values of [flat.data, ...list]) values.fill(0);
+  const intact = { baseMargin: { ...flat, data: baseMargin.flat() } };
+  for (const model of await Promise.all(fits))
+    assert.equal(await model.predictProba(X, intact), expected);
+  for (const [data, pattern] of [
+    [flat.data.with(22, NaN), /item 1.*row 7/],
+    [flat.data.slice(1), /240 × 3/],
+  ] as const) {
+    const fit = () => boosting.fit(X, y, { baseMargin: { ...flat, data } });
+    assert.match(await captureRefusal(fit), pattern);
+  }
+});
+
 test('boosting starts from the best constants beside the margins', async () => {
   for (const scale of [1, 10]) {
     const call = { baseMargin: baseMargin.map((row) => row.map((margin) => scale * margin)) };

@@ -8,6 +8,7 @@ import type { InputData } from './input-types.ts';
 import {
   copyMatrix,
   isFlat,
+  isFlatMatrix,
   isSparse,
   type FlatMatrix,
   type Matrix,
@@ -149,16 +150,22 @@ export function captureRows<X>(X: X): Steps<X> {
   })();
 }
 
-/** Base margins may be a list of rows. */
-const copyList = (list: readonly unknown[]) =>
-  isList(list[0])
-    ? Array.from(list, (row) => (isList(row) ? copyArray(row) : row))
-    : copyArray(list);
+/** Base margins may be a matrix. */
+function copyList(list: readonly unknown[] | FlatMatrix): object {
+  if (isFlatMatrix(list)) return copyMatrix(list);
+  if (!isList(list[0])) return copyArray(list);
+  return (
+    (list[0].length > 0 && flattenRows(list as Matrix)) ||
+    Array.from(list, (row) => (isList(row) ? copyArray(row) : row))
+  );
+}
 
 /** The options of a call, with their lists of weights, groups and times as they are now. */
 export function captureRowOptions<Options extends object>(options: Options): Options {
   const lists = Object.entries(options ?? {}).filter(
-    ([name, value]) => /^(sampleWeight|baseMargin|groups?|time)$/.test(name) && isList(value),
+    ([name, value]) =>
+      /^(sampleWeight|baseMargin|groups?|time)$/.test(name) &&
+      (isList(value) || isFlatMatrix(value)),
   );
   if (lists.length === 0) return options;
   const copies = Object.fromEntries(

@@ -1,6 +1,7 @@
 // The matrices of callers, dense and sparse: their shapes, rows and cells. matrix-copy.ts copies them into a host.
 import { isFloat32Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
+import { isList } from '../../../data/cells/values.ts';
 import { copyArray } from './caller-arrays.ts';
 import { upTo } from '../../../base/lists.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
@@ -33,6 +34,12 @@ export type Numbers = Matrix | SparseMatrix | FlatMatrix;
 
 export const isSparse = (X: Numbers): X is SparseMatrix => 'rowStart' in X;
 export const isFlat = (X: Numbers): X is FlatMatrix => 'shape' in X;
+
+/** Like `isFlat`, for a value of any type. */
+export function isFlatMatrix(value: unknown): value is FlatMatrix {
+  const { data, shape } = (value ?? {}) as Partial<FlatMatrix>;
+  return isList(data) && Array.isArray(shape) && shape.length === 2;
+}
 
 export function countMatrixRows(X: Numbers): number {
   if (isFlat(X)) return X.shape[0];

@@ -7,6 +7,7 @@ import { trimZeroFraction } from '../../../data/cells/categories.ts';
 import { parseDate } from '../../../data/cells/dates.ts';
 import { isCell, isList, toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
 import { formatPlainCell, type Cell } from '../../../data/convert/tables/cells.ts';
+import { checkFlatLength, isFlatMatrix, type FlatMatrix } from './matrix.ts';
 import { takeValues } from './pack-rows.ts';
 import { openList } from '../tables/sources.ts';
 import { isPlain } from '../../../data/cells/records.ts';
@@ -40,9 +41,14 @@ export type MarginOptions = {
   /**
    * An offset that is added to each row's raw score: a column, or a list of numbers. A model that was fitted with a column
    * reads it in every prediction. One that was fitted with a list needs a list in every prediction. Boosting with more than
-   * two classes takes one for each of `classes`: a list of columns, or a list of rows as `decisionFunction` returns them.
+   * two classes takes one for each of `classes`: a list of columns, a list of rows as `decisionFunction` returns them, or a flat matrix.
    */
-  readonly baseMargin?: string | (object & ValueList) | readonly ValueList[] | undefined;
+  readonly baseMargin?:
+    | string
+    | (object & ValueList)
+    | readonly ValueList[]
+    | FlatMatrix
+    | undefined;
 };
 
 /** Rows that depend on each other, and that splits must therefore not divide at random. */
@@ -78,9 +84,8 @@ function parseNumbers(
   const numbers = new Float64Array(list.length);
   for (let row = 0; row < numbers.length; row++) {
     const value = read(row);
-    const cell = typeof value === 'number' ? value : toCell(value);
-    numbers[row] = typeof cell === 'number' ? cell : toNumber(cell);
-    if (!isValid(numbers[row]!)) throw configError(describeRule(row), cell);
+    numbers[row] = toNumber(value);
+    if (!isValid(numbers[row]!)) throw configError(describeRule(row), toCell(value));
   }
   return numbers;
 }
@@ -101,12 +106,19 @@ export function findMarginNames(given: unknown): string | undefined {
   return typeof text === 'string' ? text : undefined;
 }
 
+const isMargin = (margin: number) => Number.isFinite(Math.fround(margin));
+
 const parseMarginNumbers = (list: ArrayLike<unknown>, describe: (index: number) => string) =>
-  parseNumbers(
-    list,
-    (margin) => Number.isFinite(Math.fround(margin)),
-    (index) => `${describe(index)} must be one finite number`,
-  );
+  parseNumbers(list, isMargin, (index) => `${describe(index)} must be one finite number`);
+
+const describeClassMargin = (row: number, k: number) => `item ${k} of the baseMargin of row ${row}`;
+
+function parseFlatMargins(matrix: FlatMatrix): Margins {
+  checkFlatLength(matrix);
+  const [length, width] = matrix.shape;
+  const describe = (at: number) => describeClassMargin(Math.floor(at / width), at % width);
+  return { values: parseMarginNumbers(matrix.data, describe), length, width };
+}
 
 /** `list` has a number for each row, or a list of them. @throws ERR_CONFIG unless all rows have equally many */
 function* parseMargins(list: ArrayLike<unknown> | undefined): Steps<Margins | undefined> {
@@ -119,26 +131,25 @@ function* parseMargins(list: ArrayLike<unknown> | undefined): Steps<Margins | un
       width: 1,
     };
   const [width, values] = [first.length, new Float64Array(length * first.length)];
-  yield* forEachInSteps(length, cellCost * width, (row) => {
+  yield* forEachInSteps(length, width, (row) => {
     const own = list[row];
     if (!isList(own) || own.length !== width)
       throw configError(
         `the baseMargin of row ${row} must have ${width} numbers, like the first`,
         own,
       );
-    values.set(
-      parseMarginNumbers(own, (k) => `item ${k} of the baseMargin of row ${row}`),
-      row * width,
-    );
+    for (let k = 0; k < width; k++) {
+      if (isMargin((values[row * width + k] = toNumber(own[k])))) continue;
+      const rule = `${describeClassMargin(row, k)} must be one finite number`;
+      throw configError(rule, toCell(own[k]));
+    }
   });
   return { values, length, width };
 }
 
 /** Parsed margins as the option `baseMargin` takes them. */
-export const listMargins = ({ values, length, width }: Margins) =>
-  width === 1
-    ? values
-    : Array.from({ length }, (_, row) => values.subarray(row * width, (row + 1) * width));
+export const listMargins = ({ values, length, width }: Margins): Float64Array | FlatMatrix =>
+  width === 1 ? values : { data: values, shape: [length, width] };
 
 /** @throws ERR_CONFIG if all weights are 0 */
 export function requirePositiveWeight(weights: Float64Array): Float64Array {
@@ -222,14 +233,17 @@ export function* parseRowValues(
     const source = options[option] ?? undefined;
     if (typeof source === 'string')
       return yield* readColumn?.(source, option) ?? toSteps(undefined);
-    if (source === undefined || typeof source.length === 'number') return source;
+    if (source === undefined || typeof (source as ValueList).length === 'number')
+      return source as ArrayLike<unknown> | undefined;
     throw configError(
       `${option} must name a column, or be a list with a value for each row`,
       source,
     );
   }
   function* readMargins() {
-    const text = findMarginNames(options.baseMargin);
+    const { baseMargin } = options;
+    if (isFlatMatrix(baseMargin)) return parseFlatMargins(baseMargin);
+    const text = findMarginNames(baseMargin);
     if (text === undefined) return yield* parseMargins(yield* readList('baseMargin'));
     const columns: Float64Array[] = [];
     for (const name of splitColumnNames(text, options.isColumn)) {

@@ -1,6 +1,7 @@
 // Early stopping: its options, its metric, and the rows of a validation set, which are appended to the training set.
 // Without one, inner-splits.ts holds out some of the training rows.
 import { SystemError } from '../../../base/errors.ts';
+import { findIndices } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import { softmax } from '../../../base/softmax.ts';
@@ -54,8 +55,8 @@ export const weighsStopMetric = ({ weights }: Samples): boolean =>
 export function keepKnownLabels(arena: Arena, data: Samples): Samples {
   if (data.classes.length === 0) return data;
   const truth = readLabels(arena, data);
-  const known = Array.from(truth.keys()).filter((row) => truth[row]! >= 0);
-  return known.length < truth.length ? takeSamples(arena, data, known) : data;
+  const isKnown = (label: number) => label >= 0;
+  return truth.every(isKnown) ? data : takeSamples(arena, data, findIndices(truth, isKnown));
 }
 
 /** The weights of the training rows, followed by those of the validation rows: 1, unless they have their own. */

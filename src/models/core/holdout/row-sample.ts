@@ -45,10 +45,7 @@ function isRepresentative(arena: Arena, data: Samples, rows: Int32Array): boolea
  * random from its interval. All rows must be on this host.
  */
 export function pickSampleRows(arena: Arena, data: Samples, count: number): Int32Array {
-  const spaced = Int32Array.from(
-    { length: count },
-    (_, i) => splitRange(data.rows, count, i).first,
-  );
+  const spaced = new Int32Array(count).map((_, i) => splitRange(data.rows, count, i).first);
   if (count >= data.rows || isRepresentative(arena, data, spaced)) return spaced;
   const { below } = createPrng(data.rows);
   return spaced.map((first, i) => first + below(splitRange(data.rows, count, i).last - first));

@@ -18,18 +18,18 @@ function sliceShard({ size }: World, bytes: Uint8Array, rank: number): Uint8Arra
 
 /**
  * An exclusive scan: each host in turn adds its rows to the sums of the lower ranks. `before`: the sums that this host
- * began with. `total`: the sums after the last host.
+ * began with. `total`: the sums after the last host. `addRows` may return a promise.
  */
 export function scanHosts(
   world: World,
   length: number,
-  addRows: (sums: Float64Array) => void,
+  addRows: (sums: Float64Array) => unknown,
 ): Promise<Readonly<Record<'before' | 'total', Float64Array>>> {
   let before = new Float64Array(length);
-  const step = (received: Uint8Array | undefined) => {
+  const step = async (received: Uint8Array | undefined) => {
     if (received !== undefined) before = toNumbers(received);
     const sums = before.slice();
-    addRows(sums);
+    await addRows(sums);
     return toBytes(sums);
   };
   return collective(world, 'scan', async (comm) => {

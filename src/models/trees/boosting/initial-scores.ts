@@ -9,7 +9,8 @@ import { countWeights } from '../../core/prepare/sample-weights.ts';
 import { computeRawScores } from '../score.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { sumBy } from '../../../base/lists.ts';
-import { yieldIfDue } from '../../../base/run-cooperatively.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 
 /** Usual margins take about four steps for two classes, and ten for more. */
 const maxNewtonSteps = 50;
@@ -28,7 +29,7 @@ function toProbabilities(scores: Float64Array): void {
  * minus the best intercept beside the margins.
  */
 export async function computeEquivalentMargins(
-  { host: { arena }, world }: Session,
+  { host: { arena }, world, signal }: Session,
   data: Samples,
   rows = data.rows,
 ): Promise<number[]> {
@@ -41,10 +42,12 @@ export async function computeEquivalentMargins(
     length: number,
     add: (sums: Float64Array, row: number, weight: number) => void,
   ) => {
-    await yieldIfDue();
-    const { total } = await scanHosts(world, length, (sums) => {
-      for (let row = 0; row < count; row++) add(sums, row, weights?.[row] ?? 1);
-    });
+    const { total } = await scanHosts(world, length, (sums) =>
+      runCooperatively(
+        forEachInSteps(count, cellCost * width, (row) => add(sums, row, weights?.[row] ?? 1)),
+        signal,
+      ),
+    );
     return Array.from(total);
   };
   const counts = await sum(K, (sums, row, weight) => (sums[labels[row]!]! += weight));
@@ -102,10 +105,9 @@ export async function computeInitialScores(
   const scores = arena.f32.subarray(at / 4, at / 4 + cells);
   if (from === undefined) scores.fill(0);
   // Predictions multiply by the rounded exposure.
-  offsets.forEach(
-    (offset, i) =>
-      (scores[i + Math.floor(i / width)]! += exposures ? Math.log(exposures[i]!) : offset),
-  );
+  const addOffset = (i: number) =>
+    (scores[i + Math.floor(i / width)]! += exposures ? Math.log(exposures[i]!) : offsets[i]!);
+  await runCooperatively(forEachInSteps(offsets.length, 1, addOffset), session.signal);
   return at;
 }
 
