@@ -34,6 +34,18 @@ async function updateTarget(session: Session, facts: NetFacts, data: Samples, po
   return pool(facts, { mean: facts.mean + clip(shift), deviation: clip(deviation) }, pooling);
 }
 
+/**
+ * The weights of a column that had no scale are still random, so they are set to 0 like those of a new column. Returns
+ * undefined if the network would then have no input weights in use: its units would be alike, and learn nothing.
+ */
+function clearWeights(weights: Float32Array, scales: Float32Array, opened: readonly number[]) {
+  const units = weights.length / scales.length;
+  for (const j of opened) weights.fill(0, j * units, (j + 1) * units);
+  const isInUse = (weight: number, i: number) =>
+    weight !== 0 && scales[Math.floor(i / units)] !== 0;
+  return weights.some(isInUse) ? weights : undefined;
+}
+
 /** `isDense`: the first layer has a row of weights for each column. */
 export async function updateScaling(
   session: Session,
@@ -51,15 +63,12 @@ export async function updateScaling(
     !batch.mayStandardize ||
     (data.columns > 1 && scales.every((scale, j) => scale === scales[0] && means[j] === means[0]));
   if (pooling.share > 0 && !isShared) await poolColumns(session, { means, scales }, batch, pooling);
-  // The weights of a column without a scale are still random. They are needed only if the network has no others.
-  const isBlind = scales.every((scale, j) => scale === 0 || fitted.has(j));
   const measured = new Set(listMeasuredColumns(data));
   const counts = [...scales.keys()].filter((j) => scales[j] === 0 && !measured.has(j));
   for (const j of counts) [means[j], scales[j]] = [0, 1];
-  const opened = isBlind || !isDense ? [] : [...fitted, ...counts];
-  const weights1 = opened.length > 0 ? copyFloats(arena, from, 'weights1') : undefined;
-  const units = (weights1?.length ?? 0) / data.columns;
-  for (const j of opened) weights1?.fill(0, j * units, (j + 1) * units);
+  const opened = isDense ? [...fitted, ...counts] : [];
+  const weights1 =
+    opened.length > 0 && clearWeights(copyFloats(arena, from, 'weights1'), scales, opened);
   return {
     ...replaceFloats(arena, from, { means, scales, ...(weights1 && { weights1 }) }),
     facts: { ...facts, ...(await updateTarget(session, facts, data, pooling)) },

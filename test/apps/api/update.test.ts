@@ -327,6 +327,18 @@ test('a warm start learns a column that was empty, absent or constant, but none 
   ]);
 });
 
+test('a network whose first batch was one row learns, also if the next batch adds words', async () => {
+  const words = ['red', 'green', 'blue', 'black', 'white', 'pink'];
+  const rows = times(41, (i) => {
+    const [a, b] = [Math.sin(i), Math.cos(3 * i)];
+    return { note: `${words[i % 6]} ${words[(i >> 1) % 6]}`, a, b, y: Number(a > b) };
+  });
+  const estimator = new P.MLPClassifier({ ...oneThread, table: { text: ['note'] } });
+  let model = await estimator.partialFit(rows.slice(0, 1), 'y', { classes: [0, 1] });
+  for (let i = 0; i < 20; i++) model = await estimator.partialFit(rows.slice(1), 'y');
+  near((await model.score(rows)).logLoss, 0, 0.5, 'log loss');
+});
+
 test('partialFit fills missing cells with the mean of all batches, unless settings have left the column out', async () => {
   const rows = [10, 20, 60, null].map((x, i) => ({ a: i, x, y: i % 2 }));
   const estimator = new P.GaussianNB(oneThread);

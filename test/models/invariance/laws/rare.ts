@@ -51,6 +51,8 @@ const selection: Law = {
     const seed = job.subject.name.startsWith('Voting') ? 'trees__randomState' : 'randomState';
     const key = has(job, 'pipeline') ? `${job.subject.name.toLowerCase()}__${seed}` : seed;
     for (const [name, tool] of job.random.shuffle(Object.entries(tools)).slice(0, 2)) {
+      // A hard vote has no score to average.
+      if (name === 'partialDependence' && job.options['voting'] === 'hard') continue;
       const folds = drawFolds(job, name);
       const options = { ...folds, ...(weights as object) };
       const call = { estimator: createEstimator(job), X, y, options, grid: { [key]: [1, 2] } };
