@@ -11,6 +11,7 @@ import { python, pythonHint } from './peers/python.ts';
 import { compareLosses, qualityChecks, type Result } from './quality/checks.ts';
 import { describeJob, drawJob } from './quality/job.ts';
 import { fit, importLibrary, type Trial } from './quality/library.ts';
+import { modelLists } from './quality/models.ts';
 import { predict } from './quality/outputs.ts';
 import { startPeer } from './quality/peer.ts';
 import { readPublicTables } from './quality/public-tables.ts';
@@ -18,13 +19,22 @@ import { routeChecks } from './quality/routes.ts';
 
 const text = { type: 'string' } as const;
 const { values: options } = parseArgs({
-  options: { seed: text, count: text, jobs: text, project: text, smoke: { type: 'boolean' } },
+  options: {
+    seed: text,
+    list: text,
+    count: text,
+    jobs: text,
+    project: text,
+    smoke: { type: 'boolean' },
+  },
 });
 const seed = Number(options.seed ?? 1);
 const count = Number(options.count ?? (smoke ? 16 : 200));
 const numbers = options.jobs?.split(',').map(Number) ?? upTo(count).map((i) => i + 1);
 if (![seed, count, ...numbers].every(Number.isInteger))
   throw new Error('--seed, --count and --jobs take integers');
+const models = modelLists[options.list ?? 'first'];
+if (models === undefined) throw new Error(`--list takes ${Object.keys(modelLists).join(' or ')}`);
 
 // The library's warnings about the drawn tables would bury the results.
 process.removeAllListeners('warning');
@@ -82,7 +92,7 @@ const listFindings = ({ verdicts }: Judgement) =>
 
 const journal = openJournal<Judgement & { readonly name: string }>();
 for (const number of numbers) {
-  const job = drawJob({ seed, number, maxRows: smoke ? 200 : Infinity }, publicTables);
+  const job = drawJob(models, { seed, number, maxRows: smoke ? 200 : Infinity }, publicTables);
   // What fits into a time budget depends on the machine's load, and a test must not.
   if (smoke && 'budget' in job.options) continue;
   const [id, name] = [`${seed}.${number}`, describeJob(job)];

@@ -1,6 +1,6 @@
 // Draws a job: a model, up to two options, and a table that suits the model.
 import { drawChanges } from './changes.ts';
-import { models, type Choice, type ModelSpec, type Options } from './models.ts';
+import { type Choice, type ModelSpec, type Options } from './models.ts';
 import { drawPublicTable, type PublicTable } from './public-tables.ts';
 import { createRandom } from './random.ts';
 import { drawSyntheticTable } from './synthetic.ts';
@@ -27,6 +27,7 @@ const mergeChoices = (choices: readonly Choice[], select: (choice: Choice) => Op
 
 /** Even jobs have a public table, unless there are none. `maxRows` bounds the training rows. */
 export function drawJob(
+  models: readonly ModelSpec[],
   { seed, number, maxRows }: Readonly<Record<'seed' | 'number' | 'maxRows', number>>,
   publicTables: readonly PublicTable[],
 ): Job {

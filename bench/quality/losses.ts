@@ -1,6 +1,12 @@
 // Test losses by row, each with a baseline. Every model is judged by the loss that it is trained for.
 import { countOccurrences, groupBy, sumBy, upTo } from '../../src/base/lists.ts';
-import { findDenseClusters, measureDistances, toPoints, type Problem } from './points.ts';
+import {
+  findDenseClusters,
+  findPersistentClusters,
+  measureDistances,
+  toPoints,
+  type Problem,
+} from './points.ts';
 import { labelColumn, listNumeric, type Cell } from './table.ts';
 
 /** The probabilities of the classes, or the cells of a reconstructed row. */
@@ -131,6 +137,24 @@ const wrongCluster: Loss = {
   predictBaseline: (problem) => repeat(problem, -1),
 };
 
+/**
+ * For HDBSCAN, whose ties may renumber the clusters: the Jaccard distance between the rows of a row's cluster and those of
+ * its cluster by the definition. Noise is right or wrong.
+ */
+const wrongCompanions: Loss = {
+  ofRows(problem, found) {
+    const expected = findPersistentClusters(problem);
+    return expected.map((cluster, i) => {
+      if (cluster === -1 || found[i] === -1) return Number(cluster !== found[i]);
+      const shares = expected.map(
+        (other, j) => Number(other === cluster) + Number(found[j] === found[i]),
+      );
+      return sumBy(shares, (share) => Number(share === 1)) / sumBy(shares, Math.sign);
+    });
+  },
+  predictBaseline: (problem) => repeat(problem, -1),
+};
+
 export const quantileLevel = 0.8;
 
 export const losses = {
@@ -150,4 +174,5 @@ export const losses = {
   reconstruction,
   missedNeighbours,
   wrongCluster,
+  wrongCompanions,
 } satisfies Record<string, Loss>;

@@ -282,7 +282,7 @@ const unsupervisedModels: readonly ModelSpec[] = [
   },
 ];
 
-export const models: readonly ModelSpec[] = [
+const firstModels: readonly ModelSpec[] = [
   ...linearModels,
   ...treeModels,
   ...listBoth('MLP', 'MLP', { ...small, choices: networkChoices }),
@@ -314,3 +314,26 @@ export const models: readonly ModelSpec[] = [
   ...bayesModels,
   ...unsupervisedModels,
 ];
+
+const secondModels: readonly ModelSpec[] = [
+  {
+    name: 'HDBSCAN',
+    peer: 'HDBSCAN',
+    target: 'none',
+    loss: 'wrongCompanions',
+    fixed: standardized,
+    choices: [
+      same({ minClusterSize: 10 }),
+      same({ minSamples: 2 }),
+      same({ clusterSelectionMethod: 'leaf' }),
+      manhattan,
+    ],
+    maxRows: 1000,
+  },
+];
+
+/** A seed draws among the models of one list, so a new list leaves the jobs of the others as they are. */
+export const modelLists: Readonly<Record<string, readonly ModelSpec[]>> = {
+  first: firstModels,
+  second: secondModels,
+};

@@ -71,6 +71,22 @@ def extend_clusters(model, X):
     return numpy.where(distances <= model.eps, model.labels_[model.core_sample_indices_][nearest], -1).ravel()
 
 
+def extend_hierarchy(model, X, X_test):
+    """Nor has its HDBSCAN: a row joins the neighbour with the least mutual reachability, if that is below the birth of its cluster."""
+    k = model.min_samples or model.min_cluster_size
+    search = neighbors.NearestNeighbors(metric=model.metric).fit(X)
+    cores = search.kneighbors(X, k)[0][:, -1]
+    distances, nearest = search.kneighbors(X_test, min(2 * k, len(X)))
+    heights = numpy.maximum(numpy.maximum(distances, cores[nearest]), distances[:, [k - 2]] * (k > 1))
+    labels = model.labels_[nearest[numpy.arange(len(nearest)), heights.argmin(1)]]
+    # A cluster is born where a node with only its rows joins one with others. -2 stands for several labels.
+    nodes, births = list(model.labels_), numpy.zeros(model.labels_.max() + 3)
+    for left, right, height, _ in model._single_linkage_tree_:
+        births[[nodes[left], nodes[right]]] = height
+        nodes.append(nodes[left] if nodes[left] == nodes[right] else -2)
+    return numpy.where(heights.min(1) <= births[labels], labels, -1)
+
+
 def name_values(names, rows):
     return [dict(zip(names, row)) for row in rows.tolist()]
 
@@ -89,8 +105,9 @@ def predict(job):
         offset, unit = (0, y.mean()) if has_log_link else (y.mean(), y.std() or 1)
         return (offset + unit * model.fit(X, (y - offset) / unit, **weights).predict(X_test)).tolist()
     model.fit(X, train.get('outcome'), **weights)
+    extensions = {'DBSCAN': lambda: extend_clusters(model, X_test), 'HDBSCAN': lambda: extend_hierarchy(model, X, X_test)}
     outputs = {
-        'prediction': lambda: extend_clusters(model, X_test) if job['name'] == 'DBSCAN' else model.predict(X_test),
+        'prediction': extensions.get(job['name'], lambda: model.predict(X_test)),
         'probabilities': lambda: name_values(model.classes_, model.predict_proba(X_test)),
         'density': lambda: model.score_samples(X_test) - numpy.log(encoder['pipeline'][-1].scale_).sum(),
         'reconstruction': lambda: name_values([column['name'] for column in job['columns']], model.inverse_transform(model.transform(X_test))),

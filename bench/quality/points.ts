@@ -1,5 +1,6 @@
-// A numeric table as points, with their neighbours and DBSCAN's clusters by brute force in float64.
+// A numeric table as points, with their neighbours and the clusters of DBSCAN and HDBSCAN by brute force in float64.
 import { findIndices, sumBy, upTo } from '../../src/base/lists.ts';
+import { fitHdbscan } from '../../test/oracle/hdbscan.ts';
 import { listNumeric, type Row, type Table } from './table.ts';
 
 type Point = readonly number[];
@@ -82,4 +83,12 @@ export const findDenseClusters = cachePerTable((problem) => {
     count++;
   }
   return test.map((row) => clusters.get(listNeighbours(row).find(isCore)) ?? -1);
+});
+
+/** The HDBSCAN cluster of each test row, or −1. */
+export const findPersistentClusters = cachePerTable((problem) => {
+  const { train, test } = measureDistances(problem);
+  const matrix = train.map((distances) => [...distances]);
+  const fitted = fitHdbscan(matrix, { minClusterSize: 5, ...problem.options });
+  return test.map((distances) => fitted.place([...distances]).label);
 });

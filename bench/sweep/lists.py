@@ -17,11 +17,17 @@ THIRD = {
     'neighbour-search': (1.5, 0.4, ['euclidean', 'cosine', 'manhattan']),
     'dbscan': (0.4, 0.2, ['euclidean', 'cosine', 'manhattan']),
 }
+FOURTH = {
+    'hdbscan': (0.3, 0.1, ['euclidean', 'cosine', 'manhattan']),
+}
+# scikit-learn's HDBSCAN has a matrix of all distances for sparse rows and for the cosine.
+FOURTH_ROWS = 6000
 # list: (models, multiple of the size, threads, default number of jobs)
 LISTS = {
     'first': (list(jobs.MODELS), 1, 1, 44),
     'second': (SECOND, 1, 1, 24),
     'third': (list(THIRD), 1, 1, 42),
+    'fourth': (list(FOURTH), 1, 1, 12),
     'tenfold': (list(jobs.MODELS) + SECOND, 10, 2, 15),
     'small': (list(jobs.MODELS), 1, 1, 33),
     'embeddings': ([model for model in jobs.MODELS if model != 'nmf'], 1, 1, 10),
@@ -75,6 +81,9 @@ def draw(name, seed, count):
             job = draw_ratings(rng, model, scale)
         elif model in THIRD:
             job = draw_third(rng, model)
+        elif model in FOURTH:
+            job = jobs.draw_table(rng, model, FOURTH[model], scale, jobs.SHAPES + [jobs.EMBEDDINGS])
+            job['rows'] = min(job['rows'], FOURTH_ROWS)
         elif model == 'lda':
             job = draw_corpus(rng, scale)
         else:

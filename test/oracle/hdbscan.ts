@@ -1,4 +1,4 @@
-// HDBSCAN in float64, from its definition: Kruskal's algorithm on all pairs, and a recursion down the dendrogram.
+// HDBSCAN in float64, from its definition: Prim's algorithm on all pairs, and a recursion down the dendrogram.
 import { sum } from './rounding.ts';
 
 type Matrix = readonly (readonly number[])[];
@@ -23,17 +23,30 @@ export type Options = {
 };
 
 const findCore = (distances: readonly number[], minSamples: number) =>
-  distances.toSorted((a, b) => a - b)[minSamples - 1]!;
+  new Float64Array(distances).sort()[minSamples - 1]!;
+
+type Edge = { readonly i: number; readonly j: number; readonly d: number; readonly height: number };
 
 /** Of equally high edges, the shorter one comes first. */
+const compareEdges = (a: Edge, b: Edge) => a.height - b.height || a.d - b.d;
+
 function linkRows(matrix: Matrix, cores: readonly number[], alpha: number): Node {
-  const edges = matrix.flatMap((row, i) =>
-    row.slice(0, i).map((d, j) => ({ i, j, d, height: Math.max(cores[i]!, cores[j]!, d / alpha) })),
-  );
+  const toEdge = (i: number, j: number): Edge => {
+    const d = matrix[i]![j]!;
+    return { i, j, d, height: Math.max(cores[i]!, cores[j]!, d / alpha) };
+  };
+  const pickLower = (a: Edge, b: Edge) => (compareEdges(a, b) <= 0 ? a : b);
+  const edges: Edge[] = [];
+  for (let open = matrix.map((_, j) => toEdge(0, j)).slice(1); open.length > 0;) {
+    const next = open.reduce(pickLower);
+    edges.push(next);
+    open = open
+      .filter((edge) => edge !== next)
+      .map((edge) => pickLower(edge, toEdge(next.j, edge.j)));
+  }
   const nodes = matrix.map((_, row): Node => ({ rows: [row], height: 0, parts: [] }));
-  for (const { i, j, height } of edges.sort((a, b) => a.height - b.height || a.d - b.d)) {
+  for (const { i, j, height } of edges.sort(compareEdges)) {
     const parts = [nodes[i]!, nodes[j]!];
-    if (parts[0] === parts[1]) continue;
     const node = { rows: parts.flatMap(({ rows }) => rows), height, parts };
     for (const row of node.rows) nodes[row] = node;
   }
