@@ -57,7 +57,9 @@ function condense(top: Node, birth: number, minSize: number): Cluster {
   const exits = new Map<number, number>();
   for (let node = top; ;) {
     const { height, parts, rows } = node;
-    const large = parts.filter((part) => part.rows.length >= minSize);
+    const outlasts = (part: Node): boolean =>
+      part.rows.length >= minSize && (part.height < height || part.parts.some(outlasts));
+    const large = parts.filter(outlasts);
     for (const row of rows) exits.set(row, height);
     if (large.length === 1) {
       node = large[0]!;
@@ -92,7 +94,7 @@ function select(root: Cluster, options: Options): Cluster[] {
         ];
   const lift = (cluster: Cluster) => {
     const path = findPath(root, cluster).filter((each) => allowSingleCluster || each !== root);
-    return path.find(({ birth }) => birth >= clusterSelectionEpsilon) ?? path.at(-1);
+    return path.reduceRight((top, each) => (each.birth >= clusterSelectionEpsilon ? each : top));
   };
   return [...new Set(choose(root).map(lift))];
 }

@@ -1,7 +1,8 @@
 // From a spanning tree to the hierarchy of clusters. Pure. A height is a mutual reachability distance, and λ = 1 / height.
 //
 // Going down, the edges are removed from the highest to the lowest. A cluster ends when it splits into two parts of at
-// least `minClusterSize` rows, which are its children. A smaller part only leaves the cluster.
+// least `minClusterSize` rows, which are its children. A smaller part only leaves the cluster, and so does
+// one that falls apart at the same height.
 import { noise } from '../dbscan/one-row.ts';
 
 /** Edge i joins the rows ends[2i] and ends[2i + 1]. */
@@ -106,14 +107,23 @@ export function condenseTree({ ends, heights }: SpanningTree, minClusterSize: nu
       exits[row] = height;
     }
   }
+  // By its root, the height of a set's last edge.
+  const tops = new Float32Array(rows);
+  function openLeaf(root: number, height: number): void {
+    if (owners[root]! >= 0 || tops[root] === height) return;
+    if (sets.size(root) < Math.min(minClusterSize, rows)) return;
+    const leaf = open(tops[root]!, 0);
+    absorb(leaf, root, tops[root]!);
+    owners[root] = leaf;
+  }
   for (let edge = 0; edge < heights.length; edge++) {
     const a = sets.find(ends[2 * edge]!);
     const b = sets.find(ends[2 * edge + 1]!);
     const height = heights[edge]!;
-    const size = sets.size(a) + sets.size(b);
+    openLeaf(a, height);
+    openLeaf(b, height);
     let cluster = Math.max(owners[a]!, owners[b]!);
-    if (owners[a]! >= 0 && owners[b]! >= 0) cluster = open(height, size);
-    else if (cluster < 0 && size >= Math.min(minClusterSize, rows)) cluster = open(height, 0);
+    if (owners[a]! >= 0 && owners[b]! >= 0) cluster = open(height, sets.size(a) + sets.size(b));
     if (cluster >= 0) {
       absorb(cluster, a, height);
       absorb(cluster, b, height);
@@ -122,8 +132,11 @@ export function condenseTree({ ends, heights }: SpanningTree, minClusterSize: nu
       next[a] = next[b]!;
       next[b] = afterA;
     }
-    owners[sets.join(a, b)] = cluster;
+    const root = sets.join(a, b);
+    owners[root] = cluster;
+    tops[root] = height;
   }
+  openLeaf(sets.find(0), Infinity);
   return { clusters, homes, exits };
 }
 

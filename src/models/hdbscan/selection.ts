@@ -15,8 +15,7 @@ function markStable(clusters: readonly Cluster[], options: SelectionOptions): bo
   const { maxClusterSize = Infinity, allowSingleCluster } = options;
   const below = new Float64Array(clusters.length);
   return clusters.map(({ parent, birth, size, mass, splitSize }, i) => {
-    // Copies of a row that split at height 0 have no lifetime.
-    const stability = birth > 0 ? mass - size / birth : -1;
+    const stability = mass - size / birth;
     // The root keeps only the rows that stay to its end.
     const isAllowed =
       parent < 0 ? allowSingleCluster && splitSize <= maxClusterSize : size <= maxClusterSize;
@@ -34,11 +33,10 @@ function selectClusters(clusters: readonly Cluster[], options: SelectionOptions)
       ? markStable(clusters, options)
       : clusters.map(({ parent, splitSize }) => parent >= 0 && splitSize === 0);
   const root = clusters.length - 1;
-  // A cluster that is born below epsilon, or at 0, gives way to its parent.
+  // A cluster that is born below epsilon gives way to its parent.
   clusters.forEach(({ parent, birth }, i) => {
-    const isLow = birth < clusterSelectionEpsilon || birth === 0;
+    const isLow = birth < clusterSelectionEpsilon;
     if (marks[i]! && isLow && (parent < root || allowSingleCluster)) marks[parent] = true;
-    else if (birth === 0) marks[i] = false;
   });
   const selected = new Int32Array(clusters.length);
   for (let i = root; i >= 0; i--) {

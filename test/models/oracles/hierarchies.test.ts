@@ -113,6 +113,17 @@ oracleTest('hdbscan: the spanning tree is minimal where most distances tie', asy
   }
 });
 
+oracleTest('hdbscan: equally distant rows form no clusters, in any order', async () => {
+  // Two lattices. In the order of the rows, their edges first join the ends of each.
+  const line = upTo(40).map((i) => (i % 2 === 0 ? i / 2 : 39 - (i - 1) / 2));
+  const rows = [0, 100].flatMap((start) => line.map((x) => [start + x]));
+  const model = await new HDBSCAN({ minSamples: 2, clusterSelectionMethod: 'leaf' }).fit(rows);
+  assert.equal(
+    model.labels,
+    rows.map(([x]) => Number(x >= 100)),
+  );
+});
+
 oracleTest('hdbscan: centers are weighted by the strengths, in the units of the rows', async () => {
   for (const [i, layout] of layouts.entries()) {
     const metric = (['euclidean', 'cosine', 'manhattan'] as const)[i]!;
