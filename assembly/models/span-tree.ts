@@ -52,7 +52,7 @@ function measureCell(forest: SpanningForest, tree: Tree, cells: usize, index: us
   const middle = locateNode(tree, index).middle;
   measureCell(forest, tree, cells, 2 * index, begin, middle);
   measureCell(forest, tree, cells, 2 * index + 1, middle, end);
-  for (let i = 2 * index; i < 2 * index + 2; i++) {
+  for (let i = index << 1; i < (index + 1) << 1; i++) {
     const child = locateCell(tree, cells, i), lows = changetype<usize>(child) + offsetof<Cell>();
     widenCell(cell, rowBytes, child.core, lows, lows + rowBytes);
   }
@@ -105,7 +105,7 @@ function searchCell(tree: Tree, link: Link, cells: usize, index: usize, begin: u
     scanLeaf(tree, begin, end);
     return;
   }
-  const middle = locateNode(tree, index).middle, left = 2 * index, right = left + 1;
+  const middle = locateNode(tree, index).middle, left = index << 1, right = left + 1;
   const leftKey = boundCell(tree, link, locateCell(tree, cells, left)), rightKey = boundCell(tree, link, locateCell(tree, cells, right));
   if (rightKey < leftKey && rightKey < link.key) searchCell(tree, link, cells, right, middle, end);
   if (leftKey < link.key) searchCell(tree, link, cells, left, begin, middle);
