@@ -102,6 +102,7 @@ const mainSubjects: readonly Subject[] = [
   define('HDBSCAN', 'unlabelled', { minSamples: 2, storeCenters: 'centroid' }, 0.1),
   define('IsolationForest', 'unlabelled', { nEstimators: 2, contamination: 0.1 }),
   define('NearestNeighbors', 'unlabelled', { nNeighbors: 2 }),
+  define('NearestNeighbors', 'nested', { algorithm: 'approximate', m: 2, efConstruction: 2 }),
   define('LatentDirichletAllocation', ['texts', 'counts'], { ...once, nComponents: 2 }),
   define('MatrixFactorization', 'ratings', { ...once, nComponents: 2 }),
   define('StandardScaler', ['unlabelled', 'nested', 'numericRecords']),

@@ -65,6 +65,7 @@ const runs: readonly Run[] = [
   ['gaussian-mixture', 'classes', { 'n-components': 2 }],
   ['naive-bayes', 'sparse'],
   ['neighbour-search', 'sparse', { metric: 'cosine' }],
+  ['neighbour-search', 'sparse', { algorithm: 'approximate', 'ef-construction': 20 }],
   ['truncated-svd', 'sparse'],
   ['umap', 'classes', { 'n-components': 3 }],
   ['dml', 'classes', { 'n-components': 1, pairs: 200 }],

@@ -20,6 +20,7 @@ const onAnyHosts = [
   `gaussian-mixture ${numbers} --n-components 2 --passes 3`,
   `truncated-svd ${wide} --passes 2`,
   `neighbour-search ${numbers}`,
+  `neighbour-search ${numbers} --algorithm approximate --ef-construction 20`,
   `dbscan ${numbers} --standardize`,
   `hdbscan ${numbers} --min-samples 2 --store-centers both`,
   `isolation-forest ${wide} --n-estimators 5 --max-samples 9 --contamination 0.1`,

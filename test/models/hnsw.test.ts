@@ -1,7 +1,7 @@
 // The graph index of NearestNeighbors: its recall, and that it is reproducible, can grow, and is saved.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sumBy, upTo } from '../../src/base/lists.ts';
@@ -165,6 +165,22 @@ test('hnsw: a saved index opens with its graph, in format 8; the exact search ke
     await opened.kneighbors(queries, { efSearch: 1 }),
     await model.kneighbors(queries, { efSearch: 1 }),
   );
+});
+
+test('hnsw: a saved graph that leads out of its rows, or in a circle, is refused', async () => {
+  const model = await fit(queries);
+  const damages = { links: 60, upperLinks: 60, copies: 0 };
+  for (const [name, value] of Object.entries(damages)) {
+    const { values } = findFitted(model)!.tensors.find((tensor) => tensor.name === name)!;
+    const [kept] = values;
+    values[0] = value;
+    await model.save(directory);
+    values[0] = kept!;
+    const card = join(directory, 'model.json');
+    const { checksum: _, ...unsealed } = JSON.parse(readFileSync(card, 'utf8'));
+    writeFileSync(card, JSON.stringify(unsealed));
+    assert.match(await load(directory, NearestNeighbors).then(() => '', String), `"${name}"`);
+  }
 });
 
 test.run();

@@ -1,6 +1,7 @@
 // Queries of NearestNeighbors against all pairs of rows: both algorithms, every metric, filters and radii.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { limits } from '../../src/base/limits.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { close, NearestNeighbors } from '../../src/index.ts';
@@ -127,6 +128,21 @@ for (const algorithm of ['exact', 'approximate'] as const) {
     assert.equal(model.radiusNeighborsOne(rows[9]!, 0).indices, [9]);
     assert.equal((await model.radiusNeighbors([rows[9]!], 0)).indices, [[9]]);
     assert.is((await model.radiusNeighbors([rows[9]!], Infinity)).indices[0]!.length, 200);
+  });
+
+  test(`neighbour queries: a radius query finds up to its limit of neighbours (${algorithm})`, async () => {
+    const [model, { radiusNeighboursMax }] = [await fit(), limits];
+    const count = (max: number) => {
+      Object.assign(limits, { radiusNeighboursMax: max });
+      const search = model.radiusNeighbors(rows.slice(0, 2), Infinity);
+      return search.then(
+        ({ indices }) => indices.flat().length,
+        ({ code }) => code,
+      );
+    };
+    const results = [await count(400), await count(399)];
+    Object.assign(limits, { radiusNeighboursMax });
+    assert.equal(results, [400, 'ERR_LIMIT']);
   });
 
   test(`neighbour queries: a filter may query another model (${algorithm})`, async () => {

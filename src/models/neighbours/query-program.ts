@@ -1,7 +1,6 @@
 // The searches that program.ts does not cover: in a graph, by the inner product, and within a radius. Every host does
 // them for all of its rows. A row's list is allocated when its length is known.
 import { SystemError } from '../../base/errors.ts';
-import { limits } from '../../base/limits.ts';
 import { createReusableBuffer } from '../../engine/memory/arena.ts';
 import { GAVE_UP } from '../../engine/memory/bindings/hnsw/walk.ts';
 import { Ball, BALL_ENTRIES, LISTS_POINTS } from '../../engine/memory/bindings/models/near-ball.ts';
@@ -18,8 +17,9 @@ type QueryOptions = PointSet & {
   readonly goal: Goal;
   /** Address of a byte for each point, such as ALLOWED; or 0. */
   readonly filter: number;
-  /** Address of the number of entries (i32) in the lists of all rows. */
+  /** Address of the number of entries (i32) in the lists of all rows, and its limit for a radius query. */
   readonly total: number;
+  readonly maxTotal: number;
 };
 
 const solver = new Solver({
@@ -86,7 +86,7 @@ function listBalls(ctx: Worker, chunk: Chunk, limit: number) {
 
 /** @throws ERR_LIMIT if a radius query has found too many points */
 function countFound({ arena, options }: Worker, count: number): void {
-  const max = limits.radiusNeighboursMax;
+  const max = options.maxTotal;
   if (Atomics.add(arena.i32, options.total / 4, count) + count <= max) return;
   const rule = `a radius query may find ${max.toLocaleString('en-US')} neighbours in all, but this one finds more`;
   throw new SystemError('ERR_LIMIT', `${rule}; use a smaller radius, or fewer rows in a call`);

@@ -1,4 +1,5 @@
 // Answers queries of many rows among stored points, by the search that suits the model and the query.
+import { limits } from '../../base/limits.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { forEachInSteps, type Steps } from '../../base/steps.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -113,7 +114,14 @@ export async function queryPoints(
     partitions: threads,
     // A point that is measured on its own takes about as long as eight in a product.
     stepNs: estimateSearchNs(query.data, 8 * estimateVisits(facts, goal)),
-    options: { ...locatePoints(model), space, goal, filter, total: allocateFilled(arena, 1, 0) },
+    options: {
+      ...locatePoints(model),
+      space,
+      goal,
+      filter,
+      total: allocateFilled(arena, 1, 0),
+      maxTotal: limits.radiusNeighboursMax,
+    },
   });
   const { lists } = buffers;
   return (row) =>

@@ -83,6 +83,7 @@ const numericOptions: Readonly<Record<string, readonly string[]>> = {
   ],
   svr: ['--interval 80'],
   neighbours: ['--n-neighbors 5'],
+  'neighbour-search': ['--algorithm approximate --metric inner-product'],
   dnn: ['--dropout 0.2', '--validation-fraction 0.2', '--n-iter-no-change 0'],
   fm: ['--validation-fraction 0.2', '--n-components 17'],
   cnn: ['--dropout 0.2', '--shift 1'],
