@@ -8,6 +8,7 @@ dependencies:
   - py-xgboost=3.4=cpu*
   - polars=1.44
   - pandas
+  - hnswlib=0.8
   - threadpoolctl
   - shap=0.50
   - mallet=2.0.8

@@ -332,8 +332,21 @@ const secondModels: readonly ModelSpec[] = [
   },
 ];
 
+const vectorModels: readonly ModelSpec[] = [
+  {
+    name: 'NearestNeighbors',
+    peer: 'NearestNeighbors',
+    target: 'none',
+    loss: 'missedNeighbours',
+    fixed: { ours: { standardize: true, algorithm: 'approximate' }, peer: {} },
+    choices: [same({ nNeighbors: 15 }), manhattan, { ours: { m: 8 }, peer: {} }],
+    maxRows: 1000,
+  },
+];
+
 /** A seed draws among the models of one list, so a new list leaves the jobs of the others as they are. */
 export const modelLists: Readonly<Record<string, readonly ModelSpec[]>> = {
   first: firstModels,
+  vectors: vectorModels,
   second: secondModels,
 };

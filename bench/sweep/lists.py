@@ -22,12 +22,15 @@ FOURTH = {
 }
 # scikit-learn's HDBSCAN has a matrix of all distances for sparse rows and for the cosine.
 FOURTH_ROWS = 6000
+# The approximate search, whose time follows the rows, however narrow they are.
+VECTORS, VECTORS_ROWS = (1.5, 0, ['euclidean', 'cosine', 'inner-product']), 20000
 # list: (models, multiple of the size, threads, default number of jobs)
 LISTS = {
     'first': (list(jobs.MODELS), 1, 1, 44),
     'second': (SECOND, 1, 1, 24),
     'third': (list(THIRD), 1, 1, 42),
     'fourth': (list(FOURTH), 1, 1, 12),
+    'vectors': (['neighbour-search'], 1, 1, 6),
     'tenfold': (list(jobs.MODELS) + SECOND, 10, 2, 15),
     'small': (list(jobs.MODELS), 1, 1, 33),
     'embeddings': ([model for model in jobs.MODELS if model != 'nmf'], 1, 1, 10),
@@ -75,6 +78,9 @@ def draw(name, seed, count):
         rng, model = random.Random(f'{prefix}/{number}'), models[number % len(models)]
         if name == 'small':
             job = draw_small(rng, model)
+        elif name == 'vectors':
+            job = dict(jobs.draw_table(rng, model, VECTORS, scale, jobs.SHAPES[:2] + [jobs.EMBEDDINGS]), is_approximate=True)
+            job['rows'] = min(job['rows'], VECTORS_ROWS)
         elif name == 'embeddings':
             job = jobs.draw_table(rng, model, jobs.MODELS[model], scale, [jobs.EMBEDDINGS])
         elif model.startswith('mf'):
