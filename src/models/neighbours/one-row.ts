@@ -96,14 +96,6 @@ function findNearest(readChunk: ChunkReader, rows: number, query: RowQuery) {
   return near;
 }
 
-function readAll(readChunk: ChunkReader, rows: number): ChunkReader {
-  const all = new Float32Array(rows);
-  for (let first = 0, chunk; first < rows; first += chunk.length) {
-    all.set((chunk = readChunk(first)), first);
-  }
-  return () => all;
-}
-
 function normalize(query: Float32Array): void {
   const factor = 1 / Math.sqrt(query.reduce((sum, x) => sum + x * x, 0));
   if (factor === Infinity) query[0] = NO_DIRECTION;
@@ -142,8 +134,7 @@ function createSearch(facts: RowFacts, tensors: Tensors, scan?: DenseScan) {
       scan && !stored.starts.length
         ? scan(x, stored.points, metric)
         : () => new Float32Array(rows).map((_, point) => distanceTo(point));
-    // A filter may run other kernels, which would overwrite the scan's memory.
-    return findNearest(query.allows ? readAll(readChunk, rows) : readChunk, rows, query);
+    return findNearest(readChunk, rows, query);
   };
 }
 

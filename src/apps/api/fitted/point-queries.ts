@@ -15,7 +15,7 @@ import {
   type RowFacts,
   type RowQuery,
 } from '../../../models/neighbours/unsupervised.ts';
-import { createTensorLookup } from '../../../models/store/tensors.ts';
+import { createTensorLookup, type Tensors } from '../../../models/store/tensors.ts';
 import type { InputData } from '../inputs/input-types.ts';
 import { countMatrixRows } from '../inputs/matrix.ts';
 import { isMatrix } from '../inputs/rows.ts';
@@ -38,6 +38,26 @@ function* collectLists(rows: number, read: (row: number) => NearestPoints, rowWo
   return lists;
 }
 
+/** A scan that ends before a filter is asked. The filter may run other kernels, which would overwrite the scan's memory. */
+const scanBeforehand: typeof scanDensePoints = (query, points, metric) => {
+  const readChunk = scanDensePoints(query, points, metric);
+  const all = new Float32Array(points.length / query.length);
+  for (let first = 0, chunk; first < all.length; first += chunk.length) {
+    all.set((chunk = readChunk(first)), first);
+  }
+  return () => all;
+};
+
+function createExactFinder(facts: RowFacts, tensors: Tensors): Finder {
+  const findAny = createPointFinder(facts, tensors, scanDensePoints);
+  const findAllowed = createPointFinder(
+    facts,
+    tensors,
+    scanDensePoints === undefined ? undefined : scanBeforehand,
+  );
+  return (row, query) => (query.allows ? findAllowed : findAny)(row, query);
+}
+
 export class PointQueries {
   readonly #predictor: Predictor<number>;
   readonly #facts: RowFacts;
@@ -55,7 +75,7 @@ export class PointQueries {
     return (this.#find ??=
       facts.hnsw && openGraph !== undefined
         ? yield* openGraph(facts, tensors)
-        : createPointFinder(facts, createTensorLookup(tensors), scanDensePoints));
+        : createExactFinder(facts, createTensorLookup(tensors)));
   }
 
   findOne(row: ArrayLike<number>, query: CheckedQuery): NearestPoints {
