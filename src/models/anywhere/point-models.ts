@@ -3,9 +3,8 @@ import { createDbscanPredictor, type DbscanFacts } from '../dbscan/one-row.ts';
 import { createHdbscanPredictor, type HdbscanFacts } from '../hdbscan/one-row.ts';
 import { createNeighboursPredictor, type DenseScan } from '../neighbours/one-row.ts';
 import type { NeighboursFacts } from '../neighbours/stored.ts';
-import { createUmapProjector, type UmapFacts } from '../umap/one-row.ts';
 import type { ModelOpeners } from './row-model.ts';
-import { scoreModelOpener, vectorModelOpener } from './samples.ts';
+import { scoreModelOpener } from './samples.ts';
 
 type Scaled = { readonly scale: number };
 
@@ -18,8 +17,5 @@ export const createPointModels = (scan: DenseScan | undefined): ModelOpeners => 
   ),
   hdbscan: scoreModelOpener((facts: HdbscanFacts & Scaled, tensors) =>
     createHdbscanPredictor(facts, tensors, scan),
-  ),
-  umap: vectorModelOpener((facts: UmapFacts & Scaled, tensors) =>
-    createUmapProjector(facts, tensors, scan),
   ),
 });

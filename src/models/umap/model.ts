@@ -10,8 +10,8 @@ import { defineModel } from '../core/define.ts';
 import type { TrainRequest } from '../core/model.ts';
 import { resolveThenTrain, type Resolver } from '../core/settings/resolver.ts';
 import type { SizeEstimate } from '../core/train/size-estimate.ts';
+import { estimateGraphBytes } from '../neighbours/graph.ts';
 import { explainMetricOrigin } from '../neighbours/metric.ts';
-import { estimatePointBytes } from '../neighbours/store.ts';
 import { checkPoints } from '../neighbours/stored.ts';
 import { evaluateMap } from './evaluate.ts';
 import type { UmapFacts } from './one-row.ts';
@@ -20,12 +20,18 @@ import { placeRows } from './place.ts';
 import { countBlockColumns } from './spectral.ts';
 import { trainUmap } from './train.ts';
 
-/** For each neighbour: its entry in the list, its pair's weight, and up to two edges with their entries of the spectral matrix. */
-const neighbourBytes = 8 + 4 + 2 * 12;
+export { createPlacer } from './one-row.ts';
+export type { UmapFacts };
+
+/** For each neighbour: its pair's weight, and up to two edges with their entries of the spectral matrix. */
+const neighbourBytes = 4 + 2 * 12;
 
 /** A row also has two blocks of the spectral start, or later the table and its copies. */
-const estimateBytes = (estimate: SizeEstimate, { nNeighbors, nComponents }: UmapOptions) =>
-  estimatePointBytes(estimate) +
+const estimateBytes = (
+  estimate: SizeEstimate,
+  { nNeighbors, nComponents, ...search }: UmapOptions,
+) =>
+  estimateGraphBytes(estimate, { ...search, k: nNeighbors }) +
   estimate.data.rows * (neighbourBytes * nNeighbors + 16 * countBlockColumns(nComponents));
 
 function resolveEpochs(

@@ -6,7 +6,7 @@ import {
   PLACE_SMOOTHING,
   PLACE_STEPS,
 } from '../../engine/memory/bindings/models/umap-place.ts';
-import { createPointFinder, type DenseScan } from '../neighbours/one-row.ts';
+import type { NearestPoints } from '../neighbours/ranks.ts';
 import type { PointFacts } from '../neighbours/stored.ts';
 import type { Tensors } from '../store/tensors.ts';
 
@@ -42,16 +42,14 @@ function average(points: readonly Float32Array[], weights: readonly number[]): n
   );
 }
 
-export function createUmapProjector(
-  facts: UmapFacts & { readonly scale: number },
+/** Returns a function for the place of a row with these neighbours. */
+export function createPlacer(
+  facts: UmapFacts,
   tensors: Tensors,
-  scan?: DenseScan,
-): (row: ArrayLike<number>) => number[] {
-  const { neighbours, components, a, b, connectivity } = facts;
-  const find = createPointFinder(facts, tensors, scan);
+): (near: NearestPoints) => number[] {
+  const { components, a, b, connectivity } = facts;
   const embedding = tensors.floats('embedding', components);
-  return (row) => {
-    const { distances, indices } = find(row, neighbours);
+  return ({ distances, indices }) => {
     const points = indices.map((i) => embedding.subarray(i * components, (i + 1) * components));
     if (distances[0]! <= COPY_SHARE * distances.at(-1)!) return [...points[0]!];
     const weights = weighNeighbours(distances, connectivity);

@@ -218,6 +218,15 @@ test('umap: training rows and their copies get their places, also after saving a
   assert.equal(await loaded.predict(X), await pipeline.predict(X));
 });
 
+test('umap: a row that the approximate search would miss gets its own place too', async () => {
+  // Few rows of random data in many dimensions are the neighbours of the longest ones.
+  const X = drawRows(1500, 60).map((row, i) => row.map((x) => (x - 0.5) * (1 + (i % 8))));
+  const estimator = new P.UMAP({ threads: 1, nEpochs: 1, init: 'random', randomState: 1 });
+  const model = await estimator.fit(X);
+  assert.equal(await model.transform(X), model.embedding);
+  assert.equal(await estimator.fitTransform(X), model.embedding);
+});
+
 test('umap: a randomState gives one embedding on any threads', async () => {
   const [one, two, other] = [
     await fit(roll, { randomState: 5 }),

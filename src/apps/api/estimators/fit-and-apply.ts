@@ -9,6 +9,9 @@ import { passSignal } from '../fitted/library-model.ts';
 /** What `predict` would return for the training rows, of the models that know it. */
 export const trainingLabels = new WeakMap<object, number[]>();
 
+/** The same for `transform`. */
+export const trainingCodes = new WeakMap<object, (signal?: AbortSignal) => Promise<object>>();
+
 /** The rows are read twice, so a stream is collected first. */
 export const fitAndApply =
   (
@@ -22,6 +25,7 @@ export const fitAndApply =
       return withRowList(captureData(X, options), signal, async (rows) => {
         const model = await fit(rows as never, y, call);
         if (method === 'predict' && trainingLabels.has(model)) return trainingLabels.get(model)!;
+        if (trainingCodes.has(model)) return trainingCodes.get(model)!(signal);
         return (model as Record<typeof method, (...args: unknown[]) => Promise<object>>)[method](
           rows,
           ...passSignal(model, signal),

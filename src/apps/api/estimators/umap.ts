@@ -2,12 +2,15 @@
 //
 //     const { embedding } = await new UMAP({ metric: 'cosine' }).fit(vectors); // two numbers a row
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
-import { umap } from '../../../models/umap/model.ts';
+import { createTensorLookup } from '../../../models/store/tensors.ts';
+import { createPlacer, umap, type UmapFacts } from '../../../models/umap/model.ts';
 import { cachePerModel } from '../fitted/attributes.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { nameOutputs } from '../fitted/fitted-params.ts';
 import { readFloatTensor, type Fitted } from '../fitted/fitted.ts';
+import { PointQueries } from '../fitted/point-queries.ts';
 import { Predictor } from '../fitted/predictor.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 import { splitRows } from '../inputs/matrix.ts';
@@ -19,6 +22,7 @@ import { declareNoOptions } from '../options/resolve-options.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Transformer } from './estimator-types.ts';
 import { copyCodes, type CommonOptions, type FitOptions } from './estimator.ts';
+import { trainingCodes } from './fit-and-apply.ts';
 
 /** Options of `UMAP`. With a `randomState`, the default `consistency` is `bsp`, so that the result is reproducible. */
 export type UMAPOptions = CommonOptions &
@@ -32,12 +36,24 @@ const readEmbedding = cachePerModel((fitted) =>
   splitRows(readFloatTensor(fitted, 'embedding')!.slice(), fitted.facts['components'] as number),
 );
 
+const getPlacer = cachePerModel(({ facts, tensors }) =>
+  createPlacer(facts as never, createTensorLookup(tensors)),
+);
+
 /** A fitted UMAP. It keeps its training rows, and places new rows among them. */
 export class UMAPModel {
   readonly #predictor: Predictor<Float32Array>;
+  readonly #queries: PointQueries;
+  readonly #facts: UmapFacts;
 
   constructor(fitted: Fitted, options: FitOptions) {
     this.#predictor = new Predictor(this, fitted, options, { labels: 'none', read: copyCodes });
+    this.#queries = new PointQueries(this.#predictor);
+    this.#facts = fitted.facts as UmapFacts;
+    trainingCodes.set(this, (signal) => {
+      const [values, columns] = [readFloatTensor(fitted, 'embedding')!, this.#facts.components];
+      return runCooperatively(copyCodes({ kind: 'codes', name: '', columns, values }), signal);
+    });
   }
 
   /** The place of each training row. */
@@ -47,17 +63,17 @@ export class UMAPModel {
 
   /** Number of dimensions of the embedding. */
   get nComponents(): number {
-    return this.#predictor.fitted.facts['components'] as number;
+    return this.#facts.components;
   }
 
   /** `a` in the similarity 1 / (1 + a d^2b) of embedded rows. */
   get a(): number {
-    return this.#predictor.fitted.facts['a'] as number;
+    return this.#facts.a;
   }
 
   /** `b` in that similarity. */
   get b(): number {
-    return this.#predictor.fitted.facts['b'] as number;
+    return this.#facts.b;
   }
 
   /** Names for the columns of `transform`: `umap0`, `umap1`, … */
@@ -76,7 +92,11 @@ export class UMAPModel {
     row: CheckedRow<R, Columns> | ArrayLike<number>,
   ): Float32Array;
   transformOne<R extends AnyRow>(row: R | ArrayLike<number>): Float32Array {
-    return Float32Array.from(this.#predictor.prepareRowModel(row, {}).predict(row) as number[]);
+    const x = this.#predictor.encodeRow(row, {});
+    const near = this.#queries.findOne(x, {
+      k: Math.min(this.#facts.neighbours, this.#facts.rows),
+    });
+    return Float32Array.from(getPlacer(this.#predictor.fitted)(near));
   }
 
   /** The share of a row's `nNeighbors` nearest training rows that are also its nearest in the embedding, averaged over the rows. */

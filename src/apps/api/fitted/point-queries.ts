@@ -1,4 +1,4 @@
-// Carries out the queries of `NearestNeighborsModel`: on the caller's thread, or on a host.
+// Carries out the neighbour queries of a fitted model: on the caller's thread, or on a host.
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, runToCompletion, STEP_NUMBERS, type Steps } from '../../../base/steps.ts';
 import { scanDensePoints } from '#node/models/core/predict/scan-points';
@@ -59,13 +59,13 @@ function createExactFinder(facts: RowFacts, tensors: Tensors): Finder {
 }
 
 export class PointQueries {
-  readonly #predictor: Predictor<number>;
+  readonly #predictor: Predictor<unknown>;
   readonly #facts: RowFacts;
   #find: Finder | undefined;
   /** Encodes rows without copying the model to a host. */
   #encoder: Predictor<number> | undefined;
 
-  constructor(predictor: Predictor<number>) {
+  constructor(predictor: Predictor<unknown>) {
     this.#predictor = predictor;
     this.#facts = predictor.fitted.facts as never;
   }
