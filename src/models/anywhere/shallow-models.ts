@@ -14,6 +14,7 @@ import { createHdbscanPredictor } from '../hdbscan/one-row.ts';
 import type { MixtureFacts } from '../mixture/components.ts';
 import { createMixtureScorer } from '../mixture/one-row.ts';
 import { createIndexFinder, createNeighboursPredictor } from '../neighbours/one-row.ts';
+import { createUmapProjector } from '../umap/one-row.ts';
 import {
   throwNoClasses,
   type ModelOpeners,
@@ -81,6 +82,7 @@ export const shallowModels: ModelOpeners = {
   dbscan: scoreModelOpener(createDbscanPredictor),
   hdbscan: scoreModelOpener(createHdbscanPredictor),
   'neighbour-search': vectorModelOpener(createIndexFinder),
+  umap: vectorModelOpener(createUmapProjector),
   dml: vectorModelOpener(createDmlProjector),
   nmf: vectorModelOpener(createNmfEncoder),
   'sparse-coding': vectorModelOpener(createDictionaryEncoder),

@@ -6,6 +6,7 @@ import {
   PLACE_SMOOTHING,
   PLACE_STEPS,
 } from '../../engine/memory/bindings/models/umap-place.ts';
+import { createPointFinder, type RowFacts } from '../neighbours/one-row.ts';
 import type { NearestPoints } from '../neighbours/ranks.ts';
 import type { PointFacts } from '../neighbours/stored.ts';
 import type { Tensors } from '../store/tensors.ts';
@@ -61,4 +62,10 @@ export function createPlacer(
     for (let step = 0; step < PLACE_STEPS; step++) place = average(points, points.map(reweigh));
     return place;
   };
+}
+
+/** Returns a function for the place of a row, by an exact search. */
+export function createUmapProjector(facts: UmapFacts & RowFacts, tensors: Tensors) {
+  const [find, place] = [createPointFinder(facts, tensors), createPlacer(facts, tensors)];
+  return (row: ArrayLike<number>): number[] => place(find(row, facts.neighbours));
 }
