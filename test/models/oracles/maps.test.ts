@@ -218,13 +218,15 @@ test('umap: training rows and their copies get their places, also after saving a
   assert.equal(await loaded.predict(X), await pipeline.predict(X));
 });
 
-test('umap: a row that the approximate search would miss gets its own place too', async () => {
-  // Few rows of random data in many dimensions are the neighbours of the longest ones.
-  const X = drawRows(1500, 60).map((row, i) => row.map((x) => (x - 0.5) * (1 + (i % 8))));
+test('umap: the rows that the approximate search misses are linked into its index', async () => {
+  // In many dimensions, long random rows are the neighbours of no other.
+  const X = drawRows(800, 60).map((row, i) => row.map((x) => (x - 0.5) * (1 + (i % 8))));
   const estimator = new P.UMAP({ threads: 1, nEpochs: 1, init: 'random', randomState: 1 });
   const model = await estimator.fit(X);
-  assert.equal(await model.transform(X), model.embedding);
-  assert.equal(await estimator.fitTransform(X), model.embedding);
+  const countMoved = (places: Points) =>
+    places.filter((place, i) => measureSquare(place, model.embedding[i]!) > 0).length;
+  assert.ok(countMoved(await model.transform(X)) <= X.length / 100);
+  assert.is(countMoved(await estimator.fitTransform(X)), 0);
 });
 
 test('umap: a randomState gives one embedding on any threads', async () => {

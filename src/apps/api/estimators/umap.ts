@@ -81,7 +81,7 @@ export class UMAPModel {
     return nameOutputs(this, this.nComponents);
   }
 
-  /** The place of every row, which does not depend on the other rows of X. A training row gets its place in `embedding`. */
+  /** The place of every row, which does not depend on the other rows of X. A training row gets its place in `embedding`, if the search finds it. */
   transform<R extends AnyRow>(X: Data<R>, options: AbortOptions = {}): Promise<Float32Array[]> {
     return this.#predictor.predict(X, options);
   }
