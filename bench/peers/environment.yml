@@ -11,5 +11,6 @@ dependencies:
   - hnswlib=0.8
   - threadpoolctl
   - shap=0.50
+  - umap-learn=0.5
   - mallet=2.0.8
   - openjdk=21

@@ -16,6 +16,7 @@ export type Fitted = Pick<
 > &
   Pick<perpetuum.GaussianMixtureModel, 'scoreSamples' | 'scoreSampleOne'> &
   Pick<perpetuum.FactorModel, 'columns' | 'transform' | 'transformOne' | 'inverseTransform'> &
+  Pick<perpetuum.UMAPModel, 'embedding' | 'params'> &
   Pick<perpetuum.NearestNeighborsModel, 'kneighbors' | 'kneighborsOne'> & {
     readonly classes?: readonly string[];
     predict(rows: readonly Row[]): Promise<ArrayLike<number | string>>;

@@ -175,4 +175,6 @@ export const losses = {
   missedNeighbours,
   wrongCluster,
   wrongCompanions,
+  /** The rows that are found are the nearest in an embedding. */
+  missedOnMap: missedNeighbours,
 } satisfies Record<string, Loss>;

@@ -344,9 +344,28 @@ const vectorModels: readonly ModelSpec[] = [
   },
 ];
 
+const thirdModels: readonly ModelSpec[] = [
+  {
+    name: 'UMAP',
+    peer: 'UMAP',
+    target: 'none',
+    loss: 'missedOnMap',
+    fixed: { ours: { standardize: true, nNeighbors: 15 }, peer: {} },
+    choices: [
+      same({ nNeighbors: 30 }),
+      same({ nComponents: 5 }),
+      same({ minDist: 0.5 }),
+      same({ init: 'random' }),
+      manhattan,
+    ],
+    maxRows: 1000,
+  },
+];
+
 /** A seed draws among the models of one list, so a new list leaves the jobs of the others as they are. */
 export const modelLists: Readonly<Record<string, readonly ModelSpec[]>> = {
   first: firstModels,
   vectors: vectorModels,
   second: secondModels,
+  third: thirdModels,
 };

@@ -18,6 +18,13 @@ const restore = async (model: Fitted, codes: Float32Array[]) =>
     nameValues(model.columns, row),
   );
 
+/** The nearest training rows of a place in the embedding, in the order of the rows. */
+function listMapNeighbours({ embedding, params }: Fitted, place: Float32Array): number[] {
+  const distances = embedding.map((other) => Math.hypot(...other.map((x, t) => x - place[t]!)));
+  const nearest = [...distances.keys()].sort((i, j) => distances[i]! - distances[j]!);
+  return nearest.slice(0, Number(params['nNeighbors'])).sort((i, j) => i - j);
+}
+
 export const outputs = {
   prediction: {
     ofRows: async (model, rows) => Array.from(await model.predict(rows)),
@@ -40,6 +47,11 @@ export const outputs = {
     ofRows: async (model, rows) => (await model.kneighbors(rows)).indices,
     ofRow: (model, row) => model.kneighborsOne(row).indices,
   },
+  mapNeighbours: {
+    ofRows: async (model, rows) =>
+      (await model.transform(rows)).map((place) => listMapNeighbours(model, place)),
+    ofRow: (model, row) => listMapNeighbours(model, model.transformOne(row)),
+  },
 } satisfies Record<string, Output>;
 
 const outputsByLoss: Partial<Record<Job['spec']['loss'], keyof typeof outputs>> = {
@@ -48,6 +60,7 @@ const outputsByLoss: Partial<Record<Job['spec']['loss'], keyof typeof outputs>> 
   density: 'density',
   reconstruction: 'reconstruction',
   missedNeighbours: 'neighbours',
+  missedOnMap: 'mapNeighbours',
 };
 
 export const chooseOutput = ({ spec }: Job) => outputsByLoss[spec.loss] ?? 'prediction';

@@ -1,5 +1,6 @@
 # The peers of the quality sweep. Reads a job per line of JSON, and answers with its test predictions, or an error's text.
 # A peer gets the preprocessing that a careful user would choose: see `encode`.
+import importlib
 import json
 import re
 import sys
@@ -49,7 +50,9 @@ def create_members(value):
 def create(name, options):
     name = aliases.get(name, name)
     members = {key: create_members(options.pop(key)) for key in ('estimator', 'estimators') if key in options}
-    model = next(getattr(module, name) for module in modules if hasattr(module, name))(**members)
+    # Importing umap-learn takes many seconds.
+    sources = [importlib.import_module('umap')] if name == 'UMAP' else modules
+    model = next(getattr(module, name) for module in sources if hasattr(module, name))(**members)
     known = model.get_params()
     fixed = {key: value for key, value in {'random_state': 1, 'n_jobs': 1}.items() if key in known}
     quiet = {'verbose': -1} if name.startswith('LGBM') else {}
@@ -112,6 +115,7 @@ def predict(job):
         'density': lambda: model.score_samples(X_test) - numpy.log(encoder['pipeline'][-1].scale_).sum(),
         'reconstruction': lambda: name_values([column['name'] for column in job['columns']], model.inverse_transform(model.transform(X_test))),
         'neighbours': lambda: model.kneighbors(X_test, return_distance=False),
+        'mapNeighbours': lambda: neighbors.NearestNeighbors(n_neighbors=model.n_neighbors).fit(model.embedding_).kneighbors(model.transform(X_test))[1],
     }
     return numpy.asarray(outputs[job['output']]()).tolist()
 

@@ -24,6 +24,11 @@ FOURTH = {
 FOURTH_ROWS = 6000
 # The approximate search, whose time follows the rows, however narrow they are.
 VECTORS, VECTORS_ROWS = (1.5, 0, ['euclidean', 'cosine', 'inner-product']), 20000
+FIFTH = {
+    'umap': (1.5, 0.2, ['euclidean', 'cosine', 'manhattan', 'large']),
+}
+# UMAP's time follows the rows, however narrow they are.
+FIFTH_ROWS = 5000
 # list: (models, multiple of the size, threads, default number of jobs)
 LISTS = {
     'first': (list(jobs.MODELS), 1, 1, 44),
@@ -31,6 +36,7 @@ LISTS = {
     'third': (list(THIRD), 1, 1, 42),
     'fourth': (list(FOURTH), 1, 1, 12),
     'vectors': (['neighbour-search'], 1, 1, 6),
+    'fifth': (list(FIFTH), 1, 1, 8),
     'tenfold': (list(jobs.MODELS) + SECOND, 10, 2, 15),
     'small': (list(jobs.MODELS), 1, 1, 33),
     'embeddings': ([model for model in jobs.MODELS if model != 'nmf'], 1, 1, 10),
@@ -73,7 +79,7 @@ def draw_third(rng, model):
 def draw(name, seed, count):
     """Takes the list's models in turn."""
     models, scale, _, default_count = LISTS[name]
-    prefix = f'{seed}' if name == 'first' else f"{dict(small='m', third='h').get(name, name[0])}{seed}"
+    prefix = f'{seed}' if name == 'first' else f"{dict(small='m', third='h', fifth='u').get(name, name[0])}{seed}"
     for number in range(count or default_count):
         rng, model = random.Random(f'{prefix}/{number}'), models[number % len(models)]
         if name == 'small':
@@ -90,6 +96,9 @@ def draw(name, seed, count):
         elif model in FOURTH:
             job = jobs.draw_table(rng, model, FOURTH[model], scale, jobs.SHAPES + [jobs.EMBEDDINGS])
             job['rows'] = min(job['rows'], FOURTH_ROWS)
+        elif model in FIFTH:
+            job = jobs.draw_table(rng, model, FIFTH[model], scale, jobs.SHAPES + [jobs.EMBEDDINGS])
+            job['rows'] = min(job['rows'], FIFTH_ROWS)
         elif model == 'lda':
             job = draw_corpus(rng, scale)
         else:
