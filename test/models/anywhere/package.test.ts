@@ -26,7 +26,7 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 34_000, 'neighbours'],
+  ['anywhere.js', 34_500, 'neighbours'],
   ['anywhere-nets.js', 22_100, 'dnn'],
   ['anywhere-tables.js', 21_200, 'logistic'],
 ] as const;
