@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { BoostingRegressor, Cnn, Kmeans, Lda, LogisticRegression, Mf, Pca, close } from 'perpetuum';
 import { dashboard } from './dashboard-picture.mjs';
 import { flame } from './flame-picture.mjs';
+import { embeddings } from './map-picture.mjs';
 import { profile } from './profile-picture.mjs';
 import { writePages } from './benchmarks/pages.mjs';
 import { root } from '../setup.mjs';
@@ -404,6 +405,7 @@ try {
     topics,
     clusters,
     digits,
+    embeddings,
     dashboard,
     flame,
     profile,

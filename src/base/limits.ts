@@ -76,6 +76,9 @@ export const limits = {
   streamMemoryBytes: 64 * MiB,
   /** Default for the size of a table that `readTable` returns. A fit needs about twice as much again. */
   tableBytesMax: 2048 * MiB,
+  /** Characters of a row's text in the page of a map, and of all texts together. With more rows, each gets fewer. */
+  mapTextCharactersMax: 400,
+  mapPageCharactersMax: 40_000_000,
   /** A call converts this many cells of a table, or numbers of a matrix, without a pause; the rest in time slices. */
   capturedCells: 32 * KiB,
   capturedNumbers: 2 * MiB,

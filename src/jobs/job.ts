@@ -43,7 +43,9 @@ import type { HoldoutSpec, HoldoutEvaluation } from './evaluate/holdout-types.ts
 import type { JsonVersion } from '../base/compat/results.ts';
 import type { RowCounts } from '../base/row-counts.ts';
 import { formatMessage, type Message, type Wording } from '../base/message.ts';
-import type { Settings } from '../models/core/settings/settings.ts';
+import type { SettingMap, Settings } from '../models/core/settings/settings.ts';
+import type { RoleOptions } from '../data/load-vectors.ts';
+import type { MapSettings } from '../models/cluster-map/options.ts';
 
 export type InputOptions = FileFormatOptions & {
   /** CSV: name or number of the label column, or `last`. */
@@ -276,6 +278,30 @@ export type RecommendJob = ScoringJob & {
   readonly raw?: boolean | undefined;
 };
 
+/** Clusters a file of vectors, and draws its map. */
+export type MapJob = {
+  readonly command: 'map';
+  readonly data: readonly string[];
+  readonly threads: number;
+  readonly input: InputOptions;
+  readonly roles: RoleOptions;
+  /** The options of UMAP and HDBSCAN that the user set. */
+  readonly settings: MapSettings;
+  readonly seed: number;
+  /** Number of clusters to print. */
+  readonly show: number;
+  /** HTML file to write, and the command line that it shows. */
+  readonly page: { readonly file: string; readonly title: string; readonly command: string };
+  /** File for the rows with their clusters and positions. */
+  readonly rows:
+    | (Pick<PredictJob, 'keep'> & {
+        readonly file: string;
+        readonly as: TableFormat;
+        readonly raw: boolean;
+      })
+    | undefined;
+};
+
 /** Repeats a recorded run on this machine, in one thread. */
 export type ReplayJob = { readonly command: 'replay'; readonly directory: string };
 
@@ -292,6 +318,7 @@ export type Job =
   | SimulateJob
   | ReplayJob
   | InspectJob
+  | MapJob
   | RecommendJob;
 
 /** A report of a running job: progress, a note or a warning. */
@@ -488,11 +515,31 @@ export type ReplayDone = {
   readonly runs: { readonly replayed: number; readonly deterministic: number };
 };
 
+export type MapDone = {
+  readonly rows: number;
+  readonly dimensions: number;
+  /** The columns that were used. `vector` is null for a format without named columns. */
+  readonly columns: Readonly<Record<'vector' | 'text' | 'id', string | null>> & {
+    readonly colorBy: readonly string[];
+  };
+  readonly settings: SettingMap;
+  /** The largest first. A typical row has its index in the data, from 0. */
+  readonly clusters: readonly {
+    readonly cluster: number;
+    readonly rows: number;
+    readonly typical: { readonly index: number; readonly id?: string; readonly text?: string };
+  }[];
+  readonly noiseRows: number;
+  readonly page: string;
+  readonly out: string | null;
+};
+
 /** `rowCounts`: of the data that a saved model was applied to. */
 export type JobDone = CommandResult & { readonly rowCounts?: RowCounts };
 
 type CommandResult =
   | { readonly command: 'inspect'; readonly files: readonly Inspection[] }
+  | (MapDone & { readonly command: 'map' })
   | { readonly command: 'replay'; readonly result: ReplayDone }
   | { readonly command: 'simulate'; readonly result: SimulateDone }
   | { readonly command: 'train'; readonly result: TrainDone }

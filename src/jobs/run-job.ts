@@ -18,6 +18,8 @@ async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {
       return (await import('./read/inspect.ts')).inspectJob(job, hooks);
     case 'topics':
       return (await import('./apply/topics.ts')).topicsJob(job, hooks);
+    case 'map':
+      return (await import('./map/job.ts')).mapJob(job, hooks);
     case 'explain':
       return (await import('./apply/explain.ts')).explainJob(job, hooks);
     case 'convert':

@@ -28,6 +28,7 @@ const hostedCommands = [
   'evaluate',
   'recommend',
   'topics',
+  'map',
   'explain',
   'convert',
   'simulate',

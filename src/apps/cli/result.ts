@@ -18,6 +18,7 @@ import type {
 import { formatExplanation } from './explanation.ts';
 import { formatInspection } from './inspection.ts';
 import { formatPairs, metricRows, type OutputStyle } from './results/text-layout.ts';
+import { formatMap } from './results/map.ts';
 import { formatPreview } from './results/preview.ts';
 import { formatRanking, withoutRanking } from './results/ranking.ts';
 import { formatReport, formatTargets } from './results/report.ts';
@@ -113,6 +114,8 @@ function formatMain(done: JobDone, job: Job, style: OutputStyle): string {
       return done.files.map((file) => formatInspection(file, style)).join('\n');
     case 'topics':
       return formatTopicListing(done.listing);
+    case 'map':
+      return job.command === 'map' ? formatMap(done, job, style) : '';
     case 'explain':
       return formatExplanation(done.explanation, {
         width: style.width,
@@ -175,6 +178,11 @@ export function createResultEvents(done: JobDone): readonly object[] {
         return { event: 'topic', ...detail, ...(overTime && { overTime }) };
       });
       return [...rows, { event: 'done', model: done.model, ...all, ...pickRowCounts(done) }];
+    }
+    case 'map': {
+      const { command: _, clusters, ...all } = done;
+      const rows = clusters.map((cluster) => ({ event: 'cluster', ...cluster }));
+      return [...rows, { event: 'done', clusters: clusters.length, ...all }];
     }
     case 'explain': {
       const { columns, clusters = [], ...all } = done.explanation;

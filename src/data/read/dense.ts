@@ -39,7 +39,7 @@ import { listTidyNotes } from '../tidy/findings.ts';
 type Batch = { readonly rows: number; readonly columns: readonly SimpleColumn[] };
 
 /** Columns without a name are named as in pandas. The first keeps its empty name, which marks a row index. */
-const nameFields = ({ fields, names, hasHeader }: CsvShape) =>
+export const listFieldNames = ({ fields, names, hasHeader }: CsvShape) =>
   upTo(fields).map((at) =>
     hasHeader ? names[at] || (at === 0 ? '' : `Unnamed: ${at}`) : String(at),
   );
@@ -138,7 +138,7 @@ const estimateColumnBytes = ({ rows, many, dated, textBytes }: ColumnStats) =>
 /** The names of all fields, and the positions of those that the options name. @throws ERR_DATA, ERR_CONFIG, ERR_LIMIT */
 export function selectFields(probes: Probes, options: ReadOptions) {
   requireSameColumns(probes);
-  const names = nameFields(asCsvShape(probes[0]));
+  const names = listFieldNames(asCsvShape(probes[0]));
   const selected = new Set(findFields(names, options.columns ?? names, 'columns'));
   const strings = findFields(names, options.stringColumns ?? [], 'stringColumns');
   if (options.columns === undefined)

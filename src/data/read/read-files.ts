@@ -5,6 +5,7 @@ import { upTo } from '../../base/lists.ts';
 import { chooseIdxArrays } from '../load-samples.ts';
 import { probeFiles } from '../load/files.ts';
 import { withSession, type LoadHost, type Session } from '../load/session.ts';
+import type { Probes } from '../probe/shapes.ts';
 import { asCsvShape } from '../table/profile.ts';
 import { findFields, type ReadOptions, type TableContents } from './contents.ts';
 import { declaresTypes } from './declared-columns.ts';
@@ -57,6 +58,10 @@ async function explainDocuments(
   throw new SystemError('ERR_DATA', msg`${getMessage(error)}\n${remedy}`, { cause: error });
 }
 
+/** Reads files that were probed as a table. The session must save values. */
+export const readProbedTable = (session: Session, probes: Probes, options: ReadOptions) =>
+  (probes.some(declaresTypes) ? readDeclaredTable : readDenseTable)(session, probes, options);
+
 /** The result may have more columns than `options.columns`. @throws ERR_DATA, ERR_CONFIG, ERR_LIMIT, ERR_ABORTED */
 export function readTableFiles(
   paths: readonly string[],
@@ -79,12 +84,12 @@ export function readTableFiles(
     }).catch((error: unknown) => explainDocuments(session, paths, error));
     const [first] = probes;
     if (first.format === 'csv') {
-      if (probes.some(declaresTypes)) return readDeclaredTable(session, probes, options);
       const isUnsplit =
+        !probes.some(declaresTypes) &&
         asCsvShape(first).fields === 1 &&
         (delimiter ?? first.typed ?? session.texts.of(first.path).table) === undefined;
       const ratings = isUnsplit ? await readColonRatings(session, paths, options) : undefined;
-      return ratings ?? readDenseTable(session, probes, options);
+      return ratings ?? readProbedTable(session, probes, options);
     }
     if (first.format === 'libsvm') return readSparseTable(session, probes, options);
     const rule = `${first.path}: readTable reads tables; found ${contentsByFormat[first.format] ?? first.format}`;

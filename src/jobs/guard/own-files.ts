@@ -64,6 +64,11 @@ export function listJobOutputs(job: Job): readonly Output[] {
     case 'evaluate':
     case 'topics':
       return [{ option: msg`--page`, path: job.page?.file }];
+    case 'map':
+      return [
+        { option: msg`--out`, path: job.rows?.file },
+        { option: msg`--page`, path: job.page.file },
+      ];
     case 'explain':
       return [
         { option: msg`--rows`, path: job.ask.rows },

@@ -11,6 +11,7 @@ export const activities: Readonly<Record<Job['command'], string>> = {
   evaluate: 'evaluating',
   recommend: 'recommending',
   topics: 'reading topics',
+  map: 'mapping',
   explain: 'explaining',
   convert: 'converting',
   inspect: 'inspecting',

@@ -38,7 +38,7 @@ type Table = {
 };
 
 /** Reconstructed rows are float64 if they have an offset, and then need its digits. */
-const precision = { probability: 6, f32: 6, f64: 9, reconstructed: 15 } as const;
+export const precision = { probability: 6, f32: 6, f64: 9, reconstructed: 15 } as const;
 
 export const toColumn = ({ name, of }: ExtraColumn): Column => ({
   name,
@@ -64,7 +64,7 @@ export function toKeptColumn(
   return { ...toColumn({ name, of }), escape: 'none', typed };
 }
 
-function listMatrixColumns(
+export function listMatrixColumns(
   values: Cells,
   names: readonly string[],
   format: Omit<CellFormat, 'index'>,

@@ -63,8 +63,8 @@ export type RowNames = {
 type LeadingColumns = RowNames | { readonly kept: KeptRows; readonly always?: never };
 
 /** The rows to write. Kept columns may cover only some of the predictions. */
-const selectRows = (predictions: Predictions, names: LeadingColumns | undefined): Range =>
-  names && 'kept' in names ? names.kept : { first: 0, last: countPredictions(predictions) };
+const selectRows = (rows: number, names: LeadingColumns | undefined): Range =>
+  names && 'kept' in names ? names.kept : { first: 0, last: rows };
 
 /** A line, or a part of one: fixed texts and cells. */
 type Template = readonly (string | (Omit<Column, 'escape'> & { readonly escape: Escape }))[];
@@ -109,6 +109,15 @@ function listIds(
       of: (row) => names.readCells(row)[i]!,
     }),
   );
+}
+
+function prependIds(
+  names: LeadingColumns | undefined,
+  columns: readonly Column[],
+  style: CellStyle,
+): readonly Column[] {
+  const taken = columns.map(({ name }) => name);
+  return [...listIds(names, taken, style), ...columns];
 }
 
 function listPlainColumns(predictions: OnePrediction): readonly Column[] {
@@ -164,12 +173,7 @@ function listTableColumns(
       });
     }
   }
-  const ids = listIds(
-    names,
-    columns.map(({ name }) => name),
-    style,
-  );
-  return [...ids, ...columns];
+  return prependIds(names, columns, style);
 }
 
 type Member = readonly [name: string, value: Template];
@@ -260,13 +264,14 @@ function countTaskRows(fields: readonly Field[]): number {
   return Math.min(rows, Math.ceil(limits.formatTaskBytes / rowBytes));
 }
 
+type TaskFormat = Omit<PredictionFormat, 'probabilities'> & { readonly rowsPerTask?: number };
+
 /** Tasks whose texts, in order, are the output. They hold copies of their cells. */
-export function* listFormatTasks(
-  predictions: Predictions,
-  format: PredictionFormat & { readonly rowsPerTask?: number },
-  names?: LeadingColumns,
+function* listLayoutTasks(
+  { header, line }: Layout,
+  range: Range,
+  format: TaskFormat,
 ): Generator<FormatTask> {
-  const { header, line } = layOut(predictions, format, names);
   // A single empty cell is quoted, because most readers skip an empty line.
   const ifEmpty = format.as === 'csv' ? '""' : '';
   if (header !== undefined && format.follows !== true)
@@ -285,7 +290,6 @@ export function* listFormatTasks(
     text = '';
   }
   const { rowsPerTask = countTaskRows(fields), watch } = format;
-  const range = selectRows(predictions, names);
   for (let { first } = range; first < range.last; first += rowsPerTask) {
     const last = Math.min(range.last, first + rowsPerTask);
     const all = readers.map((read) => read(first, last));
@@ -300,6 +304,17 @@ export function* listFormatTasks(
     }
   }
 }
+
+export const listFormatTasks = (
+  predictions: Predictions,
+  format: PredictionFormat & TaskFormat,
+  names?: LeadingColumns,
+): Generator<FormatTask> =>
+  listLayoutTasks(
+    layOut(predictions, format, names),
+    selectRows(countPredictions(predictions), names),
+    format,
+  );
 
 /** The predictions as lines of text, without trailing line breaks. For a few rows. */
 export function* formatPredictions(
@@ -323,6 +338,27 @@ export const layOutPredictions = (format: PredictionFormat): RowLayout<Predictio
   toColumns: ({ predictions, names }) =>
     toTypedRows(
       listTableColumns(predictions, names, { escape: 'none' }),
-      selectRows(predictions, names),
+      selectRows(countPredictions(predictions), names),
     ),
+});
+
+type ColumnBatch = {
+  readonly columns: readonly Column[];
+  readonly rows: number;
+  readonly names: LeadingColumns | undefined;
+};
+
+/** For results that are no model's predictions: a table with these columns in every format. */
+export const layOutColumns = (
+  format: Pick<PredictionFormat, 'raw' | 'watch'> & { readonly as: TableFormat },
+): RowLayout<ColumnBatch> => ({
+  toText({ columns, rows, names }, isFirst) {
+    const escape = format.as === 'jsonl' ? 'json' : format.raw ? 'rawCsv' : 'csv';
+    const all = prependIds(names, columns, { escape, watch: format.watch });
+    const layout =
+      escape === 'json' ? { line: toObject(all.map(toMember)) } : layOutTable(all, ',', escape);
+    return listLayoutTasks(layout, selectRows(rows, names), { ...format, follows: !isFirst });
+  },
+  toColumns: ({ columns, rows, names }) =>
+    toTypedRows(prependIds(names, columns, { escape: 'none' }), selectRows(rows, names)),
 });

@@ -14,15 +14,7 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import { defineModel } from '../core/define.ts';
 import type { Session, Tensor, TrainedModel, TrainRequest } from '../core/model.ts';
-import {
-  choice,
-  flag,
-  integer,
-  number,
-  standardizeFlag,
-  withWords,
-  type OptionValues,
-} from '../core/options/options.ts';
+import type { OptionValues } from '../core/options/options.ts';
 import { singlePassOptions } from '../core/options/unused.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { runLocal } from '../core/train/run.ts';
@@ -31,51 +23,17 @@ import { findTensor } from '../core/warm-start/axes.ts';
 import { countNoise, toClusterPredictions } from '../dbscan/labels.ts';
 import { noise } from '../dbscan/one-row.ts';
 import { buildNeighbourGraph, findNeighbourLists } from '../neighbours/graph.ts';
-import { explainMetricOrigin, metricOption } from '../neighbours/metric.ts';
+import { explainMetricOrigin } from '../neighbours/metric.ts';
 import { estimateSearchNs, locatePoints } from '../neighbours/search.ts';
 import { estimatePointBytes } from '../neighbours/store.ts';
 import { checkPoints } from '../neighbours/stored.ts';
 import { computeCenters } from './centers.ts';
 import { countCandidates, createPlacer, type HdbscanFacts } from './one-row.ts';
+import { options } from './options.ts';
 import { hdbscanTree } from './program.ts';
 
 export { cutTree } from './hierarchy.ts';
 
-const rowCount = { max: 2 ** 30 } as const;
-
-const options = {
-  minClusterSize: integer('fewest rows of a cluster', { default: 5, min: 2, ...rowCount }),
-  minSamples: integer('neighbours of a core point, with itself; more make more rows noise', {
-    min: 1,
-    ...rowCount,
-    defaultText: '--min-cluster-size',
-  }),
-  clusterSelectionMethod: choice('select the most persistent clusters, or the smallest', [
-    'eom',
-    'leaf',
-  ]),
-  clusterSelectionEpsilon: number('merge clusters that are nearer than this', {
-    default: 0,
-    min: 0,
-    max: 1e18,
-  }),
-  maxClusterSize: integer('most rows of a cluster, for eom', {
-    min: 1,
-    ...rowCount,
-    defaultText: 'no limit',
-  }),
-  allowSingleCluster: flag('allow a result of one cluster', false),
-  alpha: number('divides distances, but not core distances', { default: 1, min: 1e-9, max: 1e9 }),
-  ...metricOption,
-  algorithm: withWords(choice('search for neighbours', ['exact', 'approximate']), {
-    auto: 'exact',
-    brute: 'exact',
-    kd_tree: 'exact',
-    ball_tree: 'exact',
-  }),
-  storeCenters: choice('centers of the clusters to save', ['none', 'centroid', 'medoid', 'both']),
-  standardize: standardizeFlag('standardize numeric features to unit variance'),
-};
 type Options = OptionValues<typeof options>;
 type Graph = Awaited<ReturnType<typeof buildNeighbourGraph>>;
 

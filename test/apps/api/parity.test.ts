@@ -181,6 +181,9 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
     'recommend as',
     'recommend raw',
   ],
+  'it joins `UMAP` and `HDBSCAN`, which a program calls itself, and writes a page for people': [
+    'map *',
+  ],
   'the function exportText does it': ['explain tree'],
   'it writes a page for people, from a saved model': [
     'predict page',

@@ -67,6 +67,7 @@ const collisions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   evaluate: { page: 'm F', 'exclude-known vocabulary stop-words secret': 'm a.csv --page F' },
   explain: { 'rows page': 'm F', 'vocabulary stop-words': 'm a.csv --page F' },
   topics: { page: 'm F', 'vocabulary stop-words': 'm a.csv --page F' },
+  map: { 'page out': 'F' },
   recommend: {
     out: 'm --users F',
     'users ratings exclude-known': 'm --user 1 --out F',

@@ -6,6 +6,7 @@ import { inspect } from './inspect.ts';
 import { addJoinOptions } from './joining.ts';
 import { launch } from './launch.ts';
 import { demo, doctor, models } from './machine.ts';
+import { map } from './map.ts';
 import type { CommandOption } from '../../../jobs/options/option.ts';
 import type { OptionGroup } from './option.ts';
 import { evaluate, predict } from './predict.ts';
@@ -26,6 +27,7 @@ export const commands: readonly Command[] = [
   addJoinOptions(predict),
   addJoinOptions(recommend),
   topics,
+  map,
   models,
   doctor,
   demo,

@@ -9,6 +9,7 @@ type WrittenFiles = {
   readonly page?: string | undefined;
   /** Number of documents whose text is in the page. */
   readonly quoted?: number | undefined;
+  readonly hasRowTexts?: boolean;
   readonly file?: string | undefined;
 };
 
@@ -20,6 +21,12 @@ function findWrittenFiles(done: JobDone): WrittenFiles {
       return done.listing;
     case 'explain':
       return { page: done.explanation.page, file: done.explanation.shapFile };
+    case 'map':
+      return {
+        page: done.page,
+        hasRowTexts: done.columns.text !== null,
+        file: done.out ?? undefined,
+      };
     case 'evaluate':
       return { page: done.page };
     case 'convert':
@@ -34,8 +41,9 @@ function findWrittenFiles(done: JobDone): WrittenFiles {
 }
 
 export function formatWrittenFiles(done: JobDone): string {
-  const { page, quoted, file } = findWrittenFiles(done);
-  const texts = quoted === undefined ? '' : `; it contains excerpts of ${quoted} documents`;
+  const { page, quoted, hasRowTexts, file } = findWrittenFiles(done);
+  const excerpts = quoted === undefined ? '' : `; it contains excerpts of ${quoted} documents`;
+  const texts = hasRowTexts ? '; it contains the text of the rows' : excerpts;
   const lines = [
     page === undefined ? '' : formatPageHint(page, texts),
     file === undefined ? '' : `written: ${file}\n`,
