@@ -8,7 +8,6 @@ dependencies:
   - py-xgboost=3.4=cpu*
   - polars=1.44
   - pandas
-  - hnswlib=0.8
   - threadpoolctl
   - shap=0.50
   - umap-learn=0.5
