@@ -1,8 +1,8 @@
-// Adds a batch of nodes to the graph, in two steps. Each can be divided among threads in any way, with the same result.
+// Adds a batch of nodes to the graph, in two steps. Each can be divided among threads in any way, and the first among hosts, with the same result.
 //
 //   hnsw_link        a new node chooses its links: by a walk of the graph, which does not lead to the batch yet, and
 //                    among the earlier nodes of the batch
-//   hnsw_link_back   the chosen nodes link back, in the order of the batch
+//   hnsw_link_back   the new nodes get these links, and the chosen nodes link back, in the order of the batch
 import { EUCLIDEAN, INNER_PRODUCT } from '../models/near-metric';
 import { cellAt, distanceOf, keepSmallest, pushKey, sortHeap } from './keys';
 import { estimateDistance, estimateKeys } from './measure';
@@ -69,13 +69,11 @@ function linkLayers(s: Search, which: i32, index: i32, batch: usize, choices: us
     }
     estimateKeys(s, s.next, end);
     for (let at = s.next; at < end; at += 8) s.nearestBytes = keepSmallest(s.nearest, s.nearestBytes, <usize>s.ef << 3, load<i64>(at));
-    const list = locateList(s, node, layer) + <usize>which * listBytes(s, layer);
-    chooseLinks(s, list, bytes);
-    memory.copy(choices + <usize>(which * MAX_LAYERS + layer) * bytes, list, bytes);
+    chooseLinks(s, choices + <usize>(which * MAX_LAYERS + layer) * bytes, bytes);
   }
 }
 
-/** Links node `index` of the batch (i32), and writes its choices for hnsw_link_back. */
+/** Writes the choices of node `index` of the batch (i32) for hnsw_link_back. The graph does not change. */
 export function hnsw_link(index: i32, batch: usize, choices: usize, search: usize): void {
   const s = changetype<Search>(search);
   for (let which = 0; which < s.lists; which++) linkLayers(s, which, index, batch, choices + <usize>index * choiceBytes(s.m));
@@ -97,12 +95,16 @@ function addLink(s: Search, which: i32, owner: i32, layer: i32, link: i32): void
   chooseLinks(s, list, bytes);
 }
 
-/** Links those of a new node's choices back to it whose index is `part` modulo `parts`. */
+/**
+ * Changes the lists of the nodes whose index is `part` modulo `parts`. A new node gets its choices, which another host
+ * may have made, and they link back to it.
+ */
 export function hnsw_link_back(node: i32, part: i32, parts: i32, choices: usize, search: usize): void {
   const s = changetype<Search>(search), bytes = listBytes(s, 1);
   for (let which = 0; which < s.lists; which++, choices += <usize>MAX_LAYERS * bytes) {
     selectMetric(s, which);
     for (let layer = topLayer(s, node); layer >= 0; layer--) {
+      if (node % parts == part) memory.copy(locateList(s, node, layer) + <usize>which * listBytes(s, layer), choices + <usize>layer * bytes, bytes);
       for (let at = choices + <usize>layer * bytes, end = at + bytes; at < end && load<i32>(at) >= 0; at += 4) {
         if (load<i32>(at) % parts == part) addLink(s, which, load<i32>(at), layer, node);
       }

@@ -1,8 +1,7 @@
 // The k-nearest-neighbour graph of a data set, for the models that are built on one. It depends on the rows and the
-// seed alone, not on threads or hosts: every host has all rows and builds the whole index, and the hosts divide the searches.
+// seed alone, not on threads or hosts: every host has all rows and the whole index, and the hosts divide the searches.
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
-import { sumBy } from '../../base/lists.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -12,6 +11,7 @@ import type { Session } from '../core/model.ts';
 import type { SizeEstimate } from '../core/train/size-estimate.ts';
 import { estimateIndexBytes, indexPoints, type IndexOptions } from './hnsw/build.ts';
 import { createRelinker } from './hnsw/relink.ts';
+import { findHostShare } from './host-share.ts';
 import { queryPoints } from './query.ts';
 import {
   estimatePointBytes,
@@ -90,21 +90,20 @@ const roundBytes = 2 ** 20;
 /** Each host searches for a share of the stored rows, by its threads, and gets the lists of the others. */
 function fillOwnLists(session: Session, points: PointModel, { data, lists }: Search) {
   const [{ world }, { arena }] = [session, session.host];
-  const findStart = (rank: number) =>
-    Math.floor((data.rows * sumBy(world.threads.slice(0, rank))) / sumBy(world.threads));
-  const [first, last] = [findStart(world.rank), findStart(world.rank + 1)];
+  const shares = world.threads.map((_, rank) => findHostShare(world, data.rows, rank));
+  const { first, last } = shares[world.rank]!;
   const share = { ...data, rows: last - first, blocks: sliceSamples(arena, data, { first, last }) };
   const rowBytes = 4 * lists.k;
-  const maxRows = Math.max(
-    ...world.threads.map((_, rank) => findStart(rank + 1) - findStart(rank)),
-  );
+  const maxRows = Math.max(...shares.map((rows) => rows.last - rows.first));
   return collective(world, 'neighbour lists', async (comm) => {
     if (share.rows > 0) await fillLists(session, points, { data: share, lists, firstPoint: first });
     for (const at of world.size > 1 ? [lists.distances, lists.indices] : []) {
       const own = arena.u8.subarray(at + first * rowBytes, at + last * rowBytes);
       for (let sent = 0; sent < maxRows * rowBytes; sent += roundBytes) {
         const parts = await comm.gather(own.subarray(sent, sent + roundBytes));
-        parts.forEach((part, rank) => arena.u8.set(part, at + findStart(rank) * rowBytes + sent));
+        parts.forEach((part, rank) =>
+          arena.u8.set(part, at + shares[rank]!.first * rowBytes + sent),
+        );
       }
     }
   });

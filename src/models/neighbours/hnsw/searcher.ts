@@ -70,6 +70,8 @@ export function createSearcher(memory: SearchMemory, space: Space, capacity: Cap
   return search;
 }
 
+export type Searcher = ReturnType<typeof createSearcher>;
+
 /** What a query wants: the `k` nearest points that rank at most `limit`. Without a limit, they rank anything finite. */
 export type Goal = Readonly<Record<'k' | 'efSearch', number>> & { readonly limit?: number };
 
