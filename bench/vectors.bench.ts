@@ -3,7 +3,7 @@
 //
 //   --parts a,b   search, clusters, maps, umap-js, speedups, million; default: all
 //   --data a,b    folders in PERPETUUM_BENCH_DATA; default: mnist, 20news, fashion-mnist
-//   --rows N      the most rows of a map; default: all
+//   --rows N      the most rows of each data set; default: all. The launched hosts always read all
 //   --turns N     repetitions of each speedup; default: 3
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -139,7 +139,7 @@ async function compareMaps(peer: Peer, set: DataSet, rows: number, embed: () => 
 }
 
 function compareWithUmapLearn(peer: Peer, set: DataSet) {
-  const [{ vectors, metric }, rows] = [set, Number(values.rows)];
+  const [{ vectors, metric }, rows] = [set, set.X.shape[0]];
   return compareMaps(peer, set, rows, () => peer.call('embed', { vectors, rows, metric }));
 }
 
@@ -225,7 +225,7 @@ async function compareAll(peer: Peer, parts: readonly string[]): Promise<void> {
   const sets: DataSet[] = [];
   for (const name of values.data.split(',')) {
     const set = await loadDataSet(peer, name);
-    if (set) sets.push(set);
+    if (set) sets.push({ ...set, X: sliceRows(set.X, 0, Number(values.rows)) });
   }
   const print = async (
     [part, title]: readonly [string, string],
@@ -237,6 +237,7 @@ async function compareAll(peer: Peer, parts: readonly string[]): Promise<void> {
     for (const set of sets) {
       const cells = await compare(peer, set);
       lines.push(...((Array.isArray(cells[0]) ? cells : [cells]) as string[][]));
+      console.error(`${part}, ${set.name}: done`);
     }
     table(title, header, lines);
   };
