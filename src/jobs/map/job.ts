@@ -33,7 +33,7 @@ function describeColumns(path: string, { samples, vectorName, text, id, colors }
     vector: vectorName,
     text: text?.name,
     id: id?.name,
-    'color by': formatTruncatedList(
+    colors: formatTruncatedList(
       colors.map(({ name }) => name),
       8,
     ),

@@ -149,7 +149,9 @@ test('small: a command loads only the code of its model', () => {
   const all = readdirSync(source, { recursive: true, encoding: 'utf8' });
   const share = countBytes(files) / countBytes(all.filter((name) => name.endsWith('.ts')));
   assert.ok(share <= 0.3, `${share} of the source of all models`);
-  const isParser = (name: string) => /^(core\/options|traits)\//.test(name);
+  // `map` declares its options by the tables of its models.
+  const tables = /^((cluster-map|hdbscan|umap)\/options|neighbours\/metric)\.ts$/;
+  const isParser = (name: string) => /^(core\/options|traits)\//.test(name) || tables.test(name);
   const forHelp = listLoadedModelFiles('train', '--help').filter((name) => !isParser(name));
   assert.ok(forHelp.length <= 8, `help trains nothing: ${forHelp.join()}`);
 });

@@ -12,6 +12,7 @@ import { createPrng, drawNormal } from '../../../src/base/prng.ts';
 import type { MapData } from '../../../src/jobs/map/page/types.ts';
 import { createNpy } from '../../helpers/archives.ts';
 import { perpetuum } from '../../helpers/command.ts';
+import { longTest } from '../../helpers/long.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
 import { runLine } from '../../helpers/run-line.ts';
 
@@ -115,7 +116,7 @@ test('map: options choose the columns, and --drop keeps one out of the page', as
   assert.equal([dimensions, label?.kind === 'categories' && label.codes], [8, groups]);
 });
 
-test('map: every option of UMAP and HDBSCAN changes the result, and is a setting', async () => {
+longTest('map: every option of UMAP and HDBSCAN changes the result, and is a setting', async () => {
   const summarize = async (options: string) => {
     const { settings } = await map(`@a.npy --out @o.csv ${options}`);
     return { settings, rows: read('o.csv') };
