@@ -63,6 +63,15 @@ test('hnsw: recall rises with efSearch, and a query meets few rows', async () =>
   assert.ok(asked > 30 && asked < 250, `${asked}`);
 });
 
+test('hnsw: every row can be found, also outliers and equally distant rows', async () => {
+  const oneHot = upTo(100).map((i) => upTo(100).map((j) => Number(i === j)));
+  const scattered = upTo(300).map((i) => upTo(32).map(() => (1 + (i % 4)) * drawNormal(prng)));
+  for (const X of [oneHot, scattered]) {
+    const model = await fit(X, { m: 4 });
+    assert.is(model.radiusNeighborsOne(X[0]!, 1e9).indices.length, X.length);
+  }
+});
+
 test('hnsw: the inner product has a high recall, also where a few long rows dominate', async () => {
   const shift = (X: number[][]) => X.map((row) => row.map((x) => x + 12));
   const options = { metric: 'inner-product', nNeighbors: 10, threads: 1 } as const;

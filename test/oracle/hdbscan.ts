@@ -77,7 +77,7 @@ function select(root: Cluster, options: Options): Cluster[] {
   function choose(cluster: Cluster): Cluster[] {
     const below = cluster.children.flatMap(choose);
     if (options.clusterSelectionMethod === 'leaf')
-      return cluster === root || below.length > 0 ? below : [cluster];
+      return (cluster === root && !allowSingleCluster) || below.length > 0 ? below : [cluster];
     const { length } = cluster === root ? root.children.flatMap(({ rows }) => rows) : cluster.rows;
     const isAllowed = length <= maxClusterSize && (cluster !== root || allowSingleCluster);
     return isAllowed && measure(cluster) >= sum(below.map(measure)) ? [cluster] : below;

@@ -31,7 +31,9 @@ function selectClusters(clusters: readonly Cluster[], options: SelectionOptions)
   const marks =
     clusterSelectionMethod === 'eom'
       ? markStable(clusters, options)
-      : clusters.map(({ parent, splitSize }) => parent >= 0 && splitSize === 0);
+      : clusters.map(
+          ({ parent, splitSize }) => (parent >= 0 || allowSingleCluster) && splitSize === 0,
+        );
   const root = clusters.length - 1;
   // A cluster that is born below epsilon gives way to its parent.
   clusters.forEach(({ parent, birth }, i) => {

@@ -179,6 +179,20 @@ oracleTest('hdbscan: copies and zero vectors are clusters of full strength', asy
   }
 });
 
+oracleTest(
+  'hdbscan: a hierarchy without a split has one leaf, if a single cluster is allowed',
+  async () => {
+    const rows = drawRows(0, { count: 30 });
+    const fit = (clusterSelectionMethod: 'eom' | 'leaf') =>
+      new HDBSCAN({ minClusterSize: 16, allowSingleCluster: true, clusterSelectionMethod }).fit(
+        rows,
+      );
+    const leaf = await fit('leaf');
+    assert.is(leaf.nClusters, 1);
+    assert.equal(leaf.labels, (await fit('eom')).labels);
+  },
+);
+
 oracleTest('hdbscan: too few rows are an error, or noise', async () => {
   const rows = drawRows(0, { count: 4 });
   const fail = (fit: Promise<unknown>) =>

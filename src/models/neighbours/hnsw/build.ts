@@ -3,6 +3,7 @@
 //   hash all points ─▶ chain the equal ones ─▶ for each batch of the others, in random order: link ─▶ link back
 //   └───────────── order.ts ──────────────┘    └───────────────────── link.ts ───────────────────────────────┘
 //
+// connect.ts then links the nodes that have become unreachable.
 // The graph depends on the points, the options and the seed, not on threads or hosts.
 import { createPrng } from '../../../base/prng.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -15,6 +16,7 @@ import { runLocal } from '../../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
 import { findTensor } from '../../core/warm-start/axes.ts';
 import type { PointModel } from '../stored.ts';
+import { connectNodes } from './connect.ts';
 import { estimateLinkBytes, linkNodes } from './link.ts';
 import { hnswOrder } from './order.ts';
 import { describeSpace } from './searcher.ts';
@@ -85,8 +87,9 @@ export async function indexPoints(
     stepNs: rows * features,
     options: { space, before },
   });
-  const added = buffers.order.subarray(0, buffers.added[0]!);
+  const added = buffers.order.subarray(0, buffers.added[0]);
   const entry = await linkNodes(session, { data, space, ef, nodes: added });
+  await runCooperatively(connectNodes(arena, { ...space, entry }), session.signal);
   arena.release(mark);
   return { hnsw: { ...hnsw, entry, nodes: hnsw.nodes + added.length }, tensors };
 }

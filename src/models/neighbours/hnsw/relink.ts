@@ -2,20 +2,21 @@
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { findTensor } from '../../core/warm-start/axes.ts';
 import type { PointModel } from '../stored.ts';
+import { addLink, viewLinks } from './connect.ts';
+import { describeSpace } from './searcher.ts';
 
 /**
  * Returns a function that adds a link to a missed point. `found`: the points that its search has returned, the nearest first.
  * That search follows the links of each, so one link from any of them is enough.
  */
-export function createRelinker({ i32 }: Arena, model: PointModel) {
-  const [first, length] = [findTensor(model, 'links')!.at / 4, 2 * model.facts.hnsw!.m];
-  const readLinks = (point: number) =>
-    i32.subarray(first + point * length, first + (point + 1) * length);
+export function createRelinker(arena: Arena, model: PointModel) {
+  const space = describeSpace(model.facts, (name) => findTensor(model, name)!.at);
+  const readLinks = (point: number) => viewLinks(arena, space, point);
   // A copy has no links, and is found with the first of its kind.
   const isNode = (point: number) => readLinks(point)[0]! >= 0;
   return (point: number, found: Int32Array): void => {
     const lists = isNode(point) ? Array.from(found.filter(isNode), readLinks) : [];
     const list = lists.find((links) => links.includes(-1)) ?? lists[0];
-    list?.set([point], list.includes(-1) ? list.indexOf(-1) : length - 1);
+    if (list) addLink(list, point);
   };
 }
