@@ -138,10 +138,10 @@ const formatSettings = (settings) =>
 function describeAlias(option, name) {
   const { values, requires, defaults } = option.aliases[name];
   if (values !== undefined) {
-    const meanings = Object.entries(values).map(
-      ([value, { sets, defaults: usual }]) =>
-        `\`${value}\` is ${formatSettings({ ...usual, ...sets })}`,
-    );
+    const meanings = Object.entries(values).map(([value, { sets, defaults: usual }]) => {
+      const settings = formatSettings({ ...usual, ...sets });
+      return `\`${value}\` ${settings === '' ? 'changes nothing' : `is ${settings}`}`;
+    });
     return `Sets other options: ${meanings.join('; ')}.`;
   }
   return [

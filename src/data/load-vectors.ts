@@ -4,10 +4,12 @@ import { formatTruncatedList } from '../base/lists.ts';
 import { readExactLabels } from './exact-labels.ts';
 import { toVectorName } from './cells/lists.ts';
 import { warnOfNoEffect } from './convert/detect-format.ts';
+import { findSourceLine } from './convert/record-lines.ts';
 import { chooseIdxArrays, findListedImages, loadSamplesInSession } from './load-samples.ts';
 import { probeFiles } from './load/files.ts';
 import type { LoadedSamples, SamplesOptions } from './load/sample-options.ts';
 import { withSession, type LoadHost, type Session } from './load/session.ts';
+import { positionedError } from './parse/codes.ts';
 import type { Probes } from './probe/shapes.ts';
 import type { Value } from './read/contents.ts';
 import { readProbedTable } from './read/read-files.ts';
@@ -15,7 +17,13 @@ import { listFieldNames, readDenseTable } from './read/dense.ts';
 import { requireSameColumns } from './table/find-columns.ts';
 import { inferTable } from './table/infer-types.ts';
 import { asCsvShape } from './table/profile.ts';
-import { assignRoles, type RoleOptions, type TypedColumn } from './vectors/roles.ts';
+import { checkCells, checkPositions, type LengthCheck } from './vectors/lengths.ts';
+import {
+  assignRoles,
+  findUnevenVector,
+  type RoleOptions,
+  type TypedColumn,
+} from './vectors/roles.ts';
 
 export type { RoleOptions } from './vectors/roles.ts';
 
@@ -76,13 +84,31 @@ async function readRowColumns(
   });
 }
 
+/** @throws ERR_DATA at the first row that fails the check. Only JSON and typed files have lists. */
+async function requireLengths(source: Source, check: LengthCheck<TypedColumn> | undefined) {
+  if (check === undefined) return;
+  const { column, rule, describe } = check;
+  for (const probe of source.probes.filter(({ recordLines, typed }) => recordLines ?? typed)) {
+    const [read] = await readRowColumns({ ...source, probes: [probe] }, [column], 'parsed');
+    for (const [row, value] of read!.values.entries()) {
+      const found = describe(value);
+      if (found === undefined) continue;
+      const line = findSourceLine(probe, probe.dataLine + row);
+      throw positionedError(probe.path, line, 1, rule, `${found}, in record ${row + 1}`);
+    }
+  }
+}
+
 async function loadTableVectors(source: Source): Promise<LoadedVectors> {
   const { session, paths, probes, options } = source;
   requireSameColumns(probes);
   const [first] = probes;
   const { columns, judged } = await inferTable(session, probes, options, () => false);
   const typed = columns.map((column) => ({ ...column, type: judged.get(column.at)! }));
+  const uneven = findUnevenVector(typed, options.roles);
+  await requireLengths(source, uneven && checkCells(uneven));
   const { vector, text, id, colors } = assignRoles(typed, options.roles, first.path);
+  await requireLengths(source, checkPositions(vector));
   const strings = [text, id].filter((column) => column !== undefined);
   const spelled = await readRowColumns(source, strings, 'spelled');
   const parsed = await readRowColumns(source, colors, 'parsed');

@@ -301,7 +301,7 @@ export type ConversionResult = {
   /** For a table: it may be formatted for people. Otherwise its source has declared its rows, and it is not tidied. */
   readonly isReport?: true;
   /** What the text of a typed file does not tell. */
-  readonly original?: Pick<Probe, 'values' | 'emptyColumns'>;
+  readonly original?: Pick<Probe, 'values' | 'emptyColumns' | 'recordLines'>;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
   readonly guess?: PartEncoding | undefined;

@@ -77,6 +77,9 @@ function redirect(
   const typed = (!opened.isReport || text.table?.tidy === false) && { tidy: false as const };
   if (content === 'table')
     text.table = { delimiter: ',', ...(header !== undefined && { header }), ...typed };
+  // A table that is written again has other lines.
+  if (content === 'table' && text.original?.recordLines)
+    text.original = { ...text.original, recordLines: undefined };
   // After a layout, saved values can be found only by their names.
   if (content === 'table' && !text.original?.values?.names)
     text.original = opened.original ?? { ...text.original, values: undefined };

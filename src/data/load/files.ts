@@ -26,11 +26,13 @@ import {
   type FileShare,
 } from './parse-tasks.ts';
 import { countProbedRows, mergeTotals, toTotals, type ParseTotals } from './parse-totals.ts';
+import { findSourceLine, type RecordLines } from '../convert/record-lines.ts';
 
 /** A parsed block with its position: the file, and the line that its line numbers are relative to. */
 export type LocatedBlock = ParsedBlock & {
   readonly path: string;
   readonly firstLine: number;
+  readonly recordLines?: RecordLines | undefined;
   /** Index of its file, of its task in that file, and of the block among that task's blocks. */
   readonly file: number;
   readonly task: number;
@@ -110,8 +112,14 @@ function collectErrorContext({ probe: { format, shape }, wording }: FilePlan): E
 export function violationError(plan: FilePlan, lines: number, violation: Violation): SystemError {
   const { probe } = plan;
   const line = probe.dataLine + lines + violation.line;
-  const actual = violation.found === '' ? 'the end of the line' : quoteExcerpt(violation.found);
   const rule = describeViolation(violation, collectErrorContext(plan));
+  if (probe.recordLines) {
+    // Columns and delimiters are those of the converted text, which the user never sees.
+    const value = /^,?$/.test(violation.found) ? 'no value' : quoteExcerpt(violation.found);
+    const found = `${value} in record ${line - probe.recordLines.first + 1}`;
+    return positionedError(probe.path, findSourceLine(probe, line), 1, rule, found);
+  }
+  const actual = violation.found === '' ? 'the end of the line' : quoteExcerpt(violation.found);
   return positionedError(
     probe.path,
     line,
@@ -203,9 +211,16 @@ function locateBlocks({
   results,
   before,
 }: ParsedFile): LocatedBlock[] {
+  const { path, recordLines } = probe;
   let line = probe.dataLine + before.lines;
   return results.flatMap(({ pieces, lines, violation }, i) => {
-    const position = { path: probe.path, firstLine: line, file, task: first + i };
+    const position = {
+      path,
+      ...(recordLines && { recordLines }),
+      firstLine: line,
+      file,
+      task: first + i,
+    };
     line += lines;
     return violation
       ? []

@@ -5,11 +5,13 @@ import { positionedError, quoteExcerpt, tooManyClassesRule } from '../parse/code
 import { splitLabelTexts, type BlockLabels } from '../tasks.ts';
 import { gatherShards, type Session } from './session.ts';
 import { nextTurn } from '../../base/next-turn.ts';
+import { findSourceLine, type RecordLines } from '../convert/record-lines.ts';
 
 type LabelledBlock = {
   readonly labels: BlockLabels;
   readonly path: string;
   readonly firstLine: number;
+  readonly recordLines?: RecordLines | undefined;
 };
 
 /** Labels to process before yielding to the event loop: about 2 ms of work. */
@@ -30,7 +32,7 @@ export function createYielder(): (labels: number) => Promise<void> {
 async function keepFirstLabels(blocks: readonly LabelledBlock[]): Promise<LabelledBlock[]> {
   const [seen, maybeYield] = [new Set<string>(), createYielder()];
   const kept: LabelledBlock[] = [];
-  for (const { labels, path, firstLine } of blocks) {
+  for (const { labels, path, firstLine, recordLines } of blocks) {
     if (seen.size > limits.classesMax) break;
     const all = splitLabelTexts(labels);
     await maybeYield(all.length);
@@ -45,6 +47,7 @@ async function keepFirstLabels(blocks: readonly LabelledBlock[]): Promise<Labell
     kept.push({
       path,
       firstLine,
+      ...(recordLines && { recordLines }),
       labels: { texts: fresh.map((i) => all[i]).join('\n'), positions },
     });
   }
@@ -60,12 +63,12 @@ export async function distinctLabels(blocks: readonly LabelledBlock[]): Promise<
   const kept = await keepFirstLabels(blocks);
   const texts = kept.flatMap(({ labels }) => splitLabelTexts(labels));
   if (texts.length <= limits.classesMax) return new Set(texts);
-  const { path, firstLine, labels } = kept.at(-1)!;
+  const { path, firstLine, recordLines, labels } = kept.at(-1)!;
   const [line = 0, column = 1] = labels.positions.subarray(-2);
   throw positionedError(
     path,
-    firstLine + line,
-    column,
+    findSourceLine({ recordLines }, firstLine + line),
+    recordLines ? 1 : column,
     tooManyClassesRule,
     quoteExcerpt(texts.at(-1)!),
   );

@@ -13,6 +13,7 @@ import type { RatingFields, TextIdRules } from '../parse/rules.ts';
 import { createIdTable, type IdMapping } from './ids.ts';
 import { createMtxPlan } from './coordinates.ts';
 import type { Preprocessing } from '../preprocessing.ts';
+import { findSourceLine } from '../convert/record-lines.ts';
 
 const MAX_INTEGER_ID = 2 ** 31 - 2;
 
@@ -41,7 +42,7 @@ function findRatingField(probe: Probe, { values = 'needed', like }: RatingsOptio
       : msg`evaluation needs ratings: choose their column with --rating`;
   const { names, fields } = asRatingsShape(probe);
   const actual = names.length > 0 ? quoteExcerpt(names.join(', ')) : `${fields} columns`;
-  throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
+  throw positionedError(probe.path, findSourceLine(probe, probe.dataLine), 1, rule, actual);
 }
 
 const separators: Readonly<Record<string, 'blanks' | '::' | undefined>> = {

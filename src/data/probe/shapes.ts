@@ -3,6 +3,7 @@ import type { SavedValues, TypedTable } from '../columns/source.ts';
 import type { SkippedRows } from '../../base/row-counts.ts';
 import type { Message } from '../../base/message.ts';
 import type { Tidying } from '../tidy/findings.ts';
+import type { RecordLines } from '../convert/record-lines.ts';
 
 export const formats = [
   'libsvm',
@@ -170,6 +171,8 @@ export type Probe = {
   readonly values?: SavedValues | undefined;
   /** Columns of a typed file that have no values, and that other files may have as nested columns. */
   readonly emptyColumns?: readonly string[] | undefined;
+  /** Set if the text was converted from JSON, and still has a line for each record. */
+  readonly recordLines?: RecordLines | undefined;
 };
 
 /** A text of the rating column, and its rating; NaN: not rated. */

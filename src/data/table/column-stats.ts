@@ -8,6 +8,7 @@ import { DAY_FIRST, MONTH_FIRST } from '../../engine/memory/bindings/parse/dates
 import * as offsets from '../../engine/memory/bindings/parse/profile.ts';
 import { listNamedColumns, type NamedColumn } from './find-columns.ts';
 import { yieldIfDue } from '../../base/run-cooperatively.ts';
+import { findSourceLine } from '../convert/record-lines.ts';
 
 const { STATS_BYTES } = offsets;
 const WORDS = STATS_BYTES / 4;
@@ -356,9 +357,9 @@ export async function mergeColumnStats(
 ): Promise<ColumnStats[]> {
   const { gather, reduce } = hosts;
   const odds = new Map<number, ColumnStats['odd']>();
-  for (const { profile, path, firstLine } of pieces.toReversed()) {
+  for (const { profile, path, firstLine, recordLines } of pieces.toReversed()) {
     profile?.firstNonNumeric.forEach(({ line, text }, at) =>
-      odds.set(at, { path, line: firstLine + line, text }),
+      odds.set(at, { path, line: findSourceLine({ recordLines }, firstLine + line), text }),
     );
   }
   const profiles = pieces.flatMap(({ profile }) => profile ?? []);

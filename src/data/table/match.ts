@@ -12,6 +12,7 @@ import { uniqueBySourceColumn, type ColumnRef, type Schema } from '../../engine/
 import { listSchemaColumns } from './targets.ts';
 import { deduplicateNames } from '../probe/csv.ts';
 import { findIndices, groupBy, formatTruncatedList } from '../../base/lists.ts';
+import { findSourceLine } from '../convert/record-lines.ts';
 
 /** Groups the field indices of a file by their names, normalized with `key`. */
 const groupFields = (names: readonly string[], key: (name: string) => string) =>
@@ -227,5 +228,5 @@ export function matchSchema(probe: Probe, schema: Schema): ReturnType<typeof mat
   const sizes = `${schema.fields} columns, or ${schema.fields - 1} without the label`;
   const rule = `the model was trained on ${sizes}`;
   const actual = `${shape.fields} column${shape.fields === 1 ? '' : 's'}`;
-  throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
+  throw positionedError(probe.path, findSourceLine(probe, probe.dataLine), 1, rule, actual);
 }

@@ -15,6 +15,7 @@ import type { TableSchemaPlan } from './infer-schema.ts';
 import { findTargetFields } from './targets.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import { findTemplate } from './template.ts';
+import { findSourceLine } from '../convert/record-lines.ts';
 
 /** Index of the column that --label names; undefined if it names none. @throws ERR_CONFIG */
 const findNamedLabel = (shape: CsvShape, { label = 'last' }: SamplesOptions) =>
@@ -190,5 +191,5 @@ export function mapColumnsByPosition(
     );
   const rule = `the training data has ${columns} feature columns`;
   const actual = `${features} feature columns`;
-  throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
+  throw positionedError(probe.path, findSourceLine(probe, probe.dataLine), 1, rule, actual);
 }

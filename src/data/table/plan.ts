@@ -67,6 +67,7 @@ import {
 } from '../../engine/memory/bindings/parse/plan.ts';
 import type { TableLocale, ColumnType } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
+import { findSourceLine } from '../convert/record-lines.ts';
 
 const PLAN_CELLS = PLAN / 4;
 
@@ -210,7 +211,7 @@ export function buildSchema(
       describeDroppedColumns(leftOut, columns)[0] ??
       `it has ${shape.fields} column${shape.fields === 1 ? '' : 's'}`;
     const actual = msg`${why}; is the delimiter right?`;
-    throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
+    throw positionedError(probe.path, findSourceLine(probe, probe.dataLine), 1, rule, actual);
   }
   return {
     named: shape.hasHeader,

@@ -13,6 +13,7 @@ import { isForTraining, type SamplesOptions } from '../load/sample-options.ts';
 import { plainRange, type ColumnStats } from './column-stats.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
 import type { FieldMapping } from './field-mapping.ts';
+import { findSourceLine } from '../convert/record-lines.ts';
 
 /** A feature with the statistics of its parsed values, and the cells that could not be read. */
 export type FeatureTally = Record<'sum' | 'count' | 'least' | 'largest', number> & {
@@ -39,7 +40,7 @@ function mergeTallies(all: readonly HostTally[]): HostTally {
 /** By record of the plan. Empty if the blocks have no tallies. */
 function sumOwnTallies({ pieces }: ParsedFiles): HostTally[] {
   const all: HostTally[] = [];
-  for (const { tallies, path, firstLine } of pieces) {
+  for (const { tallies, path, firstLine, recordLines } of pieces) {
     if (tallies === undefined) continue;
     const { numbers, unread } = tallies;
     for (let at = 0; at < numbers.length; at += 4) {
@@ -51,7 +52,8 @@ function sumOwnTallies({ pieces }: ParsedFiles): HostTally[] {
     }
     for (const more of unread) {
       const tally = all[more.record]!;
-      const first = tally.unread ?? { ...more, cells: 0, path, line: firstLine + more.line };
+      const line = findSourceLine({ recordLines }, firstLine + more.line);
+      const first = tally.unread ?? { ...more, cells: 0, path, line };
       tally.unread = { ...first, cells: first.cells + more.cells };
     }
   }

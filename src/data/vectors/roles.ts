@@ -7,7 +7,9 @@ import type { ColumnStats } from '../table/column-stats.ts';
 import type { ColumnType } from '../table/column-type.ts';
 import { isConstant } from '../table/default-label.ts';
 import { findColumn, findColumns } from '../table/find-columns.ts';
+import { classifyHighCardinality } from '../table/infer-column.ts';
 import { formatColumnName, isIdName } from '../table/names.ts';
+import { hasUnevenLists } from './lengths.ts';
 
 /** Columns by name, or by position from 0. A role that is absent is chosen by a rule. */
 export type RoleOptions = {
@@ -44,7 +46,8 @@ function listSeries(columns: readonly TypedColumn[]): ReadonlyMap<string, readon
 const isListItem = ({ name }: TypedColumn) => toVectorName(name) !== name;
 
 /** The longest list; else the longest series, if it has most of the numeric columns; else all of these. */
-function chooseVector(columns: readonly TypedColumn[]): readonly TypedColumn[] {
+function chooseVector(candidates: readonly TypedColumn[]): readonly TypedColumn[] {
+  const columns = candidates.filter((column) => !isId(column));
   const series = [...listSeries(columns).values()].sort((a, b) => b.length - a.length);
   const numeric = columns.filter(({ type }) => type.kind === 'number');
   const [longest = []] = series;
@@ -68,8 +71,16 @@ function findVector(columns: readonly TypedColumn[], names: readonly string[], p
   throw new SystemError('ERR_CONFIG', msg`${rule}, got ${formatColumnName(other)}`);
 }
 
-const isId = ({ type, heading }: TypedColumn) =>
-  type.kind === 'out' && (type.why === 'index' || (type.why === 'identifier' && isIdName(heading)));
+/** A row index, or distinct values under the name of an ID, even if training reads them as amounts: r1, r2, … */
+function isId(column: TypedColumn): boolean {
+  const { type, heading, others, texts } = column;
+  if (type.kind === 'out' && type.why === 'index') return true;
+  if (!isIdName(heading)) return false;
+  if (type.kind === 'out' && type.why === 'identifier') return true;
+  const why = others > 0 ? classifyHighCardinality(column) : undefined;
+  // A UUID is as long as a text, but a `subject` of several words is one.
+  return why === 'identifier' || (why === 'text' && ![...texts.keys()].some((id) => /\s/.test(id)));
+}
 
 const isColorable = ({ type }: TypedColumn) => /^(category|truth|number|date)$/.test(type.kind);
 
@@ -79,6 +90,13 @@ const chooseText = (columns: readonly TypedColumn[]) =>
   columns
     .filter((column) => column.others > 0 && !isColorable(column))
     .sort((a, b) => b.textBytes - a.textBytes)[0];
+
+/** The column of integer lists that would be the vectors, if these had one length. */
+export function findUnevenVector(columns: readonly TypedColumn[], { vector }: RoleOptions) {
+  const uneven = columns.filter(hasUnevenLists);
+  if (vector) return uneven.find(({ name }) => vector.includes(name));
+  return chooseVector(columns).length < 2 ? uneven[0] : undefined;
+}
 
 /** @throws ERR_CONFIG for options that do not fit the table, ERR_DATA if it has no vectors */
 export function assignRoles(
@@ -116,7 +134,7 @@ export function assignRoles(
   const id = given.id ?? rest.find(isId);
   const text = given.text ?? chooseText(rest.filter((column) => column !== id));
   const colorable = rest.filter(
-    (column) => column !== text && isColorable(column) && !isConstant(column),
+    (column) => column !== text && !isId(column) && isColorable(column) && !isConstant(column),
   );
   return { vector, text, id, colors: given.colors ?? colorable.slice(0, COLORS_MAX) };
 }

@@ -172,6 +172,52 @@ test('map: --out has each row with its cluster, strength and position', async ()
   assert.is(findLast(written.map(({ y }) => -y)), findLast(data.y));
 });
 
+test('map: the ID is found whatever its values look like, and keeps its spelling', async () => {
+  const texts = ['NA', '007', '1.50', 'null', '1e3'];
+  const uuid = (row: number) => `${1e7 + row}-aaaa-4bbb-8ccc-0123456789ab`;
+  for (const [file, toId] of [
+    ['ids.jsonl', (row: number) => `r${row}`],
+    ['ids.jsonl', uuid],
+    ['ids.csv', (row: number) => `r${row}`],
+  ] as const) {
+    const records = rows.map(({ embedding: [a, b] }, row) => {
+      return { id: toId(row), text: texts[row % 5], a, b };
+    });
+    const lines = [Object.keys(records[0]!), ...records.map((record) => Object.values(record))];
+    write(file, file === 'ids.csv' ? toLines(lines) : toJsonLines(records));
+    const { columns } = await map(`@${file} --out @o.csv`);
+    assert.equal(columns, { vector: 'a, b', text: 'text', id: 'id', colorBy: [] });
+    const written = read('o.csv').trimEnd().split('\n');
+    assert.equal(
+      written.map((line) => line.split(',').slice(0, 2)),
+      lines.map((cells) => cells.slice(0, 2)),
+    );
+  }
+});
+
+test('map: a vector of another length, or with a gap, is refused with its line', async () => {
+  const good = upTo(20).map((row) => [Math.sin(row), Math.cos(row), row / 7]);
+  const integers = [
+    [1, 2, 3],
+    [1, 2],
+    [3, 2, 1],
+  ];
+  for (const [vectors, options, message] of [
+    [
+      good.with(9, [1, 2]),
+      '',
+      /:10:1: column "v": .*same length.*remove the row.*no number at v\.2/,
+    ],
+    [good.with(3, [1, NaN, 2]), '', /:4:1: .*no number at v\.1/],
+    [good.with(9, [1, 2, 3, 4]), '', /:10:1: .*found a number at v\.3/],
+    [integers, '', /:2:1: column "v": .*same length.*length 2 instead of 3/],
+    [integers, '--vector v', /:2:1: .*length 2 instead of 3/],
+  ] as const) {
+    write('bad.jsonl', toJsonLines(vectors.map((v) => ({ v }))));
+    assert.match(await captureRefusal(() => map(`@bad.jsonl ${options}`.trim())), message);
+  }
+});
+
 test('map: copies, zero vectors and very few rows give a map', async () => {
   const zeros = upTo(10).map(() => ({ v: upTo(8).fill(0) }));
   const copies = upTo(40).map((row) => ({ v: rows[row % 2]!.embedding }));
@@ -189,7 +235,7 @@ test('map: bad input is refused with its place, and leaves no file', async () =>
   write('words.csv', 'name,size\na,1\nb,5\nc,2\n');
   const before = readdirSync(folder);
   for (const [line, message] of Object.entries({
-    '@ragged.jsonl': /ERR_DATA.*ragged\.jsonl:12\d.*embedding\.2.*missing/,
+    '@ragged.jsonl': /ERR_DATA.*ragged\.jsonl:121:1: .*same length.*no number at embedding\.2/,
     '@one.jsonl': /ERR_DATA.*at least 2 rows/,
     '@words.csv': /ERR_DATA.*must have vectors.*found only column "size"/,
     '@a.csv --vector shelf': /ERR_CONFIG.*--vector must name a list of numbers.*"shelf"/,

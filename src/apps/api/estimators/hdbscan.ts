@@ -99,8 +99,9 @@ export class HDBSCANModel {
   }
 
   /**
-   * Labels the training rows as DBSCAN would with `eps: cutDistance`, except that border points are noise. It cuts the
-   * fitted hierarchy, and needs no search.
+   * Labels the training rows as DBSCAN would with `eps: cutDistance`, except that border points are noise, and that rows
+   * exactly `cutDistance` apart are no neighbours. It cuts the fitted hierarchy, and needs no search.
+   * With `minClusterSize: 1` no row is noise: as in scikit-learn, each border point and outlier is a cluster by itself.
    * @param options `minClusterSize`: smaller clusters are noise. Default 5.
    */
   dbscanClustering(

@@ -53,7 +53,9 @@ async function collectFiles(model: object, signal: AbortSignal | undefined): Pro
 
 /**
  * A fitted model or pipeline as bytes, for a database or a cache. `load` opens them. Neither touches the disk.
- * @example const copy = await load(await toBytes(model));
+ * Unless the model is a classifier, a regressor or a pipeline, `load` also needs its class.
+ * @example const copy = await load(await toBytes(classifier));
+ * const clusters = await load(await toBytes(kmeans), KMeans);
  * @throws ERR_CONFIG for any other value, ERR_LIMIT above 1 GiB
  */
 export function toBytes(model: object, options: AbortOptions): Promise<Uint8Array<ArrayBuffer>>;

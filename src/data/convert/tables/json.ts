@@ -67,7 +67,7 @@ export async function convertJson(task: OpenTask): Promise<ConversionResult> {
       ...chooseFlatteningRules(task),
       ...(task.valuesFile && { mark: markLiteral }),
     };
-    const { names, emptyColumns, notes, rows } = await readRecords(json);
+    const { names, emptyColumns, recordLines, notes, rows } = await readRecords(json);
     const values = await withTableOutput(task, names, async (output, save) => {
       if (save) await writeAndSave(rows(), output, save);
       else for await (const row of rows()) output.row(row);
@@ -75,7 +75,7 @@ export async function convertJson(task: OpenTask): Promise<ConversionResult> {
     return {
       content: 'table',
       was: 'JSON',
-      original: { values, emptyColumns },
+      original: { values, emptyColumns, recordLines },
       notes,
       ...(names !== undefined && { names: true }),
     };

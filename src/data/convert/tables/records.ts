@@ -16,6 +16,7 @@ import {
   stripKeyMarks,
 } from './json-text.ts';
 import { flattenValue, mergeColumns, warnOfAmbiguousLabel, type FlatteningRules } from './rows.ts';
+import { createRunCollector } from '../record-lines.ts';
 
 /** A JSON source. Each call of `readChunks` starts from the beginning, because the text is read more than once. */
 type JsonSource = FlatteningRules & {
@@ -188,20 +189,22 @@ export async function readRecords(json: JsonSource) {
   async function* records(
     rules: FlatteningRules,
     keepsKeyOrder: boolean,
-  ): AsyncGenerator<readonly [object, RecordVisitor]> {
-    for (const record of nested?.records ?? []) yield [record, visitUnmarkedCells(record, rules)];
+  ): AsyncGenerator<readonly [object, RecordVisitor, line: number]> {
+    for (const record of nested?.records ?? [])
+      yield [record, visitUnmarkedCells(record, rules), 1];
     for await (const source of nested ? [] : readRecordTexts(json)) {
       const isMarked = keepsKeyOrder && reordersKeys(source.text);
       const record = parse(json, source, isMarked ? markIntegerKeys(source.text) : source.text);
-      yield [record, (isMarked ? visitUnmarkedCells : visitCells)(record, rules)];
+      yield [record, (isMarked ? visitUnmarkedCells : visitCells)(record, rules), source.line];
     }
   }
   // The file is read twice: a key may first appear in the last record.
-  let [count, lists] = [0, 0];
+  let [count, lists, starts] = [0, 0, createRunCollector()];
   const { columns, rules } = await mergeColumns(path, json, async (tried, add) => {
-    [count, lists] = [0, 0];
-    for await (const [record, fill] of records(tried, true)) {
+    [count, lists, starts] = [0, 0, createRunCollector()];
+    for await (const [record, fill, line] of records(tried, true)) {
       add(fill);
+      starts.add(line);
       count += 1;
       if (Array.isArray(record)) lists += 1;
     }
@@ -216,6 +219,7 @@ export async function readRecords(json: JsonSource) {
     names: named ? columns.names : undefined,
     // Records without any key are written as one unnamed column.
     emptyColumns: columns.names.length === 0 ? [''] : columns.emptyColumns,
+    recordLines: { first: named ? 2 : 1, runs: starts.listRuns() },
     notes: [...sourceNotes, ...(named ? warnOfAmbiguousLabel(path, columns) : [])],
     async *rows() {
       for await (const [, fill] of records(rules, false)) yield columns.row(fill);
