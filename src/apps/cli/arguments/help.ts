@@ -185,10 +185,11 @@ const workflows: readonly Section[] = [
     ],
   },
   {
-    title: 'Recommendation and topic models',
+    title: 'Recommendations, topics and embeddings',
     list: [
       ['recommend MODELDIR', 'top items for a user'],
       ['topics MODELDIR', 'top words of each topic'],
+      ['map FILE', 'clusters and a map of vectors'],
     ],
   },
   {
