@@ -9,9 +9,8 @@ export const upgradeNmf: Upgrader<unknown, { readonly betaLoss: string }> = (_, 
   const { tolerance, options } = request;
   const hadMinGain = tolerance === undefined && options.betaLoss === 'frobenius';
   const init = old.predates('columnStart') ? 'nndsvd' : undefined;
-  const tol = tolerance === undefined && old.predates('nmfTolerance') ? 1e-5 : undefined;
-  if (!hadMinGain || !old.predates('storedSettings')) return { init, tol };
-  return { init, tol, minGain: old.predates('occurring') ? 1e-7 : 1e-8 };
+  if (!hadMinGain || !old.predates('storedSettings')) return { init };
+  return { init, minGain: old.predates('occurring') ? 1e-7 : 1e-8 };
 };
 
 export const upgradePca: Upgrader<unknown, object> = (_, __, old) =>

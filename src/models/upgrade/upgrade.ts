@@ -25,8 +25,6 @@ export const trainingChanges = [
   'boundedSteps',
   // nmf may start from columns.
   'columnStart',
-  // The default tolerance of nmf is 1e-4.
-  'nmfTolerance',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

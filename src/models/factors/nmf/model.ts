@@ -38,7 +38,7 @@ import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
-const defaultLimits = { passes: 500, tolerance: 1e-4 };
+const defaultLimits = { passes: 500, tolerance: 1e-5 };
 
 const options = {
   nComponents: integer('number of components', { default: 10, min: 1, max: 1000 }),
@@ -122,9 +122,7 @@ async function resolveInit(
 
 async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
   const { data, options: modelOptions, seed, from } = request;
-  const tolerance = Number(getReplayed(request, 'tol') ?? defaultLimits.tolerance);
-  const defaults = { ...defaultLimits, tolerance };
-  const { partitions: _, ...limits } = resolveLimits(session, request, defaults);
+  const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
   const { nComponents: rank, betaLoss: loss, lambda, l1Ratio, solver } = modelOptions;
   if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
