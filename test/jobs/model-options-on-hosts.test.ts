@@ -13,7 +13,7 @@ const folder = writeSplitData('model-options');
 
 /** Stale reads and local steps give other models on several hosts, so only the test rows are compared. */
 const isAsynchronous = (words: readonly string[]) =>
-  ['dnn', 'cnn', 'fm'].includes(words[0]!) ||
+  ['dnn', 'cnn', 'fm', 'umap'].includes(words[0]!) ||
   (words[0] === 'mlr' && words.includes('--solver=sgd'));
 
 /** Each host sums its own rows first, which changes the last digits of float32 weights. */
