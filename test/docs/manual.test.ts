@@ -42,6 +42,8 @@ import { createPooledHost } from '../helpers/pooled-hosts.ts';
 import { hasPathPrefix } from '../helpers/source-tree.ts';
 
 const pages = readPages();
+/** The pages whose commands and programs run. */
+const followed = pages.filter(({ path }) => path.match(process.env['PERPETUUM_PAGES'] ?? ''));
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-docs-'));
 test.after(() => {
   // Windows removes no folder that a process is in.
@@ -204,12 +206,12 @@ async function follow(page: Page): Promise<void> {
 }
 
 test.before(async () => {
-  for (const page of pages) await follow(page);
+  for (const page of followed) await follow(page);
   await runPrograms();
 });
 test('docs: at least 20 commands and programs are run', () => {
   const runs = [...ended.values()].reduce((sum, results) => sum + results.size, 0);
-  assert.ok(runs >= 20, `${runs} commands and programs`);
+  assert.ok(runs >= 20 || followed.length < pages.length, `${runs} commands and programs`);
 });
 
 /** Times differ from machine to machine; most pages train on the beginning of their data. */
@@ -220,7 +222,7 @@ function comparable(text: string, page: Page): string {
 
 test('docs: every documented command parses', () => assert.equal(misunderstood, []));
 
-for (const page of pages) {
+for (const page of followed) {
   const { inBlocks } = findCommands(page);
 
   for (const { line, prints } of inBlocks.filter(runsHere)) {
