@@ -2,9 +2,13 @@
 import numpy as np
 
 import jobs
-import lists
 
-HEADER = '| job | ours, s | peer, s | ratio | added MB, ours / peer | loss, ours / peer | passes |\n' + '| --- ' * 7 + '|'
+HEADER = '\n'.join([
+    'Each row is a job. A ratio below 1 means that Perpetuum is faster. [Reading the results](../sweep/README.md#reading-the-results) explains the columns.\n',
+    '| job | Perpetuum, s | peer, s | ratio | added MB, Perpetuum / peer | loss, Perpetuum / peer | passes |',
+    '| --- ' * 7 + '|',
+])
+SIDES = {'ours': '', 'wide': 'wide tiles ', 'baseline': 'baseline '}
 
 
 def line_of(record):
@@ -12,8 +16,10 @@ def line_of(record):
     seconds = lambda r: '>' * bool(r.get('capped') or r.get('missed')) + f"{r.get('seconds', np.nan):.{4 if 'repeats' in record['job'] else 2}f}"
     both = lambda key, form: ' / '.join(format(r[key], form) if key in r else '–' for r in (ours, peer))
     state = ours.get('error') or f"{ours.get('passes', '')}" + ', not converged' * (ours.get('converged') is False)
-    ratio = ', '.join(f'{side} ' * (side != 'ours') + f'{value:.3f}' for side, value in record['ratios'].items()) or '–'
-    cells = [jobs.name_of(record['job']), seconds(ours), f"{seconds(peer)} {peer.get('name', '')}", ratio,
+    ratio = ', '.join(SIDES[side] + f'{value:.3f}'.replace('inf', 'failed') for side, value in record['ratios'].items()) or '–'
+    # A job's id means nothing to a reader. The journal of --out has it.
+    name = jobs.name_of(record['job']).removeprefix(f"{record['job']['id']} ")
+    cells = [name, seconds(ours), f"{seconds(peer)} {peer.get('name', '')}", ratio,
              both('megabytes', '.0f'), both('loss', '.6g') + ', worse' * has_worse_loss(record), state]
     return '| ' + ' | '.join(cells).replace('nan', '–') + ' |'
 
@@ -63,32 +69,16 @@ def format_medians(records, field, title):
 
 
 def summary_of(records):
-    def median_row(name, limit, chosen, side='ours'):
-        ratios = [r['ratios'][side] for r in chosen if side in r['ratios']] or [np.nan]
-        result = f'{np.median(ratios):.2f} (worst {max(ratios):.2f})'.replace('nan', '–')
-        return f'median ratio, {name}', f'at most {limit}', result, np.median(ratios) <= limit
-
-    def count_row(name, applies):
-        ids = [r['job']['id'] for r in records if applies(r)]
-        return name, '0', f"{len(ids)}: {', '.join(ids)}" if ids else '0', not ids
-
-    rows = [median_row('all jobs', 0.7, records)]
-    if any('wide' in r for r in records):
-        rows.append(median_row('all jobs, wide tiles', 0.6, records, 'wide'))
-    for model in dict.fromkeys(r['job']['model'] for r in records):
-        rows.append(median_row(model, 2.0 if model in ('pca', 'dnn') else 1.0 if model in lists.THIRD else 1.3, [r for r in records if r['job']['model'] == model]))
-    for shape in jobs.DENSE_SHAPES:
-        if chosen := [r for r in records if r['job']['data'] == shape]:
-            rows.append(median_row(shape, 1.3, chosen))
-    rows += [
-        count_row("above 3 times the peer's time + 0.3 s", lambda r: our_seconds(r) > 3 * r['peer'].get('seconds', np.inf) + 0.3),
-        count_row("above twice the peer's memory + 100 MB", lambda r: r['ours'].get('megabytes', 0) > 2 * r['peer'].get('megabytes', np.inf) + 100),
-        count_row("loss worse than the peer's", has_worse_loss),
-        count_row('failed or reached the limit', lambda r: our_seconds(r) == np.inf),
-        count_row('linear, not converged', lambda r: r['job']['model'] in jobs.LINEAR_MODELS and not jobs.has_converged(r['ours'])),
-        count_row('no peer', lambda r: 'seconds' not in r['peer']),
-    ]
+    """Counts the jobs with an outcome that a median hides."""
+    outcomes = {
+        'failed, or reached the time limit': lambda r: our_seconds(r) == np.inf,
+        "took over 3 times the peer's time + 0.3 s": lambda r: our_seconds(r) > 3 * r['peer'].get('seconds', np.inf) + 0.3,
+        "took over twice the peer's memory + 100 MB": lambda r: r['ours'].get('megabytes', 0) > 2 * r['peer'].get('megabytes', np.inf) + 100,
+        'ended with a worse loss than the peer': has_worse_loss,
+        'had a linear model that did not converge': lambda r: r['job']['model'] in jobs.LINEAR_MODELS and not jobs.has_converged(r['ours']),
+        'had no peer': lambda r: 'seconds' not in r['peer'],
+    }
     if any('repeats' in r['job'] for r in records):
-        rows.append(count_row("above twice the peer's time + 6 ms", lambda r: our_seconds(r) > 2 * r['peer'].get('seconds', np.inf) + 0.006))
-    lines = [f"| {name} | {target} | {result} | {'yes' if met else 'no'} |" for name, target, result, met in rows]
-    return '\n'.join([f'| {len(records)} jobs | target | result | met |', '| --- ' * 4 + '|', *lines])
+        outcomes["took over twice the peer's time + 6 ms"] = lambda r: our_seconds(r) > 2 * r['peer'].get('seconds', np.inf) + 0.006
+    lines = [f'| {name} | {sum(map(applies, records))} |' for name, applies in outcomes.items()]
+    return '\n'.join([f'| outcome | jobs, of {len(records)} |', '| --- | --- |', *lines])
