@@ -48,3 +48,50 @@ export function draw(name, height, paint) {
   for (const [path, svg] of renderPicture(name, height, paint))
     writeFileSync(join(root, path), svg);
 }
+
+/**
+ * The grid, ticks and titles of a plot in `box`. An axis has a `title`, its `ticks`, `locate` from a value to a pixel, and
+ * optionally `format`.
+ */
+export function axes({ left, top, right, bottom }, { x, y }, { soft, line }) {
+  const style = { fill: soft, anchor: 'middle', size: 12 };
+  const [titleX, titleY] = [left - (y.margin ?? 40), (top + bottom) / 2];
+  return [
+    x.ticks.map((tick) => [
+      lines([[x.locate(tick), top, x.locate(tick), bottom]], { fill: line, opacity: 0.6 }),
+      text(x.locate(tick), bottom + 16, x.format?.(tick) ?? tick, style),
+    ]),
+    y.ticks.map((tick) => [
+      lines([[left, y.locate(tick), right, y.locate(tick)]], { fill: line, opacity: 0.6 }),
+      text(left - 6, y.locate(tick) + 4, y.format?.(tick) ?? tick, { ...style, anchor: 'end' }),
+    ]),
+    lines(
+      [
+        [left, top, left, bottom],
+        [left, bottom, right, bottom],
+      ],
+      { fill: soft },
+    ),
+    text((left + right) / 2, bottom + 36, x.title, style),
+    `<g transform="rotate(-90 ${titleX} ${titleY})">${text(titleX, titleY, y.title, style)}</g>`,
+  ];
+}
+
+/** Maps the values from `low` to `high` onto the pixels from `start` to `end`. */
+export const scaleLinearly =
+  ([low, high], [start, end]) =>
+  (value) =>
+    start + ((end - start) * (value - low)) / (high - low);
+
+/** An upper estimate of a text's width: the reader's system chooses the font. */
+export const estimateWidth = (words, size) => 0.56 * size * String(words).length;
+
+/** A row of keys. Each is a pair: a function that draws its mark at x and y, and its words. */
+export function legend(left, y, keys, { fill, size = 12 }) {
+  let next = left;
+  return keys.map(([drawMark, words]) => {
+    const x = next;
+    next += 30 + estimateWidth(words, size);
+    return [drawMark(x + 6, y - size / 3), text(x + 16, y, words, { fill, size })];
+  });
+}

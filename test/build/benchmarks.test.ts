@@ -140,7 +140,9 @@ test('benchmarks page: a speedup compares the runs of one turn, and a failed job
     const page = read(folder, 'docs/benchmarks.md');
     assert.match(page, '| `mf` | 20 | – | 1.50 (1.25 to 2.00) |');
     assert.match(page, '| 3 | 2.00 (0.50 to failed) | failed | 1 | 1 |');
-    assert.match(page, 'takes 1.25 (0.50 to 2.00) times as long with the flag');
+    assert.match(page, 'With the flag, a job takes 1.25 (0.50 to 2.00) times as long');
+    // One cross is the legend's. The other is the failed job, which is not a dot at the end of the axis.
+    assert.is(read(folder, 'docs/images/benchmarks.svg').match(/#bf3989/g)?.length, 2);
   }));
 
 test('benchmarks page: the time of an unfinished run is labelled as a bound', () =>
@@ -173,6 +175,21 @@ test('benchmarks page: the medians by shape come from their own report, and name
     const page = read(folder, 'docs/benchmarks.md');
     assert.match(page, `| over commit def5678 |\n| --- | --- | --- | --- | --- |\n${row}\n`);
     assert.match(page, 'sweep.md): commit abc1234');
+  }));
+
+test('benchmarks page: the summaries take their median from the pooled seeds, and name only clear cases', () =>
+  withFolder((folder) => {
+    const table = (field: string, ...rows: string[]) =>
+      `## By ${field}\n\n| ${field} |\n| --- |\n${rows.map((row) => `| ${row} |\n`).join('')}\n`;
+    const sweep =
+      '- machine: Z80\n- Node 26\n- commit: abc1234\n\n' +
+      table('shape', 'wide | 9 | 2.0 (1.1 to failed)', 'all | 77 | 1.23 (0.9 to 1.4)') +
+      table('model', 'mlr | 9 | 0.5 (0.4 to 0.9)', 'pca | 9 | 0.5 (0.4 to 1.1)', 'nmf | 2 | 3.00');
+    generatePages(folder, {}, { sweep });
+    assert.match(read(folder, 'README.md'), /takes 1\.23 times as long as .*median of 77 /);
+    const page = read(folder, 'docs/benchmarks.md');
+    assert.match(page, 'It is clearly faster for softmax regression.');
+    assert.match(page, 'It is clearly slower on wide tables.');
   }));
 
 test('benchmarks page: weak scaling comes from its own report, and names its commit', () =>

@@ -39,4 +39,7 @@ export const groupByModel = (jobs) =>
   ]);
 
 export const cite = (name, report) =>
-  `From [${code(name)}](../bench/results/${name}.md): ${formatOrigin(report)}.`;
+  `[Full results](../bench/results/${name}.md): ${formatOrigin(report)}.`;
+
+/** "a, b and c" */
+export const formatList = (items) => new Intl.ListFormat('en-GB').format(items);

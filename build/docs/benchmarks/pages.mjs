@@ -7,6 +7,7 @@ import { writeIfChanged } from '../../incremental.mjs';
 import { root } from '../../setup.mjs';
 import { describeAccuracy, describeFailedChecks } from './accuracy.mjs';
 import { formatOrigin } from './format.mjs';
+import { readPooledMedians } from './pooled.mjs';
 import { drawScalingChart } from './scaling-chart.mjs';
 import {
   describeParameterServer,
@@ -19,18 +20,21 @@ import {
 import { describeDataSize, describeManyRows, describeModelSize } from './size.mjs';
 import { drawSpeedChart } from './speed-chart.mjs';
 import {
+  describeModels,
+  describeProducts,
   describeShapes,
   describeSpeed,
   describeSpeedLosses,
   describeWideTiles,
   readFullSizeJobs,
 } from './speed.mjs';
+import { describeSpeedSummary, describeSummary } from './summary.mjs';
 
 function describeRun({ run }) {
   if (run === null) return [];
   const peers = Object.entries(run.peers).map((peer) => peer.join(' '));
   return [
-    `Measured by \`npm run bench${run.smoke ? ' -- --smoke' : ''}\` with seed ${run.seed}, on ${run.date}: ${formatOrigin(run)}.\nPeers: ${peers.join(', ')}.`,
+    `The main run was measured by \`npm run bench${run.smoke ? ' -- --smoke' : ''}\` with seed ${run.seed}, on ${run.date}: ${formatOrigin(run)}.\nPeers: ${peers.join(', ')}.`,
     run.incomplete.length > 0 &&
       `Incomplete steps: ${run.incomplete.join(', ')}. The tables count their finished jobs.`,
   ];
@@ -38,10 +42,13 @@ function describeRun({ run }) {
 
 /** Each function returns paragraphs; false or empty ones are left out. */
 const blocks = {
+  summary: [describeSummary],
   run: [describeRun],
   speed: [describeSpeed],
+  models: [describeModels],
   shapes: [describeShapes],
   'wide-tiles': [describeWideTiles],
+  products: [describeProducts],
   accuracy: [describeAccuracy],
   scaling: [describeScaling, describeWeakScaling],
   'parameter-server': [describeParameterServer],
@@ -49,6 +56,7 @@ const blocks = {
   'data-size': [describeDataSize],
   'many-rows': [describeManyRows],
   losses: [describeSpeedLosses, describeFailedChecks, describeScalingLosses],
+  'speed-summary': [describeSpeedSummary],
   'two-hosts': [describeTwoHosts],
 };
 
@@ -66,7 +74,7 @@ export function writePages(folder) {
       path,
       fillBlocks(readFileSync(join(root, path), 'utf8'), results),
     ]),
-    ...drawSpeedChart(readFullSizeJobs(results)),
+    ...drawSpeedChart(readFullSizeJobs(results), readPooledMedians(results, 'model')),
     ...drawScalingChart([...readTurns(results)]),
   ];
   mkdirSync(join(folder, 'docs/images'), { recursive: true });

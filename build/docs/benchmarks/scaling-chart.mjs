@@ -1,8 +1,9 @@
 // The chart of the measured speedups: a bar for each job and setup, with the range of its turns.
 import { lines, median, renderPicture, text, width } from '../svg.mjs';
+import { getModelName } from './names.mjs';
 import { listSpeedups, measuredSetups } from './scaling.mjs';
 
-const [barHeight, rowHeight, top, left] = [12, 50, 50, 70];
+const [barHeight, rowHeight, top, left] = [12, 50, 50, 156];
 
 /** `jobs`: pairs of a model and its turns. */
 export function drawScalingChart(jobs) {
@@ -33,7 +34,7 @@ export function drawScalingChart(jobs) {
           lines(span(Math.min(...speedups), Math.max(...speedups), y), { fill: ink, size: 2 }),
         ];
       };
-      return [text(0, middle + 4, jobs[row][0], { fill: ink }), bars.map(drawBar)];
+      return [text(0, middle + 4, getModelName(jobs[row][0]), { fill: ink }), bars.map(drawBar)];
     }),
   ]);
 }

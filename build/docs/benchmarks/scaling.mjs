@@ -1,14 +1,7 @@
 // The sections on threads and hosts, from `scale-out` and `weak-scaling`. A ratio compares two runs of the same turn.
 import { median } from '../svg.mjs';
-import {
-  cite,
-  code,
-  formatMedian,
-  formatRatio,
-  formatRatios,
-  formatTable,
-  groupByModel,
-} from './format.mjs';
+import { cite, code, formatMedian, formatRatios, formatTable, groupByModel } from './format.mjs';
+import { getModelName } from './names.mjs';
 
 const baseline = '1 thread';
 export const measuredSetups = ['2 threads', '2 hosts', '2 hosts, 1 Gbit/s'];
@@ -40,6 +33,7 @@ export function describeScaling(results) {
   ]);
   const inputs = [...jobs].map(([model, turns]) => [
     code(`${model} ${turns[0].options}`),
+    getModelName(model),
     turns[0].data,
     turns.length,
   ]);
@@ -47,9 +41,10 @@ export function describeScaling(results) {
   const ratio = compareWithPeer(boosting, '2 hosts', 'LightGBM');
   return [
     formatTable(['job', `${baseline}, s`, ...setups], speedups),
-    formatTable(['job', 'data', 'turns'], inputs),
+    inputs.length > 0 && 'These are the jobs:',
+    formatTable(['job', 'model', 'data', 'repetitions'], inputs),
     ratio &&
-      `On two hosts, boosting takes ${ratio} of the time of distributed LightGBM. The training log loss is ${formatLoss(boosting, '2 hosts')}, and that of LightGBM's first host ${formatLoss(boosting, 'LightGBM')}.`,
+      `On two hosts, boosting takes ${ratio} times as long as distributed LightGBM.\nIts training log loss is ${formatLoss(boosting, '2 hosts')}, and that of LightGBM's first host ${formatLoss(boosting, 'LightGBM')}.`,
   ];
 }
 
@@ -70,7 +65,7 @@ export function describeParameterServer(results) {
       rows,
     ),
     ratio &&
-      `On one thread, \`fm\` takes ${ratio} times as long as a plain C loop of the same vector width, which saves no model and reaches a loss of ${formatLoss(jobs.get('fm'), 'C loop')}. Both were tuned on the test set.`,
+      `On one thread, \`fm\` takes ${ratio} times as long as a plain C loop with the same vector width.\nThat loop saves no model, and reaches a loss of ${formatLoss(jobs.get('fm'), 'C loop')}. Both were tuned on the test set.`,
   ];
 }
 
@@ -93,18 +88,28 @@ export function describeScalingLosses(results) {
   ];
 }
 
+/** The lowest and highest of the jobs' median speedups, as in "1.3 to 1.5". Empty if none was measured. */
+export function formatSpeedupRange(jobs, setup) {
+  const medians = [...jobs.values()]
+    .map((turns) => listSpeedups(turns, setup))
+    .flatMap((speedups) => (speedups.length > 0 ? [median(speedups)] : []));
+  if (medians.length === 0) return '';
+  return [Math.min(...medians), Math.max(...medians)].map((end) => end.toFixed(1)).join(' to ');
+}
+
 /** For the README. */
 export function describeTwoHosts(results) {
-  const jobs = [...readTurns(results)]
-    .map(([model, turns]) => ({ model, turns, speedups: listSpeedups(turns, '2 hosts') }))
-    .filter(({ speedups }) => speedups.length > 0);
-  if (jobs.length === 0) return [];
-  const [{ model, turns, speedups }] = jobs;
-  const medians = jobs.map((job) => median(job.speedups));
-  const range = [Math.min(...medians), Math.max(...medians)].map(formatRatio).join(' to ');
+  const jobs = new Map(
+    [...readTurns(results)].filter(([, turns]) => listSpeedups(turns, '2 hosts').length > 0),
+  );
+  if (jobs.size === 0) return [];
+  const [[model, turns]] = jobs;
+  const speedups = listSpeedups(turns, '2 hosts');
+  const runs = speedups.length > 1 ? `median of ${speedups.length} runs` : 'one run';
   return [
-    `On ${turns[0].data}, ${code(model)} takes ${formatSeconds(turns, baseline)} s on one host, and two hosts are ${formatRatios(speedups)} times as fast.\n` +
-      `The speedups of all [${jobs.length} measured jobs](docs/benchmarks.md#threads-and-hosts) range from ${range}. Each host is a process on its own core of one machine: ${results.run.machine.split(',')[0]}.`,
+    `On ${turns[0].data}, ${getModelName(model)} takes ${formatSeconds(turns, baseline)} s in one process, and is ${median(speedups).toFixed(1)} times as fast in two\n` +
+      `(${runs}, on one machine: ${results.run.machine.split(',')[0]}, with a core for each process).\n` +
+      `The speedups of all [${jobs.size} measured jobs](docs/benchmarks.md#threads-and-hosts) range from ${formatSpeedupRange(jobs, '2 hosts')}.`,
   ];
 }
 
@@ -115,8 +120,8 @@ export function describeWeakScaling(results) {
     'job',
     'rows per host',
     'hosts',
-    'CPU s',
-    'efficiency, bound',
+    'busiest host, CPU s',
+    'efficiency, upper bound',
     'clocks',
     "rank 0's traffic, MB",
   ];
@@ -125,9 +130,17 @@ export function describeWeakScaling(results) {
   );
   return [
     '### Weak scaling',
-    "Here every host has the same number of rows. Efficiency is the CPU time of a job's first row over that of the busiest host, for the whole command: **higher is better**.\n" +
-      'It is an upper bound, from single runs. The hosts share the cores, so their timers are slowed in proportion. They also share the memory, so the 16 hosts of `fm` keep their rows on disk. On one host, `logistic` gets `--partitions 2`, so that it uses the solver of several hosts. More than 32 million rows are copies of one file.',
+    'Can more hosts train on more data in the same time? Here every host has the same number of rows.\n' +
+      '*Efficiency* is the CPU time of the whole command on one host, divided by that of the busiest of several hosts: **higher is better**,\n' +
+      'and 1 is ideal. It ignores waiting, so it is an upper bound. A *clock* is one iteration of a worker, and *rank 0* is the first host.',
     formatTable(header, rows),
+    [
+      '- Each row is a single run.',
+      '- The hosts share the cores, so their timers are slowed in proportion.',
+      '- They also share the memory, so the 16 hosts of `fm` keep their rows on disk.',
+      '- On one host, `logistic` gets `--partitions 2`, so that it uses the same solver as on several.',
+      '- Data sets of more than 32 million rows are copies of one file.',
+    ].join('\n'),
     cite('weak-scaling', report),
   ];
 }

@@ -16,12 +16,17 @@ export function describeModelSize(results) {
     own[0].unit,
     ...own.map(({ cell }) => cell),
   ]);
-  const [[, , , memory, seconds]] = findRows('A million topics');
+  const [[tokens, , nonzero, memory, seconds]] = findRows('A million topics');
   const [cold, warm] = findRows('A service');
   return [
-    formatTable(['model', 'unit', '1 host', 'trained on 2 hosts', 'trained on 4 hosts'], rows),
-    `The \`lda\` with [a trillion counts](petuum-claims.md#a-trillion-counts) takes up to ${formatPeak(memory)} on each of four hosts, and ${seconds} s of CPU time in all.\n` +
-      `A process that serves recommendations from an \`mf\` model of ${formatPeak(warm[0])} uses ${formatPeak(warm[2])}. It takes ${cold[3]} ms per user at first, and ${warm[3]} ms when warm.`,
+    formatTable(
+      ['model', 'size is counted in', '1 host', 'trained on 2 hosts', 'trained on 4 hosts'],
+      rows,
+    ),
+    `**A trillion counts.** Four hosts ran one iteration of \`lda\` with a million topics and a million words, on ${tokens} tokens.\n` +
+      `That model has a trillion counts, but only ${nonzero} of them are nonzero, and only those take memory.\n` +
+      `The run took up to ${formatPeak(memory)} on each host, and ${seconds} s of CPU time in all. Its documents are random, so it shows capacity, not topic quality.`,
+    `**Serving.** A process that serves recommendations from an \`mf\` model of ${formatPeak(warm[0])} uses ${formatPeak(warm[2])} of memory.\nIt takes ${cold[3]} ms per user at first, and ${warm[3]} ms when warm.`,
     cite('large', report),
   ];
 }
@@ -39,8 +44,8 @@ export function describeDataSize(results) {
         'Parquet data',
         'hosts',
         'read per host',
-        'peak per host, training',
-        'peak per host, prediction',
+        'peak memory per host, training',
+        'peak memory per host, prediction',
       ],
       rows,
     ),
@@ -52,7 +57,14 @@ export const describeManyRows = (results) =>
   ['rows-logistic', 'rows-boosting'].filter(results.hasReport).flatMap((name) => {
     const report = results.readReport(name);
     const [{ title, rows }] = report.tables;
-    const header = ['rows', 'hosts', 'passes', 'CPU seconds', 'peak per host', 'test log loss'];
+    const header = [
+      'rows',
+      'hosts',
+      'passes',
+      'CPU seconds',
+      'peak memory per host',
+      'test log loss',
+    ];
     const cells = rows.map((row) => row.with(4, formatPeak(row[4])));
     return [`${title}:`, formatTable(header, cells), cite(name, report)];
   });

@@ -1,65 +1,96 @@
-// The chart of the sweep: one point per job, by model.
-import { dots, lines, median, renderPicture, text, width } from '../svg.mjs';
-import { formatRatio, groupByModel } from './format.mjs';
+// The chart of the sweep: one point per job, by model, in two panels.
+import { dots, legend, lines, renderPicture, round, text, width } from '../svg.mjs';
+import { getModelName } from './names.mjs';
+import { rankModels } from './speed.mjs';
 
-const [rowHeight, top, left, right] = [24, 66, 124, 610];
-const ticks = [1 / 64, 1 / 16, 1 / 4, 1, 4, 16];
-const legend = [
-  'CPU time on one thread, no flags',
-  'upper bound: the peer missed our loss or its time limit',
-];
-
-const medianRatio = (jobs) => median(jobs.map(({ ratio }) => ratio));
-const summarize = (jobs) => [
-  jobs.length,
-  ...[medianRatio(jobs), Math.max(...jobs.map(({ ratio }) => ratio))].map(formatRatio),
+const [rowHeight, top, panelWidth] = [19, 92, width / 2 + 6];
+/** Positions within a panel. Failed jobs have no ratio, so they have a column beside the axis. */
+const [left, right, failedAt] = [132, 322, 354];
+const ticks = [1 / 16, 1 / 4, 1, 4, 16];
+const panels = [
+  { title: 'Core models', peers: 'scikit-learn, LightGBM and XGBoost', isCore: true },
+  { title: 'Other models', peers: 'scikit-learn, LIBMF, MALLET and PyTorch', isCore: false },
 ];
 
 /** Ratios beyond the axis are drawn at its ends. */
 function locate(ratio) {
+  if (ratio === Infinity) return failedAt;
   const share = Math.log(ratio / ticks[0]) / Math.log(ticks.at(-1) / ticks[0]);
   return left + (right - left) * Math.min(1, Math.max(0, share));
 }
 
-const drawCells = (cells, y, fill) =>
-  cells.map((cell, i) => text(width - 106 + 52 * i, y, cell, { fill, anchor: 'end', size: 12 }));
-
-function drawRow([name, jobs], y, { ink, hues }) {
-  const middle = locate(medianRatio(jobs));
-  return [
-    text(0, y + 4, name, { fill: ink }),
-    jobs.map(({ ratio, isBound }, i) =>
-      dots([[locate(ratio), y + 2.5 * (((2 * i) % 5) - 2)]], {
-        fill: hues[Number(isBound)],
-        size: 6,
-      }),
+/** Functions that draw a mark at x and y. */
+const createMarks = ({ ink, hues }) => ({
+  job: (x, y) => dots([[x, y]], { fill: hues[0], size: 6 }),
+  bound: (x, y) =>
+    `<circle cx="${round(x)}" cy="${round(y)}" r="2.6" fill="none" stroke="${hues[0]}" stroke-width="1.2"/>`,
+  failed: (x, y) =>
+    lines(
+      [-4, 4].map((by) => [x - 4, y - by, x + 4, y + by]),
+      { fill: hues[4], size: 2 },
     ),
-    lines([[middle, y - 9, middle, y + 9]], { fill: ink, size: 2 }),
-    drawCells(summarize(jobs), y + 4, ink),
+  median: (x, y) => lines([[x, y - 7, x, y + 7]], { fill: ink, size: 2 }),
+  pooled: (x, y) => `<path d="M${round(x)} ${round(y - 5)}l5 5l-5 5l-5-5z" fill="${hues[1]}"/>`,
+});
+
+function drawPanel({ title, peers, rows }, { bottom, pooled }, theme) {
+  const { ink, soft, line } = theme;
+  const marks = createMarks(theme);
+  const label = (x, y, words, anchor = 'middle') =>
+    text(x, y, words, { fill: soft, anchor, size: 11 });
+  const drawJob = ({ ratio, isBound }, y) =>
+    marks[ratio === Infinity ? 'failed' : isBound ? 'bound' : 'job'](locate(ratio), y);
+  return [
+    text(0, top - 25, title, { fill: ink }),
+    label(0, top - 9, `against ${peers}`, 'start'),
+    ticks.map((tick) => [
+      lines([[locate(tick), top, locate(tick), bottom]], { fill: tick === 1 ? soft : line }),
+      label(locate(tick), bottom + 14, tick < 1 ? `1/${1 / tick}` : tick),
+    ]),
+    label(failedAt, bottom + 14, 'failed'),
+    label(locate(1) - 8, bottom + 30, '← Perpetuum is faster', 'end'),
+    label(locate(1) + 8, bottom + 30, 'slower →', 'start'),
+    rows.map(({ model, jobs, ratio }, row) => {
+      const y = top + (row + 0.5) * rowHeight;
+      return [
+        row % 2 === 0
+          ? lines([[0, y, failedAt + 14, y]], { fill: line, size: rowHeight, opacity: 0.25 })
+          : [],
+        text(0, y + 4, getModelName(model), { fill: ink, size: 12 }),
+        jobs.map((job, i) => drawJob(job, y + 2 * (((2 * i) % 5) - 2))),
+        marks.median(locate(ratio), y),
+        pooled.has(model) ? marks.pooled(locate(pooled.get(model).ratio), y) : [],
+      ];
+    }),
   ];
 }
 
-export function drawSpeedChart(jobs) {
-  const rows = groupByModel(jobs).sort(([, a], [, b]) => medianRatio(a) - medianRatio(b));
-  const rule = top + rows.length * rowHeight;
-  const bottom = rule + rowHeight;
-  return renderPicture('benchmarks', bottom + 24, ({ ink, soft, line, hues }) => [
-    text(0, 16, 'Time relative to the fastest peer, on random jobs', { fill: ink, size: 14 }),
-    legend.map((words, i) => text(240 * i, 36, `● ${words}`, { fill: hues[i], size: 12 })),
-    text(locate(1) - 8, top - 8, '← faster', { fill: soft, anchor: 'end', size: 12 }),
-    text(locate(1) + 8, top - 8, 'slower →', { fill: soft, size: 12 }),
-    drawCells(['jobs', 'median', 'worst'], top - 8, soft),
-    ticks.map((tick) => [
-      lines([[locate(tick), top, locate(tick), bottom]], { fill: tick === 1 ? soft : line }),
-      text(locate(tick), bottom + 16, tick < 1 ? `1/${1 / tick}` : tick, {
-        fill: soft,
-        anchor: 'middle',
-        size: 11,
-      }),
-    ]),
-    lines([[0, rule, width, rule]], { fill: line }),
-    (jobs.length > 0 ? [...rows, ['all', jobs]] : []).map((row, i) =>
-      drawRow(row, top + (i + 0.5) * rowHeight, { ink, hues }),
-    ),
-  ]);
+/** `pooled`: the medians of several seeds, by model. */
+export function drawSpeedChart(jobs, pooled) {
+  const filled = panels.map((panel) => ({
+    ...panel,
+    rows: rankModels(jobs.filter(({ list }) => (list === 'first') === panel.isCore)),
+  }));
+  const bottom = top + rowHeight * Math.max(...filled.map(({ rows }) => rows.length));
+  return renderPicture('benchmarks', bottom + 38, (theme) => {
+    const marks = createMarks(theme);
+    const keys = [
+      [marks.job, 'one job'],
+      [marks.bound, 'upper bound: the peer fell short'],
+      [marks.failed, 'Perpetuum failed'],
+      [marks.median, 'median'],
+      pooled.has('all') && [marks.pooled, `median of ${pooled.get('all').jobs} further jobs`],
+    ];
+    const title =
+      "Perpetuum's CPU time divided by that of the fastest other library, on one thread";
+    return [
+      text(0, 16, title, { fill: theme.ink, size: 14 }),
+      legend(0, 38, keys.filter(Boolean), { fill: theme.soft, size: 11 }),
+      filled.map((panel, i) => [
+        `<g transform="translate(${i * panelWidth})">`,
+        drawPanel(panel, { bottom, pooled }, theme),
+        '</g>',
+      ]),
+    ];
+  });
 }

@@ -2,8 +2,8 @@
 import { median } from '../svg.mjs';
 import {
   cite,
-  code,
   formatDigits,
+  formatList,
   formatMedian,
   formatNinetieth,
   formatRatio,
@@ -11,22 +11,19 @@ import {
   formatTable,
   groupByModel,
 } from './format.mjs';
+import { getModelName, listNames } from './names.mjs';
+import { readPooledMedians } from './pooled.mjs';
 
-const lists = {
-  first: 'linear models, boosting, forests, k-means, PCA, NMF, k-NN',
-  second: '`mf`, `lda`, `dnn`',
-  third: 'single and extra trees, naive Bayes, mixtures, SVD, neighbour search, DBSCAN',
-  small: "the first list's models on small tables",
-};
 const slowestShown = 8;
 
 /** The jobs that have a peer. */
-const readList = (results, list, side = 'ours') =>
+export const readList = (results, list, side = 'ours') =>
   results
     .readJobs(`sweep-${list}`)
     .filter(({ ratios }) => side in ratios)
     .map((record) => ({
       ...record,
+      list,
       model: record.job.model,
       ratio: Number(record.ratios[side]),
       isBound: record.peer.missed === true && Number.isFinite(record.ratios[side]),
@@ -36,7 +33,7 @@ export const readFullSizeJobs = (results) =>
   ['first', 'second', 'third'].flatMap((list) => readList(results, list));
 
 const listRatios = (jobs) => jobs.map(({ ratio }) => ratio);
-const summaryHeader = ['jobs', 'time ratio', '90th percentile', 'faster'];
+const summaryHeader = ['jobs', 'time ratio', '90th percentile', 'jobs that are faster'];
 const summarize = (jobs) => [
   jobs.length,
   formatRatios(listRatios(jobs)),
@@ -44,16 +41,31 @@ const summarize = (jobs) => [
   jobs.filter(({ ratio }) => ratio < 1).length,
 ];
 
+/** Each model with its jobs and their median ratio, the fastest first. */
+export const rankModels = (jobs) =>
+  groupByModel(jobs)
+    .map(([model, own]) => ({ model, jobs: own, ratio: median(listRatios(own)) }))
+    .sort((a, b) => a.ratio - b.ratio);
+
+const timedCalls = { predict: 'prediction', shap: 'SHAP values' };
+const formatTask = ({ model, option }) =>
+  getModelName(model) + (option in timedCalls ? `, ${timedCalls[option]}` : '');
+const formatData = ({ data, rows, columns }) =>
+  `${formatDigits(rows, 12)} × ${formatDigits(columns, 12)}` +
+  (['sparse', 'one-hot', 'ratings', 'corpus'].includes(data) ? `, ${data}` : '');
+
 export function describeSpeed(results) {
-  const rows = Object.entries(lists).flatMap(([list, models]) => {
+  const rows = Object.entries(listNames).flatMap(([list, name]) => {
     const jobs = readList(results, list);
-    const link = `[${list}](../bench/results/sweep-${list}.md): ${models}`;
+    const link = `[${name}](../bench/results/sweep-${list}.md)`;
     return jobs.length > 0
       ? [[link, ...summarize(jobs), jobs.filter((job) => job.isBound).length]]
       : [];
   });
-  const all = Object.keys(lists).flatMap((list) => results.readJobs(`sweep-${list}`));
-  const alone = all.filter(({ ratios }) => !('ours' in ratios)).map(({ id }) => id);
+  const alone = Object.keys(listNames)
+    .flatMap((list) => results.readJobs(`sweep-${list}`))
+    .filter(({ ratios }) => !('ours' in ratios))
+    .map(({ job }) => `${formatTask(job)} (${formatData(job)})`);
   const small = readList(results, 'small');
   const formatMs = (side) =>
     formatMedian(
@@ -61,10 +73,36 @@ export function describeSpeed(results) {
       2,
     );
   return [
-    formatTable(['list', ...summaryHeader, 'upper bounds'], rows),
+    formatTable(['group', ...summaryHeader, 'upper bounds'], rows),
     small.length > 0 &&
-      `The median small fit takes ${formatMs('ours')} ms, and the peer's ${formatMs('peer')} ms.`,
-    alone.length > 0 && `Left out, because no peer could run them: ${alone.join(', ')}.`,
+      `On small tables, the median fit takes ${formatMs('ours')} ms in Perpetuum, and ${formatMs('peer')} ms in the peer.`,
+    alone.length > 0 && `Left out, because no peer could run them: ${alone.join('; ')}.`,
+  ];
+}
+
+export function describeModels(results) {
+  const pooled = readPooledMedians(results, 'model');
+  const all = readFullSizeJobs(results);
+  const rows = [true, false]
+    .flatMap((isCore) => rankModels(all.filter(({ list }) => (list === 'first') === isCore)))
+    .map(({ model, jobs }) => [
+      getModelName(model),
+      jobs.length,
+      formatRatios(listRatios(jobs)),
+      pooled.get(model)?.jobs ?? '–',
+      pooled.get(model)?.text ?? '–',
+    ]);
+  return [
+    formatTable(
+      [
+        'model',
+        'jobs, main run',
+        'time ratio (range)',
+        'jobs, pooled run',
+        'time ratio (interval)',
+      ],
+      rows,
+    ),
   ];
 }
 
@@ -83,6 +121,23 @@ export function describeWideTiles(results) {
   const paired = jobs
     .filter(({ ratios }) => [ratios.wide, ratios.ours].every(Number.isFinite))
     .map(({ ratios }) => ratios.wide / ratios.ours);
+  const count = (isCounted) => paired.filter(isCounted).length;
+  return [
+    paired.length > 0 &&
+      `With the flag, a job takes ${formatRatios(paired)} times as long as without it.\n` +
+        `Of the ${paired.length} jobs that finish both ways, ${count((ratio) => ratio < 1)} become faster and ${count((ratio) => ratio > 1)} slower.`,
+    jobs.length > 0 &&
+      formatTable(
+        [`${listNames.first}, against the peer`, ...summaryHeader],
+        [
+          ['without the flag', ...summarize(readList(results, 'first'))],
+          ['with the flag', ...summarize(jobs)],
+        ],
+      ),
+  ];
+}
+
+export function describeProducts(results) {
   const products = results
     .readJobs('blas')
     .filter(({ isWide }) => isWide)
@@ -93,10 +148,6 @@ export function describeWideTiles(results) {
       formatRatios(ours.map((rate, turn) => rate / theirs[turn])),
     ]);
   return [
-    jobs.length > 0 &&
-      formatTable(['list', ...summaryHeader], [['first, with the flag', ...summarize(jobs)]]),
-    paired.length > 0 &&
-      `A job that finishes both ways takes ${formatRatios(paired)} times as long with the flag as without it.`,
     formatTable(
       ['matrix product', 'with the flag, GFLOP/s', 'OpenBLAS with AVX2, GFLOP/s', 'speed ratio'],
       products,
@@ -104,29 +155,28 @@ export function describeWideTiles(results) {
   ];
 }
 
-function describeSlowerModels(title, jobs) {
-  const slower = groupByModel(jobs)
-    .map(([model, own]) => ({ model, ratio: median(listRatios(own)) }))
+/** `medians`: objects with a model and its ratio. */
+function describeSlowerModels(title, medians) {
+  const slower = medians
     .filter(({ ratio }) => ratio > 1)
-    .sort((a, b) => b.ratio - a.ratio);
-  return (
-    jobs.length > 0 &&
-    `**${title}**, worst first: ${slower.map(({ model }) => code(model)).join(', ') || 'none'}.`
-  );
+    .sort((a, b) => b.ratio - a.ratio)
+    .map(({ model }) => getModelName(model));
+  return medians.length > 0 && `- ${title}: ${formatList(slower) || 'none'}.`;
 }
 
 /** A job of SHAP values times the explanation, not the model. */
 function describeWorseLosses(all) {
   const jobs = all.filter(({ job }) => job.option !== 'shap');
   const worse = jobs.filter((job) => job.worse);
-  const models = groupByModel(worse).map(([model, own]) => {
+  const rows = groupByModel(worse).map(([model, own]) => {
     const excess = own.map(({ ours, peer }) => (ours.loss - peer.loss) / Math.abs(peer.loss));
-    return `${code(model)} (${own.length}, by up to ${formatDigits(100 * Math.max(...excess), 2)}%)`;
+    return [getModelName(model), own.length, `${formatDigits(100 * Math.max(...excess), 2)}%`];
   });
-  return (
+  return [
     worse.length > 0 &&
-    `**A worse loss than the peer's**, in ${worse.length} of the ${jobs.length} timed fits and predictions: ${models.join(', ')}.`
-  );
+      `**Worse losses.** In ${worse.length} of the ${jobs.length} timed fits and predictions, Perpetuum's loss was higher than the peer's, by more than [the margin](../bench/sweep/README.md#method):`,
+    formatTable(['model', 'jobs', 'loss is higher by up to'], rows),
+  ];
 }
 
 /** The time is a lower bound if the run reached its limit, or missed our loss. */
@@ -135,20 +185,32 @@ const formatSeconds = ({ seconds, capped, missed }) =>
 
 export function describeSpeedLosses(results) {
   const [jobs, small] = [readFullSizeJobs(results), readList(results, 'small')];
+  const pooled = [...readPooledMedians(results, 'model')]
+    .filter(([model]) => model !== 'all')
+    .map(([model, { ratio }]) => ({ model, ratio }));
+  const slowerModels = [
+    describeSlowerModels('In the pooled run', pooled),
+    describeSlowerModels('In the main run', rankModels(jobs)),
+    describeSlowerModels('On small tables', rankModels(small)),
+  ].filter(Boolean);
   const slowest = jobs
     .filter(({ ratio }) => ratio > 1)
     .sort((a, b) => b.ratio - a.ratio)
     .slice(0, slowestShown)
-    .map(({ name, ours, peer, ratio, isBound }) => [
-      name,
+    .map(({ job, ours, peer, ratio, isBound }) => [
+      formatTask(job),
+      formatData(job),
       ours.error ? 'error' : formatSeconds(ours),
       `${formatSeconds(peer)} (${peer.name})`,
       (isBound ? 'at most ' : '') + formatRatio(ratio),
     ]);
   return [
-    describeSlowerModels('Slower than the peer in the median', jobs),
-    formatTable(['jobs with the highest ratios', 'Perpetuum, s', 'peer, s', 'time ratio'], slowest),
-    describeSlowerModels('Slower on small tables', small),
-    describeWorseLosses([...jobs, ...small]),
+    slowerModels.length > 0 &&
+      '**Slower models.** These are slower than the peer in the median. Each list begins with the worst.',
+    slowerModels.join('\n'),
+    slowest.length > 0 &&
+      "**Slowest jobs.** These jobs of the main run have the highest time ratios. The peer's estimator, solver or library is in parentheses.",
+    formatTable(['model', 'rows × columns', 'Perpetuum, s', 'peer, s', 'time ratio'], slowest),
+    ...describeWorseLosses([...jobs, ...small]),
   ];
 }
