@@ -12,7 +12,7 @@ function startRun(cwd) {
   const args = 'launch --local 3 --dashboard -- train classifier.mjs digits.csv.gz --threads 1';
   const run = spawn(
     process.execPath,
-    [join(root, 'build/perpetuum.mjs'), ...args.split(' '), '--passes', '400'],
+    [join(root, 'build/perpetuum.mjs'), ...args.split(' '), '--max-iter', '400'],
     { cwd, stdio: ['ignore', 'ignore', 'pipe'] },
   );
   const address = new Promise((resolve, reject) => {

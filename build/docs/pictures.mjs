@@ -1,6 +1,6 @@
 // node build/docs/pictures.mjs: draws the pictures of the manual from models that it trains on examples/data, each for light and
 // for dark pages: docs/images/NAME.svg and NAME-dark.svg. `node build/docs/pictures.mjs dashboard` draws that one alone, and
-// `node build/docs/pictures.mjs map.csv` the map whose numbers `perpetuum report --only map --data map.csv` has written.
+// `node build/docs/pictures.mjs map.csv` the staleness map, from new numbers of `perpetuum report --only map --data map.csv`.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -9,9 +9,10 @@ import { dashboard } from './dashboard-picture.mjs';
 import { flame } from './flame-picture.mjs';
 import { embeddings } from './map-picture.mjs';
 import { profile } from './profile-picture.mjs';
+import { saveMedians, staleness } from './staleness-picture.mjs';
 import { writePages } from './benchmarks/pages.mjs';
 import { root } from '../setup.mjs';
-import { dots, draw, lines, median, round, text, width } from './svg.mjs';
+import { axes, dots, draw, legend, lines, round, scaleLinearly, text, width } from './svg.mjs';
 
 const readExample = (name) => {
   const bytes = readFileSync(join(root, 'examples/data', name));
@@ -33,6 +34,12 @@ function readTable(name) {
   );
 }
 const mean = (values) => values.reduce((sum, value) => sum + value, 0) / values.length;
+
+/** The mark of a legend's key. */
+const dotMark =
+  (fill, size = 9) =>
+  (x, y) =>
+    dots([[x, y]], { fill, size, opacity: 1 });
 
 /** Lists of items by their key. */
 function groupBy(items, getKey) {
@@ -91,39 +98,52 @@ async function prices() {
     price: later[i].price,
   }));
   intervals.sort((a, b) => a.value - b.value);
-  const [left, top, high] = [62, 34, 240];
-  const y = (price) => top + high * (1 - Math.log(price / 250) / Math.log(20_000 / 250));
-  const x = (i) => left + 14 + ((width - left - 30) / intervals.length) * i;
-  const inside = ({ price, low, high: upper }) => price >= low && price <= upper;
-  const points = (isSelected) =>
-    intervals.flatMap((one, i) => (isSelected(one) ? [[x(i), y(one.price)]] : []));
-  draw('regression', 290, ({ soft, line, hues }) => [
-    [300, 1000, 3000, 10_000].map((price) => [
-      lines([[left, y(price), width - 12, y(price)]], { fill: line }),
-      text(left - 8, y(price) + 4, `$${price.toLocaleString('en')}`, {
-        fill: soft,
-        anchor: 'end',
-        size: 12,
-      }),
-    ]),
-    lines(
-      intervals.map(({ low, high: upper }, i) => [x(i), y(Math.max(260, low)), x(i), y(upper)]),
-      { fill: hues[0], size: 5, opacity: 0.45 },
-    ),
-    dots(points(inside), { fill: hues[1], size: 6, opacity: 1 }),
-    dots(
-      points((one) => !inside(one)),
-      { fill: hues[4], size: 9, opacity: 1 },
-    ),
-    text(left, 18, '90% prediction interval', { fill: hues[0] }),
-    text(left + 180, 18, 'Actual price', { fill: hues[1] }),
-    text(
-      left + 285,
-      18,
-      `${intervals.length} test rows, ${intervals.filter((one) => !inside(one)).length} outside their interval`,
-      { fill: soft },
-    ),
+  const box = { left: 80, top: 34, right: width - 12, bottom: 274 };
+  const lowest = Math.min(...intervals.map(({ low }) => low));
+  const highest = Math.max(...intervals.flatMap(({ high, price }) => [high, price]));
+  const locateLog = scaleLinearly([0.9 * lowest, 1.1 * highest].map(Math.log), [
+    box.bottom,
+    box.top,
   ]);
+  const y = (price) => locateLog(Math.log(price));
+  const x = scaleLinearly([0, intervals.length + 1], [box.left, box.right]);
+  const isInside = ({ price, low, high }) => price >= low && price <= high;
+  const [inside, outside] = [true, false].map((wanted) =>
+    intervals.flatMap((one, i) => (isInside(one) === wanted ? [[x(i + 1), y(one.price)]] : [])),
+  );
+  draw('regression', box.bottom + 44, (theme) => {
+    const { ink, hues } = theme;
+    const bars = (strokes) => lines(strokes, { fill: hues[0], size: 5, opacity: 0.45 });
+    const keys = [
+      [(u, v) => bars([[u, v - 7, u, v + 7]]), '90% prediction interval'],
+      [dotMark(hues[1], 6), `actual price, inside its interval (${inside.length})`],
+      [dotMark(hues[4]), `outside (${outside.length})`],
+    ];
+    return [
+      axes(
+        box,
+        {
+          x: {
+            title: 'New diamonds, in the order of their predicted price',
+            ticks: [1, 25, 50, 75],
+            locate: x,
+          },
+          y: {
+            title: 'Price (log scale)',
+            ticks: [500, 1000, 2000, 5000, 10_000],
+            locate: y,
+            format: (price) => `$${price.toLocaleString('en')}`,
+            margin: 66,
+          },
+        },
+        theme,
+      ),
+      bars(intervals.map(({ low, high }, i) => [x(i + 1), y(low), x(i + 1), y(high)])),
+      dots(inside, { fill: hues[1], size: 6, opacity: 1 }),
+      dots(outside, { fill: hues[4], size: 9, opacity: 1 }),
+      legend(box.left, 18, keys, { fill: ink }),
+    ];
+  });
   return intervals.length;
 }
 
@@ -195,57 +215,101 @@ async function topics() {
   // Topics with a high peak, which belong to one period, come first.
   const peak = ({ points }) => Math.max(...points.map(([, share]) => share));
   curves.sort((a, b) => peak(b) - peak(a));
-  const [left, top, high] = [52, 16, 210];
-  const x = (decade) => left + ((width - left - 20) * (decade - 1790)) / 230;
-  const maxShare = peak(curves[0]);
-  const y = (share) => top + high * (1 - share / maxShare);
-  draw('topic-modeling', 330, ({ soft, line, hues }) => [
-    [1800, 1850, 1900, 1950, 2000].map((year) => [
-      lines([[x(year), top, x(year), y(0)]], { fill: line }),
-      text(x(year), y(0) + 18, year, { fill: soft, anchor: 'middle', size: 12 }),
-    ]),
-    curves
-      .slice(0, 6)
-      .map(({ words, points }, i) => [
-        `<polyline points="${points.map(([decade, share]) => `${round(x(decade))},${round(y(share))}`).join(' ')}" fill="none" stroke="${hues[i]}" stroke-width="2.5" stroke-linejoin="round"/>`,
-        text(12 + 250 * (i % 3), 276 + 22 * Math.floor(i / 3), words, { fill: hues[i] }),
-      ]),
+  const shown = curves.slice(0, 6);
+  const box = { left: 56, top: 56, right: width - 12, bottom: 276 };
+  const ticks = Array.from({ length: Math.ceil(10 * peak(curves[0])) + 1 }, (_, i) => i / 10);
+  const x = scaleLinearly([1790, 2020], [box.left, box.right]);
+  const y = scaleLinearly([0, ticks.at(-1)], [box.bottom, box.top]);
+  draw('topic-modeling', box.bottom + 44, (theme) => [
+    axes(
+      box,
+      {
+        x: { title: 'Decade', ticks: [1800, 1850, 1900, 1950, 2000], locate: x },
+        y: {
+          title: 'Mean share of a passage',
+          ticks,
+          locate: y,
+          format: (share) => `${Math.round(100 * share)}%`,
+        },
+      },
+      theme,
+    ),
+    shown.map(({ words, points }, i) => {
+      const fill = theme.hues[i];
+      const mark = (u, v) => lines([[u - 7, v, u + 7, v]], { fill, size: 3 });
+      return [
+        `<polyline points="${points.map(([decade, share]) => `${round(x(decade))},${round(y(share))}`).join(' ')}" fill="none" stroke="${fill}" stroke-width="2.5" stroke-linejoin="round"/>`,
+        legend(box.left + 232 * (i % 3), 16 + 20 * Math.floor(i / 3), [[mark, words]], {
+          fill: theme.ink,
+        }),
+      ];
+    }),
   ]);
+  return shown.map(({ words }) => words).join('; ');
 }
 
-/** Customers by two of their columns, in the colours of their clusters. */
+/** Customers by their tenure and two other columns, in the colours of the tutorial's clusters. */
 async function clusters() {
   const people = readTable('customers.csv').map(({ customer_id: _, churned: __, ...row }) => row);
-  const model = await new Kmeans({ clusters: 4, standardize: true }).fit(people);
+  const model = await new Kmeans({ clusters: 'auto', standardize: true }).fit(people);
   const predicted = await model.predict(people);
-  const [left, top, high] = [52, 28, 230];
-  const x = ({ months }, i) =>
-    left + 10 + ((width - left - 34) * (months + (((i * 37) % 100) / 100 - 0.5) * 0.9)) / 60;
-  const y = ({ last_login_days: days }, i) =>
-    top + high * (1 - Math.min(60, days + ((i * 61) % 100) / 100) / 60);
-  draw('clustering', 300, ({ soft, line, hues }) => [
-    lines(
-      [
-        [left, top, left, top + high],
-        [left, top + high, width - 12, top + high],
-      ],
-      { fill: line },
-    ),
-    [0, 1, 2, 3].map((cluster) =>
-      dots(
-        people.flatMap((row, i) =>
-          predicted[i] === cluster && i % 2 === 0 ? [[x(row, i), y(row, i)]] : [],
-        ),
-        { fill: hues[cluster] },
-      ),
-    ),
-    text(width - 12, top + high + 20, 'Tenure (months)', {
-      fill: soft,
-      anchor: 'end',
-      size: 12,
-    }),
-    text(left, top - 12, 'Days since last login', { fill: soft, size: 12 }),
+  const groups = [...groupBy(people.keys(), (i) => predicted[i])]
+    .sort(([a], [b]) => a - b)
+    .map(([, indices]) => indices);
+  const findExtreme = (column, pick) => {
+    const means = groups.map((indices) => mean(indices.map((i) => people[i][column])));
+    return means.indexOf(pick(...means));
+  };
+  const names = new Map([
+    [findExtreme('months', Math.max), 'long-standing'],
+    [findExtreme('months', Math.min), 'new'],
+    [findExtreme('tickets', Math.max), 'many tickets'],
+    [findExtreme('last_login_days', Math.max), 'inactive'],
   ]);
+  if (groups.length !== 4 || names.size !== 4) throw new Error('the tutorial has other clusters');
+  // The values are integers, and would hide each other.
+  const jitter = (i, step) => 0.8 * (((i * step) % 101) / 100 - 0.5);
+  const panels = [
+    { column: 'last_login_days', title: 'Days since the last login', step: 20, left: 50 },
+    { column: 'tickets', title: 'Support tickets', step: 2, left: 434 },
+  ];
+  const drawPanel = ({ column, title, step, left }, theme) => {
+    const box = { left, top: 36, right: left + 316, bottom: 276 };
+    const highest = Math.max(...people.map((row) => row[column]));
+    const ticks = Array.from({ length: Math.floor(highest / step) + 1 }, (_, i) => i * step);
+    const x = scaleLinearly([0, 61], [box.left, box.right]);
+    const y = scaleLinearly([-0.04 * highest - 0.2, highest + 0.5], [box.bottom, box.top]);
+    const locate = (i) => [
+      x(people[i].months + jitter(i, 37)),
+      y(people[i][column] + jitter(i, 61)),
+    ];
+    return [
+      axes(
+        box,
+        {
+          x: { title: 'Tenure (months)', ticks: [0, 12, 24, 36, 48, 60], locate: x },
+          y: { title, ticks, locate: y, margin: 36 },
+        },
+        theme,
+      ),
+      groups.map((indices, cluster) =>
+        dots(indices.filter((i) => i % 2 === 0).map(locate), {
+          fill: theme.hues[cluster],
+          size: 4,
+        }),
+      ),
+    ];
+  };
+  draw('clustering', 320, (theme) => [
+    panels.map((panel) => drawPanel(panel, theme)),
+    legend(
+      50,
+      18,
+      groups.map((_, i) => [dotMark(theme.hues[i]), `cluster ${i}: ${names.get(i)}`]),
+      { fill: theme.ink },
+    ),
+  ]);
+  return groups.map(({ length }, i) => `${names.get(i)} ${length}`).join(', ');
 }
 
 /** Handwritten digits that the network had not seen, with its answers; those that are wrong come first. */
@@ -288,112 +352,6 @@ async function digits() {
   return `${test.length - test.filter((row, i) => row[64] === predicted[i]).length} of ${test.length} wrong`;
 }
 
-/** Time of stale reads as a share of that of bsp, by the time of a push and of a message: a square for each training. */
-function stalenessMap(file) {
-  const rows = readFileSync(file, 'utf8')
-    .trimEnd()
-    .split('\n')
-    .slice(1)
-    .map((line) => splitCells(line))
-    .filter(([figure]) => figure === 'map')
-    .map(([, chart, series, seed, x, y]) => ({
-      chart,
-      series,
-      seed,
-      ratio: Number(x),
-      share: Number(y),
-    }));
-  const isReal = ({ seed }) => seed === '';
-  const maps = [
-    ...groupBy(
-      rows.filter((row) => !isReal(row)),
-      ({ chart, series }) => `${series}|${chart}`,
-    ).values(),
-  ];
-  const [side, gap, left, top] = [126, 20, 42, 44];
-  const step = side / 4;
-  const named = ['0.01', '0.1', '1', '10', '100'];
-  const seedCount = new Set(rows.flatMap(({ seed }) => seed || [])).size;
-  draw('staleness-map', 244, ({ ink, soft, line, hues }) => [
-    maps.map((mapRows, i) => {
-      const x = left + (side + gap) * i;
-      const [kind, data] = mapRows[0].series.split(', ');
-      const stalls = mapRows[0].chart !== 'no stragglers';
-      const ratios = named.map(Number);
-      const bands = ratios.map((ratio, at) => {
-        const seeds = mapRows.filter((row) => row.ratio === ratio);
-        // The file has no number for a seed that never came near the optimum.
-        const never = new Array(seedCount - seeds.length).fill(Infinity);
-        const share = median([...seeds.map((seed) => seed.share), ...never]);
-        const power = Math.log10(ratio);
-        const [low, high] = [
-          at === 0 ? -4 : power - 0.5,
-          at === ratios.length - 1 ? 4 : power + 0.5,
-        ];
-        // The part of the square in which message : push is between the two powers of ten.
-        const start = (by) => [Math.max(0, -by), Math.max(0, by)];
-        const end = (by) => [Math.min(4, 4 - by), Math.min(4, 4 + by)];
-        const isMiddle = low < 0 && high > 0;
-        const corners = [
-          start(low),
-          end(low),
-          isMiddle && [4, 4],
-          end(high),
-          start(high),
-          isMiddle && [0, 0],
-        ];
-        const path = corners
-          .filter(Boolean)
-          .map(([u, v]) => `${round(x + u * step)} ${round(top + side - v * step)}`);
-        const strength = 0.06 + 0.5 * Math.min(1, Math.abs(Math.log2(share)) / 1.6);
-        return [
-          `<path d="M${path.join('L')}Z" fill="${hues[share < 1 ? 0 : 1]}" fill-opacity="${strength.toFixed(2)}"/>`,
-          text(
-            x + (2 - power / 2) * step,
-            top + side - (2 + power / 2) * step + 4,
-            Number.isFinite(share) ? share.toFixed(2) : 'missed',
-            {
-              fill: ink,
-              anchor: 'middle',
-              size: 12,
-            },
-          ),
-        ];
-      });
-      return [
-        bands,
-        `<rect x="${x}" y="${top}" width="${side}" height="${side}" fill="none" stroke="${line}"/>`,
-        text(x, 16, kind, { fill: ink, size: 13 }),
-        text(x, 34, stalls ? `${data}, stragglers` : data, { fill: soft, size: 12 }),
-        named.map((name, at) =>
-          [
-            at % 4 > 0 &&
-              text(x + at * step, top + side + 16, name, {
-                fill: soft,
-                anchor: 'middle',
-                size: 11,
-              }),
-            i === 0 &&
-              text(x - 6, top + side - at * step + 4, name, {
-                fill: soft,
-                anchor: 'end',
-                size: 11,
-              }),
-          ].filter(Boolean),
-        ),
-      ];
-    }),
-    text(left, top + side + 36, 'x: compute time per clock (ms); y: network latency (ms)', {
-      fill: soft,
-      size: 12,
-    }),
-    text(left, top + side + 56, 'Training time with stale reads, relative to BSP', {
-      fill: hues[0],
-      size: 12,
-    }),
-  ]);
-}
-
 const benchmarks = () => writePages(root);
 
 try {
@@ -409,15 +367,22 @@ try {
     dashboard,
     flame,
     profile,
-
+    staleness,
     benchmarks,
   ];
   const requested = all.filter(({ name }) => process.argv.includes(name));
-  if (numbers !== undefined) stalenessMap(numbers);
-  else
-    for (const picture of requested.length > 0 ? requested : all) {
-      console.log(picture.name, (await Promise.resolve(picture())) ?? '');
-    }
+  if (numbers !== undefined) {
+    saveMedians(
+      readFileSync(numbers, 'utf8')
+        .trimEnd()
+        .split('\n')
+        .map((line) => splitCells(line)),
+    );
+    requested.push(staleness);
+  }
+  for (const picture of requested.length > 0 ? requested : all) {
+    console.log(picture.name, (await Promise.resolve(picture())) ?? '');
+  }
 } finally {
   await close();
 }
