@@ -104,7 +104,7 @@ export function setup() {
   install(root);
 }
 
-/** Installs the packages of the tests and of the manual's site: 300 MB that a build does not need. */
+/** Installs the packages of the tests: 300 MB that a build does not need. */
 export function setupTests() {
   install(join(root, 'test'));
   // Programs of tests import the package by its name.
@@ -116,6 +116,12 @@ export function setupTests() {
 export function setupLongTests() {
   install(join(root, 'test/drivers'));
   install(join(root, 'test/toolchains'));
+}
+
+/** Installs VitePress, which only the manual's site and its long tests need. */
+export function setupSite() {
+  requireNode();
+  install(join(root, 'site'));
 }
 
 /** Runs a program of an installed package with Node; returns its exit status. */

@@ -1,9 +1,64 @@
-// npm run site: writes the manual as a static site, as docs/site/eleventy.config.js describes.
-import { runTool, setup, setupTests } from './setup.mjs';
+// npm run site: builds the manual as a static site with VitePress. site/pages.mjs says which pages it has.
+//
+//   --preview     then serves the site on this machine, until it is interrupted
+//   --base PATH   the path under which a server will publish it, such as /perpetuum/; default: /
+//   --out DIR     a folder that is empty or has an earlier build; default: build/site
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, posix, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { planSite } from '../site/pages.mjs';
+import { root, runTool, setupSite } from './setup.mjs';
 
-setup();
-setupTests();
-process.exitCode = runTool('test/node_modules/@11ty/eleventy/cmd.cjs', [
-  '--config=docs/site/eleventy.config.js',
-  '--quiet',
-]);
+const { values: options } = parseArgs({
+  options: {
+    preview: { type: 'boolean', default: false },
+    base: { type: 'string', default: '/' },
+    out: { type: 'string' },
+  },
+});
+const base = posix.join('/', options.base, '/');
+const out = resolve(options.out ?? join(root, 'build/site'));
+const cwd = join(root, 'site');
+const generated = join(cwd, 'generated');
+
+function writeGenerated(path, text) {
+  mkdirSync(dirname(join(generated, path)), { recursive: true });
+  writeFileSync(join(generated, path), text);
+}
+
+// VitePress empties the folder, and writes hashmap.json into each build.
+const isForeign =
+  existsSync(out) && readdirSync(out).length > 0 && !existsSync(join(out, 'hashmap.json'));
+if (options.out !== undefined && isForeign) {
+  console.error(
+    `${out} has other files than a site, which the build would delete: name an empty folder`,
+  );
+  process.exit(2);
+}
+
+setupSite();
+const { pages, files, navigation, searchTexts, problems } = planSite(root);
+if (problems.length > 0) {
+  console.error(problems.join('\n'));
+  process.exit(1);
+}
+rmSync(generated, { recursive: true, force: true });
+for (const [path, text] of pages) writeGenerated(path, text);
+for (const path of files)
+  cpSync(join(root, path), join(generated, 'public', path), { recursive: true });
+writeGenerated('site.json', JSON.stringify({ base, navigation, searchTexts }));
+
+const status = runTool('site/node_modules/vitepress/bin/vitepress.js', ['build', '--outDir', out], {
+  cwd,
+});
+// After a failure, the pages stay: VitePress's message names their lines.
+if (status !== 0) process.exit(status);
+rmSync(generated, { recursive: true });
+
+if (options.preview) {
+  // Vite's server listens on localhost only; that of VitePress would listen on every interface.
+  const words = ['preview', '--outDir', out, '--base', base];
+  process.exitCode = runTool('site/node_modules/vite/bin/vite.js', words, { cwd });
+} else {
+  console.log(`The site is in ${out}. It needs a web server: npm run site -- --preview`);
+}

@@ -25,9 +25,10 @@ const generated = ['bench', 'dist', 'examples', 'site', 'stamps', 'test', 'types
   (name) => join(root, 'build', name),
 );
 const skipped = new Set(
-  ['.', 'test', 'test/drivers', 'test/toolchains']
+  ['.', 'site', 'test', 'test/drivers', 'test/toolchains']
     .map((folder) => join(root, folder, 'node_modules'))
-    .concat(join(root, '.git'), join(root, 'test/toolchains', 'project'), generated),
+    .concat(join(root, '.git'), join(root, 'test/toolchains', 'project'), generated)
+    .concat(join(root, 'site/generated'), join(root, 'site/.vitepress/.temp')),
 );
 const textual = /\.(ts|mts|mjs|js|json|md|txt)$|^[A-Z]+$/;
 const noise = /\/\*[\s\S]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/g;

@@ -1,0 +1,3 @@
+export function splitCommands(
+  block: string,
+): readonly { readonly kind: 'command' | 'ignored' | 'text'; readonly text: string }[];
