@@ -189,7 +189,9 @@ type ModulePath = `${string}.${'js' | 'mjs' | 'ts' | 'mts'}`;
 
 type AliasTypes<Aliases, Own> = {
   readonly [Name in keyof Aliases]: Aliases[Name] extends { readonly values: infer Values }
-    ? Spelled<keyof Values> | Extract<Exclude<Own, StructuredValue>, object | ModulePath>
+    ? | Spelled<keyof Values>
+      | Extract<keyof Values, number>
+      | Extract<Exclude<Own, StructuredValue>, object | ModulePath>
     : Exclude<Own, QuantileLevels>;
 };
 
