@@ -1,6 +1,8 @@
 // Reads the package's exports with the TypeScript compiler, as plain data for build/docs/api-reference.mjs.
 //
-//   Export   { name, aliases, entries, path, kind, doc, tags, signatures, bases, members }
+//   Export   { name, aliases, entries, typeOnly, path, kind, doc, tags, signatures, overloads, bases, members, usage }
+//   Member   { signatures, doc, tags }
+//   Usage    { optionsType, methods, model }, of a class that users construct
 //   Member   { signatures, doc, tags }
 //
 // `entries` is empty for an options type that exports refer to, but that is not exported itself.
@@ -8,8 +10,9 @@ import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { SyntaxKind } from 'typescript/ast';
 import { API, SignatureKind, SymbolFlags, TypeFormatFlags } from 'typescript/sync';
-import { readCatalogue } from '../bundles/catalogue.mjs';
-import { readJobOptionDocs } from './job-options.mjs';
+import { readJobOptionDocs } from './options/job-options.mjs';
+import { readModelOptionDocs } from './options/model-options.mjs';
+import { ignoredPrefix, toCamelCase } from './options/wording.mjs';
 import { root } from '../setup.mjs';
 
 const formatFlags =
@@ -17,7 +20,6 @@ const formatFlags =
   TypeFormatFlags.UseAliasDefinedOutsideCurrentScope |
   TypeFormatFlags.UseSingleQuotesForStringLiteralType;
 
-const toCamelCase = (name) => name.replace(/-(.)/g, (_, letter) => letter.toUpperCase());
 const getPath = (node) => relative(root, node.getSourceFile().fileName).replaceAll('\\', '/');
 const getNode = (symbol) => symbol.declarations[0]?.resolve();
 
@@ -56,6 +58,15 @@ function listEntryPoints() {
 const findDeprecation = (checker, symbol) =>
   symbol.getJsDocTags(checker).find(({ name }) => name === 'deprecated');
 
+const createItem = (symbol, names = []) => ({
+  symbol,
+  names: new Set(names),
+  entries: new Set(),
+  typeOnly: new Set(),
+});
+
+const isTypeOnly = (specifier) => specifier.isTypeOnly || specifier.parent.parent.isTypeOnly;
+
 /** The exported symbols, each once, with all of its current names and entry points; and the deprecated names. */
 function collectExports(checker) {
   const [found, deprecated] = [new Map(), []];
@@ -71,19 +82,40 @@ function collectExports(checker) {
         deprecated.push({ name: exported.name, kind, advice: tag.text });
         continue;
       }
-      const item = found.get(symbol.id) ?? { symbol, names: new Set(), entries: new Set() };
+      const item = found.get(symbol.id) ?? createItem(symbol);
       item.names.add(exported.name);
       item.entries.add(entry);
+      if (isAlias && symbol.flags & SymbolFlags.Value && isTypeOnly(getNode(exported)))
+        item.typeOnly.add(entry);
       found.set(symbol.id, item);
     }
   }
   return { exported: [...found.values()], deprecated };
 }
 
-const readComment = (checker, symbol) => ({
-  doc: symbol.getDocumentationComment(checker),
-  tags: symbol.getJsDocTags(checker).map(({ name, text = '' }) => ({ name, text })),
-});
+/** The doc comment of one declaration. */
+function readNodeComment(node) {
+  const statement = node?.kind === SyntaxKind.VariableDeclaration ? node.parent.parent : node;
+  const trivia = statement?.getFullText().slice(0, statement.getStart() - statement.pos) ?? '';
+  const [, body = ''] = [...trivia.matchAll(/\/\*\*([^]*?)\*\//g)].at(-1) ?? [];
+  const [doc, ...tags] = body.replaceAll(/^ *\* ?/gm, '').split(/(?<=\s)@(?=[a-z]+\b)/);
+  const parseTag = (tag) => /^(?<name>\w+) ?(?<text>[^]*)/.exec(tag.trimEnd()).groups;
+  return { doc: doc.trim(), tags: tags.map(parseTag) };
+}
+
+/** The compiler joins the comments of all declarations of a name. Here, that of the value counts, or else the last. */
+function readComment(checker, symbol) {
+  const isMerged = symbol.flags & SymbolFlags.Variable && symbol.declarations.length > 1;
+  const nodes = isMerged ? [symbol.valueDeclaration] : symbol.declarations;
+  const comments =
+    symbol.declarations.length > 1 ? nodes.map((each) => readNodeComment(each.resolve())) : [];
+  return (
+    comments.findLast(({ doc }) => doc !== '') ?? {
+      doc: symbol.getDocumentationComment(checker),
+      tags: symbol.getJsDocTags(checker).map(({ name, text = '' }) => ({ name, text })),
+    }
+  );
+}
 
 /** Destructured parameters are shown as `options`. */
 function formatParameter({ name, type, questionToken, initializer, dotDotDotToken }) {
@@ -96,6 +128,8 @@ function formatParameter({ name, type, questionToken, initializer, dotDotDotToke
 function formatSignature(checker, signature) {
   const node = signature.declaration?.resolve();
   const parameters = Array.from(node?.parameters ?? []);
+  if (node?.kind === SyntaxKind.Constructor)
+    return `${formatTypeParameters(node.parent)}(${parameters.map(formatParameter).join(', ')})`;
   const isAnnotated = node?.name && node.type && parameters.every(({ type }) => type);
   if (isAnnotated) {
     const shown = parameters.map(formatParameter).filter((text) => !text.startsWith('this: '));
@@ -116,69 +150,136 @@ function formatSignature(checker, signature) {
 const formatSignatures = (checker, type, kind) =>
   checker.getSignaturesOfType(type, kind).map((each) => formatSignature(checker, each));
 
-/** A hyperparameter, described by the help of its command-line option. */
-function describeOption(option, name, typeText) {
-  const type = option.choices?.map((choice) => `'${choice}'`).join(' | ') ?? typeText;
-  const defaultValue = option.defaultText ?? option.default;
-  const doc = `${option.help}.${defaultValue === undefined ? '' : ` Default: ${defaultValue}.`}`;
-  const spell = (_, flag) => `\`${toCamelCase(flag)}\``;
-  return {
-    signatures: [`${name}: ${type}`],
-    doc: doc.replaceAll(/--([a-z][\w-]*)/g, spell),
-    tags: [],
-  };
-}
-
-const formatSettings = (settings) =>
-  Object.entries(settings)
-    .map(([name, value]) => `\`${name}: ${typeof value === 'string' ? `'${value}'` : value}\``)
-    .join(', ');
-
-/** What an alias of an option stands for. */
-function describeAlias(option, name) {
-  const { values, requires, defaults } = option.aliases[name];
-  if (values !== undefined) {
-    const meanings = Object.entries(values).map(([value, { sets, defaults: usual }]) => {
-      const settings = formatSettings({ ...usual, ...sets });
-      return `\`${value}\` ${settings === '' ? 'changes nothing' : `is ${settings}`}`;
-    });
-    return `Sets other options: ${meanings.join('; ')}.`;
+/** Overloads that have comments of their own, each with the uncommented ones after it. Empty if they share one comment. */
+function groupOverloads(checker, type, prefix) {
+  const signatures = checker.getSignaturesOfType(type, SignatureKind.Call);
+  const groups = [];
+  for (const signature of signatures.length > 1 ? signatures : []) {
+    const comment = readNodeComment(signature.declaration?.resolve());
+    if (groups.length === 0 || ![groups.at(-1).doc, ''].includes(comment.doc))
+      groups.push({ signatures: [], ...comment });
+    groups.at(-1).signatures.push(prefix + formatSignature(checker, signature));
   }
-  return [
-    `The same as \`${toCamelCase(option.name)}\`.`,
-    ...(requires ? [`It needs ${formatSettings(requires)}.`] : []),
-    ...(defaults ? [`It changes the default to ${formatSettings(defaults)}.`] : []),
-  ].join(' ');
+  return groups.length > 1 ? groups : [];
 }
 
-/** `options`: the model options that may define the member; their help is then the comment. */
-function readMember(checker, symbol, options) {
-  const node = getNode(symbol);
-  const isOptional = symbol.flags & SymbolFlags.Optional;
-  const name = symbol.name + (isOptional ? '?' : '');
-  const declaredType = checker.getTypeOfSymbol(symbol);
-  const type = isOptional ? checker.getNonNullableType(declaredType) : declaredType;
-  const isMethod = [SyntaxKind.MethodDeclaration, SyntaxKind.MethodSignature].includes(node?.kind);
-  const typeText = node?.type
-    ? formatNode(node.type)
-    : checker
-        .typeToString(type, undefined, formatFlags)
-        .replace(/^NonNullable<(.*?)(?: \| undefined|(?<='))>$/, '$1')
-        .replaceAll(/readonly (?=\w+: )|;(?= \})/g, '');
-  const option = options.find((each) => toCamelCase(each.name) === symbol.name);
-  if (option !== undefined) return describeOption(option, name, typeText);
-  const target = options.find(({ aliases = {} }) => Object.hasOwn(aliases, symbol.name));
-  if (target !== undefined)
-    return {
-      signatures: [`${name}: ${typeText}`],
-      doc: describeAlias(target, symbol.name),
-      tags: [],
-    };
-  const signatures = isMethod
-    ? formatSignatures(checker, type, SignatureKind.Call).map((text) => name + text)
-    : [`${name}: ${isOptional ? typeText.replace(/ \| undefined$/, '') : typeText}`];
-  return { signatures, ...readComment(checker, symbol) };
+/** The alternatives of a type, without the aliases that computed them. `null` and `undefined` come last. */
+function listAlternatives(checker, type) {
+  const texts = (type.isUnionType() ? type.getTypes() : [type]).map((each) =>
+    checker.typeToString(each, undefined, formatFlags),
+  );
+  const isBoolean = texts.includes('true') && texts.includes('false');
+  const merged = texts
+    .map((text) => (isBoolean && /^(true|false)$/.test(text) ? 'boolean' : text))
+    .map((text) =>
+      text.startsWith('(') && text.includes('=>') && texts.length > 1 ? `(${text})` : text,
+    );
+  const rank = (text) => ['null', 'undefined'].indexOf(text);
+  return [...new Set(merged)].sort((a, b) => rank(a) - rank(b));
 }
+
+const formatAlternatives = (alternatives) =>
+  alternatives
+    .filter((text) => text !== 'undefined' || alternatives.length === 1)
+    .join(' | ')
+    .replace('string & {}', 'string')
+    .replaceAll(/readonly (?=\w+\??: )|;(?= \})/g, '');
+
+/** Source text that computes a type, instead of naming it. */
+const computedType = /\btypeof |\w\['|\b(?:NonNullable|Exclude)</;
+
+function formatPropertyType(checker, symbol, node) {
+  const source = node?.type && formatNode(node.type);
+  const isOptional = symbol.flags & SymbolFlags.Optional;
+  if (source && !(isOptional && computedType.test(source)))
+    return isOptional ? source.replace(/ \| undefined$/, '') : source;
+  const type = checker.getNonMissingTypeOfSymbol(symbol);
+  if (isOptional) return formatAlternatives(listAlternatives(checker, type));
+  return checker
+    .typeToString(type, undefined, formatFlags)
+    .replaceAll(/readonly (?=\w+: )|;(?= \})/g, '');
+}
+
+/** One entry, or several for a method whose overloads have their own comments. */
+function readMember(checker, symbol) {
+  const node = getNode(symbol);
+  const name = symbol.name + (symbol.flags & SymbolFlags.Optional ? '?' : '');
+  const comment = readComment(checker, symbol);
+  if (![SyntaxKind.MethodDeclaration, SyntaxKind.MethodSignature].includes(node?.kind))
+    return [{ signatures: [`${name}: ${formatPropertyType(checker, symbol, node)}`], ...comment }];
+  const type = checker.getNonNullableType(checker.getTypeOfSymbol(symbol));
+  const overloads = groupOverloads(checker, type, name);
+  if (overloads.length > 0) return overloads;
+  const signatures = formatSignatures(checker, type, SignatureKind.Call).map((text) => name + text);
+  return [{ signatures, ...comment }];
+}
+
+const resolveType = (checker, name, node) => {
+  const found = checker.resolveName(name, SymbolFlags.Type | SymbolFlags.Alias, node);
+  return found?.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(found) : found;
+};
+
+/** The models from whose option tables a type is derived, also through other options types. */
+function listModels(context, symbol) {
+  const node = getNode(symbol);
+  if (node?.kind !== SyntaxKind.TypeAliasDeclaration) return [];
+  const text = cleanSource(node.type.getText());
+  const names = text.match(/(?<=\btypeof )\w+/g) ?? [];
+  const models = names.flatMap((each) =>
+    context.modelDocs.models.filter((model) => toCamelCase(model.name) === each),
+  );
+  const [base] = /^(?:Omit<)?(\w+Options)\b/.exec(text)?.slice(1) ?? [];
+  if (models.length > 0 || base === undefined) return models;
+  return listModels(context, resolveType(context.checker, base, node));
+}
+
+/**
+ * The options of a type that are described by a model's table, and not by a doc comment: `{ name, alternatives, doc }`.
+ * `alternatives` are the members of the option's type.
+ */
+function readModelOptions(context, symbol) {
+  const { checker, modelDocs } = context;
+  const models = listModels(context, symbol);
+  if (models.length === 0) return [];
+  return checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).flatMap((member) => {
+    const { name, declarations } = member;
+    const isWritten = declarations.some(
+      (each) => !getPath(each.resolve()).startsWith('src/models/'),
+    );
+    let doc = isWritten ? modelDocs.describeCommon(models[0], name, symbol.name) : undefined;
+    for (const model of isWritten ? [] : models)
+      doc ??= modelDocs.describe(model, name, symbol.name);
+    if (doc === undefined) return [];
+    const alternatives = listAlternatives(checker, checker.getNonMissingTypeOfSymbol(member));
+    return [{ name, alternatives, doc }];
+  });
+}
+
+/** The options of models, by the name of the exported type that has them. @throws if texts.mjs has an unused entry */
+function readModelOptionTypes(context, exported) {
+  const types = exported
+    .filter(({ symbol }) => symbol.flags & SymbolFlags.TypeAlias && symbol.name.endsWith('Options'))
+    .map(({ symbol }) => ({
+      name: symbol.name,
+      path: getPath(getNode(symbol)),
+      options: readModelOptions(context, symbol).sort(compareOptions),
+    }))
+    .filter(({ options }) => options.length > 0);
+  const unused = context.modelDocs.listUnusedTexts();
+  if (unused.length > 0)
+    throw new Error(`build/docs/options/texts.mjs has unused entries: ${unused.join('; ')}`);
+  return new Map(types.map((type) => [type.name, type]));
+}
+
+const isIgnored = ({ doc }) => doc.startsWith(ignoredPrefix);
+
+/** Alphabetical, with the options that have no effect last. */
+const compareOptions = (a, b) => isIgnored(a) - isIgnored(b) || a.name.localeCompare(b.name, 'en');
+
+const isPublic = (checker, member) =>
+  /^[a-z]/i.test(member.name) &&
+  !/^private /.test(getNode(member)?.getText() ?? '') &&
+  !findDeprecation(checker, member);
 
 const getNodeKey = (node) => `${getPath(node)}:${node.pos}:${node.kind}`;
 
@@ -202,36 +303,75 @@ function findJobOwner(checker, symbol, member, owners) {
 }
 
 /** Public members of a type. Those that another exported type declares are replaced by its name, in `bases`. */
-function readMembers({ checker, owners, models, jobDocs }, symbol, name) {
-  const names =
-    getNode(symbol)
-      .getText()
-      .match(/(?<=\btypeof )\w+/g) ?? [];
-  const options = names.flatMap(
-    (each) => models.find((model) => toCamelCase(model.name) === each)?.options ?? [],
-  );
+function readMembers({ checker, owners, jobDocs }, symbol, name) {
   const isJobType = getPath(getNode(symbol)).endsWith('api/train/train-options.ts');
   const prefix = name === 'TrainSearchOptions' ? 'search.' : '';
-  const [bases, members] = [new Set(), []];
+  const [bases, own] = [new Map(), []];
   for (const member of checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))) {
+    if (!isPublic(checker, member)) continue;
     const node = getNode(member);
-    const isPublic = /^[a-z]/i.test(member.name) && !/^private /.test(node?.getText() ?? '');
-    if (!isPublic || findDeprecation(checker, member)) continue;
     const isJobOption = isJobType && !getPath(node).startsWith('src/apps/');
     const owner = isJobOption
       ? findJobOwner(checker, symbol, member, owners)
       : findOwner(node, owners);
     const isInherited = owner && owner.name !== name && isWholeBase(checker, symbol, owner.symbol);
-    if (isInherited) bases.add(owner.name);
-    else {
-      const own = readMember(checker, member, options);
-      const needsHelp = isJobOption && own.doc === '';
-      members.push(needsHelp ? { ...own, doc: jobDocs.get(prefix + member.name)() } : own);
+    if (isInherited) bases.set(owner.name, owner.symbol);
+    else own.push({ member, isJobOption });
+  }
+  // A base also has the members that it took from a type that is not exported.
+  const getKey = (member) =>
+    member.name + member.declarations.map((each) => getNodeKey(each.resolve()));
+  const inherited = [...bases.values()]
+    .flatMap((base) => checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(base)))
+    .map(getKey);
+  const members = own
+    .filter(({ member }) => !inherited.includes(getKey(member)))
+    .flatMap(({ member, isJobOption }) =>
+      readMember(checker, member).map((entry) =>
+        isJobOption && entry.doc === ''
+          ? { ...entry, doc: jobDocs.get(prefix + member.name)() }
+          : entry,
+      ),
+    );
+  return { bases: [...bases.keys()], members: members.sort((a, b) => isIgnored(a) - isIgnored(b)) };
+}
+
+/** The only types to which the options of a class refer, instead of repeating their members. */
+const sharedOptionTypes = ['CommonOptions', 'ThresholdOptions'];
+
+/** The options of a class, in one list. */
+function readClassOptions({ checker, owners, optionTypes }, symbol) {
+  const described = optionTypes.get(symbol.name)?.options ?? [];
+  const [bases, members] = [new Set(), []];
+  for (const member of checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))) {
+    const { name } = member;
+    const own = described.find((each) => each.name === name);
+    if (own !== undefined) {
+      const signature = `${name}?: ${formatAlternatives(own.alternatives)}`;
+      members.push({ name, signatures: [signature], doc: own.doc, tags: [] });
+    } else if (isPublic(checker, member)) {
+      const owner = findOwner(getNode(member), owners);
+      const isShared =
+        sharedOptionTypes.includes(owner?.name) && isWholeBase(checker, symbol, owner.symbol);
+      if (isShared) bases.add(owner.name);
+      else members.push({ name, ...readMember(checker, member)[0] });
     }
   }
-  if (options.length > 0)
-    members.sort((a, b) => a.signatures[0].localeCompare(b.signatures[0], 'en'));
-  return { bases: [...bases], members };
+  return { bases: [...bases].sort(), members: members.sort(compareOptions) };
+}
+
+/** The name of a class's options type, the members of its instances, and the name of what `fit` resolves to. */
+function readUsage(checker, constructors, signatures) {
+  const instance = checker.getReturnTypeOfSignature(constructors[0]);
+  const members = checker.getPropertiesOfType(instance).filter((each) => isPublic(checker, each));
+  const fit = members.find(({ name }) => name === 'fit');
+  const [call] = fit
+    ? checker.getSignaturesOfType(checker.getTypeOfSymbol(fit), SignatureKind.Call)
+    : [];
+  const result = call && checker.typeToString(call.getReturnType(), undefined, formatFlags);
+  const [model] = /\b(?:\w+Model|FittedSearch)\b/.exec(result ?? '') ?? [];
+  const [optionsType] = /\b[A-Z]\w+Options\b/.exec(signatures.at(-1)) ?? [];
+  return { optionsType, methods: members.map(({ name }) => name), model };
 }
 
 /** True if the type has all members of `base`, unlike one that picks or omits some. */
@@ -254,26 +394,32 @@ function isRecordType(checker, symbol) {
 function readDeclaration(context, symbol, name) {
   const { checker } = context;
   const node = getNode(symbol);
-  const empty = { signatures: [], bases: [], members: [] };
-  if (symbol.flags & SymbolFlags.Class) {
-    const { bases, members } = readMembers(context, symbol, name);
-    return { ...empty, kind: 'class', bases, members };
-  }
+  const empty = { signatures: [], overloads: [], bases: [], members: [] };
   if (symbol.flags & SymbolFlags.Value) {
     const type = checker.getTypeOfSymbol(symbol);
-    const constructors = formatSignatures(checker, type, SignatureKind.Construct);
-    const calls = formatSignatures(checker, type, SignatureKind.Call);
-    const signatures = [
-      ...constructors.map((text) => `new ${name}${text}`),
-      ...calls.map((text) => `function ${name}${text}`),
-    ];
-    return { ...empty, kind: constructors.length > 0 ? 'class' : 'function', signatures };
+    const constructors = checker.getSignaturesOfType(type, SignatureKind.Construct);
+    if (constructors.length === 0) {
+      const prefix = `function ${name}`;
+      const calls = formatSignatures(checker, type, SignatureKind.Call).map(
+        (text) => prefix + text,
+      );
+      const overloads = groupOverloads(checker, type, prefix);
+      return { ...empty, kind: 'function', signatures: calls, overloads };
+    }
+    const own = symbol.flags & SymbolFlags.Class ? readMembers(context, symbol, name) : {};
+    // Only the library constructs models and errors.
+    if (/(Model|Error)$/.test(name)) return { ...empty, ...own, kind: 'class' };
+    const signatures = constructors.map((each) => `new ${name}${formatSignature(checker, each)}`);
+    const usage = readUsage(checker, constructors, signatures);
+    context.classOptionTypes.add(usage.optionsType);
+    return { ...empty, ...own, kind: 'class', signatures, usage };
   }
   if (!isRecordType(checker, symbol)) {
     return { ...empty, kind: 'type', signatures: [cleanSource(node.getText())] };
   }
   const signatures = node.typeParameters ? [`type ${name}${formatTypeParameters(node)}`] : [];
-  return { kind: 'type', signatures, ...readMembers(context, symbol, name) };
+  const read = context.classOptionTypes.has(name) ? readClassOptions : readMembers;
+  return { ...empty, kind: 'type', signatures, ...read(context, symbol, name) };
 }
 
 /** Types named `…Options` that the members of exports refer to, but that are not exported. */
@@ -288,35 +434,53 @@ function collectUnexportedOptions(checker, exported) {
       known.add(name);
       const target = found.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(found) : found;
       if (!getPath(getNode(target)).startsWith('src/')) return [];
-      return [{ symbol: target, names: new Set([name]), entries: new Set() }];
+      return [createItem(target, [name])];
     });
   });
 }
 
-/** Returns the `current` exports of all entry points, and the `deprecated` ones as `{ name, kind, advice }`. */
-export async function readExports() {
-  const [models, jobDocs] = [await readCatalogue(), await readJobOptionDocs()];
+/** Calls `read` with a checker of the sources, and their exports. */
+async function withExports(read) {
+  const modelDocs = await readModelOptionDocs();
   const api = new API({ cwd: root });
   try {
     const snapshot = api.createSnapshot({ openProjects: [join(root, 'tsconfig.json')] });
     const [{ checker }] = snapshot.getProjects();
     const { exported, deprecated } = collectExports(checker);
+    const optionTypes = readModelOptionTypes({ checker, modelDocs }, exported);
+    return read({ checker, optionTypes, exported, deprecated });
+  } finally {
+    api.close();
+  }
+}
+
+/** Returns the types with the options of models, as `{ name, path, options }`. */
+export const readOptionTypes = () => withExports(({ optionTypes }) => [...optionTypes.values()]);
+
+/** Returns the `current` exports of all entry points, and the `deprecated` ones as `{ name, kind, advice }`. */
+export async function readExports() {
+  const jobDocs = await readJobOptionDocs();
+  return withExports(({ checker, optionTypes, exported, deprecated }) => {
     const items = [...exported, ...collectUnexportedOptions(checker, exported)].map((item) => {
       const name = item.names.has(item.symbol.name) ? item.symbol.name : [...item.names][0];
       const aliases = [...item.names].filter((each) => each !== name);
       return { ...item, name, aliases, node: getNode(item.symbol) };
     });
     const owners = new Map(items.map((item) => [getNodeKey(item.node), item]));
-    const current = items.map(({ symbol, name, aliases, entries, node }) => ({
-      name,
-      aliases,
-      entries: [...entries],
-      path: getPath(node),
-      ...readComment(checker, symbol),
-      ...readDeclaration({ checker, owners, models, jobDocs }, symbol, name),
-    }));
+    const context = { checker, owners, optionTypes, jobDocs, classOptionTypes: new Set() };
+    // Classes come first, because they tell which types are their options.
+    const isType = ({ symbol }) => !(symbol.flags & SymbolFlags.Value);
+    const current = items
+      .toSorted((a, b) => isType(a) - isType(b))
+      .map(({ symbol, name, aliases, entries, typeOnly, node }) => ({
+        name,
+        aliases,
+        entries: [...entries],
+        typeOnly: [...typeOnly],
+        path: getPath(node),
+        ...readComment(checker, symbol),
+        ...readDeclaration(context, symbol, name),
+      }));
     return { current, deprecated };
-  } finally {
-    api.close();
-  }
+  });
 }

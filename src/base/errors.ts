@@ -60,7 +60,11 @@ type ErrorDetails = {
 /** By error: the message with the keys of its options, and the text that was made from it. */
 const sourceMessages = new WeakMap<Error, { readonly source: Message; readonly text: string }>();
 
-/** The class of all errors of the library. Match on `code`, not on the message. */
+/**
+ * The class of all errors of the library. Match on `code`, not on the message.
+ *
+ * Manual: Errors, in `perpetuum/docs/reference/errors.md`.
+ */
 export class SystemError extends Error {
   /** The stable error code, such as `'ERR_CONFIG'`. */
   readonly code: ErrorCode;

@@ -31,7 +31,9 @@ test('reference: every exported value is either on the API page or among the dep
   const path = join(packageFolder, 'docs/reference/deprecated-names.md');
   const [deprecated = ''] = readFileSync(path, 'utf8').split('## Hyperparameters');
   const isCurrent = (name: string) =>
-    page.includes(`\n### ${name}\n`) || page.includes(`Alias: \`${name}\``);
+    [`\n### ${name}\n`, `\n### ${name} function\n`, `Alias: \`${name}\``].some((text) =>
+      page.includes(text),
+    );
   const isListed = (name: string) => isCurrent(name) !== deprecated.includes(`\n| \`${name}\` |`);
   assert.equal(
     Object.keys(library).filter((name) => isListed(name) === name in unavailable),

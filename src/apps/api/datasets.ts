@@ -27,9 +27,9 @@ export type MakeClassificationOptions = CommonOptions & {
   readonly nRedundant?: number;
   /** Copies of both kinds. The other columns are noise. Default: 0. */
   readonly nRepeated?: number;
-  /** Default: 2. */
+  /** Number of classes. Default: 2. */
   readonly nClasses?: number;
-  /** Default: 2. */
+  /** Number of clusters in each class. Default: 2. */
   readonly nClustersPerClass?: number;
   /** The share of each class; the last may be left out. Default: equal shares. */
   readonly weights?: readonly number[];
@@ -47,7 +47,7 @@ export type MakeRegressionOptions = CommonOptions & {
   readonly bias?: number;
   /** The standard deviation of the noise. Default: 0. */
   readonly noise?: number;
-  /** Has no effect: the result always has `coef`. */
+  /** Accepted and ignored: the result always has `coef`. */
   readonly coef?: boolean;
 };
 

@@ -169,7 +169,7 @@ export type SearchColumns<Params> = Readonly<
 export type SearchResult<Params, Fitted> = SearchSummary<Params> & {
   /** The best candidate, fitted to all rows. */
   readonly bestEstimator: Fitted;
-  /** The candidates that were tried. The list also has scikit-learn's columns. */
+  // `SearchSummary` has its comment: an editor would join two.
   readonly cvResults: SearchColumns<Params>;
   /** The position of the best candidate in `cvResults`. */
   readonly bestIndex: number;

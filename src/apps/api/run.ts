@@ -64,7 +64,7 @@ import type { AnyId } from './inputs/rating-rows.ts';
 import { mapIdsToRows, buildIdLookups } from './inputs/ratings.ts';
 
 /** Options of `run`. */
-export type RunOptions = FitOptions & {
+export type RunOptions = Omit<FitOptions, 'checkpoint' | 'settings'> & {
   /** Not available here: `train` writes checkpoints of a program. */
   readonly checkpoint?: never;
   /** Not available here: a program has no rules or trials, so pass its `options` again. */
@@ -139,7 +139,11 @@ function withProgramHost<T>(
   );
 }
 
-/** A model that a custom algorithm has trained. */
+/**
+ * A model that a custom algorithm has trained, as `run` returns it. `tables` has its parameters.
+ *
+ * Manual: Custom algorithms, in `perpetuum/docs/distributed/custom-algorithms.md`.
+ */
 export class ProgramModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;

@@ -6,15 +6,15 @@ import type { Preprocessing } from '../preprocessing.ts';
 
 /** Options that divide texts into documents and words. */
 export type TextOptions = {
-  /** A language such as 'german', 'none', or a file with one word per line. Default: the detected language. */
+  /** Words to leave out: a language such as `'german'`, `'none'`, or the path of a file with one word per line. Default: the detected language. */
   readonly stopWords?: string | undefined;
   /** Minimum document frequency of a word: a number of documents, or a fraction below 1. Default: 2. */
   readonly minDf?: number | undefined;
   /** Maximum document frequency of a word: a fraction up to 1, or a larger number of documents. Default: 1, all. */
   readonly maxDf?: number | undefined;
-  /** Minimum length of a word, in code points; default 2. */
+  /** Minimum length of a word, in code points. Default: 2. */
   readonly minLength?: number | undefined;
-  /** Merges collocations into one token, such as united-states. */
+  /** Merges collocations into one token, such as united-states. Default: false. */
   readonly phrases?: boolean | undefined;
   /** @deprecated Use `minDf`. */
   readonly minDocuments?: number | undefined;
@@ -35,13 +35,16 @@ export type CorpusOptions = LoadOptions &
     readonly folderClasses?: boolean | undefined;
     /**
      * File with one word per line. For a corpus of word indices, it gives the word of each index. For texts, only its
-     * words are counted.
+     * words are counted. Default: built from the documents.
      */
     readonly vocabulary?: string | undefined;
-    /** CSV columns, by name or 0-based index: the text, the date or year, the name or title, and the label. */
+    /** The column of a table with the text, by name or 0-based index. Default: `'text'`. */
     readonly textColumn?: string | undefined;
+    /** The column with each document's date or year. Default: `'date'` or `'year'`, if present. */
     readonly dateColumn?: string | undefined;
+    /** The column with each document's title. Default: `'name'` or `'title'`, if present. */
     readonly nameColumn?: string | undefined;
+    /** The column with each document's label. */
     readonly label?: string | undefined;
     /** A document may have several labels, with commas between them: see `Corpus.sets`. */
     readonly several?: boolean | undefined;

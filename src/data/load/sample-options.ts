@@ -116,33 +116,39 @@ export type LoadedSamples = Samples & {
 
 /** Options about the columns of a table: names, or positions from 0. */
 export type TableOptions = {
-  /** The only columns to use, besides the label. */
+  /** The only columns to use, besides the label. Default: all. */
   readonly columns?: readonly string[];
+  /** Columns to exclude. Default: none. */
   readonly drop?: readonly string[];
+  /** Columns to treat as categorical, even if they hold numbers. Default: inferred. */
   readonly categorical?: readonly string[];
+  /** Columns to treat as numeric, even if they look like identifiers. Default: inferred. */
   readonly numeric?: readonly string[];
-  /** Free-text columns, encoded as word counts. */
+  /** Free-text columns, encoded as word counts. Other free text is dropped, unless a trial keeps it. Default: none. */
   readonly text?: readonly string[];
-  /** Columns with lists of tags, separated by commas, semicolons or bars. Each tag that recurs is a feature. */
+  /** Columns with lists of tags, separated by commas, semicolons or bars. Each tag that recurs is a feature. Default: none. */
   readonly tags?: readonly string[];
-  /** Applies TF-IDF weighting to text columns, with length normalization. */
+  /** Applies TF-IDF weighting to text columns, with length normalization. Default: false; in logistic regression, true if that validates better. */
   readonly tfIdf?: boolean;
-  /** Adds word bigrams, such as "not good". */
+  /** Adds word bigrams, such as "not good". Default: false. */
   readonly phrases?: boolean;
-  /** Missing numbers: impute the mean; impute it and add an indicator column; drop the row; or fail. */
+  /**
+   * What to do with a missing number. `'mean'`: impute the mean. `'category'`: impute it, and add an indicator column.
+   * `'drop'`: drop the row. `'error'`: fail. Default: `'mean'`; trees need no imputation.
+   */
   readonly missing?: 'mean' | 'category' | 'drop' | 'error';
-  /** Codes that stand for missing values in any column: 99, -999. */
+  /** Further codes that stand for missing values in any column, as in `[99, -999]`. Default: none. */
   readonly missingValues?: readonly (string | number)[];
-  /** The decimal separator, for numbers that are ambiguous. */
+  /** The decimal separator, for numbers that are ambiguous. Default: detected. */
   readonly decimal?: ',' | '.';
-  /** Read ambiguous dates day-first: 04/03/2001 is the 4th of March. */
+  /** Read ambiguous dates day-first: 04/03/2001 is the 4th of March. Default: detected. */
   readonly dayFirst?: boolean;
   /**
-   * The zone in which weekdays and hours are taken, and in which times without an offset are written: Europe/Berlin,
-   * +05:30 or UTC. `as-written` takes each time in its own offset. Default: the zone of the column's offsets, else UTC.
+   * The zone in which weekdays and hours are taken, and in which times without an offset are written: `'Europe/Berlin'`,
+   * `'+05:30'` or `'UTC'`. `'as-written'` takes each time in its own offset. Default: the zone of the column's offsets, else UTC.
    */
   readonly timeZone?: string;
-  /** Labels that differ only in case are one class. */
+  /** Labels that differ only in case are one class. Default: false. */
   readonly ignoreCase?: boolean;
   /** @deprecated Use `ignoreCase`. */
   readonly joinCase?: boolean;

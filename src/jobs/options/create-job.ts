@@ -22,11 +22,11 @@ import { resourceOptions, savingOptions, trainOptions } from './train-options.ts
 
 /** The input options that the user gave, as the library takes them. */
 export type ReadValues = WrittenOptions<typeof readOptions> & {
-  /** Overrides the inferred column types, and selects the feature columns. */
+  /** Overrides the inferred column types, and selects the feature columns. Default: the types are inferred. */
   readonly table?: TableOptions;
-  /** The user, item and rating columns of a ratings file, by name or index. */
+  /** The user, item and rating columns of a ratings file, by name or index. Default: detected. */
   readonly ratings?: NonNullable<InputOptions['columns']>;
-  /** Tokenization, vocabulary and columns of a text corpus. */
+  /** Tokenization, vocabulary and columns of a text corpus. Default: detected. */
   readonly texts?: NonNullable<InputOptions['corpus']>;
 };
 

@@ -14,11 +14,13 @@ import { repeatable, switchFlag, toggle, withParser, type TextOption } from './o
 
 export const fileOptions = {
   format: dataDependent(choice('input format', formats), 'detected'),
+  /** Column delimiter: one character, such as `';'` or `'\t'`. Default: detected. */
   delimiter: text('column delimiter: one character, or tab', {
     placeholder: 'CHAR',
     defaultText: 'detected',
   }),
   header: toggle('the first line is a header', 'detected'),
+  /** Text encoding, such as `'windows-1252'`, `'shift_jis'` or `'utf-16le'`. Default: detected. */
   encoding: text('text encoding, such as windows-1252, shift_jis or utf-16le', {
     placeholder: 'NAME',
     defaultText: 'detected',

@@ -34,7 +34,7 @@ const folds = { min: 2, max: 100 };
 const folder = { placeholder: 'DIR' };
 
 export const splitOptions = {
-  /** Paths or URLs of a test set. */
+  /** Paths or URLs of a test set. To hold out a part of the data, use `testSize`. Default: none. */
   test: repeatable(
     text('test set: a file, or a percentage of the data to hold out', {
       placeholder: 'FILE|N%',
@@ -46,7 +46,7 @@ export const splitOptions = {
     }),
     { groups: { isLibraryOnly: true } },
   ),
-  /** Evaluates by cross-validation with this many folds. */
+  /** Evaluates by cross-validation with this many folds. Default: no cross-validation. */
   crossValidate: withAliases(
     integer('evaluate by K-fold cross-validation', {
       ...folds,
@@ -169,7 +169,9 @@ const { consistency, staleness, maxIter, tol, randomState } = runTable;
 export const stoppingOptions = { maxIter: withAliases(maxIter, { epochs: {} }), tol, randomState };
 
 export const recordingOptions = {
+  /** A new folder for the run log, which the commands `view`, `diff` and `rerun` read. Default: no log. */
   log: text('new folder for the run log, for view, diff and rerun', folder),
+  /** A folder in which the run is recorded, for the command `replay`. Default: no recording. */
   record: text('record the run in this folder, for perpetuum replay', folder),
 };
 
@@ -184,7 +186,7 @@ export const resourceOptions = {
     { nJobs: {} },
   ),
   partitions: integer('number of data partitions', { min: 1, defaultText: 'depends on the model' }),
-  /** Memory limit for data and training, in bytes. Rows that do not fit are read from disk. */
+  /** Memory limit for data and training, in bytes. Rows that do not fit are read from disk. Default: most of the machine's memory. */
   memory: withParser(
     text('memory limit, such as 8G; larger data is trained out of core', {
       placeholder: 'SIZE',
@@ -199,7 +201,7 @@ export const programOptions = {
   check: switchFlag(
     'check the memory writes of kernels, and report the first one out of bounds; slower',
   ),
-  /** Seconds after which a push of a custom algorithm counts as an endless loop. */
+  /** Seconds after which a push of a custom algorithm counts as an endless loop. Default: 30. */
   pushTimeout: number('treat a push that takes longer as an infinite loop', {
     ...seconds,
     default: limits.pushTimeoutMs / 1000,
@@ -220,6 +222,7 @@ export const networkOptions = {
     placeholder: 'MBIT',
   }),
   sendEarly: switchFlag('send deltas and values before their clock ends when links are idle'),
+  /** With `sendEarly`: which rows go first. `'magnitude'`: those with the largest relative change. `'first'`: in their order. Default: `'magnitude'`. */
   sendOrder: choice('with --send-early: row priority, by relative change, random or in order', [
     'magnitude',
     'random',
@@ -240,6 +243,7 @@ export const launchOptions = {
     min: 1,
     max: 65535,
   }),
+  /** Ports for the hosts to listen on. Each takes the first free one. Default: `'14700-14999'`; any port on loopback. */
   portRange: overridable(
     text('ports for the hosts to listen on; each takes the first free one', {
       placeholder: 'FIRST-LAST',
@@ -257,18 +261,18 @@ export const launchOptions = {
     min: 0,
     max: 1000,
   }),
-  /** Number of hosts at the end of `hosts` that stand by to replace lost ones. */
+  /** Number of hosts at the end of `hosts` that stand by to replace lost ones. Default: 0. */
   spares: integer('keep the last N hosts of -H or --hosts as spares for lost ones', {
     defaultText: 'none',
     min: 0,
     max: limits.hostsMax - 1,
   }),
-  /** Trains while at least this many of `hosts` are up, and takes in the others as they come. Needs `checkpoint`. */
+  /** Trains while at least this many of `hosts` are up, and takes in the others as they come. Needs `checkpoint`. Default: all hosts are needed to start. */
   minHosts: integer(
     'train while at least N hosts are up, and take in the others as they come; needs --checkpoint',
     { defaultText: 'all hosts are needed to start', min: 1, max: limits.hostsMax },
   ),
-  /** Seconds that hosts wait for each other at the start. */
+  /** Seconds that hosts wait for each other at the start. Default: 60. */
   joinTimeout: number('how long hosts wait for each other, and for host names to resolve', {
     ...seconds,
     default: limits.joinTimeoutMs / 1000,

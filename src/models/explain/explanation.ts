@@ -74,7 +74,7 @@ export type ScoreUnit = 'share' | 'log odds' | 'number' | 'logarithm' | 'distanc
 
 /** Feature importances and partial dependence of a model, and optionally the SHAP values of one row. */
 export type Explanation = {
-  /** With `--tree`: that tree as text. */
+  /** One tree as text, if the command `explain` was asked for it. */
   readonly rules?: string;
   /** Description of the scores. */
   readonly score: string;

@@ -29,7 +29,7 @@ export type SearchSummary<Params> = {
   readonly scoring: string;
   /** The best candidate's mean of this metric. The search functions negate it for a `scoring` such as `'neg_log_loss'`. */
   readonly bestScore: number;
-  /** The candidates that were tried, in their order. */
+  /** The candidates that were tried, in their order. Except in the result of `train`, the list also has scikit-learn's columns, such as `meanTestScore`. */
   readonly cvResults: readonly CandidateResult<Params>[];
 };
 

@@ -126,7 +126,12 @@ async function calibrate(
 export interface CalibratedClassifierCV extends EnsembleClassifier<CalibratedClassifierCVOptions> {}
 
 /**
- * Calibrates the probabilities of any classifier, also one that has only a decision function.
+ * Calibrates the probabilities of any classifier, also one that has only a decision function. Use it when a predicted 0.8
+ * must come true 80% of the time, as for risk estimates.
+ *
+ * Main options: `method`, `cv`, `ensemble`.
+ *
+ * Manual: Calibration, in `perpetuum/docs/guide/calibration.md`.
  * @example const model = await new CalibratedClassifierCV(new RandomForestClassifier(), { method: 'isotonic' }).fit(customers, 'churned');
  */
 export const CalibratedClassifierCV: {

@@ -19,9 +19,9 @@ export type NamedEstimators = readonly (readonly [
 
 /** Options of all ensembles. `threads`, `signal` and `table` apply to every member. */
 export type EnsembleOptions = Pick<FitOptions, 'threads' | 'signal' | 'table'> & {
-  /** The same as `threads`; -1: one per core. */
+  /** The same as `threads`. -1 is one per core. */
   readonly nJobs?: number;
-  /** Has no effect. */
+  /** Accepted and ignored: nothing is printed. */
   readonly verbose?: boolean | number;
   /** An option of one of the estimators, as in `forest__maxDepth`. */
   readonly [nested: `${string}__${string}`]: unknown;

@@ -200,7 +200,12 @@ export interface StackingClassifier extends EnsembleClassifier<
 > {}
 
 /**
- * Fits several classifiers, and a final one to their out-of-fold predictions.
+ * Fits several classifiers, and a final one to their out-of-fold predictions. Use it to combine models of unequal
+ * quality: it learns their weights, at the cost of a cross-validation.
+ *
+ * Main options: `estimators`, `finalEstimator`, `cv`, `passthrough`.
+ *
+ * Manual: Voting and stacking, in `perpetuum/docs/guide/voting-and-stacking.md`.
  * @example const model = await new StackingClassifier([['linear', new LogisticRegression()], ['forest', new RandomForestClassifier()]]).fit(customers, 'churned');
  */
 export const StackingClassifier: EnsembleConstructor<
@@ -220,7 +225,12 @@ export interface StackingRegressor extends EnsembleRegressor<
 > {}
 
 /**
- * Fits several regressors, and a final one to their out-of-fold predictions.
+ * Fits several regressors, and a final one to their out-of-fold predictions. Use it to combine models of unequal quality:
+ * it learns their weights, at the cost of a cross-validation.
+ *
+ * Main options: `estimators`, `finalEstimator`, `cv`, `passthrough`.
+ *
+ * Manual: Voting and stacking, in `perpetuum/docs/guide/voting-and-stacking.md`.
  * @example const model = await new StackingRegressor([['linear', new Ridge()], ['trees', new GradientBoostingRegressor()]]).fit(houses, 'price');
  */
 export const StackingRegressor: EnsembleConstructor<StackingRegressorOptions, StackingRegressor> =

@@ -67,7 +67,12 @@ export interface VotingClassifier extends EnsembleClassifier<
 > {}
 
 /**
- * Fits several classifiers, and predicts by their vote or their mean probabilities.
+ * Fits several classifiers, and predicts by their vote or their mean probabilities. Use it to combine models that are
+ * about equally good but make different errors.
+ *
+ * Main options: `estimators`, `voting`, `weights`.
+ *
+ * Manual: Voting and stacking, in `perpetuum/docs/guide/voting-and-stacking.md`.
  * @example const model = await new VotingClassifier([['linear', new LogisticRegression()], ['forest', new RandomForestClassifier()]], { voting: 'soft' }).fit(customers, 'churned');
  */
 export const VotingClassifier: EnsembleConstructor<VotingClassifierOptions, VotingClassifier> =
@@ -86,7 +91,12 @@ export interface VotingRegressor extends EnsembleRegressor<
 > {}
 
 /**
- * Fits several regressors, and predicts their weighted mean.
+ * Fits several regressors, and predicts their weighted mean. Use it to combine models that are about equally good but
+ * make different errors.
+ *
+ * Main options: `estimators`, `weights`.
+ *
+ * Manual: Voting and stacking, in `perpetuum/docs/guide/voting-and-stacking.md`.
  * @example const model = await new VotingRegressor([['linear', new Ridge()], ['trees', new GradientBoostingRegressor()]]).fit(houses, 'price');
  */
 export const VotingRegressor: EnsembleConstructor<VotingRegressorOptions, VotingRegressor> =

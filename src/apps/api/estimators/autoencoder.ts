@@ -36,7 +36,11 @@ function copyCodes(predictions: Predictions): Steps<number[][]> {
   );
 }
 
-/** A fitted autoencoder. */
+/**
+ * A fitted `Autoencoder`. `transform` encodes rows, and `inverseTransform` reconstructs them.
+ *
+ * Manual: Neural networks, in `perpetuum/docs/reference/neural-networks.md`.
+ */
 export class AutoencoderModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
@@ -115,7 +119,12 @@ export class AutoencoderModel {
 declareAbortable(AutoencoderModel, ['transform', 'inverseTransform', 'score', 'save']);
 
 /**
- * A neural network that encodes each row as a latent vector, from which it reconstructs the row.
+ * A neural network that encodes each row as a short latent vector, from which it reconstructs the row. Use it for
+ * dimensionality reduction where `PCA` misses nonlinear structure.
+ *
+ * Main options: `hiddenLayerSizes`, `maxIter`, `learningRate`.
+ *
+ * Manual: Neural networks, in `perpetuum/docs/reference/neural-networks.md`.
  * @example const model = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
  */
 export const Autoencoder = defineUnsupervised<

@@ -29,7 +29,12 @@ const readLists = cachePerModel(({ tensors }) => {
   return { labels: Array.from(integers('labels')), indices: Array.from(integers('indices')) };
 });
 
-/** A fitted DBSCAN clustering. It keeps its core points, and so can label new rows. */
+/**
+ * A fitted `DBSCAN`. `labels` has the cluster of each training row. The model keeps its core points, so `predict` can
+ * label new rows.
+ *
+ * Manual: DBSCAN, in `perpetuum/docs/reference/dbscan.md`.
+ */
 export class DBSCANModel {
   readonly #predictor: Predictor<number>;
 
@@ -92,7 +97,12 @@ addFittedMembers(DBSCANModel);
 declareAbortable(DBSCANModel, ['score']);
 
 /**
- * Density-based clustering, which needs no number of clusters and leaves out noise.
+ * Density-based clustering, which needs no number of clusters and leaves out noise. Use it for clusters of any shape and
+ * of similar density, when you know the distance `eps` within which rows are neighbours. Otherwise use `HDBSCAN`.
+ *
+ * Main options: `eps`, `minSamples`, `metric`.
+ *
+ * Manual: DBSCAN, in `perpetuum/docs/reference/dbscan.md`.
  * @example const labels = await new DBSCAN({ eps: 0.5, minSamples: 5 }).fitPredict(X);
  */
 export const DBSCAN = defineUnsupervised<Clusterer<DBSCANOptions, DBSCANModel>>(

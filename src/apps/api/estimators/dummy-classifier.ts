@@ -40,7 +40,7 @@ export type DummyClassifierOptions = {
    * predict one class with certainty. `'stratified'` draws classes by their frequencies, and `'uniform'` equally. Default: `'prior'`.
    */
   readonly strategy?: (typeof strategies)[number];
-  /** The label of the strategy `'constant'`. */
+  /** The label that `strategy: 'constant'` predicts, and needs. Default: none. */
   readonly constant?: AnyLabel | null;
   /** Random seed. Default: 1. */
   readonly randomState?: number;
@@ -87,7 +87,11 @@ function* expandTargets(
   return all;
 }
 
-/** A fitted `DummyClassifier`. Of the rows, it uses only their number. */
+/**
+ * A fitted `DummyClassifier`. Of the rows, it uses only their number.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
+ */
 export class DummyClassifierModel {
   /** The class labels, in the order of the predicted probabilities. */
   readonly classes: readonly AnyLabel[];
@@ -216,14 +220,17 @@ export class DummyClassifierModel {
 export interface DummyClassifierModel extends FittedModel {}
 addFittedMembers(DummyClassifierModel);
 
-/** The type of a `DummyClassifier` estimator. */
 export interface DummyClassifier extends BuiltInEstimator<DummyClassifierOptions> {
   /** Counts the labels. `y` is the name of the label column, or a label for each row. */
   fit(X: AnyData, y: string | LabelList, options?: WeightOptions): Promise<DummyClassifierModel>;
 }
 
 /**
- * A baseline that ignores the features.
+ * A classifier that ignores the features. Use it as the baseline that a real model must beat.
+ *
+ * Main options: `strategy`, `constant`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example const scores = await crossValScore(new DummyClassifier(), X, y);
  */
 export const DummyClassifier = definePlainEstimator<DummyClassifier>({

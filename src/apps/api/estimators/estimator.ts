@@ -32,27 +32,30 @@ type FittedModel = { readonly summary: object; save(directory: string): Promise<
 export type CommonOptions = {
   /** Number of worker threads. Default: up to one per core. */
   readonly threads?: number;
-  /** The same as `threads`; -1 is one per core. */
+  /** The same as `threads`. -1 is one per core. */
   readonly nJobs?: number | null;
   /** Random seed. Default: 1. */
   readonly randomState?: number;
-  /** Maximum number of epochs or iterations. The default depends on the model. */
+  /** Maximum number of epochs or iterations. Default: depends on the model. */
   readonly maxIter?: number;
   /** The same as `maxIter`. */
   readonly epochs?: number;
-  /** Convergence tolerance. Its meaning and default depend on the model. */
+  /** Convergence tolerance. Default: depends on the model, as does its meaning. */
   readonly tol?: number;
-  /** Consistency model of the parameter server; `'bsp'` gives bit-identical results on any machine. Default: `'essp'`. */
+  /**
+   * Consistency model of the parameter server. `'bsp'` gives bit-identical results on any machine. Synchronous models, such
+   * as trees and k-means, ignore it. Default: `'essp'`.
+   */
   readonly consistency?: Consistency;
-  /** Staleness bound: how many clocks a worker's reads may lag behind. Default: 1. */
+  /** Staleness bound: how many clocks a worker's reads may lag behind. Synchronous models ignore it. Default: 1. */
   readonly staleness?: number;
-  /** A fitted or loaded model of the same kind, from which training continues. */
+  /** A fitted or loaded model of the same kind, from which training continues. Default: training starts from scratch. */
   readonly warmStart?: FittedModel | undefined;
-  /** A fitted or loaded model of the same kind, whose task, column types and hyperparameters are used without any tuning. */
+  /** A fitted or loaded model of the same kind, whose task, column types and hyperparameters are used without any tuning. Default: none. */
   readonly settings?: FittedModel | undefined;
-  /** A directory in which `fit` saves its state periodically. The same fit resumes from it after an interruption. */
+  /** A directory in which `fit` saves its state periodically. The same fit resumes from it after an interruption. Default: no checkpoints. */
   readonly checkpoint?: string | CheckpointOptions;
-  /** Overrides the inferred column types, and selects the feature columns. */
+  /** Overrides the inferred column types, and selects the feature columns. Default: the types are inferred. */
   readonly table?: TableOptions;
   /** Memory limit in bytes for the data and the training on it. Rows that do not fit are read from disk. Default: 80% of the machine's. */
   readonly memory?: number;
@@ -61,17 +64,17 @@ export type CommonOptions = {
    * methods save that memory, and the arrays must not change until the call has settled. Default: true.
    */
   readonly copy?: boolean;
-  /** Has no effect: use `onProgress`. */
+  /** Accepted and ignored: nothing is printed. Use `onProgress` and `onMessage`. */
   readonly verbose?: boolean | number;
-  /** Cancels every fit of this estimator, which then rejects with ERR_ABORTED. `fit` also takes a signal of its own. */
+  /** Cancels every fit of this estimator, which then rejects with ERR_ABORTED. `fit` also takes a signal of its own. Default: none. */
   readonly signal?: AbortSignal | undefined;
-  /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. Models without either, such as naive Bayes and isolation forests, do not call it. */
+  /** Called after each epoch or boosting round with its metrics, such as `{ iteration, objective }`. Models without either, such as naive Bayes and isolation forests, do not call it. */
   onProgress?(values: Metrics): void;
   /** Called with log messages, such as notes about the data. */
   onMessage?(text: string): void;
 };
 
-/** `CommonOptions`, with their names from before version 1.0. */
+/** `CommonOptions`, and their deprecated names. */
 export type FitOptions = CommonOptions & ReleasedRunOptions;
 
 export const fitOptionKeys: OptionKeys<CommonOptions> = {

@@ -64,7 +64,12 @@ export type TruncatedSVDOptions = CommonOptions &
   NaturalSettings<typeof truncatedSvd> &
   FixedOptions<'truncated-svd'>;
 
-/** A fitted decomposition or learned metric. `transform` maps rows to their embeddings. */
+/**
+ * A fitted decomposition, such as `PCA` or `NMF`, or a learned metric. `transform` maps rows to their embeddings, and
+ * `components` has the directions.
+ *
+ * Manual: Decomposition, in `perpetuum/docs/reference/decomposition.md`.
+ */
 export class FactorModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
@@ -276,7 +281,12 @@ declareAbortable(FactorModel, ['transform', 'score', 'save']);
 addRenamedMembers(FactorModel, renamedMembers.FactorModel);
 
 /**
- * Principal component analysis.
+ * Principal component analysis: projects rows onto the directions of greatest variance. Use it to reduce many correlated
+ * numeric columns to a few, for a plot or as input to another model.
+ *
+ * Main options: `nComponents`, `whiten`, `standardize`.
+ *
+ * Manual: Decomposition, in `perpetuum/docs/reference/decomposition.md`.
  * @example const model = await new PCA({ nComponents: 2 }).fit(rows);
  */
 export const PCA = defineUnsupervised<Transformer<PCAOptions, FactorModel>>(pca, FactorModel, {
@@ -285,7 +295,12 @@ export const PCA = defineUnsupervised<Transformer<PCAOptions, FactorModel>>(pca,
 export type PCA = InstanceType<typeof PCA>;
 
 /**
- * Truncated singular value decomposition: PCA without centering, as in latent semantic analysis.
+ * Truncated singular value decomposition: PCA without centering. Use it to reduce word counts or other sparse matrices,
+ * as in latent semantic analysis.
+ *
+ * Main options: `nComponents`.
+ *
+ * Manual: Decomposition, in `perpetuum/docs/reference/decomposition.md`.
  * @example const codes = await new TruncatedSVD({ nComponents: 2 }).fitTransform(X);
  */
 export const TruncatedSVD = defineUnsupervised<Transformer<TruncatedSVDOptions, FactorModel>>(
@@ -296,7 +311,12 @@ export const TruncatedSVD = defineUnsupervised<Transformer<TruncatedSVDOptions, 
 export type TruncatedSVD = InstanceType<typeof TruncatedSVD>;
 
 /**
- * Non-negative matrix factorization.
+ * Non-negative matrix factorization: represents each row as a sum of non-negative parts. Use it for counts, spectra or
+ * pixels, when the components should be easy to interpret.
+ *
+ * Main options: `nComponents`, `betaLoss`, `lambda`, `l1Ratio`.
+ *
+ * Manual: Decomposition, in `perpetuum/docs/reference/decomposition.md`.
  * @example const model = await new NMF({ nComponents: 10 }).fit(rows);
  */
 export const NMF = defineUnsupervised<Transformer<NMFOptions, FactorModel>>(nmf, FactorModel, {
@@ -305,7 +325,12 @@ export const NMF = defineUnsupervised<Transformer<NMFOptions, FactorModel>>(nmf,
 export type NMF = InstanceType<typeof NMF>;
 
 /**
- * Dictionary learning: represents each row as a sparse combination of atoms.
+ * Dictionary learning: represents each row as a sparse combination of learned atoms. Use it for sparse codes of signals
+ * or image patches.
+ *
+ * Main options: `nComponents`, `alpha`, `transformAlgorithm`.
+ *
+ * Manual: Decomposition, in `perpetuum/docs/reference/decomposition.md`.
  * @example const model = await new DictionaryLearning().fit(rows);
  */
 export const DictionaryLearning = defineUnsupervised<
@@ -314,7 +339,12 @@ export const DictionaryLearning = defineUnsupervised<
 export type DictionaryLearning = InstanceType<typeof DictionaryLearning>;
 
 /**
- * Distance metric learning: a linear map that moves rows of the same class close together.
+ * Distance metric learning: a linear map that moves rows of the same class close together. Use it before a nearest
+ * neighbour search or a clustering, when you have labels that say which rows are similar.
+ *
+ * Main options: `nComponents`, `margin`, `pairs`.
+ *
+ * Manual: Decomposition, in `perpetuum/docs/reference/decomposition.md`.
  * @example const model = await new MetricLearning({ nComponents: 2 }).fit(flowers, 'species');
  */
 export const MetricLearning = createEstimatorClass<

@@ -69,7 +69,12 @@ const getScorer = cachePerModel(({ facts, tensors }) =>
   createMixtureScorer(facts as never, createTensorLookup(tensors)),
 );
 
-/** A fitted Gaussian mixture. */
+/**
+ * A fitted `GaussianMixture`. `predictProba` gives the probability of each component, and `scoreSamples` the log density
+ * of each row.
+ *
+ * Manual: Gaussian mixtures, in `perpetuum/docs/reference/gaussian-mixtures.md`.
+ */
 export class GaussianMixtureModel {
   readonly #predictor: Predictor<number>;
   readonly #facts: MixtureFacts;
@@ -239,7 +244,12 @@ addFittedMembers(GaussianMixtureModel);
 declareAbortable(GaussianMixtureModel, ['score', 'aic', 'bic', 'explain']);
 
 /**
- * A Gaussian mixture: soft clusters, and a density for the rows.
+ * A mixture of normal distributions. Use it for elliptical or overlapping clusters, when you need the probability of each
+ * cluster, or a density for the rows.
+ *
+ * Main options: `nComponents`, `covarianceType`, `nInit`.
+ *
+ * Manual: Gaussian mixtures, in `perpetuum/docs/reference/gaussian-mixtures.md`.
  * @example const model = await new GaussianMixture({ nComponents: 3 }).fit(rows);
  */
 export const GaussianMixture = defineUnsupervised<

@@ -54,7 +54,12 @@ const readStrengths = cachePerModel(({ tensors }) =>
   toList(createTensorLookup(tensors).floats('strengths')),
 );
 
-/** A fitted HDBSCAN clustering. It keeps its training rows, and so can label new rows. */
+/**
+ * A fitted `HDBSCAN`. `labels` has the cluster of each training row. The model keeps these rows, so `predict` can label
+ * new ones.
+ *
+ * Manual: HDBSCAN, in `perpetuum/docs/reference/hdbscan.md`.
+ */
 export class HDBSCANModel {
   readonly #predictor: Predictor<number>;
 
@@ -168,7 +173,12 @@ addFittedMembers(HDBSCANModel);
 declareAbortable(HDBSCANModel, ['score']);
 
 /**
- * Density-based clustering that needs neither a number of clusters nor a radius, and leaves out noise.
+ * Density-based clustering that needs neither a number of clusters nor a radius, and leaves out noise. Use it to explore
+ * data whose clusters differ in shape and density.
+ *
+ * Main options: `minClusterSize`, `minSamples`, `clusterSelectionMethod`, `metric`.
+ *
+ * Manual: HDBSCAN, in `perpetuum/docs/reference/hdbscan.md`.
  * @example const labels = await new HDBSCAN({ minClusterSize: 5 }).fitPredict(X);
  */
 export const HDBSCAN = defineUnsupervised<Clusterer<HDBSCANOptions, HDBSCANModel>>(

@@ -59,7 +59,11 @@ const createReader = (select: (label: number, score: number) => number) => (foun
   return mapInSteps(values.length / 2, 4, (row) => select(values[2 * row]!, values[2 * row + 1]!));
 };
 
-/** A fitted isolation forest. */
+/**
+ * A fitted `IsolationForest`. `scoreSamples` scores rows, and `predict` labels the anomalies.
+ *
+ * Manual: Isolation forest, in `perpetuum/docs/reference/isolation-forest.md`.
+ */
 export class IsolationForestModel {
   /** Results of the training: objective, metrics and notes. */
   readonly summary: FitSummary;
@@ -167,7 +171,12 @@ export class IsolationForestModel {
 declareAbortable(IsolationForestModel, ['score', 'save']);
 
 /**
- * An isolation forest, which finds anomalies without labels.
+ * An isolation forest: scores each row by how few random splits separate it from the others. Use it to find anomalies
+ * without labels.
+ *
+ * Main options: `contamination`, `nEstimators`, `maxSamples`.
+ *
+ * Manual: Isolation forest, in `perpetuum/docs/reference/isolation-forest.md`.
  * @example const model = await new IsolationForest({ contamination: 0.01 }).fit(rows);
  */
 export const IsolationForest = defineUnsupervised<

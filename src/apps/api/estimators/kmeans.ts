@@ -33,7 +33,11 @@ import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
 /** Options of `KMeans`. */
 export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans> & FixedOptions<'kmeans'>;
 
-/** A fitted k-means clustering. */
+/**
+ * A fitted `KMeans` or `MiniBatchKMeans`. It has the `clusterCenters`, and `predict` assigns rows to the nearest one.
+ *
+ * Manual: k-means, in `perpetuum/docs/reference/k-means.md`.
+ */
 export class KMeansModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
@@ -163,7 +167,12 @@ declareNoOptions(KMeansModel, ['predictOne']);
 declareAbortable(KMeansModel, ['predict', 'transform', 'score', 'save']);
 
 /**
- * k-means clustering.
+ * k-means clustering: assigns each row to the nearest of `nClusters` centers. Use it to divide rows into compact groups
+ * of similar spread, such as customer segments. With `nClusters: 'auto'`, it chooses their number.
+ *
+ * Main options: `nClusters`, `nInit`, `init`, `standardize`.
+ *
+ * Manual: k-means, in `perpetuum/docs/reference/k-means.md`.
  * @example const model = await new KMeans({ nClusters: 4 }).fit(rows);
  */
 export const KMeans = defineUnsupervised<Clusterer<KMeansOptions, KMeansModel>>(
@@ -174,7 +183,12 @@ export const KMeans = defineUnsupervised<Clusterer<KMeansOptions, KMeansModel>>(
 export type KMeans = InstanceType<typeof KMeans>;
 
 /**
- * k-means clustering on mini-batches, of 1024 rows by default.
+ * k-means clustering on mini-batches, of 1024 rows by default. Use it when `KMeans` is too slow for the number of rows or
+ * clusters. Its clusters are usually a little worse.
+ *
+ * Main options: `nClusters`, `batchSize`, `maxIter`.
+ *
+ * Manual: k-means, in `perpetuum/docs/reference/k-means.md`.
  * @example const model = await new MiniBatchKMeans({ nClusters: 100 }).fit(rows);
  */
 export const MiniBatchKMeans = defineUnsupervised<Clusterer<KMeansOptions, KMeansModel>>(

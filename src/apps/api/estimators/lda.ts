@@ -115,7 +115,12 @@ async function inferTopics(session: Session, trained: TrainedModel, documents: D
   );
 }
 
-/** A fitted topic model. */
+/**
+ * A fitted `LatentDirichletAllocation`. `topics` has the top words of each topic, and `transform` gives the topic shares
+ * of documents.
+ *
+ * Manual: Topic models, in `perpetuum/docs/reference/topic-models.md`.
+ */
 export class TopicModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
@@ -257,7 +262,12 @@ export interface TopicEstimator<
 }
 
 /**
- * Latent Dirichlet allocation, a topic model.
+ * Latent Dirichlet allocation, a topic model that is trained by Gibbs sampling. Use it to find the themes in a collection
+ * of documents without labels. It takes raw texts or word counts.
+ *
+ * Main options: `nComponents`, `maxIter`, `stopWords`, `minDf`.
+ *
+ * Manual: Topic models, in `perpetuum/docs/reference/topic-models.md`.
  * @example const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(texts);
  */
 export const LatentDirichletAllocation = createEstimatorClass<TopicEstimator>(

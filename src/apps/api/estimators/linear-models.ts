@@ -71,7 +71,7 @@ type WithPenalty = {
   readonly penalty?: Penalty;
 };
 type WithDual = {
-  /** Has no effect: the solver is chosen from the shape of the data. */
+  /** Accepted and ignored: the solver is chosen from the shape of the data. */
   readonly dual?: boolean | 'auto';
 };
 
@@ -80,9 +80,9 @@ export type LogisticRegressionOptions = ClassifierOptions<typeof mlr, 'solver'> 
   Omit<NaturalSettings<typeof logistic>, 'baseMargin'> &
   WithPenalty &
   WithDual & {
-    /** `'sgd'` trains by mini-batches. All other names select the same batch solver, which never regularizes the intercept. */
+    /** `'sgd'` trains by mini-batches. All other names select the same batch solver, which never regularizes the intercept. Default: `'batch'`. */
     readonly solver?: (typeof logisticSolvers)[number];
-    /** Has no effect: the model is multinomial if there are more than two classes. */
+    /** Accepted and ignored: the model is multinomial if there are more than two classes. */
     readonly multiClass?: 'auto' | 'multinomial';
   };
 
@@ -106,8 +106,13 @@ const logisticRegression: Learner = {
 };
 
 /**
- * Logistic regression: binary for two classes, and multinomial for more. The default is L2 regularization with `C: 1`,
- * which is tuned on a table with few rows per column.
+ * Logistic regression: binary for two classes, and multinomial for more. Use it for a fast classifier with probabilities
+ * and readable coefficients, and for wide sparse data such as text. The default is L2 regularization with `C: 1`, which
+ * is tuned on a table with few rows per column.
+ *
+ * Main options: `C`, `penalty`, `l1Ratio`, `classWeight`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new LogisticRegression({ C: 0.1 }).fit(customers, 'churned');
  */
 export const LogisticRegression = defineClassifier<LogisticRegressionOptions>(logisticRegression, {
@@ -149,7 +154,7 @@ export type LinearRegressionOptions = CommonOptions &
 export type RidgeOptions = LinearRegressionOptions & {
   /** L2 regularization strength. Default: 1 on a matrix; on a table it follows the data. */
   readonly alpha?: number;
-  /** Has no effect: all of scikit-learn's solvers have the same optimum. */
+  /** Accepted and ignored: all of scikit-learn's solvers have the same optimum. */
   readonly solver?: (typeof ridgeSolvers)[number];
 };
 
@@ -160,7 +165,7 @@ export type GLMOptions = RidgeOptions & Pick<NaturalSettings<typeof elasticNet>,
 export type TweedieRegressorOptions = GLMOptions & {
   /** The variance power: 0 for least squares, or from 1 (Poisson) to 2 (gamma) with a log link. Default: 0. */
   readonly power?: number;
-  /** The link function follows from `power`. Any other is an error. */
+  /** The link function: `'identity'` with `power: 0`, and otherwise `'log'`. Another combination is an error. Default: `'auto'`. */
   readonly link?: 'auto' | 'identity' | 'log';
 };
 
@@ -205,7 +210,12 @@ function describeL2Class(
 }
 
 /**
- * Ordinary least squares. With collinear columns, it finds the solution of minimum norm.
+ * Ordinary least squares. Use it for an unregularized linear fit, when there are many more rows than columns. With
+ * collinear columns, it finds the solution of minimum norm.
+ *
+ * Main options: `fitIntercept`, `nonNegative`, `interval`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new LinearRegression().fit(houses, 'price');
  */
 export const LinearRegression = defineRegressor<LinearRegressionOptions>(
@@ -220,7 +230,12 @@ export const LinearRegression = defineRegressor<LinearRegressionOptions>(
 export type LinearRegression = InstanceType<typeof LinearRegression>;
 
 /**
- * Least squares with L2 regularization: minimizes ‖y − Xw − b‖² + alpha ‖w‖².
+ * Least squares with L2 regularization: minimizes ‖y − Xw − b‖² + alpha ‖w‖². Use it as the usual linear regressor, above
+ * all with many or correlated features.
+ *
+ * Main options: `alpha`, `fitIntercept`, `standardize`, `interval`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new Ridge({ alpha: 10 }).fit(houses, 'price');
  */
 export const Ridge = defineRegressor<RidgeOptions>(
@@ -240,7 +255,12 @@ export type Ridge = InstanceType<typeof Ridge>;
 const glmNames = ['alpha', 'exposure'];
 
 /**
- * A generalized linear model for counts, with a log link and L2 regularization.
+ * A generalized linear model with a Poisson distribution, a log link and L2 regularization. Use it for counts and rates,
+ * such as claims per year.
+ *
+ * Main options: `alpha`, `exposure`, `standardize`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new PoissonRegressor({ alpha: 0.01 }).fit(houses, 'price');
  */
 export const PoissonRegressor = defineRegressor<GLMOptions>(
@@ -250,7 +270,12 @@ export const PoissonRegressor = defineRegressor<GLMOptions>(
 export type PoissonRegressor = InstanceType<typeof PoissonRegressor>;
 
 /**
- * A generalized linear model for positive amounts, with a log link and L2 regularization.
+ * A generalized linear model with a gamma distribution, a log link and L2 regularization. Use it for positive, skewed
+ * amounts, such as the cost of a claim.
+ *
+ * Main options: `alpha`, `exposure`, `standardize`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new GammaRegressor({ alpha: 0.01 }).fit(houses, 'price');
  */
 export const GammaRegressor = defineRegressor<GLMOptions>(
@@ -260,7 +285,12 @@ export const GammaRegressor = defineRegressor<GLMOptions>(
 export type GammaRegressor = InstanceType<typeof GammaRegressor>;
 
 /**
- * A generalized linear model with a Tweedie distribution, such as for amounts with many zeros.
+ * A generalized linear model with a Tweedie distribution and L2 regularization. Use it for non-negative amounts with many
+ * zeros, with a `power` between 1 and 2.
+ *
+ * Main options: `power`, `alpha`, `exposure`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new TweedieRegressor({ power: 1.5, alpha: 0.01 }).fit(houses, 'price');
  */
 export const TweedieRegressor = defineRegressor<TweedieRegressorOptions>(
@@ -287,15 +317,20 @@ export type LinearSVCOptions = ClassifierOptions<
 > &
   WithPenalty &
   WithDual & {
-    /** One-vs-rest, one joint margin, or one-vs-rest with scores that are made comparable. Default: `'ovr'`. */
+    /** Multiclass strategy. `'ovr'`: one-vs-rest. `'crammer_singer'`: one joint margin. `'coupled'`: one-vs-rest with scores that are made comparable. Default: `'ovr'`. */
     readonly multiClass?: 'ovr' | 'crammer_singer' | 'coupled';
   };
 
 const strategies = { ovr: 'one-vs-rest', crammer_singer: 'crammer-singer', coupled: 'coupled' };
 
 /**
- * A linear support vector classifier. The defaults are the squared hinge loss, one-vs-rest and `C: 1`. On a matrix, the
- * intercept is regularized as in liblinear, unless `interceptScaling` is `Infinity`.
+ * A linear support vector classifier. Use it for wide sparse data such as text, when you need classes rather than
+ * probabilities. The defaults are the squared hinge loss, one-vs-rest and `C: 1`. On a matrix, the intercept is
+ * regularized as in liblinear, unless `interceptScaling` is `Infinity`.
+ *
+ * Main options: `C`, `loss`, `penalty`, `classWeight`, `calibrationFolds`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new LinearSVC({ C: 0.1 }).fit(customers, 'churned');
  */
 export const LinearSVC = defineClassifier<LinearSVCOptions>(
@@ -334,8 +369,13 @@ export type SVCOptions = ClassifierOptions<typeof svm, 'l1Ratio' | 'interceptSca
   };
 
 /**
- * A support vector classifier with the hinge loss and, by default, an RBF kernel. The kernel is approximated on
- * `landmarks` rows, and `gamma` and `C` are tuned unless you set them. Several classes are trained one-vs-rest.
+ * A support vector classifier with the hinge loss and, by default, an RBF kernel. Use it for smooth nonlinear boundaries
+ * between classes with dense numeric features. The kernel is approximated on `landmarks` rows, and `gamma` and `C` are
+ * tuned unless you set them. Several classes are trained one-vs-rest.
+ *
+ * Main options: `C`, `gamma`, `kernel`, `landmarks`, `probability`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new SVC({ C: 10 }).fit(customers, 'churned');
  */
 export const SVC = defineClassifier<SVCOptions>(svm, {
@@ -358,8 +398,13 @@ export type SVC = InstanceType<typeof SVC>;
 export type LinearSVROptions = CommonOptions & NaturalSettings<typeof svr> & WithDual;
 
 /**
- * Linear support vector regression. The defaults are the ε-insensitive loss, `epsilon: 0` and `C: 1`; on a table,
- * `C` follows the unit of the target. The intercept is regularized as in `LinearSVC`.
+ * Linear support vector regression. Use it for a linear fit that is robust to outliers in the target. The defaults are
+ * the ε-insensitive loss, `epsilon: 0` and `C: 1`; on a table, `C` follows the unit of the target. The intercept is
+ * regularized as in `LinearSVC`.
+ *
+ * Main options: `C`, `epsilon`, `loss`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new LinearSVR({ C: 100 }).fit(houses, 'price');
  */
 export const LinearSVR = defineRegressor<LinearSVROptions>(

@@ -104,7 +104,12 @@ export type MatrixFactorizationOptions = CommonOptions & NaturalSettings<typeof 
 /** The ids of each model, with the types that the caller gave them: tensors hold them as texts. */
 const idsByModel = new WeakMap<Fitted, IdMaps>();
 
-/** A fitted matrix factorization. */
+/**
+ * A fitted `MatrixFactorization`. `recommend` lists the best items for a user, `predict` estimates ratings, and
+ * `similarItems` finds related items.
+ *
+ * Manual: Matrix factorization, in `perpetuum/docs/reference/matrix-factorization.md`.
+ */
 export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
@@ -407,7 +412,12 @@ export interface RatingEstimator<
 }
 
 /**
- * Matrix factorization for recommendations.
+ * Matrix factorization: learns a vector for each user and each item. Use it for recommendations from ratings, or from
+ * purchases and clicks with `implicit: true`. To use other features too, take `FMRegressor`.
+ *
+ * Main options: `nComponents`, `implicit`, `lambda`, `solver`.
+ *
+ * Manual: Matrix factorization, in `perpetuum/docs/reference/matrix-factorization.md`.
  * @example const model = await new MatrixFactorization({ nComponents: 32 }).fit(ratings);
  */
 export const MatrixFactorization = createEstimatorClass<RatingEstimator>(

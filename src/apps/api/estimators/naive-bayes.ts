@@ -120,21 +120,36 @@ const defineNaiveBayes = (distribution: BayesFacts['distribution'], omits: reado
   );
 
 /**
- * Naive Bayes with a normal distribution for each numeric feature.
+ * Naive Bayes with a normal distribution for each numeric feature. Use it as a fast baseline for numeric data. It needs
+ * one pass, and can learn batch by batch with `partialFit`.
+ *
+ * Main options: `varSmoothing`, `priors`.
+ *
+ * Manual: Naive Bayes, in `perpetuum/docs/reference/naive-bayes.md`.
  * @example const model = await new GaussianNB().fit(customers, 'churned');
  */
 export const GaussianNB = defineNaiveBayes('gaussian', ['binarize']);
 export type GaussianNB = InstanceType<typeof GaussianNB>;
 
 /**
- * Naive Bayes for counts, such as the words of a text.
+ * Naive Bayes for counts. Use it as a fast baseline for the word counts of texts. It needs one pass, and can learn batch
+ * by batch with `partialFit`.
+ *
+ * Main options: `alpha`, `fitPrior`, `priors`.
+ *
+ * Manual: Naive Bayes, in `perpetuum/docs/reference/naive-bayes.md`.
  * @example const model = await new MultinomialNB({ alpha: 0.1 }).fit(customers, 'churned');
  */
 export const MultinomialNB = defineNaiveBayes('multinomial', ['binarize', 'varSmoothing']);
 export type MultinomialNB = InstanceType<typeof MultinomialNB>;
 
 /**
- * Naive Bayes for features that are present or absent.
+ * Naive Bayes for features that are present or absent. Use it as a fast baseline for binary features, such as the words
+ * of short texts. It can learn batch by batch with `partialFit`.
+ *
+ * Main options: `alpha`, `binarize`, `fitPrior`.
+ *
+ * Manual: Naive Bayes, in `perpetuum/docs/reference/naive-bayes.md`.
  * @example const model = await new BernoulliNB({ binarize: 0.5 }).fit(X, y);
  */
 export const BernoulliNB = defineNaiveBayes('bernoulli', ['varSmoothing']);

@@ -62,7 +62,12 @@ function checkCount(name: string, count: number, max: number, where = ''): void 
 /** What a query asks for, and its other options. */
 type Request = readonly [goal: CheckedQuery, options: QueryOptions & AbortOptions];
 
-/** Fitted rows, among which the nearest ones of a query are found. Ties go to the earlier row. */
+/**
+ * The fitted rows of `NearestNeighbors`. `kneighbors` finds the nearest ones of each query, and `radiusNeighbors` those
+ * within a distance. Ties go to the earlier row.
+ *
+ * Manual: Vector search, in `perpetuum/docs/guide/vector-search.md`.
+ */
 export class NearestNeighborsModel {
   readonly #predictor: Predictor<number>;
   readonly #queries: PointQueries;
@@ -187,8 +192,13 @@ interface NearestNeighborsEstimator extends UnsupervisedEstimator<
 }
 
 /**
- * Nearest neighbour search without labels, by the Euclidean, Manhattan, cosine or inner-product distance. It is exact,
- * unless `algorithm: 'approximate'` builds a graph index.
+ * Nearest neighbour search without labels, by the Euclidean, Manhattan, cosine or inner-product distance. Use it to find
+ * similar rows or embeddings. The search is exact, unless `algorithm: 'approximate'` builds a graph index, which is
+ * faster on many rows.
+ *
+ * Main options: `nNeighbors`, `metric`, `algorithm`, `efSearch`.
+ *
+ * Manual: Vector search, in `perpetuum/docs/guide/vector-search.md`.
  * @example const { distances, indices } = await (await new NearestNeighbors({ nNeighbors: 3 }).fit(X)).kneighbors(X);
  */
 export const NearestNeighbors = defineUnsupervised<NearestNeighborsEstimator>(

@@ -76,14 +76,24 @@ const histogramSpec = {
 };
 
 /**
- * Automatic model selection: cross-validates several classifiers and fits the best one.
+ * Automatic model selection: cross-validates several classifiers within a time budget, and fits the best one. Use it when
+ * you do not know which model suits a table.
+ *
+ * Main options: `budget`, `scoring`, `cv`, `ensemble`.
+ *
+ * Manual: Hyperparameter tuning, in `perpetuum/docs/guide/hyperparameter-tuning.md`.
  * @example const model = await new AutoClassifier({ budget: '30s' }).fit(customers, 'churned');
  */
 export const AutoClassifier = defineClassifier<AutoOptions>(auto, { name: 'AutoClassifier' });
 export type AutoClassifier = InstanceType<typeof AutoClassifier>;
 
 /**
- * Automatic model selection: cross-validates several regressors and fits the best one.
+ * Automatic model selection: cross-validates several regressors within a time budget, and fits the best one. Use it when
+ * you do not know which model suits a table.
+ *
+ * Main options: `budget`, `scoring`, `cv`, `ensemble`.
+ *
+ * Manual: Hyperparameter tuning, in `perpetuum/docs/guide/hyperparameter-tuning.md`.
  * @example const model = await new AutoRegressor({ budget: '30s' }).fit(houses, 'price');
  */
 export const AutoRegressor = defineRegressor<WithReleased<AutoOptions, 'auto'>>(auto, {
@@ -93,14 +103,24 @@ export const AutoRegressor = defineRegressor<WithReleased<AutoOptions, 'auto'>>(
 export type AutoRegressor = InstanceType<typeof AutoRegressor>;
 
 /**
- * Linear regression with an L1 penalty.
+ * Linear regression with an L1 penalty, which sets many coefficients to zero. Use it to select a few features among many.
+ * A larger `alpha` keeps fewer.
+ *
+ * Main options: `alpha`, `cv`, `nonNegative`, `standardize`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new Lasso({ alpha: 0.1 }).fit(houses, 'price');
  */
 export const Lasso = defineRegressor<LassoOptions>(lasso, { name: 'Lasso', status: 'released' });
 export type Lasso = InstanceType<typeof Lasso>;
 
 /**
- * Linear regression with combined L1 and L2 penalties, and generalized linear models.
+ * Linear regression with both an L1 and an L2 penalty. Use it in place of `Lasso` when features are correlated. With
+ * another `loss`, it is a generalized linear model or a robust regression.
+ *
+ * Main options: `alpha`, `l1Ratio`, `loss`, `cv`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new ElasticNet({ l1Ratio: 0.5 }).fit(houses, 'price');
  */
 export const ElasticNet = defineRegressor<ElasticNetOptions>(elasticNet, {
@@ -110,7 +130,13 @@ export const ElasticNet = defineRegressor<ElasticNetOptions>(elasticNet, {
 export type ElasticNet = InstanceType<typeof ElasticNet>;
 
 /**
- * A random forest classifier.
+ * A random forest for classification: the average of many decision trees, each grown on a bootstrap sample. Use it as a
+ * robust first model for a table. It needs no feature scaling and little tuning, and takes categories and missing values
+ * as they are.
+ *
+ * Main options: `nEstimators`, `maxDepth`, `minSamplesLeaf`, `maxFeatures`, `classWeight`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new RandomForestClassifier({ nEstimators: 200 }).fit(customers, 'churned');
  */
 export const RandomForestClassifier = defineClassifier<RandomForestOptions>(randomForest, {
@@ -119,7 +145,13 @@ export const RandomForestClassifier = defineClassifier<RandomForestOptions>(rand
 export type RandomForestClassifier = InstanceType<typeof RandomForestClassifier>;
 
 /**
- * A random forest regressor.
+ * A random forest for regression: the average of many decision trees, each grown on a bootstrap sample. Use it as a
+ * robust first model for a table. It needs no feature scaling and little tuning, but cannot predict beyond the range of
+ * the training targets.
+ *
+ * Main options: `nEstimators`, `maxDepth`, `minSamplesLeaf`, `maxFeatures`, `interval`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new RandomForestRegressor({ nEstimators: 200 }).fit(houses, 'price');
  */
 export const RandomForestRegressor = defineRegressor<
@@ -131,7 +163,12 @@ export const RandomForestRegressor = defineRegressor<
 export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
 
 /**
- * Extremely randomized trees for classification: a forest whose thresholds are drawn at random.
+ * Extremely randomized trees for classification: a forest whose split thresholds are drawn at random. Use it as an
+ * alternative to a random forest that overfits noisy features.
+ *
+ * Main options: `nEstimators`, `maxDepth`, `minSamplesLeaf`, `maxFeatures`, `classWeight`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new ExtraTreesClassifier({ nEstimators: 200 }).fit(customers, 'churned');
  */
 export const ExtraTreesClassifier = defineClassifier<ExtraTreesOptions>(extraTrees, {
@@ -140,7 +177,12 @@ export const ExtraTreesClassifier = defineClassifier<ExtraTreesOptions>(extraTre
 export type ExtraTreesClassifier = InstanceType<typeof ExtraTreesClassifier>;
 
 /**
- * Extremely randomized trees for regression: a forest whose thresholds are drawn at random.
+ * Extremely randomized trees for regression: a forest whose split thresholds are drawn at random. Use it as an
+ * alternative to a random forest, for smoother predictions.
+ *
+ * Main options: `nEstimators`, `maxDepth`, `minSamplesLeaf`, `maxFeatures`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new ExtraTreesRegressor({ nEstimators: 200 }).fit(houses, 'price');
  */
 export const ExtraTreesRegressor = defineRegressor<ExtraTreesOptions>(extraTrees, {
@@ -149,7 +191,12 @@ export const ExtraTreesRegressor = defineRegressor<ExtraTreesOptions>(extraTrees
 export type ExtraTreesRegressor = InstanceType<typeof ExtraTreesRegressor>;
 
 /**
- * A decision tree for classification. `exportText` prints it as rules.
+ * A single decision tree for classification. Use it when people must be able to read the model: `exportText` prints it as
+ * rules. Limit its size, or it overfits. Forests and boosting are usually more accurate.
+ *
+ * Main options: `maxDepth`, `minSamplesLeaf`, `ccpAlpha`, `classWeight`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new DecisionTreeClassifier({ maxDepth: 3 }).fit(customers, 'churned');
  */
 export const DecisionTreeClassifier = defineClassifier<
@@ -159,7 +206,12 @@ export const DecisionTreeClassifier = defineClassifier<
 export type DecisionTreeClassifier = InstanceType<typeof DecisionTreeClassifier>;
 
 /**
- * A decision tree for regression. `exportText` prints it as rules.
+ * A single decision tree for regression. Use it when people must be able to read the model: `exportText` prints it as
+ * rules. Limit its size, or it overfits. Forests and boosting are usually more accurate.
+ *
+ * Main options: `maxDepth`, `minSamplesLeaf`, `ccpAlpha`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new DecisionTreeRegressor({ maxDepth: 3 }).fit(houses, 'price');
  */
 export const DecisionTreeRegressor = defineRegressor<
@@ -169,7 +221,13 @@ export const DecisionTreeRegressor = defineRegressor<
 export type DecisionTreeRegressor = InstanceType<typeof DecisionTreeRegressor>;
 
 /**
- * Gradient-boosted decision trees for classification.
+ * Gradient-boosted decision trees for classification, grown from histograms as in XGBoost and LightGBM. Use it when
+ * accuracy on a table matters most. It takes categories and missing values as they are. Except on large data, it tunes
+ * the number of rounds and the depth unless you set them.
+ *
+ * Main options: `nEstimators`, `learningRate`, `maxDepth`, `earlyStoppingRounds`, `classWeight`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new GradientBoostingClassifier({ nEstimators: 300, maxDepth: 6 }).fit(customers, 'churned');
  */
 export const GradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(boosting, {
@@ -178,7 +236,13 @@ export const GradientBoostingClassifier = defineClassifier<GradientBoostingOptio
 export type GradientBoostingClassifier = InstanceType<typeof GradientBoostingClassifier>;
 
 /**
- * Gradient-boosted decision trees for regression.
+ * Gradient-boosted decision trees for regression, grown from histograms as in XGBoost and LightGBM. Use it when accuracy
+ * on a table matters most, or to predict counts or quantiles. Except on large data, it tunes the number of rounds and the
+ * depth unless you set them.
+ *
+ * Main options: `nEstimators`, `learningRate`, `maxDepth`, `earlyStoppingRounds`, `loss`, `quantile`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new GradientBoostingRegressor({ nEstimators: 300, maxDepth: 6 }).fit(houses, 'price');
  */
 export const GradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(boosting, {
@@ -187,7 +251,12 @@ export const GradientBoostingRegressor = defineRegressor<GradientBoostingOptions
 export type GradientBoostingRegressor = InstanceType<typeof GradientBoostingRegressor>;
 
 /**
- * Gradient-boosted decision trees for learning to rank. Within a group, rows with higher scores rank first.
+ * Gradient-boosted decision trees for learning to rank (LambdaMART). Use it to order the rows within each group, such as
+ * the results of a query, from relevance grades. Rows with higher scores rank first.
+ *
+ * Main options: `group`, `top`, `nEstimators`, `learningRate`, `maxDepth`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new GradientBoostingRanker({ group: 'query' }).fit(results, 'relevance');
  */
 export const GradientBoostingRanker = defineRegressor<GradientBoostingOptions>(boosting, {
@@ -197,7 +266,12 @@ export const GradientBoostingRanker = defineRegressor<GradientBoostingOptions>(b
 export type GradientBoostingRanker = InstanceType<typeof GradientBoostingRanker>;
 
 /**
- * Another name for `GradientBoostingClassifier`, with its algorithm and defaults, not XGBoost's.
+ * Another name for `GradientBoostingClassifier`. Use it in code that is ported from XGBoost. It has Perpetuum's algorithm
+ * and defaults, not XGBoost's.
+ *
+ * Main options: `nEstimators`, `learningRate`, `maxDepth`, `subsample`, `colsampleBytree`, `scalePosWeight`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new XGBClassifier({ nEstimators: 300 }).fit(customers, 'churned');
  */
 export const XGBClassifier = defineClassifier<GradientBoostingOptions>(boosting, {
@@ -206,7 +280,12 @@ export const XGBClassifier = defineClassifier<GradientBoostingOptions>(boosting,
 export type XGBClassifier = InstanceType<typeof XGBClassifier>;
 
 /**
- * Another name for `GradientBoostingRegressor`, with its algorithm and defaults, not XGBoost's.
+ * Another name for `GradientBoostingRegressor`. Use it in code that is ported from XGBoost. It has Perpetuum's algorithm
+ * and defaults, not XGBoost's.
+ *
+ * Main options: `nEstimators`, `learningRate`, `maxDepth`, `subsample`, `colsampleBytree`, `objective`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new XGBRegressor({ nEstimators: 300 }).fit(houses, 'price');
  */
 export const XGBRegressor = defineRegressor<GradientBoostingOptions>(boosting, {
@@ -215,7 +294,12 @@ export const XGBRegressor = defineRegressor<GradientBoostingOptions>(boosting, {
 export type XGBRegressor = InstanceType<typeof XGBRegressor>;
 
 /**
- * Another name for `GradientBoostingRanker`, with its algorithm and defaults, not XGBoost's.
+ * Another name for `GradientBoostingRanker`. Use it in code that is ported from XGBoost. It has Perpetuum's algorithm and
+ * defaults, not XGBoost's.
+ *
+ * Main options: `group`, `top`, `nEstimators`, `learningRate`, `maxDepth`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new XGBRanker({ group: 'query' }).fit(results, 'relevance');
  */
 export const XGBRanker = defineRegressor<GradientBoostingOptions>(boosting, {
@@ -225,7 +309,12 @@ export const XGBRanker = defineRegressor<GradientBoostingOptions>(boosting, {
 export type XGBRanker = InstanceType<typeof XGBRanker>;
 
 /**
- * Another name for `GradientBoostingClassifier`, with its algorithm and defaults, not scikit-learn's. `maxIter` is `nEstimators`.
+ * Another name for `GradientBoostingClassifier`, in which `maxIter` is `nEstimators`. Use it in code that is ported from
+ * scikit-learn. It has Perpetuum's algorithm and defaults, not scikit-learn's.
+ *
+ * Main options: `maxIter`, `learningRate`, `maxLeafNodes`, `l2Regularization`, `classWeight`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new HistGradientBoostingClassifier({ maxIter: 300 }).fit(customers, 'churned');
  */
 export const HistGradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(boosting, {
@@ -235,7 +324,12 @@ export const HistGradientBoostingClassifier = defineClassifier<GradientBoostingO
 export type HistGradientBoostingClassifier = InstanceType<typeof HistGradientBoostingClassifier>;
 
 /**
- * Another name for `GradientBoostingRegressor`, with its algorithm and defaults, not scikit-learn's. `maxIter` is `nEstimators`.
+ * Another name for `GradientBoostingRegressor`, in which `maxIter` is `nEstimators`. Use it in code that is ported from
+ * scikit-learn. It has Perpetuum's algorithm and defaults, not scikit-learn's.
+ *
+ * Main options: `maxIter`, `learningRate`, `maxLeafNodes`, `l2Regularization`, `loss`.
+ *
+ * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new HistGradientBoostingRegressor({ maxIter: 300 }).fit(houses, 'price');
  */
 export const HistGradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(boosting, {
@@ -245,7 +339,12 @@ export const HistGradientBoostingRegressor = defineRegressor<GradientBoostingOpt
 export type HistGradientBoostingRegressor = InstanceType<typeof HistGradientBoostingRegressor>;
 
 /**
- * k-nearest-neighbours classification.
+ * Predicts the class by a vote of the nearest training rows. Use it when similar rows have the same class, as with
+ * embeddings or a few numeric features. The model keeps all training rows, so fitting is fast and predicting is slower.
+ *
+ * Main options: `nNeighbors`, `weights`, `metric`, `standardize`.
+ *
+ * Manual: Nearest neighbours, in `perpetuum/docs/reference/nearest-neighbours.md`.
  * @example const model = await new KNeighborsClassifier({ nNeighbors: 5 }).fit(customers, 'churned');
  */
 export const KNeighborsClassifier = defineClassifier<KNeighborsOptions>(neighbours, {
@@ -254,7 +353,12 @@ export const KNeighborsClassifier = defineClassifier<KNeighborsOptions>(neighbou
 export type KNeighborsClassifier = InstanceType<typeof KNeighborsClassifier>;
 
 /**
- * k-nearest-neighbours regression.
+ * Predicts the weighted mean target of the nearest training rows. Use it when similar rows have similar targets, as with
+ * embeddings or a few numeric features. The model keeps all training rows, so fitting is fast and predicting is slower.
+ *
+ * Main options: `nNeighbors`, `weights`, `metric`, `standardize`.
+ *
+ * Manual: Nearest neighbours, in `perpetuum/docs/reference/nearest-neighbours.md`.
  * @example const model = await new KNeighborsRegressor({ nNeighbors: 5 }).fit(houses, 'price');
  */
 export const KNeighborsRegressor = defineRegressor<KNeighborsOptions>(neighbours, {
@@ -263,21 +367,36 @@ export const KNeighborsRegressor = defineRegressor<KNeighborsOptions>(neighbours
 export type KNeighborsRegressor = InstanceType<typeof KNeighborsRegressor>;
 
 /**
- * A factorization machine for classification: a linear model with low-rank pairwise interactions.
+ * A factorization machine for classification: a linear model with a low-rank interaction for every pair of features. Use
+ * it for sparse data with many categories, as in click prediction.
+ *
+ * Main options: `nComponents`, `lambda`, `learningRate`, `maxIter`.
+ *
+ * Manual: Factorization machines, in `perpetuum/docs/reference/factorization-machines.md`.
  * @example const model = await new FMClassifier({ nComponents: 8 }).fit(customers, 'churned');
  */
 export const FMClassifier = defineClassifier<FMOptions>(fm, { name: 'FMClassifier' });
 export type FMClassifier = InstanceType<typeof FMClassifier>;
 
 /**
- * A factorization machine for regression.
+ * A factorization machine for regression: a linear model with a low-rank interaction for every pair of features. Use it
+ * for sparse data with many categories, such as ratings with side features.
+ *
+ * Main options: `nComponents`, `lambda`, `learningRate`, `maxIter`.
+ *
+ * Manual: Factorization machines, in `perpetuum/docs/reference/factorization-machines.md`.
  * @example const model = await new FMRegressor({ nComponents: 8 }).fit(houses, 'price');
  */
 export const FMRegressor = defineRegressor<FMOptions>(fm, { name: 'FMRegressor' });
 export type FMRegressor = InstanceType<typeof FMRegressor>;
 
 /**
- * A multilayer perceptron for classification.
+ * A multilayer perceptron for classification: a neural network of dense layers. Use it for dense numeric features such as
+ * embeddings, or to learn batch by batch with `partialFit`. On tables of mixed columns, try gradient boosting first.
+ *
+ * Main options: `hiddenLayerSizes`, `maxIter`, `learningRate`, `dropout`, `weightDecay`.
+ *
+ * Manual: Neural networks, in `perpetuum/docs/reference/neural-networks.md`.
  * @example const model = await new MLPClassifier({ hiddenLayerSizes: [64, 32] }).fit(customers, 'churned');
  */
 export const MLPClassifier = defineClassifier<MLPOptions, IncrementalClassifier<MLPOptions>>(dnn, {
@@ -287,7 +406,12 @@ export const MLPClassifier = defineClassifier<MLPOptions, IncrementalClassifier<
 export type MLPClassifier = InstanceType<typeof MLPClassifier>;
 
 /**
- * A multilayer perceptron for regression.
+ * A multilayer perceptron for regression: a neural network of dense layers. Use it for smooth functions of numeric
+ * features, or to learn batch by batch with `partialFit`. On tables of mixed columns, try gradient boosting first.
+ *
+ * Main options: `hiddenLayerSizes`, `maxIter`, `learningRate`, `dropout`, `weightDecay`.
+ *
+ * Manual: Neural networks, in `perpetuum/docs/reference/neural-networks.md`.
  * @example const model = await new MLPRegressor({ hiddenLayerSizes: [64, 32] }).fit(houses, 'price');
  */
 export const MLPRegressor = defineRegressor<MLPOptions, IncrementalRegressor<MLPOptions>>(dnn, {
@@ -297,14 +421,24 @@ export const MLPRegressor = defineRegressor<MLPOptions, IncrementalRegressor<MLP
 export type MLPRegressor = InstanceType<typeof MLPRegressor>;
 
 /**
- * A convolutional neural network for image classification. Each row holds the pixels of one image.
+ * A convolutional neural network for classification. Use it for small images, such as digits. Each row holds the pixels
+ * of one image.
+ *
+ * Main options: `layers`, `image`, `maxIter`, `shift`, `flip`.
+ *
+ * Manual: Neural networks, in `perpetuum/docs/reference/neural-networks.md`.
  * @example const model = await new CNNClassifier({ layers: 'conv 16, pool, 64' }).fit(pixels, labels);
  */
 export const CNNClassifier = defineClassifier<CNNOptions>(cnn, { name: 'CNNClassifier' });
 export type CNNClassifier = InstanceType<typeof CNNClassifier>;
 
 /**
- * A convolutional neural network for regression on images. Each row holds the pixels of one image.
+ * A convolutional neural network for regression. Use it to predict a number from small images. Each row holds the pixels
+ * of one image.
+ *
+ * Main options: `layers`, `image`, `maxIter`, `shift`, `flip`.
+ *
+ * Manual: Neural networks, in `perpetuum/docs/reference/neural-networks.md`.
  * @example const model = await new CNNRegressor({ layers: 'conv 16, pool, 64' }).fit(pixels, ages);
  */
 export const CNNRegressor = defineRegressor<CNNOptions>(cnn, { name: 'CNNRegressor' });

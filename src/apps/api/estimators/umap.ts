@@ -28,7 +28,7 @@ import { trainingCodes } from './fit-and-apply.ts';
 export type UMAPOptions = CommonOptions &
   NaturalSettings<typeof umap> &
   FixedOptions<'umap'> & {
-    /** Number of epochs; the same as `maxIter`. Default: 500 up to 10,000 rows, falling to 200 at 25,000. */
+    /** The same as `maxIter`: the number of epochs. Default: 500 up to 10,000 rows, falling to 200 at 25,000. */
     readonly nEpochs?: number;
   };
 
@@ -40,7 +40,12 @@ const getPlacer = cachePerModel(({ facts, tensors }) =>
   createPlacer(facts as never, createTensorLookup(tensors)),
 );
 
-/** A fitted UMAP. It keeps its training rows, and places new rows among them. */
+/**
+ * A fitted `UMAP`. `embedding` has the places of the training rows. The model keeps these rows, so `transform` can place
+ * new ones among them.
+ *
+ * Manual: UMAP, in `perpetuum/docs/reference/umap.md`.
+ */
 export class UMAPModel {
   readonly #predictor: Predictor<Float32Array>;
   readonly #queries: PointQueries;
@@ -126,7 +131,12 @@ function toModelOptions({ nEpochs, ...options }: UMAPOptions) {
 }
 
 /**
- * Uniform manifold approximation and projection: an embedding in a few dimensions that keeps neighbours together.
+ * Uniform manifold approximation and projection: an embedding in a few dimensions that keeps neighbours together. Use it
+ * to plot high-dimensional rows, or before a density-based clustering. With a `randomState`, the result is reproducible.
+ *
+ * Main options: `nNeighbors`, `minDist`, `nComponents`, `metric`.
+ *
+ * Manual: UMAP, in `perpetuum/docs/reference/umap.md`.
  * @example const points = await new UMAP({ metric: 'cosine', randomState: 42 }).fitTransform(vectors);
  */
 export const UMAP = defineUnsupervised<Transformer<UMAPOptions, UMAPModel>>(umap, UMAPModel, {

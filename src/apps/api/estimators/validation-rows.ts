@@ -46,7 +46,7 @@ export type FitCallOptions = WeightOptions &
      * both loss curves.
      */
     readonly evalSet?: LabelledData | object | undefined;
-    /** Has no effect: use the constructor's `onProgress`. */
+    /** Accepted and ignored: nothing is printed. Use the constructor's `onProgress`. */
     readonly verbose?: boolean | number;
     /** The same as `evalSet`, without the list of pairs. */
     readonly validation?: LabelledData | object | undefined;

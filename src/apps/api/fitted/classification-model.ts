@@ -80,7 +80,15 @@ function checkCalibrated(fitted: Fitted): void {
   throw new SystemError('ERR_CONFIG', `${model} predicts labels: ${formatForLibrary(reason)}`);
 }
 
-/** A fitted classifier. It holds no threads or files, and need not be closed. */
+/**
+ * A fitted classifier, as `fit` of any classifier and `load` return it. `predict` and `predictProba` take many rows,
+ * `predictOne` takes one synchronously, and `score` evaluates. It holds no threads or files, and need not be closed.
+ *
+ * All kinds of classifier share this class. A member that belongs to one kind, such as `coef` for linear models or
+ * `featureImportances` for trees, says so, and throws for the others.
+ *
+ * Manual: The TypeScript guide, in `perpetuum/docs/guide/typescript-api.md`.
+ */
 export class ClassificationModel<L extends ClassLabel = Label> {
   /** The class labels, in the order of the predicted probabilities. */
   readonly classes: readonly L[];

@@ -34,7 +34,11 @@ export function splitOutputs(y: LabelMatrix, width = y[0]?.length || 1): Record<
   return Object.fromEntries(columns.map((column, j) => [`y${j}`, column as LabelList]));
 }
 
-/** A fitted model with several outputs for each row. */
+/**
+ * A fitted model with several outputs for each row, as `fit` returns it for a two-dimensional `y`.
+ *
+ * Manual: The TypeScript guide, in `perpetuum/docs/guide/typescript-api.md`.
+ */
 export class MultiOutputModel<Output = number> {
   /** The model of each output, with its coefficients and explanations. `instanceof` gives its class. */
   readonly estimators: readonly TargetModel[];

@@ -89,7 +89,15 @@ function copyIntervals(predictions: Predictions): Steps<PredictionInterval[]> {
   });
 }
 
-/** A fitted regressor. It holds no threads or files, and need not be closed. */
+/**
+ * A fitted regressor, as `fit` of any regressor and `load` return it. `predict` takes many rows, `predictOne` takes one
+ * synchronously, and `score` evaluates. It holds no threads or files, and need not be closed.
+ *
+ * All kinds of regressor share this class. A member that belongs to one kind, such as `coef` for linear models or
+ * `featureImportances` for trees, says so, and throws for the others.
+ *
+ * Manual: The TypeScript guide, in `perpetuum/docs/guide/typescript-api.md`.
+ */
 export class RegressionModel {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;

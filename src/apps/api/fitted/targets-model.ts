@@ -48,7 +48,11 @@ export type PredictedTargets<Name extends string, Model> = Readonly<
 /** Makes the model of one target. */
 type ModelFactory<Model> = (fitted: Fitted) => Model;
 
-/** A fitted multi-output model, as `fitTargets` returns it. */
+/**
+ * A fitted multi-output model whose targets have names, as `fitTargets` returns it.
+ *
+ * Manual: The TypeScript guide, in `perpetuum/docs/guide/typescript-api.md`.
+ */
 export class TargetsModel<Name extends string = string, Model extends TargetModel = TargetModel> {
   /** Names of the targets. */
   readonly targets: readonly Name[];

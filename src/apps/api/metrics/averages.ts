@@ -31,7 +31,10 @@ export type AverageOptions = ClassMetricOptions & {
 };
 
 /** With `average: null`, a metric returns the score of each class. */
-export type PerClassOptions = Omit<AverageOptions, 'average'> & { readonly average: null };
+export type PerClassOptions = Omit<AverageOptions, 'average'> & {
+  /** `null` returns a list with the score of each class. */
+  readonly average: null;
+};
 
 type Counts = Readonly<Record<'support' | 'predicted' | 'truePositives', number>>;
 

@@ -7,7 +7,7 @@ import { isStream } from '../tables/sources.ts';
 
 /** The option that every asynchronous call takes. */
 export type AbortOptions = {
-  /** Cancels the call, which then rejects with ERR_ABORTED. The error's `cause` is the signal's reason. */
+  /** Cancels the call, which then rejects with ERR_ABORTED. The error's `cause` is the signal's reason. Default: none. */
   readonly signal?: AbortSignal | undefined;
 };
 

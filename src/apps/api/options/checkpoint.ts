@@ -7,7 +7,7 @@ export type CheckpointOptions = {
   readonly directory: string;
   /** Seconds between checkpoints. Default: 300. */
   readonly intervalSeconds?: number;
-  /** Starts from scratch, even if the directory has a checkpoint. */
+  /** Starts from scratch, even if the directory has a checkpoint. Default: false. */
   readonly fresh?: boolean;
   /** @deprecated Use `intervalSeconds`. */
   readonly everySeconds?: number;

@@ -8,7 +8,7 @@ export type ThresholdOptions = {
   readonly positive?: ClassLabel;
   /** Minimum probability at which the positive class is predicted, from 0 to 1. Default: 0.5. */
   readonly threshold?: number;
-  /** Misclassification costs, in any unit. The threshold with the lowest total cost on held-out rows is chosen. */
+  /** Misclassification costs, in any unit. The threshold with the lowest total cost on held-out rows is chosen. Default: none, so `threshold` applies. */
   readonly costs?: {
     /** Cost of a positive row that is predicted as negative. */
     readonly falseNegative: number;

@@ -106,7 +106,11 @@ export const fittedSteps = new WeakMap<object, FittedSteps>();
 /** The label column of each pipeline whose `fit` got its name. */
 const targets = new WeakMap<object, string>();
 
-/** A fitted pipeline. It transforms rows, and passes them to its final model. */
+/**
+ * A fitted pipeline. It transforms rows, and passes them to its final model. `namedSteps` has the fitted steps.
+ *
+ * Manual: Pipelines, in `perpetuum/docs/guide/pipelines.md`.
+ */
 export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   /** The fitted transformer. */
   readonly step: { transform(X: Input): Promise<unknown> };

@@ -32,7 +32,7 @@ type Prefixed<Prefix extends string, Params> = {
 export type PipelineParams<StepParams, ModelParams> = Prefixed<'step', StepParams> &
   Prefixed<'model', ModelParams>;
 
-/** A transformer and an estimator that are fitted, tuned and saved as one. */
+// What `pipeline` returns. The class below has the comment: an editor would join two.
 export interface Pipeline<Input, Y, P, Params = object, Parts = unknown> {
   /** The options of both parts, with the prefixes `step.` and `model.`. */
   readonly params: Params;
@@ -118,7 +118,10 @@ export interface NamedPipeline<
 }
 
 /**
- * The constructor takes named transformers and a final estimator. `perpetuum/tab` has only the type.
+ * Named transformers and a final estimator that are fitted, tuned and saved as one. Use it so that cross-validation fits
+ * each transformer on the training rows only, and predictions apply the same steps.
+ *
+ * Manual: Pipelines, in `perpetuum/docs/guide/pipelines.md`.
  * @example const model = await new Pipeline([['scale', new StandardScaler()], ['clf', new LogisticRegression()]]).fit(X, y);
  */
 export const Pipeline = StepPipeline as unknown as {

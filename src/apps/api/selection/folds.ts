@@ -76,7 +76,7 @@ export type FoldOptions = SplitRules &
   WeightOptions & {
     /** Number of folds, a splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. Default: 5, or the number of groups if that is less. */
     readonly cv?: number | FoldSource;
-    /** Prints a line to standard error after each fit. */
+    /** Prints a line to standard error after each fit. Default: false. */
     readonly verbose?: boolean | number;
     /** @deprecated Use `cv`. */
     readonly folds?: number;

@@ -68,7 +68,7 @@ export type LogisticRegressionCVOptions = Omit<LogisticRegressionOptions, 'C' | 
   SearchOptions & {
     /** The candidates for `C`, or their number between 1e-4 and 1e4. Default: 10. */
     readonly Cs?: number | readonly number[];
-    /** Candidates for `l1Ratio`. */
+    /** Candidates for `l1Ratio`. Default: only `l1Ratio` itself. */
     readonly l1Ratios?: readonly number[];
   };
 
@@ -201,7 +201,12 @@ function defineSearching<Instance extends { readonly params: object }>(
 type SearchingRegressor<Params> = Omit<Regressor<Params>, 'fitTargets'>;
 
 /**
- * A lasso whose `alpha` is chosen by cross-validation.
+ * A lasso whose `alpha` is chosen by cross-validation. Use it in place of a grid search over `Lasso`: it solves the whole
+ * regularization path at once.
+ *
+ * Main options: `alphas`, `cv`, `eps`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const { alpha, coef } = await new LassoCV({ cv: 5 }).fit(houses, 'price');
  */
 export const LassoCV = defineSearching<SearchingRegressor<LassoCVOptions>>(
@@ -211,7 +216,12 @@ export const LassoCV = defineSearching<SearchingRegressor<LassoCVOptions>>(
 );
 
 /**
- * An elastic net whose `alpha` and `l1Ratio` are chosen by cross-validation.
+ * An elastic net whose `alpha` and `l1Ratio` are chosen by cross-validation. Use it in place of a grid search over
+ * `ElasticNet`: it solves each regularization path at once.
+ *
+ * Main options: `l1Ratio`, `alphas`, `cv`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const { alpha, l1Ratio } = await new ElasticNetCV({ l1Ratio: [0.5, 1] }).fit(houses, 'price');
  */
 export const ElasticNetCV = defineSearching<SearchingRegressor<ElasticNetCVOptions>>(
@@ -221,8 +231,12 @@ export const ElasticNetCV = defineSearching<SearchingRegressor<ElasticNetCVOptio
 );
 
 /**
- * A ridge regression whose `alpha` is chosen by cross-validation, with five folds by default. The targets of a
- * two-dimensional `y` share it.
+ * A ridge regression whose `alpha` is chosen by cross-validation, with five folds by default. Use it in place of a grid
+ * search over `Ridge`. The targets of a two-dimensional `y` share one `alpha`.
+ *
+ * Main options: `alphas`, `cv`, `scoring`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const { alpha } = await new RidgeCV({ alphas: [0.1, 1, 10] }).fit(houses, 'price');
  */
 export const RidgeCV = defineSearching<SearchingRegressor<RidgeCVOptions>>(
@@ -233,7 +247,12 @@ export const RidgeCV = defineSearching<SearchingRegressor<RidgeCVOptions>>(
 );
 
 /**
- * A logistic regression whose `C` is chosen by cross-validation.
+ * A logistic regression whose `C` is chosen by cross-validation. Use it in place of a grid search over
+ * `LogisticRegression`.
+ *
+ * Main options: `Cs`, `l1Ratios`, `cv`, `scoring`.
+ *
+ * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const { C } = await new LogisticRegressionCV({ Cs: 5 }).fit(customers, 'churned');
  */
 export const LogisticRegressionCV = defineSearching<

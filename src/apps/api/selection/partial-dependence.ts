@@ -27,7 +27,7 @@ export type PartialDependenceOptions = WeightOptions &
     readonly customValues?: Readonly<Record<Feature, readonly GridValue[]>>;
     /** `'individual'` and `'both'` also return the curve of each row. Default: `'average'`. */
     readonly kind?: 'average' | 'individual' | 'both';
-    /** Default: `'predictProba'` for a classifier, and else `'predict'`. */
+    /** The model's method whose result is averaged. Default: `'predictProba'` for a classifier, and else `'predict'`. */
     readonly responseMethod?: 'predict' | 'predictProba' | 'decisionFunction';
   };
 

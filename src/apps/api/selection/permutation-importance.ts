@@ -50,7 +50,7 @@ export type PermutationImportanceOptions<Fitted = never> = WeightOptions &
     readonly nRepeats?: number;
     /** Random seed. Default: 1. */
     readonly randomState?: number;
-    /** Has no effect: predictions use the model's threads. */
+    /** Accepted and ignored: predictions use the model's threads. */
     readonly nJobs?: number;
   };
 

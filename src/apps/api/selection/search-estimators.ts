@@ -35,8 +35,35 @@ export type FittedSearch<Params, Fitted> = Omit<SearchResult<Params, Fitted>, 's
   Pick<Fitted, ((typeof delegated)[number] | 'classes') & keyof Fitted>;
 
 type RefitOptions = {
-  /** `false` skips the final fit, so there is no `bestEstimator`. With several metrics: the name of the one that decides, by default the first. */
+  /**
+   * Fits the best candidate to all rows. With `false` there is no `bestEstimator`, and the result cannot predict. With several
+   * metrics, a name selects the one that decides; otherwise the first does. Default: true.
+   */
   readonly refit?: boolean | string;
+};
+
+/** Options of `GridSearchCV`. */
+export type GridSearchCVOptions<Fitted = never> = GridOptions<Fitted> & RefitOptions;
+
+/** Options of `RandomizedSearchCV`. */
+export type RandomizedSearchCVOptions<Fitted = never> = SearchOptions<Fitted> & RefitOptions;
+
+/** One grid, or a list of grids that are all searched. */
+type Grids<Params> = Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[];
+type Spaces<Params> = SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[];
+
+type GridArguments<Params, Fitted extends Evaluated> = {
+  /** The estimator or pipeline to tune. */
+  readonly estimator: Estimator<Params, Fitted>;
+  /** A list of values for each option, or a list of such grids. */
+  readonly paramGrid: Grids<Params>;
+};
+
+type RandomizedArguments<Params, Fitted extends Evaluated> = {
+  /** The estimator or pipeline to tune. */
+  readonly estimator: Estimator<Params, Fitted>;
+  /** A list of values or a range for each option, or a list of such spaces. */
+  readonly paramDistributions: Spaces<Params>;
 };
 
 type SearchFit<Params, Fitted> = (
@@ -99,7 +126,13 @@ function createFit<Params, Fitted>(
 }
 
 /**
- * Cross-validates every combination of the listed values, like `gridSearch`.
+ * A grid search: cross-validates every combination of the listed values, and fits the best one to all rows. Use it to
+ * tune two or three options with a few values each. For more, use `RandomizedSearchCV`. The function `gridSearch` does
+ * the same in one call.
+ *
+ * Main options: `cv`, `scoring`, `refit`, `budget`.
+ *
+ * Manual: Hyperparameter tuning, in `perpetuum/docs/guide/hyperparameter-tuning.md`.
  * @example const search = await new GridSearchCV(new RandomForestClassifier(), { maxDepth: [4, 8] }, { cv: 3 }).fit(X, y);
  */
 export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
@@ -107,27 +140,24 @@ export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
   readonly fit: SearchFit<Params, Fitted>;
 
   constructor(
-    ...args:
-      | [
-          estimator: Estimator<Params, Fitted>,
-          paramGrid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[],
-          options?: GridOptions<NoInfer<Fitted>> & RefitOptions,
-        ]
-      | [
-          options: {
-            readonly estimator: Estimator<Params, Fitted>;
-            readonly paramGrid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[];
-          } & GridOptions<NoInfer<Fitted>> &
-            RefitOptions,
-        ]
-  ) {
+    estimator: Estimator<Params, Fitted>,
+    paramGrid: Grids<Params>,
+    options?: GridSearchCVOptions<NoInfer<Fitted>>,
+  );
+  constructor(options: GridArguments<Params, Fitted> & GridSearchCVOptions<NoInfer<Fitted>>);
+  constructor(...args: readonly unknown[]) {
     const kind = { name: 'GridSearchCV', method: 'grid' as const, keys: gridKeys };
     this.fit = createFit(kind, toPositional(args, 'paramGrid'));
   }
 }
 
 /**
- * Cross-validates random draws from lists and ranges, like `randomSearch`.
+ * A random search: cross-validates random draws from lists and ranges, and fits the best one to all rows. Use it to tune
+ * many options, or continuous ones, in a fixed number of fits. The function `randomSearch` does the same in one call.
+ *
+ * Main options: `nIter`, `cv`, `scoring`, `refit`, `budget`.
+ *
+ * Manual: Hyperparameter tuning, in `perpetuum/docs/guide/hyperparameter-tuning.md`.
  * @example const search = await new RandomizedSearchCV(new Ridge(), { alpha: { min: 0.01, max: 100, log: true } }).fit(X, y);
  */
 export class RandomizedSearchCV<Params extends object, Fitted extends Evaluated> {
@@ -135,24 +165,14 @@ export class RandomizedSearchCV<Params extends object, Fitted extends Evaluated>
   readonly fit: SearchFit<Params, Fitted>;
 
   constructor(
-    ...args:
-      | [
-          estimator: Estimator<Params, Fitted>,
-          paramDistributions:
-            | SearchSpace<NoInfer<Params>>
-            | readonly SearchSpace<NoInfer<Params>>[],
-          options?: SearchOptions<NoInfer<Fitted>> & RefitOptions,
-        ]
-      | [
-          options: {
-            readonly estimator: Estimator<Params, Fitted>;
-            readonly paramDistributions:
-              | SearchSpace<NoInfer<Params>>
-              | readonly SearchSpace<NoInfer<Params>>[];
-          } & SearchOptions<NoInfer<Fitted>> &
-            RefitOptions,
-        ]
-  ) {
+    estimator: Estimator<Params, Fitted>,
+    paramDistributions: Spaces<Params>,
+    options?: RandomizedSearchCVOptions<NoInfer<Fitted>>,
+  );
+  constructor(
+    options: RandomizedArguments<Params, Fitted> & RandomizedSearchCVOptions<NoInfer<Fitted>>,
+  );
+  constructor(...args: readonly unknown[]) {
     const kind = {
       name: 'RandomizedSearchCV',
       method: 'random' as const,

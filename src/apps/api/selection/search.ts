@@ -68,11 +68,11 @@ export type GridOptions<Fitted = never, Row = never> = FoldOptions & {
    * @example scoring: async (model, X, y) => f1Score(y, await model.predict(X))
    */
   readonly scoring?: Scorings<Fitted, Row>;
-  /** Also scores the training rows, for `cvResults.meanTrainScore`. */
+  /** Also scores the training rows, for `cvResults.meanTrainScore`. Default: false. */
   readonly returnTrainScore?: boolean;
   /** @deprecated Use `scoring`. */
   readonly by?: string;
-  /** Time after which no further trial starts: seconds, or a string such as `'10m'`. The final refit is not included. */
+  /** Time after which no further trial starts: seconds, or a string such as `'10m'`. The final refit is not included. Default: no limit. */
   readonly budget?: number | string;
   /** Number of threads that the trials share. Default: the estimator's `threads`, or one per core. */
   readonly threads?: number;

@@ -185,13 +185,21 @@ const defineKFold = (name: string, { isStratified = false, isGrouped = false } =
   );
 
 /**
- * K-fold splits: consecutive rows, unless `shuffle` is set.
+ * K-fold splits: consecutive rows, unless `shuffle` is set. Use it as `cv` when the rows are independent.
+ *
+ * Main options: `nSplits`, `shuffle`, `randomState`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example const folds = new KFold({ nSplits: 3, shuffle: true }).split(X);
  */
 export const KFold: SplitterClass<KFoldOptions> = defineKFold('KFold');
 
 /**
- * K-fold splits that keep the class proportions.
+ * K-fold splits that keep the class proportions. Use it as `cv` for classification, above all with a rare class.
+ *
+ * Main options: `nSplits`, `shuffle`, `randomState`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example await crossValScore(new LogisticRegression(), X, y, { cv: new StratifiedKFold({ shuffle: true }) });
  */
 export const StratifiedKFold: SplitterClass<KFoldOptions> = defineKFold('StratifiedKFold', {
@@ -199,7 +207,12 @@ export const StratifiedKFold: SplitterClass<KFoldOptions> = defineKFold('Stratif
 });
 
 /**
- * K-fold splits that keep the rows of a group in one fold.
+ * K-fold splits that keep the rows of a group in one fold. Use it as `cv` when rows share a source, such as a patient,
+ * and the model must work for new ones.
+ *
+ * Main options: `nSplits`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example await crossValScore(new Ridge(), customers, 'months', { cv: new GroupKFold({ nSplits: 3 }), groups: 'plan' });
  */
 export const GroupKFold: SplitterClass<KFoldOptions> = defineKFold('GroupKFold', {
@@ -207,7 +220,12 @@ export const GroupKFold: SplitterClass<KFoldOptions> = defineKFold('GroupKFold',
 });
 
 /**
- * Like `GroupKFold`, and keeps the class proportions as far as the groups allow.
+ * Like `GroupKFold`, and keeps the class proportions as far as the groups allow. Use it as `cv` for classification with
+ * groups.
+ *
+ * Main options: `nSplits`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example const folds = new StratifiedGroupKFold({ nSplits: 3 }).split(customers, 'churned', 'plan');
  */
 export const StratifiedGroupKFold: SplitterClass<KFoldOptions> = defineKFold(
@@ -216,7 +234,12 @@ export const StratifiedGroupKFold: SplitterClass<KFoldOptions> = defineKFold(
 );
 
 /**
- * Splits rows that are in time order: each fold trains on the rows before its test set.
+ * Splits rows that are in time order: each fold trains on the rows before its test set. Use it as `cv` when the model
+ * will predict the future.
+ *
+ * Main options: `nSplits`, `testSize`, `gap`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example await crossValScore(new Ridge(), X, y, { cv: new TimeSeriesSplit({ nSplits: 4, gap: 7 }) });
  */
 export const TimeSeriesSplit: SplitterClass<TimeSeriesSplitOptions> =
@@ -294,13 +317,22 @@ const defineShuffleSplit = (name: string, { isStratified = false } = {}) =>
   );
 
 /**
- * Independent random splits, whose test sets may overlap.
+ * Independent random splits, whose test sets may overlap. Use it as `cv` to choose the number of splits and their size
+ * separately.
+ *
+ * Main options: `nSplits`, `testSize`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example await crossValScore(new Ridge(), X, y, { cv: new ShuffleSplit({ nSplits: 3, testSize: 0.25 }) });
  */
 export const ShuffleSplit: SplitterClass<ShuffleSplitOptions> = defineShuffleSplit('ShuffleSplit');
 
 /**
- * Like `ShuffleSplit`, and keeps the class proportions.
+ * Like `ShuffleSplit`, and keeps the class proportions. Use it as `cv` for classification.
+ *
+ * Main options: `nSplits`, `testSize`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example const splits = new StratifiedShuffleSplit({ nSplits: 3 }).split(customers, 'churned');
  */
 export const StratifiedShuffleSplit: SplitterClass<ShuffleSplitOptions> = defineShuffleSplit(
@@ -309,7 +341,10 @@ export const StratifiedShuffleSplit: SplitterClass<ShuffleSplitOptions> = define
 );
 
 /**
- * A fold for each row, which is its only test row. R² and AUC are undefined there, so choose another `scoring`.
+ * A fold for each row, which is its only test row. Use it as `cv` on very few rows: it fits one model for each. R² and
+ * AUC are undefined on one row, so choose another `scoring`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example const folds = new LeaveOneOut().split(X);
  */
 export class LeaveOneOut {
@@ -363,13 +398,22 @@ function defineRepeated(
 }
 
 /**
- * Repeats `KFold`, with another shuffle each time.
+ * Repeats `KFold`, with another shuffle each time. Use it as `cv` for a steadier estimate on a small table.
+ *
+ * Main options: `nSplits`, `nRepeats`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example const folds = new RepeatedKFold({ nSplits: 3, nRepeats: 2 }).split(X);
  */
 export const RepeatedKFold = defineRepeated(KFold);
 
 /**
- * Repeats `StratifiedKFold`, with another shuffle each time.
+ * Repeats `StratifiedKFold`, with another shuffle each time. Use it as `cv` for a steadier estimate of a classifier on a
+ * small table.
+ *
+ * Main options: `nSplits`, `nRepeats`.
+ *
+ * Manual: Evaluation and cross-validation, in `perpetuum/docs/guide/evaluation-and-cross-validation.md`.
  * @example const folds = new RepeatedStratifiedKFold({ nSplits: 3, nRepeats: 2 }).split(customers, 'churned');
  */
 export const RepeatedStratifiedKFold = defineRepeated(StratifiedKFold);

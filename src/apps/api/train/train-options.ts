@@ -15,7 +15,7 @@ export type ReadOptions = Omit<ReadValues, 'target'>;
 export type TrainSearchOptions<Value = ScalarOptions[string]> = {
   /** A list of values or a range for each option to tune, such as `{ maxDepth: [4, 6], subsample: { min: 0.5, max: 1 } }`. */
   readonly space: Readonly<Record<string, readonly Value[] | SearchRange>>;
-  /** Time after which no further trial starts: seconds, or a string such as `'10m'`. */
+  /** Time after which no further trial starts: seconds, or a string such as `'10m'`. Default: no limit. */
   readonly budget?: number | string;
   /** @deprecated Use `scoring`. */
   readonly by?: string;
@@ -29,7 +29,8 @@ export type TrainSearchOptions<Value = ScalarOptions[string]> = {
 export type ClusterOptions = {
   /**
    * The hosts to train on: a number of processes on this machine, or names such as `['a:8', 'b:8']` with their numbers
-   * of threads. Other machines need Node.js, an ssh login without a password, and the data at the same path.
+   * of threads. Other machines need Node.js, and an ssh login without a password. A host that lacks the data fetches it
+   * from rank 0, except in a search. Default: this process alone.
    */
   readonly hosts?: number | readonly string[];
 } & WrittenOptions<typeof job.launchOptions & typeof job.networkOptions>;
@@ -42,19 +43,19 @@ export type TrainFilesOptions<Value = ScalarOptions[string]> = ReadOptions &
     readonly model: string;
     /** Paths or URLs of the training data. */
     readonly data: string | readonly string[];
-    /** The model's hyperparameters, such as `{ hiddenLayerSizes: [64, 32] }`. Names may also be in kebab case. */
+    /** The model's hyperparameters, such as `{ hiddenLayerSizes: [64, 32] }`. Names may also be in kebab case. Default: those of the model. */
     readonly options?: Readonly<Record<string, Value>>;
-    /** Column with the sample weights. */
+    /** Column with the sample weights. Default: equal weights. */
     readonly sampleWeight?: string;
-    /** Tunes hyperparameters before the training. The result's `search` lists the candidates. */
+    /** Tunes hyperparameters before the training. The result's `search` lists the candidates. Default: no search. */
     readonly search?: TrainSearchOptions<Value>;
-    /** Evaluates on this fraction of the rows, between 0 and 1. The saved model is trained on all rows. */
+    /** Evaluates on this fraction of the rows, between 0 and 1. The saved model is trained on all rows. Default: no evaluation. */
     readonly testSize?: number;
-    /** Directory for checkpoints. After an interruption, the same call resumes from them. */
+    /** Directory for checkpoints. After an interruption, the same call resumes from them. Default: no checkpoints. */
     readonly checkpoint?: string | CheckpointOptions;
-    /** Like `threads`; -1 is all cores. */
+    /** The same as `threads`. -1 is one per core. */
     readonly nJobs?: number;
-    /** Cancels the run, which then rejects with ERR_ABORTED. */
+    /** Cancels the run, which then rejects with ERR_ABORTED. Default: none. */
     readonly signal?: AbortSignal | undefined;
     /** Called with progress reports, notes and warnings. */
     onEvent?(event: JobEvent): void;
