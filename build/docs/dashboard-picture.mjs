@@ -34,12 +34,15 @@ export async function dashboard() {
   copyFileSync(join(root, 'examples/data/digits.csv.gz'), join(folder, 'digits.csv.gz'));
   const source = readFileSync(join(root, 'test/programs/straggling-program.ts'), 'utf8');
   const { code } = await transform(source, { loader: 'ts' });
-  writeFileSync(join(folder, 'classifier.mjs'), code.replace('../../src/index.ts', 'perpetuum'));
+  writeFileSync(
+    join(folder, 'classifier.mjs'),
+    code.replace(/\.\.\/\.\.\/src\/[^"']+/, 'perpetuum'),
+  );
   const { run, address } = startRun(folder);
   try {
     await takeScreenshots('dashboard', { width: 1200, height: 760 }, async (page) => {
       await page.goto(await address);
-      await page.getByText('is a straggler').waitFor();
+      await page.getByText('is a straggler').waitFor({ timeout: 120_000 });
       // Enough passes for a curve.
       await page.waitForTimeout(15_000);
     });

@@ -4,7 +4,17 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { BoostingRegressor, Cnn, Kmeans, Lda, LogisticRegression, Mf, Pca, close } from 'perpetuum';
+import {
+  BoostingRegressor,
+  Cnn,
+  Kmeans,
+  Lda,
+  LogisticRegression,
+  MatrixFactorization,
+  UMAP,
+  close,
+  readTable as readLoans,
+} from 'perpetuum';
 import { dashboard } from './dashboard-picture.mjs';
 import { flame } from './flame-picture.mjs';
 import { embeddings } from './map-picture.mjs';
@@ -147,15 +157,22 @@ async function prices() {
   return intervals.length;
 }
 
-/** Books, placed by their factors: near each other when the same readers like them. */
-async function books() {
-  const ratings = readTable('books.csv').map(({ reader, book }) => ({
-    user: reader,
-    item: book,
-    rating: 1,
+/** The genres that the synthetic readers have a taste for, with their books, the best known first. */
+function readGenres() {
+  // Importing the script would write the data again.
+  const script = readExample('make-books.mjs').join('\n');
+  return [...script.matchAll(/^ {2}'?([a-z ]+)'?:\n +['"](.*)['"],$/gm)].map(([, name, list]) => ({
+    name,
+    titles: list.split('|'),
   }));
-  const model = await new Mf({ implicit: true }).fit(ratings);
-  const titles = [...new Set(ratings.map(({ item }) => item))];
+}
+
+/** Books in the colours of their genres, placed by the similarities of the tutorial's model. */
+async function books() {
+  const loans = await readLoans(join(root, 'examples/data/books.csv'));
+  const model = await new MatrixFactorization().fit(loans);
+  const genres = readGenres();
+  const titles = genres.flatMap((genre) => genre.titles);
   const near = await Promise.all(
     titles.map((title) => model.similarItems(title, { top: titles.length })),
   );
@@ -163,38 +180,54 @@ async function books() {
     const scores = new Map(list.map(({ item, score }) => [item, score]));
     return titles.map((title, j) => (i === j ? 1 : (scores.get(title) ?? 0)));
   });
-  const coordinates = await (await new Pca({ components: 2 }).fit(rows)).transform(rows);
-  const range = (at) =>
-    coordinates.reduce(
-      ([low, upper], point) => [Math.min(low, point[at]), Math.max(upper, point[at])],
-      [Infinity, -Infinity],
-    );
-  const [[west, east], [south, north]] = [range(0), range(1)];
+  const points = await new UMAP({ nNeighbors: 30, minDist: 0.8 }).fitTransform(rows);
+  const box = { left: 50, top: 36, right: width - 12, bottom: 316 };
+  const [x, y] = [
+    [box.left + 70, box.right - 70],
+    [box.bottom - 36, box.top + 34],
+  ].map((pixels, i) => {
+    const values = points.map((point) => point[i]);
+    return scaleLinearly([Math.min(...values), Math.max(...values)], pixels);
+  });
+  const locate = (title) => [x, y].map((scale, i) => scale(points[titles.indexOf(title)][i]));
   const named = [
-    'Dune',
-    'Neuromancer',
-    'The Hobbit',
-    'Mort',
-    'Rebecca',
-    'The Big Sleep',
-    'Emma',
-    'Jane Eyre',
-    'Cosmos',
-    'Chaos',
-    'Good Omens',
-    'Catch-22',
+    ['Dune', -1],
+    ['Murder on the Orient Express', 1],
   ];
-  const at = (point) => [
-    60 + (width - 190) * ((point[0] - west) / (east - west)),
-    24 + 270 * ((north - point[1]) / (north - south)),
-  ];
-  draw('recommendations', 320, ({ ink, hues }) => [
-    dots(coordinates.map(at), { fill: hues[0], size: 8, opacity: 0.6 }),
-    named.map((title) => {
-      const [x, y] = at(coordinates[titles.indexOf(title)]);
-      return text(x + 8, y + 4, title, { fill: ink, size: 12 });
+  draw('recommendations', box.bottom + 44, (theme) => [
+    axes(
+      box,
+      {
+        x: { title: 'UMAP dimension 1 (no unit)', ticks: [], locate: x },
+        y: { title: 'UMAP dimension 2', ticks: [], locate: y, margin: 16 },
+      },
+      theme,
+    ),
+    genres.map((genre, i) =>
+      dots(genre.titles.map(locate), { fill: theme.hues[i], size: 9, opacity: 0.85 }),
+    ),
+    named.map(([title, side]) => {
+      // The label goes above or below all dots nearby.
+      const [u, v] = locate(title);
+      const nearby = titles
+        .map(locate)
+        .filter(([p, q]) => Math.abs(p - u) < 100 && Math.abs(q - v) < 50);
+      const end = side * (14 + Math.max(...nearby.map(([, q]) => side * q)));
+      return [
+        lines([[u, v, u, end]], { fill: theme.ink }),
+        text(u, end + 4 + 8 * side, title, { fill: theme.ink, anchor: 'middle', size: 12 }),
+      ];
     }),
+    legend(
+      box.left,
+      18,
+      genres.map(({ name }, i) => [dotMark(theme.hues[i]), name]),
+      { fill: theme.ink },
+    ),
   ]);
+  const findGenre = (title) => genres.find((genre) => genre.titles.includes(title));
+  const hits = titles.filter((title, i) => findGenre(near[i][0].item) === findGenre(title));
+  return `the most similar book is of the same genre for ${hits.length} of ${titles.length}`;
 }
 
 /** Shares of topics in the speeches of presidents, by decades. */
@@ -239,7 +272,7 @@ async function topics() {
       const mark = (u, v) => lines([[u - 7, v, u + 7, v]], { fill, size: 3 });
       return [
         `<polyline points="${points.map(([decade, share]) => `${round(x(decade))},${round(y(share))}`).join(' ')}" fill="none" stroke="${fill}" stroke-width="2.5" stroke-linejoin="round"/>`,
-        legend(box.left + 232 * (i % 3), 16 + 20 * Math.floor(i / 3), [[mark, words]], {
+        legend(box.left + 220 * (i % 3), 16 + 20 * Math.floor(i / 3), [[mark, words]], {
           fill: theme.ink,
         }),
       ];
