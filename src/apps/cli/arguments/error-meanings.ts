@@ -18,7 +18,7 @@ export const errorMeanings: Readonly<Record<ErrorCode, Meaning>> = {
   },
   ERR_LIMIT: {
     when: 'a limit was exceeded, or memory or disk is full',
-    remedy: 'use less data, a lower rank or fewer threads; free up space',
+    remedy: 'use less data, fewer components or fewer threads; free up space',
   },
   ERR_CONFIG: {
     when: 'an option or argument is invalid',
@@ -26,13 +26,13 @@ export const errorMeanings: Readonly<Record<ErrorCode, Meaning>> = {
   },
   ERR_DATA: {
     when: 'invalid input data; the message gives file:line:column, the rule and the text found',
-    remedy: 'correct the file',
+    remedy: 'correct the file, or the options for reading it',
   },
   ERR_PEER_LOST: {
     when:
       'another host exited, stopped responding or is unreachable; the message gives rank, ' +
       'host and clock',
-    remedy: "check that host's memory, network and sshd",
+    remedy: 'check that all hosts can reach each other, and that this one has enough memory',
   },
   ERR_NOT_FINITE: {
     when: 'training diverged; the message gives table, row and clock',
@@ -50,7 +50,7 @@ export const errorMeanings: Readonly<Record<ErrorCode, Meaning>> = {
   },
   ERR_CHECKPOINT: {
     when: 'a saved model or checkpoint is missing, corrupt or from another version; a recording is from another version',
-    remedy: 'retrain and save the model; --fresh discards checkpoints',
+    remedy: 'check the path, or train the model again; --fresh discards checkpoints',
   },
   ERR_DEADLINE: {
     when: '--deadline expired before there was a result',
@@ -58,6 +58,6 @@ export const errorMeanings: Readonly<Record<ErrorCode, Meaning>> = {
   },
   ERR_ABORTED: {
     when: 'stopped by a signal, or by the AbortSignal of a call',
-    remedy: '',
+    remedy: 'nothing, if you stopped it; with --checkpoint, the same command resumes',
   },
 };

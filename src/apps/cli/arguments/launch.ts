@@ -133,7 +133,8 @@ export const launch = defineWrapperCommand({
     'HOSTS is --local N, -H a:2,b:2 or --hosts FILE; --kubernetes N prints a manifest.',
     'Starts one process per host, locally or over SSH, and runs the command after `--`. ' +
       "Perpetuum's code is sent over the connection, so a host needs only Node.js and " +
-      'passwordless SSH. Data and custom algorithms must be at the same path on each host. ' +
+      'passwordless SSH. Training data that only rank 0 has is fetched from there, except in a ' +
+      'search. A custom algorithm must be at the same path on each host. ' +
       'The first host is rank 0: it prints the result and saves the model. Host output is ' +
       'prefixed with [rank host]. Ctrl-C stops all hosts; a second Ctrl-C kills them.',
     'predict and recommend --all-users need --out FOLDER/, to which each host writes its parts.',

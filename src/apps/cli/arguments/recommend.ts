@@ -36,9 +36,8 @@ export const recommend = defineCommand({
   ],
   about: [
     'MODELDIR is a model saved by perpetuum train mf --out, or by a custom algorithm of ratings. ' +
-      'Prints the items with the ' +
-      'highest predicted scores. Unknown users get the top-rated items, with mean ratings ' +
-      'shrunk for rarely rated items. Write an ID that starts with a dash as --user=-ID. ' +
+      'Prints the items that each user is most likely to choose and to like. Unknown users get ' +
+      'the best items for an average user. Write an ID that starts with a dash as --user=-ID. ' +
       '--ratings folds in the ratings of new users; --item lists similar items.',
   ],
   everyday: [

@@ -79,7 +79,8 @@ export const simulate = defineWrapperCommand({
   usage: ['simulate [options] -- train MODEL …'],
   about: [
     'Predicts whether more hosts will help: times the real training on 1, 2 and 8 simulated ' +
-      'hosts, for at most about 30 s each, and extrapolates to 64. The network is this ' +
+      'hosts, and extrapolates to 64. A long training is cut short after 30 s on one host, or ' +
+      'after 150 s if it runs until it converges. The network is this ' +
       "machine's loopback, unless --bandwidth and --latency describe a slower one. " +
       `${policyOptions.map((name) => `--${name}`).join(', ')} skip the prediction.`,
     'It also trains once per consistency policy, starting with bsp, in a single thread. The ' +

@@ -16,7 +16,7 @@ export const topics = defineCommand({
   summary: 'shows the topics of a saved model',
   usage: ['topics MODELDIR [FILE…] [options]'],
   about: [
-    'MODELDIR is a model saved by perpetuum train lda (or medlda) --out. FILE is the ' +
+    'MODELDIR is a model saved by perpetuum train lda --out, or by medlda. FILE is the ' +
       'training corpus, which is needed for document titles and dates.',
   ],
   everyday: ['by', 'words', 'show', 'topic', 'page', 'title', 'json'],
@@ -26,7 +26,7 @@ export const topics = defineCommand({
     'topics model speeches.csv --page topics.html',
   ],
   options: {
-    coherence: switchFlag('compute topic coherence (NPMI); needs DATA'),
+    coherence: switchFlag('compute topic coherence (NPMI); needs FILE'),
     by: choice(
       'word ranking; weight: most frequent; lift: most distinctive; relevance: a mix of both',
       ['relevance', 'weight', 'lift'],
