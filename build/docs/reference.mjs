@@ -1,104 +1,78 @@
 // Writes options, errors and limits into the manual, from the code. `npm run build` writes it into the pages, and so
-// does `node build/docs/reference.mjs`; with --check it only names the pages that would change.
+// does `node build/docs/reference.mjs`. With --check it only names the pages that would change, the commands and
+// options that no page has, and wrong TypeScript names in the other tables of the reference.
 //
-//   <!-- options SUBJECT…: NAME… -->     a table of these options of models or of a command, by the texts of --help
-//   <!-- options SUBJECT… -->            a table of all other options, which no table of the page names
+//   <!-- options MODEL…: NAME… -->       a table of these options of models, by the texts of --help
+//   <!-- options MODEL… -->              a table of all other options, which no table of the page names
 //   <!-- formula MODEL -->               its objective
 //   <!-- commands -->                    a table of all commands
+//   <!-- command NAME -->                its usage, help and options
+//   <!-- group TITLE -->                 a table of a group of options in `train --help all`
 //   <!-- errors -->                      a table of all error codes
 //   <!-- host-limits -->                 a table of the options that several hosts cannot carry out together
 //   <!-- end -->
 //   64 <!-- workersMax -->               a number of src/base/limits.ts
 //
-// Existing links on the name of an option or command are preserved.
+// Existing links on the name of an option or an error code are preserved.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readCatalogue } from '../bundles/catalogue.mjs';
-import { skipDynamicImports, importSource } from '../bundles/import-source.mjs';
 import { root } from '../setup.mjs';
+import {
+  commandLines,
+  commandListLines,
+  findMissingCommands,
+  groupLines,
+} from './command-reference.mjs';
+import { declared } from './declared-options.mjs';
 import { hostLimits } from './host-limits.mjs';
+import { findWrongNames } from './library-names.mjs';
+import { code, formatLink, formatTable, groupDigits } from './markdown.mjs';
+import { findMissingModelOptions, formulaLines, modelOptionLines } from './model-reference.mjs';
+import { markCode } from './option-tables.mjs';
 
-const sources = [
-  'src/apps/cli/arguments/commands.ts',
-  'src/apps/cli/arguments/help.ts',
-  'src/apps/cli/arguments/error-meanings.ts',
-  'src/base/errors.ts',
-  'src/base/limits.ts',
-];
-const modules = await Promise.all(
-  sources.map((path) => importSource(join(root, path), {}, [skipDynamicImports])),
-);
-const exported = Object.assign({}, ...modules);
-const catalogue = await readCatalogue();
-const { formatDefault, errorMeanings, commandEntries, exitCodeOf, limits } = exported;
-const { describeAliases, specializeOption, listCommandOptions, formatOptionSyntax } = exported;
-const training = listCommandOptions('train');
-const choices = new Set(
-  [...training, ...catalogue.flatMap(({ options }) => options)].flatMap(
-    (option) => option.choices ?? [],
-  ),
-);
+const { errorMeanings, exitCodeOf, limits } = declared;
 
-const code = (text) => `\`${text}\``;
-/** Writes 100000 as 100,000, but leaves dates and fractions unchanged. */
-const groupDigits = (text) =>
-  text.replaceAll(/(?<![\d./-])\d{4,}/g, (digits) => Number(digits).toLocaleString('en-US'));
-
-/** Only such limits are written into the tables: limits of shares are obvious, and larger ones only catch mistakes. */
-const isDocumentedLimit = (limit) => limit > 1 && limit < 1e6;
-
-/** Choices that the help does not explain. */
-function listUnexplainedChoices({ choices: optionChoices = [], help, default: defaultValue }) {
-  const explained = optionChoices.filter(
-    (each) => help.includes(`${each}:`) || each === defaultValue,
+const errorLines = ({ links }) =>
+  formatTable(
+    ['code', 'exit code', 'when', 'what to do'],
+    Object.entries(errorMeanings).map(([name, { when, remedy }]) => [
+      formatLink(code(name), links.get(name)),
+      String(exitCodeOf(name)),
+      markCode(when),
+      markCode(remedy),
+    ]),
   );
-  return explained.length === optionChoices.length ? [] : [optionChoices.map(code).join(', ')];
+
+function hostLimitLines() {
+  const outcomes = { alone: 'rank 0 trains alone', refused: code('ERR_CONFIG') };
+  return formatTable(
+    ['option', 'models', 'on several hosts', 'reason'],
+    hostLimits.map(({ options, models, outcome, reason }) => [
+      code(options),
+      models.map(code).join(', '),
+      outcomes[outcome],
+      reason,
+    ]),
+  );
 }
 
-/** Marks options with their values, and choices before a colon, as code. */
-const markCode = (text, optionChoices = []) =>
-  text
-    .replaceAll(/--[a-z][\w-]*(?: ([\w-]+))?/g, (all, next) =>
-      next === undefined || choices.has(next) ? code(all) : `${code(all.split(' ')[0])} ${next}`,
-    )
-    .replaceAll(/(?<=^|[ ;])([\w+-]+)(?=:)/g, (word) =>
-      optionChoices.includes(word) ? code(word) : word,
-    );
+const writers = {
+  options: modelOptionLines,
+  formula: formulaLines,
+  commands: commandListLines,
+  command: commandLines,
+  group: groupLines,
+  errors: errorLines,
+  'host-limits': hostLimitLines,
+};
 
-function formatCells(option) {
-  const { type, help, choices: optionChoices } = option;
-  const name = formatOptionSyntax(type === 'choice' ? { ...option, type: 'switch' } : option);
-  const defaultValue = formatDefault(option) ?? (type === 'boolean' ? 'no' : '');
-  const maxNote = isDocumentedLimit(option.maximum) ? [`at most ${option.maximum}`] : [];
-  const notes = [
-    ...maxNote,
-    ...listUnexplainedChoices(option),
-    ...describeAliases(option).map((text) => markCode(text)),
-  ].map((fact) => ` (${fact})`);
-  return [
-    name.split(', ').map(code).join(', '),
-    optionChoices?.includes(defaultValue) ? code(defaultValue) : markCode(defaultValue),
-    markCode(help, optionChoices) + notes.join(''),
-  ].map(groupDigits);
-}
+/** A marker, the generated text, and `<!-- end -->`. */
+const markerPattern = new RegExp(
+  `^<!-- (${Object.keys(writers).join('|')})(?: ([^:\\n]+?))?(?:: (.+?))? -->\\n([^]*?)^<!-- end -->$`,
+  'gm',
+);
 
-/** Options by name, of a model or a command. */
-function indexOptions(subject) {
-  const model = catalogue.find(({ name }) => name === subject);
-  const options = model
-    ? [...model.options, ...training.map((option) => specializeOption(model, option))]
-    : listCommandOptions(subject);
-  return new Map(options.toReversed().map((option) => [option.name, option]));
-}
-
-/** Names of all options of a subject that no table of the page names. */
-function listUnlistedOptions(subject, named) {
-  const model = catalogue.find(({ name }) => name === subject);
-  const optionNames = (model ? model.options : listCommandOptions(subject)).map(({ name }) => name);
-  const hasPasses = model?.tolerance !== undefined || model?.everyday?.includes('max-iter');
-  const ends = [...(hasPasses ? ['max-iter'] : []), ...(model?.tolerance ? ['tol'] : [])];
-  return [...optionNames, ...ends].filter((name) => !named.has(name));
-}
+const splitWords = (text = '') => text.split(' ').filter(Boolean);
 
 /** Links on names in the first column of a table. */
 function parseLinks(rows) {
@@ -106,96 +80,22 @@ function parseLinks(rows) {
   return new Map(Array.from(matches, ([, name, target]) => [name, target]));
 }
 
-const formatLink = (title, target) => (target === undefined ? title : `[${title}](${target})`);
+const parseMarker = ([, kind, subjects, names, before]) => ({
+  kind,
+  subjects: splitWords(subjects),
+  names: splitWords(names),
+  links: parseLinks(before),
+});
 
-/** Rows of an option: one, unless it differs between the subjects. */
-function formatRows(name, subjects, links) {
-  const owners = new Map();
-  for (const subject of subjects) {
-    const option = indexOptions(subject).get(name);
-    if (option === undefined) continue;
-    const key = JSON.stringify(formatCells(option));
-    owners.set(key, [...(owners.get(key) ?? []), subject]);
-  }
-  if (owners.size === 0) throw new Error(`${subjects.join(', ')} have no option ${name}`);
-  return Array.from(owners, ([key, owningSubjects]) => {
-    const [title, ...rest] = JSON.parse(key);
-    const ownerNote =
-      owningSubjects.length < subjects.length ? ` (${owningSubjects.join(', ')})` : '';
-    const cells = [formatLink(title, links.get(name)) + ownerNote, ...rest];
-    const line = cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ');
-    return `| ${line} |`.replaceAll('|  |', '| |');
-  });
-}
-
-const splitWords = (text = '') => text.split(' ').filter(Boolean);
-
-/** Markers in a page: `<!-- options SUBJECT…: NAME… -->`, the generated text, `<!-- end -->`. */
-const markerPattern =
-  /^<!-- (options|formula|commands|errors|host-limits)(?: ([^:\n]+?))?(?:: (.+?))? -->\n([^]*?)^<!-- end -->$/gm;
-
-function optionLines({ subjects, names, links, named }) {
-  const others = subjects.flatMap((subject) => listUnlistedOptions(subject, named.get(subject)));
-  const listed = names.length > 0 ? names : [...new Set(others)];
-  const lines = listed.flatMap((name) => formatRows(name, subjects, links));
-  return ['| option | default | |', '|---|---|---|', ...lines];
-}
-
-function formulaLines({ subjects: [name] }) {
-  const { formula } = catalogue.find((model) => model.name === name);
-  return formula.split('\n').map((line) => `    ${line}`);
-}
-
-function commandLines({ links }) {
-  const lines = commandEntries.map(([usage, text]) => {
-    return `| ${formatLink(code(usage), links.get(usage.split(' ')[0]))} | ${text} |`;
-  });
-  return ['| command | |', '|---|---|', ...lines];
-}
-
-function errorLines() {
-  const lines = Object.entries(errorMeanings).map(([name, { when, remedy }]) =>
-    `| ${code(name)} | ${exitCodeOf(name)} | ${markCode(when)} | ${markCode(remedy)} |`.replace(
-      '|  |',
-      '| |',
-    ),
-  );
-  return ['| code | exit | when | what to do |', '|---|---|---|---|', ...lines];
-}
-
-function hostLimitLines() {
-  const outcomes = { alone: 'rank 0 trains alone', refused: code('ERR_CONFIG') };
-  const lines = hostLimits.map(({ options, models, outcome, reason }) => {
-    return `| ${code(options)} | ${models.map(code).join(', ')} | ${outcomes[outcome]} | ${reason} |`;
-  });
-  return ['| option | models | on several hosts | reason |', '|---|---|---|---|', ...lines];
-}
-
-const writers = {
-  options: optionLines,
-  formula: formulaLines,
-  commands: commandLines,
-  errors: errorLines,
-  'host-limits': hostLimitLines,
-};
+const listMarkers = (page) => Array.from(page.matchAll(markerPattern), parseMarker);
 
 /** Replaces the contents of all markers in a page. */
 function fillMarkers(page) {
-  const named = new Map();
-  for (const [, , subjects, names] of page.matchAll(markerPattern)) {
-    for (const subject of splitWords(subjects)) {
-      named.set(subject, new Set([...(named.get(subject) ?? []), ...splitWords(names)]));
-    }
-  }
-  return page.replaceAll(markerPattern, (all, kind, subjects, names, before) => {
-    const request = {
-      subjects: splitWords(subjects),
-      names: splitWords(names),
-      links: parseLinks(before),
-      named,
-    };
-    const head = all.slice(0, all.indexOf('\n'));
-    return [head, '', ...writers[kind](request), '', '<!-- end -->'].join('\n');
+  const markers = listMarkers(page);
+  return page.replaceAll(markerPattern, (...match) => {
+    const [head] = match[0].split('\n', 1);
+    const marker = parseMarker(match);
+    return [head, '', ...writers[marker.kind](marker, markers), '', '<!-- end -->'].join('\n');
   });
 }
 
@@ -221,22 +121,38 @@ const fillLimits = (page) =>
     limitText(name),
   );
 
+const folder = join(root, 'docs');
+
+const readPages = (below = folder) =>
+  readdirSync(below, { recursive: true })
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => ({ name, page: readFileSync(join(below, name), 'utf8') }));
+
 /** Returns the names of the pages whose tables have changed, and rewrites these pages unless `check` is set. */
 export function writeReference({ check = false } = {}) {
-  const folder = join(root, 'docs');
-  const pages = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('.md'));
-  return pages.filter((name) => {
-    const path = join(folder, name);
-    const page = readFileSync(path, 'utf8');
+  return readPages().flatMap(({ name, page }) => {
     const text = fillLimits(fillMarkers(page));
-    if (text !== page && !check) writeFileSync(path, text);
-    return text !== page;
+    if (text !== page && !check) writeFileSync(join(folder, name), text);
+    return text === page ? [] : name;
   });
+}
+
+/** Problems of the reference that rewriting its blocks does not solve. */
+function findProblems() {
+  const pages = readPages(join(folder, 'reference'));
+  const markers = pages.flatMap(({ page }) => listMarkers(page));
+  return [
+    ...findMissingCommands(markers),
+    ...findMissingModelOptions(markers),
+    ...pages.flatMap(({ name, page }) =>
+      findWrongNames(page.replaceAll(markerPattern, '')).map((problem) => `${name}: ${problem}`),
+    ),
+  ];
 }
 
 if (process.argv[1] === import.meta.filename) {
   const check = process.argv.includes('--check');
-  const names = writeReference({ check });
-  for (const name of names) console.log(`docs/${name}`);
-  if (check && names.length > 0) process.exitCode = 1;
+  const lines = [...writeReference({ check }).map((name) => `docs/${name}`), ...findProblems()];
+  for (const line of lines) console.log(line);
+  if (check && lines.length > 0) process.exitCode = 1;
 }
