@@ -248,21 +248,41 @@ browserTest(
   },
 );
 
-browserTest('site: each page hydrates and fits a phone, and its links work', async (tab, visit) => {
+const addresses = [...plan.pages.keys()].map(toAddress);
+
+browserTest('site: every page hydrates without errors, and fits a phone', async (tab, visit) => {
+  const wide: string[] = [];
+  for (const address of addresses) {
+    await visit(address, phone);
+    const width = await tab.evaluate<number>('document.documentElement.scrollWidth');
+    if (width > phone.width) wide.push(`${address}: ${width} pixels`);
+  }
+  assert.equal(wide, []);
+});
+
+/** The ids of a page and the targets of its internal links and images, as the browser parses them. */
+const readPage = (tab: Tab, path: string) =>
+  tab.evaluate<{ ids: string[]; links: string[] }>(`(async () => {
+    const response = await fetch('${path}');
+    const document = new DOMParser().parseFromString(await response.text(), 'text/html');
+    return {
+      ids: ${selectAll('[id]')}.map(({ id }) => id),
+      links: ${selectAll('a[href], img')}
+        .map((one) => new URL(one.getAttribute('href') ?? one.getAttribute('src'), response.url))
+        .filter((url) => url.origin === location.origin)
+        .map((url) => url.pathname + url.hash),
+    };
+  })()`);
+
+browserTest("site: every link works, and headings have GitHub's anchors", async (tab, visit) => {
   const ids = new Map<string, readonly string[]>();
   const links = new Map<string, string>();
   const wrong: string[] = [];
-  for (const address of [...plan.pages.keys()].map(toAddress)) {
-    await visit(address, phone);
-    const page = await tab.evaluate<{ ids: string[]; links: string[]; width: number }>(`({
-      ids: ${selectAll('[id]')}.map(({ id }) => id),
-      links: ${selectAll('a[href], img')}.map((one) => new URL(one.href ?? one.src))
-        .filter((url) => url.origin === location.origin).map((url) => url.pathname + url.hash),
-      width: document.documentElement.scrollWidth,
-    })`);
+  await visit('');
+  for (const address of addresses) {
+    const page = await readPage(tab, base + address);
     ids.set(base + address, page.ids);
     for (const link of page.links) links.set(decodeURI(link), address);
-    if (page.width > phone.width) wrong.push(`${address} is ${page.width} pixels wide`);
     for (const id of page.ids.filter((one, i) => page.ids.indexOf(one) < i))
       wrong.push(`${address} has #${id} twice`);
   }
