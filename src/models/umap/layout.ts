@@ -46,6 +46,8 @@ function declareTable({ options }: Setup<LayoutOptions>): TableSpec {
     columns,
     // Declared as replicated, a synchronous push would copy every point that it reads.
     access: isSynchronous ? 'snapshot' : 'replicated',
+    // A point moves in one clock of an epoch, so hosts need to exchange it only once.
+    ...(!isSynchronous && { uses: new Uint8Array(rows).fill(1) }),
     initial: {
       fill({ first, last, at, rowBytes }, { memory }) {
         const from = initial + first * bytes;
