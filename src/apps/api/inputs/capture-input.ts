@@ -7,6 +7,7 @@ import { copyArray, isFloats } from './caller-arrays.ts';
 import type { InputData } from './input-types.ts';
 import {
   copyMatrix,
+  flattenRows,
   isFlat,
   isFlatMatrix,
   isSparse,
@@ -26,33 +27,6 @@ type CopyOption = { readonly copy?: boolean | undefined };
 
 /** Copies that only the library holds. A nested call need not copy them again. */
 const captured = new WeakSet<object>();
-
-function copyRow(
-  row: ArrayLike<unknown> | undefined,
-  data: Float32Array | Float64Array,
-  at: number,
-  columns: number,
-): boolean {
-  if (row?.length !== columns) return false;
-  for (let j = 0; j < columns; j++) {
-    const value = row[j];
-    if (typeof value !== 'number') return false;
-    data[at + j] = value;
-  }
-  return true;
-}
-
-/** The rows in one array outside the JavaScript heap; undefined if they are not all numbers, or differ in length. */
-function flattenRows(rows: Matrix): FlatMatrix | undefined {
-  const columns = rows[0]!.length;
-  if (rows.at(-1)?.length !== columns) return undefined;
-  const isFloat32 = rows.every((row) => isFloat32Array(row));
-  const data = new (isFloat32 ? Float32Array : Float64Array)(rows.length * columns);
-  // V8 optimizes a function that is called often sooner and better than one long loop.
-  for (let i = 0; i < rows.length; i++)
-    if (!copyRow(rows[i], data, i * columns, columns)) return undefined;
-  return { data, shape: [rows.length, columns] };
-}
 
 /** Copies the lists of an object of arrays. Its getters do not run, since their columns may be unused. */
 function copyColumns(columns: object): object {
@@ -168,6 +142,7 @@ export function captureRowOptions<Options extends object>(options: Options): Opt
       (isList(value) || isFlatMatrix(value)),
   );
   if (lists.length === 0) return options;
+  startSlice();
   const copies = Object.fromEntries(
     lists.map(([name, list]) => [name, copyList(list as unknown[])]),
   );

@@ -109,8 +109,10 @@ export function* readDenseRows(...args: Parameters<typeof openDenseRows>): Steps
   });
 }
 
-type FeatureRows = {
-  readonly rows: number[][];
+export type FeatureRows = {
+  /** Row after row, with NaN for missing values. */
+  readonly values: Float64Array;
+  readonly width: number;
   /** Undefined for a matrix. */
   readonly names: readonly string[] | undefined;
   readonly weights: Float64Array | undefined;
@@ -139,9 +141,12 @@ export function withFeatureRows<T>(
     const names = (yield* listColumnNames(data))?.filter(
       (name) => name !== sampleWeight && name !== y,
     );
-    const rows = yield* readDenseRows(caller, data, names);
-    checkShape(rows);
-    return yield* use({ rows, names, weights: weights && requirePositiveWeight(weights) });
+    const dense = yield* openDenseRows(caller, data, names);
+    const { rows, width } = dense;
+    const values = new Float64Array(rows * width);
+    yield* forEachInSteps(rows, cellCost * (1 + width), (i) => dense.copyRow(i, values, i * width));
+    checkShape({ data: values, shape: [rows, width] });
+    return yield* use({ values, width, names, weights: weights && requirePositiveWeight(weights) });
   });
 }
 
@@ -149,7 +154,7 @@ export function withFeatureRows<T>(
 export function* readFittedColumns(
   caller: string,
   X: Data,
-  { names, width }: Pick<FeatureRows, 'names'> & { readonly width: number },
+  { names, width }: Pick<FeatureRows, 'names' | 'width'>,
 ): Steps<number[][]> {
   if (names === undefined && !isMatrix(X))
     throw configError(

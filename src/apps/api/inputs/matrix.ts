@@ -147,6 +147,33 @@ export function copyMatrix(X: Numbers): Numbers {
   return { columns: X.columns, rowStart: rowStart!, index: index!, value: value! };
 }
 
+function copyRow(
+  row: ArrayLike<unknown> | undefined,
+  data: Float32Array | Float64Array,
+  at: number,
+  columns: number,
+): boolean {
+  if (row?.length !== columns) return false;
+  for (let j = 0; j < columns; j++) {
+    const value = row[j];
+    if (typeof value !== 'number') return false;
+    data[at + j] = value;
+  }
+  return true;
+}
+
+/** The rows in one array outside the JavaScript heap; undefined if they are not all numbers, or differ in length. */
+export function flattenRows(rows: Matrix): FlatMatrix | undefined {
+  const columns = rows[0]!.length;
+  if (rows.at(-1)?.length !== columns) return undefined;
+  const isFloat32 = rows.every((row) => isFloat32Array(row));
+  const data = new (isFloat32 ? Float32Array : Float64Array)(rows.length * columns);
+  // V8 optimizes a function that is called often sooner and better than one long loop.
+  for (let i = 0; i < rows.length; i++)
+    if (!copyRow(rows[i], data, i * columns, columns)) return undefined;
+  return { data, shape: [rows.length, columns] };
+}
+
 /** Splits a flat array into rows of `columns` numbers, without copying. */
 export function splitRows<Row extends Float32Array | Float64Array>(
   values: Row,

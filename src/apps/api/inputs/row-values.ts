@@ -1,13 +1,15 @@
 // Sample weights, base margins, groups and times that accompany rows without being features. Callers pass them as lists
 // or name a column. Folds and pipelines attach them to the rows that they hand on, so they reach `fit` and `score` also through a
 // user's own estimator.
+import { isFloat64Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import { DAY_MS } from '../../../base/format-day.ts';
 import { trimZeroFraction } from '../../../data/cells/categories.ts';
 import { parseDate } from '../../../data/cells/dates.ts';
 import { isCell, isList, toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
 import { formatPlainCell, type Cell } from '../../../data/convert/tables/cells.ts';
-import { checkFlatLength, isFlatMatrix, type FlatMatrix } from './matrix.ts';
+import { isNumberArray } from './caller-arrays.ts';
+import { checkFlatLength, flattenRows, isFlatMatrix, type FlatMatrix } from './matrix.ts';
 import { takeValues } from './pack-rows.ts';
 import { openList } from '../tables/sources.ts';
 import { isPlain } from '../../../data/cells/records.ts';
@@ -74,6 +76,29 @@ export type RowValues = {
   readonly times?: Float64Array | undefined;
 };
 
+/** The least and the greatest of some numbers; NaN if one of them is. */
+function findRange(numbers: Float64Array, first: number, last: number): number[] {
+  let least = numbers[first]!;
+  let greatest = least;
+  for (let i = first; i < last; i++) {
+    const value = numbers[i]!;
+    if (value < least) least = value;
+    else if (value > greatest) greatest = value;
+    else if (Number.isNaN(value)) return [NaN];
+  }
+  return [least, greatest];
+}
+
+/** The index of the first invalid number, or −1. The valid numbers must be an interval. */
+function findInvalid(numbers: Float64Array, isValid: (value: number) => boolean): number {
+  // V8 optimizes a function that is called often sooner than one long loop.
+  for (let first = 0, size = 1024; first < numbers.length; first += size) {
+    if (findRange(numbers, first, Math.min(numbers.length, first + size)).every(isValid)) continue;
+    return numbers.findIndex((value) => !isValid(value));
+  }
+  return -1;
+}
+
 /** @throws ERR_CONFIG for a number that is not valid; `describeRule` gives the message for its row */
 function parseNumbers(
   list: ArrayLike<unknown>,
@@ -82,12 +107,11 @@ function parseNumbers(
 ): Float64Array {
   const { read } = openList(list);
   const numbers = new Float64Array(list.length);
-  for (let row = 0; row < numbers.length; row++) {
-    const value = read(row);
-    numbers[row] = toNumber(value);
-    if (!isValid(numbers[row]!)) throw configError(describeRule(row), toCell(value));
-  }
-  return numbers;
+  if (isNumberArray(list)) numbers.set(list);
+  else for (let row = 0; row < numbers.length; row++) numbers[row] = toNumber(read(row));
+  const row = findInvalid(numbers, isValid);
+  if (row < 0) return numbers;
+  throw configError(describeRule(row), toCell(read(row)));
 }
 
 /** @throws ERR_CONFIG for a missing or negative weight */
@@ -120,31 +144,30 @@ function parseFlatMargins(matrix: FlatMatrix): Margins {
   return { values: parseMarginNumbers(matrix.data, describe), length, width };
 }
 
+/** Joins rows whose items may be of any type. @throws ERR_CONFIG unless each has `width` of them */
+function joinMarginRows(list: ArrayLike<unknown>, width: number): FlatMatrix {
+  const rows = Array.from(list, (own, row) => {
+    if (isList(own) && own.length === width) return Array.from(own as ArrayLike<number>);
+    const rule = `the baseMargin of row ${row} must have ${width} numbers, like the first`;
+    throw configError(rule, own);
+  });
+  return { data: rows.flat(), shape: [rows.length, width] };
+}
+
 /** `list` has a number for each row, or a list of them. @throws ERR_CONFIG unless all rows have equally many */
-function* parseMargins(list: ArrayLike<unknown> | undefined): Steps<Margins | undefined> {
+function parseMargins(list: ArrayLike<unknown> | undefined): Margins | undefined {
   if (list === undefined) return undefined;
   const { length, 0: first } = list;
-  if (!isList(first) || first.length === 0)
-    return {
-      values: parseMarginNumbers(list, (row) => `the baseMargin of row ${row}`),
-      length,
-      width: 1,
-    };
-  const [width, values] = [first.length, new Float64Array(length * first.length)];
-  yield* forEachInSteps(length, width, (row) => {
-    const own = list[row];
-    if (!isList(own) || own.length !== width)
-      throw configError(
-        `the baseMargin of row ${row} must have ${width} numbers, like the first`,
-        own,
-      );
-    for (let k = 0; k < width; k++) {
-      if (isMargin((values[row * width + k] = toNumber(own[k])))) continue;
-      const rule = `${describeClassMargin(row, k)} must be one finite number`;
-      throw configError(rule, toCell(own[k]));
-    }
-  });
-  return { values, length, width };
+  if (isList(first) && first.length > 0) {
+    const width = first.length;
+    const flat = (Array.isArray(list) && flattenRows(list)) || joinMarginRows(list, width);
+    // These numbers are a copy already.
+    if (isFloat64Array(flat.data) && findInvalid(flat.data, isMargin) < 0)
+      return { values: flat.data, length, width };
+    return parseFlatMargins(flat);
+  }
+  const values = parseMarginNumbers(list, (row) => `the baseMargin of row ${row}`);
+  return { values, length, width: 1 };
 }
 
 /** Parsed margins as the option `baseMargin` takes them. */
@@ -244,7 +267,7 @@ export function* parseRowValues(
     const { baseMargin } = options;
     if (isFlatMatrix(baseMargin)) return parseFlatMargins(baseMargin);
     const text = findMarginNames(baseMargin);
-    if (text === undefined) return yield* parseMargins(yield* readList('baseMargin'));
+    if (text === undefined) return parseMargins(yield* readList('baseMargin'));
     const columns: Float64Array[] = [];
     for (const name of splitColumnNames(text, options.isColumn)) {
       const column = yield* readColumn?.(name, 'baseMargin') ?? toSteps(undefined);

@@ -229,8 +229,8 @@ export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({
         resolveWeightOptions('fit', call ?? y);
         return new PolynomialFeaturesModel({ params, names: undefined, width: data.columns });
       }
-      return withFeatureRows(name, { X: data, y, call, signal }, ({ rows, names }) =>
-        toSteps(new PolynomialFeaturesModel({ params, names, width: rows[0]!.length })),
+      return withFeatureRows(name, { X: data, y, call, signal }, ({ width, names }) =>
+        toSteps(new PolynomialFeaturesModel({ params, names, width })),
       );
     }),
 });

@@ -8,7 +8,7 @@ import {
 } from '../../../base/weighted-quantile.ts';
 import type { UnsupervisedEstimator } from '../estimators/estimator-types.ts';
 import { definePlainEstimator } from '../estimators/plain-estimator.ts';
-import { withFeatureRows } from '../inputs/dense-rows.ts';
+import { withFeatureRows, type FeatureRows } from '../inputs/dense-rows.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import type { OptionKeys } from '../options/resolve-options.ts';
@@ -54,16 +54,16 @@ type Column = { readonly cells: Float64Array; readonly weights: Float64Array | u
 
 /** Skips missing values and rows of weight 0. */
 function* readColumn(
-  rows: readonly number[][],
+  { values, width, weights: given }: FeatureRows,
   column: number,
-  given: Float64Array | undefined,
 ): Steps<Column> {
-  const [cells, weights] = [new Float64Array(rows.length), given?.slice()];
+  const [cells, weights] = [new Float64Array(values.length / width), given?.slice()];
   let count = 0;
-  yield* forEachInSteps(rows.length, cellCost, (row) => {
-    if (Number.isNaN(rows[row]![column]) || given?.[row] === 0) return;
+  yield* forEachInSteps(cells.length, cellCost, (row) => {
+    const value = values[row * width + column]!;
+    if (Number.isNaN(value) || given?.[row] === 0) return;
     if (weights) weights[count] = given![row]!;
-    cells[count++] = rows[row]![column]!;
+    cells[count++] = value;
   });
   return { cells: cells.subarray(0, count), weights: weights?.subarray(0, count) };
 }
@@ -108,15 +108,15 @@ const defineScaler = <Params extends object>(
     keys,
     transforms: true,
     fit: (params, args) =>
-      withFeatureRows(name, args, function* ({ rows, names, weights }) {
+      withFeatureRows(name, args, function* (features) {
         const columns: ScalerState['columns'][number][] = [];
-        for (const j of rows[0]!.keys()) {
-          const column = yield* readColumn(rows, j, weights);
+        for (let j = 0; j < features.width; j++) {
+          const column = yield* readColumn(features, j);
           const statistics = yield* describeColumn(column);
           const sorted = name === 'RobustScaler' ? yield* sortColumn(column) : undefined;
           columns.push({ ...statistics, ...createMap(statistics, params, sorted) });
         }
-        return new ScalerModel({ name, params, names, columns });
+        return new ScalerModel({ name, params, names: features.names, columns });
       }),
   });
 
