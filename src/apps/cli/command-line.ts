@@ -96,6 +96,7 @@ async function runJob(
   const { streams } = environment;
   const startHost = small ? () => startSmallHost(adjusted) : environment.startHost;
   const renderer = new Renderer(createScreen(environment, view.noColor), view);
+  if (request.job.command === 'map') renderer.setTraining({ model: 'umap' });
   const { warnings = [] } = request;
   for (const text of [
     membership?.warning,
