@@ -34,6 +34,7 @@ import {
   createPageFolder,
   joinProgram,
   ratings,
+  requireGoodScores,
   sampleExampleData,
 } from '../helpers/manual-files.ts';
 import { all } from '../helpers/long.ts';
@@ -187,8 +188,8 @@ async function follow(page: Page): Promise<void> {
     const wrong = await parseRequest(words).then(() => undefined, String);
     if (wrong !== undefined) misunderstood.push(`${page.path}: ${line}: ${wrong}`);
   }
-  // Only documented output needs all of the data, and programs that select rows by number.
-  let canShrink = !all && isManual(page) && !others.some((code) => code.includes('.slice('));
+  // Only documented output needs all of the data, and programs that score a model or select rows by number.
+  let canShrink = !all && isManual(page) && !others.some((code) => /\.s(core|lice)\(/.test(code));
   const shrinkData = () => {
     if (!canShrink || awaitsOutput(page, results)) return;
     sampleExampleData(own);
@@ -201,7 +202,8 @@ async function follow(page: Page): Promise<void> {
   }
   // Programs load what the commands have trained.
   if (others.length === 0) return;
-  writeFileSync(join(own, 'program.mjs'), joinProgram(others));
+  const program = joinProgram(others);
+  writeFileSync(join(own, 'program.mjs'), isManual(page) ? requireGoodScores(program) : program);
   programs.push({ own, results });
 }
 
@@ -256,6 +258,23 @@ for (const page of followed) {
     assert.is(code, 0, err);
   });
 }
+
+test('docs: every score that a page shows beats its baseline', () => {
+  const scores = pages.flatMap(({ path, text }) =>
+    Array.from(
+      text.matchAll(/^(\w[\w ]*?) ([\d.]+)%?(?: ± [\d.]+)? \(baseline ([\d.]+)%?\)/gm),
+      ([line, metric, score, baseline]) => ({
+        place: `${path}: ${line}`,
+        gain: (/error|MAE|RMSE|loss|deviance/i.test(metric) ? -1 : 1) * (score - baseline),
+      }),
+    ),
+  );
+  assert.ok(scores.length >= 5, `${scores.length} scores`);
+  assert.equal(
+    scores.filter(({ gain }) => !(gain > 0)).map(({ place }) => place),
+    [],
+  );
+});
 
 test('docs: links lead to existing files and headings', () => {
   const wrong = pages.flatMap((page) =>

@@ -234,6 +234,21 @@ const people = lines(20, (i) => {
   return `{ age: ${age}, city: '${city}', income: ${90 * age}, churned: ${age > 40} },`;
 });
 
+/** Stands in for `model.score`. The mean has an R² of 0, and a classifier's report has the accuracy of the majority class. */
+const scoreAgainstBaseline = `
+async function scoreAgainstBaseline(model, ...args) {
+  const { r2, accuracy } = await model.score(...args);
+  const baseline = accuracy === undefined ? undefined : (await model.report?.(...args))?.baseline;
+  if (r2 <= 0 || accuracy <= baseline?.accuracy)
+    throw new Error('an example scores ' + (r2 ?? accuracy) + ', and does not beat its baseline');
+  return model.score(...args);
+}`;
+
+/** Makes a program fail if a model that it scores is no better than a constant. A baseline has that name. */
+export const requireGoodScores = (program: string): string =>
+  program.replaceAll(/await (?!baseline|dummy)(\w+)\.score\(/g, 'await scoreAgainstBaseline($1, ') +
+  scoreAgainstBaseline;
+
 /**
  * The programs of a page as one: each may use the variables of earlier ones, and the texts that the page mentions.
  * `await call(…); // [value]` compares the two.
