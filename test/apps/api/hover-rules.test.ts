@@ -29,13 +29,9 @@ test.before(async () => {
   });
 });
 
-/** Files whose comments do not yet follow the rules on defaults and on the text of a class. */
-const pending =
-  /api\/(inputs\/row-values|pipelines\/(scalers|scaler-model|polynomial-features))\.d\.ts$/;
-
 const selectClasses = () =>
   exports.filter(
-    ({ kind, isCurrent, path }) => kind !== 'type' && isCurrent && !pending.test(path),
+    ({ kind, isCurrent }) => kind !== 'type' && isCurrent,
   );
 
 function assertNoOption(
@@ -79,7 +75,7 @@ test('hover rules: an option of a class or of train states its default, its othe
   const stated = /Default:\s\S|^(The same as `|Another way to set |Accepted and ignored: \S)/;
   assertNoOption(
     owners,
-    ({ doc, path, hasDefault }) => hasDefault && !stated.test(doc) && !pending.test(path),
+    ({ doc, hasDefault }) => hasDefault && !stated.test(doc),
   );
 });
 

@@ -34,7 +34,7 @@ type ValueList = ArrayLike<Cell | DriverValue>;
 
 /** The sample weights of a call, and its signal. */
 export type WeightOptions = AbortOptions & {
-  /** The column with each row's weight, or a list of these weights. A row of weight 2 counts as two rows. */
+  /** The column with each row's weight, or a list of these weights. A row of weight 2 counts as two rows. Default: the estimator's, or equal weights. */
   readonly sampleWeight?: string | WeightList | undefined;
 };
 
@@ -44,6 +44,7 @@ export type MarginOptions = {
    * An offset that is added to each row's raw score: a column, or a list of numbers. A model that was fitted with a column
    * reads it in every prediction. One that was fitted with a list needs a list in every prediction. Boosting with more than
    * two classes takes one for each of `classes`: a list of columns, a list of rows as `decisionFunction` returns them, or a flat matrix.
+   * Default: none.
    */
   readonly baseMargin?:
     | string
@@ -57,12 +58,12 @@ export type MarginOptions = {
 export type DependenceOptions = {
   /**
    * Keeps the rows of a group, such as one patient's, on the same side of every split. Either the column with each row's
-   * group, which is then not a feature, or a list with each row's group.
+   * group, which is then not a feature, or a list with each row's group. Default: none.
    */
   readonly groups?: string | ValueList;
   /** @deprecated Use `groups`. */
   readonly group?: string | ValueList;
-  /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. */
+  /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. Default: none. */
   readonly time?: string | ValueList;
 };
 

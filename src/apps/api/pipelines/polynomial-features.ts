@@ -120,7 +120,11 @@ function* expandSparse(
   return { columns: outputs.size, rowStart, index, value };
 }
 
-/** A fitted `PolynomialFeatures`. A product with a missing value is missing, as NaN. */
+/**
+ * A fitted `PolynomialFeatures`. A product with a missing value is missing, as NaN.
+ *
+ * Manual: Pipelines, in `perpetuum/docs/guide/pipelines.md`.
+ */
 export class PolynomialFeaturesModel {
   readonly #state: PolynomialState;
   readonly #terms: readonly (readonly number[])[];
@@ -203,7 +207,6 @@ export class PolynomialFeaturesModel {
 export interface PolynomialFeaturesModel extends FittedModel {}
 addFittedMembers(PolynomialFeaturesModel);
 
-/** The type of a `PolynomialFeatures` estimator. */
 export interface PolynomialFeatures extends UnsupervisedEstimator<
   PolynomialFeaturesOptions,
   PolynomialFeaturesModel
@@ -215,7 +218,12 @@ export interface PolynomialFeatures extends UnsupervisedEstimator<
 }
 
 /**
- * Adds the powers and products of the columns of a dense or sparse matrix, or of a table of numbers.
+ * Adds the powers and products of the columns of a dense or sparse matrix, or of a table of numbers. Use it in a
+ * pipeline, so that a linear model can fit curves and interactions.
+ *
+ * Main options: `degree`, `interactionOnly`, `includeBias`.
+ *
+ * Manual: Pipelines, in `perpetuum/docs/guide/pipelines.md`.
  * @example const model = await makePipeline(new PolynomialFeatures({ degree: 2 }), new Ridge()).fit(X, y);
  */
 export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({

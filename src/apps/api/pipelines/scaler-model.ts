@@ -70,7 +70,11 @@ function toProjection(scaler: ScalerState): Fitted {
   };
 }
 
-/** A fitted `StandardScaler`, `MinMaxScaler` or `RobustScaler`. Missing values stay missing, as NaN. */
+/**
+ * A fitted `StandardScaler`, `MinMaxScaler` or `RobustScaler`. Missing values stay missing, as NaN.
+ *
+ * Manual: Pipelines, in `perpetuum/docs/guide/pipelines.md`.
+ */
 export class ScalerModel {
   /** The training mean of each column. */
   readonly mean: readonly number[];

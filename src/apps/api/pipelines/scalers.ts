@@ -121,7 +121,12 @@ const defineScaler = <Params extends object>(
   });
 
 /**
- * Scales each column to mean 0 and variance 1.
+ * Scales each column to mean 0 and variance 1. Use it in a pipeline before a model that depends on the scale of a
+ * matrix's columns, such as a linear model or k-means. These standardize tables by themselves.
+ *
+ * Main options: `withMean`, `withStd`.
+ *
+ * Manual: Pipelines, in `perpetuum/docs/guide/pipelines.md`.
  * @example const model = await makePipeline(new StandardScaler(), new LogisticRegression()).fit(X, y);
  */
 export const StandardScaler: new (
@@ -136,7 +141,11 @@ export const StandardScaler: new (
 );
 
 /**
- * Scales each column to a range, by default from 0 to 1.
+ * Scales each column to a range, by default from 0 to 1. Use it when a model needs bounded or non-negative input.
+ *
+ * Main options: `featureRange`.
+ *
+ * Manual: Pipelines, in `perpetuum/docs/guide/pipelines.md`.
  * @example const scaled = await new MinMaxScaler().fitTransform(X);
  */
 export const MinMaxScaler: new (options?: MinMaxScalerOptions) => Scaler<MinMaxScalerOptions> =
@@ -152,8 +161,12 @@ export const MinMaxScaler: new (options?: MinMaxScalerOptions) => Scaler<MinMaxS
   );
 
 /**
- * Centers each column on its median, and divides it by its interquartile range, which outliers hardly change. A row of
- * weight 2 counts as two rows.
+ * Centers each column on its median, and divides it by its interquartile range. Use it in place of `StandardScaler` when
+ * columns have outliers. A row of weight 2 counts as two rows.
+ *
+ * Main options: `quantileRange`, `withCentering`, `withScaling`.
+ *
+ * Manual: Pipelines, in `perpetuum/docs/guide/pipelines.md`.
  * @example const scaled = await new RobustScaler().fitTransform(X);
  */
 export const RobustScaler: new (options?: RobustScalerOptions) => Scaler<RobustScalerOptions> =
