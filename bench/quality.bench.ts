@@ -115,7 +115,7 @@ peer?.close();
 await library.close();
 
 const all = journal.records;
-const findings = all.filter(listFindings).map((job) => [job.id, job.name, listFindings(job)]);
+const findings = all.filter(listFindings).map((job) => [job.name, listFindings(job)]);
 table(
   `Seed ${seed}: ${findings.length} of ${all.length} jobs fail a check`,
   ['check', 'jobs', 'failed'],
@@ -124,6 +124,6 @@ table(
     return [name, `${verdicts.length}`, `${verdicts.filter(Boolean).length}`];
   }),
 );
-if (findings.length > 0) table('Failed jobs', ['job', 'model and table', 'findings'], findings);
+if (findings.length > 0) table('Failed jobs', ['model and table', 'findings'], findings);
 // The smoke size is the sweep's quick part, which the tests run.
 if (findings.length > 0 && skipsPeers) process.exitCode = 1;
