@@ -29,10 +29,7 @@ test.before(async () => {
   });
 });
 
-const selectClasses = () =>
-  exports.filter(
-    ({ kind, isCurrent }) => kind !== 'type' && isCurrent,
-  );
+const selectClasses = () => exports.filter(({ kind, isCurrent }) => kind !== 'type' && isCurrent);
 
 function assertNoOption(
   owners: readonly Export[],
@@ -73,10 +70,7 @@ test('hover rules: an option of a class or of train states its default, its othe
     ({ kind, name, isCurrent }) => isCurrent && (kind === 'class' || name === 'TrainCallOptions'),
   );
   const stated = /Default:\s\S|^(The same as `|Another way to set |Accepted and ignored: \S)/;
-  assertNoOption(
-    owners,
-    ({ doc, hasDefault }) => hasDefault && !stated.test(doc),
-  );
+  assertNoOption(owners, ({ doc, hasDefault }) => hasDefault && !stated.test(doc));
 });
 
 test('hover rules: a class says when to use it, names main options that it has, and names its page of the manual', () => {
