@@ -113,6 +113,7 @@ const longest = [
   'apps-api-installed',
   'apps-api-toolchains',
   'docs-start',
+  'docs-site',
   'jobs-launcher-control-plane',
   'jobs-launcher-spot-market',
 ];
