@@ -121,7 +121,7 @@ export function setupLongTests() {
 /** Installs VitePress, which only the manual's site and its long tests need. */
 export function setupSite() {
   requireNode();
-  install(join(root, 'site'));
+  install(join(root, 'build/vitepress'));
 }
 
 /** Runs a program of an installed package with Node; returns its exit status. */

@@ -1,4 +1,4 @@
-// npm run site: builds the manual as a static site with VitePress. site/pages.mjs says which pages it has.
+// npm run site: builds the manual as a static site with VitePress. vitepress/pages.mjs says which pages it has.
 //
 //   --preview     then serves the site on this machine, until it is interrupted
 //   --base PATH   the path under which a server will publish it, such as /perpetuum/; default: /
@@ -6,7 +6,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { planSite } from '../site/pages.mjs';
+import { planSite } from './vitepress/pages.mjs';
 import { root, runTool, setupSite } from './setup.mjs';
 
 const { values: options } = parseArgs({
@@ -18,7 +18,7 @@ const { values: options } = parseArgs({
 });
 const base = posix.join('/', options.base, '/');
 const out = resolve(options.out ?? join(root, 'build/site'));
-const cwd = join(root, 'site');
+const cwd = join(root, 'build/vitepress');
 const generated = join(cwd, 'generated');
 
 function writeGenerated(path, text) {
@@ -48,9 +48,13 @@ for (const path of files)
   cpSync(join(root, path), join(generated, 'public', path), { recursive: true });
 writeGenerated('site.json', JSON.stringify({ base, navigation, searchTexts }));
 
-const status = runTool('site/node_modules/vitepress/bin/vitepress.js', ['build', '--outDir', out], {
-  cwd,
-});
+const status = runTool(
+  'build/vitepress/node_modules/vitepress/bin/vitepress.js',
+  ['build', '--outDir', out],
+  {
+    cwd,
+  },
+);
 // After a failure, the pages stay: VitePress's message names their lines.
 if (status !== 0) process.exit(status);
 rmSync(generated, { recursive: true });
@@ -58,7 +62,7 @@ rmSync(generated, { recursive: true });
 if (options.preview) {
   // Vite's server listens on localhost only; that of VitePress would listen on every interface.
   const words = ['preview', '--outDir', out, '--base', base];
-  process.exitCode = runTool('site/node_modules/vite/bin/vite.js', words, { cwd });
+  process.exitCode = runTool('build/vitepress/node_modules/vite/bin/vite.js', words, { cwd });
 } else {
   console.log(`The site is in ${out}. It needs a web server: npm run site -- --preview`);
 }

@@ -25,10 +25,13 @@ const generated = ['bench', 'dist', 'examples', 'site', 'stamps', 'test', 'types
   (name) => join(root, 'build', name),
 );
 const skipped = new Set(
-  ['.', 'site', 'test', 'test/drivers', 'test/toolchains']
+  ['.', 'build/vitepress', 'test', 'test/drivers', 'test/toolchains']
     .map((folder) => join(root, folder, 'node_modules'))
     .concat(join(root, '.git'), join(root, 'test/toolchains', 'project'), generated)
-    .concat(join(root, 'site/generated'), join(root, 'site/.vitepress/.temp')),
+    .concat(
+      join(root, 'build/vitepress/generated'),
+      join(root, 'build/vitepress/.vitepress/.temp'),
+    ),
 );
 const textual = /\.(ts|mts|mjs|js|json|md|txt)$|^[A-Z]+$/;
 const noise = /\/\*[\s\S]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/g;

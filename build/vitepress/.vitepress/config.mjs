@@ -1,4 +1,4 @@
-// VitePress's settings. It builds the pages in site/generated, which build/site.mjs writes first.
+// VitePress's settings. It builds the pages in ../generated, which build/site.mjs writes first.
 import { readFileSync } from 'node:fs';
 import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
