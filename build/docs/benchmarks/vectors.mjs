@@ -1,0 +1,38 @@
+// The section on approximate search, HDBSCAN and UMAP, which has its own commit.
+import { cite, formatTable } from './format.mjs';
+
+const names = { mnist: 'MNIST', '20news': '20 Newsgroups', 'fashion-mnist': 'Fashion-MNIST' };
+const nameData = (cell) => cell.replace(/^[\w-]+/, (folder) => names[folder] ?? folder);
+
+const mapColumns = {
+  trustworthiness: 1,
+  "the peer's trustworthiness": 2,
+  '10-NN accuracy': 3,
+  "the peer's accuracy": 4,
+  'time ratio': 7,
+};
+
+/** By the start of a table's title: the positions of the columns that the page shows. */
+const tables = {
+  'Approximate search': { 'build, s': 1, 'build ratio': 3, 'query, µs': 6, 'query ratio': 8 },
+  HDBSCAN: { 'ARI, exact': 2, 'time ratio, exact': 6, 'ARI, approximate': 7 },
+  'UMAP against umap-learn': mapColumns,
+  'UMAP against umap-js': mapColumns,
+  'Wall time': { 'one, s': 1, 'two, s': 2, speedup: 3 },
+  'An index of random': { 'build, s': 1, 'peak memory with the input, GiB': 2, 'recall@10': 3 },
+};
+
+export function describeVectors(results) {
+  if (!results.hasReport('vectors')) return [];
+  const report = results.readReport('vectors');
+  const paragraphs = Object.entries(tables).flatMap(([start, columns]) => {
+    const table = report.tables.find(({ title }) => title.startsWith(start));
+    if (table === undefined) return [];
+    const rows = table.rows.map((row) => [
+      nameData(row[0]),
+      ...Object.values(columns).map((at) => row[at]),
+    ]);
+    return [`${table.title}:`, formatTable(['data', ...Object.keys(columns)], rows)];
+  });
+  return [...paragraphs, cite('vectors', report)];
+}
