@@ -48,7 +48,7 @@ const search: Law = {
   async check(job) {
     const { library, model, table, exports } = job;
     const [X, y] = toArguments(job, table.train);
-    const candidates = offer([model, await fit(job, falsify(job))]);
+    const falsified = await fit(job, falsify(job));
     const reported = Object.keys(await model.score(...[X, y].filter(Boolean)));
     const kinds =
       { classifier: ['labels', 'scores'], regressor: ['numbers'] }[job.subject.role as string] ??
@@ -58,6 +58,10 @@ const search: Law = {
       .map(({ name }) => name);
     const wrong: string[] = [];
     for (const scoring of [...reported, ...job.random.shuffle(functions).slice(0, 4)]) {
+      // `explained` is a share of the deviations from the model's own mean, so it compares only models with the same mean.
+      const worse =
+        scoring === 'explained' ? await fit(job, table.train, { nComponents: 1 }) : falsified;
+      const candidates = offer([model, worse]);
       const run = () => library.gridSearch(candidates, { index: [0, 1] }, X, y, { scoring, cv: 2 });
       // Not every function's name is one for `scoring`.
       const found = await (reported.includes(scoring) ? run() : unlessRefused(run));
@@ -69,7 +73,7 @@ const search: Law = {
       )
         wrong.push(scoring);
     }
-    assert.is(wrong.join(), '', `the falsified model wins by ${wrong.join(', ')}`);
+    assert.is(wrong.join(), '', `the worse model wins by ${wrong.join(', ')}`);
   },
 };
 

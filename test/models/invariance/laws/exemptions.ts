@@ -25,6 +25,11 @@ export const exemptions: readonly Entry[] = [
       "a split on many categories is penalized by the noise variance, which the built-in loss estimates before the last round's tree, and a custom one after it",
   },
   {
+    cells: /\(boosting classifier\).*\[.*rare class.*: a built-in loss, written as/,
+    reason:
+      'the built-in loss starts from class counts with half a row added, and a custom one from its best constant: for a class of n rows the log odds differ by about 1 / 2n',
+  },
+  {
     cells: /\(cnn classifier\).*maxIter:.*\[.*rare class.*: at a learning rate/,
     reason:
       'it starts at equal probabilities, and a step of Adam moves a bias by at most about the rate: few steps cannot reach the log odds of a rare class',
