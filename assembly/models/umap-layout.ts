@@ -20,9 +20,26 @@ function padSteps(count: i32): i32 {
 }
 
 /**
+ * Copies the tails of each head in random order, by the Fisher–Yates shuffle. A row ends an epoch near the tails of its last
+ * steps, so in a fixed order it would follow the same few neighbours.
+ */
+function shuffleTails(count: i32, seed: u32, heads: usize, from: usize, to: usize): void {
+  for (let i = 0, place = 0, previous = -1; i < count; i++) {
+    const head = item(heads, i);
+    place = (place + 1) & -<i32>(head == previous);
+    previous = head;
+    seed = seed * 1664525 + 1013904223;
+    const other = i - <i32>(<u64>seed * <u64>(place + 1) >> 32);
+    setItem(to, i, item(to, other));
+    setItem(to, other, item(from, i));
+  }
+}
+
+/**
  * Lists the edges of the rows [first, last) that are due in `epoch`, counted from 1: those for which ⌊epoch · frequency⌋ has
- * grown. Each gets `negatives` other rows out of `rows` ≥ 2, which depend on `seed` and its position. `spare`, and each section,
- * needs room for 16 more i32 than these rows have edges. It reads up to 12 bytes past the graph. Returns the number of listed edges.
+ * grown. A row's edges are shuffled, and each gets `negatives` other rows out of `rows` ≥ 2; both depend on `seed` and the position.
+ * `spare`, and each section, needs room for 16 more i32 than these rows have edges. It reads up to 12 bytes past the graph.
+ * Returns the number of listed edges.
  */
 @binding
 export function umap_draw(
@@ -41,11 +58,11 @@ export function umap_draw(
     }
   }
   const section = <usize>padSteps(count) << 2;
+  shuffleTails(count, seed, list, spare, list + section);
   for (let i = count; i < padSteps(count); i++) {
     setItem(list, i, first);
-    setItem(spare, i, first);
+    setItem(list + section, i, first);
   }
-  for (let at: usize = 0; at < section; at += 16) v128.store(list + section + at, v128.load(spare + at));
   const others = i32x4.splat(rows - 1), stride = i32x4.splat(0x78dde6e4), mixA = i32x4.splat(0x21f0aaad), mixB = i32x4.splat(0x735a2d97);
   // SplitMix32 in four lanes.
   let state = i32x4.add(i32x4.splat(seed), i32x4(0, 0x9e3779b9, 0x3c6ef372, 0xdaa66d2b));

@@ -145,6 +145,7 @@ onEveryBuild(
     const room = 4 * (edges.length + 16);
     const [spare, list] = [lab.output(room), lab.output((2 + negatives) * room)];
     const [taken, drawn] = [new Int32Array(rows * rows), new Int32Array(rows * rows)];
+    const lastTails = new Set();
     for (let epoch = 1; epoch <= epochs; epoch++) {
       const operands = {
         first: 2,
@@ -163,6 +164,7 @@ onEveryBuild(
         cells.every((row) => row >= 0 && row < rows),
         'the padding is rows too',
       );
+      lastTails.add(cells[section + count - 1]);
       for (const [i, head] of cells.subarray(0, count).entries()) {
         taken[head * rows + cells[section + i]!]! += 1;
         for (const j of upTo(negatives)) drawn[head * rows + cells[(2 + j) * section + i]!]! += 1;
@@ -170,6 +172,7 @@ onEveryBuild(
     }
     for (const { head, tail, steps } of edges)
       assert.is(taken[head * rows + tail], head < 2 ? 0 : steps);
+    assert.ok(lastTails.size >= rows - 3, 'the edges of a row take turns to be its last');
     for (let head = 2; head < rows; head++) {
       const counts = drawn.subarray(head * rows, (head + 1) * rows);
       const mean = counts.reduce((sum, n) => sum + n) / (rows - 1);

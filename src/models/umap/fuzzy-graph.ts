@@ -1,6 +1,6 @@
 // Turns neighbour lists into UMAP's symmetric graph. assembly/models/umap-graph.ts has the formulas.
-import { cellCost, forEachInSteps, forEachRange, type Steps } from '../../base/steps.ts';
-import { allocateCleared, type Arena } from '../../engine/memory/arena.ts';
+import { forEachRange, type Steps } from '../../base/steps.ts';
+import { allocateCleared } from '../../engine/memory/arena.ts';
 import {
   padWeights,
   SIGMA_STEPS,
@@ -18,29 +18,6 @@ export type FuzzyGraph = Readonly<Record<'rows' | 'starts' | 'tails' | 'frequenc
 type GraphOptions = Pick<UmapOptions, 'nNeighbors' | 'localConnectivity' | 'setOpMixRatio'> & {
   readonly epochs: number;
 };
-
-/**
- * Orders each row's edges by rising weight. A row ends an epoch near the tails of its last steps, and the layout keeps
- * clearly fewer neighbours if those are the weakest.
- */
-function sortEdges({ i32 }: Arena, { rows, starts, tails, frequencies }: FuzzyGraph): Steps {
-  // The bits of a frequency are the high word of a key, and the tail is the low one.
-  let [keys, words] = [new Float64Array(0), new Int32Array(0)];
-  return forEachInSteps(rows, (cellCost * i32[starts / 4 + rows]!) / rows, (row) => {
-    const first = i32[starts / 4 + row]!;
-    const count = i32[starts / 4 + row + 1]! - first;
-    if (count > keys.length) words = new Int32Array((keys = new Float64Array(2 * count)).buffer);
-    for (let i = 0; i < count; i++) {
-      words[2 * i] = i32[tails / 4 + first + i]!;
-      words[2 * i + 1] = i32[frequencies / 4 + first + i]!;
-    }
-    keys.subarray(0, count).sort();
-    for (let i = 0; i < count; i++) {
-      i32[tails / 4 + first + i] = words[2 * i]!;
-      i32[frequencies / 4 + first + i] = words[2 * i + 1]!;
-    }
-  });
-}
 
 /** Each list begins with its own row, and may be longer than `nNeighbors`. Edges that would never be due are left out. */
 export function* buildFuzzyGraph(
@@ -80,7 +57,5 @@ export function* buildFuzzyGraph(
   const bytes = 4 * cells[rows + 1]! + 16;
   const [tails, frequencies] = [arena.allocate(bytes), arena.allocate(bytes)];
   yield* link(starts + 4, tails, frequencies);
-  const graph = { rows, starts, tails, frequencies };
-  yield* sortEdges(arena, graph);
-  return graph;
+  return { rows, starts, tails, frequencies };
 }
