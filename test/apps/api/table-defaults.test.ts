@@ -45,6 +45,21 @@ test('logistic regression has one default by every name, in any unit of a wide t
     }
   }));
 
+test('the default penalty of a table ignores the unit of the weights, and that of a matrix does not', async () => {
+  const rows = upTo(100).map(() => drawNumbers(2));
+  const y = rows.map((x) => Number(x['x0']! + normal() > 0));
+  for (const Estimator of [P.LogisticRegression, P.LinearSVC, P.Ridge]) {
+    const measureChange = async (X) => {
+      const fit = async (weight) =>
+        (await new Estimator({ threads }).fit(X, y, { sampleWeight: y.map(() => weight) })).coef;
+      const [plain, small] = [await fit(1), await fit(1e-3)].map((all) => [...all].flat()[0]);
+      return small / plain;
+    };
+    assertClose(await measureChange(rows), 1, 1e-3);
+    assert.ok((await measureChange(rows.map(Object.values))) < 0.5, Estimator.name);
+  }
+});
+
 for (const Regressor of [
   P.Ridge,
   P.LinearSVR,

@@ -23,6 +23,7 @@ import {
   addDefaultC,
   addMatrixC,
   getDefaultAlpha,
+  getRidgeAlpha,
   convertRidgeAlpha,
   readPower,
   resolvePenalty,
@@ -244,7 +245,7 @@ export const Ridge = defineRegressor<RidgeOptions>(
     takes: ['alpha'],
     defaults: {
       deriveOptions: convertRidgeAlpha,
-      scalePenalty: createPenaltyScaler('alpha', () => 1),
+      scalePenalty: createPenaltyScaler('alpha', getRidgeAlpha),
     },
     power: 0,
     readAlpha: ({ ridgeAlpha }) => ridgeAlpha,

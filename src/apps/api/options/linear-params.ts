@@ -2,7 +2,7 @@
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import type { ModelOptions } from '../../../models/core/options/options.ts';
 import { sumGivenWeights } from '../../../models/core/prepare/sample-weights.ts';
-import { getDefaultLambda } from '../../../models/linear/shared/default-penalty.ts';
+import { getDefaultC, getDefaultLambda } from '../../../models/linear/shared/default-penalty.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { warnOnce } from './resolve-options.ts';
 
@@ -44,11 +44,17 @@ export function resolvePenalty({
   );
 }
 
-/** C = 1, unless an option or a trial has set the regularization strength. */
-export const addDefaultC = (_: Samples, options: ModelOptions): ModelOptions =>
+/** On a matrix, scikit-learn's default. On a table, that of the command line, which does not depend on the unit of the weights. */
+const chooseDefaultC = (data: Samples): number =>
+  data.schema === undefined ? 1 : getDefaultC(data);
+
+export const getRidgeAlpha = (data: Samples): number => 1 / chooseDefaultC(data);
+
+/** Adds the default C, unless an option or a trial has set the regularization strength. */
+export const addDefaultC = (data: Samples, options: ModelOptions): ModelOptions =>
   (options['lambda'] ?? options['lambda-ratio']) !== undefined || Number(options['path']) > 0
     ? options
-    : { C: 1, ...options };
+    : { C: chooseDefaultC(data), ...options };
 
 /** On a table, `LinearSVR` has the default of svr, which follows the unit of the target. */
 export const addMatrixC = (data: Samples, options: ModelOptions): ModelOptions =>
@@ -70,7 +76,10 @@ export const addDefaultAlpha = (data: Samples, options: ModelOptions): ModelOpti
 });
 
 /** Ridge's alpha is relative to the sum of the squared errors, and that of elastic-net to their mean. */
-export const convertRidgeAlpha = (data: Samples, { alpha = 1 }: ModelOptions): ModelOptions => ({
+export const convertRidgeAlpha = (
+  data: Samples,
+  { alpha = getRidgeAlpha(data) }: ModelOptions,
+): ModelOptions => ({
   alpha: Number(alpha) / sumGivenWeights(data),
   'ridge-alpha': alpha,
 });
