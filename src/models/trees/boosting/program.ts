@@ -60,6 +60,8 @@ type State = GradientBounds & {
   blocks?: BlockPlan;
   /** For a custom objective: the change of the loss since the start, of the training rows and of the held-out rows. */
   changes?: readonly [training: number, held: number];
+  /** For a custom objective: the noise of the previous round, which is what a built-in loss knows. */
+  noise?: number;
   /** Constant added to regression scores. */
   readonly offset: number;
 };
@@ -179,7 +181,7 @@ function* beginObjective(ctx: Ctx, state: State): Steps<void> {
 }
 
 /** The ratio Var(gradient) / hessian of a row, assuming that the model's predictions are correct. */
-function estimateNoise(ctx: Ctx, { loss, weight, delta }: State): number {
+function estimateNoise(ctx: Ctx, { loss, weight, delta, noise }: State): number {
   if (delta !== undefined) return clippedShare * delta ** 2;
   const { kind, shape, unit } = ctx.options.loss;
   const deviance = (2 * loss) / Math.max(weight, 1e-30);
@@ -192,7 +194,7 @@ function estimateNoise(ctx: Ctx, { loss, weight, delta }: State): number {
     case 'tweedie':
       return unit === undefined ? 1 : deviance;
     case 'custom':
-      return readObjectiveSums(ctx).noise;
+      return noise ?? readObjectiveSums(ctx).noise;
     case 'softmax':
       return 0.5;
     case 'quantile':
@@ -286,6 +288,7 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   if (delta !== undefined) state.delta = updateDelta(state.sizes[0] / state.sizes[1], loss.shape);
   state.turn += 1;
   if (state.changes) {
+    state.noise = readObjectiveSums(ctx).noise;
     const total = yield* callObjective(ctx, state);
     state.changes = [state.changes[0] + total[0]!, state.changes[1] + total[2]!];
   }

@@ -4,13 +4,14 @@ import type { Entry } from '../exemptions.ts';
 export const exemptions: readonly Entry[] = [
   {
     cells:
-      /(\((naive-bayes|dbscan) |[{,](C|lambda):|^Ridge|^Logistic\w+CV).*: the unit of the weights/,
+      /(\((naive-bayes|dbscan) |[{,_](C|lambda):|^Ridge .*[{,]alpha:|^(Ridge|LogisticRegression)CV).*: the unit of the weights/,
     reason: 'the penalty, the smoothing or the density is relative to the sum of the weights',
   },
   {
     cells:
-      /^(LogisticRegression |LinearSVC |LinearSVR .*(matrix|pipeline)).*: the unit of the weights/,
-    reason: 'these classes have C = 1, which multiplies the weighted sum of the losses',
+      /^(LogisticRegression|LinearSV[CR]|Ridge) .*(matrix|pipeline).*: the unit of the weights/,
+    reason:
+      'on a matrix their default penalty is relative to the sum of the weights, as in scikit-learn',
   },
   {
     cells:
@@ -19,15 +20,14 @@ export const exemptions: readonly Entry[] = [
       'on a matrix, its linear member has a penalty that is relative to the sum of the weights',
   },
   {
-    cells:
-      /\(boosting regressor\).*\[.*(rare categories|integer ids).*: a built-in loss, written as/,
-    reason:
-      "a split on many categories is penalized by the noise variance, which the built-in loss estimates before the last round's tree, and a custom one after it",
-  },
-  {
     cells: /\(boosting classifier\).*\[.*rare class.*: a built-in loss, written as/,
     reason:
       'the built-in loss starts from class counts with half a row added, and a custom one from its best constant: for a class of n rows the log odds differ by about 1 / 2n',
+  },
+  {
+    cells: /\(boosting classifier\).*\[.*(categories|integer ids).*: a built-in loss, written as/,
+    reason:
+      'a split on categories is penalized by the variance of the gradients, which the log loss derives from its probabilities, and a custom one can only measure',
   },
   {
     cells: /\(cnn classifier\).*maxIter:.*\[.*rare class.*: at a learning rate/,

@@ -128,19 +128,18 @@ const robustLoss: Law = {
       [labelColumn]: (100 * (Number(row['x0']) - center)) / deviation + drawn.random.normal(),
     }));
     const job = { ...drawn, table };
-    const rows = table.train.map((row, i) =>
-      i % 10 === 0 ? { ...row, [labelColumn]: Number(row[labelColumn]) + 50 } : row,
-    );
-    const predictions = await respond(
-      job,
-      await fit(
-        job,
-        rows.map(({ [weightColumn]: _, ...row }) => row),
-      ),
-    );
-    const bias = mean(
-      predictions.map(([value], i) => value! - Number(table.test[i]![labelColumn])),
-    );
+    // Trees fit some outliers, so the bias of a single fit depends on which rows they are.
+    const biases = [];
+    for (const first of [0, 3, 6]) {
+      const rows = table.train.map(({ [weightColumn]: _, ...row }, i) =>
+        i % 10 === first ? { ...row, [labelColumn]: Number(row[labelColumn]) + 50 } : row,
+      );
+      const predictions = await respond(job, await fit(job, rows));
+      biases.push(
+        mean(predictions.map(([value], i) => value! - Number(table.test[i]![labelColumn]))),
+      );
+    }
+    const bias = mean(biases);
     // The mean moves by 5.
     assert.ok(
       Math.abs(bias) < 2.5,
