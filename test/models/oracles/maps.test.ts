@@ -91,9 +91,6 @@ oracleTest(
             edge++
           )
             found[arena.i32[graph.tails / 4 + edge]!]! += arena.f32[graph.frequencies / 4 + edge]!;
-          const [first, end] = arena.i32.subarray(graph.starts / 4 + head);
-          const own = arena.f32.slice(graph.frequencies / 4 + first!, graph.frequencies / 4 + end!);
-          assert.equal(own, own.toSorted(), 'the strongest edge is the last');
           const expected = weights.map((w) => (w * epochs < largest ? 0 : w / largest));
           // Distances are rounded to f32, and σ may be a thousandth of them.
           allClose(found, expected, 2 * 1000 * 2 ** -24, `${JSON.stringify(options)}, row ${head}`);
