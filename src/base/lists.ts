@@ -33,6 +33,13 @@ export function copyIndices(indices: Int32Array): number[] {
   return copy;
 }
 
+/** Like `Array.from`, which takes ten times as long and boxes each float, so that reading and collecting the list are slow too. */
+export function copyFloats(values: ArrayLike<number>, first = 0, count = values.length): number[] {
+  const copy = new Array<number>(count);
+  for (let i = 0; i < count; i++) copy[i] = values[first + i]!;
+  return copy;
+}
+
 /** Indices of the items that pass a test. */
 export function findIndices<T>(
   items: ArrayLike<T>,

@@ -1,5 +1,5 @@
 // The scores behind a prediction, for one loaded row: a classifier's margins, the leaves of trees, and the distances to cluster centers.
-import { upTo } from '../../base/lists.ts';
+import { copyFloats, upTo } from '../../base/lists.ts';
 import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
 import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
 import { createTensorLookup, type NamedTensor, type Tensors } from '../store/tensors.ts';
@@ -58,7 +58,7 @@ export function createMarginScorer({ model, facts, tensors }: SavedModel): RowSc
 /** The same scores of a network, for all rows. They come from its kernels, since custom layers have no other code. */
 export async function computeNetMargins(session: Session, trained: TrainedModel, data: Samples) {
   const { columns, values } = await computeOutputs(session, trained as never, data);
-  return upTo(data.rows).map((i) => Array.from(values.subarray(i * columns, (i + 1) * columns)));
+  return upTo(data.rows).map((i) => copyFloats(values, i * columns, columns));
 }
 
 /** The logarithms of the probabilities, from a score for each class. `calibration`: the map of an SVM; empty for other models. */

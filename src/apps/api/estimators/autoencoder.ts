@@ -2,6 +2,7 @@
 //
 //     const codes = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
 //     await codes.transform(rows);                                                  // 8 numbers for each row
+import { copyFloats } from '../../../base/lists.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import type { Predictions } from '../../../models/core/predict/predictions.ts';
@@ -32,7 +33,7 @@ function copyCodes(predictions: Predictions): Steps<number[][]> {
   assert(predictions.kind === 'codes', 'an autoencoder turns rows into numbers');
   const { columns, values } = predictions;
   return mapInSteps(values.length / columns, cellCost * (1 + columns), (row) =>
-    Array.from(values.subarray(row * columns, (row + 1) * columns)),
+    copyFloats(values, row * columns, columns),
   );
 }
 

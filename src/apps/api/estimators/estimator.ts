@@ -1,4 +1,5 @@
 // Training in memory: arrays in, arrays out. The supervisor runs in the caller's process, and never blocks it.
+import { copyFloats } from '../../../base/lists.ts';
 import { assert } from '../../../base/assert.ts';
 import { cellCost, mapInSteps, type Steps } from '../../../base/steps.ts';
 import { tableOptions } from '../../../jobs/options/input-options.ts';
@@ -208,11 +209,7 @@ export function resolveModelOptions(
 /** Predicted numbers, copied out of the host. */
 export function copyNumbers(predictions: Predictions): number[] {
   assert(predictions.kind === 'numbers', 'the model predicts numbers');
-  const { values } = predictions;
-  // `Array.from` goes through an iterator, and takes several times as long.
-  const numbers = Array<number>(values.length);
-  for (let i = 0; i < values.length; i++) numbers[i] = values[i]!;
-  return numbers;
+  return copyFloats(predictions.values);
 }
 
 /** Copies the numbers of each row out of the host's memory. */

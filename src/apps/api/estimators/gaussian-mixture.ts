@@ -5,7 +5,7 @@
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { assert } from '../../../base/assert.ts';
 import { configError } from '../../../base/errors.ts';
-import { sumBy } from '../../../base/lists.ts';
+import { copyFloats, sumBy } from '../../../base/lists.ts';
 import { drawIndex } from '../../../base/prng.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
 import type { ClassPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
@@ -93,7 +93,7 @@ export class GaussianMixtureModel {
   /** For every row, the probability of each component. */
   predictProba<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[][]> {
     const read = createReader(({ probabilities, classes: { length } }, row) =>
-      Array.from(probabilities!.subarray(row * length, (row + 1) * length)),
+      copyFloats(probabilities!, row * length, length),
     );
     return this.#predictor.predictWith(X, { probabilities: true, checks }, read);
   }

@@ -2,6 +2,7 @@
 //
 //     const { labels, probabilities } = await new HDBSCAN({ minClusterSize: 20 }).fit(vectors);
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
+import { copyFloats, copyIndices } from '../../../base/lists.ts';
 import { assert } from '../../../base/assert.ts';
 import { configError } from '../../../base/errors.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -43,15 +44,8 @@ function readMemberships(found: Predictions) {
   }));
 }
 
-/** `Array.from` takes ten times as long, which would hold up the event loop after a fit. */
-function toList(values: ArrayLike<number>): number[] {
-  const list = new Array<number>(values.length);
-  for (let i = 0; i < list.length; i++) list[i] = values[i]!;
-  return list;
-}
-
 const readStrengths = cachePerModel(({ tensors }) =>
-  toList(createTensorLookup(tensors).floats('strengths')),
+  copyFloats(createTensorLookup(tensors).floats('strengths')),
 );
 
 /**
@@ -66,7 +60,7 @@ export class HDBSCANModel {
   constructor(fitted: Fitted, options: FitOptions) {
     const spec = { labels: 'none', read: readClusterLabels } as const;
     this.#predictor = new Predictor(this, fitted, options, spec);
-    trainingLabels.set(this, toList(createTensorLookup(fitted.tensors).integers('labels')));
+    trainingLabels.set(this, copyIndices(createTensorLookup(fitted.tensors).integers('labels')));
   }
 
   /** The cluster of each training row, from 0; −1 for noise. */

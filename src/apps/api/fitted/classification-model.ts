@@ -1,7 +1,7 @@
 // A fitted classifier: predicts many rows on threads, and one in the caller's thread.
 import { assert } from '../../../base/assert.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
-import { formatTruncatedList } from '../../../base/lists.ts';
+import { copyFloats, formatTruncatedList } from '../../../base/lists.ts';
 import { readClassLabels } from '../../../models/anywhere/labels.ts';
 import type { ClassPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
 import { predictEnsemble } from '../../../models/ensemble/predict.ts';
@@ -285,7 +285,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
       return this.#predictor.mapParts(X, checks, async (session, trained, part) => {
         const predictions = await predictEnsemble({ session, findModel }, trained, part, true);
         const rows = copyRows(predictions, ({ scores, classes: { length } }, row) =>
-          toMargin(Array.from(scores!.subarray(row * length, (row + 1) * length))),
+          toMargin(copyFloats(scores!, row * length, length)),
         );
         return runCooperatively(rows, session.signal);
       });

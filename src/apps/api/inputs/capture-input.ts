@@ -1,5 +1,6 @@
 // A call reads arrays as they were at the call, so it copies them before it returns. Checks and conversions, which take
 // much longer, follow in time slices. Row objects and streams are not copied here: tables/collect.ts reads them.
+import { copyFloats } from '../../../base/lists.ts';
 import { isFloat32Array, isInt32Array } from '../../../base/built-ins.ts';
 import { isPlain } from '../../../data/cells/records.ts';
 import { isList } from '../../../data/cells/values.ts';
@@ -105,12 +106,11 @@ function captureRowList(rows: Matrix): Steps<Matrix> {
     flat.shape,
     isFloats(rows[0]),
   ];
-  return mapInSteps(count, cellCost * columns, (row) => {
-    if (isTyped) return data.slice(row * columns, (row + 1) * columns);
-    const cells = Array<number>(columns);
-    for (let j = 0; j < columns; j++) cells[j] = data[row * columns + j]!;
-    return cells;
-  });
+  return mapInSteps(count, cellCost * columns, (row) =>
+    isTyped
+      ? data.slice(row * columns, (row + 1) * columns)
+      : copyFloats(data, row * columns, columns),
+  );
 }
 
 /** Like `captureData`, but the steps return rows of the same form, since a user's estimator or scorer may get them. */
