@@ -1,6 +1,7 @@
 // The data sets of the benchmark, as files for the peer and as matrices.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { work } from '../peers/data.ts';
 import type { Peer } from './peer.ts';
@@ -21,6 +22,9 @@ export const sliceRows = ({ data, shape: [rows, columns] }: Matrix, first: numbe
     data: data.subarray(first * columns, Math.min(last, rows) * columns),
     shape: [Math.min(last, rows) - first, columns],
   }) satisfies Matrix;
+
+export const toRows = ({ data, shape: [rows, columns] }: Matrix) =>
+  upTo(rows).map((row) => data.subarray(row * columns, (row + 1) * columns));
 
 /** Reads a float32 matrix that NumPy has written. */
 function readMatrix(path: string): Matrix {

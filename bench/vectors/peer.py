@@ -1,4 +1,4 @@
-# The data sets, peers and scores of bench/vectors.bench.ts. Answers each line of JSON, [function, arguments], with a line.
+# The data sets, peers and scores of the benchmarks `vectors` and `maps`. Answers each line of JSON, [function, arguments], with a line.
 # Matrices are .npy files. Times are processor seconds on one thread.
 import gzip
 import json
@@ -75,14 +75,13 @@ def search_exactly(vectors, rows, queries, metric):
     return index.kneighbors(X[rows : rows + queries])[1].tolist()
 
 
-def cluster(vectors, rows, **options):
+def cluster(vectors, rows, order, **options):
     from sklearn.cluster import HDBSCAN
 
-    X = np.load(vectors)[:rows].astype(np.float64)
+    step = -1 if order == 'reversed' else 1
+    X = np.load(vectors)[:rows][::step].astype(np.float64)
     labels, seconds = timed(lambda: HDBSCAN(**options).fit_predict(X))
-    # Ties in mutual reachability make the result depend on the order of the rows.
-    reversed_labels = HDBSCAN(**options).fit_predict(X[::-1])[::-1]
-    return {'labels': labels.tolist(), 'reversed': reversed_labels.tolist(), 'seconds': seconds}
+    return {'labels': labels[::step].tolist(), 'seconds': seconds}
 
 
 def embed(vectors, rows, metric):

@@ -29,7 +29,7 @@ import {
   readFullSizeJobs,
 } from './speed.mjs';
 import { describeSpeedSummary, describeSummary } from './summary.mjs';
-import { describeVectors } from './vectors.mjs';
+import { describeMaps, describeVectors } from './vectors.mjs';
 
 function describeRun({ run }) {
   if (run === null) return [];
@@ -53,7 +53,7 @@ const blocks = {
   accuracy: [describeAccuracy],
   scaling: [describeScaling, describeWeakScaling],
   'parameter-server': [describeParameterServer],
-  vectors: [describeVectors],
+  vectors: [describeVectors, describeMaps],
   'model-size': [describeModelSize],
   'data-size': [describeDataSize],
   'many-rows': [describeManyRows],

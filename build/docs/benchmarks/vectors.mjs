@@ -1,4 +1,4 @@
-// The section on approximate search, HDBSCAN and UMAP, which has its own commit.
+// The sections on approximate search, and on HDBSCAN and UMAP. Each has its own commit.
 import { cite, formatTable } from './format.mjs';
 
 const names = { mnist: 'MNIST', '20news': '20 Newsgroups', 'fashion-mnist': 'Fashion-MNIST' };
@@ -12,19 +12,12 @@ const mapColumns = {
   'time ratio': 7,
 };
 
-/** By the start of a table's title: the positions of the columns that the page shows. */
-const tables = {
-  'Approximate search': { 'build, s': 1, 'build ratio': 3, 'query, µs': 6, 'query ratio': 8 },
-  HDBSCAN: { 'ARI, exact': 2, 'time ratio, exact': 6, 'ARI, approximate': 7 },
-  'UMAP against umap-learn': mapColumns,
-  'UMAP against umap-js': mapColumns,
-  'Wall time': { 'one, s': 1, 'two, s': 2, speedup: 3 },
-  'An index of random': { 'build, s': 1, 'peak memory with the input, GiB': 2, 'recall@10': 3 },
-};
+const speedupColumns = { 'one, s': 1, 'two, s': 2, speedup: 3 };
 
-export function describeVectors(results) {
-  if (!results.hasReport('vectors')) return [];
-  const report = results.readReport('vectors');
+/** `tables`: by the start of a table's title, the positions of the columns that the page shows. */
+const describeReport = (name, tables) => (results) => {
+  if (!results.hasReport(name)) return [];
+  const report = results.readReport(name);
   const paragraphs = Object.entries(tables).flatMap(([start, columns]) => {
     const table = report.tables.find(({ title }) => title.startsWith(start));
     if (table === undefined) return [];
@@ -34,5 +27,18 @@ export function describeVectors(results) {
     ]);
     return [`${table.title}:`, formatTable(['data', ...Object.keys(columns)], rows)];
   });
-  return [...paragraphs, cite('vectors', report)];
-}
+  return [...paragraphs, cite(name, report)];
+};
+
+export const describeVectors = describeReport('vectors', {
+  'Approximate search': { 'build, s': 1, 'build ratio': 3, 'query, µs': 6, 'query ratio': 8 },
+  'Wall time': speedupColumns,
+  'An index of random': { 'build, s': 1, 'peak memory with the input, GiB': 2, 'recall@10': 3 },
+});
+
+export const describeMaps = describeReport('maps', {
+  HDBSCAN: { 'ARI, exact': 2, 'time ratio, exact': 6, 'ARI, approximate': 7 },
+  'UMAP against umap-learn': mapColumns,
+  'UMAP against umap-js': mapColumns,
+  'Wall time': speedupColumns,
+});
