@@ -1,6 +1,7 @@
 // Chooses how to combine the members of an ensemble, by their out-of-fold predictions and the user's metric: a weighted
 // mean by greedy selection with replacement (Caruana et al. 2004), or for classes a logarithmic pool if that scores better.
 import { runCooperatively, yieldIfDue } from '../../base/run-cooperatively.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { evaluateInSteps } from '../core/evaluate/evaluate.ts';
 import type { Metrics } from '../core/options/options.ts';
@@ -25,6 +26,8 @@ type Target = Pick<Samples, 'classes' | 'wanted'>;
 /** More steps give finer weights, which gained nothing. */
 const greedySteps = 10;
 
+const run = <Result>(steps: Steps<Result>) => runCooperatively(steps, undefined);
+
 function toPredictions(values: Float64Array, target: Target): Predictions {
   const { classes } = target;
   if (classes.length === 0) return { kind: 'numbers', values };
@@ -44,8 +47,7 @@ async function evaluate(
   target: Target,
 ): Promise<Metrics> {
   const truth = target.classes.length > 0 ? new Int32Array(labels) : labels;
-  const steps = evaluateInSteps(toPredictions(values, target), truth, weights);
-  const report = await runCooperatively(steps, undefined);
+  const report = await run(evaluateInSteps(toPredictions(values, target), truth, weights));
   return report ? extractMetrics(report) : {};
 }
 
@@ -100,11 +102,13 @@ export async function chooseBlend(
     counts[blends.indexOf(picked)]!++;
   }
   if (classes > 0) {
-    const problem = { ...rows, logs: toLogs(all), classes };
+    const problem = { ...rows, logs: await run(toLogs(all)), classes };
     // A member whose weight rounds to 0 is not worth its training.
-    const weights = (await fitLogPool(problem)).map((weight) => Number(weight.toFixed(2)));
+    const weights = (await run(fitLogPool(problem))).map((weight) => Number(weight.toFixed(2)));
     if (weights.some((weight) => weight > 0))
-      finalists.push(await score('log-pool', weights, poolProbabilities(problem, weights)));
+      finalists.push(
+        await score('log-pool', weights, await run(poolProbabilities(problem, weights))),
+      );
   }
   const { combiner, weights, values } = finalists.reduce(pickBetter);
   return { combiner, weights, metrics: await evaluate({ ...rows, values }, target) };

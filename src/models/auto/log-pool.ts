@@ -5,7 +5,7 @@
 // It is a stacked logistic regression with one weight per member. The weights need not sum to 1, so it also corrects
 // members that are too sure or too cautious. The method is Newton's, with coordinate descent on each quadratic model.
 import { sumBy, upTo } from '../../base/lists.ts';
-import { yieldIfDue } from '../../base/run-cooperatively.ts';
+import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
 import { toBoundedLog } from '../ensemble/outputs.ts';
 import { summarizeWeights } from '../metrics/weights.ts';
 import type { HeldOutRows } from './runner.ts';
@@ -22,37 +22,50 @@ type Problem = Omit<HeldOutRows, 'values'> & {
   readonly classes: number;
 };
 
-export const toLogs = (members: readonly Float64Array[]) =>
-  members.map((values) => values.map(toBoundedLog));
+export function* toLogs(members: readonly Float64Array[]): Steps<Float64Array[]> {
+  const logs = members.map(({ length }) => new Float64Array(length));
+  for (const [m, values] of members.entries())
+    yield* forEachInSteps(values.length, cellCost, (i) => (logs[m]![i] = toBoundedLog(values[i]!)));
+  return logs;
+}
 
 /** The pool's probabilities, rows × classes. */
-export function poolProbabilities(
+export function* poolProbabilities(
   { logs, classes }: Pick<Problem, 'logs' | 'classes'>,
   w: readonly number[],
-): Float64Array {
+): Steps<Float64Array> {
   const p = new Float64Array(logs[0]!.length);
-  logs.forEach((own, m) => own.forEach((log, i) => (p[i]! += w[m]! * log)));
-  for (let at = 0; at < p.length; at += classes) {
+  yield* forEachInSteps(p.length / classes, classes * (cellCost + logs.length), (row) => {
+    const at = row * classes;
     let [largest, total] = [-Infinity, 0];
-    for (let i = at; i < at + classes; i++) largest = Math.max(largest, p[i]!);
+    for (let i = at; i < at + classes; i++) {
+      for (let m = 0; m < logs.length; m++) p[i]! += w[m]! * logs[m]![i]!;
+      largest = Math.max(largest, p[i]!);
+    }
     for (let i = at; i < at + classes; i++) total += p[i] = Math.exp(p[i]! - largest);
     for (let i = at; i < at + classes; i++) p[i]! /= total;
-  }
+  });
   return p;
 }
 
+type Expansion = {
+  readonly w: readonly number[];
+  readonly loss: number;
+  readonly gradient: readonly number[];
+  readonly hessian: readonly (readonly number[])[];
+};
+
 /** The objective at `w`, with its gradient and Hessian. */
-function expand(problem: Problem, w: readonly number[]) {
+function* expand(problem: Problem, lambda: number, w: readonly number[]): Steps<Expansion> {
   const { logs, classes, labels, weights } = problem;
   const M = w.length;
-  const p = poolProbabilities(problem, w);
-  const lambda = (penalty * summarizeWeights(weights, weights.length).total) / weights.length;
+  const p = yield* poolProbabilities(problem, w);
   let loss = (lambda / 2) * sumBy(w, (weight) => (weight - 1 / M) ** 2);
   const gradient = w.map((weight) => lambda * (weight - 1 / M));
   const hessian = w.map((_, m) => w.map((__, n) => (m === n ? lambda : 0)));
   const means = new Float64Array(M);
-  labels.forEach((label, row) => {
-    const [at, c] = [row * classes, weights[row]!];
+  yield* forEachInSteps(labels.length, cellCost + classes * M * M, (row) => {
+    const [at, label, c] = [row * classes, labels[row]!, weights[row]!];
     loss -= c * Math.log(p[at + label]!);
     for (let m = 0; m < M; m++) {
       const own = logs[m]!;
@@ -70,7 +83,7 @@ function expand(problem: Problem, w: readonly number[]) {
 }
 
 /** The minimum of the quadratic model over w ≥ 0. */
-function solveNewtonStep({ w, gradient, hessian }: ReturnType<typeof expand>): number[] {
+function solveNewtonStep({ w, gradient, hessian }: Expansion): number[] {
   const next = [...w];
   for (let sweep = 0; sweep < sweeps; sweep++) {
     hessian.forEach((row, m) => {
@@ -81,18 +94,19 @@ function solveNewtonStep({ w, gradient, hessian }: ReturnType<typeof expand>): n
   return next;
 }
 
-export async function fitLogPool(problem: Problem): Promise<readonly number[]> {
-  const { length: M } = problem.logs;
-  let current = expand(
+export function* fitLogPool(problem: Problem): Steps<readonly number[]> {
+  const [{ length: M }, { weights }] = [problem.logs, problem];
+  const lambda = (penalty * summarizeWeights(weights, weights.length).total) / weights.length;
+  let current = yield* expand(
     problem,
+    lambda,
     upTo(M).map(() => 1 / M),
   );
   for (let iteration = 0; iteration < iterationsMax; iteration++) {
     const { w, loss } = current;
     let target = solveNewtonStep(current);
     for (let halving = 0; halving < halvingsMax && current.w === w; halving++) {
-      await yieldIfDue();
-      const next = expand(problem, target);
+      const next = yield* expand(problem, lambda, target);
       if (next.loss <= loss) current = next;
       target = target.map((weight, m) => (weight + w[m]!) / 2);
     }
