@@ -232,6 +232,8 @@ browserTest(
       ['RandomForestClassifier maxDepth', /api\/RandomForestClassifier\.html/, 1],
       ['Pipeline', /api\/Pipeline\.html/, 5],
       ['checkpoint', /distributed\/fault-tolerance\.html/, 3],
+      ['ColumnTransformer', /guide\/pipelines\.html/, 3],
+      ['memory-bound', /profiling\.html#the-roofline/, 3],
       ['ports', /docs\/distributed\//, 1],
       ['early stopping', /docs\/guide\/.*early-stopping/, 3],
     ] as const) {
@@ -308,6 +310,17 @@ browserTest('site: an address in the one-file reference leads to its entry', asy
   await visit('docs/reference/api.html#randomforestclassifier');
   await untilTitle(tab, 'RandomForestClassifier');
 });
+
+browserTest(
+  'site: a line break between a code span and a link stays a space',
+  async (tab, visit) => {
+    await visit('docs/guide/hyperparameter-tuning.html');
+    assert.match(
+      await tab.evaluate<string>(`${select('main')}.textContent`),
+      '--checkpoint DIR resumes',
+    );
+  },
+);
 
 const quickstart = 'docs/getting-started/quickstart.html';
 

@@ -83,6 +83,8 @@ export default defineConfig({
     attrs: idDelimiters,
     config(md) {
       md.disable('emoji');
+      // Vue drops a line break between two elements, such as a code span and a link.
+      md.renderer.rules.softbreak = () => ' ';
       md.use(highlightCommands).use(protectCodeSpans);
     },
   },
