@@ -48,6 +48,19 @@ test('load: takes the types of a variable, a field and a return type', async () 
 });
 
 /** Only compiled. */
+export function scoreByColumnName(): unknown[] {
+  const [model, scoring] = [new P.LogisticRegression(), P.makeScorer(P.fbetaScore, { beta: 2 })];
+  return [
+    P.crossValScore(model, customers, 'churned', { scoring }),
+    P.crossValidate(model, customers, 'churned', { scoring }),
+    P.gridSearch(model, { C: [1, 2] }, customers, 'churned', { scoring }),
+    P.crossValScore(model, customers, 'churned', { scoring: (_, rows) => rows[0]!.age }),
+    // @ts-expect-error -- no such column
+    P.crossValScore(model, customers, 'churn', { scoring }),
+  ];
+}
+
+/** Only compiled. */
 export async function loadOtherClasses(bytes: Uint8Array): Promise<unknown[]> {
   let tree = await new P.DecisionTreeClassifier().fit(X, y);
   tree = await P.load(bytes, P.DecisionTreeClassifier);

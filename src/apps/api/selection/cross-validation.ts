@@ -127,7 +127,7 @@ export async function crossValidate<
   model: Model & AnyEstimator,
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: CrossValidateOptions<NoInfer<Fitted>, R> = {},
+  options: CrossValidateOptions<NoInfer<Fitted>, NoInfer<R>> = {},
 ): Promise<
   ScoresOf<Fitted>[] &
     FoldColumns & {
@@ -184,7 +184,7 @@ export async function crossValScore<
   model: Model & AnyEstimator,
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: CrossValScoreOptions<NoInfer<Fitted>, R> = {},
+  options: CrossValScoreOptions<NoInfer<Fitted>, NoInfer<R>> = {},
 ): Promise<number[]> {
   rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });
   resolveScoring(options.scoring);

@@ -270,7 +270,7 @@ export function gridSearch<
   grid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[],
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: GridOptions<NoInfer<Fitted>, R> = {},
+  options: GridOptions<NoInfer<Fitted>, NoInfer<R>> = {},
 ): Promise<SearchResult<Params, Fitted>> {
   return search('grid', { model, space: grid, X, y }, options);
 }
@@ -291,7 +291,7 @@ export function randomSearch<
   space: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: SearchOptions<NoInfer<Fitted>, R> = {},
+  options: SearchOptions<NoInfer<Fitted>, NoInfer<R>> = {},
 ): Promise<SearchResult<Params, Fitted>> {
   return search('random', { model, space, X, y }, options);
 }
@@ -312,7 +312,7 @@ export function halvingSearch<
   space: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
-  options: SearchOptions<NoInfer<Fitted>, R> = {},
+  options: SearchOptions<NoInfer<Fitted>, NoInfer<R>> = {},
 ): Promise<SearchResult<Params, Fitted>> {
   return search('halving', { model, space, X, y }, options);
 }
