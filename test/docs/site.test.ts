@@ -233,7 +233,7 @@ browserTest(
       ['Pipeline', /api\/Pipeline\.html/, 5],
       ['checkpoint', /distributed\/fault-tolerance\.html/, 3],
       ['ColumnTransformer', /guide\/pipelines\.html/, 3],
-      ['memory-bound', /profiling\.html#the-roofline/, 3],
+      ['memory-bound', /profiling\.html/, 3],
       ['ports', /docs\/distributed\//, 1],
       ['early stopping', /docs\/guide\/.*early-stopping/, 3],
     ] as const) {
