@@ -269,7 +269,8 @@ test('auto: an exhausted budget still gives a model, and an invalid one is rejec
   const rows = Array.from({ length: 40 }, () => draw(2));
   const labels = rows.map(([x = 0]) => x > 0.5);
   const messages: string[] = [];
-  const options = { budget: '0.001s', onMessage: (text: string) => messages.push(text) };
+  // The first trials can begin within a millisecond, and then every lane starts one.
+  const options = { budget: '0.000001s', onMessage: (text: string) => messages.push(text) };
   const model = await new Auto(options).fit(rows, labels);
   assert.is(model.predictOne([1, 0.5]), true);
   assert.is(messages.length, 2, messages.join('\n'));
