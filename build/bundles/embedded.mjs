@@ -29,13 +29,13 @@ async function bundleThreads(options) {
 /** `options`: from `createNodeOptions`. */
 export async function writeEmbedded(options) {
   const files = [
-    ['./threads.cjs', await bundleThreads(options)],
+    { path: './threads.cjs', bytes: await bundleThreads(options) },
     ...kernels
       .map((name) => `../wasm/${name}.wasm`)
-      .map((path) => [path, readFileSync(join(options.outdir, path))]),
+      .map((path) => ({ path, bytes: readFileSync(join(options.outdir, path)) })),
   ];
   const lines = files.map(
-    ([path, bytes]) =>
+    ({ path, bytes }) =>
       `  '${path}': '${brotliCompressSync(bytes, { params }).toString('base64')}',\n`,
   );
   writeFileSync(join(options.outdir, embedded), `export const files = {\n${lines.join('')}};\n`);

@@ -124,7 +124,7 @@ const fillLimits = (page) =>
 const folder = join(root, 'docs');
 
 const readPages = (below = folder) =>
-  readdirSync(below, { recursive: true })
+  readdirSync(below, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .map((name) => ({ name, page: readFileSync(join(below, name), 'utf8') }));
 
