@@ -124,6 +124,7 @@ function listOmittedSteps(format: Format, { model, facts }: TrainedModel, path: 
   const { exposure, operatingPoint: point, schema } = facts;
   const hasOnlyScores = format !== onnx || networks.includes(model);
   const derived = schema?.features.find(({ kind, part }) => kind === 'words' || part !== undefined);
+  const coded = schema?.features.find(({ kind }) => kind === 'code');
   const markers = schema?.missingValues?.filter((text) => !Number.isNaN(Number(text))).join(', ');
   return [
     exposure !== undefined && "predicts a rate: multiply it by each row's exposure",
@@ -131,6 +132,9 @@ function listOmittedSteps(format: Format, { model, facts }: TrainedModel, path: 
       point &&
       `has no threshold: predict ${point.label} from a probability of ${point.threshold}`,
     hasOnlyScores && markers && `does not take ${markers} for a missing value: replace it by NaN`,
+    hasOnlyScores &&
+      coded &&
+      `has no category names: pass each value of a column such as ${sourceColumnName(coded)} as its index in the categories of model.json`,
     hasOnlyScores &&
       derived &&
       `takes encoded features: compute those of the column ${sourceColumnName(derived)} yourself`,

@@ -272,20 +272,40 @@ test("an export that cannot give the model's score is refused, with advice that 
     assert.match(await captureRefusal(() => convertModel(model, 'refused.json')), message);
 });
 
-test('an export warns that it lacks the threshold', async () => {
+/** The warnings of an export, as one text. */
+async function captureWarnings(...conversion: Parameters<typeof convertModel>): Promise<string> {
   const warnings: string[] = [];
   const onWarning = ({ message }: Error) => warnings.push(message);
   process.on('warning', onWarning);
+  await convertModel(...conversion);
+  await new Promise(setImmediate);
+  process.off('warning', onWarning);
+  return warnings.join();
+}
+
+test('an export warns that it lacks the threshold', async () => {
   const estimator = new P.GradientBoostingClassifier({
     threads: 1,
     nEstimators: 2,
     threshold: 0.2,
   });
   const model = await estimator.fit(blobs.X, blobs.y.map(Boolean));
-  await convertModel(model, 'threshold.json');
-  await new Promise(setImmediate);
-  process.off('warning', onWarning);
-  assert.match(warnings.join(), 'predict true from a probability of 0.2');
+  const warnings = await captureWarnings(model, 'threshold.json');
+  assert.match(warnings, 'predict true from a probability of 0.2');
+});
+
+test('an export to XGBoost warns that it lacks the names of categories', async () => {
+  const plans = ['pro', 'free', 'basic'];
+  const rows = Array.from({ length: 60 }, (_, i) => ({ plan: plans[i % 3], age: i, y: i % 3 }));
+  const estimator = new P.GradientBoostingRegressor({ threads: 1, nEstimators: 2 });
+  const model = await estimator.fit(rows, 'y');
+  assert.match(
+    await captureWarnings(model, 'plans.json'),
+    /no category names: .* plan as its index/,
+  );
+  assert.is(await captureWarnings(model, 'plans.onnx'), '');
+  const numeric = await estimator.fit(blobs.X, blobs.y);
+  assert.is(await captureWarnings(numeric, 'numbers.json'), '');
 });
 
 test.run();
