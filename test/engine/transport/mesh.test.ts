@@ -267,7 +267,11 @@ test('mesh: unauthenticated peers are refused with the reason, and the run is no
   const one = as({ joinTimeoutMs: 10_000 });
   const other = new Uint8Array(32).fill(8);
   const cases: readonly (readonly [Partial<MeshOptions>, RegExp, RegExp])[] = [
-    [{ secret: other }, /same secret and run/, /binder.*a different secret/i],
+    [
+      { secret: other },
+      /authentication failed .*same secret and run/,
+      /authentication failed \(binder.*a different secret/i,
+    ],
     [{ runId: 'other' }, /same secret and run/, /a different secret/],
     [
       { secret: undefined },

@@ -180,7 +180,8 @@ export function dial(options: DialOptions, done: (result: DialResult) => void): 
   };
   socket.on('error', (error) => {
     const hint = 'do both ends have the same secret and run?';
-    if (isTlsMismatch(error)) fail(`${formatSocketError(error)}; ${hint}`, true);
+    if (isTlsMismatch(error))
+      fail(`authentication failed (${formatSocketError(error)}); ${hint}`, true);
   });
   const onClose = (why: string) => {
     const wasSilent = key.kind === 'plain' && remoteNonce === undefined && socket.bytesWritten > 0;

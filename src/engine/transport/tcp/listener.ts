@@ -152,7 +152,7 @@ export class Listener {
     const { socket: secure, ready } = acceptLink(socket, key.psk);
     secure.on('error', (error) => {
       const hint = 'it has a different secret or run id, or none';
-      this.#onLeft(pending, `${formatSocketError(error)}; ${hint}`);
+      this.#onLeft(pending, `authentication failed (${formatSocketError(error)}); ${hint}`);
     });
     secure.once(ready, () => this.#startHandshake(pending, secure));
   }
