@@ -23,7 +23,7 @@ import { packageFolder } from '../helpers/command.ts';
 import {
   listAnchors,
   findCommands,
-  isManual,
+  mustMatchOutput,
   findLinks,
   findOutputs,
   findPrograms,
@@ -74,7 +74,7 @@ function runsHere(command: Command): boolean {
 /** Places that a reader has and the test has not, and trainings that are cut short. */
 function adaptWords({ words }: Command, page: Page): string[] {
   const takesLong =
-    !isManual(page) && words[0] === 'train' && /^((med)?lda|dnn)$/.test(words[1] ?? '');
+    !mustMatchOutput(page) && words[0] === 'train' && /^((med)?lda|dnn)$/.test(words[1] ?? '');
   const short = takesLong && !words.includes('--passes') ? ['--passes', '2'] : [];
   return [...words.map((word) => (word === '/big/disk' ? folder : word)), ...short];
 }
@@ -189,7 +189,8 @@ async function follow(page: Page): Promise<void> {
     if (wrong !== undefined) misunderstood.push(`${page.path}: ${line}: ${wrong}`);
   }
   // Only documented output needs all of the data, and programs that score a model or select rows by number.
-  let canShrink = !all && isManual(page) && !others.some((code) => /\.s(core|lice)\(/.test(code));
+  let canShrink =
+    !all && mustMatchOutput(page) && !others.some((code) => /\.s(core|lice)\(/.test(code));
   const shrinkData = () => {
     if (!canShrink || awaitsOutput(page, results)) return;
     sampleExampleData(own);
@@ -203,7 +204,10 @@ async function follow(page: Page): Promise<void> {
   // Programs load what the commands have trained.
   if (others.length === 0) return;
   const program = joinProgram(others);
-  writeFileSync(join(own, 'program.mjs'), isManual(page) ? requireGoodScores(program) : program);
+  writeFileSync(
+    join(own, 'program.mjs'),
+    mustMatchOutput(page) ? requireGoodScores(program) : program,
+  );
   programs.push({ own, results });
 }
 
@@ -218,7 +222,7 @@ test('docs: at least 20 commands and programs are run', () => {
 
 /** Times differ from machine to machine; most pages train on the beginning of their data. */
 function comparable(text: string, page: Page): string {
-  const numbers = isManual(page) ? /\d[\d.,]*(?= s\b)/g : /\d[\d.,]*/g;
+  const numbers = mustMatchOutput(page) ? /\d[\d.,]*(?= s\b)/g : /\d[\d.,]*/g;
   return text.replaceAll(numbers, '#').replaceAll(/ +/g, ' ');
 }
 
@@ -240,7 +244,7 @@ for (const page of followed) {
     });
   }
 
-  if (isManual(page) && findOutputs(page).length > 0) {
+  if (mustMatchOutput(page) && findOutputs(page).length > 0) {
     test(`${page.path}: its commands print the documented output`, () => {
       const outputs = [...ended.get(page.path)!.values()].map(({ out }) => out);
       const own = join(folder, page.path.replaceAll('/', '-'), 'commands');

@@ -9,7 +9,7 @@ import { createNpy, createWorkbook } from './archives.ts';
 import { packageFolder } from './command.ts';
 import { idxFile } from './data-oracle.ts';
 import { pngFile } from './images.ts';
-import { isManual, type Page } from './manual.ts';
+import { mustMatchOutput, type Page } from './manual.ts';
 import { linkPackage } from './platform.ts';
 
 const prng = createPrng(1, 0);
@@ -190,7 +190,7 @@ export function createPageFolder(folder: string, page: Page, use: string): strin
     mkdirSync(dirname(join(own, name)), { recursive: true });
     writeFileSync(join(own, name), content);
   }
-  if (isManual(page)) {
+  if (mustMatchOutput(page)) {
     cpSync(join(packageFolder, 'examples/data'), join(own, 'examples/data'), { recursive: true });
   }
   // The program of this page loads a model that is there.

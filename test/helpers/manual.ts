@@ -1,6 +1,7 @@
 // README.md and the pages below docs/ as their testable parts: commands, programs, options and links.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { all } from './long.ts';
 import { root } from './source-tree.ts';
 
 export type Page = {
@@ -77,17 +78,25 @@ function parseCommands(block: string): Command[] {
 const guidesWithoutData =
   /\/(typescript-api|browsers-and-edge|training-in-a-browser|import-and-export)\.md$/;
 
-/** Pages whose commands are run as typed on the example data, and must print what the page shows. */
-export const isManual = ({ path }: Page) =>
-  /^(README|docs\/(getting-started\/quickstart|tutorials\/|guide\/))/.test(path) &&
-  !guidesWithoutData.test(path);
+/** Pages that are run as typed on the example data, and must print what they show. With the long cases, all pages are. */
+export const mustMatchOutput = ({ path }: Page) =>
+  all ||
+  (/^(README|docs\/(getting-started\/quickstart|tutorials\/|guide\/))/.test(path) &&
+    !guidesWithoutData.test(path));
 
-/** Outputs that a page shows without their commands, in the parts between its \u2026. */
+/**
+ * Outputs that a page shows without their commands, in the parts between its \u2026. The long cases add the `text` blocks
+ * that directly follow a program.
+ */
 export function findOutputs(page: Page): readonly string[] {
-  const blocks = findCodeBlocks(page, ['']).filter(
+  const ofCommands = findCodeBlocks(page, ['']).filter(
     (block) => !/^(\$ )?(npx )?(perpetuum|npm) /m.test(block),
   );
-  return blocks.flatMap((block) => block.trimEnd().split(/^ *\u2026$/m)).filter(Boolean);
+  const pairs = page.text.matchAll(/^```js\n(?:(?!```).*\n)*```\n+```text\n([^]*?)^```$/gm);
+  const ofPrograms = all ? Array.from(pairs, ([, output = '']) => output) : [];
+  return [...ofCommands, ...ofPrograms]
+    .flatMap((block) => block.trimEnd().split(/^ *\u2026$/m))
+    .filter(Boolean);
 }
 
 /** Commands in blocks, which are run, and those that the text shows. */
