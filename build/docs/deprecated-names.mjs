@@ -81,7 +81,7 @@ export async function formatDeprecatedNames(exports) {
     formatTable('kind', exports.map(toExportRow)),
     'The placeholders for missing scikit-learn classes, such as `TSNE`, are deprecated too. They only throw an error that names an alternative.',
     '## Hyperparameters',
-    'Command-line flags are the same names in kebab case. `trees` of `boosting` is a maximum with early stopping, whereas `nEstimators` is exact.',
+    'Command-line flags are the same names in kebab case. `trees` of `boosting` is a maximum [on small tables](rules.md#boosting), whereas `nEstimators` is exact.',
     formatTable('models', listByOwner({ '*': tables.renamedRunOptions, ...tables.renamedOptions })),
     '## Hyperparameter values',
     formatTable('models', listValues(tables)),

@@ -3,6 +3,7 @@
 import { MAX_CODES } from '../../../src/engine/dataset/schema.ts';
 import {
   defaultMinLeaf,
+  exactRoundsRows,
   largeRows,
   maxTrialCells,
   smallRows,
@@ -28,6 +29,9 @@ const [boosting, forest] = [
   'boosting --depth 5 --trees 60 --learning-rate 0.3 --early-stopping no',
   'random-forest --trees 20',
 ];
+
+const measureManyTrees = (rows: number) =>
+  measureLoss('boosting --trees 300', 'logLoss', drawDense({ rows, testRows: 4000 }));
 
 const listCategoryThresholds = (
   command: string,
@@ -87,13 +91,18 @@ export const treeThresholds: readonly Threshold[] = [
     isLong: limit > smallRows,
     measure: (rows: number) => measureLoss('boosting', 'rmse', drawNumbers(rows)),
   })),
-  ...[smallRows, 1.5 * smallRows].map((limit) => ({
-    name: `boosting, ${limit} rows of two classes: --trees is a maximum, or exact`,
-    limit,
-    isLong: limit > smallRows,
-    measure: (rows: number) =>
-      measureLoss('boosting --trees 300', 'logLoss', drawDense({ rows, testRows: 4000 })),
-  })),
+  {
+    name: 'boosting, rows of two classes: the trials of --trees get cheaper',
+    limit: smallRows,
+    measure: measureManyTrees,
+  },
+  {
+    name: 'boosting, rows of two classes: --trees is a maximum, or exact',
+    limit: exactRoundsRows,
+    isLong: true,
+    knownJump: 'too many rounds overfit, but released programs rely on getting all of them',
+    measure: measureManyTrees,
+  },
   {
     name: 'boosting, cells: trials of finer shapes, or none',
     limit: maxTrialCells / 250,

@@ -10,6 +10,7 @@ import {
   defaultMinLeaf,
   defaultPatience,
   depths,
+  exactRoundsRows,
   largeRows,
   rounds,
   smallRankingRows,
@@ -36,7 +37,7 @@ export function usesEarlyStopping(options: Options, data: Samples, hasHoldout: b
     if (earlyStoppingRounds !== undefined) return true;
     if (nEstimators !== undefined && validationFraction === 0) return false;
   }
-  const limit = nEstimators === undefined ? largeRows : 1.5 * smallRows;
+  const limit = nEstimators === undefined ? largeRows : exactRoundsRows;
   return hasHoldout || options.evalMetric !== 'loss' || countEffectiveRows(data) < limit;
 }
 
