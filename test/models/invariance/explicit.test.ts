@@ -47,9 +47,10 @@ const largestSizes: Readonly<Record<string, number>> = {
   mf: 12,
 };
 
-/** Trainings that overfit, so that early stopping has something to do. */
+/** Boosting overfits, so that early stopping has something to do. MedLDA gets as many iterations as it may average. */
 const companions: Readonly<Record<string, string>> = {
   boosting: '--n-estimators 30 --learning-rate 0.9',
+  medlda: '--max-iter 50',
 };
 
 /** Cells in which the values give the same model although they are obeyed. */
@@ -71,7 +72,7 @@ const keptInWarmStart =
 const adjustedToHosts = /^(dnn|cnn) --(batch-size|learning-rate)$/;
 
 /** Programs use these names for something else. */
-const homonyms = /^(lasso|elastic-net) --alpha$/;
+const homonyms = /^((lasso|elastic-net) --alpha|fm --cache-rows)$/;
 
 const tables = new Map<string, readonly Row[]>();
 
@@ -158,7 +159,8 @@ async function checkOnTwoHosts(variant: Variant, spec: OptionSpec) {
       return program.push(ctx, work);
     },
   });
-  const training = { rows: drawTable(variant, 2), options: formatOption(spec, written) };
+  const options = mergeOptions(companions[variant.model.name] ?? '', formatOption(spec, written));
+  const training = { rows: drawTable(variant, 2), options };
   const train = async () =>
     trainSimulated(parseTrainJob(formatTraining(variant, training)), threads, noFaults, trace);
   const trained = await train().catch(ignoreRefusal);
