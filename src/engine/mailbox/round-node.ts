@@ -76,6 +76,8 @@ export class RoundNode {
       const { first, last } = findOwnedRows(cluster, rows);
       return new RowSet(last - first, first);
     });
+    // Workers then wait for the clocks of the tables, and not for those of single rows.
+    actor.control.setHasRounds();
     for (const { id, rows, access } of tables) {
       if (access === 'rows')
         this.#store.markFresh(id, Int32Array.from(upTo(rows)), alwaysFreshClock);

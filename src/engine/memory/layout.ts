@@ -44,7 +44,7 @@ export const controlLine = {
   initialized: 4,
   /**
    * Clocks of the other hosts that this host's shard contains. Cell 1: applied rounds of the replicated tables. Cell 2: the
-   * latest barrier that a worker has announced to them.
+   * latest barrier that a worker has announced to them. Cell 3: 1 if owned rows began to be exchanged in rounds.
    */
   shardClock: 5,
   /**

@@ -51,7 +51,7 @@ function listRunCells(): readonly number[] {
     upTo(actorsMax).flatMap(listActorCells),
     upTo(limits.tablesMax).map((table) => wordIndex(tableClocks, table)),
     [shardClock, initialized, lock, bounds, awaited, met].map((line) => controlIndex(line)),
-    [controlIndex(met, 1), controlIndex(shardClock, 1), controlIndex(shardClock, 2)],
+    [controlIndex(met, 1), ...[1, 2, 3].map((cell) => controlIndex(shardClock, cell))],
     [stopCell, endingCell, lastClockCell, endedCell],
     [listeningCell, reportedCell, dueCell, arrivalsCell, unreportedCell],
   ].flat();
@@ -220,6 +220,9 @@ function createRemoteClocks(i32: Int32Array) {
     /** The latest barrier. No worker passes it until its round has been applied, so one cell is enough. */
     barrierClock: () => Atomics.load(i32, controlIndex(shardClock, 2)),
     setBarrierClock: (clock: number) => void Atomics.store(i32, controlIndex(shardClock, 2), clock),
+    /** True if the run has begun with rounds. Values then arrive unasked until its end, whatever its policy. */
+    hasRounds: () => Atomics.load(i32, controlIndex(shardClock, 3)) === 1,
+    setHasRounds: () => void Atomics.store(i32, controlIndex(shardClock, 3), 1),
     /** How many clocks of the other hosts are included in the cached rows of `table`. */
     tableClock: (table: number) => Atomics.load(i32, wordIndex(tableClocks, table)),
     setTableClock: (table: number, clock: number) =>

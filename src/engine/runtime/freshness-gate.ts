@@ -234,7 +234,7 @@ export function createGate(actor: ProgramActorContext): Gate {
       if (skipsShards(clock)) return true;
       if (!isFresh(tightest, control.shardClock())) return false;
       return (
-        !isEager(plan) ||
+        !(isEager(plan) || control.hasRounds()) ||
         listReadTables(plan).every(({ id, policy }) => isFresh(policy, control.tableClock(id)))
       );
     },

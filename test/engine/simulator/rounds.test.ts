@@ -104,8 +104,12 @@ for (const consistency of ['ssp', 'essp'] as const) {
       { name: 'created', rows: 12, columns: 1, access: 'rows' },
     ];
     const run = { consistency, staleness: 1, clocks: 8, createdAt: 2, barrierEvery: 6 };
-    const { finished } = check({ ...plan, ...run, tables, failure: undefined, faults: jitter(9) });
-    assert.is(finished, 9);
+    // With no staleness, an owner's values often arrive after all batches for this host's own shard.
+    for (const staleness of [0, 1]) {
+      const own = tables.with(1, { ...tables[1]!, staleness });
+      const changes = { ...run, tables: own, failure: undefined, faults: jitter(9) };
+      assert.is(check({ ...plan, ...changes }).finished, 9);
+    }
   });
 }
 
