@@ -20,7 +20,7 @@ const others = / --l1-ratio /;
 /** Least number of passes that each is to have been stopped after. */
 const lines: readonly (readonly [least: number, line: string])[] = [
   [4, `svm ${broad} --tolerance 1e-6`],
-  [5, `logistic ${broad} --lambda 1e-4`],
+  [5, `logistic ${broad} --lambda 1e-4 --tolerance 1e-7`],
   [2, `mlr ${broadClasses} --lambda 2e-3 --class-weight balanced`],
   [5, `svm ${broadClasses} --tolerance 1e-6 --calibration-folds 2`],
   [3, `kmeans ${classes} --clusters 5 --tolerance 0`],
