@@ -76,7 +76,11 @@ test('T3 and T5: a reader is at most s clocks ahead, its state at most 2s(P − 
  * Σ f_t(x̃_t) − f_t(x*) of SGD on f(x) = |x − x*|, so L = 1, by the theorem's steps for `assumed` clocks of
  * staleness; as a share of the bound. It begins as far from x* as the theorem allows: ½(x − x*)² = F².
  */
-function regretShare(staleness: number, clocks: number, assumed = staleness): number {
+function regretShare(
+  staleness: number,
+  clocks: number,
+  { assumed = staleness, early = false },
+): number {
   const many = 16;
   const spread = 2 * (assumed + 1) * many;
   let regret = 0;
@@ -92,19 +96,23 @@ function regretShare(staleness: number, clocks: number, assumed = staleness): nu
       ctx.table('x').inc(0, [-step * Math.sign(away)]);
     },
   });
-  runCluster(descent, { ...slow, hosts: many, threads: 1, consistency: 'ssp', staleness });
+  runCluster(descent, { ...slow, hosts: many, threads: 1, consistency: 'ssp', staleness, early });
   return regret / (4 * Math.sqrt(spread * clocks * many));
 }
 
 longTest('T4: regret of SGD is at most 4FL√(2(s + 1)PT)', () => {
   for (const staleness of [0, 7]) {
     for (const times of [1, 8]) {
-      const share = regretShare(staleness, times * (staleness + 1));
-      assert.ok(share <= 1, `s = ${staleness}, ${times * (staleness + 1)} clocks: ${share}`);
+      // Sixteen hosts exchange their updates in rounds, unless they send early.
+      for (const early of [false, true]) {
+        const share = regretShare(staleness, times * (staleness + 1), { early });
+        assert.ok(share <= 1, `s = ${staleness}, ${times * (staleness + 1)} clocks: ${share}`);
+      }
     }
   }
   // Reads that are staler than its steps allow for break the bound: it is not one that always holds.
-  const share = regretShare(1000, 50, 0);
+  // Rounds would refresh all copies as soon as the first host finishes, so the reads would not be that stale.
+  const share = regretShare(1000, 50, { assumed: 0, early: true });
   assert.ok(share > 1, `s = 1000 with the steps of s = 0: ${share}`);
 });
 
