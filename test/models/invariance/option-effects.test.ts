@@ -6,7 +6,7 @@ import { formatFlag, listValues } from '../../helpers/option-values.ts';
 import { models } from '../../helpers/registry.ts';
 import { drawTrainingRows } from './datasets.ts';
 import { fit, readCard } from './jobs.ts';
-import { variants } from './variants.ts';
+import { mergeOptions, variants } from './variants.ts';
 
 /** Options whose effect cannot be seen in a model of so few rows, or not in the model at all. */
 const invisible: Readonly<Record<string, RegExp>> = {
@@ -20,6 +20,11 @@ const invisible: Readonly<Record<string, RegExp>> = {
   'it concerns memory on several hosts': /^fm cache-rows$/,
 };
 
+/** Options that have an effect only beside others. No two clusters of this size fit in the rows. */
+const prerequisites: Readonly<Record<string, string>> = {
+  'hdbscan allow-single-cluster': '--min-cluster-size 70',
+};
+
 const describeModel = ({ result, directory }) =>
   JSON.stringify([result.modelHash, readCard(directory).facts]);
 
@@ -27,9 +32,10 @@ const valuesTried = 3;
 
 async function hasEffect(variant, spec): Promise<boolean> {
   const rows = drawTrainingRows(variant);
-  const usual = await fit(variant, { rows });
+  const others = prerequisites[`${variant.model.name} ${spec.name}`] ?? '';
+  const usual = await fit(variant, { rows, options: others });
   for (const written of listValues(spec).slice(0, valuesTried)) {
-    const options = formatFlag(spec, written).replace('=', ' ');
+    const options = mergeOptions(others, formatFlag(spec, written).replace('=', ' '));
     const changed = await fit(variant, { rows, options }).catch((error) => error);
     if (changed instanceof Error) {
       if (changed.code === 'ERR_INTERNAL' || changed.code === undefined) throw changed;

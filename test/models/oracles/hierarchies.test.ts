@@ -17,10 +17,15 @@ type Metric = keyof typeof distances;
 type Rows = readonly number[][];
 
 /** Groups of several widths, which have more rows than a neighbour list, so that only searches connect them. */
-function drawRows(seed: number, { columns = 2, density = 1, count = 280 }): number[][] {
+function drawRows(
+  seed: number,
+  { columns = 2, density = 1, count = 280, shared = -1 },
+): number[][] {
   const { below, uniform } = createPrng(seed, columns);
   const centres = upTo(7).map((k) =>
-    upTo(columns).map((j) => (j === k || uniform() < density ? 40 * uniform() - 20 : 0)),
+    upTo(columns).map((j) =>
+      j === k || uniform() < density || j === shared ? 40 * uniform() - 20 : 0,
+    ),
   );
   return upTo(count).map(() => {
     const k = below(7);
@@ -61,7 +66,8 @@ for (const [m, metric] of (['euclidean', 'manhattan', 'cosine'] as const).entrie
       `hdbscan ${metric}, ${layout.columns} columns: has the oracle's clusters`,
       async () => {
         for (const seed of upTo(all ? 5 : 1)) {
-          const drawn = drawRows(seed, layout);
+          // Rows without a common column all tie at cosine distance 1, where rounding would decide the order of merges.
+          const drawn = drawRows(seed, { ...layout, shared: metric === 'cosine' ? 7 : -1 });
           const [rows, fresh] = [drawn.slice(30), drawn.slice(0, 30)];
           const [matrix, toFresh] = [measureAll(metric, rows), measureAll(metric, fresh, rows)];
           const variants = listVariants(fitHdbscan(matrix, { minClusterSize: 5 }).heights).filter(
