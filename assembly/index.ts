@@ -29,7 +29,7 @@ export { entries_sort, entries_rank, sparse_row_merge } from './linalg/sparse-ro
 export { f32_dot, f32_dot_wide, f32_axpy, f32_add, i32_add, i32_distance, i32_nonzeros, i32_add_atomic, f32_scale, f32_sum_squares, f32_draw, f32_finite } from './linalg/vector';
 export { f64_dot, f64_axpy, f64_sum_parts, f64_divide, f64_xpay, f64_sum, f64_sum_abs, f64_max_abs, f64_excess_squares, f64_shift, f64_scale, f32_widen } from './linalg/vector64';
 export { active_number, active_select, active_gradient } from './linear/active-rows';
-export { block_violation, block_active, block_gather, f64_gather, f64_scatter, f64_subtract, block_sweep, block_newton, block_line, block_apply } from './linear/block';
+export { block_violation, block_active, block_gather, f64_gather, f64_scatter, f64_subtract, block_sweep, block_newton, block_line, block_decrease, block_apply } from './linear/block';
 export { columns_order, columns_place, columns_scatter, columns_transpose, columns_dots_sparse, columns_dots_dense, columns_add_sparse, columns_add_dense, columns_moments_sparse, columns_moments_dense } from './linear/columns';
 export { consensus_merge } from './linear/consensus';
 export { gram_compact, gram_sparse, gram_dense, gram_place } from './linear/gram';

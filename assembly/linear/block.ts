@@ -255,6 +255,23 @@ export function block_line(
   return 0;
 }
 
+/**
+ * Returns the decrease of the objective on the way from `before` to u. g is the gradient at u, and the gradient at
+ * `before` is gBefore[list[k]].
+ */
+export function block_decrease(
+  count: i32, list: usize, gBefore: usize, before: usize, l1: usize, g: usize, u: usize,
+): f64 {
+  let decrease: f64 = 0;
+  for (let k: usize = 0; k < <usize>count; k++) {
+    const at = k << 3;
+    const start = load<f64>(before + at), end = load<f64>(u + at);
+    const meanSlope = 0.5 * (load<f64>(gBefore + (<usize>load<u32>(list + (k << 2)) << 3)) + load<f64>(g + at));
+    decrease += meanSlope * (start - end) + load<f64>(l1 + at) * (abs<f64>(start) - abs<f64>(end));
+  }
+  return decrease;
+}
+
 /** g ← g + Σ_k d[k] G[list[k]], with rows of n values, plus λ₂ d for the listed variables themselves. d: f64. */
 export function block_apply(
   n: i32, count: i32, list: usize, stride: i32, G: usize, l2: usize, d: usize, g: usize,

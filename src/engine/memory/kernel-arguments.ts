@@ -112,6 +112,7 @@ export const kernelArguments = {
   f64_gather: ['count', 'list', 'x', 'out'],
   f64_scatter: ['count', 'list', 'x', 'out'],
   f64_subtract: ['n', 'x', 'y'],
+  block_decrease: ['count', 'list', 'gBefore', 'before', 'l1', 'g', 'u'],
   columns_order: ['columns', 'counts', 'starts', 'order', 'buckets'],
   columns_place: ['columns', 'order', 'place'],
   columns_scatter: ['count', 'first', 'directory', 'next', 'entries'],

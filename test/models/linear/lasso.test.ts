@@ -383,6 +383,39 @@ longTest('lasso: converges if the support exceeds the working set', async () => 
   }
 });
 
+// With more columns than rows, the Gram matrix is singular. Rounded to f32, it has negative eigenvalues.
+for (const seed of some([1, 2, 3, 4, 5, 6], 2)) {
+  test(`lasso: a tiny alpha on more columns than rows fits the rows (seed ${seed})`, async () => {
+    const { uniform } = createTestPrng(seed);
+    const [rows, columns] = [20 + 10 * seed, 40 + 20 * seed];
+    const values = Array.from({ length: rows }, () => {
+      const common = 4 * uniform();
+      return Array.from({ length: columns }, () => Math.fround(common + 0.2 * uniform()));
+    });
+    const y = values.map((x) => Math.fround(x[0] + x[1] + 4 * uniform()));
+    const data = { storage: 'f32', values, y, scale: 1 } as const;
+    await withHost(1, async (host) => {
+      for (const options of [{}, { 'non-negative': true }, { 'fit-intercept': false }]) {
+        let previous = Infinity;
+        for (const lambda of [1e-4, 1e-6, 1e-9]) {
+          const solved = await fit(host, data, { ...options, alpha: lambda }, { passes: 40 });
+          const intercept = options['fit-intercept'] ?? true;
+          const kind = { alpha: 1, lambda, intercept, standardize: false };
+          const objective = lassoObjective(createLassoProblem(data, kind), solved);
+          const label = `${JSON.stringify(options)}, alpha ${lambda}: ${objective} after ${previous}`;
+          // The optimum falls with alpha.
+          assert.ok(objective <= previous, label);
+          assert.ok(
+            Math.abs(solved.outcome.objective - objective) <= 1e-3 * objective + 1e-9,
+            label,
+          );
+          previous = objective;
+        }
+      }
+    });
+  });
+}
+
 test('lasso: handles degenerate data', async () => {
   const base = randomRegression(shapes[0]);
   const change = (map: (row: readonly number[], i: number) => number[]): Regression => ({

@@ -29,6 +29,8 @@ export type Block = {
   readonly units?: number;
   /** Constrains u ≥ 0. */
   readonly nonNegative?: boolean | undefined;
+  /** A decrease that the true objective cannot reach. No limit if absent. */
+  readonly maxDecrease?: number;
   readonly work: number;
 };
 
@@ -37,6 +39,11 @@ export type BlockResult = {
   readonly violation: number;
   /** Work done: (sweeps + conjugate-gradient steps) × active variables. */
   readonly updates: number;
+  /**
+   * The objective fell by more than `maxDecrease`, so the block's g and u are useless. Rounding to f32 can give a
+   * singular G negative eigenvalues, and then the subproblem has no minimum.
+   */
+  readonly diverged: boolean;
 };
 
 /** Limits on the active-set rounds, and on the sweeps and conjugate-gradient steps within a round. */
@@ -78,9 +85,10 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
   const nonNegative = Number(block.nonNegative ?? false);
   const workspace = layOutWorkspace(block);
   let updates = 0;
+  let { maxDecrease = Infinity } = block;
   for (let round = 0; round < maxRounds; round++) {
     const violation = kernels.block_violation(count, nonNegative, g, u, l1, units);
-    if (violation <= tolerance) return { violation, updates };
+    if (violation <= tolerance) return { violation, updates, diverged: false };
     ctx.poll();
     const active = kernels.block_active(count, nonNegative, g, u, l1, workspace.list);
     const width = padded(active);
@@ -95,33 +103,43 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
     ] as const) {
       if (from !== 0) kernels.f64_gather(active, workspace.list, from, to);
     }
-    updates += solveActive(
+    const part = { count: active, stride: width, nonNegative, gBefore: g, maxDecrease };
+    const solved = solveActive(
       ctx,
-      { ...workspace, count: active, stride: width, nonNegative, ...(units === 0 && { units }) },
+      { ...workspace, ...part, ...(units === 0 && { units }) },
       tolerance / 2,
     );
+    updates += solved.updates;
+    maxDecrease -= solved.decrease;
+    if (!(maxDecrease >= 0)) return { violation, updates, diverged: true };
     kernels.f64_scatter(active, workspace.list, workspace.u, u);
     kernels.f64_subtract(active, workspace.before, workspace.u);
     const { list, u: d } = workspace;
     callKernel(ctx, 'block_apply', { n: count, count: active, list, stride, G, l2, d, g });
   }
-  return { violation: kernels.block_violation(count, nonNegative, g, u, l1, units), updates };
+  const violation = kernels.block_violation(count, nonNegative, g, u, l1, units);
+  return { violation, updates, diverged: false };
 }
 
 type ActiveBlock = ReturnType<typeof layOutWorkspace> & {
   readonly count: number;
   readonly stride: number;
   readonly nonNegative: number;
+  /** The gradient of the whole block, which stays as it was until the active variables are solved. */
+  readonly gBefore: number;
+  readonly maxDecrease: number;
 };
 
 /** Solves the block for its active variables alone. */
-function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number): number {
+function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number) {
   const { kernels } = ctx;
   const { count, stride, nonNegative, G, l1, l2, g, u, units, direction, vectors } = active;
   let updates = 0;
   let limit: number = cgSteps.first;
   const sweepOnce = bindKernel(ctx, 'block_sweep', { fixed: active, varying: [] });
-  for (let cycle = 0; cycle < maxCycles; cycle++) {
+  const { list, gBefore, before } = active;
+  const computeDecrease = () => kernels.block_decrease(count, list, gBefore, before, l1, g, u);
+  for (let cycle = 0; cycle < maxCycles && computeDecrease() <= active.maxDecrease; cycle++) {
     ctx.poll();
     for (let sweep = 0; sweep < sweepsPerCycle; sweep++) {
       updates += count;
@@ -137,5 +155,5 @@ function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number)
     limit = moved === 1 ? Math.min(2 * limit, cgSteps.max) : cgSteps.first;
     if (kernels.block_violation(count, nonNegative, g, u, l1, units) <= tolerance) break;
   }
-  return updates;
+  return { updates, decrease: computeDecrease() };
 }

@@ -223,9 +223,13 @@ function takeBlockStep(
     u,
     units,
     nonNegative,
+    // The objective cannot fall below 0. The factor leaves room for rounding errors in an exact fit.
+    maxDecrease: 2 * target.objective,
   };
   const end = solveBlock(ctx, block, tolerance);
   solver.updates += end.updates;
+  // The step fails without being tried: it can be so large that undoing it would leave no digit of the coefficients.
+  if (end.diverged) return { changes: 0, shift: 0, maxObjective: -Infinity };
   const changes = recordChanges(ctx, { count: used, list, next: buffers.slotCoefficients });
   return { ...changes, maxObjective: target.objective };
 }
