@@ -116,6 +116,8 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
     kernels.f64_subtract(active, workspace.before, workspace.u);
     const { list, u: d } = workspace;
     callKernel(ctx, 'block_apply', { n: count, count: active, list, stride, G, l2, d, g });
+    // The tolerance may lie below the precision of G, so further rounds would stall too. The caller has exact gradients.
+    if (solved.stalled) break;
   }
   const violation = kernels.block_violation(count, nonNegative, g, u, l1, units);
   return { violation, updates, diverged: false };
@@ -139,7 +141,8 @@ function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number)
   const sweepOnce = bindKernel(ctx, 'block_sweep', { fixed: active, varying: [] });
   const { list, gBefore, before } = active;
   const computeDecrease = () => kernels.block_decrease(count, list, gBefore, before, l1, g, u);
-  for (let cycle = 0; cycle < maxCycles && computeDecrease() <= active.maxDecrease; cycle++) {
+  let cycle = 0;
+  for (; cycle < maxCycles && computeDecrease() <= active.maxDecrease; cycle++) {
     ctx.poll();
     for (let sweep = 0; sweep < sweepsPerCycle; sweep++) {
       updates += count;
@@ -155,5 +158,5 @@ function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number)
     limit = moved === 1 ? Math.min(2 * limit, cgSteps.max) : cgSteps.first;
     if (kernels.block_violation(count, nonNegative, g, u, l1, units) <= tolerance) break;
   }
-  return { updates, decrease: computeDecrease() };
+  return { updates, decrease: computeDecrease(), stalled: cycle === maxCycles };
 }
