@@ -44,6 +44,8 @@ const search = {
     md.render(searchTexts[env.relativePath] ?? source, env).replaceAll('<br>', ' '),
   miniSearch: {
     options: {
+      // A lowercase name in snake case is one word, so scikit-learn's n_jobs finds nJobs.
+      tokenize: (text) => text.replace(/(?<=[a-z])_(?=[a-z])/g, '').match(/[\p{L}\p{N}]+/gu) ?? [],
       // Drops the filler words of a question, and the s of a plural.
       processTerm(term) {
         const word = term.toLowerCase();
