@@ -86,9 +86,12 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
   const workspace = layOutWorkspace(block);
   let updates = 0;
   let { maxDecrease = Infinity } = block;
+  let stalledAt = Infinity;
   for (let round = 0; round < maxRounds; round++) {
     const violation = kernels.block_violation(count, nonNegative, g, u, l1, units);
-    if (violation <= tolerance) return { violation, updates, diverged: false };
+    // A full round without progress: the tolerance lies below the precision of G. The caller has exact gradients.
+    if (violation <= tolerance || violation >= stalledAt)
+      return { violation, updates, diverged: false };
     ctx.poll();
     const active = kernels.block_active(count, nonNegative, g, u, l1, workspace.list);
     const width = padded(active);
@@ -116,8 +119,7 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
     kernels.f64_subtract(active, workspace.before, workspace.u);
     const { list, u: d } = workspace;
     callKernel(ctx, 'block_apply', { n: count, count: active, list, stride, G, l2, d, g });
-    // The tolerance may lie below the precision of G, so further rounds would stall too. The caller has exact gradients.
-    if (solved.stalled) break;
+    stalledAt = solved.stalled ? violation : Infinity;
   }
   const violation = kernels.block_violation(count, nonNegative, g, u, l1, units);
   return { violation, updates, diverged: false };
