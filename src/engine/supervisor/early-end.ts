@@ -29,9 +29,11 @@ export class EarlyEndTracker {
     this.#running = true;
     const requested = this.#requested;
     if (requested === undefined || !canEnd || this.#hasModel) return;
-    // The request may have arrived while the run was paused for a checkpoint.
-    if (request.goesOn === true) this.#control.askEnd(earlyEndCodes[requested]);
-    // The request may also have ended an earlier run that left no model, as in a search for the number of clusters.
+    // The request has ended no run yet if it came between two runs, or too late for a short one. It may also have
+    // arrived while this run was paused for a checkpoint.
+    if (this.#by === undefined || request.goesOn === true)
+      this.#control.askEnd(earlyEndCodes[requested]);
+    // Otherwise it has ended an earlier run that left no model, as in a search for the number of clusters.
     // This run then gets `lastRunMs` before it is asked to end.
     else {
       const end = () => this.#control.askEnd(earlyEndCodes[requested]);

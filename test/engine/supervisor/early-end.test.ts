@@ -3,6 +3,7 @@ import { mock } from 'node:test';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
+import { earlyEndCodes } from '../../../src/base/signals.ts';
 import { defineProgram } from '../../../src/engine/program/program.ts';
 import { EarlyEndTracker } from '../../../src/engine/supervisor/early-end.ts';
 import type { Control } from '../../../src/engine/parameter-server/control.ts';
@@ -18,13 +19,13 @@ const program = defineProgram({
 });
 const runRequest = request('none', {}, {});
 
-/** Counts the requests that reach the words that workers read. */
+/** Counts the requests that reach the words that workers read. Runs notice a request unless `seen.isMissed` is set. */
 function createEndingFixture() {
-  const seen = { asked: 0 };
+  const seen = { asked: 0, isMissed: false };
   const control = {
     askEnd: () => void (seen.asked += 1),
-    endAsked: () => 0,
-    endedEarly: () => false,
+    endAsked: () => (seen.asked > 0 ? earlyEndCodes.SIGTERM : 0),
+    endedEarly: () => seen.asked > 0 && !seen.isMissed,
   };
   return { seen, ending: new EarlyEndTracker(control as unknown as Control) };
 }
@@ -43,6 +44,21 @@ test('early end: the next run gets a grace period before it is asked to stop', (
   assert.is(seen.asked, 1);
   mock.timers.tick(1);
   assert.is(seen.asked, 2);
+});
+
+test('early end: a request between two short runs is repeated until a run notices it', () => {
+  const { seen, ending } = createEndingFixture();
+  ending.begin(program, runRequest);
+  ending.end(true);
+  assert.is(ending.request('SIGTERM'), undefined);
+  for (const [i, isMissed] of [true, true, false].entries()) {
+    assert.is(ending.reason, undefined);
+    seen.isMissed = isMissed;
+    ending.begin(program, runRequest);
+    assert.is(seen.asked, i + 1);
+    ending.end(true);
+  }
+  assert.is(ending.reason, 'SIGTERM');
 });
 
 test('early end: evaluation runs after training are not cut short', () => {
