@@ -74,7 +74,7 @@ async function awaitEnd(cluster: Cluster, job: string, expected: string) {
 /** Starts a long training, and returns the pod of `rank` once there is a checkpoint. */
 async function startLongJob(cluster: Cluster, name: string, rank: number) {
   const saving = `--out ${name} --checkpoint ${name}-state --checkpoint-interval 0.1s`;
-  await submit(cluster, `--name ${name} -- train fm a9a.gz --max-iter 25 ${saving}`);
+  await submit(cluster, `--name ${name} -- train fm a9a.gz --max-iter 100 ${saving}`);
   const listStates = () => attempt(() => readdirSync(join(cluster.volume, `${name}-state`))) ?? [];
   await waitFor('a checkpoint', () => listStates().some((file) => file.endsWith('.state')));
   return listPods(cluster, name).find(({ hostname }) => hostname === `${name}-${rank}`)!;
@@ -122,13 +122,13 @@ const scenarios: Readonly<Record<string, (cluster: Cluster) => Promise<void>>> =
     await cluster.plane.call('POST', `/api/v1/namespaces/default/pods/${name}/eviction`, eviction);
     const { failed, log } = await awaitEnd(cluster, 'evicted', 'SuccessPolicy');
     assert.is(failed, 0, log);
-    assert.match(log, 'resuming');
+    assert.match(log, 'resuming', log);
   },
   async 'a killed rank 0 is one failure'(cluster) {
     (await startLongJob(cluster, 'killed', 0)).child.kill('SIGKILL');
     const { failed, log } = await awaitEnd(cluster, 'killed', 'SuccessPolicy');
     assert.is(failed, 1, log);
-    assert.match(log, 'resuming');
+    assert.match(log, 'resuming', log);
   },
   async 'a closed port is named, and ends the Job after --max-restarts'(cluster) {
     const options = '--port 4000 --max-restarts 0 --join-timeout 8';
