@@ -148,10 +148,12 @@ test('fm, which has a partition for each worker, splits them to move rows', asyn
   const listPasses = ({ events }: typeof still) =>
     events.flatMap((event) => (event.kind === 'progress' ? event.values['pass']! : []));
   assert.equal(listPasses(moved), listPasses(still));
-  assert.ok(
-    Math.abs(moved.objective / still.objective - 1) < 0.05,
-    `${moved.objective} ${still.objective}`,
-  );
+  // Stale reads on a loaded machine make either objective worse. Only a synchronous run can be compared exactly.
+  assert.ok(moved.objective < 1.05 * still.objective, `${moved.objective} ${still.objective}`);
+  const stillInSync = await train(`${line} --consistency bsp --no-rebalance`);
+  const movedInSync = await train(`${line} --consistency bsp --rebalance`);
+  assert.ok(movedInSync.moves.length > 0);
+  assert.is(movedInSync.objective, stillInSync.objective);
 });
 
 test('rebalancing is skipped if an input file has changed', async () => {
