@@ -67,8 +67,8 @@ export function wrapScript(code) {
     // V8 stores pure ASCII in half the memory. esbuild leaves other characters only in regular expressions.
     .replace(/[\x80-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
     // A script from the code cache cannot import, so its loader does. Strings that begin with `import(` stay, and so
-    // does `import('`, since esbuild writes code with double quotes.
-    .replace(/(?<!["'`.$\w])import\((?!')/g, '__import(');
+    // does `import('`, since esbuild writes code with double quotes. It continues a long string anywhere, after a backslash.
+    .replace(/(?<!["'`.$\w]|\\\n)import\((?!'|\\\n)/g, '__import(');
   const script = `(function(module,require,__filename,__dirname,__import){${body}})`;
   return `${script}\n// ${createHash('sha256').update(script).digest('hex').slice(0, 16)}\n`;
 }
