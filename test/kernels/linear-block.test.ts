@@ -121,6 +121,35 @@ onEveryBuild('block_apply updates all gradients after a subset of variables chan
   allClose([...lab.f64(gAt, count)], [...g.subarray(0, count)], 1e-12, 'g');
 });
 
+onEveryBuild('block_decrease matches the objective after a subset of variables changes', (lab) => {
+  for (let seed = 1; seed < 6; seed++) {
+    lab.reset();
+    const { G, u, g, l1, l2 } = problem(lab, seed);
+    const list = [4, 1, 2];
+    const changes = [-2, 0.75, 1.5];
+    const curvature = list.map((j, a) =>
+      list.reduce((all, k, b) => all + G[j]![k]! * changes[b]!, l2[j]! * changes[a]!),
+    );
+    let increase = 0;
+    list.forEach((j, a) => {
+      increase += changes[a]! * (g[j]! + 0.5 * curvature[a]!);
+      increase += l1[j]! * (Math.abs(u[j]! + changes[a]!) - Math.abs(u[j]!));
+    });
+    const gather = (value: (j: number, a: number) => number) =>
+      lab.input(Float64Array.from(list, value));
+    const decrease = lab.kernels.block_decrease(
+      list.length,
+      lab.input(Int32Array.from(list)),
+      lab.input(g),
+      gather((j) => u[j]!),
+      gather((j) => l1[j]!),
+      gather((j, a) => g[j]! + curvature[a]!),
+      gather((j, a) => u[j]! + changes[a]!),
+    );
+    close(decrease, -increase, 1e-12, 'decrease');
+  }
+});
+
 onEveryBuild('block_gather works in place with ascending indices', (lab) => {
   const size = 8;
   const G = Float32Array.from(
