@@ -148,8 +148,11 @@ test('fm, which has a partition for each worker, splits them to move rows', asyn
   const listPasses = ({ events }: typeof still) =>
     events.flatMap((event) => (event.kind === 'progress' ? event.values['pass']! : []));
   assert.equal(listPasses(moved), listPasses(still));
-  // Stale reads on a loaded machine make either objective worse. Only a synchronous run can be compared exactly.
-  assert.ok(moved.objective < 1.05 * still.objective, `${moved.objective} ${still.objective}`);
+  // The staleness of reads varies with the machine's load, so the baseline is the median of three runs.
+  const objectives = [still.objective];
+  while (objectives.length < 3) objectives.push((await train(`${line} --no-rebalance`)).objective);
+  const baseline = objectives.toSorted((a, b) => a - b)[1]!;
+  assert.ok(Math.abs(moved.objective / baseline - 1) < 0.05, `${moved.objective} ${baseline}`);
   const stillInSync = await train(`${line} --consistency bsp --no-rebalance`);
   const movedInSync = await train(`${line} --consistency bsp --rebalance`);
   assert.ok(movedInSync.moves.length > 0);

@@ -166,10 +166,9 @@ const quantile: Law = {
     const coverage = mean(
       train.map((row, i) => Number(Number(row[labelColumn]) <= bounds[i]![0]!)),
     );
-    // A tenth of the rows belongs in the tail. Halfway through a fit it holds fewer, as few as 0.024 in scikit-learn:
-    // the bound has passed the extreme rows, and is still far from the others.
-    const tail = Number(job.options['quantile']) < 0.5 ? coverage : 1 - coverage;
-    assert.ok(tail >= 0.02 && tail <= 0.16, `coverage ${show(coverage)}`);
+    // In whole rows, since 0.1 - 0.04 exceeds 0.06 in floating point.
+    const rowsOff = Math.round(train.length * Math.abs(coverage - Number(job.options['quantile'])));
+    assert.ok(rowsOff <= Math.round(0.06 * train.length), `coverage ${show(coverage)}`);
   },
 };
 
