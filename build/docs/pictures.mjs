@@ -358,9 +358,9 @@ async function digits() {
   const right = test.flatMap((row, i) => (row[64] === predicted[i] ? [i] : []));
   const shown = [...wrong, ...right.slice(0, 24 - wrong.length)];
   const [cell, dot] = [62, 6.2];
-  draw('image-classification', 186, ({ ink, hues }) =>
+  draw('image-classification', 200, ({ ink, soft, hues }) =>
     shown.map((i, index) => {
-      const [left, top] = [8 + cell * (index % 12), 6 + 90 * Math.floor(index / 12)];
+      const [left, top] = [8 + cell * (index % 12), 6 + 106 * Math.floor(index / 12)];
       const levels = groupBy(
         Array.from({ length: 64 }, (_, pixel) => pixel).filter((pixel) => test[i][pixel] > 0),
         (pixel) => Math.ceil(test[i][pixel] / 4),
@@ -374,11 +374,18 @@ async function digits() {
           );
           return `<path d="${squares.join('')}" fill="${ink}" fill-opacity="${level / 4}"/>`;
         }),
-        text(left + 25, top + 70, isWrong ? `${predicted[i]}, not ${test[i][64]}` : predicted[i], {
+        text(left + 25, top + 70, predicted[i], {
           fill: isWrong ? hues[1] : hues[0],
           anchor: 'middle',
           size: 14,
         }),
+        isWrong
+          ? text(left + 25, top + 86, `true: ${test[i][64]}`, {
+              fill: soft,
+              anchor: 'middle',
+              size: 12,
+            })
+          : [],
       ];
     }),
   );

@@ -143,6 +143,14 @@ test('benchmarks page: a speedup compares the runs of one turn, and a failed job
     assert.match(page, 'With the flag, a job takes 1.25 (0.50 to 2.00) times as long');
     // One cross is the legend's. The other is the failed job, which is not a dot at the end of the axis.
     assert.is(read(folder, 'docs/images/benchmarks.svg').match(/#bf3989/g)?.length, 2);
+    assert.match(read(folder, 'docs/images/scale-out.svg'), 'median and range');
+  }));
+
+test('benchmarks page: the chart of speedups claims no range for a single run', () =>
+  withFolder((folder) => {
+    const runs = { '1 thread': { seconds: 10 }, '2 hosts': { seconds: 8 } };
+    generatePages(folder, { 'scale-out': [{ model: 'mf', runs }] });
+    assert.match(read(folder, 'docs/images/scale-out.svg'), 'one run of each job');
   }));
 
 test('benchmarks page: the time of an unfinished run is labelled as a bound', () =>

@@ -13,8 +13,10 @@ export function drawScalingChart(jobs) {
   const locate = (speedup) => left + ((width - left - 20) * speedup) / ticks.at(-1);
   const span = (from, to, y) => [[locate(from), y, locate(to), y]];
   const bottom = top + rows.length * rowHeight;
+  const isRepeated = rows.flat().some((speedups) => speedups.length > 1);
+  const title = `Speedup over one thread: ${isRepeated ? 'median and range' : 'one run of each job'}`;
   return renderPicture('scale-out', bottom + 24, ({ ink, soft, line, hues }) => [
-    text(0, 16, 'Speedup over one thread: median and range', { fill: ink, size: 14 }),
+    text(0, 16, title, { fill: ink, size: 14 }),
     measuredSetups.map((setup, i) => text(100 * i, 36, `■ ${setup}`, { fill: hues[i], size: 12 })),
     ticks.map((tick) => [
       lines([[locate(tick), top, locate(tick), bottom]], { fill: tick === 1 ? soft : line }),
