@@ -15,8 +15,8 @@ export default {
   async fetch(request) {
     try {
       const customer = await request.json();
-      const [, leaves] = model.predictProba(customer);
-      return Response.json({ churned: model.predict(customer), probability: leaves });
+      const [, probability] = model.predictProba(customer);
+      return Response.json({ churned: model.predict(customer), probability });
     } catch (error) {
       // Invalid JSON, or a missing column.
       return Response.json({ error: error.message }, { status: 400 });

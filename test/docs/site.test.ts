@@ -237,6 +237,9 @@ browserTest(
       ['checkpoint', /distributed\/fault-tolerance\.html/, 3],
       ['ColumnTransformer', /guide\/pipelines\.html/, 3],
       ['memory-bound', /profiling\.html/, 3],
+      ['host dies', /distributed\/fault-tolerance\.html/, 3],
+      ['add machine to running job', /distributed\/elastic-training\.html/, 3],
+      ['which host is slow', /slow-hosts\.html#which-host-is-slow/, 3],
       ['ports', /docs\/distributed\//, 1],
       ['early stopping', /docs\/guide\/.*early-stopping/, 3],
     ] as const) {
