@@ -32,8 +32,8 @@ export const exemptions: readonly Entry[] = [
   },
   {
     cells:
-      /^(truncated-svd|naive-bayes .*(sparse|multinomial|bernoulli)|.* --metric cosine).*: column \+/,
-    reason: 'counts, angles and uncentered projections depend on the origin',
+      /^(truncated-svd|naive-bayes .*(sparse|multinomial|bernoulli)|.* --metric (cosine|inner-product)).*: column \+/,
+    reason: 'counts, angles, inner products and uncentered projections depend on the origin',
   },
   {
     cells: /^naive-bayes \w+ sparse: weight 2/,
