@@ -36,7 +36,7 @@ export const exemptions: readonly Entry[] = [
   },
   {
     cells:
-      /(fitIntercept:false|interceptScaling|withMean:false|metric:cosine).*: a shift of a column/,
+      /(fitIntercept:false|interceptScaling|withMean:false|metric:(cosine|inner-product)).*: a shift of a column/,
     reason: 'the option makes the model depend on the origin',
   },
   {
