@@ -4,10 +4,12 @@ import type { TrainedModel } from '../core/model.ts';
 
 /** A single vector of weights serves for a number, or for exactly two classes. */
 export function linearAxes(from: TrainedModel): Axes {
+  const sharedParameters = 'updated weights of the other columns';
   if (findTensor(from, 'weights')!.shape.length === 1) {
-    return { tensors: { weights: { column: 0 } }, fixedClasses: true };
+    return { tensors: { weights: { column: 0 } }, fixedClasses: true, sharedParameters };
   }
   return {
     tensors: { weights: { column: 0, class: 1, inDataUnits: true }, intercept: { class: 0 } },
+    sharedParameters,
   };
 }

@@ -127,13 +127,34 @@ function hasStepSize(variant: Variant): boolean {
   return hasOption(variant, 'learning-rate') && solver === 'sgd' && !isImplicit(variant);
 }
 
-/** Added trees, hidden layers and interactions apply to all categories, and no row of the batch holds them back on an absent one. */
+const linearModels = ['logistic', 'mlr', 'lasso', 'elastic-net', 'svm', 'svr'];
+
+/**
+ * Added trees, hidden layers, interactions and the weights of other columns apply to all categories, and no row of the
+ * batch holds them back on an absent one.
+ */
 const warnsOfAbsentCategory = ({ model, layout }: Variant) =>
-  ['boosting', 'dnn', 'fm'].includes(model.name) && layout !== 'sparse';
+  ['boosting', 'dnn', 'fm', ...linearModels].includes(model.name) && layout !== 'sparse';
 
 /** These variants forget more than half of what they knew, so the warning is all that they promise. */
 const forgetful =
-  /^(boosting multiclass table --class-weight balanced|dnn multiclass table --(no-standardize|optimizer adarevision))$/;
+  /^(boosting multiclass table --class-weight balanced|dnn multiclass table --(no-standardize|optimizer adarevision)|svm (binary|multiclass) mixed)$/;
+
+const drawBatchWithoutNorth = (variant: Variant) => drawRows(variant, { seed: 3, groups: [2, 3] });
+
+/** A new model of the batch knows nothing of the absent group. The updated one must be nearer to the first model. */
+async function assertRemembers(first: Fit, updated: Fit): Promise<void> {
+  const { variant } = first;
+  const absent = sortRows(drawRows(variant, { seed: 4, groups: [1] }));
+  const [before, after] = [await measureLoss(first, absent), await measureLoss(updated, absent)];
+  const anew = await measureLoss(
+    await fit(variant, { rows: drawBatchWithoutNorth(variant) }),
+    absent,
+  );
+  const bound = Math.max(before, (before + anew) / 2);
+  const text = `the loss on absent categories was ${before}, and is ${after}; a new model has ${anew}`;
+  assert.ok(after <= bound + estimateError(variant, bound, absent.length), text);
+}
 
 /** The rows of a model's only tensor. */
 function readComponents({ directory }: Fit): number[][] {
@@ -150,16 +171,13 @@ registerProperties([
   // A new class takes probability from the others.
   ...batches.filter(({ name }) => name !== 'more classes').map(createZeroStepProperty),
   {
-    // A new model of the batch knows nothing of the absent group. The updated one must be nearer to the first model.
     name: 'warm start keeps what the batch lacks',
     applies: (variant) =>
       takesWarmStart(variant) &&
       hasGroups(variant) &&
       (variant.layout === 'corpus' || !predictsCodes(variant)),
     async check(variant) {
-      const rows = drawRows(variant, { seed: 3, groups: [2, 3] });
-      const absent = sortRows(drawRows(variant, { seed: 4, groups: [1] }));
-      const { first, updated } = await update(variant, rows);
+      const { first, updated } = await update(variant, drawBatchWithoutNorth(variant));
       if (warnsOfAbsentCategory(variant)) {
         assert.match(
           String(updated.warnings),
@@ -167,32 +185,31 @@ registerProperties([
         );
         if (forgetful.test(variant.name)) return;
       }
-      const [before, after] = [
-        await measureLoss(first, absent),
-        await measureLoss(updated, absent),
-      ];
-      const anew = await measureLoss(await fit(variant, { rows }), absent);
-      const bound = Math.max(before, (before + anew) / 2);
-      const text = `the loss on absent categories was ${before}, and is ${after}; a new model has ${anew}`;
-      assert.ok(after <= bound + estimateError(variant, bound, absent.length), text);
+      await assertRemembers(first, updated);
     },
   },
 ]);
+
+for (const variant of variants.filter(({ name }) => /^svm \w+ mixed$/.test(name))) {
+  test(`${variant.name}: with the saved settings, a warm start keeps what the batch lacks`, async () => {
+    const first = await fit(variant, { rows: drawTrainingRows(variant) });
+    const options = `--settings ${first.directory}`;
+    const { updated } = await update(variant, drawBatchWithoutNorth(variant), options);
+    await assertRemembers(first, updated);
+  });
+}
 
 for (const variant of variants.filter(({ name }) =>
   /^(nmf|sparse-coding) unsupervised table( --(init random|solver multiplicative))?$/.test(name),
 )) {
   test(`${variant.name}: a warm start without a category reports the error of the model that it saves`, async () => {
-    const rows = drawRows(variant, { seed: 3, groups: [2, 3] });
+    const rows = drawBatchWithoutNorth(variant);
     const { updated } = await update(variant, rows);
     assertSameMetrics(updated.result.metrics, await evaluate(updated, rows), 'the saved model');
   });
 
   test(`${variant.name}: a warm start keeps the components of a category that the batch lacks`, async () => {
-    const { first, updated } = await update(
-      variant,
-      drawRows(variant, { seed: 3, groups: [2, 3] }),
-    );
+    const { first, updated } = await update(variant, drawBatchWithoutNorth(variant));
     const [before, after] = [readComponents(first), readComponents(updated)];
     const north = 3;
     assert.ok(before.some((row) => row[north] !== 0));
@@ -259,7 +276,7 @@ test('a network still predicts a class that the batch lacks', async () => {
 
 test('a batch with every category gets no warning of absent ones', async () => {
   for (const variant of variants.filter(({ name }) =>
-    /^(boosting|dnn) binary (table|mixed)$/.test(name),
+    /^(boosting|dnn|svm) binary (table|mixed)$/.test(name),
   )) {
     const { updated } = await update(variant, drawRows(variant, { seed: 3 }));
     assert.not.match(String(updated.warnings), 'no row with', variant.name);
