@@ -11,6 +11,7 @@ import { listMissedChanges, type Change } from '../../src/jobs/checkpoint/upgrad
 import type { JobHooks } from '../../src/jobs/job.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
+import { makeHost } from '../helpers/threadless.ts';
 
 const stored = join(packageFolder, 'test/testdata/states');
 test.before(() => process.chdir(stored));
@@ -26,6 +27,20 @@ async function resume(line: string, directory: string, hooks: Partial<JobHooks> 
     ...hooks,
   }));
   return { ...done, said };
+}
+
+/** Like `resume`, with the number of programs that the host has run. */
+async function countRuns(line: string, directory: string) {
+  let runs = 0;
+  const done = await resume(line, directory, {
+    makeHost(options) {
+      const host = makeHost(options);
+      const run = host.run.bind(host);
+      host.run = (...parts) => ((runs += 1), run(...parts));
+      return host;
+    },
+  });
+  return { ...done, runs };
 }
 
 /** Trains to the end, but fails before the states are removed. Returns the last ones. */
@@ -87,9 +102,15 @@ test('a new checkpoint needs no upgrade, and keeps what rules and trials had cho
     const states = await interrupt(line, directory);
     assert.equal(listMissedChanges(states[0]!), []);
     cpSync(directory, edited, { recursive: true });
-    const { said, modelHash } = await resume(line, directory);
-    assert.is(modelHash, (await resume(line, join(folder, 'new'))).modelHash);
-    assert.ok(said.split('resuming').length - 1 < states.length, 'finished trials are skipped');
+    const [resumed, anew] = [
+      await countRuns(line, directory),
+      await countRuns(line, join(folder, 'new')),
+    ];
+    assert.is(resumed.modelHash, anew.modelHash);
+    assert.ok(
+      anew.runs - resumed.runs >= anew.trials![0]!.candidates,
+      'finished trials are skipped',
+    );
     // As if the release that wrote the states had chosen otherwise.
     editHeaders(edited, (text) =>
       dropProgress(text).replace(/"nClusters":\{"value":\d+/, '"nClusters":{"value":7'),
