@@ -80,11 +80,6 @@ export const exemptions: readonly Entry[] = [
     cells: /^nmf .*--lambda.*: weights ×/,
     reason: 'a given λ is relative to the weighted sum of errors',
   },
-  {
-    cells: /^mlr multiclass sparse: warm start keeps what the batch lacks/,
-    reason:
-      'a sparse file does not say which columns encode one category, so the intercept takes the mean effect of those that the batch has',
-  },
 ];
 
 /** Combinations that a model refuses by design. These cells run, and must end with ERR_CONFIG. */

@@ -61,10 +61,6 @@ const sameModels: Readonly<Record<string, RegExp>> = {
     /^(dnn .* --n-iter-no-change|cnn .* --shift) on 120 rows, warm start/,
   'the first epoch on so few rows is the best, whatever the patience':
     /^dnn .* --n-iter-no-change on 120 rows, disk/,
-  'every epoch in this order of the rows improves the loss, so no patience runs out':
-    /^cnn .* --n-iter-no-change on 120 rows, disk/,
-  'the labels have moved so far that every validation set chooses the last epoch':
-    /^fm .* --validation-fraction on (600|1440|3600) rows, warm start/,
   'the saved centres are those of the batch already': /^kmeans .* --batch-size .*warm start/,
 };
 

@@ -138,7 +138,7 @@ const warnsOfAbsentCategory = ({ model, layout }: Variant) =>
 
 /** These variants forget more than half of what they knew, so the warning is all that they promise. */
 const forgetful =
-  /^(boosting multiclass table --class-weight balanced|dnn multiclass table --(no-standardize|optimizer adarevision)|svm (binary|multiclass) mixed)$/;
+  /^(boosting multiclass table --class-weight balanced|dnn multiclass table --(no-standardize|optimizer adarevision))$/;
 
 const drawBatchWithoutNorth = (variant: Variant) => drawRows(variant, { seed: 3, groups: [2, 3] });
 

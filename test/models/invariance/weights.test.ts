@@ -85,12 +85,8 @@ registerProperties([
     name: 'weight 2 equals the row twice',
     applies,
     async check(variant) {
-      // A node ranks the categories itself from 8 rows per category on. A weekday has too few, unless the rows are copied.
-      const copies = /^decision-tree \w+ mixed$/.test(variant.name) ? 64 : 1;
-      const rows = Array.from({ length: copies }, () =>
-        addWeights(drawTrainingRows(variant)),
-      ).flat();
-      const [repeated, testRows] = [repeatRows(rows), drawTestRows(variant)];
+      const [rows, testRows] = [addWeights(drawTrainingRows(variant)), drawTestRows(variant)];
+      const repeated = repeatRows(rows);
       const weighted = await fitWeighted(variant, rows);
       const predictions = await predict(weighted, testRows);
       let options = matchStepCount(variant, repeated.length / rows.length);
