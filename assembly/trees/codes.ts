@@ -82,9 +82,9 @@ function findLastCode(job: ForestJob, m: i32, maxCode: i32): i32 {
 function readRanks(job: ForestJob, column: i32, lo: i32, m: i32): i32 {
   replaceByRanks(job.codes, m, 0, countCategories(job, column) - 1, columnRanks(job, column));
   const range = measureCodes(job.codes, m, 0);
-  if (job.minCategoryRows == 0 || job.isRandom) return range;
+  if (job.minCategoryWeight == 0 || job.isRandom) return range;
   const first = range >> 8, last = findLastCode(job, m, range & 255);
-  job.hasNodeRanks = i32(last - first > 1 && m >= job.minCategoryRows * (last - first + 1));
+  job.hasNodeRanks = i32(last - first > 1 && job.weight >= <f64>job.minCategoryWeight * <f64>(last - first + 1));
   if (!job.hasNodeRanks) return range;
   rankCategories(job, lo, m, first, last, nodeRanks(job));
   replaceByRanks(job.codes, m, first, last, nodeRanks(job));

@@ -97,8 +97,8 @@ export class ForestJob {
   isPruned: i32;
   /** The cost of a leaf, in the unit of `minDecrease`. */
   ccpAlpha: f64;
-  /** A node with this many rows for each category ranks them again. A smaller one takes `ranks`, as all do if this is 0. */
-  minCategoryRows: i32;
+  /** A node with this weight for each category ranks them again. A lighter one takes `ranks`, as all do if this is 0. */
+  minCategoryWeight: f32;
   /** 1 if `codes` has such ranks. `nodeRanks` (categories.ts) then leads from `ranks` to them. */
   hasNodeRanks: i32;
   // With more than two classes: the seed of their random scores, and the rounds that improve these (categories.ts).

@@ -113,6 +113,13 @@ registerProperties([
   })),
 ]);
 
+test('a decision tree ranks categories in the same nodes for weights as for repeated rows', async () => {
+  const variant = variants.find(({ name }) => name === 'decision-tree binary mixed')!;
+  const [rows, testRows] = [addWeights(drawTrainingRows(variant)), drawTestRows(variant)];
+  const predictions = await predict(await fitWeighted(variant, rows), testRows);
+  await assertEquivalent(variant, predictions, { rows: repeatRows(rows), test: testRows });
+});
+
 test('nmf: the weighted error of sparse rows with a date is that of the repeated rows', async () => {
   const variant = variants.find(({ name }) => name === 'nmf unsupervised mixed')!;
   const rows = drawTrainingRows(variant);

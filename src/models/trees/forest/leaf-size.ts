@@ -1,5 +1,5 @@
-// Converts --min-samples-leaf to the minimum weight of a leaf, whatever the unit of the weights. Whole sample weights are numbers
-// of rows. Other weights count in multiples of their mean, and class weights in multiples of the smallest.
+// Converts a number of rows, such as --min-samples-leaf, to a weight, whatever the unit of the weights. Whole sample weights are
+// numbers of rows. Other weights count in multiples of their mean, and class weights in multiples of the smallest.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { listClassWeights } from '../../core/prepare/class-weights.ts';
@@ -25,6 +25,14 @@ function weighLightestClass({ classes }: Samples, options: ForestOptions): numbe
   return Math.min(...listClassWeights(classWeight, classes));
 }
 
+/** The weight of a node that counts as `count` rows. */
+export function weighRows(data: Samples, options: ForestOptions, count: number): number {
+  const size = roundingMargin * count * weighLightestClass(data, options);
+  return isBootstrapped(options)
+    ? size / countDrawnRows(data, options)
+    : size * weighRow(data, options);
+}
+
 /** `weights`: the address of the binned rows' weights. */
 export function weighLeaf(
   { f32 }: Arena,
@@ -32,9 +40,8 @@ export function weighLeaf(
   options: ForestOptions & { readonly weights: number },
 ): number {
   const { minSamplesLeaf = 1, scaleLeaves = true, weights } = options;
-  const size = roundingMargin * minSamplesLeaf * weighLightestClass(data, options);
-  if (isBootstrapped(options)) return size / countDrawnRows(data, options);
-  if (minSamplesLeaf > 1 || !scaleLeaves) return size * weighRow(data, options);
+  if (isBootstrapped(options) || minSamplesLeaf > 1 || !scaleLeaves)
+    return weighRows(data, options, minSamplesLeaf);
   // Any row suffices: half the lightest allows for rounding.
   if (weights === 0) return 1 / 2;
   const all = f32.subarray(weights / 4, weights / 4 + data.rows);

@@ -61,7 +61,7 @@ export type GrowOptions = Sampling & {
   readonly isRandom: boolean;
   readonly tries: number;
   /** How categories are ranked: see assembly/trees/job.ts. */
-  readonly ranking: Readonly<Record<'minCategoryRows' | 'scoringRounds', number>>;
+  readonly ranking: Readonly<Record<'minCategoryWeight' | 'scoringRounds', number>>;
   /** See `keepExactValues`. */
   readonly values: number;
   /** True if splits may be sets of categories. */

@@ -46,7 +46,7 @@ import { addIntervals } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/save/targets.ts';
 import { keepExactValues } from './exact-values.ts';
-import { weighLeaf } from './leaf-size.ts';
+import { weighLeaf, weighRows } from './leaf-size.ts';
 import {
   countDraws,
   hasExactThresholds,
@@ -129,11 +129,12 @@ const minCategoryRows = 8;
 const scoringRounds = 3;
 
 /** A forest without a size limit keeps the root's ranking: further splits reach any subset, and overfit less. */
-function describeRanking({ model, maxDepth, maxLeafNodes, ranksOnce = false }: ForestOptions) {
+function describeRanking(data: Samples, options: ForestOptions) {
+  const { model, maxDepth, maxLeafNodes, ranksOnce = false } = options;
   const isSingle = model === 'decision-tree';
   const ranksInNodes = !ranksOnce && (isSingle || maxDepth > 0 || maxLeafNodes !== undefined);
   return {
-    minCategoryRows: ranksInNodes ? minCategoryRows : 0,
+    minCategoryWeight: ranksInNodes ? weighRows(data, options, minCategoryRows) : 0,
     scoringRounds: isSingle ? scoringRounds : 0,
   };
 }
@@ -149,7 +150,6 @@ function describeSplits(options: ForestOptions, rows: number, isNumber: boolean)
     ccpAlpha: options.ccpAlpha,
     isEntropy: options.criterion === (isNumber ? 'poisson' : 'entropy'),
     isRandom: options.splitter === 'random',
-    ranking: describeRanking(options),
   };
 }
 
@@ -232,6 +232,7 @@ export async function prepareForest(session: Session, request: ForestRequest) {
     ...binned,
     columns,
     ...describeSplits(userOptions, data.rows, isNumber),
+    ranking: describeRanking(data, userOptions),
     values: hasExactThresholds(userOptions) ? await keepExactValues(session, data, local) : 0,
     first,
     hasSameRows,

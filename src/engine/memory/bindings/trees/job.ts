@@ -66,7 +66,7 @@ export const ForestJob = {
     splitCount: { type: 'i32', offset: 264 },
     isPruned: { type: 'i32', offset: 268 },
     ccpAlpha: { type: 'f64', offset: 272 },
-    minCategoryRows: { type: 'i32', offset: 280 },
+    minCategoryWeight: { type: 'f32', offset: 280 },
     hasNodeRanks: { type: 'i32', offset: 284 },
     classSeed: { type: 'u32', offset: 288 },
     scoringRounds: { type: 'i32', offset: 292 },
