@@ -53,6 +53,18 @@ const companions: Readonly<Record<string, string>> = {
   medlda: '--max-iter 50',
 };
 
+/**
+ * A patience needs enough epochs for some not to improve. Validation sets choose different epochs only if the training
+ * gets past its best one, also after the labels have moved.
+ */
+const optionCompanions: Readonly<Record<string, string>> = {
+  'cnn --n-iter-no-change': '--max-iter 50',
+  'fm --validation-fraction': '--max-iter 1000',
+};
+
+const getCompanions = ({ model }: Variant, { name }: OptionSpec) =>
+  optionCompanions[`${model.name} --${name}`] ?? companions[model.name] ?? '';
+
 /** Cells in which the values give the same model although they are obeyed. */
 const sameModels: Readonly<Record<string, RegExp>> = {
   'every feature occurs more often, or has its factors from the saved model':
@@ -118,7 +130,7 @@ async function hasEffect(
   spec: OptionSpec,
   { batches, isWarm, isOnDisk }: Situation,
 ) {
-  const usual = companions[variant.model.name] ?? '';
+  const usual = getCompanions(variant, spec);
   const first = isWarm && (await fit(variant, { rows: drawTable(variant, 1), options: usual }));
   const rows = drawTable(variant, batches, isWarm ? 1000 : 0);
   const [seen, name] = [new Set<string>(), camelCase(spec.name)];
@@ -159,7 +171,7 @@ async function checkOnTwoHosts(variant: Variant, spec: OptionSpec) {
       return program.push(ctx, work);
     },
   });
-  const options = mergeOptions(companions[variant.model.name] ?? '', formatOption(spec, written));
+  const options = mergeOptions(getCompanions(variant, spec), formatOption(spec, written));
   const training = { rows: drawTable(variant, 2), options };
   const train = async () =>
     trainSimulated(parseTrainJob(formatTraining(variant, training)), threads, noFaults, trace);
