@@ -2,9 +2,14 @@
 import { upTo } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { formatOptionFlags, type ModelOptions } from '../../models/core/options/options.ts';
+import {
+  camelCase,
+  formatOptionFlags,
+  type ModelOptions,
+} from '../../models/core/options/options.ts';
 import { runTrial } from '../../models/core/settings/trial.ts';
 import { measureGain } from '../../models/core/settings/winner.ts';
+import { findSavedOption } from '../../models/core/warm-start/saved-options.ts';
 import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import {
@@ -61,6 +66,34 @@ export const needsPenaltyTrial = (
   options: ModelOptions,
 ): boolean => scalePenalty(context, { data, options }, 1) !== undefined;
 
+/**
+ * A warm start keeps a penalty that was tuned for its model. The weights that the batch lacks stay as they are, so
+ * another penalty would put the refitted ones out of proportion to them.
+ */
+function keepTunedPenalty<Read extends WithData>(
+  context: DefaultsContext<Read>,
+  setup: TrainingSetup<Read>,
+  name: string,
+): TrainingSetup<Read> | undefined {
+  const rule = { source: 'rule', by: 'penalty-warm-start' } as const;
+  const { from } = context.request;
+  const saved = from?.settings?.options[camelCase(name)];
+  const isTuned = saved?.by === 'penalty' || saved?.by === rule.by;
+  // A penalty is in the units of the scaled columns.
+  if (!isTuned || findSavedOption(from!, 'standardize') !== setup.options['standardize'])
+    return undefined;
+  const options = { [name]: Number(saved.value) };
+  const note = msg`using ${formatPenalty(options)}, which was tuned for the saved model`;
+  return applyChoice(setup, { ...rule, options, note });
+}
+
+function formatPenalty(change: ModelOptions) {
+  const rounded = Object.entries(change).map(
+    ([name, value]) => [name, Number(Number(value).toPrecision(3))] as const,
+  );
+  return formatOptionFlags(Object.fromEntries(rounded));
+}
+
 export async function choosePenalty<Read extends WithData>(
   context: DefaultsContext<Read>,
   setup: TrainingSetup<Read>,
@@ -68,14 +101,14 @@ export async function choosePenalty<Read extends WithData>(
   const { options, read } = setup;
   const { data } = read;
   if (!canRunTrial(context, data) || !needsPenaltyTrial(context, data, options)) return setup;
+  const [name] = Object.keys(scalePenalty(context, { data, options }, 1)!);
+  const kept = keepTunedPenalty(context, setup, name!);
+  if (kept !== undefined) return kept;
   const score = createScorer(context, Int32Array.from(upTo(data.rows)), folds);
   const standings = await tunePenalty(context, score, { data, options });
   const gain = formatGain(standings);
   if (gain === undefined) return setup;
   const change = standings.best!.candidate;
-  const rounded = Object.entries(change).map(
-    ([name, value]) => [name, Number(Number(value).toPrecision(3))] as const,
-  );
-  const note = msg`using ${formatOptionFlags(Object.fromEntries(rounded))}: ${gain}`;
+  const note = msg`using ${formatPenalty(change)}: ${gain}`;
   return applyChoice(setup, { source: 'trial', by: 'penalty', options: change, note });
 }

@@ -9,10 +9,10 @@
 // Neither changes a prediction for the batch.
 import { isFloat64Array } from '../../../base/built-ins.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { featureWidth } from '../../../engine/dataset/schema.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { computeMeanAndStdDev } from '../parallel/moments.ts';
 import { findTensor, viewFloats } from './axes.ts';
+import { findPartialFeatures } from './one-hot-features.ts';
 import type { Train } from '../train/fit-result.ts';
 import type { Session, Tensor, TrainedModel } from '../model.ts';
 import { filterRows } from '../../splits/attributes.ts';
@@ -85,18 +85,12 @@ function dropConstants(arena: Arena, from: TrainedModel, batch: Batch): TrainedM
   return { ...from, facts: { ...from.facts, ...interceptFact(linear) }, tensors };
 }
 
-/** The sum of a feature's one-hot means is 1 up to this rounding error, if every row has a category. */
-const sumTolerance = 1e-4;
-
-/** For each one-hot feature with absent categories: the columns of the categories that the batch has. */
-function findPartialFeatures({ schema }: Samples, means: Float64Array): number[][] {
-  return (schema?.features ?? []).flatMap((feature) => {
-    if (feature.kind !== 'category') return [];
-    const all = Array.from({ length: featureWidth(feature) }, (_, k) => feature.to + k);
-    const present = all.filter((j) => means[j]! > 0);
-    const sum = present.reduce((total, j) => total + means[j]!, 0);
-    return present.length < all.length && Math.abs(sum - 1) < sumTolerance ? [present] : [];
-  });
+/** Whether a column is 0 throughout the batch, although the saved model has a weight for it. */
+function createAbsenceTest({ weights }: LinearModel, { means, constants }: Batch) {
+  const outputs = weights.length / means.length;
+  const hasWeight = (j: number) => weights.subarray(j * outputs, (j + 1) * outputs).some(Boolean);
+  const absent = new Set(constants.filter((j) => means[j] === 0 && hasWeight(j)));
+  return (column: number) => absent.has(column);
 }
 
 /** Shifts the categories of the batch against the intercept. `isNew`: true for a column that the saved model lacks. */
@@ -139,7 +133,8 @@ export function withPreservedWeights<Values>(
     const before = viewLinearModel(arena, from);
     const hasIntercept = (options as { readonly fitIntercept?: boolean }).fitIntercept !== false;
     const batch = await measureBatch(session, data, hasIntercept);
-    const features = hasIntercept ? findPartialFeatures(data, batch.means) : [];
+    const columns = { means: batch.means, isAbsent: createAbsenceTest(before, batch) };
+    const features = hasIntercept ? await findPartialFeatures(session, data, columns) : [];
     if (batch.constants.length === 0 && features.length === 0) return train(session, request);
     const fitResult = await train(session, { ...request, from: dropConstants(arena, from, batch) });
     const facts = { ...data, features: data.columns, ...fitResult.facts };
