@@ -94,24 +94,28 @@ for (const [place, train] of Object.entries(places)) {
   });
 }
 
-test('a warm start keeps a tuned penalty, unless an option or the size of the batch decides', async () => {
-  const draw = (count: number, isNoise: boolean) =>
-    upTo(count).map(() => {
+test('a small batch that lacks a category keeps a tuned penalty, unless an option decides', async () => {
+  function writeTable(name: string, count: number, regions: readonly string[]) {
+    const rows = upTo(count).map((i) => {
       const x = upTo(20).map(() => prng.below(100));
-      return [...x, isNoise ? prng.below(2) : Number(x[0]! + x[1]! > 99)];
+      const label = name === 'noise' ? prng.below(2) : Number(x[0] + x[1] > 99);
+      return [regions[i % regions.length], ...x, label];
     });
-  write('noise.csv', draw(80, true));
-  write('small.csv', draw(200, false));
-  write('large.csv', draw(600, false));
+    write(`${name}.csv`, rows);
+  }
+  writeTable('noise', 80, ['north', 'south', 'west']);
+  writeTable('complete', 200, ['north', 'south', 'west']);
+  writeTable('small', 200, ['south', 'west']);
+  writeTable('large', 900, ['south', 'west']);
   const train = async (line: string) =>
-    (await run(`train logistic ${line}`)).done.result.settings!.options['C']!;
+    (await run(`train logistic ${line}`)).done.result.settings.options.C;
   const { value, by } = await train('@noise.csv --out @tuned');
   assert.is(by, 'penalty');
   const kept = { value, source: 'rule', by: 'penalty-warm-start' };
   assert.equal(await train('@small.csv --warm-start @tuned --out @next'), kept);
   assert.equal(await train('@small.csv --warm-start @next'), kept);
   assert.equal(await train('@small.csv --warm-start @tuned --C 3'), { value: 3, source: 'user' });
-  for (const line of ['@large.csv', '@small.csv --no-standardize'])
+  for (const line of ['@complete.csv', '@large.csv', '@small.csv --no-standardize'])
     assert.is.not((await train(`${line} --warm-start @tuned`)).by, kept.by, line);
 });
 
