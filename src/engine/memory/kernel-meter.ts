@@ -30,8 +30,11 @@ export type InstrumentedKernel = {
   readonly work: () => Work;
 };
 
-/** Called before each sampled call, with the call's number from 1. The first call is always sampled. */
-export type SampleListener = (name: string, args: readonly number[], number: number) => void;
+/**
+ * Called before each sampled call, with the call's number from 1. Returns the number of a later call that must be
+ * sampled, or Infinity. The first call is always sampled.
+ */
+export type SampleListener = (name: string, args: readonly number[], number: number) => number;
 
 /** Kernels that take longer are timed at every call: reading the clock costs them less than 1 %. */
 const shortMs = 0.05;
@@ -56,6 +59,8 @@ type KernelStats = {
   /** `untilSample`: calls until the next timed one. `interval`: number of calls that the next timed one stands for. */
   untilSample: number;
   interval: number;
+  /** The number of the call that the listener has asked for. */
+  due: number;
   meanMs: number;
   countingMs: number;
   /** Costs of the calls that were counted. */
@@ -101,6 +106,7 @@ const createStats = (
   ms: 0,
   untilSample: 1,
   interval: 1,
+  due: Infinity,
   meanMs: 0,
   countingMs: 0,
   counted: { calls: 0, bytes: 0, operations: 0, loads: 0 },
@@ -172,7 +178,7 @@ export class KernelMeter {
       stats ??= createEntry();
       stats.untilSample -= 1;
       if (stats.untilSample > 0) return kernel(...args);
-      onSample?.(stats.name, args, stats.calls + stats.interval);
+      stats.due = onSample?.(stats.name, args, stats.calls + stats.interval) ?? Infinity;
       return shouldInstrument(stats)
         ? this.#callInstrumented(kernel, stats, args)
         : this.#callTimed(kernel, stats, args);
@@ -230,7 +236,7 @@ export class KernelMeter {
     this.#slots[stats.slot]! += ms;
     this.#totalMs += ms;
     stats.calls += stats.interval;
-    stats.interval = this.#drawInterval(stats);
+    stats.interval = Math.min(this.#drawInterval(stats), stats.due - stats.calls);
     stats.untilSample = stats.interval;
   }
 

@@ -99,7 +99,7 @@ function replay(update: readonly number[]) {
 
 test('capture: a run keeps its latest calls, names the next command, and trains the same model', async () => {
   const numbers = run.captures[0]!.calls.map(({ number }) => number);
-  assert.ok(numbers.length === 3 && Math.max(...numbers) > 30, String(numbers));
+  assert.equal(numbers, [1, 6, 31]);
   const file = quoteForShell(relative('.', join(folder, 'rows.wasm')));
   assert.match(text, `\n  perpetuum profile kernel ${file} --capture ${quoteForShell(folder)}\n`);
   assert.is(run.modelHash, (await train(false)).modelHash);

@@ -84,6 +84,7 @@ export class Captures {
     };
     return (name, args, number) => {
       if (number >= (this.#due.get(name) ?? 1)) whileCapturing(() => capture(name, args, number));
+      return this.#due.get(name)!;
     };
   }
 

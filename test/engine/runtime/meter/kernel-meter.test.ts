@@ -50,6 +50,25 @@ test('kernel meter: alternating calls are sampled equally', () => {
   near(row('mixed').ms, (400_000 * (0.008 + 3 * 0.0004)) / 4, 0.05, 'milliseconds');
 });
 
+test('kernel meter: the calls that a listener asks for are sampled, however short they are', () => {
+  let now = 0;
+  const meter = new KernelMeter(new Float64Array(8), () => (now += readMs));
+  const [wanted, sampled] = [[1, 6, 31, 156, 781], []];
+  function onSample(_name, _args, number) {
+    sampled.push(number);
+    return wanted.find((due) => due > number) ?? Infinity;
+  }
+  const how = { isCustom: true, findSlot: () => 0, onSample };
+  const { short } = meter.watch({ short: () => (now += 0.00001) }, how);
+  for (let i = 0; i < 1000; i++) short();
+  assert.equal(
+    sampled.filter((number) => wanted.includes(number)),
+    wanted,
+  );
+  assert.ok(sampled.length < 500, 'most calls stay untimed');
+  assert.is(meter.rows()[0].calls, 1000);
+});
+
 test('kernel meter: a preempted call is not extrapolated to other calls', () => {
   let [now, reads, timed] = [0, 0, 0];
   const meter = new KernelMeter(new Float64Array(8), () => {
