@@ -16,6 +16,7 @@ import {
   gridSearch,
   learningCurve,
   Logistic,
+  LogisticRegressionCV,
   makeScorer,
   meanAbsoluteError,
   Mlr,
@@ -113,6 +114,13 @@ test('folds: a fold with one class to train on predicts it, with a warning', asy
   });
   assert.equal(shares[7], [0, 1]);
   assert.match(warnings.join(), 'a fold has only the class "good" to train on');
+});
+
+test('folds: a classifier with folds of its own also passes a fold with one class', async () => {
+  const labels = X.map((_, i) => (i === 7 ? 'bad' : 'good'));
+  const estimator = new LogisticRegressionCV({ ...options, Cs: 2, cv: 2 });
+  const shares = await crossValPredict(estimator, X, labels, { method: 'predictProba' });
+  assert.equal(shares[7], [0, 1]);
 });
 
 test('a search by BIC takes the lowest', async () => {

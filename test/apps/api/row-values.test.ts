@@ -234,6 +234,12 @@ test('cross-validation: all folds have the same positive class, whichever is rar
   const validate = (options: object) =>
     crossValidate(new Logistic({ ...one, ...options }), matrix, y, { cv: 2, time: upTo(120) });
   assert.equal(await validate({}), await validate({ positive: 'stayed' }));
+  const tune = async (options: object) => {
+    const estimator = new library.LogisticRegressionCV({ ...one, Cs: 2, cv: 2, ...options });
+    const folds = { cv: 2, time: upTo(120), scoring: 'average_precision' };
+    return library.crossValScore(estimator, matrix, y, folds);
+  };
+  assert.equal(await tune({}), await tune({ positive: 'stayed' }));
 });
 
 test('cross-validation: a signal rejects with ERR_ABORTED, before a fit and within one', async () => {

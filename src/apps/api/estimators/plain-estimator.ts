@@ -20,6 +20,7 @@ type PlainSpec<Params> = {
   /** `fit` returns the model of another class, whose options it keeps. */
   readonly delegates?: boolean;
   readonly columns?: (params: Params) => EstimatorInfo['columns'];
+  readonly positiveOption?: EstimatorInfo['positiveOption'];
 };
 
 export function definePlainEstimator<Instance extends { readonly params: object }>(
@@ -40,7 +41,7 @@ export function definePlainEstimator<Instance extends { readonly params: object 
       estimatorInfos.set(this, {
         prefixes: [''],
         columns: spec.columns?.(this.params) ?? {},
-        positiveOption: undefined,
+        positiveOption: spec.positiveOption,
         findOption: () => undefined,
         snapshot: () => (this.constructor === Estimator ? this.clone() : this),
       });

@@ -161,7 +161,13 @@ function defineSearching<Instance extends { readonly params: object }>(
     own,
     chosen,
     isMultiOutput = false,
-  }: { readonly own: readonly string[]; readonly chosen: string; readonly isMultiOutput?: boolean },
+    positiveOption,
+  }: {
+    readonly own: readonly string[];
+    readonly chosen: string;
+    readonly isMultiOutput?: boolean;
+    readonly positiveOption?: string;
+  },
   choose: (base: Base, params: Instance['params'], rows: Rows) => Promise<object>,
 ) {
   const loading = findLoadSpec(Type)!;
@@ -173,6 +179,7 @@ function defineSearching<Instance extends { readonly params: object }>(
     name: `${Type.name}CV`,
     keys: toKeyTree([...own, ...loading.listKeys().filter((key) => key !== chosen)]),
     delegates: true,
+    positiveOption,
     columns: (params) => ({
       weights: (params as FitCallOptions).sampleWeight,
       margin: (params as FitCallOptions).baseMargin,
@@ -259,7 +266,7 @@ export const LogisticRegressionCV = defineSearching<
   Omit<Classifier<LogisticRegressionCVOptions>, 'fitTargets'>
 >(
   LogisticRegression,
-  { own: ['Cs', 'l1Ratios', 'cv', 'scoring'], chosen: 'C' },
+  { own: ['Cs', 'l1Ratios', 'cv', 'scoring'], chosen: 'C', positiveOption: 'positive' },
   async (base, { Cs = 10, l1Ratios, cv, scoring = 'neg_log_loss' }, rows) => {
     await runCooperatively(checkClassLabels(rows), rows.signal);
     const C = typeof Cs === 'number' ? spaceEvenly(1e-4, 1e4, Cs) : Cs;
