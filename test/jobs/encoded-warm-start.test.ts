@@ -119,4 +119,16 @@ test('a small batch that lacks a category keeps a tuned penalty, unless an optio
     assert.is.not((await train(`${line} --warm-start @tuned`)).by, kept.by, line);
 });
 
+test('in a file without a header, an absent category is named alone', async () => {
+  const writeRegions = (name: string, regions: readonly string[]) => {
+    const lines = upTo(90).map((i) => `${regions[i % regions.length]},${i % 7},${prng.below(2)}\n`);
+    writeFileSync(join(folder, name), lines.join(''));
+  };
+  writeRegions('all.csv', ['north', 'south', 'west']);
+  writeRegions('some.csv', ['south', 'west']);
+  await run('train logistic @all.csv --out @unnamed');
+  const { said } = await run('train logistic @some.csv --warm-start @unnamed');
+  assert.match(said, 'no row with north,');
+});
+
 test.run();

@@ -21,8 +21,8 @@ function readCategory({ cells, from, count, columns }: SampledRow, feature: Cate
 }
 
 /**
- * The categories without a row on any host, as `column=category`. Parts of dates, and columns with more categories
- * than the batch has rows, are left out: no batch is expected to cover them.
+ * The categories without a row on any host, as `column=category` if the column has a name. Parts of dates, and columns
+ * with more categories than the batch has rows, are left out: no batch is expected to cover them.
  */
 export async function findAbsentCategories(session: Session, data: Samples): Promise<string[]> {
   const features = (data.schema?.features ?? [])
@@ -41,6 +41,6 @@ export async function findAbsentCategories(session: Session, data: Samples): Pro
   let at = 0;
   return features.flatMap(({ name, categories }) => {
     const absent = categories.filter(() => isSeen[at++] === 0);
-    return absent.map((category) => `${name}=${category}`);
+    return absent.map((category) => (name === '' ? category : `${name}=${category}`));
   });
 }
