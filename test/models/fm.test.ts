@@ -214,6 +214,22 @@ test('fm: regression learns a product of columns of any scale', async () => {
   allClose([product / ((1200 * 1000) / 30)], [1], 0.05, 'the coefficient of a · b');
 });
 
+test('fm: training starts from the class frequencies, in any unit of the sample weights', async () => {
+  const X = upTo(200).map(() => [prng.uniform()]);
+  for (const shares of [
+    [0.99, 0.01],
+    [0.9, 0.09, 0.01],
+  ]) {
+    const y = shares.flatMap((share, k) => upTo(Math.round(200 * share)).map(() => k));
+    for (const weight of [1, 1 / 200]) {
+      const estimator = new FMClassifier({ learningRate: 1e-9, maxIter: 1, lambda: 1, threads: 1 });
+      const model = await estimator.fit(X, y, { sampleWeight: X.map(() => weight) });
+      const [probabilities] = await model.predictProba([[0.5]]);
+      allClose(probabilities, shares, 1e-5, `weight ${weight}`);
+    }
+  }
+});
+
 test('fm: a warm start does not overfit a small batch', async () => {
   const draw = (rows) => {
     const X = upTo(rows).map(() => upTo(30).map(() => prng.uniform() - 0.5));

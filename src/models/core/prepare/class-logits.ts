@@ -4,13 +4,14 @@ import type { Session } from '../model.ts';
 import { countClassRows } from './label-values.ts';
 import { countWeights, weightOf } from './sample-weights.ts';
 
-/** A logit for each class; with one output, the log odds of the second. Each class counts one more row, so all are finite. */
+/** A logit for each class; with one output, the log odds of the second. A class without rows counts as one average row, so all are finite. */
 export async function computeClassLogits(
   { host: { arena }, world }: Session,
   data: Samples,
   outputs: number,
 ): Promise<number[]> {
   const rows = await countClassRows(data, { arena, world }, countWeights(arena, data));
-  const logs = rows.map((count) => Math.log((rows.length * (count + 1)) / weightOf(data)));
+  const shares = rows.map((count) => count / weightOf(data) || 1 / data.rows);
+  const logs = shares.map((share) => Math.log(rows.length * share));
   return outputs > 1 ? logs : [logs[1]! - logs[0]!];
 }
