@@ -367,14 +367,14 @@ const damages: readonly (readonly [string, Damage, RegExp])[] = [
   [
     "another program's model.json",
     cardIs('{"name": "package", "version": "1"}'),
-    /must have format 1, 2, 3, 4, 5, 6, 7 or 8, found und/,
+    /must have format 1, 2, 3, 4, 5, 6, 7, 8 or 9, found und/,
   ],
   ['a model.json that is null', cardIs('null'), /model\.json/],
   ['a model.json that is a number', cardIs('17'), /model\.json/],
   [
     'a model.json of another version',
-    cardIs('{"format": 9}'),
-    /must have format 1, 2, 3, 4, 5, 6, 7 or 8, found 9: it was saved by anoth/,
+    cardIs('{"format": 10}'),
+    /must have format 1, 2, 3, 4, 5, 6, 7, 8 or 9, found 10: it was saved by anoth/,
   ],
   [
     'a model.json without a model',

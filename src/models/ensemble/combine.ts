@@ -24,7 +24,7 @@ function createProbabilityReader({
   facts: { classes },
 }: StoredMember): (output: RowOutput) => ArrayLike<number> {
   if (calibration === undefined) return ({ probabilities }) => probabilities!;
-  const read = createOutputReader(calibration.output, classes, classes);
+  const read = createOutputReader(calibration, classes, classes);
   return (output) => {
     const scores = read(output);
     // The curves were fitted to scores of f32, and may jump between two of them.
@@ -49,7 +49,7 @@ function createFinalReader({ members, classes }: EnsembleFacts): Combine {
   const last = members.length - 1;
   const own = listMemberClasses(members[last]!);
   const places = classes.map((name) => own.indexOf(name));
-  const readValue = createOutputReader('prediction', own, classes);
+  const readValue = createOutputReader({ output: 'prediction' }, own, classes);
   return (readOutput) => {
     const output = readOutput(last);
     const { probabilities, scores } = output;

@@ -3,6 +3,7 @@ import type { Predictions } from '../core/predict/predictions.ts';
 import {
   listMemberClasses,
   type EnsembleFacts,
+  type MemberInput,
   type OutputKind,
   type StoredMember,
 } from './stored.ts';
@@ -18,15 +19,15 @@ export type RowOutput = {
 /** Bounds the log odds, so that a member that is certain and wrong does not dominate a linear model. */
 const MIN_PROBABILITY = 0.002;
 
-export const toBoundedLog = (p: number) =>
-  Math.log(Math.min(1 - MIN_PROBABILITY, Math.max(MIN_PROBABILITY, p)));
+export const toBoundedLog = (p: number, minProbability = MIN_PROBABILITY) =>
+  Math.log(Math.min(1 - minProbability, Math.max(minProbability, p)));
 
 export const countOutputColumns = (kind: OutputKind, classCount: number): number =>
   kind === 'prediction' || classCount <= 2 ? 1 : classCount;
 
 /** Returns a function for the columns of an output. `own`: the member's classes, which may lack some of `classes`. */
 export function createOutputReader(
-  kind: OutputKind,
+  { output: kind, minProbability }: Pick<MemberInput, 'output' | 'minProbability'>,
   own: readonly string[],
   classes: readonly string[],
 ): (output: RowOutput) => ArrayLike<number> {
@@ -42,7 +43,7 @@ export function createOutputReader(
     const all = places.map(
       (k) => values[k] ?? (kind === 'scores' ? Math.min(...Array.from(values)) : 0),
     );
-    const columns = kind === 'log-odds' ? all.map(toBoundedLog) : all;
+    const columns = kind === 'log-odds' ? all.map((p) => toBoundedLog(p, minProbability)) : all;
     if (columns.length !== 2) return columns;
     return [kind === 'probabilities' ? columns[1]! : columns[1]! - columns[0]!];
   };
@@ -53,8 +54,8 @@ export function createInputReader(
   { members, classes }: EnsembleFacts,
   { inputs = [] }: Pick<StoredMember, 'inputs'>,
 ): (readOutput: (member: number) => RowOutput) => number[] {
-  const readers = inputs.map(({ member, output }) =>
-    createOutputReader(output, listMemberClasses(members[member]!), classes),
+  const readers = inputs.map((input) =>
+    createOutputReader(input, listMemberClasses(members[input.member]!), classes),
   );
   return (readOutput) => {
     const columns: number[] = [];

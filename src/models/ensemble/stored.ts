@@ -22,6 +22,8 @@ export type MemberInput = {
   readonly member: number;
   readonly output: OutputKind;
   readonly offset?: number;
+  /** For `log-odds`: each probability is first clipped to this distance from 0 and 1. */
+  readonly minProbability?: number;
 };
 
 /** Maps a score to a probability: by a sigmoid of slope · score + intercept, or linearly between points. */

@@ -6,6 +6,7 @@ import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 import type { AnyFacts } from '../core/model/facts.ts';
+import type { EnsembleFacts } from '../ensemble/stored.ts';
 
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
 const FORMAT_4_FACTS: readonly string[] = ['labelOffset', 'columnOffsets', 'whitensAll'];
@@ -57,12 +58,22 @@ const needsFormat8 = ({
   ((combiner ?? baseMargin ?? quantiles ?? hnsw) !== undefined || metric === 'inner-product') &&
   program === undefined;
 
+/** True for a stack on log odds, which a reader of format 8 would clip at another probability. */
+const needsFormat9 = (facts: AnyFacts): boolean =>
+  facts['combiner'] !== undefined &&
+  facts['program'] === undefined &&
+  (facts as EnsembleFacts).members.some(
+    (member) =>
+      member.inputs?.some((input) => 'minProbability' in input) || needsFormat9(member.facts),
+  );
+
 /**
  * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and
  * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS` or with
- * offsets in their schema, in parts or not. 5 to 8: see above. The library refuses formats that it does not know.
+ * offsets in their schema, in parts or not. 5 to 9: see above. The library refuses formats that it does not know.
  */
 function chooseFormatVersion({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
+  if (needsFormat9(facts)) return 9;
   if (needsFormat8(facts)) return 8;
   if (needsFormat7(facts)) return 7;
   if (needsFormat6(facts)) return 6;
@@ -148,8 +159,8 @@ export function parseCard(
     readonly checksum?: unknown;
   };
   const { format, model, facts, modelHash } = card;
-  if (![1, 2, 3, 4, 5, 6, 7, 8].includes(format!)) {
-    const rule = `must have format 1, 2, 3, 4, 5, 6, 7 or 8, found ${String(format)}`;
+  if (![1, 2, 3, 4, 5, 6, 7, 8, 9].includes(format!)) {
+    const rule = `must have format 1, 2, 3, 4, 5, 6, 7, 8 or 9, found ${String(format)}`;
     refuse(rule, 'it was saved by another version');
   }
   if (typeof model !== 'string' || !isObject(facts) || !/^[0-9a-f]{64}$/.test(modelHash ?? '')) {

@@ -95,10 +95,11 @@ test('voting: soft is the weighted mean, and hard the weighted vote', async () =
 test('stacking: the final estimator learns from out-of-fold outputs, with weights and groups', async () => {
   const call = { sampleWeight: X.map((_, i) => 1 + (i % 3)), groups: X.map((_, i) => i % 6) };
   const folds = { ...call, cv: 3 };
+  const clip = (p: number) => Math.min(151 / 152, Math.max(1 / 152, p));
   const outOfFold = join2(
     await P.crossValPredict(svm(), X, flags, { ...folds, method: 'decisionFunction' }),
-    (await P.crossValPredict(tree(), X, flags, { ...folds, method: 'predictProba' })).map(
-      ([, p]) => p,
+    (await P.crossValPredict(tree(), X, flags, { ...folds, method: 'predictProba' })).map(([, p]) =>
+      Math.log(clip(p!) / clip(1 - p!)),
     ),
   );
   const final = await new P.LogisticRegression({ threads }).fit(outOfFold, flags, call);
@@ -115,6 +116,37 @@ test('stacking: the final estimator learns from out-of-fold outputs, with weight
   assertClose(await model.predictProba(X), await final.predictProba(outputs), 1e-3);
   assertClose(await model.decisionFunction(X), await final.decisionFunction(outputs), 1e-2);
   await assertRoutes(model, X);
+});
+
+test('stacking: a default stack is about as good as its best member, with rare or many classes', async () => {
+  const tasks = [
+    { size: 3000, classes: 2, spread: 1.5, labelOf: (i: number) => Number(i % 200 === 0) },
+    { size: 400, classes: 16, spread: 1, labelOf: (i: number) => i % 16 },
+  ];
+  for (const { size, classes, spread, labelOf } of tasks) {
+    const noise = createRandom(3, classes);
+    const centres = upTo(classes).map(() => upTo(5).map(() => spread * noise.normal()));
+    const draw = (count: number) => {
+      const y = upTo(count).map(labelOf);
+      return [y.map((k) => centres[k]!.map((x) => x + noise.normal())), y] as const;
+    };
+    const members = [
+      ['tree', tree()],
+      ['bayes', new P.GaussianNB()],
+    ] as const;
+    const stack = await new P.StackingClassifier(members, { threads }).fit(...draw(size));
+    const heldOut = draw(6 * size);
+    const [own, best] = await Promise.all(
+      [stack, stack.namedEstimators['bayes'] as typeof stack].map((model) =>
+        model.score(...heldOut),
+      ),
+    );
+    assert.ok(own!.logLoss < 1.15 * best!.logLoss, `${own!.logLoss} against ${best!.logLoss}`);
+    await withFolder(async (folder) => {
+      await stack.save(folder);
+      assert.match(readFileSync(join(folder, 'model.json'), 'utf8'), '"format": 9');
+    });
+  }
 });
 
 test('stacking: passthrough gives the final estimator the columns of a table or a matrix', async () => {

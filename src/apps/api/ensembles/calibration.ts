@@ -101,7 +101,7 @@ async function calibrate(
   /** Calibrates `model` on the outputs of the folds' models. Nothing if they hold out no row that counts. */
   const calibrateOn = async (model: object, folds: Parameters<typeof collectOutputs>[0]) => {
     const own = nameClasses(model, classes);
-    const plan = { outputs: [output], classes: own, targets, signal };
+    const plan = { outputs: [{ output }], classes: own, targets, signal };
     const { rows, columns } = await collectOutputs(folds, plan);
     if (rows.length === 0) return [];
     const indices = classes.map((name) => own.indexOf(name));

@@ -41,9 +41,9 @@ export const joinColumns = (outputs: readonly (readonly ArrayLike<number>[])[]) 
   );
 
 function listOutputs({ combiner, members, classes }: EnsembleFacts): readonly MemberOutput[] {
-  if (combiner === 'final') return members.at(-1)!.inputs!.map(({ output }) => output as never);
+  if (combiner === 'final') return members.at(-1)!.inputs as readonly MemberOutput[];
   const isSoft = combiner === 'mean' && classes.length > 0;
-  return members.map(() => (isSoft ? 'probabilities' : 'prediction'));
+  return members.map(() => ({ output: isSoft ? 'probabilities' : 'prediction' }));
 }
 
 async function transformRows(
@@ -54,7 +54,7 @@ async function transformRows(
   const { combiner, classes } = facts;
   const outputs: ArrayLike<number>[][] = [];
   for (const [m, output] of listOutputs(facts).entries()) {
-    const columns = await computeOutputColumns(models[m]!, { X, output, classes, signal });
+    const columns = await computeOutputColumns(models[m]!, output, { X, classes, signal });
     // A vote shows both probabilities of two classes.
     const lacksFirst = combiner === 'mean' && classes.length === 2;
     outputs.push(lacksFirst ? columns.map((row) => [1 - row[0]!, row[0]!]) : columns);

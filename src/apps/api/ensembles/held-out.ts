@@ -28,7 +28,7 @@ export async function collectOutputs(
   for await (const { models, X, rows: held } of folds) {
     const own: ArrayLike<number>[][] = [];
     for (const [m, output] of outputs.entries())
-      own.push(await computeOutputColumns(models[m]!, { X, output, classes, signal }));
+      own.push(await computeOutputColumns(models[m]!, output, { X, classes, signal }));
     const joined = await runCooperatively(joinColumns(own), signal);
     if (joined.length !== held.length)
       throwConfigError(`a member predicts ${joined.length} of ${held.length} rows`);

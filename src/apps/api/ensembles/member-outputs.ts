@@ -3,18 +3,21 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, mapInSteps } from '../../../base/steps.ts';
 import { findCategory, indexCategories } from '../../../data/cells/categories.ts';
 import { createOutputReader, type RowOutput } from '../../../models/ensemble/outputs.ts';
-import type { OutputKind } from '../../../models/ensemble/stored.ts';
+import type { MemberInput } from '../../../models/ensemble/stored.ts';
 import type { ClassLabel } from '../inputs/labels.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import { callMethod } from '../selection/scoring.ts';
 
-export type MemberOutput = Extract<OutputKind, 'prediction' | 'probabilities' | 'scores'>;
-
 export const outputMethods = {
   prediction: 'predict',
   probabilities: 'predictProba',
+  'log-odds': 'predictProba',
   scores: 'decisionFunction',
 } as const;
+
+export type MemberOutput = Pick<MemberInput, 'minProbability'> & {
+  readonly output: keyof typeof outputMethods;
+};
 
 /** Empty for a regressor. */
 export const listLabels = (model: object): readonly ClassLabel[] =>
@@ -31,7 +34,6 @@ export function nameClasses(model: object, classes: readonly string[]): string[]
 
 type OutputRequest = AbortOptions & {
   readonly X: unknown;
-  readonly output: MemberOutput;
   /** The names of the classes that the columns are for. */
   readonly classes: readonly string[];
 };
@@ -39,16 +41,18 @@ type OutputRequest = AbortOptions & {
 /** The columns of an output for each row. */
 export async function computeOutputColumns(
   model: object,
-  { X, output, classes, signal }: OutputRequest,
+  wanted: MemberOutput,
+  { X, classes, signal }: OutputRequest,
 ): Promise<ArrayLike<number>[]> {
+  const { output } = wanted;
   const results = await callMethod(model, outputMethods[output], { X, signal });
   const indices = new Map<unknown, number>(listLabels(model).map((label, k) => [label, k]));
   const toOutput = (result: unknown): RowOutput => {
     if (output === 'prediction') return { value: indices.get(result) ?? (result as number) };
     const list = typeof result === 'number' ? [0, result] : (result as number[]);
-    return { value: NaN, [output]: list };
+    return { value: NaN, [output === 'scores' ? output : 'probabilities']: list };
   };
-  const read = createOutputReader(output, nameClasses(model, classes), classes);
+  const read = createOutputReader(wanted, nameClasses(model, classes), classes);
   const cost = cellCost * (2 + classes.length);
   const reading = mapInSteps(results.length, cost, (row) => read(toOutput(results[row])));
   return runCooperatively(reading, signal);

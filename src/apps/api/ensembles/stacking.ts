@@ -60,7 +60,7 @@ export type StackingRegressorOptions = EnsembleOptions &
 /** Options of `StackingClassifier`. */
 export type StackingClassifierOptions = StackingRegressorOptions &
   DecisionOptions & {
-    /** What the final estimator gets of each member. `'auto'`: the first of these that the member has. Default: `'auto'`. */
+    /** What the final estimator gets of each member. `'auto'`: the log odds of its probabilities, or else the first of the others that it has. Default: `'auto'`. */
     readonly stackMethod?:
       | 'auto'
       | 'predictProba'
@@ -70,12 +70,15 @@ export type StackingClassifierOptions = StackingRegressorOptions &
       | 'decision_function';
   };
 
-const preferredOutputs = ['probabilities', 'scores', 'prediction'] as const;
+type OutputKind = MemberOutput['output'];
 
 /** The outputs that `stackMethod` allows, the preferred one first. @throws ERR_CONFIG */
-function listAllowedOutputs({ stackMethod = 'auto' }: StackingClassifierOptions) {
+function listAllowedOutputs({ stackMethod = 'auto' }: StackingClassifierOptions): OutputKind[] {
+  // A logistic regression can reproduce a member from its log odds, but not from its probabilities.
+  if (stackMethod === 'auto') return ['log-odds', 'scores', 'prediction'];
   const method = camelCase(String(stackMethod).replaceAll('_', '-'));
-  const allowed = preferredOutputs.filter((one) => ['auto', outputMethods[one]].includes(method));
+  const plain = ['probabilities', 'scores', 'prediction'] as const;
+  const allowed = plain.filter((one) => outputMethods[one] === method);
   if (allowed.length > 0) return allowed;
   throw configError(
     'stackMethod must be auto, predictProba, decisionFunction or predict',
@@ -84,15 +87,22 @@ function listAllowedOutputs({ stackMethod = 'auto' }: StackingClassifierOptions)
 }
 
 /** @throws ERR_CONFIG if the member has none of the allowed outputs */
-function chooseOutput({ name, stored }: TrainedMember, allowed: readonly MemberOutput[]) {
-  const output = allowed.find((one) => one === 'prediction' || hasOutput(stored, one));
-  if (output !== undefined) return output;
-  return throwConfigError(`${name} has no ${outputMethods[allowed[0]!]}: use stackMethod: 'auto'`);
+function chooseOutput(
+  { name, stored }: TrainedMember,
+  allowed: readonly OutputKind[],
+  rowCount: number,
+): MemberOutput {
+  const output =
+    allowed.find(
+      (one) => one === 'prediction' || hasOutput(stored, one === 'scores' ? one : 'probabilities'),
+    ) ?? throwConfigError(`${name} has no ${outputMethods[allowed[0]!]}: use stackMethod: 'auto'`);
+  // By Laplace's rule of succession, the rows cannot confirm a smaller probability.
+  return output === 'log-odds' ? { output, minProbability: 1 / (rowCount + 2) } : { output };
 }
 
 /** Names for the outputs in a table. A dot would make a nested column. */
 function nameOutputs({ members, classes }: Training, outputs: readonly MemberOutput[]): string[] {
-  return outputs.flatMap((output, m) =>
+  return outputs.flatMap(({ output }, m) =>
     upTo(countOutputColumns(output, classes.length)).map(
       (j) => `output ${m}_${j} of ${members[m]!.name.replaceAll('.', ' ')}`,
     ),
@@ -128,10 +138,11 @@ async function stackMembers(
   const { signal } = training.params;
   checkTask('finalEstimator', findLoadSpec(final.constructor)?.classifies, task);
   const allowed = task === 'regression' ? ['prediction' as const] : listAllowedOutputs(options);
-  const outputs = members.map((member) => chooseOutput(member, allowed));
   const targets = await runCooperatively(readTargets(training), signal);
   // The final estimator cannot predict a class that the ensemble lacks.
   const known = task === 'regression' ? targets : targets.map((k) => (k < 0 ? NaN : k));
+  const rowCount = known.reduce((count, k) => count + Number(!Number.isNaN(k)), 0);
+  const outputs = members.map((member) => chooseOutput(member, allowed, rowCount));
   const plan = { outputs, classes, targets: known, signal };
   const heldOut = await collectOutputs(iterateFolds(training, known), plan);
   if (heldOut.rows.length === 0) throwNoRows();
@@ -152,7 +163,7 @@ async function stackMembers(
   const inputColumns = (trained.facts.features === 0 ? [] : tableNames)?.map(
     (name) => own?.find((feature) => feature.name === name)?.to ?? -1,
   );
-  const inputs = outputs.map((output, member) => ({ member, output }));
+  const inputs = outputs.map((output, member) => ({ member, ...output }));
   return {
     combiner: 'final',
     members: [
@@ -166,6 +177,18 @@ async function stackMembers(
     ],
   };
 }
+
+/**
+ * Each of K classes has a coefficient for all K log probabilities of a member, although its own one suffices. A penalty that
+ * grows with the K − 1 others keeps them from fitting noise. With `passthrough`, the final estimator chooses its own.
+ */
+const choosePenalty = (
+  { classes }: Training,
+  { stackMethod = 'auto', passthrough }: StackingClassifierOptions,
+) =>
+  classes.length > 2 && stackMethod === 'auto' && !passthrough
+    ? { C: 1 / (classes.length - 1) }
+    : {};
 
 const keys = {
   estimators: true,
@@ -189,7 +212,8 @@ const describeStack = (createDefault: () => Part) =>
         return stackMembers(training, options, options.finalEstimator as Part);
       // The default penalty must not depend on the unit of the weights.
       const values = { ...training.values, weights: await readCountWeights(training) };
-      return stackMembers({ ...training, values }, options, createDefault());
+      const final = createDefault().clone!(choosePenalty(training, options) as never) as Part;
+      return stackMembers({ ...training, values }, options, final);
     },
   }) satisfies Partial<EnsembleSpec<StackingClassifierOptions>>;
 
