@@ -245,10 +245,7 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/data/table/missing-markers.ts': ['src/models/core/prepare/label-values.ts'],
   'src/data/table/derived-features.ts': ['src/models/explain/fields.ts'],
-  'src/data/table/rewritten-names.ts': [
-    'src/models/anywhere/cells.ts',
-    'src/models/anywhere/rows.ts',
-  ],
+  'src/data/table/rewritten-names.ts': ['src/models/anywhere/cells.ts'],
   'src/engine/parameter-server/sparse-rows.ts': ['src/jobs/custom/program-result.ts'],
   'src/engine/supervisor/checkpoint-barrier.ts': [
     'src/jobs/custom/custom-model.ts',

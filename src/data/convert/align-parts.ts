@@ -5,7 +5,6 @@ import type { Session } from '../load/session.ts';
 import { findRoleCandidates } from '../probe/roles.ts';
 import { deduplicateNames, scanFirstRows } from '../probe/csv.ts';
 import { haveSameHeadings, listHeadings, type CsvShape } from '../probe/shapes.ts';
-import { foldName } from '../table/rewritten-names.ts';
 import {
   convertFile,
   detectFormat,
@@ -18,6 +17,7 @@ import { listSources, matchParts, type ColumnSource, type PartColumns } from './
 import { findNestedColumns } from './nested-parts.ts';
 import { arePartsOfTable } from './part-names.ts';
 import type { PartFile } from '../../base/files/address.ts';
+import { foldName } from '../../base/column-names.ts';
 
 export type InspectedPart = PartFile & { readonly inspection: FileInspection };
 

@@ -1,5 +1,5 @@
 // Matches the columns of the files of one table by name, and places the partition columns among them.
-import { foldName } from '../table/rewritten-names.ts';
+import { foldName } from '../../base/column-names.ts';
 
 export type PartColumns = {
   readonly headings: readonly string[];

@@ -2,7 +2,7 @@
 import type { ExactField, ExactType } from '../cells/exact-values.ts';
 import type { RowChunk } from '../columns/source.ts';
 import { deduplicateNames } from '../probe/csv.ts';
-import { foldName } from '../table/rewritten-names.ts';
+import { matchColumns } from '../../base/column-names.ts';
 
 /** Some rows, with the values of each requested column. */
 export type ExactRows = {
@@ -52,9 +52,7 @@ export function findField(
     members: [],
   }));
   const all = [...columns, ...columns.flatMap(flatten)];
-  const fold = (name: string) => foldName(name.normalize());
-  const find = (text: string) =>
-    all.find(({ name }) => name === text) ?? all.find(({ name }) => fold(name) === fold(text));
+  const find = (text: string) => matchColumns(all, text)[0];
   if (!/^\d+$/.test(wanted)) return find(wanted);
   const leadName = listUniqueNames(lead)[Number(wanted)];
   const inPlace = leadName && lead.length !== fields.length ? undefined : columns[Number(wanted)];

@@ -21,6 +21,7 @@ import { positionedError } from '../parse/codes.ts';
 import { sumBy, findIndices } from '../../base/lists.ts';
 import { createLineNormalizer } from '../convert/normalize-lines.ts';
 import { selectTidyRules } from '#readers/data/tidy/stage';
+import { findColumnIndex } from '../../base/column-names.ts';
 
 export type ListedImage = NamedFile & {
   /** Its row has no label. */
@@ -140,7 +141,7 @@ function createLabelReader(
     ({ cells }: TableRow) =>
       cells[at] ?? '';
   if (label !== 'last') {
-    const at = names.includes(label) || !/^\d+$/.test(label) ? names.indexOf(label) : Number(label);
+    const at = names.length > 0 ? findColumnIndex(names, label) : Number(label);
     if (others.includes(at)) return cellReader(at);
     const rule = msg`--label must be one of the non-image columns, got "${label}"`;
     throwConfigError(msg`${rule}; they are ${others.map((i) => names[i] ?? i).join(', ')}`);

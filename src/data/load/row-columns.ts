@@ -29,6 +29,7 @@ import { rescaleWeights, sumWeights, type Gather } from '../../engine/dataset/ro
 import { listOffsets } from '../offsets/saved.ts';
 import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
 import { yieldIfDue } from '../../base/run-cooperatively.ts';
+import { foldName, matchColumns } from '../../base/column-names.ts';
 
 export type RowColumnOptions = Pick<
   SamplesOptions,
@@ -57,14 +58,22 @@ const valueRules = {
 const offsetOptions = ['exposure', 'base-margin'] as const;
 type OffsetOption = (typeof offsetOptions)[number];
 
+/** The features of a table that are whole columns of it, and that `text` names or numbers. */
+const matchFeatures = ({ schema }: Samples, text: string) =>
+  matchColumns(schema?.features.filter(({ part }) => part === undefined) ?? [], text);
+
+/** Index of the feature that has a column's values. A number counts the columns of the table. @throws ERR_CONFIG */
+const findRowColumn = (data: Samples, text: string, option: string): number =>
+  matchFeatures(data, text)[0]?.to ?? findColumn(data, text, option);
+
 /** The columns that an option names. Only base margins may have several. */
 function listOffsetNames(
-  { columnNames }: Samples,
+  data: Samples,
   rowColumns: SamplesOptions['rowColumns'],
   option: OffsetOption,
 ): string[] {
   const text = rowColumns?.[option];
-  const isOne = (name: string) => option === 'exposure' || columnNames.includes(name);
+  const isOne = (name: string) => option === 'exposure' || matchFeatures(data, name).length > 0;
   return text ? splitColumnNames(text, isOne) : [];
 }
 
@@ -99,7 +108,7 @@ export async function checkWeights(
   { rowColumns, weightRules }: RowColumnOptions,
 ) {
   const name = rowColumns!['weights']!;
-  const values = await loadColumn(arena, data, findColumn(data, name, 'sample-weight'));
+  const values = await loadColumn(arena, data, findRowColumn(data, name, 'sample-weight'));
   const rows = listPositiveRows(values);
   const invalid =
     (rows.length < values.length &&
@@ -171,7 +180,7 @@ async function takeWeights(
 ): Promise<Samples> {
   const name = rowColumns?.['weights'];
   if (name === undefined) return data;
-  const column = findColumn(data, name, 'sample-weight');
+  const column = findRowColumn(data, name, 'sample-weight');
   const weights = await storeWeights(
     { arena, gather },
     await readWeights(arena, data, column),
@@ -179,9 +188,13 @@ async function takeWeights(
   );
   // A column that has the offsets too is read from later data.
   const isExposed = offsetOptions.some((option) =>
-    listOffsetNames(data, rowColumns, option).includes(name),
+    listOffsetNames(data, rowColumns, option).some(
+      (text) => findRowColumn(data, text, option) === column,
+    ),
   );
-  const keepsColumn = isExposed || like?.schema?.features.some((feature) => feature.name === name);
+  const keepsColumn =
+    isExposed ||
+    like?.schema?.features.some((feature) => foldName(feature.name) === foldName(name));
   const isRemoved =
     data.schema?.named === true && data.columns > 1 && !keepsColumn && !keepsWeightLayout;
   const rest = isRemoved
@@ -201,7 +214,7 @@ export async function takeTestWeights(
 ): Promise<Samples> {
   const { like, rowColumns } = options;
   const name = rowColumns!['weights']!;
-  const column = findColumn(data, name, 'sample-weight');
+  const column = findRowColumn(data, name, 'sample-weight');
   if (listOffsets(like!).some((shifted) => shifted.column === column)) {
     throw new SystemError(
       'ERR_CONFIG',
@@ -258,7 +271,7 @@ export async function takeRowColumns(
   for (const option of offsetOptions) {
     const names = listOffsetNames(rest, options.rowColumns, option);
     if (names.length === 0) continue;
-    const columns = names.map((name) => findColumn(rest, name, option));
+    const columns = names.map((name) => findRowColumn(rest, name, option));
     const offsets: Float64Array[] = [];
     for (const column of columns)
       offsets.push(toOffsets(rest, column, await loadColumn(arena, rest, column), option));

@@ -3,7 +3,7 @@
 import { toFault } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import type { Preprocessing } from '../preprocessing.ts';
-import type { Probes } from '../probe/shapes.ts';
+import type { Probe, Probes } from '../probe/shapes.ts';
 import { asCsvShape } from '../table/profile.ts';
 import { findWeightField } from '../table/weighted-means.ts';
 import { keepRows } from './drop-rows.ts';
@@ -11,8 +11,9 @@ import { checkWeights, describeWeights, takeRowColumns, takeTestWeights } from '
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { gatherShards, type Session } from './session.ts';
 import { localRowRange, selectLocalRows } from './shares.ts';
-import { hasColumn } from '../table/find-columns.ts';
+import { listNamedColumns, hasColumn } from '../table/find-columns.ts';
 import { addSkipRules } from '../table/skipped-rows.ts';
+import { findColumnName, matchColumns } from '../../base/column-names.ts';
 
 type SampleLoader = (
   session: Session,
@@ -32,11 +33,12 @@ const createContext = (session: Session) => ({
 });
 
 /** Makes the preprocessing of an earlier model read the weight column: it is appended, if the model lacks it. */
-function addWeightFeature(like: SamplePreprocessing, name: string): SamplePreprocessing {
+function addWeightFeature(like: SamplePreprocessing, text: string): SamplePreprocessing {
   const { schema, columns } = like;
-  if (schema?.named !== true || schema.features.some((feature) => feature.name === name)) {
-    return like;
-  }
+  if (schema?.named !== true) return like;
+  const names = [...schema.features, ...schema.leftOut].map((column) => column.name);
+  const name = findColumnName(names, text) ?? text;
+  if (schema.features.some((feature) => feature.name === name)) return like;
   const { at = schema.fields } = schema.leftOut.find((column) => column.name === name) ?? {};
   const extended = {
     ...schema,
@@ -132,14 +134,24 @@ async function loadTestWeights(session: Session, { load, probes, options }: Weig
   }
 }
 
+/** The options with the weight column as this table spells it: a model's schema numbers the columns of another file. */
+function spellWeightColumn(probe: Probe, options: SamplesOptions): SamplesOptions {
+  const text = options.rowColumns?.['weights'];
+  if (text === undefined || probe.format !== 'csv') return options;
+  const [column, other] = matchColumns(listNamedColumns(asCsvShape(probe)), text);
+  if (column === undefined || column.name === '' || other !== undefined) return options;
+  return { ...options, rowColumns: { ...options.rowColumns, weights: column.name } };
+}
+
 /**
  * Undefined for a test set without weights.
  * @throws as `load`; for a training set ERR_CONFIG if a named column is absent, and ERR_DATA for its invalid values
  */
 export async function loadWithRowColumns(
   session: Session,
-  files: WeightedLoad,
+  given: WeightedLoad,
 ): Promise<LoadedSamples | undefined> {
+  const files = { ...given, options: spellWeightColumn(given.probes[0], given.options) };
   const { load, probes, options } = files;
   if (options.compared === true && options.extend !== true) return loadTestWeights(session, files);
   const name = options.rowColumns?.['weights'];

@@ -1,9 +1,9 @@
 // Fits a part of a table to the table's first part. A few rows say too little about their delimiter and their header.
-import { foldName } from '../table/rewritten-names.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { splitCells } from './cells.ts';
 import { findCommonWidth } from './delimiter.ts';
 import { readTableLines, type FileHead } from './head.ts';
+import { foldName } from '../../base/column-names.ts';
 
 /** The number of `cells` that are among the `headings`. */
 export function countHeadings(cells: readonly string[], headings: readonly string[]): number {

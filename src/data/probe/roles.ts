@@ -8,6 +8,7 @@ import type { RatingColumns } from './shapes.ts';
 import { areOpinions, mapRatingTexts } from './rating-words.ts';
 import { formatTruncatedList, upTo, findIndices } from '../../base/lists.ts';
 import { selectColumn, selectFilledCells, isAmount } from './cells.ts';
+import { findColumnIndex } from '../../base/column-names.ts';
 
 type Role = keyof RatingColumns;
 
@@ -155,15 +156,11 @@ function formatColumnList(head: TableHead, columns: readonly number[]): string {
 /** The requested column. @throws ERR_CONFIG when it does not exist */
 function resolveRequestedColumn(head: TableHead, role: Role, requested: string): number {
   const { names, columns, path } = head;
-  const exact = names.indexOf(requested);
-  if (exact >= 0) return exact;
-  const loose = names.findIndex(
-    (name) =>
-      normalizeColumnName(name) === normalizeColumnName(requested) &&
-      normalizeColumnName(name) !== '',
+  const at = findColumnIndex(
+    upTo(columns).map((column) => names[column] ?? ''),
+    requested,
   );
-  if (loose >= 0) return loose;
-  if (/^\d+$/.test(requested) && Number(requested) < columns) return Number(requested);
+  if (at >= 0) return at;
   const known = names.length > 0 ? `its columns are ${names.join(', ')}` : 'it has no header';
   const rule = msg`--${role} must be the name of a column, or a number from 0 to ${columns - 1}`;
   throw new SystemError(

@@ -11,6 +11,7 @@ import type { TableOrigin } from '../columns/store.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { LoadOptions } from '../load/session.ts';
 import type { FileFormatOptions } from '../probe/shapes.ts';
+import { findColumnIndex } from '../../base/column-names.ts';
 
 /** The type of a column's values. It is `'mixed'` if their types differ, as they can in JSON. */
 export type DataType = 'number' | 'bigint' | 'boolean' | 'date' | 'string' | 'mixed';
@@ -71,7 +72,7 @@ export function findFields(
 ): number[] {
   const positions = wanted.length > 1 ? new Map(names.map((name, at) => [name, at])) : undefined;
   return wanted.map(String).map((name) => {
-    const at = positions?.get(name) ?? names.indexOf(name);
+    const at = positions?.get(name) ?? findColumnIndex(names, name);
     if (at >= 0) return at;
     const rule = `${caller}: the table has no column "${name}"${didYouMean(name, names)}`;
     throw new SystemError('ERR_CONFIG', `${rule}\nit has ${formatTruncatedList(names, 20)}`);

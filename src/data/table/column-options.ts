@@ -8,6 +8,7 @@ import type { ColumnStats } from './column-stats.ts';
 import { findColumn, findColumns } from './find-columns.ts';
 import { inferLocale } from './numbers.ts';
 import { findTargetFields } from './targets.ts';
+import { matchColumns } from '../../base/column-names.ts';
 
 /** The use of each column, by index, as the options say. */
 export type ColumnUses = {
@@ -37,7 +38,7 @@ const mapColumnRoles = (
   new Map(
     Object.entries({ 'sample-weight': weights, ...offsets, group }).flatMap(([option, text]) => {
       if (text === undefined) return [];
-      const isOne = option !== 'base-margin' || columns.some(({ name }) => name === text);
+      const isOne = option !== 'base-margin' || matchColumns(columns, text).length > 0;
       const names = splitColumnNames(text, () => isOne);
       return names.map((name) => [findColumn(columns, name, option), option] as const);
     }),

@@ -1,51 +1,25 @@
-// Finds columns of a table that options name: by name, or by position from 0.
-import { throwConfigError, SystemError } from '../../base/errors.ts';
+// Finds the columns of a table that options list, by the rule of base/column-names.ts, and compares the headers of files.
 import { optionTypes, requireType } from '../../base/option-types.ts';
-import { joinMessages, msg } from '../../base/message.ts';
-import { didYouMean } from '../../base/suggest.ts';
+import { msg } from '../../base/message.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import { haveSameHeadings, type CsvShape, type Probe, type Probes } from '../probe/shapes.ts';
-import { foldName } from './rewritten-names.ts';
-import { formatTruncatedList, groupBy, upTo } from '../../base/lists.ts';
+import { groupBy, upTo } from '../../base/lists.ts';
 import type { ColumnRef } from '../../engine/dataset/schema.ts';
 import { toVectorName } from '../cells/lists.ts';
+import { foldName, matchColumns, unknownColumnError } from '../../base/column-names.ts';
+
+export { findColumn } from '../../base/column-names.ts';
 
 export type NamedColumn = Required<ColumnRef>;
 
-function unknownColumnError(
-  columns: readonly NamedColumn[],
-  text: string,
-  option: string,
-): SystemError {
-  const names = columns.map(({ name, at }) => (name === '' ? String(at) : name));
-  const known = formatTruncatedList(names, 12);
-  const several = text.split(',').map((name) => name.trim());
-  if (option === 'label' && several.length > 1 && several.every((name) => names.includes(name))) {
-    const single = msg`--label must name a single column for this model`;
-    return new SystemError('ERR_CONFIG', msg`${single}, got "${text}": train one model per target`);
-  }
-  const rule = msg`--${option} must name columns of the data, or their numbers from 0`;
-  const suggestion = didYouMean(text, names);
-  return new SystemError('ERR_CONFIG', msg`${rule}, got "${text}"${suggestion}\nit has ${known}`);
-}
-
-/** The columns that `text` names: by heading, unique name, case-insensitive name if unambiguous, or index. */
-function matchColumns(columns: readonly NamedColumn[], text: string): readonly NamedColumn[] {
-  const headed = columns.filter(({ heading }) => heading === text);
-  if (headed.length > 0) return headed;
-  const named = columns.filter(({ name }) => name === text);
-  if (named.length > 0) return named;
-  const caseless = columns.filter(({ name }) => name.toLowerCase() === text.toLowerCase());
-  if (caseless.length === 1) return caseless;
-  return /^\d+$/.test(text) ? columns.filter(({ at }) => at === Number(text)) : [];
-}
-
 /** The elements of the vector that `text` names, or else the members of a struct or map. */
 function matchMembers(columns: readonly NamedColumn[], text: string): readonly NamedColumn[] {
-  const elements = columns.filter(
-    ({ name }) => toVectorName(name).toLowerCase() === text.toLowerCase(),
-  );
-  return elements.length > 0 ? elements : columns.filter(({ name }) => name.startsWith(`${text}.`));
+  const folded = foldName(text);
+  const elements = columns.filter(({ name }) => foldName(toVectorName(name)) === folded);
+  if (elements.length > 0) return elements;
+  const members = columns.filter(({ name }) => name.startsWith(`${text}.`));
+  if (members.length > 0) return members;
+  return columns.filter(({ name }) => foldName(name).startsWith(`${folded}.`));
 }
 
 /** Finds columns; a name selects all columns that have it, or all its members. @throws ERR_CONFIG for one that does not exist. */
@@ -57,9 +31,10 @@ export function findColumns(
   const indices = new Set<number>();
   if (requested === undefined) return indices;
   requireType(msg`--${option}`, requested, optionTypes.columns);
-  const names = new Set(columns.flatMap(({ name, heading }) => [name, heading]));
   const byHeading = groupBy(columns, ({ heading }) => heading);
-  const all = requested.flatMap((text) => (names.has(text) ? [text] : text.split(',')));
+  const all = requested.flatMap((text) =>
+    text.includes(',') && matchColumns(columns, text).length === 0 ? text.split(',') : [text],
+  );
   for (const text of all.map((text) => text.trim())) {
     const exact = byHeading.get(text) ?? matchColumns(columns, text);
     const named = exact.length > 0 ? exact : matchMembers(columns, text);
@@ -67,17 +42,6 @@ export function findColumns(
     for (const { at } of named) indices.add(at);
   }
   return indices;
-}
-
-/** Finds exactly one column. @throws ERR_CONFIG if the name matches no column, or several */
-export function findColumn(columns: readonly NamedColumn[], text: string, option: string): number {
-  const named = matchColumns(columns, text.trim());
-  const [first] = named;
-  if (first === undefined) throw unknownColumnError(columns, text, option);
-  if (named.length === 1) return first.at;
-  const numbers = named.map(({ at }) => msg`--${option} ${at}`);
-  const rule = msg`--${option}: ${named.length} columns are named ${quoteExcerpt(text)}`;
-  throwConfigError(msg`${rule}\nuse a column number instead: ${joinMessages(numbers, ', ')}`);
 }
 
 export function listNamedColumns({ names, headings, fields }: CsvShape): readonly NamedColumn[] {

@@ -7,12 +7,13 @@
 import { SystemError } from '../../base/errors.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
-import { findRewritten, foldName } from './rewritten-names.ts';
+import { findRewritten } from './rewritten-names.ts';
 import { uniqueBySourceColumn, type ColumnRef, type Schema } from '../../engine/dataset/schema.ts';
 import { listSchemaColumns } from './targets.ts';
 import { deduplicateNames } from '../probe/csv.ts';
 import { findIndices, groupBy, formatTruncatedList } from '../../base/lists.ts';
 import { findSourceLine } from '../convert/record-lines.ts';
+import { foldName } from '../../base/column-names.ts';
 
 /** Groups the field indices of a file by their names, normalized with `key`. */
 const groupFields = (names: readonly string[], key: (name: string) => string) =>

@@ -3,7 +3,7 @@ import { quoteExcerpt } from '../parse/codes.ts';
 import type { ColumnStats } from './column-stats.ts';
 import type { Schema } from '../../engine/dataset/schema.ts';
 
-export { foldName } from './rewritten-names.ts';
+export { foldName, formatColumnArgument } from '../../base/column-names.ts';
 
 /** Nouns that may precede "id" in a one-word name, so that userid is an id, but paid, valid and fluid are not. */
 const OWNERS =
@@ -60,10 +60,6 @@ const NO_TARGET_RANK = 1 + 2 * TARGET_WORDS.length;
 
 export function formatColumnName({ name, at }: Pick<ColumnStats, 'name' | 'at'>): string {
   return name === '' ? `column ${at}` : `column ${quoteExcerpt(name)}`;
-}
-
-export function formatColumnArgument({ name, at }: Pick<ColumnStats, 'name' | 'at'>): string {
-  return /^[\w.-]+$/.test(name) ? name : name === '' ? String(at) : quoteExcerpt(name);
 }
 
 /** True if a column of plain numbers with this name is a feature, not an index, identifier or date. */

@@ -1,9 +1,6 @@
 // Matches column names that another library has rewritten. LightGBM writes city_name for "city name". XGBoost rejects
 // [, ] and <, so people turn "price [CHF]" into price__CHF_ or priceCHF. Used for files (match.ts) and single rows.
 
-/** Normal form of names for comparisons: spreadsheets and people change blanks and capitals. */
-export const foldName = (name: string): string => name.trim().replace(/\s+/g, ' ').toLowerCase();
-
 const isLetter = (sign: string) => /[\p{L}\p{M}\p{N}]/u.test(sign);
 
 /** True if `written` is `name` with signs other than letters and digits removed or replaced by underscores. */

@@ -30,6 +30,7 @@ import type { TableLocale } from './column-type.ts';
 import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
 import { sumBy } from '../../base/lists.ts';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
+import { foldName, matchColumns } from '../../base/column-names.ts';
 
 /** Field indices of the targets, in the order they are named; empty for a single target. @throws ERR_CONFIG */
 export function findTargetFields(
@@ -37,7 +38,7 @@ export function findTargetFields(
   { label = 'last', several = false }: Pick<SamplesOptions, 'label' | 'several'>,
 ): readonly number[] {
   if (several === false) return [];
-  const isOne = columns.some(({ name, heading }) => name === label || heading === label);
+  const isOne = matchColumns(columns, label).length > 0;
   const listed = isOne ? [] : label.split(',').map((name) => name.trim());
   const names = several === true ? listed : several;
   if (names.length < 2) return [];
@@ -58,7 +59,8 @@ export function checkTargets(
   const named = findTargetFields(columns, { label, several: true }).map(
     (at) => columns[at]!.name || String(at),
   );
-  if (named.length > 0 && named.every((name) => known.includes(name))) return;
+  if (named.length > 0 && named.every((name) => known.map(foldName).includes(foldName(name))))
+    return;
   const rule = msg`--label must name targets of the model, ${known.join(',')}`;
   throwConfigError(
     msg`${rule}; got "${label}"\nthe targets are found automatically: remove --label`,

@@ -10,6 +10,7 @@ import { findColumn, findColumns } from '../table/find-columns.ts';
 import { classifyHighCardinality } from '../table/infer-column.ts';
 import { formatColumnName, isIdName } from '../table/names.ts';
 import { hasUnevenLists } from './lengths.ts';
+import { findColumnName, matchColumns } from '../../base/column-names.ts';
 
 /** Columns by name, or by position from 0. A role that is absent is chosen by a rule. */
 export type RoleOptions = {
@@ -59,9 +60,11 @@ function chooseVector(candidates: readonly TypedColumn[]): readonly TypedColumn[
 function findVector(columns: readonly TypedColumn[], names: readonly string[], path: string) {
   const series = listSeries(columns);
   const expand = (text: string) =>
-    columns.some(({ name }) => name === text)
+    matchColumns(columns, text).length > 0
       ? [text]
-      : (series.get(text)?.map(({ name }) => name) ?? [text]);
+      : (series.get(findColumnName([...series.keys()], text) ?? text)?.map(({ name }) => name) ?? [
+          text,
+        ]);
   const vector = [...findColumns(columns, names.flatMap(expand), 'vector')]
     .sort((a, b) => a - b)
     .map((at) => columns[at]!);

@@ -10,7 +10,6 @@ import { resolveDate } from '../../data/cells/zones.ts';
 import { isMissing } from '../../data/missing.ts';
 import { formatPlainCell, type Cell } from '../../data/convert/tables/cells.ts';
 import { listCodeSpellings } from '../../data/table/codes.ts';
-import { foldName } from '../../data/table/rewritten-names.ts';
 import {
   sourceColumnName,
   getDecimalSeparator,
@@ -23,6 +22,7 @@ import {
 import { readCell, matchColumnNames, type Row } from './cells.ts';
 import { createWordEncoder } from './words.ts';
 import { subtractOffset } from '../../data/cells/numbers.ts';
+import { foldName } from '../../base/column-names.ts';
 
 /** Encodes a cell into the feature vector `x`. `since`: the start date, if the feature is a date difference. */
 type CellWriter = (cell: Cell, x: Float32Array, since: Cell) => void;

@@ -23,6 +23,7 @@ import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
 import { isDataTable, tableInternals, type DataTable } from '../tables/data-table.ts';
 import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
 import { keepCaptured } from './capture-input.ts';
+import { findColumnName } from '../../../base/column-names.ts';
 
 export type Data = Numbers | readonly AnyRow[] | DataTable;
 export type Target = string | LabelList;
@@ -47,11 +48,9 @@ export function* readValues<T>(
   }
   if (isDataTable(X)) return yield* tableInternals.get(X)!.readColumn(source);
   if (!isRows(X)) throw configError(`${option} must have a value for each row`, source);
-  const values = yield* mapInSteps(n, cellCost, (row) => lookUpColumn(X[row] as Row, source));
-  if (values.every((value) => value === undefined)) {
-    throw configError(`${option} must name a column of the rows`, source);
-  }
-  return values;
+  const name = findColumnOf(X, source);
+  if (name === undefined) throw configError(`${option} must name a column of the rows`, source);
+  return yield* mapInSteps(n, cellCost, (row) => lookUpColumn(X[row] as Row, name));
 }
 
 /** The weights, groups and times of the rows: those that options give, and else those that the rows carry. @throws ERR_CONFIG */
@@ -67,13 +66,17 @@ export function* readRowValues(
   return { ...findRowValues(X), ...values };
 }
 
+/** The column of a list of rows or a DataTable that an option names, as they spell it. */
+export function findColumnOf(X: unknown, text: unknown): string | undefined {
+  if (typeof text !== 'string') return undefined;
+  if (isDataTable(X)) return findColumnName(X.columns, text);
+  if (!Array.isArray(X) || !isRows(X)) return undefined;
+  if (X.some((row) => isRecord(row) && lookUpColumn(row, text) !== undefined)) return text;
+  return isRecord(X[0]) ? findColumnName(Object.keys(toRecord(X[0])), text) : undefined;
+}
+
 export const hasColumn = (X: unknown, name: unknown): name is string =>
-  typeof name === 'string' &&
-  (isDataTable(X)
-    ? X.columns.includes(name)
-    : Array.isArray(X) &&
-      isRows(X) &&
-      X.some((row) => isRecord(row) && lookUpColumn(row, name) !== undefined));
+  findColumnOf(X, name) !== undefined;
 
 /** Unlike `isMatrix`, this takes anything, as users' own pipeline steps may. */
 const isNumbers = (X: unknown): X is Numbers => attempt(() => isMatrix(X)) === true;
@@ -152,7 +155,7 @@ function omitColumn(row: Row, column: string): Row {
 
 /** The rows without those of `columns` that they have. */
 export function* omitColumns<T>(X: T, columns: readonly unknown[]): Steps<T> {
-  const present = columns.filter((name) => hasColumn(X, name));
+  const present = columns.flatMap((name) => findColumnOf(X, name) ?? []);
   if (present.length === 0) return X;
   if (isDataTable(X)) return X.drop(present) as T;
   const rows = X as Row[];

@@ -67,9 +67,13 @@ export async function collectInput(
       ? [{ name: like?.schema?.label?.name, cells: y }]
       : Object.entries(lists).map(([name, cells]) => ({ name, cells }));
   if (job === 'fit' && Array.isArray(X)) checkRowLimit(X.length);
+  const forTargets = (names: readonly string[]) => ({
+    selection: selectFields(options, names),
+    rules: createFieldRules(options, names),
+  });
   return collectTable(X, {
-    selection: selectFields(options, targets),
-    rules: createFieldRules(options, targets),
+    ...forTargets(targets),
+    forTargets,
     targets,
     beside,
     values,

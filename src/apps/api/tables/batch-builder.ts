@@ -116,7 +116,7 @@ export class BatchBuilder {
         convert: this.#rules.findConverter(name),
         column: undefined,
         members: undefined,
-        isVector: this.#rules.scalars?.includes(name) ? false : this.#rules.isVector(name),
+        isVector: this.#rules.isVector(name),
       };
       byKey.set(key, field);
       if (!field.isRead) this.declareColumn(name);

@@ -13,12 +13,15 @@ import { isStream, openList, visitChunkRows, visitTable } from './sources.ts';
 import { checkRowCount, type RowValues } from '../inputs/row-values.ts';
 import { tableInternals } from './data-table.ts';
 import { noteLabel } from './column-builder.ts';
+import { findColumnName } from '../../../base/column-names.ts';
 
 export type CollectOptions = {
   readonly selection: FieldSelection;
   readonly rules: FieldRules;
   /** The columns to predict. The table must have them. */
   readonly targets: readonly string[];
+  /** The options that depend on the targets, for another reading if the table spells them differently. */
+  readonly forTargets?: (targets: readonly string[]) => Pick<CollectOptions, 'selection' | 'rules'>;
   /** Labels that are passed beside the rows. Without a `name`, their column gets one that the rows do not use. */
   readonly beside: readonly {
     readonly name: string | undefined;
@@ -239,6 +242,12 @@ export async function collectTable(
   try {
     await visitTable(X, collector, { signal, isRead: selection.isRead });
     await collector.flush();
+    const fields = builder.listNames();
+    const spelled = targets.map((name) => findColumnName(fields, name) ?? name);
+    if (!isStream(X) && spelled.some((name, i) => name !== targets[i])) {
+      await store.close();
+      return collectTable(X, { ...options, ...options.forTargets?.(spelled), targets: spelled });
+    }
     const names = finishTable(collector, targets);
     checkRowCount(values ?? {}, collector.rows);
     const clash = beside.find(

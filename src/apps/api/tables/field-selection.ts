@@ -106,8 +106,6 @@ export type FieldRules = {
   readonly detectsTags?: boolean;
   /** Whether the field has a column for each number of a vector; undefined if its values decide. */
   readonly isVector: (name: string) => boolean | undefined;
-  /** In training: fields whose strings are not expanded as vectors, because an option uses them as one value. */
-  readonly scalars?: readonly string[];
   /** True if the model parses the field's texts by another convention. */
   readonly misreads?: (name: string, convention: Convention) => boolean;
   readonly refusesLists: (name: string) => boolean;
@@ -162,16 +160,20 @@ export function createFieldRules(
 ): FieldRules {
   const schema = (like ?? template)?.schema;
   if (schema !== undefined) return createModelRules(schema);
-  const { categorical = [] } = table;
+  const scalars = listScalarColumns({ table }).map(foldName);
+  const categorical = listScalarColumns({ table: { categorical: table.categorical ?? [] } }).map(
+    foldName,
+  );
   const keepsWrappers =
     namesWrappers === true ||
     hasWrapperColumn([...targets, ...Object.values(table).flat().map(String)]);
   return {
     findConverter: (name) => (targets.includes(name) ? toCell : toFeatureCell),
-    scalars: [...targets, ...listScalarColumns({ table })],
     keepsWrappers: () => keepsWrappers,
-    findDateRule: (name) => (categorical.includes(name) ? 'categories' : 'detect'),
-    isVector: () => undefined,
+    findDateRule: (name) => (categorical.includes(foldName(name)) ? 'categories' : 'detect'),
+    // A string that an option uses as one value is not expanded.
+    isVector: (name) =>
+      targets.includes(name) || scalars.includes(foldName(name)) ? false : undefined,
     refusesLists: () => false,
     detectsTags: !hasItemColumn([JSON.stringify([targets, table, group, rowColumns])]),
   };

@@ -6,15 +6,16 @@ import type { SampleBlock, Samples } from '../dataset.ts';
 import type { Schema } from '../schema.ts';
 import { mapStoredBlocks, transformBlocks } from './file-blocks.ts';
 import { concatArrays } from '../../../base/concat.ts';
+import { findColumnName } from '../../../base/column-names.ts';
 
-/** Index of a column, given by its name or, in data without names, by its number. @throws ERR_CONFIG */
+/** Index of a feature, given by its name or, in data without names, by its own number. @throws ERR_CONFIG */
 export function findColumn(
   { columnNames, columns, base }: Samples,
   name: string,
   option: string,
 ): number {
-  const index = columnNames.indexOf(name);
-  if (index >= 0) return index;
+  const found = findColumnName(columnNames, name);
+  if (found !== undefined) return columnNames.indexOf(found);
   const number = /^\d+$/.test(name) ? Number(name) - base : -1;
   if (columnNames.length === 0 && number >= 0 && number < columns) return number;
   const known = columnNames.slice(0, 12).join(', ');

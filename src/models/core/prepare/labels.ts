@@ -8,6 +8,7 @@ import { inferLabelKind } from './label-shape.ts';
 import { countLabelValues } from './label-values.ts';
 import type { Session } from '../model.ts';
 import { describeSimilarLabels } from '../../../data/load/classes.ts';
+import { formatColumnArgument } from '../../../base/column-names.ts';
 
 type Labelled = Pick<Samples, 'classes' | 'rows'>;
 
@@ -85,9 +86,7 @@ function findBinaryColumns(arena: Arena, data: Samples): readonly string[] {
     return feature.kind === 'number' && hasTwoNumbers(arena, data, feature.to);
   };
   const binary = (data.schema?.features ?? []).filter(isBinary).slice(0, namedMax);
-  return binary.map(({ name, at }) => {
-    return name === '' ? String(at) : /^[\w.-]+$/.test(name) ? name : `"${name}"`;
-  });
+  return binary.map(formatColumnArgument);
 }
 
 /** @throws ERR_DATA with the likely remedy, if the data does not have exactly two classes */
