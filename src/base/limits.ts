@@ -281,6 +281,8 @@ export const limits = {
   outputChunksMax: 32,
   /** Categories that all splits of an exported XGBoost model list together. Its JSON must fit into one string. */
   exportedCategoriesMax: 50_000_000,
+  /** Nodes that an export to XGBoost adds for the codes of missing values, each about 80 characters of that string. */
+  exportedCopiesMax: 1_000_000,
   /** Time from a stop request until the process monitor kills the host process. */
   killGraceMs: 1_500,
   /** If a job is asked to end before it has a model, its next run may train this long, and then finishes its pass. */

@@ -10,27 +10,26 @@ export function findPython(folder: string): string | undefined {
   const given = process.env['XGBOOST_PYTHON'];
   if (given !== undefined) return given;
   const prefix = join(folder, 'xgboost-environment');
-  if (!installFromCondaForge('py-xgboost=*=cpu*', prefix)) return undefined;
+  if (!installFromCondaForge(['py-xgboost=*=cpu*', 'pandas'], prefix)) return undefined;
   return join(prefix, process.platform === 'win32' ? 'python.exe' : 'bin/python');
 }
 
 const program = `
-import json, sys, numpy, xgboost
+import json, sys, numpy, pandas, xgboost
 outputs = []
 for job in json.load(sys.stdin):
     booster = xgboost.Booster(model_file=job['file'], params={'nthread': 1})
-    rows = numpy.array([[row[name] for name in booster.feature_names] for row in job['rows']], dtype=float)
-    matrix = xgboost.DMatrix(
-        rows, feature_names=booster.feature_names, feature_types=booster.feature_types, enable_categorical=True)
-    outputs.append(booster.predict(matrix).reshape(len(rows), -1).tolist())
+    frame = pandas.DataFrame(job['rows'])[booster.feature_names]
+    frame = frame.astype({name: 'category' if kind == 'c' else float for name, kind in zip(frame, booster.feature_types)})
+    matrix = xgboost.DMatrix(frame, enable_categorical=True)
+    contributions = booster.predict(matrix, pred_contribs=True).sum(axis=-1)
+    assert numpy.allclose(contributions, booster.predict(matrix, output_margin=True), atol=1e-3), job['file']
+    outputs.append(booster.predict(matrix).reshape(len(frame), -1).tolist())
 json.dump(outputs, sys.stdout)
 `;
 
-/** A model file, and rows with a number for each of its feature names; NaN is missing. */
-export type XgboostJob = {
-  readonly file: string;
-  readonly rows: readonly Readonly<Record<string, number>>[];
-};
+/** A model file, and the rows of a data frame. Its categories are those that occur, in alphabetical order. */
+export type XgboostJob = { readonly file: string; readonly rows: readonly object[] };
 
 /** For each job, the outputs of each row. */
 export function predictInXgboost(python: string, jobs: readonly XgboostJob[]): number[][][] {

@@ -192,7 +192,7 @@ test('label scaling: printed predictions, intervals and explanations have the of
 });
 
 longTest(
-  'label scaling: ONNX adds the offset in float64, and XGBoost as its last tree',
+  'label scaling: ONNX adds the offset in float64, and XGBoost as its last tree, if float32 holds the sum',
   async () => {
     const columns = [Float32Array.from(X.flat()), 120, 2] as const;
     for (const estimator of [robust['dnn huber'], shiftable.lasso, shiftable.boosting]) {
@@ -202,11 +202,16 @@ longTest(
       const { prediction } = await runOnnx(readFileSync(join(folder, 'model.onnx')), { columns });
       assertNear(measureRmse(prediction as number[], await model.predict(X)), 0, 1e-4);
     }
-    const { said } = await runLine(folder, 'convert @model @trees.json');
-    assert.match(said, '64');
+    await (
+      await shiftable.boosting.fit(
+        X,
+        y.map((label) => 2e4 + label),
+      )
+    ).save(join(folder, 'model'));
+    await runLine(folder, 'convert @model @trees.json');
     assert.match(
       readFileSync(join(folder, 'trees.json'), 'utf8'),
-      /"split_conditions":\[1e\+9\][^\]]*\]/,
+      /"split_conditions":\[2e\+4\][^\]]*\]/,
     );
   },
 );

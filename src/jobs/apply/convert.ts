@@ -48,14 +48,13 @@ export function convertJob(
       const rule = `${job.from} must be a saved model folder, or an ONNX, XGBoost or LightGBM model`;
       throw new SystemError('ERR_CONFIG', `${rule}; it does not exist`);
     }
-    const warn = (text: string) => onEvent({ kind: 'warning', text, code: 'CONVERSION' });
     const runTask = (task: ConversionTask) => {
       const bytes = 'from' in task ? stats!.size : sumBy(task.trained.tensors, tensorBytes);
       return sharesThread && bytes > limits.capturedCells
         ? runOnThread(host, task, signal)
         : runConversionTask(task, arena.u8.buffer);
     };
-    const conversion = { ...job, warn, signal, runTask };
+    const conversion = { ...job, signal, runTask };
     const model = await (isRemote || stats?.isDirectory() === true
       ? exportModel(arena, (await openModel(job.from, { arena, onEvent })).trained, conversion)
       : importModel(arena, conversion));

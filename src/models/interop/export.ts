@@ -6,11 +6,12 @@ import { makeFolder, openAtomicFile, writeFileAtomic } from '../../base/files/at
 import { listOffsets } from '../../data/offsets/saved.ts';
 import { sourceColumnName } from '../../engine/dataset/schema.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { getLabelOffset } from '../core/prepare/label-offset.ts';
+import { countOffsetDigits, getLabelOffset } from '../core/prepare/label-offset.ts';
 import type { TrainedModel } from '../core/model.ts';
 import { requireSingleTarget } from '../core/save/targets.ts';
 import { toStreamedTensor, writeSafetensors } from '../store/safetensors.ts';
 import { treeEnsembles } from '../trees/stored.ts';
+import { listMissingCodes, measureSpacing, throwRoundedColumn } from './inputs.ts';
 import { viewTensors, type ConversionTask } from './tasks.ts';
 import { throwIfAborted } from '../../base/abort.ts';
 
@@ -19,7 +20,6 @@ export type Conversion = {
   readonly from: string;
   readonly to: string;
   readonly signal: AbortSignal;
-  readonly warn: (text: string) => void;
   readonly runTask: (task: ConversionTask) => Promise<unknown>;
 };
 
@@ -35,7 +35,7 @@ type Encoding = Pick<Conversion, 'runTask'> & { readonly arena: Arena };
 
 type Format = {
   readonly name: string;
-  /** The models whose own score the format can give. All others are refused. */
+  /** The models whose predictions the format can give. All others are refused. */
   readonly models: readonly string[];
   /** @throws ERR_CONFIG for a part of the model that the format cannot express */
   encode(trained: TrainedModel, context: Encoding): Promise<FileWriter>;
@@ -43,6 +43,29 @@ type Format = {
 
 const linearModels = ['logistic', 'mlr', 'svm', 'lasso', 'elastic-net', 'svr'];
 const networks = ['dnn', 'cnn'];
+
+/** Float32 has seven digits. With more of them spent on the offset, it resolves less than 1% of the labels' spread. */
+const offsetDigitsMax = 5;
+
+/** @throws ERR_CONFIG for a step before or after the score, in a format that holds only the score */
+function requireBareScore(format: string, { facts }: TrainedModel): void {
+  const { exposure, baseMargin, operatingPoint: point, schema } = facts;
+  const derived = schema?.features.find(
+    ({ kind, part }) => kind === 'words' || kind === 'date' || part !== undefined,
+  );
+  const offset = getLabelOffset(facts);
+  const problem =
+    (exposure !== undefined && 'would predict without the exposure of this model') ||
+    (baseMargin !== undefined && 'would predict without the base margin of this model') ||
+    (point !== undefined &&
+      point.threshold !== 0.5 &&
+      `has no decision threshold, and this model predicts ${point.label} from a probability of ${point.threshold}: train it without a threshold or costs`) ||
+    (derived !== undefined &&
+      `cannot compute the features that this model derives from the column "${sourceColumnName(derived)}": train on numbers and categories`) ||
+    (countOffsetDigits(facts) > offsetDigitsMax &&
+      `predicts 32-bit floats, which are ${measureSpacing(offset)} apart near ${offset}: subtract a constant from the target, and train again`);
+  if (problem) throwConfigError(`${format} ${problem}`);
+}
 
 const onnx: Format = {
   name: 'ONNX',
@@ -60,8 +83,10 @@ const onnx: Format = {
 const xgboost: Format = {
   name: 'XGBoost',
   models: treeEnsembles,
-  encode: async (trained, { runTask }) =>
-    createFileWriter(await runTask({ format: 'XGBoost', trained })),
+  async encode(trained, { runTask }) {
+    requireBareScore('XGBoost', trained);
+    return createFileWriter(await runTask({ format: 'XGBoost', trained }));
+  },
 };
 
 const pytorch: Format = {
@@ -69,6 +94,13 @@ const pytorch: Format = {
   models: networks,
   async encode(trained, { arena }) {
     const [{ facts }, { floats }] = [trained, viewTensors(arena, trained)];
+    requireBareScore('PyTorch', trained);
+    for (const column of listOffsets(facts)) throwRoundedColumn('PyTorch', facts, column);
+    const codes = listMissingCodes(facts.schema).join(', ');
+    if (codes !== '')
+      throwConfigError(
+        `PyTorch would read ${codes} as a number, and this model as a missing value`,
+      );
     const { sequentialTensors } = await import('./pytorch.ts');
     const tensors = sequentialTensors(facts as Parameters<typeof sequentialTensors>[0], floats);
     return async (path) => {
@@ -83,7 +115,7 @@ const pytorch: Format = {
   },
 };
 
-/** @throws ERR_CONFIG unless the format gives the model's own score */
+/** @throws ERR_CONFIG unless the format gives the model's own predictions */
 async function encodeModel(format: Format, context: Encoding, trained: TrainedModel) {
   const { model, facts } = trained;
   const found =
@@ -92,60 +124,16 @@ async function encodeModel(format: Format, context: Encoding, trained: TrainedMo
     (!format.models.includes(model) && model);
   if (found)
     throwConfigError(`${format.name} export supports ${format.models.join(', ')}, got ${found}`);
-  if (facts.baseMargin !== undefined) {
-    const rule = `${format.name} export would predict without the base margin of this model`;
-    throwConfigError(`${rule}: use perpetuum/anywhere, or train it without one`);
-  }
   if ('quantiles' in facts)
     throwConfigError(`${format.name} export supports one quantile: train a model for each level`);
   return format.encode(trained, context);
-}
-
-/** The distance between neighbouring 32-bit floats near a number. */
-const measureSpacing = (near: number) =>
-  Number((2 ** (Math.floor(Math.log2(Math.abs(near))) - 23)).toPrecision(3));
-
-/** The warning for a format whose predictions are f32, which cannot hold all digits of labels near `offset`. */
-function describeRounding(path: string, offset: number): string {
-  const rule = `${path} predicts 32-bit floats, which are ${measureSpacing(offset)} apart near ${offset}`;
-  return `${rule}; FILE.onnx keeps full precision`;
-}
-
-/** Warnings for XGBoost and PyTorch, which subtract no offsets: they round a column as it is given. */
-const describeRoundedColumns = (facts: TrainedModel['facts']): string[] =>
-  listOffsets(facts).map(({ column, offset }) => {
-    const name = facts.columnNames?.[column] ?? `column ${column}`;
-    const rule = `${name} is near ${offset}, where 32-bit floats are ${measureSpacing(offset)} apart`;
-    return `${rule}: this format rounds it, so predictions may differ; FILE.onnx keeps full precision`;
-  });
-
-/** Warnings about the steps before and after the score that the file leaves to its user. */
-function listOmittedSteps(format: Format, { model, facts }: TrainedModel, path: string): string[] {
-  const { exposure, operatingPoint: point, schema } = facts;
-  const hasOnlyScores = format !== onnx || networks.includes(model);
-  const derived = schema?.features.find(({ kind, part }) => kind === 'words' || part !== undefined);
-  const coded = schema?.features.find(({ kind }) => kind === 'code');
-  const markers = schema?.missingValues?.filter((text) => !Number.isNaN(Number(text))).join(', ');
-  return [
-    exposure !== undefined && "predicts a rate: multiply it by each row's exposure",
-    hasOnlyScores &&
-      point &&
-      `has no threshold: predict ${point.label} from a probability of ${point.threshold}`,
-    hasOnlyScores && markers && `does not take ${markers} for a missing value: replace it by NaN`,
-    hasOnlyScores &&
-      coded &&
-      `has no category names: pass each value of a column such as ${sourceColumnName(coded)} as its index in the categories of model.json`,
-    hasOnlyScores &&
-      derived &&
-      `takes encoded features: compute those of the column ${sourceColumnName(derived)} yourself`,
-  ].flatMap((text) => (text ? `${path} ${text}` : []));
 }
 
 /** Writes a saved model in the format that the name of the result asks for. @throws ERR_CONFIG, as `encodeModel` does */
 export async function exportModel(
   arena: Arena,
   trained: TrainedModel,
-  { to, warn, runTask, signal }: Conversion,
+  { to, runTask, signal }: Conversion,
 ): Promise<string> {
   const { model, facts } = trained;
   requireSingleTarget(facts, 'convert');
@@ -159,12 +147,6 @@ export async function exportModel(
       throw fitsOnnx ? editMessage(thrown, (text) => msg`${text}\nexport it to FILE.onnx`) : thrown;
     },
   );
-  if (format !== onnx) {
-    const offset = getLabelOffset(facts);
-    if (offset !== 0) warn(describeRounding(to, offset));
-    for (const text of describeRoundedColumns(facts)) warn(text);
-  }
-  for (const text of listOmittedSteps(format, trained, to)) warn(text);
   throwIfAborted(signal);
   await makeFolder(dirname(resolve(to)));
   await write(to);

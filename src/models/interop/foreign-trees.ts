@@ -5,8 +5,6 @@ import type { TreeValues } from '../trees/one-row.ts';
 import { nodeFlags, type TreesMetadata } from '../trees/stored.ts';
 
 export type ImportedTrees = {
-  /** Messages that tell the user about choices made in the conversion. */
-  readonly notes?: readonly string[];
   readonly facts: TreesMetadata & Readonly<Record<string, unknown>>;
   readonly values: TreeValues & { readonly notes: Float32Array };
 };

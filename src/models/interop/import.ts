@@ -16,10 +16,9 @@ declare const PERPETUUM_VERSION: string;
 
 export async function importModel(
   arena: Arena,
-  { from, to, warn, runTask, signal }: Conversion,
+  { from, to, runTask, signal }: Conversion,
 ): Promise<string> {
-  const { model, facts, values, notes = [] } = (await runTask({ from })) as ImportedModel;
-  for (const text of notes) warn(text);
+  const { model, facts, values } = (await runTask({ from })) as ImportedModel;
   const at: Record<string, number> = {};
   for (const [name, cells] of Object.entries(values)) {
     const start = (at[name] = arena.allocate(cells.byteLength + 16)) / 4;

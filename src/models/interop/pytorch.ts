@@ -13,9 +13,9 @@ import type { Layer, Net } from '../nets/network.ts';
 import { transposeWeights, type NetTensor } from './onnx/nets.ts';
 import { netFromFacts, listTensorNumbers, type NetFacts } from '../nets/stored.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
-import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
+import type { SharedFacts } from '../core/model/facts.ts';
 
-type Find = (name: string) => { readonly values: NetTensor['values'] | Float64Array };
+type Find = (name: string) => Pick<NetTensor, 'values'>;
 
 const isDense = ({ window, block }: Layer): boolean =>
   window === undefined ||
@@ -103,12 +103,12 @@ function unscaleResults(
 }
 
 export function sequentialTensors(
-  facts: NetFacts & WithOffsets,
+  facts: NetFacts & Pick<SharedFacts, 'weightColumn'>,
   stored: Find,
 ): readonly NamedTensor[] {
-  const means = Float64Array.from(stored('means').values);
-  for (const { column, offset } of listOffsets(facts)) means[column]! += offset;
-  const find: Find = (name) => (name === 'means' ? { values: means } : stored(name));
+  // The model reads the column of the sample weights as 0.
+  const scales = stored('scales').values.map((x, j) => (j === facts.weightColumn ? 0 : x));
+  const find: Find = (name) => (name === 'scales' ? { values: scales } : stored(name));
   const net = netFromFacts(facts);
   const names = listModuleNames(net);
   return listTensorNumbers(net).flatMap((number, l) => {

@@ -62,7 +62,6 @@ async function encodeFile(
 
 export type ImportedModel = Pick<TrainedModel, 'model' | 'facts'> & {
   readonly values: Readonly<Record<string, Int32Array | Float32Array>>;
-  readonly notes?: readonly string[];
 };
 
 /** First byte of an ONNX file: the tag of its format version. The other formats are text. */

@@ -190,7 +190,7 @@ test('a warm start and intervals keep the margins', async () => {
   assert.match(await captureRefusal(() => without.fit(rows, 'y')), /ERR_CONFIG.*warm start/);
 });
 
-test('a saved model has format 8, needs its margin anywhere, and is not exported', async () => {
+test('a saved model has format 8, needs its margin anywhere, and is not exported without it', async () => {
   const model = await new LogisticRegression(options).fit(X, classes, { baseMargin });
   await withFolder(async (folder) => {
     const path = join(folder, 'model');
@@ -202,8 +202,8 @@ test('a saved model has format 8, needs its margin anywhere, and is not exported
     assertClose(opened.predictProba(X[0]!, { baseMargin: 3 }), expected!);
     assert.match(await captureRefusal(() => X.map(opened.predict)), /ERR_CONFIG.*base margin/);
     assert.match(
-      await captureRefusal(() => library.convert(path, join(folder, 'model.onnx'))),
-      /ERR_CONFIG.*base margin/,
+      await captureRefusal(() => library.convert(path, join(folder, 'model.json'))),
+      /ERR_CONFIG.*\nexport it to FILE.onnx/,
     );
   });
 });

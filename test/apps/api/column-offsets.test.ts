@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { formatMessage } from '../../../src/base/message.ts';
 import { fitOffset } from '../../../src/data/offsets/fit.ts';
 import {
   Boosting,
@@ -24,6 +23,7 @@ import {
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { runOnnx } from '../../helpers/onnx-runtimes.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 
 test.after(() => close());
 
@@ -238,9 +238,8 @@ test('a model with offsets has format 4 and loads again; other models keep forma
     assert.equal(await (await load(folder, Logistic)).predict(X), y);
   }));
 
-test('ONNX takes such a column as float64, and XGBoost gets thresholds in its units', () =>
+test('ONNX takes such a column as float64, and XGBoost, which would round it, is refused', () =>
   withFolder(async (folder) => {
-    const warnings: string[] = [];
     const convert = async (model: { save(to: string): Promise<void> }, name: string) => {
       const [from, to] = [join(folder, 'model'), join(folder, name)];
       await model.save(from);
@@ -248,7 +247,7 @@ test('ONNX takes such a column as float64, and XGBoost gets thresholds in its un
         { command: 'convert', from, to },
         {
           signal: new AbortController().signal,
-          onEvent: (event) => event.kind === 'warning' && warnings.push(formatMessage(event.text)),
+          onEvent: () => undefined,
         },
       );
       return readFileSync(to);
@@ -283,10 +282,10 @@ test('ONNX takes such a column as float64, and XGBoost gets thresholds in its un
         y.map(String),
       );
     }
-    assert.equal(warnings, []);
-    const json = (await convert(trees, 'model.json')).toString();
-    assertNear(Number(/"split_conditions":\[([^,]+)/.exec(json)?.[1]), BASE, 256);
-    assert.is(warnings.length, 1);
+    assert.match(
+      await captureRefusal(() => convert(trees, 'model.json')),
+      /round the column "level"/,
+    );
   }));
 
 test.run();

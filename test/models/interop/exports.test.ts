@@ -1,18 +1,16 @@
-// Exported models in the programs that read them: XGBoost and ONNX Runtime predict what the model does, for a table with
-// categories, missing cells and times of day, and for one whose column and label are far from 0.
+// Exported models in ONNX Runtime, which predicts what the model does, for a table with categories, missing cells and
+// times of day, and for one whose column and label are far from 0. steps.test.ts draws the other steps of a model.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import type { Schema } from '../../../src/engine/dataset/schema.ts';
 import * as P from '../../../src/index.ts';
 import { readMessage } from '../../../src/models/interop/onnx/protobuf.ts';
 import { longTest } from '../../helpers/long.ts';
 import { runOnnx, type Cells } from '../../helpers/onnx-runtimes.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
-import { findPython, predictInXgboost } from '../../helpers/xgboost.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-exports-'));
 test.after(async () => {
@@ -30,7 +28,7 @@ type Row = {
 const DAY_MS = 86_400_000;
 const cities = Array.from({ length: 12 }, (_, i) => `city${String.fromCharCode(97 + i)}`);
 
-/** Sizes are even, so that XGBoost's float32 holds them near 3e7, too. Half of the times end an hour. */
+/** Half of the times end an hour. */
 function makeTable(columnOffset: number, labelOffset: number) {
   const { below, uniform } = createPrng(11);
   const scores: number[] = [];
@@ -72,7 +70,7 @@ const [few, scaled] = [
   { ...oneThread, trees: 15 },
   { ...oneThread, standardize: true },
 ];
-const forXgboost: Fits = {
+const fits: Fits = {
   'boosting, two classes': ({ rows, two }) => new P.Boosting(few).fit(rows, two),
   'boosting, three classes': ({ rows, three }) => new P.Boosting(few).fit(rows, three),
   'boosting, numbers': ({ rows, numbers }) => new P.BoostingRegressor(few).fit(rows, numbers),
@@ -81,9 +79,6 @@ const forXgboost: Fits = {
   'boosting, poisson': ({ rows, amounts }) =>
     new P.BoostingRegressor({ ...few, loss: 'poisson' }).fit(rows, amounts),
   'forest, numbers': ({ rows, numbers }) => new P.RandomForestRegressor(few).fit(rows, numbers),
-};
-const forOnnx: Fits = {
-  ...forXgboost,
   'forest, two classes': ({ rows, two }) => new P.RandomForest(few).fit(rows, two),
   'forest, three classes': ({ rows, three }) => new P.RandomForest(few).fit(rows, three),
   lasso: ({ rows, numbers }) => new P.Lasso(scaled).fit(rows, numbers),
@@ -111,7 +106,7 @@ async function exportModel(model: Fitted, extension: string) {
   await model.save(saved);
   await P.convert(saved, `${saved}.${extension}`);
   const { facts } = JSON.parse(readFileSync(join(saved, 'model.json'), 'utf8')) as {
-    facts: { schema: Schema; columnNames: string[]; classes: string[] };
+    facts: { classes: string[] };
   };
   return { file: `${saved}.${extension}`, ...facts };
 }
@@ -119,63 +114,19 @@ async function exportModel(model: Fitted, extension: string) {
 const toDays = (date: string | null) =>
   date === null ? NaN : Date.parse(`${date.padEnd(16, 'T00:00')}Z`) / DAY_MS;
 
-/** The features of a row by name, as trees take them: NaN is missing, and a category is its index. */
-function codeRow({ size, city, sold, listed }: Row, { features }: Schema): Record<string, number> {
-  const { categories = [] } = features.find(({ name }) => name === 'city') as {
-    categories?: readonly string[];
-  };
-  const parts = Object.entries({ sold, listed }).flatMap(([name, text]) => {
-    const date = new Date(Math.round(toDays(text) * DAY_MS));
-    return [
-      [name, toDays(text)],
-      [`weekday of ${name}`, (date.getUTCDay() + 6) % 7],
-      [`month of ${name}`, date.getUTCMonth()],
-      [`hour of ${name}`, date.getUTCHours()],
-    ] as const;
-  });
-  return {
-    size: size ?? NaN,
-    city: city === null ? NaN : categories.indexOf(city),
-    'days from listed to sold': toDays(sold) - toDays(listed),
-    ...Object.fromEntries(parts),
-  };
-}
-
-/** The columns of a row as networks take them: categories are one-hot, and missing numbers are filled in. */
-function encodeRow(row: Row, schema: Schema, width: number): number[] {
-  const [coded, columns] = [codeRow(row, schema), new Array<number>(width).fill(0)];
-  for (const feature of schema.features) {
-    const value = coded[feature.name]!;
-    const isMissing = Number.isNaN(value);
-    if (isMissing && feature.missing !== undefined) columns[feature.missing] = 1;
-    if (feature.kind === 'category' && !isMissing) columns[feature.to + value] = 1;
-    if ('mean' in feature)
-      columns[feature.to] = isMissing ? feature.mean + Number(feature.offset ?? 0) : value;
-  }
-  return columns;
-}
-
 /** The inputs of an ONNX file, in the types that it declares. */
-function makeInputs(file: Uint8Array, rows: readonly Row[], encode: (row: Row) => number[]) {
+function makeInputs(file: Uint8Array, rows: readonly Row[]) {
   const inputs = readMessage(file)
     .messages(7)[0]!
     .messages(11)
     .map((input): [string, Cells] => {
       const name = input.texts(1)[0]!;
       if (name === 'city') return [name, [rows.map(({ city }) => city ?? ''), rows.length, 1]];
-      const cells = rows.flatMap((row) => {
-        if (name === 'columns') return encode(row);
-        return name === 'size' ? (row.size ?? NaN) : toDays(row[name as 'sold' | 'listed']);
-      });
+      const cells = rows.map((row) =>
+        name === 'size' ? (row.size ?? NaN) : toDays(row[name as 'sold' | 'listed']),
+      );
       const isDouble = input.messages(2)[0]!.messages(1)[0]!.integers(1)[0] === 11;
-      return [
-        name,
-        [
-          new (isDouble ? Float64Array : Float32Array)(cells),
-          rows.length,
-          cells.length / rows.length,
-        ],
-      ];
+      return [name, [new (isDouble ? Float64Array : Float32Array)(cells), rows.length, 1]];
     });
   return Object.fromEntries(inputs);
 }
@@ -202,49 +153,18 @@ async function predictOutputs(model: Fitted, rows: readonly Row[], classes: read
 }
 
 for (const [kind, table] of Object.entries(tables)) {
-  for (const [name, fit] of Object.entries(forOnnx)) {
+  for (const [name, fit] of Object.entries(fits)) {
     longTest(`exports: ONNX Runtime reproduces the predictions of ${name} (${kind})`, async () => {
       const model = await fit(table);
-      const { file, schema, columnNames, classes } = await exportModel(model, 'onnx');
+      const { file, classes } = await exportModel(model, 'onnx');
       const bytes = readFileSync(file);
-      const inputs = makeInputs(bytes, table.rows, (row) =>
-        encodeRow(row, schema, columnNames.length),
-      );
+      const inputs = makeInputs(bytes, table.rows);
       const { probabilities, prediction, label } = await runOnnx(bytes, inputs);
       const want = await predictOutputs(model, table.rows, classes);
       assertNear(probabilities ?? prediction ?? label!, want.flat(), name);
     });
   }
 }
-
-longTest('exports: XGBoost reproduces the predictions of boosting and forests', async () => {
-  const python = findPython(folder);
-  if (python === undefined) {
-    process.stdout.write('SKIPPED XGBoost: set XGBOOST_PYTHON, or put micromamba on PATH\n');
-    return;
-  }
-  const jobs = [];
-  for (const [kind, table] of Object.entries(tables)) {
-    for (const [name, fit] of Object.entries(forXgboost)) {
-      const model = await fit(table);
-      const { file, schema, classes } = await exportModel(model, 'json');
-      const outputs = await predictOutputs(model, table.rows, classes);
-      // For two classes XGBoost returns the probability of the second.
-      const want = outputs.flatMap((row) => (classes.length === 2 ? row.slice(1) : row));
-      jobs.push({
-        file,
-        rows: table.rows.map((row) => codeRow(row, schema)),
-        want,
-        label: `${name} (${kind})`,
-      });
-    }
-  }
-  const outputs = predictInXgboost(python, jobs);
-  jobs.forEach(({ want, label }, i) => {
-    // XGBoost's predictions are float32.
-    assertNear(outputs[i]!.flat(), want, label, 1e-4 + 2 ** -23 * Math.max(...want));
-  });
-});
 
 const blobs = P.makeBlobs({ nSamples: 60 });
 
@@ -270,42 +190,6 @@ test("an export that cannot give the model's score is refused, with advice that 
   ] as const;
   for (const [model, message] of cases)
     assert.match(await captureRefusal(() => convertModel(model, 'refused.json')), message);
-});
-
-/** The warnings of an export, as one text. */
-async function captureWarnings(...conversion: Parameters<typeof convertModel>): Promise<string> {
-  const warnings: string[] = [];
-  const onWarning = ({ message }: Error) => warnings.push(message);
-  process.on('warning', onWarning);
-  await convertModel(...conversion);
-  await new Promise(setImmediate);
-  process.off('warning', onWarning);
-  return warnings.join();
-}
-
-test('an export warns that it lacks the threshold', async () => {
-  const estimator = new P.GradientBoostingClassifier({
-    threads: 1,
-    nEstimators: 2,
-    threshold: 0.2,
-  });
-  const model = await estimator.fit(blobs.X, blobs.y.map(Boolean));
-  const warnings = await captureWarnings(model, 'threshold.json');
-  assert.match(warnings, 'predict true from a probability of 0.2');
-});
-
-test('an export to XGBoost warns that it lacks the names of categories', async () => {
-  const plans = ['pro', 'free', 'basic'];
-  const rows = Array.from({ length: 60 }, (_, i) => ({ plan: plans[i % 3], age: i, y: i % 3 }));
-  const estimator = new P.GradientBoostingRegressor({ threads: 1, nEstimators: 2 });
-  const model = await estimator.fit(rows, 'y');
-  assert.match(
-    await captureWarnings(model, 'plans.json'),
-    /no category names: .* plan as its index/,
-  );
-  assert.is(await captureWarnings(model, 'plans.onnx'), '');
-  const numeric = await estimator.fit(blobs.X, blobs.y);
-  assert.is(await captureWarnings(numeric, 'numbers.json'), '');
 });
 
 test.run();

@@ -6,9 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { formatMessage } from '../../../src/base/message.ts';
 import { close, Kmeans, load } from '../../../src/index.ts';
-import type { JobEvent } from '../../../src/jobs/job.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { describeTensor } from '../../../src/models/interop/onnx/file.ts';
 import { tableDomain, types } from '../../../src/models/interop/onnx/graph.ts';
@@ -107,15 +105,11 @@ function run(file: Uint8Array, { inputs }: Model) {
 
 let files = 0;
 
-const warnings: string[] = [];
-
 /** Takes a file over as the command does. */
 async function takeOver(bytes: Uint8Array, isClusters = false): Promise<Predicts> {
   const [from, to] = [join(folder, `${++files}.onnx`), join(folder, String(files))];
   writeFileSync(from, bytes);
-  const onEvent = (event: JobEvent) => {
-    if (event.kind === 'warning') warnings.push(formatMessage(event.text));
-  };
+  const onEvent = () => undefined;
   await runJob({ command: 'convert', from, to }, { signal: new AbortController().signal, onEvent });
   return (await (isClusters ? load(to, Kmeans) : load(to))) as unknown as Predicts;
 }
@@ -359,7 +353,6 @@ test('onnx: imports a default encoder, which rejects unknown categories', async 
     ['Rome', 'Lima', 'Kiev'].map((city) => taken.predictOne({ city })),
     [2.5, 4.5, 0.5],
   );
-  assert.match(warnings.at(-1) ?? '', /unknown categories match none/);
 });
 
 test('onnx: import errors name the unsupported operator and give advice', async () => {

@@ -1,5 +1,5 @@
-// The ONNX inputs of a table model: one per column, named after it. The graph converts them to the model's features,
-// following its schema (like src/models/anywhere/rows.ts).
+// The ONNX inputs of a model: one per column, named after it, or one matrix of numbers. The graph converts them to the
+// model's features, following its schema (like src/models/anywhere/rows.ts).
 //
 //   number, date, truth   float32; NaN: missing. Dates are days since 1970-01-01, truth values 0 or 1
 //   date with times       float64: float32 days are 2.8 minutes apart. Wall-clock time in the column's `timeZone`
@@ -25,29 +25,34 @@ import { writeDatePart } from './dates.ts';
 import { describeTensor } from './file.ts';
 import { types, type Graph } from './graph.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
-import { type ColumnOffset } from '../../../engine/dataset/dataset.ts';
+import type { ColumnFacts, SharedFacts } from '../../core/model/facts.ts';
+import { listMissingCodes } from '../inputs.ts';
 
-export type InputMetadata = {
-  readonly features: number;
-  readonly scale: number;
-  readonly schema?: Schema;
-  readonly columnOffsets?: readonly ColumnOffset[];
-};
+export type InputMetadata = Pick<ColumnFacts, 'features' | 'scale'> &
+  Pick<SharedFacts, 'schema' | 'columnOffsets' | 'weightColumn' | 'exposure'>;
 
 export type Columns = {
   readonly names: readonly string[];
   readonly inputs: readonly Uint8Array[];
   /** Type, categories and unit of each input, for the metadata of the file. */
   readonly about: readonly Readonly<Record<string, unknown>>[];
-  /** Name of the graph value that holds the feature matrix. */
+  /** Name of the graph value that holds the feature matrix, before the model's `scale`. */
   readonly rows: string;
 };
+
+/** A name for an input or an output that differs from all columns. */
+export const uniqueName = (name: string, columns: readonly string[]): string =>
+  columns.includes(name) ? uniqueName(`${name}_`, columns) : name;
 
 /** A graph value that holds consecutive feature columns, starting at column `at`. */
 type FeatureSlice = { readonly at: number; readonly name: string };
 
-/** What the graph knows of its inputs: the numbers that mean missing, and the names of the float64 inputs. */
-type Inputs = { readonly codes: readonly number[]; readonly doubles: ReadonlySet<string> };
+/** What the graph knows of its inputs: the numbers and the texts that mean missing, and the names of the float64 inputs. */
+type Inputs = {
+  readonly codes: readonly number[];
+  readonly markers: readonly string[];
+  readonly doubles: ReadonlySet<string>;
+};
 
 /** Converts truth values to 1 and 0. */
 const castToFloat = ({ cast }: Graph, from: string) => cast(from, types.single);
@@ -64,7 +69,7 @@ function needsDouble(feature: FeatureColumn, { features }: Schema): boolean {
   return hasTimes && derived.length > 0;
 }
 
-/** A category's index, counted from 1; 0 if it is missing or unknown. */
+/** A category's index, counted from 1. The texts in `more` share the next index, and any other text has 0. */
 const encodeCategoryIndex = (
   { node }: Graph,
   { name, categories }: CategoryColumn | CodeColumn,
@@ -72,14 +77,17 @@ const encodeCategoryIndex = (
 ): string => {
   const keys = [...categories, ...more];
   return node('LabelEncoder', [name], {
-    attributes: { keys_strings: keys, values_floats: Float32Array.from(keys, (_, i) => i + 1) },
+    attributes: {
+      keys_strings: keys,
+      values_floats: Float32Array.from(keys, (_, i) => Math.min(i, categories.length) + 1),
+    },
   });
 };
 
 function encodeNumber(
   graph: Graph,
   { name, to, offset, mean, missing }: NumberColumn,
-  { codes, doubles }: Inputs,
+  { codes, doubles }: Omit<Inputs, 'markers'>,
 ): readonly FeatureSlice[] {
   const { node, constant } = graph;
   const isDouble = doubles.has(name);
@@ -97,10 +105,14 @@ function encodeNumber(
     : [filled, { at: missing, name: castToFloat(graph, isMissing) }];
 }
 
-function encodeOneHot(graph: Graph, feature: CategoryColumn): readonly FeatureSlice[] {
+function encodeOneHot(
+  graph: Graph,
+  feature: CategoryColumn,
+  { markers }: Inputs,
+): readonly FeatureSlice[] {
   const { to, missing, categories } = feature;
   const { node, constant } = graph;
-  const index = encodeCategoryIndex(graph, feature, missing === undefined ? [] : ['']);
+  const index = encodeCategoryIndex(graph, feature, missing === undefined ? [] : [...markers, '']);
   const indicators = (first: number, count: number) => {
     const numbers = Array.from({ length: count }, (_, i) => first + i);
     return castToFloat(graph, node('Equal', [index, constant(numbers, [1, count])]));
@@ -152,7 +164,7 @@ function encodeFeature(
 ): readonly FeatureSlice[] {
   if (feature.part !== undefined)
     return encodeDerived(graph, feature, { ...inputs, part: feature.part });
-  if (feature.kind === 'category') return encodeOneHot(graph, feature);
+  if (feature.kind === 'category') return encodeOneHot(graph, feature, inputs);
   if (feature.kind === 'code') return [encodeCode(graph, feature)];
   if (feature.kind !== 'words') return encodeNumber(graph, feature, inputs);
   const rule = `the column "${feature.name}" is free text, which ONNX cannot tokenize`;
@@ -180,52 +192,56 @@ const describeInput = (feature: FeatureColumn, isDouble: boolean) => ({
     feature.form?.calendar !== true && { timeZone: feature.form?.zone }),
 });
 
-/** A single input with all encoded columns. It is float64 if a column has an offset. */
-export function createMatrixInput(graph: Graph, facts: Omit<InputMetadata, 'scale'>): Columns {
-  const [name, offsets] = ['columns', listOffsets(facts)];
-  const input = describeTensor(name, facts.features, offsets.length > 0 ? 'double' : 'single');
-  const columns = { names: [name], inputs: [input], about: [], rows: name };
-  if (offsets.length === 0) return columns;
-  const row = new Array<number>(facts.features).fill(0);
-  for (const { column, offset } of offsets) row[column] = offset;
-  return {
-    ...columns,
-    rows: graph.cast(graph.node('Sub', [name, graph.doubles(row)]), types.single),
-  };
-}
-
-/** Replaces NaN in the encoded columns of a table by the means that the model imputes. */
-export function imputeMatrix(
-  { node, constant }: Graph,
-  { features, schema }: Omit<InputMetadata, 'scale'>,
-  rows: string,
-): string {
-  if (schema === undefined) return rows;
-  const means = new Float32Array(features);
-  for (const feature of schema.features) if ('mean' in feature) means[feature.to] = feature.mean!;
-  return node('Where', [node('IsNaN', [rows]), constant(means), rows]);
-}
-
-export function createColumnInputs(graph: Graph, facts: InputMetadata): Columns {
-  const { scale, schema } = facts;
-  const { node, constant } = graph;
-  const scaled = (rows: string) => (scale === 1 ? rows : node('Mul', [rows, constant([scale])]));
-  if (schema?.named !== true) {
-    const matrix = createMatrixInput(graph, facts);
-    return { ...matrix, rows: scaled(matrix.rows) };
-  }
-  const required = uniqueBySourceColumn(schema.features).filter(
-    (feature) => feature.aside !== true,
+/** True if each column is one number, so that a single matrix can be the input. */
+const isNumeric = (schema: Schema | undefined): boolean =>
+  (schema?.features ?? []).every(
+    ({ kind, part, missing }) =>
+      ['number', 'truth', 'date'].includes(kind) && part === undefined && missing === undefined,
   );
-  const codes = (schema.missingValues ?? []).map(Number).filter((code) => !Number.isNaN(code));
+
+/** A single input with all columns. It is float64 if a column has an offset. */
+function createMatrixInput(graph: Graph, facts: InputMetadata): Columns {
+  const { node, constant, doubles } = graph;
+  const { features, schema, weightColumn } = facts;
+  const [name, offsets] = ['columns', listOffsets(facts)];
+  const isDouble = offsets.length > 0;
+  let rows = name;
+  if (isDouble) {
+    const row = new Array<number>(features).fill(0);
+    for (const { column, offset } of offsets) row[column] = offset;
+    rows = graph.cast(node('Sub', [name, doubles(row)]), types.single);
+  }
+  for (const code of listMissingCodes(schema)) {
+    const isCode = node('Equal', [name, isDouble ? doubles([code]) : constant([code])]);
+    rows = node('Where', [isCode, constant([NaN]), rows]);
+  }
+  const means = new Float32Array(features).fill(NaN);
+  for (const one of schema?.features ?? []) if ('mean' in one) means[one.to] = one.mean!;
+  if (!means.every(Number.isNaN))
+    rows = node('Where', [node('IsNaN', [rows]), constant(means), rows]);
+  // The model reads the column of the sample weights as 0.
+  if (weightColumn !== undefined)
+    rows = node('Mul', [rows, constant(means.map((_, column) => Number(column !== weightColumn)))]);
+  const inputs = [describeTensor(name, features, isDouble ? 'double' : 'single')];
+  return { names: [name], inputs, about: [], rows };
+}
+
+/** An input for each column of the table. */
+function createColumnInputs(graph: Graph, schema: Schema, exposure: number | undefined): Columns {
+  const features = schema.features.map((feature) =>
+    feature.name === '' ? { ...feature, name: String(feature.at) } : feature,
+  );
+  const isAbsent = ({ aside, to }: FeatureColumn) => aside === true && to !== exposure;
+  const required = uniqueBySourceColumn(features).filter((feature) => !isAbsent(feature));
+  const [codes, markers] = [listMissingCodes(schema), schema.missingValues ?? []];
   const doubles = new Set(
     required.filter((feature) => needsDouble(feature, schema)).map(sourceColumnName),
   );
   const numberType = (name: string) => (doubles.has(name) ? 'double' : 'single');
-  const slices = schema.features.flatMap((feature) =>
-    feature.aside === true
+  const slices = features.flatMap((feature) =>
+    isAbsent(feature)
       ? [encodeAbsent(graph, feature, required[0]!.name)]
-      : encodeFeature(graph, feature, { codes, doubles }),
+      : encodeFeature(graph, feature, { codes, markers, doubles }),
   );
   const parts = [...slices].sort((a, b) => a.at - b.at).map(({ name }) => name);
   return {
@@ -234,6 +250,14 @@ export function createColumnInputs(graph: Graph, facts: InputMetadata): Columns 
       describeTensor(name, 1, kind === 'category' || kind === 'code' ? 'text' : numberType(name)),
     ),
     about: required.map((feature) => describeInput(feature, doubles.has(feature.name))),
-    rows: scaled(node('Concat', parts, { attributes: { axis: 1 } })),
+    rows: graph.node('Concat', parts, { attributes: { axis: 1 } }),
   };
+}
+
+/** Numbers without names are one matrix. `prefersMatrix`: so are numbers with names. */
+export function createInputs(graph: Graph, facts: InputMetadata, prefersMatrix = false): Columns {
+  const { schema, exposure } = facts;
+  return isNumeric(schema) && (prefersMatrix || schema?.named !== true)
+    ? createMatrixInput(graph, facts)
+    : createColumnInputs(graph, schema!, exposure);
 }

@@ -1,7 +1,7 @@
 // Converts a network to ONNX, which most runtimes for models read. It takes rows with the columns of the model's
 // data, and returns probabilities, numbers or codes.
 //
-//   columns ─ impute ─ Sub ─ Mul ─ Gemm ─ Relu ─ Gemm ─ … ─ Softmax ─ probabilities
+//   columns ─ encode ─ Sub ─ Mul ─ Gemm ─ Relu ─ Gemm ─ … ─ Softmax ─ probabilities
 //
 // ONNX has images as [N, channels, height, width]: inputs are transposed to this order, and transposed back before
 // dense layers.
@@ -11,8 +11,8 @@ import type { Layer } from '../../nets/network.ts';
 import { codeLayer, netFromFacts, listTensorNumbers, type NetFacts } from '../../nets/stored.ts';
 import { describeTensor, encodeOnnxFile } from './file.ts';
 import { createGraph, type Graph } from './graph.ts';
-import { describePrediction, writePrediction } from './prediction.ts';
-import { createMatrixInput, imputeMatrix } from './columns.ts';
+import { describePrediction, writeLabel, writePrediction } from './prediction.ts';
+import { createInputs, uniqueName, type InputMetadata } from './columns.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 
 export type NetTensor = { readonly shape: readonly number[]; readonly values: Float32Array };
@@ -94,31 +94,39 @@ function writeWindowLayer(
 }
 
 /** Converts the output of the last layer to a prediction. */
-function finish(graph: Graph, facts: NetFacts, from: string): void {
+function finish(
+  graph: Graph,
+  facts: NetFacts,
+  { from, to }: Readonly<Record<'from' | 'to', string>>,
+): void {
   const { node, constant } = graph;
   const { task, outputs, mean, deviation } = facts;
   if (task === 'regression') {
     const sized = node('Mul', [from, constant([deviation])]);
-    const to = 'prediction';
     const hasOffset = getLabelOffset(facts) !== 0;
     const number = node('Add', [sized, constant([mean])], hasOffset ? {} : { to });
     if (hasOffset) writePrediction(graph, facts, { from: number, to });
-  } else if (outputs > 1) node('Softmax', [from], { to: 'probabilities', attributes: { axis: 1 } });
+  } else if (outputs > 1) node('Softmax', [from], { to, attributes: { axis: 1 } });
   else {
     const second = node('Sigmoid', [from]);
     const both = [node('Sub', [constant([1]), second]), second];
-    node('Concat', both, { to: 'probabilities', attributes: { axis: 1 } });
+    node('Concat', both, { to, attributes: { axis: 1 } });
   }
 }
 
 type NamedNetMetadata = NetFacts &
-  Pick<SharedFacts, 'schema'> & { readonly columnNames: readonly string[] };
+  InputMetadata &
+  Pick<SharedFacts, 'operatingPoint'> & { readonly columnNames: readonly string[] };
 
 /** Writes the nodes of all layers; for an autoencoder only up to its code. */
 function writeLayers(
   graph: Graph,
   facts: NetFacts,
-  { find, rows }: { readonly find: (name: string) => NetTensor; readonly rows: string },
+  {
+    find,
+    rows,
+    to,
+  }: { readonly find: (name: string) => NetTensor; readonly rows: string; readonly to: string },
 ): void {
   const { node, constant } = graph;
   const code = facts.task === 'autoencoder' ? codeLayer(facts) : -1;
@@ -136,14 +144,20 @@ function writeLayers(
     if (isImage) name = writeWindowLayer(graph, layer, asImage(graph, input, layer), tensors);
     else {
       const parameters = tensors.map(({ values, shape }) => constant(values, shape));
-      name = node('Gemm', [asRows(graph, input), ...parameters], l === code ? { to: 'code' } : {});
+      name = node('Gemm', [asRows(graph, input), ...parameters], l === code ? { to } : {});
       if (l === code) return;
     }
     if (plus !== undefined) name = node('Add', [name, outputs[plus]!.name]);
     outputs.push({ name: writeActivation(graph, activation, name), isImage });
   }
-  finish(graph, facts, asRows(graph, lastItem(outputs)));
+  finish(graph, facts, { from: asRows(graph, lastItem(outputs)), to });
 }
+
+const outputNames = {
+  classification: 'probabilities',
+  regression: 'prediction',
+  autoencoder: 'code',
+};
 
 export function writeOnnx(
   facts: NamedNetMetadata,
@@ -151,19 +165,25 @@ export function writeOnnx(
   version: string,
 ): Uint8Array {
   const graph = createGraph();
-  const { inputs, rows } = createMatrixInput(graph, facts);
-  writeLayers(graph, facts, { find, rows: imputeMatrix(graph, facts, rows) });
   const { classes, columnNames, task, hidden } = facts;
-  const output = {
-    classification: describeTensor('probabilities', classes.length),
-    regression: describePrediction(facts, 'prediction'),
-    autoencoder: describeTensor('code', hidden[codeLayer(facts)] ?? 0),
-  }[task];
+  const { names, inputs, about, rows } = createInputs(graph, facts, true);
+  const to = uniqueName(outputNames[task], names);
+  writeLayers(graph, facts, { find, rows, to });
+  const width = task === 'autoencoder' ? (hidden[codeLayer(facts)] ?? 0) : classes.length;
+  const outputs = [
+    task === 'regression' ? describePrediction(facts, to) : describeTensor(to, width),
+  ];
+  // Many runtimes for networks have no strings, so only a threshold, which the probabilities lack, adds this output.
+  if (facts.operatingPoint !== undefined) {
+    const label = uniqueName('label', names);
+    writeLabel(graph, facts, { to: label, scores: to, probabilities: to });
+    outputs.push(describeTensor(label, undefined, 'text'));
+  }
   return encodeOnnxFile(graph, {
     name: 'network',
     version,
     inputs,
-    outputs: [output],
-    metadata: { classes, columns: columnNames },
+    outputs,
+    metadata: { classes, ...(about.length > 0 ? { inputs: about } : { columns: columnNames }) },
   });
 }

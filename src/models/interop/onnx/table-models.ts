@@ -9,25 +9,32 @@ import type { TrainedModel } from '../../core/model.ts';
 import { explainUncalibrated } from '../../linear/svm/calibrated.ts';
 import { readTreeValues } from '../../trees/one-row.ts';
 import { treeEnsembles, type TreesMetadata } from '../../trees/stored.ts';
-import { createColumnInputs, type InputMetadata, type Columns } from './columns.ts';
+import { createInputs, uniqueName, type InputMetadata, type Columns } from './columns.ts';
 import { describeTensor, encodeOnnxFile } from './file.ts';
 import { createGraph, type Graph } from './graph.ts';
 import { sumTrees } from './trees.ts';
-import type { OperatingPoint } from '../../metrics/positive-class.ts';
-import { describePrediction, writePrediction } from './prediction.ts';
+import type { SharedFacts } from '../../core/model/facts.ts';
+import { applyExposure, createMargins } from './row-offsets.ts';
+import { describePrediction, writeLabel, writePrediction } from './prediction.ts';
 
 type Find = Pick<Tensors, 'floats' | 'integers'>;
 
-type Metadata = InputMetadata & {
-  readonly classes: readonly string[];
-  readonly intercept?: number | boolean;
-  readonly loss?: RegressionLoss;
-  readonly gamma?: number;
-  readonly operatingPoint?: OperatingPoint;
-};
+type Metadata = InputMetadata &
+  Pick<SharedFacts, 'operatingPoint' | 'baseMargin'> & {
+    readonly classes: readonly string[];
+    readonly intercept?: number | boolean;
+    readonly loss?: RegressionLoss;
+    readonly gamma?: number;
+  };
 
 /** Scores of the classes, or a number. If `probabilities` is absent, they are the softmax of the scores. */
 type Scored = { readonly scores: string; readonly probabilities?: string | undefined };
+
+/** The feature matrix, and a function that adds the base margins to `width` raw scores. */
+type Rows = {
+  readonly rows: string;
+  readonly addMargins: (scores: string, width: number) => string;
+};
 
 /** Turns the single score of a two-class model into two: the first class gets 0. */
 function prependZeroScore({ node, constant }: Graph, second: string): string {
@@ -68,7 +75,12 @@ function calibrated({ node, constant }: Graph, scores: string, map: Float32Array
   return node('Gemm', [scores, weights, constant(map.subarray(width * width))]);
 }
 
-function scoreLinear(graph: Graph, rows: string, facts: Metadata, find: Find): Scored {
+function scoreLinear(
+  graph: Graph,
+  { rows, addMargins }: Rows,
+  facts: Metadata,
+  find: Find,
+): Scored {
   const { node, constant } = graph;
   const isKernel = facts.gamma !== undefined;
   const inputs = isKernel ? writeRbfKernel(graph, rows, facts, find) : rows;
@@ -78,7 +90,8 @@ function scoreLinear(graph: Graph, rows: string, facts: Metadata, find: Find): S
   const { intercept, classes, loss } = facts;
   const saved = typeof intercept === 'number' ? [intercept] : find.floats('intercept');
   const start = saved.length > 0 ? saved : new Float32Array(width);
-  const linear = node('Gemm', [inputs, constant(weights, [height, width]), constant(start)]);
+  const product = node('Gemm', [inputs, constant(weights, [height, width]), constant(start)]);
+  const linear = addMargins(product, width);
   if (classes.length === 0) {
     return { scores: isLogarithmic(loss) ? node('Exp', [linear]) : linear };
   }
@@ -105,7 +118,7 @@ const links: Readonly<
 
 function scoreTrees(
   graph: Graph,
-  rows: string,
+  { rows, addMargins }: Rows,
   facts: Metadata & TreesMetadata,
   find: Find,
 ): Scored {
@@ -119,7 +132,7 @@ function scoreTrees(
   );
   const values = readTreeValues(facts, find);
   const countCategories = (column: number) => categories.get(column) ?? 0;
-  const sums = sumTrees(graph, rows, { facts, values, countCategories });
+  const sums = addMargins(sumTrees(graph, rows, { facts, values, countCategories }), facts.outputs);
   const mean = link === 'votes' ? node('Div', [sums, constant([trees])]) : sums;
   if (classes.length === 0) {
     const number = node('Add', [mean, constant([offset])]);
@@ -132,33 +145,6 @@ function scoreTrees(
   const all = node('ReduceSum', [sigmoids, sizes([1])], { attributes: { keepdims: 1 } });
   return { scores: sums, probabilities: node('Div', [sigmoids, all]) };
 }
-
-/** Writes the predicted class: the argmax of the scores, or by the operating point's threshold if there is one. */
-function writeLabel(
-  { node, constant, sizes }: Graph,
-  { classes, operatingPoint: point }: Metadata,
-  { to, scores, probabilities }: Scored & { readonly to: string },
-): void {
-  let [number, names] = ['', classes];
-  if (point === undefined || probabilities === undefined) {
-    number = node('ArgMax', [scores], { attributes: { axis: 1, keepdims: 0 } });
-  } else {
-    const positiveClass = classes.indexOf(point.label);
-    const probability = node('Gather', [probabilities, sizes([positiveClass])], {
-      attributes: { axis: 1 },
-    });
-    const isPositive = node('GreaterOrEqual', [probability, constant([point.threshold])]);
-    const chosen = node('Cast', [isPositive], { attributes: { to: 7 } });
-    number = node('Reshape', [chosen, sizes([-1])]);
-    names = [classes[1 - positiveClass]!, point.label];
-  }
-  const attributes = { keys_int64s: names.map((_, k) => k), values_strings: names };
-  node('LabelEncoder', [number], { to, attributes });
-}
-
-/** A name for an output that differs from all columns. */
-const uniqueName = (name: string, columns: readonly string[]): string =>
-  columns.includes(name) ? uniqueName(`${name}_`, columns) : name;
 
 /** Writes the outputs of a model; returns their descriptions. */
 function finish(
@@ -191,7 +177,12 @@ function finish(
   return [label, describeTensor(probabilitiesName, classes.length)];
 }
 
-function writeClusters(graph: Graph, { rows, names }: Columns, { features }: Metadata, find: Find) {
+function writeClusters(
+  graph: Graph,
+  { rows, names }: Pick<Columns, 'rows' | 'names'>,
+  { features }: Metadata,
+  find: Find,
+) {
   const { node, constant } = graph;
   const scales = find.floats('scales');
   const centres = find.floats('centres').map((x, i) => x * scales[i % features]!);
@@ -210,15 +201,19 @@ export function writeTableModel(
 ): Uint8Array {
   const facts = rawFacts as Metadata;
   const graph = createGraph();
-  const columns = createColumnInputs(graph, facts);
-  const { rows, inputs, about } = columns;
+  const columns = createInputs(graph, facts);
+  const { scale } = facts;
+  const rows =
+    scale === 1 ? columns.rows : graph.node('Mul', [columns.rows, graph.constant([scale])]);
+  const { names, inputs, addMargins } = createMargins(graph, facts, columns);
   const outputs = () => {
-    if (model === 'kmeans') return writeClusters(graph, columns, facts, find);
+    if (model === 'kmeans') return writeClusters(graph, { rows, names }, facts, find);
     const scored = treeEnsembles.includes(model)
-      ? scoreTrees(graph, rows, facts as Metadata & TreesMetadata, find)
-      : scoreLinear(graph, rows, facts, find);
+      ? scoreTrees(graph, { rows, addMargins }, facts as Metadata & TreesMetadata, find)
+      : scoreLinear(graph, { rows, addMargins }, facts, find);
+    const scores = applyExposure(graph, facts, { rows: columns.rows, rate: scored.scores });
     const hasProbabilities = model !== 'svm' || explainUncalibrated(rawFacts) === undefined;
-    return finish(graph, facts, { ...scored, names: columns.names, hasProbabilities });
+    return finish(graph, facts, { ...scored, scores, names, hasProbabilities });
   };
   const described = outputs();
   return encodeOnnxFile(graph, {
@@ -226,6 +221,6 @@ export function writeTableModel(
     version,
     inputs,
     outputs: described,
-    metadata: { classes: facts.classes, inputs: about },
+    metadata: { classes: facts.classes, inputs: columns.about },
   });
 }

@@ -37,7 +37,13 @@ export type JsonTrees = {
   /** Index of each round's first tree, then the total. Absent in version 1, where all rounds have the same size. */
   readonly iteration_indptr?: readonly number[];
   /** Categories of each column; only files from version 3.1 on have them. */
-  readonly cats?: { readonly enc: readonly JsonCategories[] };
+  readonly cats?: {
+    readonly enc: readonly JsonCategories[];
+    /** Where each column's part of `sorted_idx` begins, then the total. */
+    readonly feature_segments?: readonly number[];
+    /** For each column, the indices of its categories in the order of their bytes. */
+    readonly sorted_idx?: readonly number[];
+  };
   /** Scale factor of each tree, from DART's dropout. The list may end early; the remaining factors are 1. */
   readonly weight_drop?: readonly number[];
 };
@@ -54,6 +60,9 @@ export function getBoosterTrees(booster: JsonBooster): JsonTrees {
   const { weight_drop: weights = model.weight_drop } = booster;
   return weights === undefined ? model : { ...model, weight_drop: weights };
 }
+
+/** XGBoost numbers its classes. An export has their names in this attribute, as a JSON list. */
+export const classesAttribute = 'perpetuum_classes';
 
 export type JsonModel = {
   readonly learner: {

@@ -1,4 +1,5 @@
 // Converts XGBoost's JSON to a model of this library.
+import { attempt } from '../../../base/attempt.ts';
 import { isError } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import {
@@ -12,6 +13,7 @@ import {
 } from '../foreign-trees.ts';
 import type { TreesMetadata } from '../../trees/stored.ts';
 import {
+  classesAttribute,
   getBoosterTrees,
   type JsonCategories,
   type JsonModel,
@@ -49,9 +51,6 @@ const linkFunctions: Readonly<Partial<Record<TreesMetadata['link'], (base: numbe
 /** A tree, and the factor of its leaves' values. */
 type WeightedTree = { readonly tree: JsonTree; readonly weight: number };
 
-/** `all`: number of boosting rounds in the file. `kept`: number of rounds up to the best one. */
-type Rounds = ReturnType<typeof selectRounds>;
-
 /**
  * The trees of a model up to its best round, interleaved by output. The file lists them by round, and a round may have
  * several trees for each output, as in a random forest. @throws Error if outputs have different numbers of trees
@@ -67,7 +66,7 @@ function selectRounds(
     weight_drop: weights,
   }: JsonTrees,
   { outputs, best }: { readonly outputs: number; readonly best: number | undefined },
-) {
+): readonly WeightedTree[] {
   const treesPerRound = Math.max(1, Number(shape['num_parallel_tree'] ?? 1)) * outputs;
   const all = ends === undefined ? Math.ceil(trees.length / treesPerRound) : ends.length - 1;
   const kept = best === undefined ? all : Math.min(all, best + 1);
@@ -84,11 +83,7 @@ function selectRounds(
   if (byOutput.some(({ length }) => length !== first.length)) {
     throw new Error('its outputs have different numbers of trees');
   }
-  return {
-    trees: first.flatMap((_, round) => byOutput.map((outputTrees) => outputTrees[round]!)),
-    kept,
-    all,
-  };
+  return first.flatMap((_, round) => byOutput.map((outputTrees) => outputTrees[round]!));
 }
 
 /** Converts a tree, and adds `bias` to its leaves. */
@@ -132,8 +127,12 @@ function decodeCategories(enc: readonly JsonCategories[]): ReadonlyMap<number, r
 
 const errorMessage = (cause: unknown) => (isError(cause) ? cause.message : String(cause));
 
-const earlyStopNote = (path: string, { kept, all }: Rounds) =>
-  `${path}: only the first ${kept} of its ${all} rounds are used, up to its best iteration`;
+/** The names of the classes, if an export has stored them; otherwise their numbers. */
+function readClasses({ attributes }: JsonModel['learner'], count: number): readonly string[] {
+  const names = attempt(() => JSON.parse(attributes[classesAttribute]!) as unknown);
+  const isComplete = Array.isArray(names) && names.length === count;
+  return Array.from({ length: count }, (_, k) => String(isComplete ? names[k] : k));
+}
 
 /** The reason why trees of this library cannot represent a model; undefined if they can. */
 function findUnsupportedReason({
@@ -187,16 +186,16 @@ export function readXgboost(path: string, text: string): ImportedTrees {
   const [score = 0, ...others] = bases.map((base) => linkFunctions[link]?.(base) ?? base);
   const classes = link === 'softmax' || link === 'logistic' ? Math.max(2, outputs) : 0;
   const best = /^\d+$/.exec(learner.attributes?.['best_iteration'] ?? '')?.[0];
-  let rounds: Rounds;
+  let trees: readonly WeightedTree[];
   let values: ImportedTrees['values'];
   try {
-    rounds = selectRounds(getBoosterTrees(booster), {
+    trees = selectRounds(getBoosterTrees(booster), {
       outputs,
       best: best === undefined ? undefined : Number(best),
     });
     // Classifiers have no `offset`, so the base score is added to the leaves of the first trees.
     const first = classes === 0 || (outputs > 1 && others.length === 0) ? [] : [score, ...others];
-    values = collectTrees(rounds.trees.map((tree, i) => convertTree(tree, first[i] ?? 0)));
+    values = collectTrees(trees.map((tree, i) => convertTree(tree, first[i] ?? 0)));
   } catch (cause) {
     return refuse(errorMessage(cause));
   }
@@ -207,12 +206,11 @@ export function readXgboost(path: string, text: string): ImportedTrees {
       task: classes === 0 ? 'regression' : 'classification',
       link,
       outputs,
-      classes: Array.from({ length: classes }, (_, k) => String(k)),
-      trees: rounds.trees.length,
+      classes: readClasses(learner, classes),
+      trees: trees.length,
       offset: classes === 0 ? score : 0,
       ...(learner.objective.name.startsWith('rank:') && rankingMetadata),
     },
     values,
-    notes: rounds.kept === rounds.all ? [] : [earlyStopNote(path, rounds)],
   };
 }

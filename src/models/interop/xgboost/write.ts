@@ -2,137 +2,110 @@
 // numbers in another order.
 import { throwConfigError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
+import { sumBy, upTo } from '../../../base/lists.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import { asFloats, type EncodedTrees } from '../../trees/one-row.ts';
-import { listCategories, listDecodedTrees, listTrees, type TreeView } from '../../trees/nodes.ts';
+import { listDecodedTrees, listTrees, type TreeView } from '../../trees/nodes.ts';
 import type { TreesMetadata } from '../../trees/stored.ts';
-import { floorToFloat, nextFloat } from '../foreign-trees.ts';
-import type { JsonModel, JsonTree } from './json.ts';
-import { f32Max } from '../../../base/floats.ts';
+import { listMissingCodes, throwRoundedColumn } from '../inputs.ts';
+import { classesAttribute, type JsonModel, type JsonTree, type JsonTrees } from './json.ts';
+import { roundToF32Digits, writeTree, type InputMaps } from './write-tree.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 import type { ColumnFacts, SharedFacts } from '../../core/model/facts.ts';
 
 type Metadata = SharedFacts & TreesMetadata & Pick<ColumnFacts, 'columnNames'>;
 type Values = EncodedTrees & { readonly notes: Float32Array };
 
-const noParent = 2_147_483_647;
+/** The names of a column's categories. XGBoost refuses any other name, so the codes for missing values follow them. */
+type CategoryNames = { readonly names: readonly string[]; readonly realCount: number };
 
-/** Rounds to the fewest digits that identify any f32. */
-const roundToF32Digits = (x: number) => Number(Math.fround(x).toPrecision(9));
-
-/**
- * The categories that go left. XGBoost needs at least one category: an empty set gets a category that does not occur.
- */
-function listLeftCategories(tree: TreeView, node: number): readonly number[] {
-  const set = tree.set(node);
-  const listed = listCategories(set);
-  return listed.length > 0 ? listed : [32 * set.length];
+function listCategoryNames({ schema }: Metadata): ReadonlyMap<number, CategoryNames> {
+  const columns = new Map<number, CategoryNames>();
+  for (const feature of schema?.features ?? []) {
+    if (feature.kind !== 'code' || feature.categories.length === 0) continue;
+    const names = [...new Set([...feature.categories, ...(schema!.missingValues ?? [])])];
+    columns.set(feature.to, { names, realCount: feature.categories.length });
+  }
+  return columns;
 }
 
-/** What the model does with a column before its trees see it, and XGBoost does not. */
-type InputMaps = {
-  /** A threshold in the unit of the input. */
-  restoreThreshold(column: number, value: number): number;
-  /** The number that replaces a missing value, or NaN. */
-  getFill(column: number): number;
-};
-
-function createInputMaps(facts: Metadata): InputMaps {
-  const { schema, scale = 1 } = facts;
-  const offsets = new Map(listOffsets(facts).map(({ column, offset }) => [column, offset]));
+function createInputMaps(facts: Metadata, texts: ReadonlyMap<number, CategoryNames>): InputMaps {
+  const { schema, scale = 1, storage } = facts;
   const means = new Map(schema?.features.map((one) => [one.to, 'mean' in one ? one.mean : NaN]));
+  const numbers = listMissingCodes(schema).map(Math.fround);
+  numbers.sort((a, b) => a - b);
+  // XGBoost reads the entries that a sparse matrix leaves out as missing values.
+  const absent = storage === 'csr' && schema === undefined ? 0 : NaN;
   // A scaled pixel is rounded, and may then lie on the threshold.
   const factor = scale === 1 ? 1 : (1 + 2 ** -22) / scale;
   return {
-    restoreThreshold: (column, value) => factor * value + (offsets.get(column) ?? 0),
-    getFill: (column) => means.get(column) ?? NaN,
+    restoreThreshold: (value) => factor * value,
+    getFill: (column) => means.get(column) ?? absent,
+    listCodes(column) {
+      const { names, realCount = 0 } = texts.get(column) ?? {};
+      return names ? upTo(names.length - realCount).map((i) => realCount + i) : numbers;
+    },
   };
 }
 
-/** `share`: the factor of the leaves. */
-type TreeContext = Readonly<Record<'id' | 'features' | 'share', number>> & {
-  readonly inputs: InputMaps;
-};
-
-function writeTree(
-  tree: TreeView,
-  notes: Float32Array,
-  { id, features, share, inputs }: TreeContext,
-): JsonTree {
-  const isLeaf = (node: number) => tree.column(node) < 0;
-  const isSet = (node: number) => Number(!isLeaf(node) && tree.has(node, 'category'));
-  const parents = new Array<number>(tree.nodes).fill(noParent);
-  // The nodes in the file's order. XGBoost sends listed categories right, this library sends them left, and XGBoost
-  // takes the node after the left child for the right one. So the children of such a split are swapped.
-  const all = Array.from({ length: tree.nodes }, (_, node) => node);
-  for (let node = 0; node < tree.nodes; node++) {
-    const child = tree.child(node);
-    if (isSet(node) === 1) [all[child], all[child + 1]] = [child + 1, child];
-  }
-  all.forEach((node, position) => {
-    if (!isLeaf(node)) parents.fill(position, tree.child(node), tree.child(node) + 2);
-  });
-  if (all.some((node) => !isLeaf(node) && tree.has(node, 'zeroMissing')))
-    throwConfigError('the model treats 0 as missing, which an XGBoost model file cannot express');
-  if (all.some((node) => isLeaf(node) && tree.votes(node) !== undefined))
-    throwConfigError('the leaves have votes for classes, which an XGBoost model cannot express');
-  const sets = all.flatMap((node, position) => (isSet(node) === 1 ? [position] : []));
-  const right = sets.map((position) => listLeftCategories(tree, all[position]!));
-  const childIndex = (node: number, side: number) => (isLeaf(node) ? -1 : tree.child(node) + side);
-  const condition = (node: number) => {
-    if (isSet(node)) return 0;
-    const value = tree.value(node);
-    if (isLeaf(node)) return roundToF32Digits(share * value);
-    // An infinite threshold sends only missing values right. It is written as the largest f32.
-    // Rounding a threshold up would move the rows that have that value.
-    const threshold = floorToFloat(inputs.restoreThreshold(tree.column(node), value));
-    return threshold < f32Max
-      ? Math.min(roundToF32Digits(nextFloat(threshold, 1)), f32Max)
-      : f32Max;
+/** The names by which XGBoost, from version 3.1 on, recodes the categories of a data frame. */
+function encodeCategories(
+  texts: ReadonlyMap<number, CategoryNames>,
+  features: number,
+): NonNullable<JsonTrees['cats']> {
+  const columns = upTo(features).map((column) =>
+    (texts.get(column)?.names ?? []).map((name) => Buffer.from(name)),
+  );
+  const toOffsets = (parts: readonly { readonly length: number }[]) => {
+    let end = 0;
+    return [0, ...parts.map(({ length }) => (end += length))];
   };
-  let from = 0;
-  const segments = right.map(({ length }) => (from += length) - length);
   return {
-    left_children: all.map((node) => childIndex(node, 0)),
-    right_children: all.map((node) => childIndex(node, 1)),
-    parents,
-    split_indices: all.map((node) => Math.max(0, tree.column(node))),
-    split_conditions: all.map(condition),
-    split_type: all.map(isSet),
-    default_left: all.map((node) =>
-      isLeaf(node)
-        ? 0
-        : Number(tree.goesLeft(node, inputs.getFill(tree.column(node)))) ^ isSet(node),
-    ),
-    loss_changes: all.map((node) => roundToF32Digits(notes[2 * node]!)),
-    sum_hessian: all.map((node) => roundToF32Digits(notes[2 * node + 1]!)),
-    base_weights: all.map((node) => (isLeaf(node) ? condition(node) : 0)),
-    categories: right.flat(),
-    categories_nodes: sets,
-    categories_segments: segments,
-    categories_sizes: right.map(({ length }) => length),
-    id,
-    tree_param: {
-      num_deleted: '0',
-      num_feature: String(features),
-      num_nodes: String(tree.nodes),
-      size_leaf_vector: '0',
-    },
+    enc: columns.map((names) => ({
+      offsets: names.length > 0 ? toOffsets(names) : [],
+      values: Array.from(Int8Array.from(Buffer.concat(names))),
+    })),
+    feature_segments: toOffsets(columns),
+    sorted_idx: columns.flatMap((names) => {
+      // XGBoost compares signed bytes.
+      const keys = names.map((name) => name.map((byte) => byte ^ 128));
+      return upTo(names.length).sort((a, b) => Buffer.compare(keys[a]!, keys[b]!));
+    }),
   };
+}
+
+/** @throws ERR_CONFIG for a node that XGBoost cannot express */
+function checkNodes(facts: Metadata, trees: readonly TreeView[]): void {
+  const offsets = new Map(listOffsets(facts).map((entry) => [entry.column, entry]));
+  for (const tree of trees) {
+    for (let node = 0; node < tree.nodes; node++) {
+      const column = tree.column(node);
+      if (column < 0 && tree.votes(node) !== undefined)
+        throwConfigError(
+          'the leaves have votes for classes, which an XGBoost model cannot express',
+        );
+      if (column >= 0 && tree.has(node, 'zeroMissing'))
+        throwConfigError(
+          'the model treats 0 as missing, which an XGBoost model file cannot express',
+        );
+      if (offsets.has(column)) throwRoundedColumn('XGBoost', facts, offsets.get(column)!);
+    }
+  }
 }
 
 /**
  * A tree of one leaf, for the label offset. XGBoost adds the trees to `base_score` in f32, so an offset there would
  * round away every leaf. As the last tree it costs a single rounding.
  */
-function writeConstantTree(value: number, context: TreeContext) {
+function writeConstantTree(value: number, inputs: InputMaps, { trees, features }: Metadata) {
   const nodes = Int32Array.of(-1, 0, 0, 0);
   asFloats(nodes)[1] = value;
   const [leaf] = listTrees(
     { nodes, starts: Int32Array.of(0, 0, 1, 0), words: new Int32Array(0) },
     1,
   );
-  return writeTree(leaf!, Float32Array.of(0, 1), context);
+  const source = { tree: leaf!, notes: Float32Array.of(0, 1), share: 1, inputs };
+  return writeTree(source, { id: trees, features, nodesMax: 1 })!;
 }
 
 type Objective = { readonly name: string } & Readonly<Record<string, unknown>>;
@@ -180,42 +153,48 @@ function serializeModel(model: JsonModel): string {
   return text.replace(new RegExp(`"(${floatListKeys.join('|')})":"([^"]*)"`, 'g'), '"$1":[$2]');
 }
 
-/** Returns a function that counts the categories that splits list. @throws ERR_CONFIG, from it, above the limit */
-function createCategoryBudget(): (count: number) => void {
-  let total = 0;
-  return (count) => {
-    total += count;
-    if (total <= limits.exportedCategoriesMax) return;
+/** @throws ERR_CONFIG for trees that XGBoost cannot express, or whose file would exceed a limit */
+function writeTrees(facts: Metadata, values: Values, inputs: InputMaps): JsonTree[] {
+  const { link, features, schema } = facts;
+  const trees = listDecodedTrees(values, facts);
+  checkNodes(facts, trees);
+  const share = link === 'votes' ? 1 / trees.length : 1;
+  let nodesMax = sumBy(trees, ({ nodes }) => nodes) + limits.exportedCopiesMax;
+  let categories = 0;
+  return trees.map((tree, id) => {
+    const notes = values.notes.subarray(2 * values.starts[2 * id]!);
+    const json = writeTree({ tree, notes, share, inputs }, { id, features, nodesMax });
+    if (json === undefined) {
+      const rule = `XGBoost needs over ${limits.exportedCopiesMax} more nodes to read ${listMissingCodes(schema).join(', ')} as a missing value`;
+      throwConfigError(`${rule}: train shallower trees, or leave such cells empty`);
+    }
+    nodesMax -= json.parents.length;
+    if ((categories += json.categories.length) <= limits.exportedCategoriesMax) return json;
     const rule = `an XGBoost model file lists the categories of every split, here more than ${limits.exportedCategoriesMax}`;
-    throwConfigError(`${rule}: train fewer trees`);
-  };
+    return throwConfigError(`${rule}: train fewer trees`);
+  });
 }
 
 /** @throws ERR_CONFIG for trees that XGBoost cannot express, such as those of a forest that vote for classes */
 export function writeXgboost(facts: Metadata, values: Values): string {
-  const { trees, outputs, link, offset, features, columnNames, schema } = facts;
-  const share = link === 'votes' ? 1 / trees : 1;
-  const isCode = new Set(schema?.features.flatMap(({ kind, to }) => (kind === 'code' ? [to] : [])));
-  const types = columnNames.map((_, column) => (isCode.has(column) ? 'c' : 'float'));
-  const inputs = createInputMaps(facts);
+  const { outputs, offset, features, columnNames, classes } = facts;
+  const texts = listCategoryNames(facts);
+  const types = (columnNames.length > 0 || texts.size > 0 ? upTo(features) : []).map((column) =>
+    texts.has(column) ? 'c' : 'float',
+  );
+  const inputs = createInputMaps(facts, texts);
   const [objective, toBaseScore] = chooseObjective(facts);
-  const spend = createCategoryBudget();
-  const written = listDecodedTrees(values, facts).map((tree, id) => {
-    const notes = values.notes.subarray(2 * values.starts[2 * id]!);
-    const json = writeTree(tree, notes, { id, features, share, inputs });
-    spend(json.categories?.length ?? 0);
-    return json;
-  });
+  const written = writeTrees(facts, values, inputs);
   const labelOffset = getLabelOffset(facts);
-  if (labelOffset !== 0)
-    written.push(writeConstantTree(labelOffset, { id: trees, features, share: 1, inputs }));
+  if (labelOffset !== 0) written.push(writeConstantTree(labelOffset, inputs, facts));
   return serializeModel({
     learner: {
-      attributes: {},
+      attributes: classes.length > 0 ? { [classesAttribute]: JSON.stringify(classes) } : {},
       feature_names: columnNames,
       feature_types: types,
       gradient_booster: {
         model: {
+          ...(texts.size > 0 && { cats: encodeCategories(texts, features) }),
           gbtree_model_param: {
             num_parallel_tree: '1',
             num_trees: String(written.length),

@@ -118,7 +118,7 @@ async function convert(job: Job, source: string, name: string): Promise<string |
 /** The exports that the manual excepts from an import. Target encoding and dates need operators that it does not list. */
 const hasNoImport = ({ subject, options, table }: Job) =>
   ['dnn', 'cnn', 'svm', 'auto'].includes(subject.model) ||
-  'threshold' in options ||
+  ['threshold', 'exposure', 'baseMargin'].some((key) => key in options) ||
   table.columns.some(({ kind }) => kind !== 'number');
 
 const roundCells = (row: Row): Row =>
@@ -135,9 +135,6 @@ const exporting: Law = {
     if (file === undefined) return;
     const back = await convert(job, file, 'imported');
     if (back === undefined) return assert.ok(hasNoImport(job), 'the import is refused');
-    // XGBoost's format has no column types or class names, so only numbers and scores come back.
-    const isPlain = job.table.columns.every(({ kind }) => kind === 'number');
-    if (file.endsWith('.json') && !isPlain) return;
     // XGBoost reads float32, so its file can only give the score of a row that float32 holds.
     const rows = file.endsWith('.json') ? job.table.test.map(roundCells) : job.table.test;
     const isClustering = job.subject.model === 'kmeans';

@@ -1,5 +1,5 @@
 // Reads the ONNX operators that impute missing values and encode categories.
-import { sourceColumn, zero, soleSource, type Column } from './columns.ts';
+import { sourceColumn, soleSource, type Column } from './columns.ts';
 import type { Operation } from './file.ts';
 import {
   broadcastItem,
@@ -24,7 +24,11 @@ function impute(
         return throwUnsupported(operation, 'imputes columns that were already transformed');
       }
       const codes = code === undefined || Number.isNaN(code) ? {} : { codes: [code] };
-      return sourceColumn({ ...source, ...codes, fill: fill(i) });
+      return sourceColumn({
+        ...source,
+        ...codes,
+        ...(!Number.isNaN(fill(i)) && { fill: fill(i) }),
+      });
     }),
   );
 }
@@ -86,9 +90,17 @@ export const equal: OperatorReader = ([value, to], operation) => {
       }),
     );
   }
-  const [source] = soleSource(expectColumns(value, operation)[0] ?? zero) ?? [];
-  if (source?.kind !== 'number') return throwUnsupported(operation);
-  return columns([sourceColumn({ kind: 'gap', input: source.input, code: to.numbers[0]! })]);
+  return columns(
+    expectColumns(value, operation).map((column, i) => {
+      const [source] = soleSource(column) ?? [];
+      if (source?.kind !== 'number') return throwUnsupported(operation);
+      return sourceColumn({
+        kind: 'gap',
+        input: source.input,
+        code: broadcastItem(to.numbers, i, NaN),
+      });
+    }),
+  );
 };
 
 export const isMissing: OperatorReader = ([value], operation) =>
@@ -109,16 +121,23 @@ function listCategories(codes: ReadonlyMap<string, number>): readonly string[] {
 }
 
 export const where: OperatorReader = ([test, then, other], operation) => {
-  const [source] = soleSource(expectColumns(test, operation)[0] ?? zero) ?? [];
-  const value = isNumericConstant(then) ? then.numbers[0]! : throwUnsupported(operation);
-  if (other?.kind === 'codes' && source?.kind === 'category' && source.text === undefined) {
+  const tests = expectColumns(test, operation).map((column) => soleSource(column)?.[0]);
+  const { numbers } = isNumericConstant(then) ? then : throwUnsupported(operation);
+  const [first] = tests;
+  if (other?.kind === 'codes' && first?.kind === 'category' && first.text === undefined) {
     const { input, codes } = other;
     return columns([sourceColumn({ kind: 'code', input, categories: listCategories(codes) })]);
   }
-  if (source?.kind !== 'gap') return throwUnsupported(operation);
+  const fill = (i: number) => broadcastItem(numbers, i, NaN);
   const all = expectColumns(other, operation);
-  if (source.code === undefined) return impute(all, { fill: () => value }, operation);
-  const [input] = soleSource(all[0] ?? zero) ?? [];
-  if (input?.kind !== 'number' || !Number.isNaN(value)) return throwUnsupported(operation);
-  return columns([sourceColumn({ ...input, codes: [...(input.codes ?? []), source.code] })]);
+  if (first?.kind !== 'gap' || tests.length !== all.length) return throwUnsupported(operation);
+  if (first.code === undefined) return impute(all, { fill }, operation);
+  return columns(
+    all.map((column, i) => {
+      const [gap, [input] = []] = [tests[i], soleSource(column)];
+      const isCode = gap?.kind === 'gap' && gap.code !== undefined && Number.isNaN(fill(i));
+      if (!isCode || input?.kind !== 'number') return throwUnsupported(operation);
+      return sourceColumn({ ...input, codes: [...(input.codes ?? []), gap.code] });
+    }),
+  );
 };

@@ -7,7 +7,6 @@
 import { isErrorType } from '../../../../base/built-ins.ts';
 import { getMessage, throwConfigError, SystemError } from '../../../../base/errors.ts';
 import { msg } from '../../../../base/message.ts';
-import type { Schema } from '../../../../engine/dataset/schema.ts';
 import type { TrainedModel } from '../../../core/model.ts';
 import type { TreesMetadata } from '../../../trees/stored.ts';
 import {
@@ -27,7 +26,6 @@ import { throwUnsupported, type Value } from './values.ts';
 export type ImportedModel = Pick<TrainedModel, 'model' | 'facts'> & {
   /** Tensors of the model, whose shapes follow from the facts. */
   readonly values: Readonly<Record<string, Float32Array | Int32Array>>;
-  readonly notes?: readonly string[];
 };
 
 /** Number of columns of an input, from the first operator that takes it. */
@@ -142,16 +140,6 @@ function interpretOutputs(values: readonly Value[]): OutputSpec {
   return { classes, scores, how: shares?.transform ?? 'plain' };
 }
 
-/** Warns if a numeric column has no imputed value: a linear model cannot predict rows where it is missing. */
-function listImputationNotes({ features }: Schema): Pick<ImportedModel, 'notes'> {
-  const hasUnimputed = features.some(
-    (feature) => feature.kind === 'number' && feature.mean === undefined,
-  );
-  const note =
-    'rows with missing values will have no prediction: add a SimpleImputer to the pipeline';
-  return hasUnimputed ? { notes: [note] } : {};
-}
-
 /** For two classes, the score of the second; undefined if the probabilities need both scores. */
 function findBinaryScore({ scores, how }: OutputSpec): Column | undefined {
   if (scores.length !== 2) return undefined;
@@ -180,7 +168,6 @@ function readLinearModel(table: readonly TableColumn[], spec: OutputSpec): Impor
       model: 'lasso',
       facts: { ...facts, intercept: scores[0]!.intercept, ...loss },
       values: { weights },
-      ...listImputationNotes(columns.schema),
     };
   }
   if (how === 'apart' || (how === 'chance' && second === undefined)) {
@@ -195,7 +182,6 @@ function readLinearModel(table: readonly TableColumn[], spec: OutputSpec): Impor
     model: hasProbabilities ? (width === 1 ? 'logistic' : 'mlr') : 'svm',
     facts: { ...facts, intercept: true, ...(!hasProbabilities && svmMetadata) },
     values: { weights, intercept: Float32Array.from(scores, ({ intercept }) => intercept) },
-    ...listImputationNotes(columns.schema),
   };
 }
 
@@ -299,7 +285,6 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
     model: 'kmeans',
     facts: { ...facts, classes: [], clusters },
     values: { centres, scales },
-    ...listImputationNotes(columns.schema),
   };
 }
 
@@ -311,21 +296,13 @@ function readOutputs(table: readonly TableColumn[], outputs: readonly Value[]): 
   return (hasTrees ? readTrees : readLinearModel)(table, spec);
 }
 
-const unknownCategoryNote =
-  'unknown categories match none of the known ones; scikit-learn would raise an error';
-
 /** @throws ERR_DATA if the bytes are not an ONNX file, ERR_CONFIG if the model has no equivalent in this library */
 export function readOnnx(path: string, bytes: Uint8Array): ImportedModel {
   try {
     const file = parseOnnxFile(bytes);
     const { table, values } = bindInputs(file);
     const outputs = evaluate(file, values);
-    const model = readOutputs(table, outputs);
-    const isStrict = file.operations.some(
-      ({ operator, attributes }) =>
-        operator === 'OneHotEncoder' && attributes.number('zeros') === 0,
-    );
-    return isStrict ? { ...model, notes: [...(model.notes ?? []), unknownCategoryNote] } : model;
+    return readOutputs(table, outputs);
   } catch (cause) {
     if (cause instanceof SystemError)
       throw new SystemError(cause.code, msg`${path}: ${getMessage(cause)}`);

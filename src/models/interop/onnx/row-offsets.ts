@@ -1,0 +1,45 @@
+// Writes the base margins and the exposure of a model as ONNX, for table-models.ts.
+import type { SharedFacts } from '../../core/model/facts.ts';
+import { uniqueName, type Columns } from './columns.ts';
+import { describeTensor } from './file.ts';
+import type { Graph } from './graph.ts';
+
+const gatherColumns = ({ node, sizes }: Graph, rows: string, columns: readonly number[]) =>
+  node('Gather', [rows, sizes(columns)], { attributes: { axis: 1 } });
+
+/** The inputs, with one more for margins that are no columns, and a function that adds them to `count` raw scores. */
+export function createMargins(graph: Graph, { baseMargin }: SharedFacts, columns: Columns) {
+  const { names, inputs, rows } = columns;
+  if (baseMargin === undefined) return { names, inputs, addMargins: (scores: string) => scores };
+  const { column, width = 1 } = baseMargin;
+  const isInput = column === undefined;
+  const margins = isInput
+    ? uniqueName('base_margin', names)
+    : gatherColumns(graph, rows, [column].flat());
+  const addMargins = (scores: string, count: number) => {
+    const { node, constant } = graph;
+    // A single margin belongs to the second of two scores.
+    const each = count > width ? node('Mul', [margins, constant([0, 1])]) : margins;
+    return node('Add', [scores, each]);
+  };
+  return isInput
+    ? {
+        names: [...names, margins],
+        inputs: [...inputs, describeTensor(margins, width)],
+        addMargins,
+      }
+    : { names, inputs, addMargins };
+}
+
+/** Multiplies a `rate` by the exposure, if the model has one. A row without a positive exposure keeps its rate. */
+export function applyExposure(
+  graph: Graph,
+  { exposure }: SharedFacts,
+  { rows, rate }: { readonly rows: string; readonly rate: string },
+): string {
+  if (exposure === undefined) return rate;
+  const { node, constant } = graph;
+  const given = gatherColumns(graph, rows, [exposure]);
+  const factor = node('Where', [node('Greater', [given, constant([0])]), given, constant([1])]);
+  return node('Mul', [rate, factor]);
+}
