@@ -74,7 +74,8 @@ test('tidy: src/models/anywhere has no transitive dependency on Node, kernels or
     if (global !== null) problems.push(`${path} uses ${global[0]}, which not every runtime has`);
     for (const { to, typeOnly } of listImports(file)) {
       if (typeOnly) continue;
-      if (!to.startsWith('src/'))
+      // That package is plain JavaScript, and is bundled.
+      if (!to.startsWith('src/') && !to.startsWith('@noble/hashes/'))
         problems.push(`${path} imports ${to}, which not every runtime has`);
       reached.add(to);
     }
@@ -113,7 +114,7 @@ test('tidy: only tests import tests, and examples import only the library', () =
 /** Packages at run time: each is used by one side of the system, which could replace it. */
 const packages: Readonly<Record<string, readonly string[]>> = {
   buffer: ['src/apps/tab/node/globals.ts'],
-  '@noble/hashes': ['src/apps/tab/node/crypto.ts'],
+  '@noble/hashes': ['src/base/sha256.ts'],
   fflate: ['src/base/zip.ts'],
   '@msgpack/msgpack': ['src/base/message-pack.ts'],
   comlink: ['src/engine/supervisor/', 'actors/'],

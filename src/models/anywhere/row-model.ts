@@ -1,10 +1,11 @@
 // A saved model that predicts one row at a time by plain arithmetic, without kernels, threads and Node. Each model's
 // arithmetic is in `one-row.ts` of its family in src/models.
 import { SystemError } from '../../base/errors.ts';
+import { hashToHex } from '../../base/sha256.ts';
 import type { NamedTensor } from '../store/tensors.ts';
 import { describeEarlyStop } from '../core/save/early-stop.ts';
 import { splitTargetsWith } from '../core/save/targets.ts';
-import { readTensors } from './tensors.ts';
+import { readTensors, viewBytes } from './tensors.ts';
 
 export type SavedModel = {
   readonly model: string;
@@ -128,8 +129,8 @@ export function openModel<P extends Prediction | bigint | TargetsPrediction>(
 
 /**
  * Opens a saved model. `card`: the content of model.json, as `JSON.parse` returns it; `weights`: the bytes of
- * weights.safetensors. `P`: type of its predictions, if known. @throws ERR_CHECKPOINT if it is not a saved model,
- * ERR_CONFIG if it needs the library, or another file of `perpetuum/anywhere`
+ * weights.safetensors. `P`: type of its predictions, if known. @throws ERR_CHECKPOINT unless both are of one saved
+ * model, ERR_CONFIG if it needs the library, or another file of `perpetuum/anywhere`
  */
 export type Open = <P extends Prediction | bigint | TargetsPrediction = Prediction>(
   card: object,
@@ -139,13 +140,19 @@ export type Open = <P extends Prediction | bigint | TargetsPrediction = Predicti
 export const createOpener =
   (openers: ModelOpeners): Open =>
   (card, weights) => {
-    const { model, facts } = (card ?? {}) as Partial<SavedModel>;
+    const { model, facts, modelHash } = (card ?? {}) as Partial<SavedModel & { modelHash: string }>;
     if (typeof model !== 'string' || typeof facts !== 'object' || facts === null) {
       const rule = 'the card must be the parsed model.json of a saved model';
       throw new SystemError('ERR_CHECKPOINT', rule);
     }
+    const tensors = readTensors(weights);
+    // A page has the weights in the same file, and a shortened card.
+    if (modelHash !== undefined && modelHash !== hashToHex(viewBytes(weights))) {
+      const rule = 'model.json and the weights are from different models';
+      throw new SystemError('ERR_CHECKPOINT', `${rule}: fetch both again, without a cache`);
+    }
     const warning = describeEarlyStop('the model', card);
     // oxlint-disable-next-line no-console -- browsers and edge runtimes have no other channel
     if (warning !== undefined) console.warn(warning);
-    return openModel({ model, facts, tensors: readTensors(weights) }, openers);
+    return openModel({ model, facts, tensors }, openers);
   };

@@ -5,14 +5,18 @@ import { corruptFileError, readHeader, tensorTypes, type NamedTensor } from '../
 const PREFIX_BYTES = 8;
 const what = 'the weights';
 
+/** A plain array of this realm over the same memory. */
+export const viewBytes = (file: ArrayBuffer | Uint8Array): Uint8Array =>
+  ArrayBuffer.isView(file)
+    ? new Uint8Array(file.buffer, file.byteOffset, file.byteLength)
+    : new Uint8Array(file);
+
 /** `copy` returns new memory for the bytes of a tensor. @throws ERR_CHECKPOINT for anything that is not a complete file */
 export function readTensors(
   file: ArrayBuffer | Uint8Array,
   copy = (bytes: Uint8Array) => bytes.slice(),
 ): readonly NamedTensor[] {
-  const bytes = ArrayBuffer.isView(file)
-    ? new Uint8Array(file.buffer, file.byteOffset, file.byteLength)
-    : new Uint8Array(file);
+  const bytes = viewBytes(file);
   // The first bytes are the length of the header, little-endian.
   const prefix = bytes.subarray(0, PREFIX_BYTES);
   const first = PREFIX_BYTES + prefix.reduceRight((length, byte) => 256 * length + byte, 0);

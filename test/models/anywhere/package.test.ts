@@ -26,9 +26,9 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 34_500, 'neighbours'],
-  ['anywhere-nets.js', 22_100, 'dnn'],
-  ['anywhere-tables.js', 21_200, 'logistic'],
+  ['anywhere.js', 37_200, 'neighbours'],
+  ['anywhere-nets.js', 24_600, 'dnn'],
+  ['anywhere-tables.js', 23_700, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {
@@ -39,7 +39,7 @@ for (const [name, most, saved] of files) {
     assert.ok(bytes <= most, `${bytes} bytes`);
   });
 
-  test(`${name} needs only plain JavaScript and TextDecoder`, () => {
+  test(`${name} needs only plain JavaScript and TextDecoder, and refuses other weights`, () => {
     const script = text.replace(/export\{([\w$]+) as open\};?/, 'globalThis.open=$1;');
     const [card, weights] = [readCard(saved), readWeights(saved)];
     // Edge workers forbid `eval` and compile no WebAssembly.
@@ -54,6 +54,12 @@ for (const [name, most, saved] of files) {
     );
     const found = runInContext('open(card, weights).predict(whole)', context) as Prediction;
     assert.is(found, openAny(card, weights).predict(completeRow));
+    // Weights of the same shape, as after a retraining.
+    const stale = Uint8Array.from(weights, (byte, at) =>
+      at === weights.length - 4 ? ~byte : byte,
+    );
+    const attempt = 'try { open(card, stale) } catch ({ code }) { code }';
+    assert.is(runInContext(attempt, Object.assign(context, { stale })), 'ERR_CHECKPOINT');
   });
 }
 

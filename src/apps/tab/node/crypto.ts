@@ -1,4 +1,4 @@
-import { sha256 } from '@noble/hashes/sha2.js';
+import { createSha256 } from '../../../base/sha256.ts';
 
 type Hashing = {
   update(bytes: string | Uint8Array): Hashing;
@@ -7,7 +7,7 @@ type Hashing = {
 
 /** All hashes are SHA-256. */
 export function createHash(_: 'sha256'): Hashing {
-  const hash = sha256.create();
+  const hash = createSha256();
   const hashing: Hashing = {
     update(bytes) {
       hash.update(typeof bytes === 'string' ? Buffer.from(bytes) : bytes);
