@@ -291,7 +291,13 @@ export type MapJob = {
   /** Number of clusters to print. */
   readonly show: number;
   /** HTML file to write, and the command line that it shows. */
-  readonly page: { readonly file: string; readonly title: string; readonly command: string };
+  /** `isDefault`: the user has not named the file. */
+  readonly page: {
+    readonly file: string;
+    readonly title: string;
+    readonly command: string;
+    readonly isDefault?: boolean;
+  };
   /** File for the rows with their clusters and positions. */
   readonly rows:
     | (Pick<PredictJob, 'keep'> & {

@@ -89,7 +89,7 @@ test('checkpoint: the folder is locked against other runs from the start', () =>
     const second = await perpetuum([...line, '--checkpoint', 'state', '--seed', '7'], folder);
     breakpoint.release();
     assert.is(second.code, 2);
-    assert.match(second.err, /--checkpoint \S*state: in use by process \d+ on .*/);
+    assert.match(second.err, /--checkpoint \S*state: another run \(process \d+ on .*/);
     assert.is((await first.ended).code, 0);
     assert.not(existsSync(join(folder, 'state')));
   }));

@@ -1,5 +1,5 @@
 // Unfinished work never replaces finished work: where the model of a run that was stopped early is saved.
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -47,13 +47,41 @@ for (const [name, words, cause] of [
     }));
 }
 
-test('without a checkpoint, the model of a stopped run is its result, and replaces a finished one', () =>
-  withFolder(async (out) => {
-    for (const cause of ['SIGTERM', 'deadline'] as const) {
-      await trainUntil([...mlr, '--out', out]);
-      const { done } = await trainUntil([...mlr, '--out', out], cause);
-      assert.equal([done.out, readCard(out).training.stoppedEarly], [out, cause]);
+test('without a checkpoint, a stopped model is saved beside the finished one, and stays', () =>
+  withFolder(async (folder) => {
+    const out = join(folder, 'model');
+    await trainUntil([...mlr, '--out', out]);
+    const before = readFiles(out);
+    for (const cause of ['SIGTERM', 'SIGHUP', 'deadline'] as const) {
+      const { done, messages } = await trainUntil([...mlr, '--out', `${out}/`], cause);
+      assert.equal(readFiles(out), before);
+      assert.is(done.out, `${out}.unfinished`);
+      assert.is(readCard(done.out!).training.stoppedEarly, cause);
+      assert.match(messages.join(), `the unfinished one is saved in ${done.out}`);
     }
+    await trainUntil([...mlr, '--out', out]);
+    assert.equal(readdirSync(folder), ['model', 'model.unfinished']);
+  }));
+
+test('the folder of a stopped model is neither a finished model, a foreign folder nor an input', () =>
+  withFolder(async (folder) => {
+    const out = join(folder, 'model');
+    for (const path of [out, `${out}.unfinished`]) await trainUntil([...mlr, '--out', path]);
+    mkdirSync(`${out}.unfinished-2`);
+    const first = await trainUntil([...mlr, '--out', out], 'SIGTERM');
+    assert.is(first.done.out, `${out}.unfinished-3`);
+    const line = [...mlr, '--out', out, '--warm-start', first.done.out!];
+    assert.is((await trainUntil(line, 'SIGTERM')).done.out, `${out}.unfinished-4`);
+  }));
+
+test("a finished run leaves the user's files in the folder of the unfinished model", () =>
+  withFolder(async (folder) => {
+    const line = [...mlr, '--out', join(folder, 'model'), '--checkpoint', join(folder, 'state')];
+    await trainUntil(line);
+    const { done } = await trainUntil(line, 'SIGTERM');
+    writeFileSync(join(done.out!, 'notes.txt'), 'mine');
+    await trainUntil(line);
+    assert.equal(readdirSync(done.out!), ['notes.txt']);
   }));
 
 test('a stopped model replaces another stopped one, but not one that cannot be read', () =>
@@ -83,6 +111,8 @@ test('a finished model in a bucket stays until another run has finished', async 
     assert.ok(files.every((path, i) => server.files.get(path) === before[i]));
     await trainUntil(resumable);
     assert.equal([...server.files.keys()].sort(), files);
+    assert.is((await trainUntil(line, 'SIGTERM')).done.out, 's3://bucket/model/unfinished');
+    assert.not.ok(JSON.parse(String(server.files.get(files[0]!))).training.stoppedEarly);
   }).finally(() => server.close());
 });
 

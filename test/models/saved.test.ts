@@ -238,7 +238,7 @@ test('an output folder is locked by one run, and removed if no model is saved', 
     const place = await reserveFolder(directory);
     const { code, message } = await failure(reserveFolder(directory));
     assert.is(code, 'ERR_CONFIG');
-    assert.match(message, new RegExp(`another run \\(process ${process.pid} on .*\\) is saving`));
+    assert.match(message, new RegExp(`another run \\(process ${process.pid} on .*\\) is writing`));
     place.release();
     assert.equal(readdirSync(folder), []);
     const again = await reserveFolder(directory);

@@ -1,5 +1,5 @@
 // Atomic file writes: the content goes to a temporary file next to the target, is flushed to disk, and is renamed into
-// place. The previous file stays intact until then.
+// place. The previous file stays intact until then, and passes its permissions on. One rename needs no lock.
 import { createReadStream, fsync, rmSync, type Stats } from 'node:fs';
 import {
   mkdir,
@@ -17,6 +17,12 @@ import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { requireLocalPath } from './address.ts';
 import { toWriteError } from './failure.ts';
+import {
+  applyPermissions,
+  readPermissions,
+  restrictGroup,
+  type Permissions,
+} from './permissions.ts';
 import { makeTempName } from './temp-name.ts';
 import type { Message } from '../message.ts';
 
@@ -124,15 +130,12 @@ async function haveSameBytes(paths: readonly [string, string]): Promise<boolean>
   }
 }
 
-async function openTempSibling(target: string, old: Stats | undefined): Promise<AtomicFile> {
+async function openTempSibling(target: string, permissions?: Permissions): Promise<AtomicFile> {
   const path = makeTempName(target);
-  const file = await open(path, 'wx');
+  // Whoever opens a file may go on reading it, so it must be private from the start.
+  const file = await open(path, 'wx', permissions && restrictGroup(permissions.mode) & 0o777);
   const cancelCleanup = onEarlyExit(() => rmSync(path, { force: true }));
-  if (old !== undefined) {
-    // Keeps the file's permissions, as far as this process may set them.
-    await file.chown(old.uid, old.gid).catch(() => undefined);
-    await file.chmod(old.mode & 0o7777).catch(() => undefined);
-  }
+  if (permissions !== undefined) await applyPermissions(file, permissions);
   return {
     write: (chunk) => writeAll(file, chunk),
     async finish(destination = target) {
@@ -182,7 +185,15 @@ async function openStagedCopy(target: string, { size }: Stats): Promise<AtomicFi
   };
 }
 
-async function openTarget(path: string): Promise<AtomicFile> {
+export type FileOptions = {
+  /** By default those of the file at the same path. */
+  readonly permissions?: Permissions | undefined;
+  /** The file belongs with others in its folder. So a link is replaced, not followed into another result. */
+  readonly isEntry?: boolean;
+};
+
+async function openTarget(path: string, { permissions, isEntry }: FileOptions) {
+  if (isEntry) return openTempSibling(resolve(path), permissions);
   // The shell has opened this file, perhaps to append to it.
   if (/^\/dev\/(stdout|stderr|fd\/\d+)$/.test(path)) return writeInPlace(await open(path, 'a'));
   // Follows a symbolic link, so that its target is replaced and the link stays.
@@ -190,7 +201,7 @@ async function openTarget(path: string): Promise<AtomicFile> {
   const old = await stat(target).catch(() => undefined);
   if (old !== undefined && !old.isFile()) return writeInPlace(await open(target, 'w'));
   try {
-    return await openTempSibling(target, old);
+    return await openTempSibling(target, permissions ?? (await readPermissions([target])));
   } catch (error) {
     const isDenied = ['EACCES', 'EPERM', 'EROFS'].includes(
       (error as NodeJS.ErrnoException).code ?? '',
@@ -201,18 +212,38 @@ async function openTarget(path: string): Promise<AtomicFile> {
 }
 
 /** Opens a file for an atomic write. `what` names it in error messages. @throws ERR_CONFIG, ERR_LIMIT */
-export async function openAtomicFile(path: string, what: Message): Promise<AtomicFile> {
+export async function openAtomicFile(
+  path: string,
+  what: Message,
+  options: FileOptions = {},
+): Promise<AtomicFile> {
   requireLocalPath(path, what, 'write a file, and copy it: aws s3 cp FILE ADDRESS');
   const mapErrors = <T>(work: Promise<T>) =>
     work.catch((cause: unknown) => {
       throw toWriteError(what, cause);
     });
-  const file = await mapErrors(openTarget(path));
+  const file = await mapErrors(openTarget(path, options));
   return {
     write: (chunk) => mapErrors(file.write(chunk)),
     finish: (destination) => mapErrors(file.finish(destination)),
     discard: () => file.discard(),
   };
+}
+
+/** Replaces the file by what `body` writes, if that succeeds. @throws ERR_CONFIG, ERR_LIMIT, and what `body` throws */
+export async function withAtomicFile<T>(
+  path: string,
+  { what, ...options }: FileOptions & { readonly what: Message },
+  body: (file: Pick<AtomicFile, 'write'>) => Promise<T>,
+): Promise<T> {
+  const file = await openAtomicFile(path, what, options);
+  try {
+    const result = await body(file);
+    await file.finish();
+    return result;
+  } finally {
+    await file.discard();
+  }
 }
 
 /** Replaces files that belong together, once all are written. @throws as `writeFileAtomic` */

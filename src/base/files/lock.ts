@@ -146,6 +146,8 @@ export async function acquireLock(path: string): Promise<Lock | Partial<LockHold
     if (await tryCreateLock(path, self)) return holdLock(path, self);
     const text = await readFile(path, 'utf8').catch(() => undefined);
     if (text === undefined) continue; // released meanwhile
+    // A holder that was killed may have written only a part of its JSON, and a crash leaves zeros.
+    if (/^[^{\0]/.test(text)) throw new Error(`${path} is not a lock of Perpetuum`);
     holder = parse(text);
     if (await isHolderAlive(path, holder)) return holder;
     await removeStaleLock(path, holder);

@@ -21,7 +21,8 @@ import {
   withTempFolder,
 } from '../../data/remote/folder.ts';
 import { isMissingFile } from '../../data/remote/failure.ts';
-import { acquireLock, type Lock } from '../../base/files/lock.ts';
+import type { Lock } from '../../base/files/lock.ts';
+import { lockFolder } from '../../base/files/locked-folder.ts';
 import { toWriteError } from '../../base/files/failure.ts';
 import { makeFolder } from '../../base/files/atomic-file.ts';
 import {
@@ -160,23 +161,9 @@ export async function claimStates(directory: string): Promise<Lock> {
   if (address !== undefined)
     return repairBucket(address).then(() => ({ release: () => undefined }));
   const folder = resolve(directory);
-  try {
-    await makeFolder(folder);
-    const lock = await acquireLock(join(folder, lockName));
-    if ('release' in lock) {
-      await removeUnfinished(folder).catch(() => undefined);
-      return lock;
-    }
-    const { pid, machine } = lock;
-    const who = pid === undefined ? 'another training run' : `process ${pid} on ${machine}`;
-    const rule = msg`--checkpoint ${folder}: in use by ${who}`;
-    throw new SystemError(
-      'ERR_CONFIG',
-      msg`${rule}\nwait for it to finish, or choose another folder`,
-    );
-  } catch (cause) {
-    throw toWriteError(msg`--checkpoint ${folder}`, cause);
-  }
+  const lock = await lockFolder(folder, { what: msg`--checkpoint ${folder}`, lockName });
+  await removeUnfinished(folder).catch(() => undefined);
+  return lock;
 }
 
 /** Removes the states of a training that has finished in another process. @throws as `claimStates` */

@@ -1,6 +1,6 @@
 // The guard of all outputs. Before a command does any work, it finds the files that the outputs would replace, and
-// refuses if one of them is an input or a model. Local files are compared by inode, so links and redirections hide
-// nothing. Which other files a folder of results may hold is decided by its writer.
+// refuses if one of them is an input, a model, or a file of the user's that was not named as the output. Local files are
+// compared by inode, so links and redirections hide nothing. Which other files a folder of results may hold is decided by its writer.
 import { fstatSync, type BigIntStats } from 'node:fs';
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix, resolve, sep } from 'node:path';
@@ -8,6 +8,7 @@ import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { isAddress, isS3, redactAddress, type RemoteFiles } from '../../base/files/address.ts';
+import { isOwnResult } from '../../base/files/own-signatures.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { hasModelName, identifyModelFile } from '../../models/store/model-signatures.ts';
 import { groupJobPaths } from '../read/job-files.ts';
@@ -182,19 +183,35 @@ async function checkNames(output: WithPath<Output>, uses: FileUses): Promise<voi
   if (await hasFile(dirname(output.path), basename(output.path))) refuseModel(output);
 }
 
-/** @throws ERR_CONFIG if an output would replace an input, a model, or another output */
+/** The user names the folder of a profile, but not its files. @throws ERR_CONFIG */
+async function protectForeignFiles(output: WithPath<Output>): Promise<void> {
+  if (output.isDefault !== true && output.folder !== 'profile') return;
+  for (const path of await listEntries(output)) {
+    const stats = await statPath(path);
+    if (stats === undefined || (output.folder !== undefined && path === output.path)) continue;
+    if (stats.isDirectory() && /^host-\d+$/.test(basename(path)))
+      await protectForeignFiles({ ...output, path });
+    else if (!stats.isFile() || !isOwnResult(path)) {
+      const problem = `would overwrite ${output.folder ? `${path}, which` : 'a file that'} is not from Perpetuum`;
+      refuse(output, problem, 'choose another name, or move that file');
+    }
+  }
+}
+
+/** @throws ERR_CONFIG if an output would replace an input, a model, another output, or a file that it does not name */
 export async function guardOutputs(uses: FileUses): Promise<void> {
   const isLocal = ({ path }: WithPath<FileUse>) => !isAddress(path);
   const outputs = uses.outputs.filter(hasPath);
   for (const output of outputs) await checkNames(output, uses);
   const replaced = (await Promise.all(outputs.filter(isLocal).map(listReplaced))).flat();
-  if (replaced.length === 0) return;
   const inputs = uses.inputs.filter(hasPath).filter(isLocal);
-  await protectInputs([...inputs, ...(await listPrograms(inputs, replaced))], replaced);
+  if (replaced.length > 0)
+    await protectInputs([...inputs, ...(await listPrograms(inputs, replaced))], replaced);
   for (const { path, output } of replaced) {
     const kind = output.folder === undefined ? identifyModelFile(path) : undefined;
     if (kind === 'model' || (kind === 'export' && !output.isExport)) refuseModel(output);
   }
+  for (const output of outputs.filter(isLocal)) await protectForeignFiles(output);
 }
 
 function listJobInputs(job: Job): readonly FileUse[] {

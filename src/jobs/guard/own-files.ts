@@ -33,8 +33,14 @@ export type FileUse = {
   readonly folder?: keyof typeof namesByFolder | undefined;
 };
 
-/** `option` names it in messages. `isExport`: a model for another program, which may replace an earlier export. */
-export type Output = FileUse & { readonly option: Message; readonly isExport?: boolean };
+export type Output = FileUse & {
+  /** Names it in messages. */
+  readonly option: Message;
+  /** A model for another program, which may replace an earlier export. */
+  readonly isExport?: boolean;
+  /** The user has not given its name, so it may replace only an earlier result. */
+  readonly isDefault?: boolean | undefined;
+};
 
 function listTrainingOutputs(job: TrainJob): readonly Output[] {
   const { page } = job.options;
@@ -67,7 +73,7 @@ export function listJobOutputs(job: Job): readonly Output[] {
     case 'map':
       return [
         { option: msg`--out`, path: job.rows?.file },
-        { option: msg`--page`, path: job.page.file },
+        { option: msg`--page`, path: job.page.file, isDefault: job.page.isDefault },
       ];
     case 'explain':
       return [

@@ -16,8 +16,9 @@ export async function findFinishedModel({ out, fallbackOut, launch }: TrainJob) 
 }
 
 /** Removes the locks, states and unfinished model that a lost rank 0 has left. A failure is ignored, since the model is saved. */
-export async function cleanUpFinishedJob({ checkpoint }: TrainJob, out: string): Promise<void> {
-  if (checkpoint) await removeUnfinishedModel(checkpoint.directory, out);
+export async function cleanUpFinishedJob(job: TrainJob, out: string): Promise<void> {
+  const { checkpoint } = job;
+  await removeUnfinishedModel(job, out);
   await Promise.allSettled([
     reserveFolder(out).then((folder) => folder.release()),
     checkpoint && discardStates(checkpoint.directory),

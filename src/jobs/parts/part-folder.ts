@@ -1,6 +1,6 @@
 // The output folder of predict and recommend, on a shared disk or in a bucket. Every run has a random id:
 //
-//   rank 0      writes _started-perpetuum-ID; removes what failed runs have left
+//   rank 0      locks the folder; writes _started-perpetuum-ID; removes what failed runs have left
 //   each host   writes part-BATCH-RANK-perpetuum-ID.EXT, each atomically
 //   rank 0      checks that the folder has these parts, and removes all others; removes _started-…; writes _SUCCESS
 //
@@ -12,16 +12,17 @@
 //   rank 0      replaces the log by one for the new parts: the commit. It goes on as above, and removes the log
 //
 // A run never reuses the parts of another, so it may follow a killed one with any hosts, model and input. Its files are
-// recognized by their names, and no others are removed. Of two runs at the same time, the earlier one fails.
+// recognized by their names, and no others are removed. A bucket has no lock: of two runs there, the earlier one fails.
 import { randomBytes } from 'node:crypto';
 import { attempt } from '../../base/attempt.ts';
 import { broadcast, collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { isAddress } from '../../base/files/address.ts';
-import { makeFolder } from '../../base/files/atomic-file.ts';
-import { toWriteError } from '../../base/files/failure.ts';
+import type { Lock } from '../../base/files/lock.ts';
+import { lockFolder, resultLockName } from '../../base/files/locked-folder.ts';
 import { parseOutputName } from '../../base/files/output-formats.ts';
+import { readPermissions, type Permissions } from '../../base/files/permissions.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import type { World } from '../../base/world.ts';
 import { requireBucket } from '../../data/remote/folder.ts';
@@ -46,6 +47,8 @@ type FolderRun = {
   readonly started: string;
   readonly world: World;
   readonly hooks: JobHooks;
+  /** Those of the earlier result, for its parts and for its markers. */
+  readonly permissions: Partial<Record<'parts' | 'markers', Permissions>>;
 };
 
 const SUCCESS = '_SUCCESS';
@@ -55,9 +58,15 @@ const isOwn = (name: string) => namesByFolder.parts.test(name);
 
 const toStagedName = (part: string) => part.replace(/^part(-[^.]+).*/, '.staged$1');
 
-const writeText = ({ out, hooks }: FolderRun, name: string, text = '') =>
-  withOutput(out + name, hooks, async (write) =>
-    text === '' ? undefined : write(Buffer.from(text)),
+const writeText = ({ out, hooks, permissions }: FolderRun, name: string, text = '') =>
+  withOutput(
+    out + name,
+    hooks,
+    async (write) => (text === '' ? undefined : write(Buffer.from(text))),
+    {
+      permissions: permissions.markers,
+      isEntry: true,
+    },
   );
 
 const writeLog = (run: FolderRun, log: Record<'added' | 'removed', readonly string[]>) =>
@@ -66,13 +75,8 @@ const writeLog = (run: FolderRun, log: Record<'added' | 'removed', readonly stri
 const onRankZero = (world: World, step: () => Promise<void>) =>
   collective(world, 'output folder', async () => world.rank === 0 && step());
 
-/** Creates the folder. @throws ERR_CONFIG if it has other files that a reader would take for parts of the result */
-async function prepareFolder(out: string): Promise<void> {
-  if (isAddress(out)) requireBucket(out);
-  else
-    await makeFolder(out).catch((cause: unknown) =>
-      Promise.reject(toWriteError(msg`--out ${out}`, cause)),
-    );
+/** @throws ERR_CONFIG if the folder has other files that a reader would take for parts of the result */
+async function checkFolder(out: string): Promise<void> {
   const names = await listNames(out);
   const isForeign = (name: string) =>
     name === SUCCESS ? !names.some(isOwn) : !isOwn(name) && !/^[._]/.test(name);
@@ -80,6 +84,24 @@ async function prepareFolder(out: string): Promise<void> {
   if (foreign.length === 0) return;
   const rule = msg`--out ${out} has files that are not from predict or recommend: ${formatTruncatedList(foreign)}`;
   throw new SystemError('ERR_CONFIG', msg`${rule}\nchoose an empty folder, or remove them`);
+}
+
+/** Creates, checks and locks the folder. @throws ERR_CONFIG, ERR_LIMIT */
+async function claimFolder(out: string): Promise<Lock | undefined> {
+  const check = () => checkFolder(out);
+  if (!isAddress(out))
+    return lockFolder(out, { what: msg`--out ${out}`, lockName: resultLockName, check });
+  requireBucket(out);
+  await check();
+  return undefined;
+}
+
+async function readResultPermissions(out: string): Promise<FolderRun['permissions']> {
+  const names = isAddress(out) ? [] : await listNames(out);
+  const paths = names.filter((name) => /^part-/.test(name)).map((name) => out + name);
+  const parts = await readPermissions(paths);
+  const markers = parts && ((await readPermissions([out + SUCCESS, out + COMMIT_LOG])) ?? parts);
+  return parts && markers ? { parts, markers } : {};
 }
 
 /** The names in the folder, except the run's marker and `files`. @throws ERR_CONFIG if one of these is missing */
@@ -105,20 +127,20 @@ async function findResult(out: string, names: ReadonlySet<string>): Promise<read
   throw new SystemError('ERR_CONFIG', msg`${rule}\ncheck its permissions, or empty the folder`);
 }
 
-/** A bucket renames a file by copying it, which needs the permission to read. */
-async function canRename({ out, started, hooks }: FolderRun): Promise<boolean> {
-  if (!isAddress(out) || (await readText(out, started)) !== undefined) return true;
-  const text = msg`--out ${out} cannot be read, so its earlier result is removed now\ngrant s3:GetObject to keep it until the new one is complete`;
-  hooks.onEvent({ kind: 'warning', text });
-  return false;
+/** A bucket renames a file by copying it. @throws ERR_CONFIG without the permission to read */
+async function checkCanRename({ out, started }: FolderRun): Promise<void> {
+  if (!isAddress(out) || (await readText(out, started)) !== undefined) return;
+  await removeNames(out, [started]);
+  const rule = msg`--out ${out} cannot be read, so its earlier result cannot be kept until the new one is complete`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\ngrant s3:GetObject, or choose an empty folder`);
 }
 
 /** Leaves only the last complete result, also if a run was killed while it swapped the results. Returns its parts. */
 async function restoreResult(run: FolderRun): Promise<readonly string[]> {
   const { out } = run;
   const names = await listOthers(run, []);
-  const found = await findResult(out, names);
-  const parts = new Set(found.length > 0 && (await canRename(run)) ? found : []);
+  const parts = new Set(await findResult(out, names));
+  if (parts.size > 0) await checkCanRename(run);
   const removeIfPresent = (name: string) => removeNames(out, names.has(name) ? [name] : []);
   if (parts.size === 0) for (const name of [COMMIT_LOG, SUCCESS]) await removeIfPresent(name);
   await removeNames(
@@ -182,19 +204,19 @@ function chooseExtension(job: FolderJob): string {
 
 const pad = (index: number, digits: number) => String(index).padStart(digits, '0');
 
-/** Runs `body` on all hosts, and makes its parts the folder's result if it succeeds on all. */
-export async function withPartFolder<T>(
+async function writeParts<T>(
   job: FolderJob,
-  { world, hooks }: { readonly world: World; readonly hooks: JobHooks },
+  { world, hooks }: Pick<FolderRun, 'world' | 'hooks'>,
   body: (folder: PartFolder) => Promise<T>,
 ): Promise<T> {
   const { out } = job;
   const { rank } = world;
-  await onRankZero(world, () => prepareFolder(out));
-  const [id] = await collective(world, 'run id', (comm) =>
-    comm.allGather(`perpetuum-${randomBytes(6).toString('hex')}`),
-  );
-  const run = { out, started: `_started-${id}`, world, hooks };
+  const { id, permissions } = await broadcast(world, async () => ({
+    id: `perpetuum-${randomBytes(6).toString('hex')}`,
+    permissions: await readResultPermissions(out),
+  }));
+  const run = { out, started: `_started-${id}`, world, hooks, permissions };
+  const asPart = { permissions: permissions.parts, isEntry: true };
   let previous: readonly string[] | undefined;
   const start = async () => {
     await collective(world, 'first rows', () => Promise.resolve());
@@ -213,8 +235,8 @@ export async function withPartFolder<T>(
     async writePart(batch, write) {
       const name = `part-${pad(batch, 6)}-${pad(rank, 4)}-${id}.${chooseExtension(job)}`;
       const written = await (previous === undefined
-        ? withOutput(out + name, hooks, write, `${out}.${name}`)
-        : withOutput(out + toStagedName(name), hooks, write));
+        ? withOutput(out + name, hooks, write, { ...asPart, stagingPath: `${out}.${name}` })
+        : withOutput(out + toStagedName(name), hooks, write, asPart));
       names.push(name);
       return written;
     },
@@ -222,4 +244,19 @@ export async function withPartFolder<T>(
   await begin();
   await commit(run, names, previous);
   return result;
+}
+
+/** Runs `body` on all hosts, and makes its parts the folder's result if it succeeds on all. */
+export async function withPartFolder<T>(
+  job: FolderJob,
+  context: Pick<FolderRun, 'world' | 'hooks'>,
+  body: (folder: PartFolder) => Promise<T>,
+): Promise<T> {
+  let lock: Lock | undefined;
+  try {
+    await onRankZero(context.world, async () => void (lock = await claimFolder(job.out)));
+    return await writeParts(job, context, body);
+  } finally {
+    lock?.release();
+  }
 }

@@ -1,6 +1,6 @@
 // Saves the model of a training. If a run is asked to end, its model is saved before it is scored, because scoring may
 // take longer than a batch scheduler waits. If the write fails, the model stays in memory and the write is retried.
-// With a checkpoint, a model that was stopped early does not replace a finished one: see unfinished-model.ts.
+// A model that was stopped early does not replace a finished one: see unfinished-model.ts.
 //
 //   onTrained    the model is trained but not scored yet; it is saved at once if the run is asked to end
 //   tryInShares  on all hosts: if each has a copy of a large model, each hashes and writes a share
@@ -13,7 +13,6 @@ import type { EarlyEnd } from '../../base/signals.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
 import type { TrainedModel, TrainOutcome } from '../../models/core/model.ts';
 import { saveModel } from '#node/models/store/saved';
-import { reserveFolder, type ModelFolder } from '../../models/store/model-folder.ts';
 import { hashModel, isSavedInParts, type CardFields } from '../../models/store/weights.ts';
 import { isShardedModel } from '../../models/store/windows.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
@@ -90,27 +89,30 @@ type WriteRequest = {
 /** Returns a function that saves a model in `out`, or in a folder of its own if it must not replace the model there. */
 function createGuardedWriter(job: TrainJob, { host, world }: SaveContext, warn: Warn) {
   let isAnnounced = false;
+  /** The last folder that has got a model in place of `out`. */
+  let other: string | undefined;
+  const loadRules = () => import('#node-lazy/jobs/save/unfinished-model');
   return async (out: string, trained: TrainedModel, { training, writers }: WriteRequest) => {
     const card = { version: PERPETUUM_VERSION, options: job.options, training, world: writers };
-    const save = (folder: string) => saveModel(folder, host.arena, trained, card);
-    const states = job.checkpoint?.directory;
-    if (states === undefined) return { modelHash: await save(out), out };
-    const unfinished = await import('#node-lazy/jobs/save/unfinished-model');
-    let reserved: Pick<ModelFolder, 'release'> | undefined;
+    let release: (() => void) | undefined;
     // Only rank 0 knows whether the training was stopped early.
     const folder = await broadcast(writers ?? singleHostWorld(host.threads), async () => {
       if (training.stoppedEarly === undefined) return out;
-      const chosen = await unfinished.chooseUnfinishedFolder(states, out);
-      if (chosen !== out) reserved = await reserveFolder(chosen);
-      return chosen;
+      const reserved = await (await loadRules()).reserveUnfinishedFolder(job, out);
+      release = reserved?.release;
+      return reserved?.path ?? out;
     });
-    const modelHash = await save(folder).finally(() => reserved?.release());
-    if (folder === out) {
-      if (world.rank === 0) await unfinished.removeUnfinishedModel(states, out);
-    } else if (!isAnnounced && host.endedBy !== undefined) {
+    const saving = saveModel(folder, host.arena, trained, { ...card, permissionsFrom: out });
+    const modelHash = await saving.finally(() => release?.());
+    if (folder !== out) {
+      other = folder;
       // A training that was complete when the request came may still replace the model, once it is scored.
-      isAnnounced = true;
-      warn(unfinished.formatUnfinishedNote(states, out));
+      if (!isAnnounced && host.endedBy !== undefined) {
+        isAnnounced = true;
+        warn((await loadRules()).formatUnfinishedNote(job, out, folder));
+      }
+    } else if (world.rank === 0 && (job.checkpoint ?? other) !== undefined) {
+      await (await loadRules()).removeUnfinishedModel(job, out, other);
     }
     return { modelHash, out: folder };
   };

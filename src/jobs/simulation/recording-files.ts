@@ -8,7 +8,8 @@ import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { requireLocalPath } from '../../base/files/address.ts';
 import { toWriteError } from '../../base/files/failure.ts';
-import { makeFolder, writeFilesAtomic } from '#node/base/files/atomic-file';
+import { makeFolder } from '#node/base/files/atomic-file';
+import { replaceFiles } from '#node/base/files/staged-folder';
 import type { RunRecording } from '../../engine/runtime/record/run-recording.ts';
 
 declare const PERPETUUM_VERSION: string;
@@ -101,14 +102,8 @@ export async function saveRecording<Job>(
     sha256: sha256(bytes),
   };
   const folder = join(resolve(directory), `host-${header.rank}`);
-  const what = msg`--record ${directory}`;
-  await makeFolder(folder).catch((cause: unknown) => {
-    throw toWriteError(what, cause);
-  });
-  await writeFilesAtomic(what, [
-    [join(folder, 'record.bin'), [bytes]],
-    [join(folder, 'record.json'), [`${JSON.stringify(saved, null, 2)}\n`]],
-  ]);
+  const files = { 'record.bin': bytes, 'record.json': `${JSON.stringify(saved, null, 2)}\n` };
+  await replaceFiles(folder, files, { what: msg`--record ${directory}` });
 }
 
 async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {

@@ -2,7 +2,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { isAddress } from '../../base/files/address.ts';
-import { openAtomicFile, type AtomicFile } from '../../base/files/atomic-file.ts';
+import { openAtomicFile, type AtomicFile, type FileOptions } from '../../base/files/atomic-file.ts';
 import type { JobHooks } from '../job.ts';
 import type { ByteSink } from './table-writer.ts';
 import { nextTurn } from '../../base/next-turn.ts';
@@ -22,21 +22,24 @@ const createStdoutSink = (hooks: JobHooks): Sink => ({
   discard: () => Promise.resolve(),
 });
 
-async function openFile(out: string, stagingPath: string | undefined): Promise<Sink> {
+/** `stagingPath`: names the unfinished file. */
+type OutputOptions = FileOptions & { readonly stagingPath?: string };
+
+async function openFile(out: string, { stagingPath, ...options }: OutputOptions): Promise<Sink> {
   if (isAddress(out)) return (await import('../../data/remote/upload.ts')).openUpload(out);
-  const file = await openAtomicFile(stagingPath ?? out, msg`--out ${out}`);
+  const file = await openAtomicFile(stagingPath ?? out, msg`--out ${out}`, options);
   return stagingPath === undefined ? file : { ...file, finish: () => file.finish(out) };
 }
 
-/** Runs `body`, which passes its bytes to the file `out` or to standard output. `stagingPath`: names the unfinished file. */
+/** Runs `body`, which passes its bytes to the file `out` or to standard output. */
 export async function withOutput<T>(
   out: string | undefined,
   hooks: JobHooks,
   body: (write: ByteSink) => Promise<T>,
-  stagingPath?: string,
+  options: OutputOptions = {},
 ): Promise<T> {
   // Opened before any input is read, so that a bad path fails at once.
-  const sink = out === undefined ? createStdoutSink(hooks) : await openFile(out, stagingPath);
+  const sink = out === undefined ? createStdoutSink(hooks) : await openFile(out, options);
   try {
     const result = await body(async (bytes) => {
       await sink.write(bytes);

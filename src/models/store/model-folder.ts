@@ -1,8 +1,7 @@
 // The folder of a saved model. It is checked before the training, which may take hours, and stays reserved for one
 // run until the run ends.
-import { rmdirSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { formatTruncatedList } from '../../base/lists.ts';
 import { dropSystemFiles } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -10,13 +9,10 @@ import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { isAddress } from '../../base/files/address.ts';
 import { toWriteError } from '../../base/files/failure.ts';
-import {
-  makeFolder,
-  onEarlyExit,
-  openAtomicFile,
-  type AtomicFile,
-} from '../../base/files/atomic-file.ts';
-import { readLockRunId, acquireLock, type LockHolder } from '../../base/files/lock.ts';
+import { makeFolder, openAtomicFile, type AtomicFile } from '../../base/files/atomic-file.ts';
+import { readLockRunId } from '../../base/files/lock.ts';
+import { lockFolder, removeCreatedFolders } from '../../base/files/locked-folder.ts';
+import { readPermissions, type Permissions } from '../../base/files/permissions.ts';
 import { isTempName } from '../../base/files/temp-name.ts';
 import { isForeignCard, type ModelCard } from './card.ts';
 import type { HostGroup } from './host-group.ts';
@@ -38,9 +34,16 @@ export type ModelDestination = WeightsDestination & {
 };
 
 /** A local folder as destination. `what`: the folder as the user named it, for error messages. */
-export const folderDestination = (directory: string, what: Message): WeightsDestination => ({
+export const folderDestination = (
+  directory: string,
+  what: Message,
+  permissions?: Permissions,
+): WeightsDestination => ({
   async open() {
-    const file = await openAtomicFile(join(directory, 'weights'), what);
+    const file = await openAtomicFile(join(directory, 'weights'), what, {
+      permissions,
+      isEntry: true,
+    });
     return { ...file, finish: (name) => file.finish(join(directory, name)) };
   },
 });
@@ -59,12 +62,29 @@ export const nullDestination: WeightsDestination = {
 export const pendingWeightsName = (modelHash: string) =>
   `weights-${modelHash.slice(0, 16)}.safetensors`;
 
-/** Files that a killed run has left behind. */
-export const isLeftover = (name: string) =>
-  /^weights-[0-9a-f]{16}\.safetensors$/.test(name) || isTempName(name);
+const isWeights = (name: string) => /^weights(-[0-9a-f]{16})?\.safetensors$/.test(name);
 
-/** True for this library's own files: leftovers and locks. The checkpoint lock may be in the same folder. */
+/** Files that a killed save has left behind. */
+export const isLeftover = (name: string) =>
+  /^weights-[0-9a-f]{16}\.safetensors$/.test(name) ||
+  (isTempName(name) && /^(model\.json|weights((-[0-9a-f]{16})?\.safetensors)?)\.new-/.test(name));
+
+/** True for leftovers and locks. The checkpoint lock may be in the same folder. */
 const isOurs = (name: string) => isLeftover(name) || name.replace(/^\./, '').startsWith(lockName);
+
+/** True for every file that a save may put into the folder of a model. */
+export const isModelFile = (name: string) => name === cardName || isWeights(name) || isOurs(name);
+
+/** The permissions for the files of a model that takes the place of those in `folders`. Weights have changing names. */
+export async function readModelPermissions(folders: readonly string[]) {
+  const read = async (isWanted: (name: string) => boolean) => {
+    const list = async (folder: string) =>
+      (await readdir(folder).catch(() => [])).filter(isWanted).map((name) => join(folder, name));
+    return readPermissions((await Promise.all(folders.map(list))).flat());
+  };
+  const [card, weights] = [await read((name) => name === cardName), await read(isWeights)];
+  return { card: card ?? weights, weights: weights ?? card };
+}
 
 export type Reservation = {
   /** How long to wait for another run's lock. */
@@ -82,11 +102,15 @@ export async function checkUsable(
   entries: readonly string[],
   { isOwn, readCard }: Reservation & { readonly readCard: () => Promise<string> },
 ): Promise<void> {
-  const names = dropSystemFiles(entries).filter((name) => !isOurs(name) && !isOwn?.(name));
+  const names = dropSystemFiles(entries).filter(
+    (name) => !isOurs(name) && !isTempName(name) && !isOwn?.(name),
+  );
   const rule = msg`--out ${directory} must be a new directory or one with a saved model`;
   if (names.includes(cardName)) {
     const text = await readCard();
-    if (!isForeignCard(text)) return;
+    // What is not even JSON is a damaged card only beside weights, or if it begins like one.
+    const mayBeDamaged = entries.some(isWeights) || /^(\{\s*"format": \d+,\s*"model"|$)/.test(text);
+    if (!isForeignCard(text) && (mayBeDamaged || text.includes('"modelHash"'))) return;
     throw new SystemError('ERR_CONFIG', msg`${rule}; its ${cardName} belongs to another program`);
   }
   if (names.length === 0) return;
@@ -94,16 +118,6 @@ export async function checkUsable(
     'ERR_CONFIG',
     msg`${rule}; it has other files (${formatTruncatedList(names)})`,
   );
-}
-
-/** Removes `directory` and its parents while they are empty, up to and including the ancestor `first`. */
-function removeCreatedFolders(directory: string, first: string | undefined): void {
-  if (first === undefined) return;
-  try {
-    for (let path = directory; path.length >= first.length; path = dirname(path)) rmdirSync(path);
-  } catch {
-    // A folder that is not empty stays.
-  }
 }
 
 export type ModelFolder = {
@@ -124,18 +138,19 @@ export async function canSeeLock({ rank, comm }: HostGroup, path: string): Promi
   return rank === 0 || (holder !== null && holder === (await readLockRunId(path)));
 }
 
+async function checkFolder(directory: string, { isOwn }: Reservation): Promise<void> {
+  const readCard = () => readFile(join(directory, cardName), 'utf8');
+  await checkUsable(directory, await readdir(directory), { isOwn, readCard });
+}
+
 /** Makes the folder if it does not exist. @throws ERR_CONFIG, ERR_LIMIT when no model can be saved */
-export async function prepareFolder(
-  path: string,
-  { isOwn }: Reservation = reservations.get(resolve(path)) ?? {},
-): Promise<ModelFolder> {
+export async function prepareFolder(path: string): Promise<ModelFolder> {
   // Also removes the trailing slash that shell completion adds.
   const directory = resolve(path);
   let first: string | undefined;
   try {
     first = await makeFolder(directory);
-    const readCard = () => readFile(join(directory, cardName), 'utf8');
-    await checkUsable(directory, await readdir(directory), { isOwn, readCard });
+    await checkFolder(directory, reservations.get(directory) ?? {});
   } catch (cause) {
     removeCreatedFolders(directory, first);
     throw toWriteError(msg`--out ${path}`, cause);
@@ -143,50 +158,28 @@ export async function prepareFolder(
   return { directory, release: () => removeCreatedFolders(directory, first) };
 }
 
-function folderBusyError(path: string, { pid, machine }: Partial<LockHolder>): SystemError {
-  const who = pid === undefined ? 'another run' : `another run (process ${pid} on ${machine})`;
-  const next = 'wait for it to finish, or choose another folder';
-  return new SystemError(
-    'ERR_CONFIG',
-    msg`--out ${path}: ${who} is saving its model there\n${next}`,
-  );
-}
-
 /** Opens the folder and locks it until `release` is called. */
 export async function reserveFolder(
   path: string,
   reservation: Reservation = {},
 ): Promise<ModelFolder> {
-  const { waitMs = 0 } = reservation;
   if (isAddress(path))
     return (await import('#node-lazy/models/store/remote-model')).reserveAddress(path, reservation);
-  const pauseMs = limits.lockHeartbeatMs / 4;
-  const retry = () => reserveFolder(path, { ...reservation, waitMs: waitMs - pauseMs });
-  const folder = await prepareFolder(path, reservation);
-  try {
-    const lock = await acquireLock(join(folder.directory, lockName));
-    if (!('release' in lock)) {
-      if (waitMs <= 0) throw folderBusyError(path, lock);
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
-      return await retry();
-    }
-    const cancelCleanup = onEarlyExit(folder.release);
-    reservations.set(folder.directory, reservation);
-    return {
-      ...folder,
-      release() {
-        reservations.delete(folder.directory);
-        lock.release();
-        folder.release();
-        cancelCleanup();
-      },
-    };
-  } catch (cause) {
-    folder.release();
-    // A run that ends without a model removes the folder that it has made.
-    if ((cause as NodeJS.ErrnoException).code === 'ENOENT' && waitMs >= 0) return retry();
-    throw toWriteError(msg`--out ${path}`, cause);
-  }
+  const directory = resolve(path);
+  const lock = await lockFolder(directory, {
+    what: msg`--out ${path}`,
+    lockName,
+    waitMs: reservation.waitMs,
+    check: () => checkFolder(directory, reservation),
+  });
+  reservations.set(directory, reservation);
+  return {
+    directory,
+    release() {
+      reservations.delete(directory);
+      lock.release();
+    },
+  };
 }
 
 /**

@@ -14,7 +14,7 @@ import type { World } from '../../base/world.ts';
 import { closeFile, hashFile, type OpenFile } from './safetensors.ts';
 import { tensorBytes } from './tensors.ts';
 import { toWriteError } from '../../base/files/failure.ts';
-import { replaceFile, writeFileAtomic } from '../../base/files/atomic-file.ts';
+import { replaceFile, withAtomicFile } from '../../base/files/atomic-file.ts';
 import { isAddress } from '../../base/files/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
@@ -28,6 +28,7 @@ import {
   isLeftover,
   lockName,
   prepareFolder,
+  readModelPermissions,
   folderDestination,
   canSeeLock,
   weightsName,
@@ -56,7 +57,7 @@ async function removeStaleFiles(
 /** Calls `save` with the folder at `path`, or with undefined on hosts that do not see the folder of rank 0. */
 async function withFolder<T>(
   path: string,
-  group: HostGroup,
+  group: HostGroup & { readonly permissionsFrom?: string | undefined },
   save: (destination: ModelDestination | undefined) => Promise<T>,
 ): Promise<T> {
   const what = msg`--out ${path}`;
@@ -64,11 +65,13 @@ async function withFolder<T>(
     group.rank === 0 ? await prepareFolder(path) : toFolderHandle(path);
   const at = (name: string) => join(directory, name);
   const isVisible = await canSeeLock(group, at(lockName));
+  const permissions = await readModelPermissions([group.permissionsFrom ?? directory, directory]);
   const destination: ModelDestination = {
-    ...folderDestination(directory, what),
+    ...folderDestination(directory, what, permissions.weights),
     async complete(card, weights) {
       const { modelHash, parts } = weights;
-      await writeFileAtomic(at(cardName), what, [card]);
+      const options = { what, permissions: permissions.card, isEntry: true };
+      await withAtomicFile(at(cardName), options, (file) => file.write(card));
       // Renaming may fail while a reader has the old weights open. The new weights then keep their temporary name.
       const named = at(pendingWeightsName(modelHash));
       if (parts === undefined) await replaceFile(named, at(weightsName)).catch(() => undefined);
@@ -84,26 +87,29 @@ async function withFolder<T>(
   }
 }
 
+type SaveOptions = {
+  /** The hosts that save the model together, each with its shard or with a copy of the whole. All of them make the call. */
+  readonly world?: World | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** The folder of another model, which the new one must not be more readable than. */
+  readonly permissionsFrom?: string | undefined;
+};
+
 /**
- * Saves a model, replaces an older one at `path`, and returns the hash. `world`: the hosts that save it together, each
- * with its shard or with a copy of the whole. All of them call this function, and rank 0 gets the hash.
+ * Saves a model, replaces an older one at `path`, and returns the hash on rank 0.
  * @throws ERR_CONFIG, ERR_LIMIT or ERR_ABORTED, on all hosts; the older model then stays
  */
 export const saveModel = (
   path: string,
   arena: Arena,
   trained: TrainedModel,
-  {
-    world,
-    signal,
-    ...card
-  }: CardFields & { readonly world?: World | undefined; readonly signal?: AbortSignal | undefined },
+  { world, signal, permissionsFrom, ...card }: CardFields & SaveOptions,
 ): Promise<string> =>
   withHostGroup(arena, world, async (group) => {
     const withDestination = isAddress(path)
       ? (await import('./remote-model.ts')).withBucket
       : withFolder;
-    return withDestination(path, group, async (destination) => {
+    return withDestination(path, { ...group, permissionsFrom }, async (destination) => {
       const weights = await writeWeights(
         group,
         trained,

@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import { isDeepStrictEqual } from 'node:util';
 import { dropSystemFiles } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
-import { makeFolder } from '../../base/files/atomic-file.ts';
-import { acquireLock, type Lock } from '../../base/files/lock.ts';
+import type { Lock } from '../../base/files/lock.ts';
+import { lockFolder } from '../../base/files/locked-folder.ts';
 import { createOwnFileTest, namesByFolder } from '../../jobs/guard/own-files.ts';
 import type { RunStartLine } from './log-line.ts';
 import { cardName, createRunStartLine, lockName, readCard, type RunInfo } from './run-card.ts';
@@ -103,10 +103,12 @@ export async function claimLogFolder(
   claim: LogClaim,
 ): Promise<{ readonly lock: Lock; readonly isRepeated: boolean }> {
   const { directory, rank } = claim;
-  await makeFolder(directory);
-  const isRepeated = await checkFolder(claim);
-  const lock = await acquireLock(join(directory, rank === 0 ? lockName : `${lockName}.${rank}`));
-  if (!('release' in lock)) throw refuse(directory, [lockName]);
+  let isRepeated = false;
+  const lock = await lockFolder(directory, {
+    what: `--log ${directory}`,
+    lockName: rank === 0 ? lockName : `${lockName}.${rank}`,
+    check: async () => (isRepeated = await checkFolder(claim)),
+  });
   await archiveEvents(claim).catch((cause: unknown) => {
     lock.release();
     throw cause;

@@ -2,11 +2,16 @@
 // the time went.
 //
 //   hosts ── ThreadProfile × threads ──▶ launcher ──▶ collector ──▶ DIR/index.html, .cpuprofile, …
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { toWriteError } from '../../base/files/failure.ts';
-import { makeFolder, writeFileAtomic } from '../../base/files/atomic-file.ts';
+import { makeFolder } from '../../base/files/atomic-file.ts';
+import { isOwnResult } from '../../base/files/own-signatures.ts';
+import { replaceFiles } from '../../base/files/staged-folder.ts';
+import { findUnfinishedFolder } from '../../base/files/unfinished-path.ts';
 import type { Watcher } from '../../jobs/launcher/watcher.ts';
 import { reportCaptures } from './capture-report.ts';
+import { captureFileName } from './custom/capture-file.ts';
 import { toCpuProfile } from './files/cpuprofile.ts';
 import { toSpeedscope } from './files/speedscope.ts';
 import { profilePage } from './html.ts';
@@ -33,23 +38,28 @@ type CollectorOptions = {
   readonly warn: (text: string) => void;
 };
 
-async function writeFiles(
-  { directory, hosts, model }: CollectorOptions,
+/** The files by name, the page last. */
+function renderFiles(
+  { hosts, model }: CollectorOptions,
   profile: Profile,
   threads: readonly RankProfile[],
-): Promise<void> {
+) {
   const tracks = buildTracks(threads, hosts);
   const exporter = `perpetuum ${PERPETUUM_VERSION}`;
-  const files = {
-    [pageName]: profilePage({ model, profile, tracks }),
+  return {
     'threads.cpuprofile': JSON.stringify(toCpuProfile(tracks)),
     'threads.speedscope.json': JSON.stringify(toSpeedscope(tracks, model, exporter)),
+    [pageName]: profilePage({ model, profile, tracks }),
   };
-  const written = Object.entries(files).map(([name, text]) => {
-    const path = join(directory, name);
-    return writeFileAtomic(path, path, [text]);
-  });
-  await Promise.all(written);
+}
+
+/** The folder for the profile of a run that did not finish: a subfolder, if `directory` has a profile already. */
+async function chooseUnfinishedFolder({ directory, warn }: CollectorOptions): Promise<string> {
+  if (!existsSync(join(directory, pageName))) return directory;
+  const mayReuse = (folder: string) => isOwnResult(join(folder, pageName));
+  const folder = await findUnfinishedFolder(directory, { isInside: true, mayReuse });
+  warn(`${directory} keeps its profile; that of the unfinished run is saved in ${folder}`);
+  return folder;
 }
 
 function buildProfile(
@@ -87,16 +97,23 @@ export async function createProfileCollector(options: CollectorOptions): Promise
       threads.push(resolveSources({ ...event, waits, rank }, resolveFrame));
     },
     fault: () => undefined,
-    async end() {
+    async end({ exitCode }) {
       if (threads.length === 0) return warn('no profile: the run did not finish');
       const profile = buildProfile(threads, hosts, machine);
       const captures = threads.flatMap((thread) => thread.captures ?? []);
-      const { text, saved } = reportCaptures(captures, directory);
+      const folder = exitCode === 0 ? directory : await chooseUnfinishedFolder(options);
+      const { text, saved } = reportCaptures(captures, folder);
       const capture = saved && { capture: { file: saved.file, command: saved.command } };
-      const page = `Flame graph: ${join(directory, pageName)}\n`;
+      const page = `Flame graph: ${join(folder, pageName)}\n`;
       print(`${profileText(profile)}\n${page}${text}`, { ...profile, ...capture });
-      await writeFiles(options, { ...profile, ...capture }, threads);
-      if (saved) await writeFileAtomic(saved.file, saved.file, [saved.bytes]);
+      const files = {
+        ...(saved && { [captureFileName]: saved.bytes }),
+        ...renderFiles(options, { ...profile, ...capture }, threads),
+      };
+      await replaceFiles(folder, files, {
+        what: `--profile=${folder}`,
+        permissionsFrom: directory,
+      });
     },
   };
 }

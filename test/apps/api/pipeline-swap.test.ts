@@ -36,7 +36,8 @@ test('a save that is killed at any step leaves a whole pipeline, which the next 
     const { renameSync } = fs;
     fs.renameSync = (from, to) => {
       copies.push(join(folder, `${copies.length}`));
-      cpSync(out, copies.at(-1), { recursive: true });
+      // The lock of a killed process counts for nothing.
+      cpSync(out, copies.at(-1), { recursive: true, filter: (path) => !path.endsWith('.lock') });
       renameSync(from, to);
     };
     syncBuiltinESMExports();

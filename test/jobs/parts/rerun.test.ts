@@ -5,12 +5,11 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
-import { formatMessage } from '../../../src/base/message.ts';
 import { singleHostWorld } from '../../../src/base/world.ts';
 import { selectCommitted } from '../../../src/data/convert/commits.ts';
 import { isDataFile } from '../../../src/data/convert/part-names.ts';
 import { readTable } from '../../../src/index.ts';
-import type { JobEvent, PredictJob } from '../../../src/jobs/job.ts';
+import type { PredictJob } from '../../../src/jobs/job.ts';
 import { withPartFolder } from '../../../src/jobs/parts/part-folder.ts';
 import { perpetuum, withFolder } from '../../helpers/command.ts';
 import {
@@ -49,19 +48,15 @@ async function recordStates(server: FileServer, run: () => Promise<unknown>) {
   return [...states.values()];
 }
 
-/** Writes two parts, whose rows are `word`. Returns the warnings. */
-async function writeResult(out: string, word: string): Promise<readonly string[]> {
-  const warnings: string[] = [];
-  const onEvent = (event: JobEvent) =>
-    void (event.kind === 'warning' && warnings.push(formatMessage(event.text)));
-  const hooks = { signal: new AbortController().signal, onEvent };
+/** Writes two parts, whose rows are `word`. */
+async function writeResult(out: string, word: string): Promise<void> {
+  const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
   const job = { command: 'predict', as: 'csv', out } as PredictJob & { out: string };
   await withPartFolder(job, { world: singleHostWorld(1), hooks }, async (folder) => {
     await folder.begin();
     for (const batch of upTo(2))
       await folder.writePart(batch, (write) => write(Buffer.from(`word\n${word}\n`)));
   });
-  return warnings;
 }
 
 const formatResult = (word: string) => `word\n${word}\n${word}\n`;
@@ -177,14 +172,14 @@ test('a server that cannot copy gets the parts again', () =>
     assert.is(joinParts(listOutput(server)), formatResult('new'));
   }));
 
-test('without the permission to read, a rerun warns and replaces the result at once', () =>
+test('without the permission to read, a rerun is refused and leaves the result alone', () =>
   withBucket(async (server) => {
     await writeResult(bucket, 'old');
     server.fault = ({ method, path, headers }, response) =>
       ((method === 'GET' && path.startsWith(prefix)) || 'x-amz-copy-source' in headers) &&
       Boolean(response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>'));
-    assert.match((await writeResult(bucket, 'new')).join(), 's3:GetObject');
-    assert.is(joinParts(listOutput(server)), formatResult('new'));
+    assert.match(await writeResult(bucket, 'new').then(String, String), 's3:GetObject');
+    assert.is(joinParts(listOutput(server)), formatResult('old'));
   }));
 
 test.run();

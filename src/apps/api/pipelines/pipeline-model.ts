@@ -4,24 +4,14 @@
 //   step/           the transformer
 //   model/          the final model, or another pipeline
 //
-// A save writes these entries to a staging folder, and swaps them in one by one. From the moment that the old
-// pipeline.json leaves, the new pipeline is valid: readers look in both folders, and the next save finishes the swap.
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+// A save replaces these entries together: see pipeline-folder.ts.
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { dropSystemFiles } from '../../../base/files/system-files.ts';
+import { locateEntry } from '../../../base/files/staged-folder.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { attempt } from '../../../base/attempt.ts';
-import { requireLocalPath } from '../../../base/files/address.ts';
 import { pipelineCardName } from '../../../models/store/library-models.ts';
+import { partNames, pipelineLayout } from './pipeline-layout.ts';
 import type { RowOptions } from '../../../models/anywhere/row-model.ts';
 import { findBaseMargins } from '../inputs/base-margins.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
@@ -79,9 +69,6 @@ type CallOptions = AbortOptions & MarginOptions;
 const marginKeys = { baseMargin: true } as const;
 
 const format = 1;
-/** The parts are written here first, so that a failed save leaves the previous pipeline as it was. */
-const stagingName = '.pipeline.partial';
-const entryNames = ['step', 'model', pipelineCardName];
 
 export const readLabelColumn = (X: unknown, name: string) =>
   readValues(X as Data, name, 'y') as Steps<LabelList>;
@@ -292,15 +279,11 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     const { parts, card } = listPipelineParts(this);
     throwIfAborted(options.signal);
     const path = toPath(directory, 'save takes the path or URL of a folder');
-    const staging = prepareDirectory(path);
-    try {
+    const { savePipeline } = await import('#node-lazy/apps/api/pipelines/pipeline-folder');
+    await savePipeline(path, card, async (staging) => {
       for (const [name, part] of parts)
         await (part as PipelineModel).save(join(staging, name), options);
-      writeFileSync(join(staging, pipelineCardName), card);
-      swapEntries(path, staging, entryNames);
-    } finally {
-      rmSync(staging, { recursive: true, force: true });
-    }
+    });
   }
 }
 
@@ -324,72 +307,16 @@ export function listPipelineParts(pipeline: Pick<PipelineModel<never>, 'step' | 
   return { parts, card: `${JSON.stringify(card)}\n` };
 }
 
-/** Moves the old entries out and the new ones in, or restores the old ones. The last name leaves first, and arrives last. */
-function swapEntries(directory: string, staging: string, names: readonly string[]): void {
-  const old = names.toReversed().filter((name) => existsSync(join(directory, name)));
-  const moves = [
-    ...old.map((name) => [join(directory, name), join(staging, `old-${name}`)] as const),
-    ...names.map((name) => [join(staging, name), join(directory, name)] as const),
-  ];
-  let done = 0;
-  try {
-    for (; done < moves.length; done++) renameSync(...moves[done]!);
-  } catch (error) {
-    for (const [from, to] of moves.slice(0, done).reverse()) renameSync(to, from);
-    throw error;
-  }
-}
-
-/** True while a save swaps the entries, or if it was killed then. */
-const isSwapping = (directory: string) =>
-  !existsSync(join(directory, pipelineCardName)) &&
-  existsSync(join(directory, stagingName, pipelineCardName));
-
 /** The path of an entry of the pipeline in `directory`. */
-export function locatePipelineEntry(directory: string, name: string): string {
-  const staged = join(directory, stagingName, name);
-  return isSwapping(directory) && existsSync(staged) ? staged : join(directory, name);
-}
+export const locatePipelineEntry = (directory: string, name: string): string =>
+  locateEntry(directory, pipelineLayout, name);
 
 /** A text that changes whenever a save moves an entry of the pipeline. */
 export const readPipelineVersion = (directory: string): string =>
-  entryNames
+  [...partNames, pipelineCardName]
     .map((name) => attempt(() => statSync(join(directory, name))))
     .map((stats) => `${stats?.ino} ${stats?.ctimeMs}`)
     .join();
-
-/** Creates the directory, and returns the path to write the parts to. @throws ERR_CONFIG if it holds something else */
-function prepareDirectory(directory: string): string {
-  requireLocalPath(directory, `the pipeline ${directory}`, 'save it in a folder, and upload that');
-  try {
-    mkdirSync(directory, { recursive: true });
-  } catch (cause) {
-    if (cause instanceof SystemError) throw cause;
-    throw new SystemError(
-      'ERR_CONFIG',
-      `${directory} cannot be created: ${(cause as Error).message}`,
-    );
-  }
-  const names = dropSystemFiles(readdirSync(directory));
-  // Invalid JSON may be a damaged card.
-  const card = attempt(
-    () =>
-      JSON.parse(readFileSync(join(directory, pipelineCardName), 'utf8')) as Partial<PipelineCard>,
-  );
-  const isOurs =
-    names.includes(pipelineCardName) &&
-    (card ? typeof card.format === 'number' : names.includes('step'));
-  if (names.length > 0 && !isOurs && !names.includes(stagingName)) {
-    throw configError(`${directory} must be empty, or hold a pipeline to replace`, names[0]);
-  }
-  const staging = join(directory, stagingName);
-  if (isSwapping(directory)) {
-    const rest = entryNames.filter((name) => existsSync(join(staging, name)));
-    swapEntries(directory, staging, rest);
-  }
-  rmSync(staging, { recursive: true, force: true });
-  return staging;
-}
 
 /** The card of a saved pipeline; undefined if the directory holds none. @throws ERR_CHECKPOINT */
 export function readPipelineCard(directory: string): PipelineCard | undefined {

@@ -116,7 +116,7 @@ export const map = defineCommand({
       settings: pickExplicit(mapOptions, given),
       seed: options.randomState,
       show: options.show,
-      page: { file, title, command },
+      page: { file, title, command, isDefault: given['page'] === undefined },
       rows: parseRowOptions(options),
     } as const;
     return createJobRequest(given, job, [

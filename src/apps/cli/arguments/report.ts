@@ -13,8 +13,8 @@ import { deadline } from './train-options.ts';
 import { usageError } from './values.ts';
 
 export type ReportRequest = {
-  /** File of the page. */
-  readonly out: string;
+  /** File of the page; undefined if the user has not named it. */
+  readonly out: string | undefined;
   /** File for the numbers; undefined: none is written. */
   readonly data: string | undefined;
   readonly quick: boolean;
@@ -55,7 +55,7 @@ export const report = defineCommand({
   read(parsed) {
     const { words, context, given, options } = parsed;
     requireNoArguments(parsed, `write ${context} --out ${words[0]}`);
-    const { out = 'report.html', data, quick, only } = options;
+    const { out, data, quick, only } = options;
     if (data !== undefined && !/\.(csv|json)$/.test(data)) {
       throw usageError(
         `--data must end in .csv or .json, got "${data}"`,

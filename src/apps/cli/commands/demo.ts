@@ -4,6 +4,7 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { isOwnResult } from '../../../base/files/own-signatures.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { printableLines } from '../../../base/printable.ts';
 import type { ModelCard } from '../../../models/store/card.ts';
@@ -55,7 +56,7 @@ function checkDemoOutput(out: string): void {
     throw new SystemError('ERR_CONFIG', `${rule}\nuse perpetuum demo --out another-folder`);
   }
   const old = tryReadText(page);
-  if (old !== undefined && !old.includes(`<title>${title}</title>`)) {
+  if (old !== undefined && !(isOwnResult(page) && old.includes(`<title>${title}</title>`))) {
     const rule = `${page} already exists here, and the demo will not overwrite it`;
     throw new SystemError('ERR_CONFIG', `${rule}\nrun the demo in another folder`);
   }

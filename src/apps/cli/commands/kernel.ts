@@ -28,7 +28,11 @@ async function build(source: string): Promise<string | undefined> {
     return undefined;
   await guardOutputs({
     inputs: [{ path: source }],
-    outputs: Object.values(outputs).map((path) => ({ option: 'the output', path })),
+    outputs: Object.values(outputs).map((path) => ({
+      option: 'the output',
+      path,
+      isDefault: true,
+    })),
   });
   const asc = findCompiler(cwd);
   const compile = (variant: keyof typeof outputs) =>

@@ -1,16 +1,16 @@
 // perpetuum new: writes a project from the folder template/ of the package.
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { dropSystemFiles } from '../../../base/files/system-files.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { quoteForShell } from '../../../base/format.ts';
-import { toWriteError } from '../../../base/files/failure.ts';
+import { createResultLayout, replaceEntries } from '../../../base/files/staged-folder.ts';
 
 // This file lies in build/dist or build/test, two levels below the package in both cases.
 const packageFolder = fileURLToPath(new URL('../../', import.meta.url));
 const templateName = 'my-program';
+const manifestName = 'package.json';
 
 type Package = {
   readonly [field: string]: unknown;
@@ -73,41 +73,32 @@ function projectPackage(folder: string, templates: readonly string[]): Package {
 }
 
 /** @throws ERR_CONFIG if the folder is not empty */
-function checkEmptyFolder(path: string): void {
-  if (!existsSync(path)) return;
-  let entries: string[];
-  try {
-    entries = dropSystemFiles(readdirSync(path));
-  } catch (cause) {
-    throw new SystemError('ERR_CONFIG', `${path} is a file\npass a new folder`, {
-      cause,
-    });
-  }
+function checkEmptyFolder(path: string, entries: readonly string[]): void {
   if (entries.length === 0) return;
   const rule = `${path} must be empty or new, but contains ${entries.slice(0, 3).join(', ')}`;
   throw new SystemError('ERR_CONFIG', `${rule}\nchoose another folder`);
 }
 
 function writeFiles(
-  folder: string,
+  staging: string,
   templates: readonly string[],
-  { typescript }: ProjectOptions,
+  { folder, typescript }: ProjectOptions,
 ): void {
-  mkdirSync(folder, { recursive: true });
+  const at = (name: string) => join(staging, name);
   const readme = templates.map((template) => readFileSync(join(template, 'README.md'), 'utf8'));
-  for (const template of templates) cpSync(template, folder, { recursive: true });
+  const filter = (path: string) => basename(path) !== manifestName;
+  for (const template of templates) cpSync(template, staging, { recursive: true, filter });
   // The template has this file without its dot: npm would apply a real .gitignore when it packs the package.
-  renameSync(join(folder, 'gitignore'), join(folder, '.gitignore'));
-  writeFileSync(join(folder, 'README.md'), readme.join(''));
-  const manifest = JSON.stringify(projectPackage(folder, templates), null, 2);
-  writeFileSync(join(folder, 'package.json'), `${manifest}\n`);
+  renameSync(at('gitignore'), at('.gitignore'));
+  writeFileSync(at('README.md'), readme.join(''));
   const program = typescript ? 'program.ts' : 'program.js';
-  renameSync(join(folder, 'program.js'), join(folder, program));
-  for (const file of [program, 'README.md', 'package.json', 'program.test.js', 'train.js']) {
-    const text = readFileSync(join(folder, file), 'utf8');
-    const named = text.replaceAll(templateName, packageName(folder));
-    writeFileSync(join(folder, file), named.replaceAll('program.js', program));
-  }
+  renameSync(at('program.js'), at(program));
+  const fillIn = (text: string) =>
+    text.replaceAll(templateName, packageName(folder)).replaceAll('program.js', program);
+  for (const file of [program, 'README.md', 'program.test.js', 'train.js'])
+    writeFileSync(at(file), fillIn(readFileSync(at(file), 'utf8')));
+  const manifest = JSON.stringify(projectPackage(resolve(folder), templates), null, 2);
+  writeFileSync(at(manifestName), fillIn(`${manifest}\n`));
 }
 
 type ProjectOptions = {
@@ -117,16 +108,13 @@ type ProjectOptions = {
 };
 
 /** Writes the project, and returns the next steps. @throws ERR_CONFIG */
-export function writeProject(request: ProjectOptions): string {
+export async function writeProject(request: ProjectOptions): Promise<string> {
   const { folder, kernel, typescript } = request;
-  checkEmptyFolder(folder);
   const names = ['program', ...(kernel ? ['kernel'] : []), ...(typescript ? ['typescript'] : [])];
   const templates = names.map((name) => join(packageFolder, 'template', name));
-  try {
-    writeFiles(resolve(folder), templates, request);
-  } catch (cause) {
-    throw toWriteError(folder, cause);
-  }
+  const check = (entries: readonly string[]) => checkEmptyFolder(folder, entries);
+  const replacement = { what: folder, layout: createResultLayout(manifestName), check };
+  await replaceEntries(folder, replacement, (staging) => writeFiles(staging, templates, request));
   return [
     `Created a custom algorithm in ${folder}. Next steps:`,
     `  cd ${quoteForShell(folder)}`,

@@ -6,6 +6,7 @@ import { limits } from '../../../base/limits.ts';
 import { stopSignals, type StopSignal } from '../../../base/signals.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
+import { writeUnfinishedFile } from '../../../base/files/unfinished-path.ts';
 import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
 import { formatReportData } from '../../../tools/report/data.ts';
 import { figureNames } from '../../../tools/report/figure.ts';
@@ -82,7 +83,7 @@ function createStopController(deadlineMs: number) {
 
 function formatResult(
   figures: readonly FigureResult[],
-  { out, data, quiet }: ReportRequest,
+  { out, data, quiet }: ReportRequest & { readonly out: string },
 ): string {
   const lines = figures.map((figure) => {
     const reason = isError(figure.drawn) ? `\n  ${figure.drawn.message.split('\n')[0]}` : '';
@@ -94,11 +95,11 @@ function formatResult(
 
 /** @throws ERR_DATA, ERR_CONFIG */
 export async function runReport(request: ReportRequest, environment: Environment): Promise<number> {
-  const { quick, only, quiet, out, data, deadlineMs = limits.reportMs } = request;
+  const { quick, only, quiet, out = 'report.html', data, deadlineMs = limits.reportMs } = request;
   await guardOutputs({
     inputs: [],
     outputs: [
-      { option: '--out', path: out },
+      { option: '--out', path: out, isDefault: request.out === undefined },
       { option: '--data', path: data },
     ],
   });
@@ -128,10 +129,16 @@ export async function runReport(request: ReportRequest, environment: Environment
     runs,
     seconds: (performance.now() - startMs) / 1000,
   });
-  await writeFileAtomic(out, `--out ${out}`, [page]);
-  if (data !== undefined)
-    await writeFileAtomic(data, `--data ${data}`, [formatReportData(shown, data)]);
-  environment.streams.out.write(formatResult(shown, request));
+  const write = async (option: string, path: string, text: string) => {
+    if (stop.signal.aborted) return writeUnfinishedFile(path, `${option} ${path}`, text);
+    await writeFileAtomic(path, `${option} ${path}`, [text]);
+    return path;
+  };
+  const written = {
+    out: await write('--out', out, page),
+    data: data && (await write('--data', data, formatReportData(shown, data))),
+  };
+  environment.streams.out.write(formatResult(shown, { ...request, ...written }));
   if (stop.signal.aborted) {
     const rule = `the report timed out after ${deadlineMs / 1000} s`;
     const other = quick ? '' : ', or use --quick';

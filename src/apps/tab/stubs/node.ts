@@ -9,8 +9,11 @@ export const scanDensePoints = undefined;
 export const openGraph = undefined;
 export const sumOuterProducts = undefined;
 
-export const { makeFolder, openAtomicFile, writeFileAtomic, writeFilesAtomic } =
+export const { makeFolder, openAtomicFile, writeFileAtomic } =
   stubModule<typeof import('../../../base/files/atomic-file.ts')>();
+export const { replaceFiles } = stubModule<typeof import('../../../base/files/staged-folder.ts')>();
+export const { writeUnfinishedFile } =
+  stubModule<typeof import('../../../base/files/unfinished-path.ts')>();
 export const { mapToSource } = stubModule<typeof import('../../../base/files/source-map.ts')>();
 export const { readDocument, readFileBytes } =
   stubModule<typeof import('../../../data/convert/document.ts')>();

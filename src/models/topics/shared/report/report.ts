@@ -7,6 +7,7 @@ import { joinMessages, msg, splitLines } from '../../../../base/message.ts';
 import { collective } from '../../../../base/collective.ts';
 import { toWriteError } from '#node/base/files/failure';
 import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
+import { writeUnfinishedFile } from '#node/base/files/unfinished-path';
 import { text, type OptionValues } from '../../../core/options/options.ts';
 import type { Session } from '../../../core/model.ts';
 import type { PageData } from '../page/types.ts';
@@ -128,9 +129,13 @@ export async function writePage(
   try {
     await makeFolder(dirname(resolve(file)));
     const data = await addExcerpts(session, await buildPageData(session.host, source));
-    await writeFileAtomic(file, what, [topicsPage(data)]);
+    let page = file;
+    if (session.host.endedBy === undefined) await writeFileAtomic(file, what, [topicsPage(data)]);
+    else page = await writeUnfinishedFile(file, what, topicsPage(data));
+    if (page !== file)
+      session.warn(msg`${file} is kept; the page of the unfinished model is ${page}`);
     const quoted = data.documents.filter(([, , excerpt]) => excerpt !== undefined).length;
-    return { page: file, ...(quoted > 0 && { quoted }) };
+    return { page, ...(quoted > 0 && { quoted }) };
   } catch (cause) {
     session.warn(joinMessages(splitLines(getMessage(toWriteError(what, cause))), ': '));
     return {};
