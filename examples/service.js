@@ -56,8 +56,13 @@ export async function openService(folder, options = {}) {
   app.post('/predict', { schema: { body } }, (request) => {
     const row = request.body;
     const answer = answerFor(model, row);
-    for (const column of outOfRangeFeatures(model, row)) {
-      counts.outOfRange.set(column, (counts.outOfRange.get(column) ?? 0) + 1);
+    try {
+      for (const column of outOfRangeFeatures(model, row)) {
+        counts.outOfRange.set(column, (counts.outOfRange.get(column) ?? 0) + 1);
+      }
+    } catch (error) {
+      // An imported model has no ranges, but its predictions are valid.
+      request.log.warn(error);
     }
     counts.predictions += 1;
     return answer;

@@ -80,13 +80,12 @@ export type { AnyLabel, Label } from './apps/api/inputs/labels.ts';
 export type { AbortOptions } from './apps/api/options/abort-options.ts';
 export type { PredictOneOptions, PredictOptions } from './apps/api/options/predict-options.ts';
 export type { RowChecks } from './apps/api/fitted/strict.ts';
+export { jsonSchemaOf, type JsonSchema } from './apps/api/fitted/row-schema.ts';
 export {
-  jsonSchemaOf,
   outOfRangeFeatures,
   /** @deprecated Use `outOfRangeFeatures`. */
   outOfRangeFeatures as unusualCells,
-  type JsonSchema,
-} from './apps/api/fitted/row-schema.ts';
+} from './apps/api/fitted/out-of-range.ts';
 export type { PredictionInterval } from './models/anywhere/row-model.ts';
 export { clone } from './apps/api/estimators/clone.ts';
 export { load } from './apps/api/fitted/load.ts';

@@ -57,14 +57,13 @@ export function matchColumnNames(row: Row, { features, rewritten }: Schema): rea
   return modelNames.map((name, i) => names[positions[i]!] ?? name);
 }
 
-/** True if a cell has a category that the training data did not have. False for missing cells. */
-export function isUnknownCategory(categories: readonly string[], cell: Cell): boolean {
-  const text = String(cell ?? '')
-    .normalize('NFC')
-    .trim();
-  return (
-    !isMissing(text) &&
-    !categories.includes(text) &&
-    findCategory(indexCategories(categories), text) === undefined
-  );
+/** Returns a test for a cell whose category the training data did not have. It is false for missing cells. */
+export function createUnknownCategoryTest(categories: readonly string[]): (cell: Cell) => boolean {
+  const known = indexCategories(categories);
+  return (cell) => {
+    const text = String(cell ?? '')
+      .normalize('NFC')
+      .trim();
+    return !isMissing(text) && findCategory(known, text) === undefined;
+  };
 }

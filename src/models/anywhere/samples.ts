@@ -18,6 +18,7 @@ import {
   type SavedModel,
 } from './row-model.ts';
 import { readClassLabels } from './labels.ts';
+import { keyByPosition, nameByPosition } from './positions.ts';
 import { createRowEncoder } from './rows.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
@@ -39,14 +40,22 @@ type IntervalFactory<Facts> = (facts: Facts, tensors: Tensors) => IntervalFuncti
 export const hasNamedFeatures = (schema: Schema | undefined): schema is Schema =>
   schema?.features.every(({ name }) => name !== '') === true;
 
+/** For a table without a header, a list is the cells of a line, unless it is the model's encoded numbers. */
+export function toRowInput({ schema, features }: EncodingFacts, row: RowInput): RowInput {
+  if (schema?.named !== false || !Array.isArray(row)) return row;
+  const isEncoded = row.length === features && row.every((cell) => typeof cell === 'number');
+  return isEncoded ? row : (keyByPosition(row, schema) ?? row);
+}
+
 function createReader(
   facts: EncodingFacts,
   allowsNaN: boolean,
 ): (row: RowInput) => Float32Array | number[] {
   const { schema, features } = facts;
   const offsets = listOffsets(facts);
-  const read = hasNamedFeatures(schema) && createRowEncoder(schema, features);
-  return (row) => {
+  const read = schema && createRowEncoder(nameByPosition(schema), features);
+  return (given) => {
+    const row = toRowInput(facts, given);
     // The check is needed at run time, since a request may contain anything.
     const isObject = typeof row === 'object' && row !== null;
     if (isObject && read && !isNumberArray(row)) return read(row as Row);

@@ -1,22 +1,14 @@
-// Input validation for services: a JSON Schema of a model's rows, and a check for cells unlike the training data.
-import { findCellConverter } from '../../../data/cells/typed-values.ts';
-import {
-  readCell,
-  isNumberArray,
-  isUnknownCategory,
-  type Row,
-} from '../../../models/anywhere/cells.ts';
-import { createRowEncoder } from '../../../models/anywhere/rows.ts';
+// Input validation for services: a JSON Schema of a model's rows.
 import { configError } from '../../../base/errors.ts';
 import {
   sourceColumnName,
   uniqueBySourceColumn,
   type FeatureColumn,
+  type Schema,
 } from '../../../engine/dataset/schema.ts';
-import { isUnreadable } from './strict.ts';
+import { nameByPosition } from '../../../models/anywhere/positions.ts';
+import type { ColumnFacts, SharedFacts } from '../../../models/core/model/facts.ts';
 import { findFitted } from './fitted.ts';
-import { listOffsets } from '../../../data/offsets/saved.ts';
-import type { FeatureStats, ColumnFacts, SharedFacts } from '../../../models/core/model/facts.ts';
 
 type JsonType = 'array' | 'boolean' | 'null' | 'number' | 'object' | 'string';
 
@@ -44,10 +36,10 @@ export type JsonSchema = {
   readonly maxItems?: number;
 };
 
-type RowMetadata = SharedFacts & Pick<ColumnFacts, 'features'>;
+export type RowMetadata = SharedFacts & Pick<ColumnFacts, 'features'>;
 
 /** @throws ERR_CONFIG if the object is not a fitted model that takes rows */
-function readRowMetadata(model: object): RowMetadata {
+export function readRowMetadata(model: object): RowMetadata {
   const metadata = findFitted(model)?.facts;
   if (metadata !== undefined && typeof metadata.features === 'number')
     return metadata as RowMetadata;
@@ -91,18 +83,26 @@ function cellSchema(feature: FeatureColumn): JsonSchema {
   }
 }
 
+/** True if the model's numbers are the cells of a line without a header. */
+const isPlainMatrix = (schema: Schema): boolean =>
+  !schema.named &&
+  schema.leftOut.length === 0 &&
+  schema.features.every(({ kind, part, missing }) => kind === 'number' && !part && !missing);
+
 /**
- * The rows that a model takes, as a JSON Schema: for validators, and for OpenAPI 3.1. If the columns have no
- * names, a row is a list of numbers.
+ * The rows that a model takes, as a JSON Schema: for validators, and for OpenAPI 3.1. A row of a matrix is a list of
+ * numbers. The columns of another table without a header are named "0", "1" and so on.
  *
  *     app.post('/predict', { schema: { body: jsonSchemaOf(model) } }, …)
  */
 export function jsonSchemaOf(model: object): JsonSchema {
   const { features, schema } = readRowMetadata(model);
-  if (schema?.named !== true) {
+  if (schema === undefined || isPlainMatrix(schema)) {
     return { type: 'array', items: { type: 'number' }, minItems: features, maxItems: features };
   }
-  const columns = uniqueBySourceColumn(schema.features).filter(({ aside }) => aside !== true);
+  const columns = uniqueBySourceColumn(nameByPosition(schema).features).filter(
+    ({ aside }) => aside !== true,
+  );
   const names = columns.map(sourceColumnName);
   const nestedNames = names.filter((name) => name.includes('.'));
   return {
@@ -122,39 +122,4 @@ export function jsonSchemaOf(model: object): JsonSchema {
       })),
     }),
   };
-}
-
-/** Relative tolerance, since a column's minimum and maximum are saved with 7 digits. */
-const rounding = 1e-6;
-
-function isOutOfRange({ least, most }: FeatureStats, column: number, x: number): boolean {
-  const [low = -Infinity, high = Infinity] = [least[column], most[column]];
-  const margin = rounding * Math.max(Math.abs(low), Math.abs(high));
-  return x < low - margin || x > high + margin;
-}
-
-/**
- * Names the columns in which a row is unlike the training data: numbers and dates that are out of range or cannot be
- * parsed, and unknown categories. Missing values are ignored. If such cells become frequent, the data has drifted, and
- * the model may be wrong. Only linear models, SVMs, supervised trees, k-means and Gaussian mixtures store ranges.
- */
-export function outOfRangeFeatures(model: object, row: object): readonly string[] {
-  const metadata = readRowMetadata(model);
-  const { features, schema, seen } = metadata;
-  if (isNumberArray(row)) {
-    const shifted = Array.from(row);
-    for (const { column, offset } of listOffsets(metadata)) shifted[column]! -= offset;
-    const columns = Array.from({ length: features }, (_, column) => column);
-    return columns.filter((at) => seen && isOutOfRange(seen, at, shifted[at]!)).map(String);
-  }
-  if (schema?.named !== true) throw configError('the row must be a list of numbers', row);
-  const numbers = createRowEncoder(schema, features)(row as Row);
-  const unusual = schema.features.filter((feature) => {
-    if ('words' in feature || feature.part !== undefined || feature.aside) return false;
-    const cell = readCell(row as Row, feature.name, 'row', { convert: findCellConverter(schema) });
-    if ('categories' in feature) return isUnknownCategory(feature.categories, cell);
-    if (isUnreadable(feature, schema, cell)) return true;
-    return seen && isOutOfRange(seen, feature.to, numbers[feature.to]!);
-  });
-  return unusual.map(({ name }) => name);
 }

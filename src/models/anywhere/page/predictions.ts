@@ -10,7 +10,7 @@ import {
 } from '../../../engine/dataset/schema.ts';
 import { csvCell } from '../../../base/files/csv.ts';
 import { probabilityHeader } from '../../metrics/positive-class.ts';
-import { isUnknownCategory } from '../cells.ts';
+import { createUnknownCategoryTest } from '../cells.ts';
 import type { Prediction, RowModel } from '../row-model.ts';
 import type { Lines } from './read-table.ts';
 
@@ -90,10 +90,10 @@ export function findUnknownCategories(
       if (!('categories' in feature) || feature.part !== undefined) return [];
       const at = names.indexOf(feature.name);
       const counts = new Map<string, number>();
+      const isUnknown = createUnknownCategoryTest(feature.categories);
       for (const cells of rows) {
         const cell = (cells[at] ?? '').trim();
-        if (isUnknownCategory(feature.categories, cell))
-          counts.set(cell, (counts.get(cell) ?? 0) + 1);
+        if (isUnknown(cell)) counts.set(cell, (counts.get(cell) ?? 0) + 1);
       }
       return Array.from(counts, ([cell, count]) => ({ column: feature.name, cell, rows: count }));
     })

@@ -4,12 +4,13 @@ import type { ColumnOffset, ImageShape, Storage } from '../../../engine/dataset/
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import type { OperatingPoint } from '../../metrics/positive-class.ts';
 
+/** The minimum and the maximum of each column of the training data. */
+export type FeatureRanges = Readonly<Record<'least' | 'most', readonly number[]>>;
+
 /** Statistics of the training data. Each array has one value per column. */
-export type FeatureStats = {
+export type FeatureStats = FeatureRanges & {
   readonly means: readonly number[];
   readonly deviations: readonly number[];
-  readonly least: readonly number[];
-  readonly most: readonly number[];
   /** Per class: its share of the rows, and its column means. Absent for regression, wide data, and older models. */
   readonly classes?: readonly { readonly share: number; readonly means: readonly number[] }[];
 };
@@ -62,6 +63,8 @@ export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
   readonly baseMargin?: BaseMargin;
   /** Statistics of the training columns, for explanations and range checks. */
   readonly seen?: FeatureStats;
+  /** For range checks of a model without `seen`. */
+  readonly ranges?: FeatureRanges;
   /** The weight of the rows of all trainings so far. A warm start weighs its batch against it. */
   readonly seenWeight?: number;
   /** Ratings or texts are read by the type rules of version 0.1.0. */

@@ -1,0 +1,129 @@
+// Drift monitoring for services: finds the cells of a row that are unlike the training data.
+import { configError, SystemError } from '../../../base/errors.ts';
+import { findCellConverter } from '../../../data/cells/typed-values.ts';
+import type { Cell } from '../../../data/convert/tables/cells.ts';
+import { listOffsets } from '../../../data/offsets/saved.ts';
+import type { FeatureColumn, Schema } from '../../../engine/dataset/schema.ts';
+import {
+  createUnknownCategoryTest,
+  isNumberArray,
+  readCell,
+  type Row,
+} from '../../../models/anywhere/cells.ts';
+import { nameByPosition } from '../../../models/anywhere/positions.ts';
+import { createRowEncoder } from '../../../models/anywhere/rows.ts';
+import { toRowInput } from '../../../models/anywhere/samples.ts';
+import type { AnyFacts, FeatureRanges } from '../../../models/core/model/facts.ts';
+import { splitTargets } from '../../../models/core/save/targets.ts';
+import { isEnsemble, type EnsembleFacts } from '../../../models/ensemble/stored.ts';
+import { findFitted } from './fitted.ts';
+import { readRowMetadata, type RowMetadata } from './row-schema.ts';
+import { isUnreadable } from './strict.ts';
+
+type RangedModel = RowMetadata & { readonly ranges: FeatureRanges };
+
+/** Relative tolerance, since a column's minimum and maximum are saved with 7 digits. */
+const rounding = 1e-6;
+
+function isOutOfRange({ least, most }: FeatureRanges, column: number, x: number): boolean {
+  const [low = -Infinity, high = Infinity] = [least[column], most[column]];
+  const margin = rounding * Math.max(Math.abs(low), Math.abs(high));
+  return x < low - margin || x > high + margin;
+}
+
+/** The models that have ranges and read the rows themselves: this one, its members, or those of its targets. */
+function listRangedModels(saved: { model: string; facts: AnyFacts }): readonly RangedModel[] {
+  const { facts } = saved;
+  const ranges = facts.seen ?? facts.ranges;
+  if (ranges !== undefined) return [{ ...(facts as RowMetadata), ranges }];
+  if (isEnsemble(saved)) {
+    const members = (facts as EnsembleFacts).members.filter(({ inputs }) => inputs === undefined);
+    return members.flatMap(listRangedModels);
+  }
+  if (facts.targets === undefined) return [];
+  return splitTargets({ ...saved, tensors: [] }).flatMap(({ trained }) =>
+    listRangedModels(trained),
+  );
+}
+
+const isChecked = (feature: FeatureColumn) =>
+  !('words' in feature) && feature.part === undefined && !feature.aside;
+
+const hasRange = (feature: FeatureColumn) =>
+  isChecked(feature) && (feature.kind === 'number' || feature.kind === 'date');
+
+/** For each numeric column of one model, whether the row's value is out of range. */
+function createRangeCheck(model: RangedModel): (row: object) => ReadonlyMap<string, boolean> {
+  const { ranges, features } = model;
+  const schema = model.schema && nameByPosition(model.schema);
+  const encode = schema && createRowEncoder(schema, features);
+  const numeric = schema?.features.filter(hasRange) ?? [];
+  const offsets = listOffsets(model);
+  return (row) => {
+    if (!isNumberArray(row)) {
+      const x = encode!(row as Row);
+      return new Map(numeric.map(({ name, to }) => [name, isOutOfRange(ranges, to, x[to]!)]));
+    }
+    const x = Array.from(row);
+    for (const { column, offset } of offsets) x[column]! -= offset;
+    return new Map(x.map((value, column) => [`${column}`, isOutOfRange(ranges, column, value)]));
+  };
+}
+
+/** True for an unknown category, and for a number or date that cannot be parsed. */
+function createCellCheck(feature: FeatureColumn, schema: Schema): (cell: Cell) => boolean {
+  if ('words' in feature) return () => false;
+  if ('categories' in feature) return createUnknownCategoryTest(feature.categories);
+  return (cell) => isUnreadable(feature, schema, cell);
+}
+
+type RowCheck = (row: object) => readonly string[];
+
+/** @throws ERR_CONFIG if the model has numeric columns, but no ranges */
+function createRowCheck(model: object): RowCheck {
+  const metadata = readRowMetadata(model);
+  const schema = metadata.schema && nameByPosition(metadata.schema);
+  const rangeChecks = listRangedModels(findFitted(model)!).map(createRangeCheck);
+  if (rangeChecks.length === 0 && (schema?.features.some(hasRange) ?? true)) {
+    const rule = 'the model has no ranges of its training data, so drift cannot be detected';
+    const remedy = 'train it with this version, on a table or on a matrix of up to 5,000 columns';
+    throw new SystemError('ERR_CONFIG', `${rule}: ${remedy}`);
+  }
+  const cellChecks = (schema?.features ?? [])
+    .filter(isChecked)
+    .map((feature) => [feature.name, createCellCheck(feature, schema!)] as const);
+  const context = schema && { convert: findCellConverter(schema) };
+  return (given) => {
+    const row = toRowInput(metadata, given as Row) as object;
+    const isList = isNumberArray(row);
+    if (isList ? row.length !== metadata.features : schema === undefined)
+      throw configError(`the row must be a list of ${metadata.features} numbers`, row);
+    const odd = new Set(
+      (isList ? [] : cellChecks).flatMap(([name, isOdd]) =>
+        isOdd(readCell(row as Row, name, 'row', context)) ? [name] : [],
+      ),
+    );
+    const results = rangeChecks.map((check) => check(row));
+    // Each member of an ensemble may have seen only some of the rows.
+    const isOutside = (name: string) =>
+      results.some((result) => result.has(name)) &&
+      results.every((result) => result.get(name) !== false);
+    const names = isList
+      ? Array.from(row, (_, column) => `${column}`)
+      : cellChecks.map(([name]) => name);
+    return [...new Set(names)].filter((name) => odd.has(name) || isOutside(name));
+  };
+}
+
+const checks = new WeakMap<object, RowCheck>();
+
+/**
+ * Names the columns in which a row is unlike the training data: numbers and dates that are out of range or cannot be
+ * parsed, and unknown categories. Missing values are ignored. If such cells become frequent, the data has drifted, and
+ * the model may be wrong.
+ * @throws ERR_CONFIG for a model without the ranges of its training data, such as an imported one
+ */
+export function outOfRangeFeatures(model: object, row: object): readonly string[] {
+  if (!checks.has(model)) checks.set(model, createRowCheck(model));
+  return checks.get(model)!(row);
+}
