@@ -5,15 +5,15 @@
 //   2. number    the rows that are kept
 //   3. write     tallies, labels and ids; dense rows by column, or sparse rows by row
 import { EMPTY_FIELD, LARGE_NUMBER, OUTPUT_FULL, fail, finish, HEADER_LINES, countSkip } from './codes';
-import { increment, isMissingLabel } from './cells';
+import { increment, isMissingLabel, packLowercase } from './cells';
 import { COLUMN_BYTES, INSTANT_VALUES, countEntries, findLine, loadCells, loadValueType, locateEntry, locateRowEntry } from './columns';
 import { toLocalDays, extractDateParts } from './dates';
 import { storeLabel } from './labels';
 import { isFiniteF32, subtractOffset } from './number';
 import { loadPair, maxLane, minLane, sumLanes } from './pairs';
 import {
-  AS_DATE, AS_ID, AS_LABEL, AS_NUMBER_LABEL, AS_PART, AS_ROW, AS_SINCE, AS_TEXT, AS_WORDS, INCOMPLETE, MEANING, NOT_DATA,
-  ONE_HOT, ONLY_PLAIN, PLAN, SHIFTED, SKIP, UNLABELLED, UNREADABLE, ZONED, findZone, interpretText,
+  AS_DATE, AS_ID, AS_LABEL, AS_NUMBER_LABEL, AS_PART, AS_ROW, AS_SINCE, AS_TEXT, AS_WORDS, EVERY_TEXT, INCOMPLETE, KEEPS_NA, MEANING, NOT_DATA,
+  ONE_HOT, ONLY_PLAIN, PLAN, SHIFTED, SKIP, UNLABELLED, UNREADABLE, ZONED, findZone, interpretText, parsesCells,
 } from './plan';
 import { findKnownText } from './table';
 import { text_bag, word_documents } from './words';
@@ -42,6 +42,9 @@ class Tally {
   values: u32;
   outputs: u32;
   days: u32;
+  /** For a record that parses its cells: its column, and the address of an i32 row for each unreadable cell. Else 0. */
+  column: u32;
+  unreadRows: u32;
 }
 
 @inline
@@ -90,7 +93,9 @@ function addEffects(effects: usize, row: i32, more: i32): void {
   store<u8>(effects + row, load<u8>(effects + row) | more);
 }
 
-function recordUnreadable(tally: usize, entry: usize, line: i32): void {
+function recordUnreadable(tally: usize, entry: usize, row: i32, line: i32): void {
+  const rows: usize = tallyAt(tally).unreadRows;
+  if (rows != 0) store<i32>(rows + (<usize>tallyAt(tally).unread << 2), row);
   if (tallyAt(tally).unread == 0) {
     tallyAt(tally).unreadLine = line;
     tallyAt(tally).unreadAt = load<u32>(entry);
@@ -114,7 +119,7 @@ function gatherMeanings(
       if (outputs != 0) store<i32>(outputs + (<usize>row << 2), load<i32>(meaning, 8));
       if (more != 0) {
         if (more >= 256) failInRow(state, more >> 8, column, row, field);
-        if ((more & UNREADABLE) != 0) recordUnreadable(tally, locateRowEntry(column, row), findLine(lines, row));
+        if ((more & UNREADABLE) != 0) recordUnreadable(tally, locateRowEntry(column, row), row, findLine(lines, row));
         addEffects(effects, row, more & (UNLABELLED | INCOMPLETE));
       }
     }
@@ -153,6 +158,11 @@ function readValues(
       interpretText(load<u32>(entry), load<u32>(entry, 4), step, record, table, gaps, state, meanings + <usize>code * MEANING);
     }
     values = work;
+    if (parsesCells(step)) {
+      // Texts have no offsets, and numbers no output columns, so that array is free.
+      tallyAt(tally).unreadRows = <u32>(work + (<usize>rows << (isText ? 3 : 4)));
+      tallyAt(tally).column = <u32>column;
+    }
     gatherMeanings(rows, column, field, meanings, lines, state, tally, values, outputs, effects);
   }
   if (load<i32>(step) == AS_DATE) tallyAt(tally).days = <u32>values;
@@ -213,7 +223,7 @@ function readClasses(
   rows: i32, column: usize, field: i32, step: usize, record: i32, table: usize, gaps: i32, meanings: usize, lines: usize,
   state: usize, labels: usize, labelsMax: i32, labelBytesMax: i32, target: usize,
 ): void {
-  const isEveryText = load<i32>(step, 8) != 0 || gaps == ONLY_PLAIN, cells = loadCells(column);
+  const keepsNa = load<i32>(step, 8) == KEEPS_NA, isEveryText = load<i32>(step, 8) == EVERY_TEXT || gaps == ONLY_PLAIN, cells = loadCells(column);
   memory.fill(meanings, 0x80, <usize>countEntries(column) << 2);
   for (let row = 0; row < rows; row++) {
     const known = meanings + (<usize>load<u32>(cells + (<usize>row << 3)) << 2);
@@ -222,7 +232,7 @@ function readClasses(
       const isCode = load<i32>(step, 16) != 0 && findKnownText(table, record, at, end) != 0;
       store<i32>(known, -1);
       if (at == end && gaps == ONLY_PLAIN) return failInRow(state, EMPTY_FIELD, column, row, field);
-      if (at < end && !isCode && (isEveryText || !isMissingLabel(at, end))) {
+      if (at < end && !isCode && (isEveryText || !isMissingLabel(at, end) || (keepsNa && packLowercase(at, end) == 0x616e))) {
         // A failure is written to a spare state first: another column may have failed in an earlier row.
         const spare = state + WORD;
         if (!storeLabel(spare, labels, labelsMax, labelBytesMax, at, end, findLine(lines, row), field, known)) {

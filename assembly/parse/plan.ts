@@ -18,7 +18,7 @@ import { stateAt } from './state';
  * same cells have their records after these, in a linked list.
  */
 //    0 i32 operation      4 i32 output column, or −1
-//    8 i32 decimal sign, or date forms, or 1 if every text is a label
+//    8 i32 decimal sign, or date forms, or the markers that are labels (EVERY_TEXT, KEEPS_NA)
 //   12 i32 indicator column for missing cells, or −1      16 i32 flags (below), except for AS_WORDS
 //   28 i32 next record of the cell + 1, or 0
 /** The decimal sign or date form in field 8 applies only to ambiguous texts. Other texts may have any form. */
@@ -39,8 +39,12 @@ import { stateAt } from './state';
 @binding export const SHIFTED: i32 = 128;
 /** A date part is that of the wall-clock time in the column's zone, not in the offset of each text. */
 @binding export const ZONED: i32 = 256;
+/** AS_TEXT: the known texts stand for numbers, so any other is unreadable, and not a new category. */
+@binding const PARSED: i32 = 512;
+/** A number may have only the currency or percent sign that is registered as a UNIT. */
+@binding const SIGNED: i32 = 1024;
 /** The flags from this bit on are the distance from a date's record to its zone (zones.ts), in records; 0: none. */
-@binding const ZONE_SHIFT: i32 = 9;
+@binding const ZONE_SHIFT: i32 = 11;
 @binding export const SKIP: i32 = 0;
 @binding const AS_NUMBER: i32 = 1;
 @binding export const AS_TEXT: i32 = 2;
@@ -61,6 +65,9 @@ import { stateAt } from './state';
 /** The line is not a data row if this cell has one of the texts registered with table_know. */
 @binding export const AS_ROW: i32 = 10;
 @binding export const PLAN: usize = 32;
+
+/** For AS_LABEL: every marker of missing values is a class, or only NA is. */
+@binding export const EVERY_TEXT: i32 = 1, KEEPS_NA: i32 = 2;
 
 /** All forms of dates.ts except bare years: a stray 12 is a typo, not a year. */
 @binding const ANY_DATE: i32 = 895;
@@ -89,6 +96,31 @@ export function findZone(step: usize): usize {
   return distance == 0 ? 0 : step + distance;
 }
 
+/** True if a record reads numbers, dates or truth values. */
+@inline
+export function parsesCells(step: usize): bool {
+  return load<i32>(step) != AS_TEXT || (load<i32>(step, 16) & PARSED) != 0;
+}
+
+/** Byte length of $, %, ‰ or a currency sign from U+00A2 … 00A5 or U+20A0 … 20BF at p, or 0. */
+function matchSign(p: usize): usize {
+  const c: u32 = load<u8>(p), second: u32 = load<u8>(p, 1), third: u32 = load<u8>(p, 2);
+  if (c - 36 <= 1) return 1;
+  if (c == 0xc2) return second - 0xa2 <= 3 ? 2 : 0;
+  return c == 0xe2 && ((second == 0x82 && third >= 0xa0) || (second == 0x80 && third == 0xb0)) ? 3 : 0;
+}
+
+/** True if the first sign in [at, end) is not that of the record. */
+function hasOtherSign(at: usize, end: usize, table: usize, record: i32): bool {
+  for (; at < end; at++) {
+    const bytes = matchSign(at);
+    if (bytes == 0) continue;
+    const entry = findKnownText(table, record, at, at + bytes);
+    return entry == 0 || load<i32>(entry, 20) != UNIT;
+  }
+  return false;
+}
+
 /**
  * Parses the cell [at, end) as a number, or returns NaN. The cell must use the decimal sign or date form given in its
  * plan record, `step`. With the flag RECORDED other forms are accepted too, and the given one is only tried first.
@@ -97,6 +129,7 @@ function parseCellValue(
   at: usize, end: usize, step: usize, table: usize, column: i32, state: usize,
 ): f64 {
   const form = load<i32>(step, 8), flags = load<i32>(step, 16), isRecorded = (flags & RECORDED) != 0;
+  if ((flags & SIGNED) != 0 && hasOtherSign(at, end, table, column)) return NaN;
   const asciiEnd = toAscii(at, end, state);
   if (asciiEnd != 0) {
     at = asciiBuffer(state);
@@ -161,7 +194,10 @@ export function interpretText(
       value = load<f64>(entry, 24);
     } else if (value != value) {
       if (operation != AS_TEXT && !missing) value = parseCellValue(at, end, step, table, record, state);
-      if (value != value && !missing) effects |= UNREADABLE;
+      if (value != value && !missing) {
+        effects |= UNREADABLE;
+        if (gaps == SKIP_MISSING && parsesCells(step) && (flags & REQUIRED) == 0) effects |= INCOMPLETE;
+      }
       // Missing booleans are imputed with their mean later. Categories have a column for missing cells; an unknown
       // category sets no column.
       if (operation == AS_TEXT && to < 0) {

@@ -393,12 +393,14 @@ export type ChunkProfile = {
   readonly firstNonNumeric: Map<number, { readonly line: number; readonly text: string }>;
 };
 
+/** A text that could not be read, the number of its cells, and the line of the first. */
+export type UnreadText = { readonly cells: number; readonly line: number; readonly text: string };
+
 /** The count of unparsable cells for one record of the parse plan (table/plan.ts), and the first such cell. */
-export type UnreadCells = {
+export type UnreadCells = UnreadText & {
   readonly record: number;
-  readonly cells: number;
-  readonly line: number;
-  readonly text: string;
+  /** For numbers, dates and truth values: the first distinct texts. */
+  readonly texts: readonly UnreadText[];
 };
 
 /** Outcome of reading the cells of a chunk. */

@@ -17,6 +17,7 @@ import {
   type PlainLoad,
 } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
+import { captureRefusal } from '../helpers/refusal.ts';
 
 const host = startHost(2);
 test.after(() => host.close());
@@ -219,7 +220,12 @@ test('missing-value markers and unparsable cells are reported with their positio
     ['unknown', 'soon', '2'],
     ['7', 'soon', ''],
   ];
-  const { warnings } = await read(table(['rain', 'day', 'x'], later), { like: train });
+  const text = table(['rain', 'day', 'x'], later);
+  assert.match(
+    await captureRefusal(() => read(text, { like: train })),
+    /:3:1: column "day".*"soon"/,
+  );
+  const { warnings } = await read(text, { like: train, compared: true });
   assert.is(warnings.length, 2);
   assert.match(warnings[0]!, /:3: column "rain": 1 cell is not a number.*, such as "unknown"/);
   assert.match(warnings[1]!, /:3: column "day": 2 cells are not dates.*, such as "soon"/);
@@ -315,7 +321,7 @@ test('a period is a thousands separator only if every value in the column allows
   assert.equal(points.warnings, []);
 });
 
-test('a file formatted differently from the training data raises a warning', async () => {
+test('a file formatted differently from the training data is refused, unless an option decides', async () => {
   const names = ['area', 'income', 'built'];
   const createRows = (cells: (i: number) => readonly string[]) =>
     table(
@@ -334,9 +340,10 @@ test('a file formatted differently from the training data raises a warning', asy
 
   // Only the first column shows that a point separates thousands.
   const german = (i: number) => [`${20 + i},5`, thousands(5000 + i * 37, '.'), plain(i)[2]!];
-  const commas = await loadLater(german);
-  assert.is(commas.warnings.length, 1);
-  assert.match(commas.warnings[0]!, /"income" is read with decimal points.*--decimal ","/);
+  const commas = await captureRefusal(() => loadLater(german));
+  assert.match(commas, /^ERR_DATA .*"income" is read with decimal points.*--decimal ","/);
+  const kept = await loadLater(german, { table: { decimal: '.' } });
+  assert.is(kept.data[0]?.values[1], 5);
   const asked = await loadLater(german, { table: { decimal: ',' } });
   assert.equal(asked.warnings, []);
   assert.is(asked.data[0]?.values[1], 5000);
@@ -344,9 +351,11 @@ test('a file formatted differently from the training data raises a warning', asy
   const american = (i: number) => {
     return [...plain(i).slice(0, 2), `${1 + (i % 12)}/${1 + (i % 28)}/2021`];
   };
-  const months = await loadLater(american);
-  assert.is(months.warnings.length, 1);
-  assert.match(months.warnings[0]!, /"built" is read with the day first.*--no-day-first/);
+  const months = await captureRefusal(() => loadLater(american));
+  assert.match(months, /^ERR_DATA .*"built" is read with the day first.*--no-day-first/);
+  const { recordsStrays: _, ...schema } = train.schema!;
+  const older = await loadLater(american, { like: { ...train, schema } });
+  assert.match(older.warnings.join(), /"built" is read with the day first.*--no-day-first/);
   const told = await loadLater(american, { table: { dayFirst: false } });
   assert.equal(told.warnings, []);
   assert.is(told.data[1]?.values[2], Date.UTC(2021, 1, 2) / 86_400_000);

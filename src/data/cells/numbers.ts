@@ -46,6 +46,14 @@ export function parseNumberLenient(text: string, decimal: Decimal): number {
   return Number.isNaN(value) ? parseNumber(text, otherDecimal[decimal]) : value;
 }
 
+/** The first currency or percent sign of a text, like `matchSign` in assembly/parse/plan.ts. */
+export const findSign = (text: string): string | undefined =>
+  /[$%‰¢-¥\u20a0-\u20bf]/.exec(text)?.[0];
+
+/** True if a text has a sign, and its column has another. */
+export const hasOtherSign = (text: string, sign: string | undefined): boolean =>
+  sign !== undefined && (findSign(text) ?? sign) !== sign;
+
 /** A leading comparison sign, as in < 0.1. */
 const LIMIT = /^(?:[<>]=?|[≤≥]) */;
 /** Matches ="12.5", written to stop spreadsheets from converting a cell. ="0125" is a code, and does not match. */

@@ -12,7 +12,7 @@ import {
 import { parseAmount } from './amounts.ts';
 import { findCategory, indexCategories, parseBoolean } from './categories.ts';
 import { parseDate, localDays, extractDatePart } from './dates.ts';
-import { parseNumberLenient, parseMeasurement } from './numbers.ts';
+import { hasOtherSign, parseNumberLenient, parseMeasurement } from './numbers.ts';
 import { splitChoices, parseNumberList } from './multi-value.ts';
 import { parseHours } from './times.ts';
 import { toAscii } from './to-ascii.ts';
@@ -78,7 +78,7 @@ export function createCellParser(
   }
   if (kind === 'number' || kind === 'date') {
     const parse = (kind === 'number' ? createNumberParser : createDateParser)(form);
-    return (text) => parse(toAscii(text));
+    return (text) => (hasOtherSign(text, form.sign) ? NaN : parse(toAscii(text)));
   }
   const { categories } = column as { readonly categories?: readonly string[] };
   const values = categories ? indexCategories(categories) : booleanWords;

@@ -22,6 +22,8 @@ export type TableOrigin = {
     readonly unclear?: true;
   };
   readonly isTexts: boolean;
+  /** The file declares its types, and has null for a missing value. */
+  readonly isTyped?: true;
   /** Defaults of the load's `TableOptions`. */
   readonly options: {
     readonly decimal?: ',' | '.';

@@ -31,6 +31,8 @@ export type SamplesOptions = LoadOptions &
     readonly labels?: Labelling | undefined;
     /** CSV, with `like`: predictions are compared with the labels, so rows without one are left out. */
     readonly compared?: boolean | undefined;
+    /** CSV, with `like`: a split has taken the rows from the table that the model was trained on (../table/strays.ts). */
+    readonly isSplitPart?: boolean | undefined;
     /** CSV, with `like`: also drop notes and totals below the table. By default every line gets a prediction. */
     readonly dropsFooter?: boolean | undefined;
     /** CSV: column types and other settings that cannot be inferred from the file. */
@@ -75,6 +77,10 @@ export type SamplesOptions = LoadOptions &
     readonly zeroWeights?: SharedArrayBuffer | undefined;
     /** Rows without a label, or with a missing value, count for column types, categories and means. */
     readonly examinesSkippedRows?: boolean | undefined;
+    /** Each spelling of yes and no is a class, and no label NA is. */
+    readonly keepsLabelTexts?: boolean | undefined;
+    /** For a program's table: its source marks a missing label with null, so the string NA may be a class. */
+    readonly hasNullLabels?: boolean | undefined;
     /** Rows of weight 0 stay, the weights' column stays as zeros, and the weights keep their scale. */
     readonly keepsWeightLayout?: boolean | undefined;
     /** The training set, when loading data for a trained model. */
@@ -148,7 +154,7 @@ export type TableOptions = {
    * `'+05:30'` or `'UTC'`. `'as-written'` takes each time in its own offset. Default: the zone of the column's offsets, else UTC.
    */
   readonly timeZone?: string;
-  /** Labels that differ only in case are one class. Default: false. */
+  /** Labels that differ only in case are one class. Default: only spellings of yes and no are. */
   readonly ignoreCase?: boolean;
   /** @deprecated Use `ignoreCase`. */
   readonly joinCase?: boolean;

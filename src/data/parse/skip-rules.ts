@@ -1,7 +1,7 @@
 // Leaves out the rows of a table that training does not use, before a kernel parses them. No pass over the table then sees
 // their categories, words or labels. Lines of text are blanked, so that the others keep their numbers.
 import type { Cell } from '../convert/tables/cells.ts';
-import { isMissing, isMissingLabel } from '../missing.ts';
+import { isNa, isMissing, isMissingLabel } from '../missing.ts';
 import type { CellSkipRule } from '../probe/shapes.ts';
 import { countBlanked, type LineBatch } from './kernel.ts';
 import type { LineFormat } from './rules.ts';
@@ -10,13 +10,15 @@ const [TAB, LINE_FEED, BLANK, QUOTE] = [9, 10, 32, 34];
 const ZERO = /^[-+]?(0+[.,]?0*|[.,]0+)(e[-+]?\d+)?[\s%]*$/i;
 
 /** True if a row with this cell is skipped. */
-export function isSkipped({ reason, codes = [] }: CellSkipRule, cell: Cell): boolean {
+export function isSkipped({ reason, codes = [], keepsNa }: CellSkipRule, cell: Cell): boolean {
   if (reason === 'zeroWeight')
     return typeof cell === 'string' ? ZERO.test(cell.trim()) : cell === 0;
   if (cell === null || cell === undefined || Number.isNaN(cell.valueOf())) return true;
   if (typeof cell !== 'string') return typeof cell === 'number' && codes.includes(String(cell));
   const text = cell.trim();
-  return codes.includes(text) || (reason === 'missingLabel' ? isMissingLabel : isMissing)(text);
+  if (codes.includes(text)) return true;
+  if (keepsNa === true && isNa(text)) return false;
+  return (reason === 'missingLabel' ? isMissingLabel : isMissing)(text);
 }
 
 /** The start and the end of each field in the line [start, end); none if all fields are empty. */

@@ -1,5 +1,5 @@
 // The passes over a table's batches that encode its rows by a plan, and that count the words of a column.
-import { COLUMN_BYTES } from '../../engine/memory/bindings/parse/columns.ts';
+import { StagedColumn, COLUMN_BYTES } from '../../engine/memory/bindings/parse/columns.ts';
 import { countWorkBytes, Tally, TALLY } from '../../engine/memory/bindings/parse/encode.ts';
 import {
   IMPUTE_MISSING,
@@ -9,12 +9,13 @@ import {
 } from '../../engine/memory/bindings/parse/plan.ts';
 import { KNOWN, KNOWN_SLOTS } from '../../engine/memory/bindings/parse/table.ts';
 import { viewStruct } from '../../engine/memory/struct.ts';
-import type { KnownTask, Tallies, UnreadCells } from '../tasks.ts';
+import type { KnownTask, Tallies, UnreadCells, UnreadText } from '../tasks.ts';
 import type { TableRules, WordsRules } from './rules.ts';
 import { storeBlock } from './chunk.ts';
 import type { StagedBatch, TablePass } from './feed.ts';
 import { readScratchText, recordSkipped, runKernel } from './kernel.ts';
 import { callParseKernel, type LoaderThread } from './thread.ts';
+import { MAX_STRAYS, STRAY_LENGTH } from '../cells/unreadable.ts';
 
 const gapCodes = {
   fill: IMPUTE_MISSING,
@@ -23,8 +24,33 @@ const gapCodes = {
   plain: ONLY_PLAIN,
 };
 
-/** Reads the kernel's tallies for each record of the plan. `lines`: number of lines before the batch. */
-function readTallies(thread: LoaderThread, at: number, records: number, lines: number): Tallies {
+/** The distinct unreadable texts of the tally at `at`, in order: one more than a schema records, at most. */
+function listUnreadTexts({ thread, lines, done }: StagedBatch, at: number): UnreadText[] {
+  const { arena, u32 } = thread;
+  const tally = viewStruct(arena, Tally, at);
+  if (tally.get('unreadRows') === 0) return [];
+  const column = viewStruct(arena, StagedColumn, tally.get('column'));
+  const [first, cells, entries] = [
+    tally.get('unreadRows'),
+    column.get('cells'),
+    column.get('entries'),
+  ];
+  const texts = new Map<string, { text: string; line: number; cells: number }>();
+  for (const row of arena.i32.subarray(first / 4, first / 4 + tally.get('unread'))) {
+    const entry = entries / 4 + 2 * u32[cells / 4 + 2 * row]!;
+    const bytes = Math.min(u32[entry + 1]! - u32[entry]!, 8 * STRAY_LENGTH);
+    const text = readScratchText(thread, u32[entry]!, bytes);
+    const line = done.lines + (lines === 0 ? row : arena.i32[lines / 4 + row]!);
+    if (!texts.has(text)) texts.set(text, { text, line, cells: 0 });
+    texts.get(text)!.cells += 1;
+    if (texts.size > MAX_STRAYS) break;
+  }
+  return [...texts.values()];
+}
+
+/** Reads the kernel's tallies for each record of the plan. */
+function readTallies(batch: StagedBatch, at: number, records: number): Tallies {
+  const { thread, done } = batch;
   const { arena } = thread;
   const numbers = new Float64Array(4 * records);
   const unread: UnreadCells[] = [];
@@ -38,7 +64,8 @@ function readTallies(thread: LoaderThread, at: number, records: number, lines: n
     if (cells === 0) continue;
     const { get } = viewStruct(arena, Tally, from);
     const text = readScratchText(thread, get('unreadAt'), Math.min(get('unreadBytes'), 60));
-    unread.push({ record, cells, line: lines + get('unreadLine'), text });
+    const texts = listUnreadTexts(batch, from);
+    unread.push({ record, cells, line: done.lines + get('unreadLine'), text, texts });
   }
   return { numbers, unread };
 }
@@ -68,7 +95,7 @@ function allocateOutput({ rows, wordBytes, allocate }: StagedBatch, rules: Table
 
 /** Encodes a batch as one block. */
 function encodeBatch(batch: StagedBatch, rules: TableRules): void {
-  const { thread, done, rows, columns, lines } = batch;
+  const { done, rows, columns, lines } = batch;
   const buffers = allocateOutput(batch, rules);
   const args = { rows, columns, lines, table: rules.known, gaps: gapCodes[rules.gaps] };
   const all = { ...rules, ...buffers, ...args, x: buffers.value };
@@ -80,7 +107,7 @@ function encodeBatch(batch: StagedBatch, rules: TableRules): void {
   done.rows += state.rows;
   // Plain numbers need no tallies, which can be as large as a batch of a wide table.
   const records = rules.gaps === 'plain' ? 0 : rules.records;
-  const tallies = readTallies(thread, buffers.tallies, records, done.lines);
+  const tallies = readTallies(batch, buffers.tallies, records);
   if (state.rows === 0 && !hasCells(tallies)) return;
   const groups = rules.groups ? buffers.ids + rows * 8 : 0;
   const output = { ...buffers, names: rules.ids ? buffers.ids : 0, groups };

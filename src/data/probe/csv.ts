@@ -143,6 +143,7 @@ export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
   const cleared = task.purpose !== 'corpus' && {
     comments: dialect.tidying?.comments,
     totalsAt: summary?.totalsAt,
+    ...(summary?.summaryCells?.length && { summaryCells: summary.summaryCells }),
   };
   const shape: CsvShape = {
     kind: 'csv',

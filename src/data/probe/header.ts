@@ -23,6 +23,23 @@ function isCountingSequence(cells: readonly string[]): boolean {
   return numbers.every((cell, i) => cell === String(first + i));
 }
 
+/** Above integers, a shorter or later count may be a row of data. */
+const COUNTED_COLUMNS = 8;
+
+/** True for id 0 1 2 …: a data frame's default names beside the names of an index or a label. */
+function isNumberedHeader([first = [], ...body]: CellRows): boolean {
+  const isName = (column: number) => first[column] === '' || isText(first[column]!);
+  const numbered = [...first.keys()].filter((column) => !isName(column));
+  const select = (row: readonly string[]) => numbered.map((column) => row[column] ?? '');
+  if (!isCountingSequence(select(first)) || body.some((row) => isCountingSequence(select(row))))
+    return false;
+  if (first.some((cell, at) => isName(at) && selectFilledCells(body, at).includes(cell)))
+    return false;
+  const below = body.flatMap(select);
+  const areFractions = 2 * below.filter((cell) => /\d[.,]\d/.test(cell)).length > below.length;
+  return areFractions || (numbered.length >= COUNTED_COLUMNS && select(first)[0] === '0');
+}
+
 type HeaderGuess = { readonly header: boolean; readonly warning?: Message };
 
 const isDate = (cell: string) => classifyCell(cell) === 'date';
@@ -91,7 +108,7 @@ export function inferHeader(
     if (matches > 0 && 2 * matches >= Math.min(known.size, first.length)) return { header: true };
   }
   if (body.length === 0) return { header: !isUnnamed && first.every(isText) };
-  if (isCountingSequence(first) && !body.every(isCountingSequence)) {
+  if (isCountingSequence(first) ? !body.every(isCountingSequence) : isNumberedHeader(rows)) {
     return guessHeader(`${first.slice(0, 4).join(', ')}, …`);
   }
   const periods = findPeriodColumns(rows);

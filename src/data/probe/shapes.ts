@@ -42,6 +42,8 @@ export type CellSkipRule = {
   readonly reason: 'zeroWeight' | 'missingLabel' | 'missingValue';
   readonly field: number;
   readonly codes?: readonly string[];
+  /** See `LabelPlan`. */
+  readonly keepsNa?: boolean;
 };
 /** `flags`, for a program's table, has a byte for each row: 1 skips it. */
 export type SkipRule =

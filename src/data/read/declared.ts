@@ -168,6 +168,6 @@ export async function readDeclaredTable(
     conventions: fields.map(({ convention }) => convention),
     batches: spans.map((span) => openSpan(span, fields, missing)),
     warnings: parsed?.warnings ?? prefixWithPath(first, asCsvShape(first).doubts),
-    origin: describeOrigin(first, options),
+    origin: { ...describeOrigin(first, options), isTyped: true },
   };
 }

@@ -55,8 +55,8 @@ function createParsedType(
   form: CellFormat,
   locale: TableLocale,
 ): ValueType {
-  // Without a zone, a time with an offset is parsed to its instant.
-  const { zone: _zone, calendar: _calendar, ...plain } = form;
+  // Without a zone, a time with an offset is parsed to its instant. An amount keeps its number in any currency.
+  const { zone: _zone, calendar: _calendar, sign: _sign, ...plain } = form;
   const parseCell = createCellParser({ ...dateColumn(plain), kind }, locale);
   const parse = (text: string) => {
     const value = isMissing(text) || form.missing?.includes(text) ? NaN : parseCell(text);

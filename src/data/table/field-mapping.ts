@@ -12,6 +12,8 @@ export type LabelPlan = {
   readonly form: CellFormat;
   /** Texts such as NA are classes too, not missing values. */
   readonly everyText: boolean;
+  /** NA is a class, but the other markers are not. */
+  readonly keepsNa?: boolean | undefined;
 };
 
 /** Where a schema's features are in a file, and how their cells are read. */

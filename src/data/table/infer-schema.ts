@@ -5,9 +5,9 @@ import { msg, type Message } from '../../base/message.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
 import type { InferTargetKind, SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
-import { isMissingLabel } from '../missing.ts';
+import { isNa, isMissingLabel } from '../missing.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
-import type { Probes } from '../probe/shapes.ts';
+import type { Probe, Probes } from '../probe/shapes.ts';
 import { parseMissingCodes } from './codes.ts';
 import { findGroupColumn } from './column-options.ts';
 import { inferTable, prefixWithPath, type InferredTable } from './infer-types.ts';
@@ -16,7 +16,7 @@ import { estimateDistinctNumbers, plainRange, type ColumnStats } from './column-
 import { findColumn } from './find-columns.ts';
 import { inferColumnType } from './infer-column.ts';
 import type { TableLocale } from './column-type.ts';
-import { warnOfFormatChanges, adaptFeatureToFile } from './saved-formats.ts';
+import { checkFormatChanges, warnOfFormatChanges, adaptFeatureToFile } from './saved-formats.ts';
 import { matchSchema } from './match.ts';
 import { findIdColumn, formatColumnName } from './names.ts';
 import { countWithComma, countWithPoint, inferLocale, countPresent } from './numbers.ts';
@@ -32,6 +32,7 @@ import { fitVocabularies, createKnownLexicon } from './vocabularies.ts';
 import { fitTableOffsets } from './offsets.ts';
 import { findTemplate } from './template.ts';
 import { borrowClass } from '../../base/constant-target.ts';
+import { areNames } from '../cells/answers.ts';
 
 /** A table's schema, and how to read this file with it. */
 export type TableSchemaPlan = {
@@ -39,6 +40,8 @@ export type TableSchemaPlan = {
   readonly mapping: FieldMapping;
   /** The statistics of the file's cells, if they were examined. */
   readonly columns?: readonly ColumnStats[];
+  /** The same with the rows that training skips, if these were examined too. */
+  readonly allColumns?: readonly ColumnStats[] | undefined;
   /** Kind of the labels, inferred from the cells. */
   readonly labels?: Labelling;
   readonly notes: readonly Message[];
@@ -68,6 +71,7 @@ type LabelHints = {
   locale: TableLocale;
   path: string;
   everyText: boolean;
+  keepsNa?: boolean;
   form?: CellFormat | undefined;
   table?: TableOptions;
 };
@@ -78,7 +82,7 @@ function planLabel(column: ColumnStats, kind: Labelling, hints: LabelHints): Lab
   const { at } = column;
   const timeZone = hints.table?.timeZone;
   if (kind === 'none') return undefined;
-  if (kind === 'class') return { at, kind, form: {}, everyText };
+  if (kind === 'class') return { at, kind, form: {}, everyText, keepsNa: hints.keepsNa };
   if (form !== undefined) return { at, kind, form, everyText };
   const { type } = inferColumnType(column, locale, { named: false, ...(timeZone && { timeZone }) });
   if (type.kind === 'date') return { at, kind, form: { ...type.form, date: true }, everyText };
@@ -119,7 +123,11 @@ async function inferTargets(
     if (known) return { kind: known.categories ? 'class' : 'number', why: '' };
     return inferTargetKind?.(name, texts) ?? fixedKind;
   };
-  const hints = { locale, inferTargetKind: decide };
+  const hints = {
+    locale,
+    inferTargetKind: decide,
+    keepsLabelTexts: options.keepsLabelTexts || table.ignoreCase === false,
+  };
   const first = countFeatureColumns(schema);
   const profiles = targets.map((at) => ({ column: columns[at]!, listed: listed[at]! }));
   const inferred = profiles.map((one, i) => inferTarget(one, first + i, hints));
@@ -151,6 +159,25 @@ function isIntegerTarget(column: ColumnStats | undefined, options: SamplesOption
   if (!arePlainIntegers || estimateDistinctNumbers(column) < MANY_INTEGERS) return false;
   const { least, largest } = plainRange(column);
   return isNumericLabel(least, largest);
+}
+
+/** The markers of missing values that are labels for a model with these classes. */
+const findMarkerClasses = (classes: readonly string[] = []) => ({
+  everyText: classes.some((name) => isMissingLabel(name) && !isNa(name)),
+  keepsNa: classes.some(isNa),
+});
+
+/** True if the label NA is a class, such as a region: the source has null for a missing one, and the others are names. */
+function hasNaClass(
+  { texts }: Session,
+  { path, typed }: Probe,
+  { label, judged }: InferredTable,
+  { hasNullLabels, keepsLabelTexts }: SamplesOptions,
+): boolean {
+  const isTypedFile =
+    /parquet|arrow/.test(typed?.format ?? '') || texts.of(path).table?.tidy === false;
+  if (label === undefined || keepsLabelTexts || !(hasNullLabels ?? isTypedFile)) return false;
+  return areNames([...label.texts.keys()]) && /^(category|out)$/.test(judged.get(label.at)!.kind);
 }
 
 /** Determines the columns of a training set, and how its files are read. */
@@ -189,10 +216,11 @@ export async function inferSchema(
     { columns, shape: asCsvShape(first), roles: uses.roles, rules: options },
   );
   const schema = await inferTargets(session, probes, inferred, featuresOnly, options);
-  const everyText =
-    (column !== undefined && uses.forcedKind(column.at) === 'categorical') ||
-    options.template?.classes.some(isMissingLabel) === true;
-  const label = column && planLabel(column, labels, { locale, everyText, path: first.path, table });
+  const known = findMarkerClasses(options.template?.classes);
+  const everyText = known.everyText || uses.forcedKind(column?.at ?? -1) === 'categorical';
+  const keepsNa = known.keepsNa || hasNaClass(session, first, inferred, options);
+  const hints = { locale, everyText, keepsNa, path: first.path, table };
+  const label = column && planLabel(column, labels, hints);
   const { group } = uses;
   const id = options.ids === true ? (findIdColumn(schema.leftOut, schema)?.at ?? -1) : -1;
   const features = listSchemaColumns(schema).map((feature, i) => {
@@ -260,9 +288,9 @@ export async function applySchema(
   // New rows may have an empty column where the training data had the labels.
   const target =
     labelColumn && (compared || countPresent(labelColumn) > 0) ? labelColumn : undefined;
-  const everyText = options.like?.classes.some(isMissingLabel) === true;
+  const markers = findMarkerClasses(options.like?.classes);
   const form = schema.label?.name === target?.name ? schema.label?.form : undefined;
-  const label = target && planLabel(target, labels, { locale, path: first.path, form, everyText });
+  const label = target && planLabel(target, labels, { locale, path: first.path, form, ...markers });
   const group = findGroupColumn(columns, options, label?.at);
   const used = new Set([...matched.fields, labelAt]);
   const others = columns.filter((column) => !used.has(column.at));
@@ -274,6 +302,7 @@ export async function applySchema(
   }
   const partial = { features, label, locale: schema, lexicons, codes, id, group };
   const mapping = completeMapping(profiled, partial, !compared);
+  if (schema.recordsStrays && !options.isSplitPart) checkFormatChanges(mapping, columns, file);
   const forms = prefixWithPath(
     first,
     warnOfFormatChanges(mapping, columns, { trained: schema, current: locale }),

@@ -45,7 +45,8 @@ import { sampleDefaults } from '../../engine/dataset/dataset.ts';
 import { createOnesPool } from '../../engine/dataset/shared-ones.ts';
 import type { FieldMapping } from './field-mapping.ts';
 import { listTidyNotes } from '../tidy/findings.ts';
-import { planUsedRows } from './skipped-rows.ts';
+import { profileAllRows, planUsedRows } from './skipped-rows.ts';
+import { addStrays, checkUnreadable } from './strays.ts';
 
 /** Fills missing cells with the mean of their column. In columns without a mean the cells stay missing. */
 async function imputeMissing(
@@ -243,18 +244,25 @@ async function collectRowNames(
   };
 }
 
-/** Completes the schema with what only the parsed values tell. */
+/** Completes the schema with what only the parsed values tell. @throws ERR_DATA for cells that it cannot read */
 async function fitSchema(
   session: Session,
-  training: TableSchemaPlan & { readonly cells: readonly FeatureTally[]; readonly probe: Probe },
+  training: TableSchemaPlan & { readonly cells: readonly FeatureTally[]; readonly probes: Probes },
   rows: LoadedRows,
   options: SamplesOptions,
 ): Promise<Schema> {
+  const { probes } = training;
+  checkUnreadable(training, probes, options);
   if (!isForTraining(options)) return training.schema;
   const isFirst = options.like === undefined;
-  const schema = isFirst
-    ? await fitMeans(session, training, rows, findWeightField(training.probe, options))
+  const fitted = isFirst
+    ? await fitMeans(session, training, rows, findWeightField(probes[0], options))
     : updateLastDates(training.schema, training.cells);
+  const allColumns = await profileAllRows(session, probes, training);
+  const schema = addStrays(isFirst ? { ...fitted, recordsStrays: true } : fitted, training, {
+    probes,
+    allColumns,
+  });
   if (isFirst && !options.isIncremental) return schema;
   return addBatchMeans(session, { ...training, schema }, rows, isFirst);
 }
@@ -307,7 +315,7 @@ export async function loadTable(
     : await unifyDenseBlocks(session, pieces, columns);
   const shape = { rows, columns, ...form };
   const local = { ...shape, ...selectLocalRows(session, blocks, shape, firstRow) };
-  const schema = await fitSchema(session, { ...training, cells, probe: first }, local, baseOptions);
+  const schema = await fitSchema(session, { ...training, cells, probes }, local, baseOptions);
   const resident = { ...local, blocks };
   const hasMeans = schema.features.some((feature) => 'mean' in feature);
   if (form.storage !== 'u8' && !plain && hasMeans) await imputeMissing(session, resident, schema);

@@ -5,12 +5,8 @@ import { toAscii } from '../cells/to-ascii.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import { estimateDistinctNumbers, type ColumnStats } from './column-stats.ts';
 import { formatColumnName } from './names.ts';
+import { isMissingMark } from '../missing.ts';
 
-/** Texts that mark a missing number in most tables. */
-export const MISSING_MARK =
-  /^([.:*–—-]{1,4}|none|nil|nat|<na>|<null>|\(null\)|missing|unknown|unbekannt|inconnu|k\. ?a\.?|ka|n\.? ?d\.?|n\.? ?k\.?|not (available|applicable|known|reported|measured)|no data|#[¡¿]?[a-z0/]+[!?]?)$/i;
-/** Markers that contain digits: MySQL's zero date, and a spreadsheet's division error. */
-const WITH_DIGITS = /^(0000-00-00( 00:00:00)?|#¡?[a-z]+\/0!)$/i;
 /**
  * Other words also count as markers if they repeat, there are at most `WORDS` of them, each has at most `LETTERS`
  * characters, and the column has fractions or more than `NUMBERS` distinct values.
@@ -36,18 +32,14 @@ export function findMissingMarkers(column: ColumnStats): MissingMarkers {
   const hasValues = numbers + eithers + unitEithers + times + dateTexts > 0;
   const words = [...texts].filter(
     ([text]) =>
-      WITH_DIGITS.test(text) || (!/\d/.test(text) && splitAmount(toAscii(text)) === undefined),
+      isMissingMark(text) || (!/\d/.test(text) && splitAmount(toAscii(text)) === undefined),
   );
   if (!hasValues || words.length === 0) return { texts: [], cells: 0 };
   const isMeasured = column.fractions > 0 || estimateDistinctNumbers(column) + texts.size > NUMBERS;
   const areFew =
     words.length <= WORDS && isMeasured && (!many || countBits(column.unreadBits) <= WORDS);
   const markers = words.filter(([text, cells]) => {
-    return (
-      MISSING_MARK.test(text) ||
-      WITH_DIGITS.test(text) ||
-      (areFew && cells > 1 && text.length <= LETTERS)
-    );
+    return isMissingMark(text) || (areFew && cells > 1 && text.length <= LETTERS);
   });
   // With `many`, the list of texts is incomplete. If the hash bits show no other unread text, use the total.
   const isWhole =
@@ -55,3 +47,5 @@ export function findMissingMarkers(column: ColumnStats): MissingMarkers {
   const cells = isWhole ? unread : markers.reduce((sum, [, cells]) => sum + cells, 0);
   return { texts: markers.map(([text]) => text).sort(), cells };
 }
+
+export { isMissingMark };

@@ -1,6 +1,6 @@
 // Detects numeric columns in any notation: decimal commas, units, clock times, markers for missing values.
 import { splitAmount, findNegativeSuffix, stripSignSuffix } from '../cells/amounts.ts';
-import { parseNumber } from '../cells/numbers.ts';
+import { findSign, parseNumber } from '../cells/numbers.ts';
 import { createCellParser } from '../cells/parser.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
@@ -16,7 +16,7 @@ import { formatColumnName, formatColumnArgument } from './names.ts';
 import type { CellFormat } from '../../engine/dataset/schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { CsvShape } from '../probe/shapes.ts';
-import { sumBy } from '../../base/lists.ts';
+import { incrementCount, sumBy } from '../../base/lists.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { TableLocale, TypeInference, ColumnType } from './column-type.ts';
 
@@ -46,7 +46,7 @@ export const countWithComma = (column: ColumnStats) =>
 export const hasIntegers = (column: ColumnStats) => Number.isInteger(plainRange(column).sum);
 
 /** The decimal sign of a column whose cells fit only one sign. */
-function findClearDecimal(column: ColumnStats): ',' | '.' | undefined {
+export function findClearDecimal(column: ColumnStats): ',' | '.' | undefined {
   const all = countPresent(column);
   if (all === 0) return undefined;
   // If all cells are plain numbers, a single 0.125 shows the decimal sign.
@@ -230,26 +230,43 @@ function inferNumberFormat(column: ColumnStats, all: number, locale: TableLocale
   return { form: { decimal, ...(unit !== undefined && { unit }) }, cells };
 }
 
-/** True if the column parses with either decimal separator, but with different values. */
-function isAmbiguous(column: ColumnStats, all: number): boolean {
-  const { texts, numbers, unitPoints, unitCommas } = column;
-  const [points, commas] = [column.points + unitPoints, column.commas + unitCommas];
+/** The currency or percent sign of a column: the one that nearly all cells with a sign have. A unit alone allows none. */
+export function inferSign(
+  { texts, samples }: ColumnStats,
+  { unit }: CellFormat = {},
+): string | undefined {
+  const counts = new Map<string, number>();
+  for (const [text, cells] of [...texts, ...samples.map((sample) => [sample, 1] as const)]) {
+    const sign = findSign(text);
+    if (sign !== undefined) incrementCount(counts, sign, cells);
+  }
+  if (counts.size === 0 && unit !== undefined) return '';
+  const all = sumBy([...counts.values()]);
+  return [...counts].find(([, cells]) => cells >= (1 - MAX_INVALID_SHARE) * all)?.[0];
+}
+
+/** A cell such as 1,234, if the column parses with either decimal separator, but with different values. */
+function findAmbiguousCell(column: ColumnStats, all: number): string | undefined {
+  const { texts, samples, grouped, unitPoints, unitCommas } = column;
   const bothWays =
     coversColumn(countWithPoint(column) + unitPoints, all) &&
     coversColumn(countWithComma(column) + unitCommas, all);
-  // 10% and 1000 € have only one reading.
-  const hasPlain = numbers > 0 && (column.grouped.largest !== -Infinity || !hasIntegers(column));
-  const hasSign = hasPlain || column.many || [...texts.keys()].some((text) => /[.,]\d/.test(text));
-  return bothWays && hasSign && points + commas > 0;
+  if (!bothWays || column.points + unitPoints + column.commas + unitCommas === 0) return undefined;
+  const plain = grouped.largest === -Infinity ? [] : [grouped.largest.toFixed(3)];
+  return [...texts.keys(), ...samples, ...plain].find((text) =>
+    /^\D*[1-9]\d{0,2}[.,]\d{3}(?![.,]?\d)/.test(toAscii(text)),
+  );
 }
 
-function warnOfAmbiguousDecimal(column: ColumnStats, { decimal }: CellFormat): Message {
-  const sample = column.odd?.text.split(/["\t;|]/).find((text) => /\d/.test(text)) ?? '';
-  const other = decimal === '.' ? ',' : '.';
-  const sign = /[.,]/.exec(sample)?.[0] ?? ',';
+function warnOfAmbiguousDecimal(
+  column: ColumnStats,
+  cell: string,
+  { decimal }: CellFormat,
+): Message {
+  const sign = /\d([.,])\d/.exec(toAscii(cell))![1];
   const role = sign === decimal ? 'the decimal separator' : 'a thousands separator';
-  const remedy = msg`override with --decimal "${other}"`;
-  return msg`${formatColumnName(column)}: in ${quoteExcerpt(sample)}, the ${sign === ',' ? 'comma' : 'point'} is read as ${role}; ${remedy}`;
+  const remedy = msg`override with --decimal "${decimal === '.' ? ',' : '.'}"`;
+  return msg`${formatColumnName(column)}: in ${quoteExcerpt(cell)}, the ${sign === ',' ? 'comma' : 'point'} is read as ${role}; ${remedy}`;
 }
 
 /** True if < and > mark categories (<=50K, >50K), not detection limits (<0.1), which occur among ordinary numbers. */
@@ -306,13 +323,14 @@ export function inferNumberType(
   const areMixed = ['%', '‰'].every((sign) => texts.some((text) => text.includes(sign)));
   const isNone = cells === 0 || !areNumbers || areMixed || hasGroups(column, cells);
   if (!isForced && isNone) return undefined;
-  const isUncertain =
-    form.times === undefined && isAmbiguous(column, all) && options.decimal === undefined;
+  const isOpen = form.times === undefined && options.decimal === undefined;
+  const ambiguous = isOpen ? findAmbiguousCell(column, all) : undefined;
   const missing = markers.texts.length > 0 && { missing: markers.texts };
+  const sign = inferSign(column, form);
   const limits = `${formatColumnName(column)}: censored values such as <0.1 are read as their limit (${column.limits} cells)`;
   return {
-    type: { kind: 'number', form: { ...form, ...missing } },
-    doubts: isUncertain ? [warnOfAmbiguousDecimal(column, form)] : [],
+    type: { kind: 'number', form: { ...form, ...missing, ...(sign !== undefined && { sign }) } },
+    doubts: ambiguous === undefined ? [] : [warnOfAmbiguousDecimal(column, ambiguous, form)],
     notes: [...describeMarkers(column, markers), ...(column.limits > 0 ? [limits] : [])],
   };
 }

@@ -38,6 +38,10 @@ import {
   WEEKDAY_PART,
 } from '../../engine/memory/bindings/parse/dates.ts';
 import {
+  EVERY_TEXT,
+  KEEPS_NA,
+  PARSED,
+  SIGNED,
   ANY_DATE,
   AS_DATE,
   AS_ID,
@@ -68,6 +72,8 @@ import {
 import type { TableLocale, ColumnType } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
 import { findSourceLine } from '../convert/record-lines.ts';
+import { hasOtherSign } from '../cells/numbers.ts';
+import { createClassFinder } from '../cells/answers.ts';
 
 const PLAN_CELLS = PLAN / 4;
 
@@ -235,7 +241,7 @@ const datePart = { weekday: WEEKDAY_PART, month: MONTH_PART, hour: 3 } as const;
 /** Two plan cells for a number or date column: the decimal separator or date mask, and the flags. */
 function encodeFormCells(
   kind: string,
-  { decimal, times, dayFirst, yearFirst, date }: CellFormat,
+  { decimal, times, dayFirst, yearFirst, date, sign }: CellFormat,
 ): [number, number] {
   if (kind === 'date' || date === true) {
     const dated = date === true ? RECORDED | DATED : RECORDED;
@@ -243,7 +249,7 @@ function encodeFormCells(
     return [dayFirst === false ? DATES_MONTH_FIRST : DATES_DAY_FIRST, dated];
   }
   const time = times === undefined ? 0 : TIMES | (times === 'minutes' ? MINUTES : 0);
-  return [decimal === ',' ? 44 : 46, RECORDED | time];
+  return [decimal === ',' ? 44 : 46, RECORDED | time | (sign === undefined ? 0 : SIGNED)];
 }
 
 /**
@@ -267,7 +273,8 @@ function encodePartCells(
   { feature: { kind, to, part }, field }: FieldMapping['features'][number],
   { features }: FieldMapping,
 ): readonly number[] {
-  if (part?.of === 'number' || part?.of === 'choice') return [AS_TEXT, to, 0, -1];
+  if (part?.of === 'number') return [AS_TEXT, to, 0, -1, PARSED];
+  if (part?.of === 'choice') return [AS_TEXT, to, 0, -1];
   if (part?.of === 'days') {
     const since = features.find(({ feature }) => feature.name === part.since)?.field ?? field;
     return [AS_SINCE, to, since, -1, 0, field];
@@ -326,9 +333,10 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
     else if (feature.kind === 'words') {
       const { table = 0, map = 0, shift = 0 } = lexicons?.get(field) ?? {};
       set(field, [AS_WORDS, feature.to, map, -1, table, shift, feature.words.length], record);
-    } else if (feature.kind === 'truth' || feature.kind === 'code')
-      set(field, [AS_TEXT, feature.to, 0, missing, coded], record);
-    else {
+    } else if (feature.kind === 'truth' || feature.kind === 'code') {
+      const parsed = feature.kind === 'truth' ? PARSED : 0;
+      set(field, [AS_TEXT, feature.to, 0, missing, coded | parsed], record);
+    } else {
       const kind = feature.kind === 'date' ? AS_DATE : AS_NUMBER;
       const [form, bits] = encodeFormCells(feature.kind, feature.form ?? {});
       const { offset } = feature;
@@ -338,9 +346,10 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
     }
   }
   if (label !== undefined) {
-    const { at, kind, everyText, form } = label;
+    const { at, kind, everyText, keepsNa, form } = label;
+    const markers = everyText ? EVERY_TEXT : keepsNa ? KEEPS_NA : 0;
     const coded = codeFlags(at);
-    if (kind === 'class') set(at, [AS_LABEL, -1, everyText ? 1 : 0, -1, coded]);
+    if (kind === 'class') set(at, [AS_LABEL, -1, markers, -1, coded]);
     else {
       const [decimal, bits] = encodeFormCells('number', form);
       set(at, [AS_NUMBER_LABEL, -1, decimal, -1, bits | coded]);
@@ -380,6 +389,13 @@ export function listFieldNeeds(fields: number, plan: Int32Array): Uint8Array {
   });
 }
 
+/** The spellings of yes and no that are classes of a target, with their indices. */
+function listAnswers(classes: readonly string[]): (readonly [string, number])[] {
+  const findClass = createClassFinder(classes);
+  const all = Array.from(booleanWords.keys(), (text) => [text, findClass(text) ?? -1] as const);
+  return all.filter(([, index]) => index >= 0);
+}
+
 /** Builds the task for the table of known texts. Each entry makes a text set one output column to a value. */
 export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask {
   const { features, label, codes, noLabels, noRows, texts: read, locale } = placing;
@@ -401,12 +417,12 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
     }
   };
   const addForm = (field: number, form: CellFormat, record = field) => {
-    const { decimal = '.', unit, amounts, negative, written, missing = [] } = form;
-    if (unit !== undefined) add(unit, record, UNIT, 0);
+    const { decimal = '.', unit, sign, amounts, negative, written, missing = [] } = form;
+    for (const text of [unit, sign]) if (text) add(text, record, UNIT, 0);
     for (const text of missing) add(text, record, MISSING, 0);
     if (amounts)
       addParsed(field, record, VALUE, (text) =>
-        Math.fround(parseAmount(toAscii(text), decimal, negative)),
+        hasOtherSign(text, sign) ? NaN : Math.fround(parseAmount(toAscii(text), decimal, negative)),
       );
     if (written) addParsed(field, record, VALUE, createCellParser(dateColumn(form), locale));
   };
@@ -415,7 +431,7 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
     texts.forEach((text) => add(text, records.rows.get(field)!, 0, 0)),
   );
   if (label?.kind === 'number') addForm(label.at, label.form);
-  for (const [i, { feature, field }] of features.entries()) {
+  for (const [i, { feature, field, needed }] of features.entries()) {
     const { kind, to, part } = feature;
     const record = records.features[i]!;
     if (part?.of === 'number' || part?.of === 'choice') {
@@ -429,6 +445,7 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
         if (kind === 'code') add(trimInvisible(text), record, to, i);
         else add(trimInvisible(text), record, to + i, 1);
       }
+      if (needed) for (const [text, i] of listAnswers(feature.categories)) add(text, record, to, i);
     }
   }
   return createKnownTask(known);

@@ -5,11 +5,12 @@ import { parseBoolean } from '../cells/categories.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import type { ColumnStats } from './column-stats.ts';
 import { formatColumnName } from './names.ts';
-import { countWithComma, countWithPoint } from './numbers.ts';
+import { findClearDecimal, countWithComma, countWithPoint } from './numbers.ts';
 import {
   getCellFormat,
   type CellFormat,
   type FeatureColumn,
+  type NumberColumn,
   type Schema,
 } from '../../engine/dataset/schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
@@ -18,6 +19,8 @@ import { positionedError, quoteExcerpt } from '../parse/codes.ts';
 import type { TableLocale } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
 import { msg, type Message } from '../../base/message.ts';
+import { isKnownMissing } from '../cells/unreadable.ts';
+import { SystemError } from '../../base/errors.ts';
 
 type PredictionFile = {
   readonly schema: Schema;
@@ -37,11 +40,16 @@ function overrideForm(form: CellFormat, { table, typed }: PredictionFile): CellF
   };
 }
 
-/** True if a column has cells, and none of them is a number, a time, `true` or `false`. */
-function hasNoNumbers({ rows, missing, texts, ...column }: ColumnStats): boolean {
+/** True if a column has cells, and none of them is a number, a time, `true`, `false` or a word for a missing value. */
+function hasNoNumbers(
+  feature: NumberColumn,
+  { rows, missing, texts, ...column }: ColumnStats,
+): boolean {
   const { numbers, eithers, unitEithers, times } = column;
   const isValue = (text: string) =>
-    splitAmount(toAscii(text)) !== undefined || !Number.isNaN(parseBoolean(text));
+    splitAmount(toAscii(text)) !== undefined ||
+    !Number.isNaN(parseBoolean(text)) ||
+    isKnownMissing(feature, text);
   return (
     rows > missing &&
     numbers + eithers + unitEithers + times === 0 &&
@@ -57,8 +65,13 @@ export function adaptFeatureToFile(
 ): FeatureColumn {
   const { kind, part } = feature;
   if (part !== undefined || (kind !== 'number' && kind !== 'date')) return feature;
-  // Fewer than 10 rows may all be unreadable by chance. Their cells count as missing, as they would in a large file.
-  if (kind === 'number' && column !== undefined && column.rows >= 10 && hasNoNumbers(column)) {
+  // Fewer than 10 rows may all be unreadable by chance.
+  if (
+    kind === 'number' &&
+    column !== undefined &&
+    column.rows >= 10 &&
+    hasNoNumbers(feature, column)
+  ) {
     const { path = file.probe.path, line = file.probe.dataLine, text = '' } = column.odd ?? {};
     throw positionedError(
       path,
@@ -124,21 +137,68 @@ function warnOfDateOrderChange(
   ];
 }
 
-/** Warnings about ambiguous cells, where the file's conventions differ from the stored format that is applied. */
-export function warnOfFormatChanges(
-  { features, label }: FieldMapping,
-  columns: readonly ColumnStats[],
-  conventions: Conventions,
-): Message[] {
+function listReadings({ features, label }: FieldMapping, columns: readonly ColumnStats[]) {
   const forms = features.map(({ feature, field }) => ({
     at: field,
     form: 'form' in feature ? feature.form : undefined,
   }));
-  return [...forms, ...(label ? [label] : [])].flatMap(({ at, form }) => {
+  return [...forms, ...(label ? [label] : [])].flatMap(({ at, form }): ColumnReading[] => {
     const column = columns[at];
-    if (column === undefined || form === undefined) return [];
-    return [warnOfDecimalChange, warnOfDateOrderChange].flatMap((warn) =>
-      warn({ column, form }, conventions),
-    );
+    return column === undefined || form === undefined ? [] : [{ column, form }];
   });
+}
+
+/** Warnings about ambiguous cells, where the file's conventions differ from the stored format that is applied. */
+export const warnOfFormatChanges = (
+  mapping: FieldMapping,
+  columns: readonly ColumnStats[],
+  conventions: Conventions,
+): Message[] =>
+  listReadings(mapping, columns).flatMap((reading) =>
+    [warnOfDecimalChange, warnOfDateOrderChange].flatMap((warn) => warn(reading, conventions)),
+  );
+
+/** Describes the columns with cells such as 1.234, if some column evidently has the other decimal separator now. */
+function describeDecimalConflicts(readings: readonly ColumnReading[]): Message[] {
+  const changed = readings.find(
+    ({ column, form }) =>
+      form.decimal && (findClearDecimal(column) ?? form.decimal) !== form.decimal,
+  );
+  const decimal = changed?.form.decimal;
+  if (decimal === undefined) return [];
+  const conventions: Conventions = {
+    trained: { decimal, dayFirst: true },
+    current: { decimal: decimal === '.' ? ',' : '.', dayFirst: true },
+  };
+  return readings
+    .filter(({ form }) => form.decimal === decimal)
+    .flatMap((reading) => warnOfDecimalChange(reading, conventions));
+}
+
+/** Describes the columns with cells such as 04/03/2001, if some column evidently has the other order now. */
+function describeDateConflicts(readings: readonly ColumnReading[]): Message[] {
+  const dates = readings.filter(({ form }) => !form.yearFirst);
+  const changed = dates.find(
+    ({ column: { dayFirsts: day, monthFirsts: month }, form }) =>
+      day !== month && form.dayFirst === day < month,
+  );
+  if (changed === undefined) return [];
+  const current = { decimal: '.', dayFirst: !changed.form.dayFirst } as const;
+  return dates.flatMap((reading) => warnOfDateOrderChange(reading, { trained: current, current }));
+}
+
+/** @throws ERR_DATA if the file proves that the model would misread its ambiguous cells, and no option decides */
+export function checkFormatChanges(
+  mapping: FieldMapping,
+  columns: readonly ColumnStats[],
+  { table, typed, probe }: PredictionFile,
+): void {
+  const readings = listReadings(mapping, columns);
+  // The numbers of a typed source have no separator.
+  const isOpen = table.decimal === undefined && !typed && probe.typed === undefined;
+  const [conflict] = [
+    ...(isOpen ? describeDecimalConflicts(readings) : []),
+    ...(table.dayFirst === undefined ? describeDateConflicts(readings) : []),
+  ];
+  if (conflict !== undefined) throw new SystemError('ERR_DATA', msg`${probe.path}: ${conflict}`);
 }

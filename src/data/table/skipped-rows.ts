@@ -2,12 +2,14 @@
 // some rows lack them, or weigh 0, the table is examined again without these rows (../parse/skip-rules.ts).
 import type { CellFormat } from '../../engine/dataset/schema.ts';
 import { isForTraining, type SamplesOptions } from '../load/sample-options.ts';
+import type { Session } from '../load/session.ts';
 import { isMissing } from '../missing.ts';
 import type { CellSkipRule, Probes, SkipRule } from '../probe/shapes.ts';
 import { listCodeSpellings } from './codes.ts';
 import type { TableSchemaPlan } from './infer-schema.ts';
 import { countPresent } from './numbers.ts';
-import { asCsvShape } from './profile.ts';
+import { profileTable, asCsvShape } from './profile.ts';
+import { MAX_STRAYS } from '../cells/unreadable.ts';
 
 export const addSkipRules = (
   probes: Probes,
@@ -43,11 +45,29 @@ function listSkipRules(
   return [
     ...(label === undefined || label.everyText
       ? []
-      : toRules('missingLabel', label.at, label.form)),
+      : toRules('missingLabel', label.at, label.form).map((rule) => ({
+          ...rule,
+          ...(label.keepsNa && { keepsNa: true }),
+        }))),
     ...featureRules.filter(({ reason }) => reason === 'missingLabel'),
     ...featureRules.filter(({ reason }) => reason === 'missingValue'),
     ...(zeroWeights ? [{ reason: 'zeroWeight', flags: zeroWeights } as const] : []),
   ];
+}
+
+/** The profile of all rows, if `probes` skip some. A model must also read these when it predicts its training file. */
+export function profileAllRows(
+  session: Session,
+  probes: Probes,
+  { mapping, allColumns }: TableSchemaPlan,
+) {
+  if (allColumns || asCsvShape(probes[0]).skipRules === undefined) return allColumns;
+  const all = probes.map((probe) => {
+    const { skipRules: _rules, rowIndices: _indices, ...shape } = asCsvShape(probe);
+    return { ...probe, shape };
+  }) as unknown as Probes;
+  const options = { asTexts: [], distinctMax: MAX_STRAYS + 1, codes: mapping.codes, unlimited: [] };
+  return profileTable(session, all, options);
 }
 
 /** The plan that `examine` makes of the rows that are used, and the files as that plan reads them. */
@@ -64,5 +84,7 @@ export async function planUsedRows(
   const skipping = addSkipRules(probes, rules, indices);
   const plan = await examine(skipping);
   // A guessed label must not change, since it has decided which rows are used.
-  return plan.mapping.label?.at === all.plan.mapping.label?.at ? { probes: skipping, plan } : all;
+  if (plan.mapping.label?.at !== all.plan.mapping.label?.at) return all;
+  const isWhole = asCsvShape(probes[0]).skipRules === undefined;
+  return { probes: skipping, plan: { ...plan, ...(isWhole && { allColumns: all.plan.columns }) } };
 }

@@ -31,6 +31,8 @@ import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
 import { sumBy } from '../../base/lists.ts';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 import { foldName, matchColumns } from '../../base/column-names.ts';
+import { mergeAnswers } from '../cells/answers.ts';
+import { booleanWords } from '../../base/booleans.ts';
 
 /** Field indices of the targets, in the order they are named; empty for a single target. @throws ERR_CONFIG */
 export function findTargetFields(
@@ -90,14 +92,25 @@ export function inferTarget(
   {
     locale,
     inferTargetKind,
-  }: { readonly locale: TableLocale; readonly inferTargetKind: InferTargetKind },
+    keepsLabelTexts,
+  }: Pick<SamplesOptions, 'keepsLabelTexts'> & {
+    readonly locale: TableLocale;
+    readonly inferTargetKind: InferTargetKind;
+  },
 ): TargetColumn {
   const position = { ...toColumnRef(column), to };
   const decision = listed.many
     ? { kind: 'number' as const, why: 'there are too many distinct values for classification' }
     : inferTargetKind(column.name, listed.texts);
   const why = decision.why === '' ? {} : { why: decision.why };
-  const classes = classNames(new Set([...listed.texts.keys(), ...(borrowed ? [borrowed] : [])]));
+  const texts = [...listed.texts.keys(), ...(borrowed ? [borrowed] : [])];
+  // The kernel knows only the usual spellings of yes and no.
+  const isMergeable = texts.every(
+    (text) => booleanWords.has(text) || !booleanWords.has(text.toLowerCase()),
+  );
+  const classes = classNames(
+    new Set(isMergeable && !keepsLabelTexts ? mergeAnswers(texts) : texts),
+  );
   const isClass = decision.kind === 'class';
   if (isClass && listed.many) {
     const rule = `${formatColumnName(column)} has more than ${limits.categoriesMax} classes`;

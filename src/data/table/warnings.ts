@@ -6,7 +6,7 @@ import { reduceShards, type Session } from '../load/session.ts';
 import { addExactly, mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 import { maxBy, minBy, sumBy } from '../../base/lists.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
-import type { UnreadCells } from '../tasks.ts';
+import type { UnreadText } from '../tasks.ts';
 import { formatColumnName, formatColumnArgument } from './names.ts';
 import { assignRecords } from './plan.ts';
 import { isForTraining, type SamplesOptions } from '../load/sample-options.ts';
@@ -14,17 +14,35 @@ import { plainRange, type ColumnStats } from './column-stats.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
 import type { FieldMapping } from './field-mapping.ts';
 import { findSourceLine } from '../convert/record-lines.ts';
+import { MAX_STRAYS } from '../cells/unreadable.ts';
+import { inferSign } from './numbers.ts';
+
+export type LocatedText = UnreadText & { readonly path: string };
+
+/** All unreadable cells, with the first of them. `texts`: see `UnreadCells`. */
+type Unread = LocatedText & { readonly texts: readonly LocatedText[] };
 
 /** A feature with the statistics of its parsed values, and the cells that could not be read. */
 export type FeatureTally = Record<'sum' | 'count' | 'least' | 'largest', number> & {
   readonly feature: FeatureColumn;
-  unread?: UnreadCells & { readonly path: string };
+  unread?: Unread;
 };
 
 /** The sum is exact, so it does not depend on how the blocks are divided among the hosts. */
 type HostTally = Omit<FeatureTally, 'feature' | 'sum'> & { readonly sum: ExactSum };
 
 const createTally = (): HostTally => ({ sum: [], count: 0, least: Infinity, largest: -Infinity });
+
+/** `all` is in the order of the rows, and not empty. */
+function mergeUnread(all: readonly Unread[]): Unread {
+  const texts = new Map<string, LocatedText>();
+  for (const more of all.flatMap((unread) => unread.texts)) {
+    const first = texts.get(more.text);
+    if (first !== undefined) texts.set(more.text, { ...first, cells: first.cells + more.cells });
+    else if (texts.size <= MAX_STRAYS) texts.set(more.text, more);
+  }
+  return { ...all[0]!, cells: sumBy(all, ({ cells }) => cells), texts: [...texts.values()] };
+}
 
 function mergeTallies(all: readonly HostTally[]): HostTally {
   const unread = all.flatMap((tally) => tally.unread ?? []);
@@ -33,7 +51,7 @@ function mergeTallies(all: readonly HostTally[]): HostTally {
     count: sumBy(all, ({ count }) => count),
     least: minBy(all, ({ least }) => least),
     largest: maxBy(all, ({ largest }) => largest),
-    ...(unread[0] && { unread: { ...unread[0], cells: sumBy(unread, ({ cells }) => cells) } }),
+    ...(unread[0] && { unread: mergeUnread(unread) }),
   };
 }
 
@@ -50,11 +68,13 @@ function sumOwnTallies({ pieces }: ParsedFiles): HostTally[] {
       tally.least = Math.min(tally.least, numbers[at + 2]!);
       tally.largest = Math.max(tally.largest, numbers[at + 3]!);
     }
+    const locate = ({ text, cells, line }: UnreadText): LocatedText => {
+      return { text, cells, path, line: findSourceLine({ recordLines }, firstLine + line) };
+    };
     for (const more of unread) {
       const tally = all[more.record]!;
-      const line = findSourceLine({ recordLines }, firstLine + more.line);
-      const first = tally.unread ?? { ...more, cells: 0, path, line };
-      tally.unread = { ...first, cells: first.cells + more.cells };
+      const own = { ...locate(more), texts: more.texts.map(locate) };
+      tally.unread = tally.unread ? mergeUnread([tally.unread, own]) : own;
     }
   }
   return all;
@@ -170,9 +190,9 @@ function detectMixedPercentages(column: ColumnStats): string | undefined {
   return `"${percent}" appears next to fractions up to ${largest}, and is read without its percent sign`;
 }
 
-function detectMixedCurrencies({ texts }: ColumnStats): string | undefined {
-  const symbols = new Set([...texts.keys()].flatMap((text) => text.match(CURRENCIES) ?? []));
-  if (symbols.size < 2) return undefined;
+function detectMixedCurrencies(column: ColumnStats): string | undefined {
+  const symbols = new Set([...column.texts.keys()].flatMap((text) => text.match(CURRENCIES) ?? []));
+  if (symbols.size < 2 || inferSign(column) !== undefined) return undefined;
   return `amounts in ${[...symbols].join(' and ')} are read without currency conversion`;
 }
 

@@ -14,6 +14,8 @@ export type Tidying = {
   readonly comments?: CommentRule | undefined;
   /** Byte offsets of the totals between the rows, ascending. */
   readonly totalsAt?: readonly number[] | undefined;
+  /** If every line is a row: the texts in the totals and notes that training would drop. */
+  readonly summaryCells?: readonly string[] | undefined;
   /** Set if copies of the header must be cleared from the text, because the file's columns are rearranged. */
   readonly header?: { readonly names: readonly string[]; readonly delimiter: string };
 };

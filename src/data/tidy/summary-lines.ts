@@ -162,7 +162,11 @@ export function findSummaryLines(
   const isBelow = ({ line }: Row) => endsAt !== undefined && line.at >= endsAt;
   const footer = lines.slice(0, second).filter((row) => isBelow(row) && !isBlank(row));
   const notes = describeFooter(footer, everyLine);
-  if (everyLine) return { notes, skipped: { comment } };
+  if (everyLine) {
+    const cells = [...totals, ...lines.filter(isBelow)].flatMap((row) => row.cells);
+    const texts = cells.map((cell) => cell.trim()).filter(isText);
+    return { notes, skipped: { comment }, summaryCells: [...new Set(texts)] };
+  }
   const inner = head.purpose === 'corpus' ? [] : totals.filter((row) => !isBelow(row));
   notes.push(...describeSubtotals(inner), ...warnOfUnprovenTotal(body, [...totals, ...footer]));
   if (second < lines.length) {

@@ -56,6 +56,8 @@ export type CellFormat = {
   readonly decimal?: ',' | '.';
   /** Unit of the measurements, as in 8.2 kg. */
   readonly unit?: string;
+  /** The currency or percent sign of the numbers, or '' for none. A cell with another one is unreadable. */
+  readonly sign?: string;
   /** The cells are times. 'hours': 14:30 is 14.5 hours. 'minutes': 59:30 is mm:ss, as the column also has 1:02:15. */
   readonly times?: 'hours' | 'minutes';
   /** Markers for missing cells in this column, in addition to the universal ones. */
@@ -90,6 +92,8 @@ export type NumberColumn = FeatureBase & {
   readonly offset?: number;
   readonly mean?: number;
   readonly form?: CellFormat;
+  /** Hashes of the unreadable texts in the training data, or 'any' if these were too many: see data/cells/unreadable.ts. */
+  readonly strays?: readonly number[] | 'any';
 };
 
 /** True if enough of a column's cells repeat a value for categories to predict new rows. */
@@ -171,6 +175,8 @@ export type Schema = {
   readonly rewritten?: true;
   /** Typed values are read as data/cells/logical-types.ts maps them. Older models keep the reading of each source. */
   readonly logicalTypes?: true;
+  /** The features list their `strays`. Older models take any unreadable cell as missing. */
+  readonly recordsStrays?: true;
   readonly fields: number;
   readonly features: readonly FeatureColumn[];
   readonly leftOut: readonly IgnoredColumn[];

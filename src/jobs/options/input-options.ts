@@ -91,7 +91,10 @@ export const featureOptions = {
     placeholder: 'ZONE',
     defaultText: "that of the column's offsets, else UTC",
   }),
-  ignoreCase: toggle('merge labels that differ only in case, such as yes and Yes', 'no'),
+  ignoreCase: toggle(
+    'merge labels that differ only in case, such as spam and Spam',
+    'only yes and no',
+  ),
 };
 
 /** Also the options that say how cells are written. */

@@ -23,6 +23,12 @@ import { readCell, matchColumnNames, type Row } from './cells.ts';
 import { createWordEncoder } from './words.ts';
 import { subtractOffset } from '../../data/cells/numbers.ts';
 import { foldName } from '../../base/column-names.ts';
+import {
+  describeReadable,
+  isKnownMissing,
+  knowsStrays,
+  parsesCells,
+} from '../../data/cells/unreadable.ts';
 
 /** Encodes a cell into the feature vector `x`. `since`: the start date, if the feature is a date difference. */
 type CellWriter = (cell: Cell, x: Float32Array, since: Cell) => void;
@@ -53,6 +59,12 @@ function createNumberWriter(
     const isEmpty = text === '' || codes.has(text) || (part !== undefined && isMissing(text));
     return isEmpty ? NaN : read(text);
   };
+  const checked = parsesCells(feature) && knowsStrays(schema, feature) ? feature : undefined;
+  const checkMissing = (text: string) => {
+    if (checked === undefined || codes.has(text) || isKnownMissing(checked, text)) return;
+    const rule = `row.${sourceColumnName(checked)} must be ${describeReadable(checked)}, or null`;
+    throw new SystemError('ERR_DATA', `${rule}, got ${JSON.stringify(text.slice(0, 40))}`);
+  };
   return (cell, x, since) => {
     let value = Number(cell);
     if (!isPlain || typeof cell !== 'number' || !Number.isFinite(cell)) {
@@ -60,6 +72,7 @@ function createNumberWriter(
     }
     if (offset !== undefined) value = subtractOffset(value, offset, toText(cell));
     const isFilled = !Number.isNaN(value);
+    if (!isFilled && cell !== null) checkMissing(toText(cell));
     x[to] = isFilled ? value : mean;
     if (!isFilled && missing !== undefined) x[missing] = 1;
     if (Math.abs(x[to]) === Infinity) {

@@ -17,6 +17,7 @@ import {
 } from '../../engine/dataset/schema.ts';
 import { hasCategories, identifyFeature, listInputColumns } from './shared-features.ts';
 import type { StoredMember } from './stored.ts';
+import { mergeStrays } from '../../data/cells/unreadable.ts';
 
 /** A member's schema, without the features that hold its inputs. */
 type MemberSchema = Schema & { readonly member: StoredMember };
@@ -37,13 +38,19 @@ function mergeForms(uses: readonly MemberFeature[]): CellFormat | undefined {
   const readers = uses.some(readsCells) ? uses.filter(readsCells) : uses;
   const forms = readers.flatMap(({ feature }) => (feature as NumberColumn).form ?? []);
   if (forms.length === 0) return undefined;
-  const merged = Object.assign({}, ...forms) as Readonly<Record<string, unknown>>;
-  const differs = ([key, value]: [string, unknown]) => key !== 'missing' && value !== merged[key];
+  const { missing: _missing, sign, ...merged } = Object.assign({}, ...forms) as CellFormat;
+  const differs = ([key, value]: [string, unknown]) =>
+    key in merged && value !== merged[key as keyof typeof merged];
   if (forms.some((form) => Object.entries(omitUndefined(form)).some(differs))) {
     const members = readers.map(({ member }) => member);
     throwConflict(`the column "${uses[0]!.feature.name}"`, members);
   }
-  return merged;
+  const missing = unite(forms.map((form) => form.missing ?? []));
+  return {
+    ...merged,
+    ...(missing.length > 0 && { missing }),
+    ...(sign !== undefined && forms.every((form) => form.sign === sign) && { sign }),
+  };
 }
 
 const unite = (lists: readonly (readonly string[])[]) => [...new Set(lists.flat())];
@@ -81,7 +88,8 @@ function mergeFeature(uses: readonly MemberFeature[]): FeatureColumn {
   const numbers = all as readonly NumberColumn[];
   const offset = numbers.find((number) => number.offset !== undefined)?.offset;
   const { last } = numbers[0]!;
-  const optional = omitUndefined({ offset, last, form: mergeForms(uses) });
+  const strays = mergeStrays(numbers.map((number) => number.strays));
+  const optional = omitUndefined({ offset, last, strays, form: mergeForms(uses) });
   return { kind: kind as NumberColumn['kind'], ...base, ...optional };
 }
 
@@ -167,9 +175,10 @@ export function mergeSchemas(
   const leftOut = schemas
     .flatMap((schema) => schema.leftOut)
     .filter((column) => listed.size < listed.add(identifyColumn(column)).size);
-  const { member: _, fields, ...conventions } = schemas[0]!;
+  const { member: _member, recordsStrays: _records, fields, ...conventions } = schemas[0]!;
   return {
     ...conventions,
+    ...(schemas.every((schema) => schema.recordsStrays) && { recordsStrays: true }),
     fields: [...positions.values()].reduce((count, at) => Math.max(count, at + 1), fields),
     features,
     leftOut: leftOut.map(locate),

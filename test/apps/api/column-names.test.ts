@@ -42,7 +42,7 @@ async function trainOnFile(data: string, spell: Spell, options: object) {
   const { threads, ...others } = fast;
   const common = { model: 'boosting', data, out, threads, label: spell(0) } as const;
   await train({ ...common, options: { ...others, task: 'regression', ...options } });
-  return (await load(out)) as Awaited<ReturnType<XGBRegressor['fit']>>;
+  return load<Awaited<ReturnType<XGBRegressor['fit']>>>(out);
 }
 
 test('weights and margins of a file are found in any case, and by their number in the file', async () => {

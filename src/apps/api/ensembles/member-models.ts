@@ -71,6 +71,7 @@ function describeNumberColumns(
   const schema: Schema = {
     named: true,
     logicalTypes: true,
+    recordsStrays: true,
     fields: names.length,
     features: names.map((name, at) => {
       const offset = offsets[at];

@@ -5,7 +5,6 @@ import { configError, SystemError, throwConfigError } from '../../../base/errors
 import { listIndices } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps } from '../../../base/steps.ts';
-import { findCategory, indexCategories } from '../../../data/cells/categories.ts';
 import { createCellParser } from '../../../data/cells/parser.ts';
 import { toNumber } from '../../../data/cells/values.ts';
 import { rescaleWeights } from '../../../engine/dataset/rows/weight-scale.ts';
@@ -37,6 +36,7 @@ import { createFolds, type FoldOptions } from '../selection/folds.ts';
 import type { SplitRules } from '../selection/split-rules.ts';
 import { describeMember } from './member-models.ts';
 import { listLabels, nameClasses } from './member-outputs.ts';
+import { createClassFinder } from '../../../data/cells/answers.ts';
 
 /** An estimator, or a fitted model, which is used as it is. */
 export type Part = {
@@ -184,11 +184,11 @@ const areAllFrozen = (members: readonly TrainedMember[]) =>
  */
 export function* readTargets({ X, y, classes, members, values }: Training) {
   const cells = yield* readValues(X, y, 'y');
-  const indices = indexCategories(classes);
+  const findClass = createClassFinder(classes);
   const schema = members.find(({ stored }) => stored.facts.schema?.label)?.stored.facts.schema;
   const readNumber = createNumberReader(schema);
   const readClass = (cell: unknown) =>
-    findCategory(indices, String(cell).normalize('NFC').trim()) ?? (isMissing(cell) ? NaN : -1);
+    findClass(String(cell).normalize('NFC').trim()) ?? (isMissing(cell) ? NaN : -1);
   const targets = new Float64Array(cells.length);
   yield* forEachInSteps(cells.length, 2 * cellCost, (row) => {
     const cell = cells[row];

@@ -52,11 +52,14 @@ const isChecked = (feature: FeatureColumn) =>
 const hasRange = (feature: FeatureColumn) =>
   isChecked(feature) && (feature.kind === 'number' || feature.kind === 'date');
 
+/** An unreadable cell is a finding here, and no error. */
+const acceptAnyText = ({ recordsStrays: _, ...schema }: Schema): Schema => schema;
+
 /** For each numeric column of one model, whether the row's value is out of range. */
 function createRangeCheck(model: RangedModel): (row: object) => ReadonlyMap<string, boolean> {
   const { ranges, features } = model;
   const schema = model.schema && nameByPosition(model.schema);
-  const encode = schema && createRowEncoder(schema, features);
+  const encode = schema && createRowEncoder(acceptAnyText(schema), features);
   const numeric = schema?.features.filter(hasRange) ?? [];
   const offsets = listOffsets(model);
   return (row) => {

@@ -15,14 +15,14 @@ import { createCellParser } from '../../../data/cells/parser.ts';
 import { isMissing } from '../../../data/missing.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import type { FeatureColumn, NumberColumn, Schema } from '../../../engine/dataset/schema.ts';
-import { booleanWords } from '../../../base/booleans.ts';
 import { limits } from '../../../base/limits.ts';
 import { isList, isRecord, type toCell } from '../../../data/cells/values.ts';
 import type { AnyFacts } from '../../../models/core/model/facts.ts';
+import { describeReadable } from '../../../data/cells/unreadable.ts';
 
 /** Options that validate rows before a prediction. */
 export type RowChecks = {
-  /** Rejects unknown columns and categories, strings in numeric columns, and invalid dates. Default: false. */
+  /** Also rejects unknown columns and categories, strings in numeric columns, and words for missing values. Default: false. */
   readonly strict?: boolean;
 };
 
@@ -50,7 +50,7 @@ function listRowColumns(
   });
 }
 
-/** True if a string in a number or date column cannot be parsed, and is not a marker for missing values. */
+/** True if a string in a column of numbers, dates or truth values cannot be parsed, and is not a marker for missing values. */
 export function isUnreadable(column: NumberColumn, schema: Schema, cell: Cell): boolean {
   if (typeof cell !== 'string') return false;
   const text = cell.trim();
@@ -63,33 +63,18 @@ function createCellRule(
   feature: FeatureColumn,
   schema: Schema,
 ): ((text: string, cell: Cell) => string | undefined) | undefined {
-  if (feature.part !== undefined) return undefined;
-  switch (feature.kind) {
-    case 'number': {
-      // Texts such as 14:30 and 8.2 kg are valid in columns with times or units.
-      const { unit, times, amounts } = feature.form ?? {};
-      const isText = unit !== undefined || times !== undefined || amounts === true;
-      return (text, cell) =>
-        !(typeof cell === 'string' || isDate(cell)) || (isText && /\d/.test(text))
-          ? undefined
-          : 'a number';
-    }
-    case 'truth': {
-      return (text) =>
-        findCategory(booleanWords, text) === undefined ? 'true or false' : undefined;
-    }
-    case 'category':
-    case 'code': {
-      const known = indexCategories(feature.categories);
-      const examples = feature.categories.slice(0, 20).join(', ');
-      return (text) => (findCategory(known, text) === undefined ? `one of ${examples}` : undefined);
-    }
-    case 'date':
-      return (_, cell) =>
-        isUnreadable(feature, schema, cell) ? 'a date, such as 2021-03-04' : undefined;
-    case 'words':
-      return undefined;
+  if (feature.part !== undefined || feature.kind === 'words') return undefined;
+  if ('categories' in feature) {
+    const known = indexCategories(feature.categories);
+    const examples = feature.categories.slice(0, 20).join(', ');
+    return (text) => (findCategory(known, text) === undefined ? `one of ${examples}` : undefined);
   }
+  // Texts such as 14:30 and 8.2 kg are valid in columns with times or units.
+  const { unit, times, amounts } = feature.form ?? {};
+  const isPlain = feature.kind === 'number' && (unit ?? times ?? amounts) === undefined;
+  const isValid = (cell: Cell) =>
+    isPlain ? typeof cell !== 'string' && !isDate(cell) : !isUnreadable(feature, schema, cell);
+  return (_, cell) => (isValid(cell) ? undefined : describeReadable(feature));
 }
 
 /** The check of a model's rows; undefined without `strict`. */

@@ -23,6 +23,7 @@ import { attachRowValues, findRowValues } from './row-values.ts';
 import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
 import { copyOptions } from '../options/resolve-options.ts';
 import { startSlice } from '../../../base/run-cooperatively.ts';
+import { keepSplitPart } from './split-parts.ts';
 
 type CopyOption = { readonly copy?: boolean | undefined };
 
@@ -65,7 +66,7 @@ export function captureData<Data>(data: Data, { copy }: CopyOption = {}): Data {
   if (result === data) return data;
   const carrier = attachRowValues(result, { ...findRowValues(data) });
   captured.add(carrier);
-  return carrier as Data;
+  return keepSplitPart(data, carrier as Data);
 }
 
 /** True for a matrix that needs a copy, and loses nothing if that copy is made in a host's memory. */

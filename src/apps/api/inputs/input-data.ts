@@ -30,6 +30,7 @@ import type { CollectedTable } from '../tables/collect.ts';
 import { finishMatrix } from './apply-row-values.ts';
 import { canCaptureInHost, captureInput } from './capture-input.ts';
 import { checkSignal } from '../options/abort-options.ts';
+import { isSplitPart } from './split-parts.ts';
 
 export type { InputData, InputOptions, LoadedInput, Reload };
 
@@ -157,7 +158,8 @@ export async function withInputOnHost<T>(
   try {
     // A list takes its place in the queue at once. A stream must not hold threads while it waits: it may need them.
     if (!Array.isArray(X) && (await collecting).rows === 0 && ifEmpty !== undefined) return ifEmpty;
-    return await withTableOnHost(call, collecting, inputOptions, body);
+    const options = { ...inputOptions, isSplitPart: isSplitPart(X) };
+    return await withTableOnHost(call, collecting, options, body);
   } finally {
     await (await closable)?.close();
   }

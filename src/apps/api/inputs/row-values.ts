@@ -26,6 +26,7 @@ import {
 } from '../../../base/steps.ts';
 import { splitColumnNames } from '../../../data/load/sample-options.ts';
 import { joinColumnNames } from '../../../models/core/options/forms.ts';
+import { keepSplitPart } from './split-parts.ts';
 
 /** A non-negative weight for each row. */
 export type WeightList = object & ArrayLike<Cell | DriverValue>;
@@ -342,7 +343,7 @@ export function attachRowValues<T>(X: T, values: RowValues, replaced?: RowValues
   const rows = Array.isArray(X) ? (X as readonly unknown[]) : undefined;
   const copy = rows?.slice() ?? (isDataTable(X) ? X.drop() : isPlain(X) ? { ...X } : X);
   attached.set(copy, { ...values, rows });
-  return copy as T;
+  return keepSplitPart(X, copy as T);
 }
 
 /** The values that `X` carries; none if a user's code has since added, removed or reordered its rows. */

@@ -106,6 +106,7 @@ export type RowsOptions = Pick<
   | 'comparesRows'
   | 'sharesOnes'
   | 'compared'
+  | 'isSplitPart'
   | 'like'
   | 'extend'
   | 'keepsColumns'

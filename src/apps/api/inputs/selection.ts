@@ -24,6 +24,7 @@ import { isDataTable, tableInternals, type DataTable } from '../tables/data-tabl
 import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
 import { keepCaptured } from './capture-input.ts';
 import { findColumnName } from '../../../base/column-names.ts';
+import { keepSplitPart, markSplitPart } from './split-parts.ts';
 
 export type Data = Numbers | readonly AnyRow[] | DataTable;
 export type Target = string | LabelList;
@@ -157,11 +158,12 @@ function omitColumn(row: Row, column: string): Row {
 export function* omitColumns<T>(X: T, columns: readonly unknown[]): Steps<T> {
   const present = columns.flatMap((name) => findColumnOf(X, name) ?? []);
   if (present.length === 0) return X;
-  if (isDataTable(X)) return X.drop(present) as T;
+  if (isDataTable(X)) return keepSplitPart(X, X.drop(present) as T);
   const rows = X as Row[];
-  return (yield* mapInSteps(rows.length, measureRowCost(rows), (row) =>
+  const narrow = yield* mapInSteps(rows.length, measureRowCost(rows), (row) =>
     present.reduce(omitColumn, rows[row]!),
-  )) as T;
+  );
+  return keepSplitPart(X, narrow as T);
 }
 
 function* selectLabels(y: Target | undefined, rows: Int32Array) {
@@ -179,7 +181,7 @@ export function* selectRows(X: Data, y: Target | undefined, rows: Int32Array): S
     : yield* (
         isRows(X) ? mapInSteps(rows.length, 4, (i) => X[rows[i]!]!) : takeRows(X, rows)
       ) as Steps<Data>;
-  return { X: taken, y: yield* selectLabels(y, rows) };
+  return { X: markSplitPart(taken), y: yield* selectLabels(y, rows) };
 }
 
 /** Like `selectRows`, but typed arrays stay typed arrays. Undefined for other data. */

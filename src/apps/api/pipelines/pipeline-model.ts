@@ -51,6 +51,7 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { toPath } from '../options/paths.ts';
+import { keepSplitPart } from '../inputs/split-parts.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -82,7 +83,7 @@ export async function applyStep(
   const output = await step.transform(X as never, ...passSignal(step, signal));
   if (findFitted(step) && (isLibraryModel(next) || estimatorInfos.has(next)))
     markCaptured(output as object);
-  return output;
+  return keepSplitPart(X, output);
 }
 
 type FittedSteps = readonly (readonly [name: string, model: object])[];

@@ -5,10 +5,10 @@ import type { Corpus, Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { parseAmount } from '../../../data/cells/amounts.ts';
 import { parseDate } from '../../../data/cells/dates.ts';
-import { MISSING_MARK } from '../../../data/table/missing-markers.ts';
 import { parseHours } from '../../../data/cells/times.ts';
 import { toAscii } from '../../../data/cells/to-ascii.ts';
 import type { LabelValue } from './label-shape.ts';
+import { isMissingMark } from '../../../data/table/missing-markers.ts';
 
 /** Matches a number with a currency or unit: 98,41 € · $ 1,234.50 · CHF 70.00 · 8.2 kg */
 const NUMBER = /^([$€£¥]|[A-Z]{3} )? ?([+-]?\d[\d.,'’ \u00a0\u202f]*)([^\d\s]{1,6})?$/u;
@@ -74,7 +74,7 @@ export function toLabelValues(
   const rows = new Map<number, number>();
   let [texts, all] = [0, 0];
   for (const [text, count] of labels) {
-    if (MISSING_MARK.test(text)) continue;
+    if (isMissingMark(text)) continue;
     const value = parseLabelNumber(text);
     if (Number.isFinite(value)) rows.set(value, (rows.get(value) ?? 0) + count);
     else texts += count;

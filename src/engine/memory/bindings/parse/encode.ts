@@ -1,6 +1,6 @@
 // The build writes this file from assembly/parse/encode.ts.
 export const Tally = {
-  bytes: 60,
+  bytes: 68,
   fields: {
     sum: { type: 'f64', offset: 0 },
     numbers: { type: 'f64', offset: 8 },
@@ -13,9 +13,11 @@ export const Tally = {
     values: { type: 'u32', offset: 48 },
     outputs: { type: 'u32', offset: 52 },
     days: { type: 'u32', offset: 56 },
+    column: { type: 'u32', offset: 60 },
+    unreadRows: { type: 'u32', offset: 64 },
   },
 } as const;
-export const TALLY = 64;
+export const TALLY = 72;
 export function countWorkBytes(records: number): number {
   return 20 * (records + 1) + 1;
 }
