@@ -111,7 +111,7 @@ test('holdout: out-of-core rows are evaluated like in-memory rows', async () => 
   assert.ok(Math.abs(error) < 0.03, `${error}`);
 });
 
-test('holdout: time-ordered data is also evaluated on a temporal split', async () => {
+test('holdout: dated rows in any order are also evaluated on a temporal split', async () => {
   const line = (file: string) =>
     train(`random-forest ${file}.csv --label sold --trees 10 --test 20%`);
   const { test: holdout } = await line('series');
@@ -121,7 +121,8 @@ test('holdout: time-ordered data is also evaluated on a temporal split', async (
   assert.ok(later.report.kind === 'numbers' && drawn?.kind === 'numbers');
   const [error, usual] = [later.report.meanAbsoluteError, drawn.meanAbsoluteError];
   assert.ok(error > 3 * usual, `${error}, ${usual}`);
-  assert.is((await line('shuffled')).test?.harderSplit, undefined);
+  const shuffled = (await line('shuffled')).test?.harderSplit;
+  assert.equal([shuffled?.by, shuffled?.report.rows], ['time', 60]);
   // An asked trial is what was asked for.
   const asked = await train(
     'random-forest series.csv --label sold --trees 10 --time date --test 20%',
@@ -161,23 +162,6 @@ test('holdout: numeric subject IDs count as groups even if only partly predictiv
   );
   const others = holdout?.harderSplit;
   assert.ok(others?.by === 'group' && others.column === 'Subject');
-});
-
-test('holdout: data with duplicates is also evaluated on rows without a duplicate', async () => {
-  const once = Array.from(
-    { length: 100 },
-    () => `${prng.below(1e6)},${prng.below(1e6)},${'no'.repeat(1 + prng.below(2))}`,
-  );
-  write('copies.csv', ['a,b,label', ...once, ...once, ...once]);
-  write('once.csv', ['a,b,label', ...once]);
-  const line = (file: string) => train(`random-forest ${file}.csv --trees 20 --test 20%`);
-  const { test: holdout } = await line('copies');
-  const [drawn, others] = [holdout?.report, holdout?.harderSplit];
-  assert.ok(others?.by === 'copies');
-  assert.equal([others.duplicates, others.rows], [200, 300]);
-  assert.ok(others.report.kind === 'classes' && drawn?.kind === 'classes');
-  assert.ok(drawn.accuracy > 0.9 && others.report.accuracy < 0.75);
-  assert.is((await line('once')).test?.harderSplit, undefined);
 });
 
 test('test rows that also occur in the training set are counted', async () => {

@@ -121,20 +121,21 @@ for (const [turn, [what, line, measure, isDistributed]] of splits.entries()) {
   });
 }
 
-test('random forest: out-of-bag scores respect groups, also with sample weights', async () => {
+test('random forest: out-of-bag scores respect groups and copies, also with sample weights', async () => {
   const rows = drawPatients(100, () => ({ visit: 0, x: prng.uniform(), w: 1 + prng.below(3) }));
   for (const weights of ['', ' --weights w']) {
     const line = `random-forest ${write('bags.csv', rows)} --trees 20 --partitions 4${weights}`;
-    const leaking = (await runCommand(`train ${line} --drop patient`)).objective;
-    assert.ok(leaking < 0.05, `${leaking}`);
-    const { objective, modelHash } = await runCommand(`train ${line} --group patient`);
-    assert.ok(objective > 0.3, `error rate ${objective} on random labels`);
-    const distributed = await trainWithCheckpoints(
-      join(folder, 'state'),
-      `${line} --group patient`,
-      [1, 1],
-    );
-    assert.equal([distributed.modelHash, distributed.objective], [modelHash, objective]);
+    // Without their patients, the rows are copies.
+    for (const rule of [
+      '--group patient',
+      `--drop patient${weights ? '' : ' --max-samples 0.05'}`,
+    ]) {
+      const { objective, modelHash } = await runCommand(`train ${line} ${rule}`);
+      assert.ok(objective > 0.3, `${rule}: error rate ${objective} on random labels`);
+      const state = join(folder, 'state');
+      const distributed = await trainWithCheckpoints(state, `${line} ${rule}`, [1, 1]);
+      assert.equal([distributed.modelHash, distributed.objective], [modelHash, objective]);
+    }
   }
 });
 
@@ -251,11 +252,6 @@ test('inner splits: rows that are equal by chance stay on both sides', async () 
     const loss = logLoss(await runCommand(`train ${model} ${path} --test ${path}`));
     assert.ok(loss < 0.1, `${model}: ${loss}`);
   }
-  const warnings: string[] = [];
-  await runCommand(`train lasso ${path} --cv 3`, (event) => {
-    if (event.kind === 'warning') warnings.push(formatMessage(event.text));
-  });
-  assert.match(warnings.join(), /rows are duplicates, .* --sample-weight/);
 });
 
 test.run();

@@ -229,17 +229,12 @@ type Target = Omit<FieldOf<DataSummary, 'label'>, 'at'> & {
   readonly wanted?: NonNullable<Target['positiveClass']>;
 };
 
-type DeduplicatedSplit = Extract<HarderSplit, { by: 'copies' }> & {
-  /** @deprecated Use `duplicates`. */
-  readonly copies: DeduplicatedSplit['duplicates'];
-};
-
 type TestResult = Retype<
   Omit<Holdout, 'from'>,
   {
     report: Report;
     targets: readonly Retype<FieldOf<Holdout, 'targets'>[number], { report: Report }>[];
-    harderSplit: Exclude<HarderSplit, { by: 'copies' }> | DeduplicatedSplit;
+    harderSplit: HarderSplit;
   }
 > & {
   /** Where the test rows came from. */

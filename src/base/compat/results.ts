@@ -85,7 +85,7 @@ const holdout = {
   ...evaluation,
   source: { ...internal('from'), values: { holdout: 'held back' } },
   overlapRows: 'learntFrom',
-  harderSplit: { released: 'others', shape: { report: { shape: report }, duplicates: 'copies' } },
+  harderSplit: { released: 'others', shape: { report: { shape: report } } },
 } as const;
 
 const target = { shape: { index: internal('at'), positiveClass: 'wanted' } } as const;

@@ -1,24 +1,20 @@
-// Tests a training on a harder split than a random one: later rows, rows of new groups (such as patients), or rows
-// without duplicates in the training part. It runs if the table suggests that future rows will be like that, and
-// neither --time nor --group was given. The result is reported only if it is clearly worse.
+// Tests a training on a harder split than a random one: later rows, or rows of new groups (such as patients). It runs if
+// the table suggests that future rows will be like that, and neither --time nor --group was given. The result is reported
+// only if it is clearly worse.
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { isIdName, isTimeName } from '../../data/table/names.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
 import {
   isWorseThanRandomSplit,
-  countOrderedSteps,
+  countTimeSteps,
   hasGroupLeakage,
 } from '../../models/metrics/dependent-rows.ts';
 import type { Report } from '../../models/metrics/report.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Model, Session, TrainRequest } from '../../models/core/model.ts';
-import {
-  areSignificant,
-  countOverlap,
-  groupDuplicates,
-  hashRows,
-} from '../../models/core/holdout/duplicate-rows.ts';
+import { countOverlap, hashRows } from '../../models/core/holdout/duplicate-rows.ts';
+import { areSignificant } from '../../models/splits/equal-keys.ts';
 import { readCategories, type Grouping } from './row-groups.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { evaluateHoldout } from './holdout.ts';
@@ -35,18 +31,24 @@ type HarderSplit = {
 const listFeatures = (data: Samples): readonly FeatureColumn[] =>
   (data.schema?.features ?? []).filter(({ part }) => part === undefined);
 
-/** Finds a time column by which the rows are sorted; the one with the finest steps if there are several. */
-function findTimeSplit(arena: Arena, data: Samples): HarderSplit | undefined {
-  let best: { readonly column: string; times: Float32Array; steps: number } | undefined;
-  for (const { kind, name: column, to } of listFeatures(data)) {
-    if (kind !== 'date' && !(kind === 'number' && isTimeName(column))) continue;
-    const times = readColumn(arena, data, to);
-    const steps = countOrderedSteps(times);
-    if (steps > (best?.steps ?? 0)) best = { column, times, steps };
-  }
-  if (best === undefined) return undefined;
-  const { column, times } = best;
-  return { attributes: { times }, describe: (report) => ({ by: 'time', column, report }) };
+/** A table may have a date of birth beside the date of its rows. */
+const timeSplitsMax = 2;
+
+/** The splits by the time columns that have the most distinct times. */
+function listTimeSplits(arena: Arena, data: Samples): HarderSplit[] {
+  return listFeatures(data)
+    .filter(({ kind, name }) => kind === 'date' || (kind === 'number' && isTimeName(name)))
+    .map(({ name: column, to }) => {
+      const times = readColumn(arena, data, to);
+      return { column, times, steps: countTimeSteps(times) };
+    })
+    .filter(({ steps }) => steps > 0)
+    .sort((a, b) => b.steps - a.steps)
+    .slice(0, timeSplitsMax)
+    .map(({ column, times }) => ({
+      attributes: { times },
+      describe: (report) => ({ by: 'time', column, report }),
+    }));
 }
 
 /** Finds the first column whose categories predict the label. For an id column, a weak prediction is enough. */
@@ -61,16 +63,6 @@ function findGroupSplit(arena: Arena, data: Samples): HarderSplit | undefined {
     return { attributes: { groups }, grouping: feature, describe };
   }
   return undefined;
-}
-
-async function findDuplicateSplit(arena: Arena, data: Samples): Promise<HarderSplit | undefined> {
-  const { groups, copies } = await runCooperatively(groupDuplicates(arena, data), undefined);
-  if (!areSignificant(copies, data.rows)) return undefined;
-  const { rows } = data;
-  const describe = (report: Report): HarderSplitResult => {
-    return { by: 'copies', duplicates: copies.same, rows, report };
-  };
-  return { attributes: { groups }, describe };
 }
 
 /** Number of test rows that are also in the training set; undefined if they are few, or equal by chance. */
@@ -125,8 +117,7 @@ export async function evaluateHarderSplits(
   const { data } = trial.request;
   if (data.labels === 'none' || data.times || data.groups) return undefined;
   const { arena } = session.host;
-  for (const find of [findDuplicateSplit, findGroupSplit, findTimeSplit]) {
-    const split = await find(arena, data);
+  for (const split of [findGroupSplit(arena, data), ...listTimeSplits(arena, data)]) {
     const worse = split && (await evaluateSplit(session, trial, split));
     if (worse !== undefined) return worse;
   }

@@ -19,6 +19,7 @@ import type {
   TrainRequest,
 } from '../../models/core/model.ts';
 import { measureHoldout, evaluateHoldout, predictsLabels } from './holdout.ts';
+import { findExtremeTarget } from './extreme-target.ts';
 import type { TrainJob } from '../job.ts';
 import { countLeakedRows, evaluateHarderSplits } from './harder-splits.ts';
 import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
@@ -250,17 +251,23 @@ export async function evaluateTraining(
   },
 ): Promise<HoldoutEvaluation | undefined> {
   const result = await evaluateOnHoldout(session, outcome, input);
-  if (testData === undefined) return result;
+  const addExtreme = async (test: HoldoutEvaluation): Promise<HoldoutEvaluation> => {
+    const data = input.request.data as Dataset;
+    const extremeTarget =
+      data.kind === 'samples' ? await findExtremeTarget(session, data, test.report) : undefined;
+    return extremeTarget === undefined ? test : { ...test, extremeTarget };
+  };
+  if (testData === undefined) return result && addExtreme(result);
   const { operatingPoint: saved } = outcome.trained.facts;
   const point = result?.operatingPoint ?? saved;
   const facts = { ...outcome.trained.facts, ...(point && { operatingPoint: point }) };
   const trained = { ...outcome.trained, facts };
   const evaluation = await evaluateModel(session, input.model, trained, testData as Samples);
-  return {
+  return addExtreme({
     from: 'files',
     ...(leakedRows !== undefined && { overlapRows: leakedRows }),
     ...(names !== undefined && { files: names }),
     ...evaluation,
     ...(point && { operatingPoint: point }),
-  };
+  });
 }

@@ -29,6 +29,8 @@ export type HoldoutEvaluation = Evaluation & {
   readonly operatingPoint?: OperatingPoint;
   /** Number of test rows that are also in the training set, if there are many. */
   readonly overlapRows?: number;
+  /** A numeric target that is so far from all others that it dominates the squared error. */
+  readonly extremeTarget?: number;
   /**
    * Evaluation on later rows, or on rows of new groups. Present if the table suggests that new rows will be of that
    * kind, and the model is worse on them.
@@ -41,13 +43,10 @@ export type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'overlapR
 };
 
 /** Evaluation on rows that were not drawn at random. */
-export type HarderSplitResult = { readonly report: Report } & (
-  | {
-      /** Held out: the latest rows, or whole groups. */
-      readonly by: 'time' | 'group';
-      /** The column with times or groups. */
-      readonly column: string;
-    }
-  /** Held out: rows without a duplicate in the training part. `rows`: all rows. */
-  | { readonly by: 'copies'; readonly duplicates: number; readonly rows: number }
-);
+export type HarderSplitResult = {
+  /** Held out: the latest rows, or whole groups. */
+  readonly by: 'time' | 'group';
+  /** The column with times or groups. */
+  readonly column: string;
+  readonly report: Report;
+};

@@ -20,7 +20,7 @@ import type { JobHooks, TrainJob } from '../job.ts';
 import { createSpillPolicy, createTestSpillPolicy } from '../memory/training.ts';
 import { listValidationFiles } from './job-files.ts';
 import { explainOrigin } from '../../models/core/prepare/origin.ts';
-import { addTimes } from '../evaluate/row-times.ts';
+import { addTimes, findDroppedColumn } from '../evaluate/row-times.ts';
 import { countInitialPartitions } from './load-partitions.ts';
 import { hasUserCode, isProgramPath } from '../../base/program-path.ts';
 import { numberRows } from '../../engine/dataset/rows/row-values.ts';
@@ -85,11 +85,13 @@ type ReadRequest = Pick<ReadContext, 'partitionRule' | 'preview' | 'profiles'> &
   readonly from?: TrainedModel | undefined;
 };
 
-function addJobTimes(host: JobHost, data: Dataset, { job, hooks, world }: ReadRequest) {
-  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  // Releases ran on several hosts despite a wrong --time, but never with held-out rows.
-  const isRequired = world.size === 1 || job.heldBack?.asked === true;
-  return addTimes({ host, warn }, data, { name: job.apart?.time, isRequired });
+/** Adds the times of --time, whose column need not be a feature. */
+async function addJobTimes(context: ReadContext, data: Dataset, job: TrainJob): Promise<Dataset> {
+  const { time } = job.apart ?? {};
+  const column = time === undefined ? undefined : findDroppedColumn(data, time);
+  if (column === undefined || data.kind !== 'samples') return addTimes(context.host, data, time);
+  const { readDroppedTimes } = await import('./dropped-times.ts');
+  return { ...data, times: await readDroppedTimes(context, { data, paths: job.data, column }) };
 }
 
 /** For the errors of a custom objective. The position of a row is not known if the reader has skipped some. */
@@ -151,6 +153,7 @@ export async function readTrainingData(
         : readContext;
       return {
         ...both,
+        data: await addJobTimes(readContext, both.data, job),
         validation: await readValidation(validationContext, job.options, both.data),
       };
     },
@@ -162,5 +165,5 @@ export async function readTrainingData(
     { arena, world },
     job.wish?.label ?? readSavedPositiveClass(from),
   );
-  return { ...datasets, data: addRowNumbers(addJobTimes(host, labelled, request), job) };
+  return { ...datasets, data: addRowNumbers(labelled, job) };
 }

@@ -11,7 +11,8 @@ import {
   type Schema,
 } from '../../engine/dataset/schema.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { areSignificant, groupDuplicates } from '../../models/core/holdout/duplicate-rows.ts';
+import { findRowCells } from '../../models/core/holdout/row-cells.ts';
+import { groupCopies } from '../../models/splits/copies.ts';
 import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
 import { muteSession } from '../../models/core/holdout/fold-model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
@@ -65,8 +66,8 @@ const isUniqueId = ({ schema, rows }: Samples, at: number): boolean =>
  */
 function* pickTrialRows(arena: Arena, data: Samples): Steps<Int32Array> {
   const rows = pickSampleRows(arena, data, Math.min(data.rows, maxTrialRows));
-  const { groups, copies } = yield* groupDuplicates(arena, data);
-  if (!areSignificant(copies, data.rows)) return rows;
+  const { groups } = yield* groupCopies({ rows: data.rows, cells: findRowCells(arena, data) });
+  if (groups === undefined) return rows;
   const seen = new Set<number>();
   return rows.filter((row) => seen.size < seen.add(groups[row]!).size);
 }

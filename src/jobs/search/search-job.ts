@@ -38,6 +38,7 @@ import { poolLanes, type LanePool } from './lane-pool.ts';
 import { openLanes } from './lanes.ts';
 import type { SearchSpec } from './spec.ts';
 import { createCrossValidationSplits, createHoldoutSplit } from '../../models/splits/splitter.ts';
+import { groupCopies } from '../../models/splits/copies.ts';
 import { selectAttributes, type Split } from '../../models/splits/attributes.ts';
 import { describeWinner } from '../resolve/collect-settings.ts';
 
@@ -95,7 +96,7 @@ const divideData = (arena: Arena, data: Dataset) =>
 
 /** The folds of the search. They leave out the rows of `--test N%`, so that its evaluation is not biased. */
 function createFolds({ host, data, job }: LoadedTraining, folds: number): readonly Split[] {
-  const { facts } = divideData(host.arena, data);
+  const facts = runToCompletion(groupCopies(divideData(host.arena, data).facts));
   const { seed, heldBack } = job;
   const { share, gap } = heldBack ?? {};
   if (share === undefined)
@@ -154,6 +155,7 @@ async function searchLoaded(
   const coordinate = (pool: LanePool<Trial, TrialResult>) =>
     tune(candidates, {
       ...search,
+      folds: splits.length,
       by,
       byOption: msg`--scoring`,
       lanes: pool.count,

@@ -5,6 +5,7 @@ import { sumBy } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { openDivision, type DividedTraining } from '../core/holdout/division.ts';
+import { findRowCells } from '../core/holdout/row-cells.ts';
 import { pickSampleRows } from '../core/holdout/row-sample.ts';
 import { readRowAttributes, takeSamplesInSteps } from '../core/holdout/subset.ts';
 import type { Session, TrainRequest } from '../core/model.ts';
@@ -12,6 +13,7 @@ import { concatHosts } from '../core/parallel/host-scan.ts';
 import { localSamples } from '../core/parallel/rows.ts';
 import { readLabels } from '../core/prepare/read-labels.ts';
 import { findShard, type RowAttributes, type Split } from '../splits/attributes.ts';
+import { groupCopies } from '../splits/copies.ts';
 import { assignFolds, splitAt } from '../splits/splitter.ts';
 import { toSteps } from '../../base/steps.ts';
 
@@ -56,14 +58,16 @@ export async function drawSample(
 ): Promise<{ readonly sample: Int32Array; readonly facts: RowAttributes }> {
   const { host, world } = session;
   const { data, seed } = request;
-  const { rows, groups, times } = data;
+  const { rows, times } = data;
+  let { groups } = data;
   const folds = Math.floor(rows / size);
   const { split } = await openDivision(session, { model: {}, request }, () => ({
-    facts: { rows },
+    facts: { rows, cells: (groups ?? times) ? undefined : findRowCells(host.arena, data) },
     take: () => toSteps(data),
   }));
   const [{ holdout: own }] = (await split(function* (units) {
     const { first, last } = findShard(units).own;
+    groups ??= (yield* groupCopies(units)).groups;
     const parts =
       folds > 1 ? yield* assignFolds(units, { folds, seed }) : new Int32Array(last - first);
     return [splitAt(parts, 0)];

@@ -3,23 +3,14 @@
 import { isInt32Array } from '../../base/built-ins.ts';
 import type { Report } from './report.ts';
 
-/** Rows count as ordered only if the time differs between at least this many pairs of adjacent rows. */
-const stepsMin = 20;
-/**
- * Minimum fraction of the time steps between adjacent rows that go in one direction. In shuffled rows it is about
- * half. In several time series that follow each other it is close to 1.
- */
-const orderedFractionMin = 0.75;
+/** Rows count as a time series only if they have at least this many distinct times. */
+const timesMin = 10;
 
-/** How often the time changes between adjacent rows, if they form one or more time series; else 0. */
-export function countOrderedSteps(times: Float32Array): number {
-  let [later, earlier] = [0, 0];
-  for (let row = 1; row < times.length; row++) {
-    if (times[row]! > times[row - 1]!) later += 1;
-    else if (times[row]! < times[row - 1]!) earlier += 1;
-  }
-  const steps = later + earlier;
-  return steps >= stepsMin && Math.max(later, earlier) >= orderedFractionMin * steps ? steps : 0;
+/** The number of distinct times, in any order of the rows; 0 if they are too few for a time series. */
+export function countTimeSteps(times: Float32Array): number {
+  const distinct = new Set(times);
+  distinct.delete(NaN);
+  return distinct.size >= timesMin ? distinct.size : 0;
 }
 
 /** Rows count as dependent only if at least this many groups have several rows. */

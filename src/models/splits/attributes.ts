@@ -13,6 +13,18 @@ import {
 /** The hosts that share the rows, and the rows of this one. */
 export type RowShard = { readonly peers: Peers; readonly own: Range };
 
+/** The cells of this host's rows, by which the copies of a row are found (copies.ts). */
+export type RowCells = {
+  /** The work of reading one row, for steps. */
+  readonly cost: number;
+  /** A 53-bit hash of a row's features. */
+  hash(row: number): number;
+  /** Calls `visit` with the number of each column that the row has, and with 32 bits that stand for its cell. */
+  visit(row: number, visit: (column: number, cell: number) => void): void;
+  /** A number for each row, which is equal for equal labels. */
+  readLabels(): Steps<ArrayLike<number>>;
+};
+
 /** Attributes of the rows besides their features. */
 export type RowAttributes = {
   readonly rows: number;
@@ -21,6 +33,10 @@ export type RowAttributes = {
   /** Group id of each row. The ids need not be consecutive. */
   readonly groups?: Int32Array | undefined;
   readonly times?: ArrayLike<number> | undefined;
+  /** Without groups and times, splits keep the rows together that have equal cells, if they are copies. */
+  readonly cells?: RowCells | undefined;
+  /** Set if the groups are copies of rows. Nobody has asked for them, so fewer groups than folds are no error. */
+  readonly areCopies?: true | undefined;
   /** Set if this host has only some of the `rows`. Labels, which are then numbers, groups, times and splits list only these. */
   readonly shard?: RowShard | undefined;
 };
@@ -31,12 +47,14 @@ export const findShard = ({ rows, shard }: RowAttributes): RowShard =>
 /** Row indices, ascending. */
 export type Split = { readonly train: Int32Array; readonly holdout: Int32Array };
 
+/** The attributes of some rows, without their cells. */
 export function selectAttributes(
-  { labels, groups, times }: RowAttributes,
+  { labels, groups, times, areCopies }: RowAttributes,
   indices: Int32Array,
 ): RowAttributes {
   return {
     rows: indices.length,
+    areCopies,
     labels: labels && Array.from(indices, (row) => labels[row]),
     groups: groups && indices.map((row) => groups[row]!),
     times: times && Float64Array.from(indices, (row) => times[row]!),

@@ -1,11 +1,12 @@
 // The splitter: every holdout and every cross-validation, of the library and of the command line. Classes keep their
-// proportions, and the rows of a group stay on one side. With times, models learn from the past and are tested on the
-// future. Models that hold out rows during training reach it through core/holdout/inner-splits.ts. Its functions are steps,
-// which several hosts can take together (peers.ts). Pure.
+// proportions, and the rows of a group stay on one side, as do the copies of a row. With times, models learn from the past and
+// are tested on the future. Models that hold out rows during training reach it through core/holdout/inner-splits.ts. Its
+// functions are steps, which several hosts can take together (peers.ts). Pure.
 import { SystemError } from '../../base/errors.ts';
 import { listIndices, lowerBound, upTo } from '../../base/lists.ts';
-import { mapInSteps, type Steps } from '../../base/steps.ts';
+import { mapInSteps, toSteps, type Steps } from '../../base/steps.ts';
 import { findShard, listStrata, type RowAttributes, type Split } from './attributes.ts';
+import { groupCopies } from './copies.ts';
 import { balanceGroups, drawGroups, sumGroups } from './groups.ts';
 import { countDistinct } from './peers.ts';
 import { findPositions } from './row-order.ts';
@@ -140,17 +141,26 @@ function* splitForward(
   return splits;
 }
 
+/** Rows that are cut in their order are not grouped. */
+const groupUnlessOrdered = (attributes: RowAttributes, { shuffle }: SplitOptions) =>
+  shuffle === false ? toSteps(attributes) : groupCopies(attributes);
+
 /** Cross-validation: every row is tested once, except for the first period of rows with times. @throws ERR_CONFIG */
 export function* createCrossValidationSplits(
-  attributes: RowAttributes,
+  given: RowAttributes,
   options: FoldOptions,
 ): Steps<readonly Split[]> {
-  const { folds } = options;
+  const attributes = yield* groupUnlessOrdered(given, options);
+  let { folds } = options;
+  if (attributes.areCopies) {
+    checkFolds(folds, attributes.rows, 'rows');
+    folds = Math.min(folds, yield* countUnits(attributes));
+  }
   if (attributes.times !== undefined) {
     checkFolds(folds, attributes.rows - 1, 'rows minus one');
     return yield* splitForward(attributes, listLevels(folds + 1), options);
   }
-  const parts = yield* assignFolds(attributes, options);
+  const parts = yield* assignFolds(attributes, { ...options, folds });
   return yield* mapInSteps(folds, parts.length, (fold) => splitAt(parts, fold));
 }
 
@@ -160,7 +170,7 @@ export function* createHoldoutSplit(
   options: HoldoutOptions,
 ): Steps<Split> {
   return attributes.times === undefined
-    ? splitAt(yield* markHoldout(attributes, options), 1)
+    ? splitAt(yield* markHoldout(yield* groupUnlessOrdered(attributes, options), options), 1)
     : (yield* splitForward(attributes, [1 - options.share], options))[0]!;
 }
 

@@ -182,6 +182,27 @@ test('train: suggests the Tweedie loss for a heavy-tailed target', () => {
   assert.not.match(renderResult(4), '--loss tweedie');
 });
 
+test('train: blames the features only for a score near the baseline', () => {
+  const values = Float64Array.from({ length: 200 }, (_, i) => i);
+  const explain = (truth: Float64Array, predicted: number, found = {}) => {
+    const report = evaluateNumbers(truth, new Float64Array(200).fill(predicted))!;
+    const holdout = { ...createHoldout(report), ...found };
+    return train({ training: { rows: 4000, columns: 7, label }, test: holdout }).replaceAll(
+      '\n',
+      ' ',
+    );
+  };
+  assert.match(explain(values, 102), 'no information');
+  for (const [text, cause] of [
+    [explain(values, 900), /far worse than the baseline: .* diverged/],
+    [explain(values, 900, { extremeTarget: 123456789 }), /"churned" is 123456789 .* --loss huber/],
+    [explain(new Float64Array(200), 1), /All test rows have the same value/],
+  ] as const) {
+    assert.match(text, cause);
+    assert.not.match(text, /no information|--label/);
+  }
+});
+
 test('train: warns about suspiciously high accuracy', () => {
   const renderResult = (wrong: number) => {
     const report = createReport(
@@ -197,13 +218,9 @@ test('train: warns about suspiciously high accuracy', () => {
   assert.not.match(renderResult(9), 'almost perfect');
 });
 
-test("train: warns if time order, groups or duplicates inflate a random split's score", () => {
-  const renderSplit = (by: 'time' | 'group' | 'copies') => {
-    const report = churned;
-    const harderSplit =
-      by === 'copies'
-        ? { by, duplicates: 1200, rows: 4000, report }
-        : { by, column: 'sold on', report };
+test("train: warns if times or groups inflate a random split's score", () => {
+  const renderSplit = (by: 'time' | 'group') => {
+    const harderSplit = { by, column: 'sold on', report: churned };
     const holdout = { ...createHoldout(churned), harderSplit };
     return train({ test: holdout }).replaceAll('\n', ' ');
   };
@@ -212,7 +229,6 @@ test("train: warns if time order, groups or duplicates inflate a random split's 
     renderSplit('time'),
     withShellQuotes("future rows. Use --time 'sold on' to split this way."),
   );
-  assert.match(renderSplit('copies'), '1,200 of 4,000 rows are duplicates. On test rows');
   assert.match(renderSplit('group'), `Rows with the same "sold on" leak the label`);
   assert.match(
     renderSplit('group'),

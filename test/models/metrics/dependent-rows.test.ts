@@ -1,29 +1,18 @@
-// Detection of time-ordered rows and of group leakage.
+// Detection of time series and of group leakage.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { countOrderedSteps, hasGroupLeakage } from '../../../src/models/metrics/dependent-rows.ts';
+import { countTimeSteps, hasGroupLeakage } from '../../../src/models/metrics/dependent-rows.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 
 const times = (rows: number, at: (row: number) => number) =>
   Float32Array.from({ length: rows }, (_, row) => at(row));
 
-test('detects ascending and descending time order, despite gaps and repeated days', () => {
-  assert.is(countOrderedSteps(times(100, (row) => row)), 99);
-  assert.is(countOrderedSteps(times(100, (row) => -row)), 99);
-  assert.is(countOrderedSteps(times(100, (row) => Math.floor(row / 3))), 33);
-  assert.is(countOrderedSteps(times(100, (row) => (row % 10 === 0 ? NaN : row))), 80);
-});
-
-test('detects time order in concatenated series', () => {
-  assert.is(countOrderedSteps(times(100, (row) => row % 12)), 99);
-});
-
-test('detects no time order in shuffled rows or with too few days', () => {
-  for (let seed = 1; seed <= 200; seed++) {
-    const prng = createTestPrng(seed);
-    assert.is(countOrderedSteps(times(200, () => prng.below(60))), 0, `seed ${seed}`);
-  }
-  assert.is(countOrderedSteps(times(100, (row) => Math.floor(row / 10))), 0);
+test('counts distinct times in any order, despite gaps', () => {
+  assert.is(countTimeSteps(times(100, (row) => row)), 100);
+  assert.is(countTimeSteps(times(100, (row) => (row * 37) % 100)), 100);
+  assert.is(countTimeSteps(times(100, (row) => (row % 10 === 0 ? NaN : row))), 90);
+  assert.is(countTimeSteps(times(100, (row) => row % 12)), 12);
+  assert.is(countTimeSteps(times(100, (row) => row % 7)), 0);
 });
 
 test('detects group leakage in classification and regression', () => {

@@ -151,7 +151,7 @@ export async function loadCollected(
   };
   const read = await loadTable(session.host, table, loadOptions);
   const classes = options.labels === 'class' ? restoreClassTypes(read.classes, distinct ?? []) : [];
-  const data = addTimes(session, read, { name: time, isRequired: true });
+  const data = addTimes(session.host, read, time);
   const loaded = { data, read, classes, ...(options.several && { labelsByTarget: labels }) };
   if (!isNumbered) return loaded;
   const rowNumbers =

@@ -1,5 +1,6 @@
 // Warnings about a score: no better than chance, a column that leaks the label, or a split that flatters the model.
 import { quoteForShell } from '../../../base/format.ts';
+import { sumBy } from '../../../base/lists.ts';
 import { printable } from '../../../base/printable.ts';
 import { isNoBetterThanBaseline } from '../../../models/metrics/margins.ts';
 import type {
@@ -22,31 +23,83 @@ export type ScoreWarning = {
 
 /** Warns if a score is no better than chance, or so good that a column may leak the label. */
 function findScoreWarning(
-  { report, harderSplit, overlapRows, folds }: HoldoutEvaluation,
+  test: HoldoutEvaluation,
   label: string,
   isUnfinished: boolean,
 ): ScoreWarning | undefined {
+  const { report, harderSplit, overlapRows } = test;
   if (report === undefined) return undefined;
   if (overlapRows !== undefined) {
     const known = `${formatCount(overlapRows)} test rows are also in the training set`;
     const remedy = 'Use --test 20% for a held-out test set.';
     return { text: `${known}, so the score is optimistic.`, remedy };
   }
+  const what = label === '' ? 'the label' : `"${label}"`;
+  const ofTarget =
+    report.kind === 'numbers' &&
+    (findSkewWarning(report, what) ?? findExtremeWarning(report, test, what));
+  if (ofTarget) return ofTarget;
   if (isUnfinished && isAtBaseline(report))
     return { text: 'The model does not beat the baseline, but its training has not finished.' };
-  const what = label === '' ? 'the label' : `"${label}"`;
-  const imbalance =
-    report.kind === 'classes' ? findRareClassWarning(report, folds) : findSkewWarning(report, what);
-  if (imbalance !== undefined) return imbalance;
-  if (isAtBaseline(report)) {
-    const text = `The model does not beat the baseline: the features may carry no information about ${what}.`;
-    return { text, remedy: 'Use --label NAME to choose another target.' };
-  }
+  const imbalance = report.kind === 'classes' && findRareClassWarning(report, test);
+  if (imbalance) return imbalance;
+  if (isAtBaseline(report)) return explainPoorScore(report, what);
   if (harderSplit !== undefined || !isAlmostPerfect(report)) return undefined;
   return {
     text: `The score is almost perfect, which suggests leakage: a feature may be derived from ${what}.`,
     remedy: 'Find it with perpetuum explain, and exclude it with --drop COLUMN.',
     suspectsLeakage: true,
+  };
+}
+
+/** A model whose loss is this many times the baseline's has gone wrong. One that has found nothing stays close to it. */
+const lossRatioMax = 1.5;
+
+function isFarBelowBaseline(report: Report): boolean {
+  if (report.kind === 'numbers') {
+    const { loss, r2 } = report;
+    return loss ? loss.value > lossRatioMax * loss.baseline : 1 - (r2 ?? 0) > lossRatioMax;
+  }
+  const { classes, logLoss, accuracy, margin = 0, baseline } = report;
+  if (logLoss === undefined) return accuracy + margin < baseline.accuracy;
+  const total = sumBy(classes, ({ support }) => support);
+  const entropy = sumBy(classes, ({ support: n }) => n && (-n / total) * Math.log(n / total));
+  return logLoss > lossRatioMax * entropy;
+}
+
+/** Why a model may not beat the baseline. */
+function explainPoorScore(report: Report, what: string): ScoreWarning {
+  if (report.kind === 'numbers' ? report.r2 === null : report.baseline.accuracy === 1)
+    return {
+      text: `All test rows have the same value of ${what}, so no model can beat the baseline.`,
+    };
+  const remedy = 'Compare it with perpetuum train auto.';
+  if (isFarBelowBaseline(report)) {
+    const causes =
+      'it may have overfitted or diverged, or the test rows may differ from the training rows';
+    return { text: `The model is far worse than the baseline: ${causes}.`, remedy };
+  }
+  const causes = `the features may carry no information about ${what}, or none that this model can use`;
+  return { text: `The model does not beat the baseline: ${causes}.`, remedy };
+}
+
+/** Below this R², an extreme target is named as the cause. */
+const usefulR2Min = 0.5;
+
+function findExtremeWarning(
+  report: RegressionReport,
+  { extremeTarget }: HoldoutEvaluation,
+  what: string,
+): ScoreWarning | undefined {
+  const isPoor = report.loss ? isAtBaseline(report) : (report.r2 ?? 0) < usefulR2Min;
+  if (extremeTarget === undefined || !isPoor) return undefined;
+  const [from, to] = [report.deciles[0]!.to, report.deciles[9]!.from].map((value) =>
+    Number(value.toPrecision(3)),
+  );
+  const usual = `80% of the test rows are between ${from} and ${to}`;
+  return {
+    text: `An extreme value dominates the error: ${what} is ${extremeTarget} in some row, while ${usual}. Correct or remove it if it is a mistake.`,
+    remedy: 'Otherwise use a robust loss, as in perpetuum train boosting --loss huber.',
   };
 }
 
@@ -56,7 +109,10 @@ const rareRowsMin = 10;
 const usefulAucMin = 0.7;
 
 /** Advice for a model that hardly ever predicts the rarer class of two: few rows reach a probability of one half. */
-function findRareClassWarning(report: ClassificationReport, folds = 1): ScoreWarning | undefined {
+function findRareClassWarning(
+  report: ClassificationReport,
+  { folds = 1, operatingPoint }: HoldoutEvaluation,
+): ScoreWarning | undefined {
   const [rarer, other] = [...report.classes].sort((a, b) => a.support - b.support);
   if (other === undefined || report.classes.length > 2 || !isNoBetterThanBaseline(report))
     return undefined;
@@ -67,6 +123,7 @@ function findRareClassWarning(report: ClassificationReport, folds = 1): ScoreWar
     const text = `${few}, too few to estimate recall.`;
     return folds > 1 ? { text } : { text, remedy: 'Use --cross-validate 5 to test on every row.' };
   }
+  if (operatingPoint !== undefined) return undefined;
   if (auc === null || auc < usefulAucMin || 2 * truePositives > support) return undefined;
   const finding = `Recall is low although ROC AUC is ${auc.toFixed(2)}: the probability of ${name} rarely exceeds 50%`;
   const remedy = `Use --cost fn=10,fp=1 --positive ${quoteForShell(printable(label))}`;
@@ -95,13 +152,6 @@ function findSkewWarning(
 
 /** Three parts of a warning: why a stricter split scores worse, which rows it tests, and when to rely on it. */
 function explainStricterSplit(others: NonNullable<HoldoutEvaluation['harderSplit']>) {
-  if (others.by === 'copies') {
-    return [
-      `${formatCount(others.duplicates)} of ${formatRowCount(others.rows)} are duplicates`,
-      'On test rows without a duplicate in the training set',
-      'Expect this score on new rows, and deduplicate the file.',
-    ];
-  }
   const column = printable(others.column);
   return others.by === 'time'
     ? [
@@ -116,12 +166,11 @@ function explainStricterSplit(others: NonNullable<HoldoutEvaluation['harderSplit
       ];
 }
 
-/** Warns if a model does worse on a split by time, by group or without duplicates than on a random split. */
+/** Warns if a model does worse on a split by time or by group than on a random split. */
 function findSplitWarning({ harderSplit }: HoldoutEvaluation): ScoreWarning | undefined {
   if (harderSplit === undefined) return undefined;
   const [reason, which, advice] = explainStricterSplit(harderSplit);
   const text = `${reason}. ${which}: ${formatScoreLine(harderSplit.report)}. ${advice}`;
-  if (harderSplit.by === 'copies') return { text };
   return {
     text,
     remedy: `Use --${harderSplit.by} ${quoteForShell(printable(harderSplit.column))} to split this way.`,

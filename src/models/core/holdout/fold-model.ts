@@ -5,6 +5,7 @@ import { attachSchema } from '../save/attach-schema.ts';
 import { runCheckpointedTrial } from '../train/checkpoint-hooks.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
+import { findRowCells } from './row-cells.ts';
 import { createSplitUnits, takeSubset, type SplitUnits } from './subset.ts';
 import type { Split } from '../../splits/attributes.ts';
 
@@ -43,8 +44,9 @@ export function createDivision<Data extends Dataset>(arena: Arena, data: Data): 
     return createSplitUnits(arena, all) as SplitUnits<Dataset> as SplitUnits<Data>;
   }
   const dependence = all.kind === 'samples' && { groups: all.groups, times: all.times };
+  const cells = all.kind === 'ratings' ? undefined : findRowCells(arena, all);
   return {
-    facts: { rows: countRecords(data), ...dependence },
+    facts: { rows: countRecords(data), ...dependence, cells },
     take: (ids) => takeSubset(arena, data, ids),
   };
 }

@@ -11,17 +11,26 @@ import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
+import { hashCopyGroups } from '../../splits/copies.ts';
 import { numberItems, singleHostPeers, type Peers } from '../../splits/peers.ts';
 import { assignFolds, countUnits, markHoldout, splitAt } from '../../splits/splitter.ts';
 import type { Session } from '../model.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import { readLabels } from '../prepare/read-labels.ts';
-import { findCopyGroups } from './copy-groups.ts';
+import { findRowCells } from './row-cells.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+
+function describeLocalRows(peers: Peers, arena: Arena, data: Samples): RowAttributes {
+  const own = { first: data.first, last: data.first + countLocalRows(data) };
+  return { rows: data.rows, cells: findRowCells(arena, data), shard: { peers, own } };
+}
 
 /** The groups and times to split by, and their number of units. Undefined if the rows are split one by one. */
 function* readDependence(peers: Peers, arena: Arena, data: Samples) {
-  const { times, groups = times ? undefined : yield* findCopyGroups(peers, arena, data) } = data;
+  const { times } = data;
+  const groups =
+    data.groups ??
+    (times ? undefined : yield* hashCopyGroups(describeLocalRows(peers, arena, data)));
   if ((groups ?? times) === undefined) return undefined;
   // Appended validation rows may have neither.
   const { length } = (groups ?? times)!;
@@ -46,6 +55,12 @@ export async function countDependentUnits(session: Session, data: Samples) {
   const { arena } = session.host;
   return (await runSplitter(session, (peers) => readDependence(peers, arena, data)))?.units;
 }
+
+/** A group for each of this host's rows, which only its copies share. Undefined without copies. All hosts must call this. */
+export const findCopyGroups = (session: Session, data: Samples) =>
+  runSplitter(session, (peers) =>
+    hashCopyGroups(describeLocalRows(peers, session.host.arena, data)),
+  );
 
 const readClasses = (arena: Arena, data: Samples) =>
   data.classes.length > 0 ? readLabels(arena, data) : undefined;

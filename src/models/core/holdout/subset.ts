@@ -12,6 +12,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import { readLabels } from '../prepare/read-labels.ts';
+import { findRowCells } from './row-cells.ts';
 import type { RowAttributes } from '../../splits/attributes.ts';
 import { takeGroupsAndTimes, takeOffsets } from '../../../engine/dataset/rows/row-values.ts';
 import { createLocationCopier } from '../../../engine/dataset/rows/file-blocks.ts';
@@ -60,6 +61,7 @@ export function readRowAttributes(arena: Arena, data: Samples): RowAttributes {
     labels: labels === 'none' ? undefined : readLabels(arena, data),
     groups,
     times,
+    cells: findRowCells(arena, data),
   };
 }
 

@@ -64,7 +64,6 @@ import {
 } from '../solvers/working-set/disk-columns.ts';
 import { rejectSampleWeights } from '../shared/independent.ts';
 import { workingSetProgram } from '../solvers/working-set/program.ts';
-import { warnOfCopiesInFolds } from '../../core/holdout/duplicate-rows.ts';
 import { planFolds } from '../../core/holdout/inner-splits.ts';
 import { chooseMethod } from '../solvers/choose.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
@@ -268,7 +267,6 @@ async function prepareSolver(session: Session, request: Request, values: LassoVa
   const options = toLassoSolverOptions(values, { tolerance, passes });
   checkOptions(options, request);
   const folds = await planFolds(session, data, { count: options.folds, seed });
-  if (folds.count > 0 && folds.table === undefined) await warnOfCopiesInFolds(session, data);
   if (from !== undefined && asksForPath(request)) session.warn(pathIgnoresWarmStart);
   return {
     ...options,

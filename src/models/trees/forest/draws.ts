@@ -30,7 +30,7 @@ export function planBootstrap({ f64, allocate }: Arena, weights: Float32Array) {
   return { ends, count: Math.max(1, rows) };
 }
 
-/** `table`: see `Folds`. `ends`: for each fold, the address of the cumulative weights without it. */
+/** `table`: the address of each row's fold, or −1 for none. `ends`: for each fold, the address of the cumulative weights without it. */
 export type GroupBags = {
   readonly rows: number;
   readonly table: number;
@@ -45,7 +45,7 @@ export type Sampling = BinnedRows & {
   readonly groupBags?: GroupBags | undefined;
 };
 
-/** Marks the rows that a tree draws from in its bitmap at `bag`. Returns the address of their cumulative weights. */
+/** Marks the folds that a tree draws from in its bitmap at `bag`. Returns the address of their cumulative weights. */
 function fillGroupBag(
   { u8, i32 }: Arena,
   { rows, table, ends }: GroupBags,
@@ -53,7 +53,8 @@ function fillGroupBag(
 ): number {
   const left = tree % ends.length;
   for (let row = 0; row < rows; row++) {
-    if (i32[table / 4 + row] !== left) u8[bag + (row >> 3)]! |= 1 << (row & 7);
+    const fold = i32[table / 4 + row]!;
+    if (fold >= 0 && fold !== left) u8[bag + (row >> 3)]! |= 1 << (row & 7);
   }
   return ends[left]!;
 }

@@ -5,6 +5,7 @@ import { collective } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import type { World } from '../../../base/world.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import { findCopyGroups } from '../../core/holdout/inner-splits.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { storeFloats } from '../../core/prepare/row-columns.ts';
 import { noSample, sampleMetadata, sampleNodes } from '../interval.ts';
@@ -114,7 +115,8 @@ async function createRowScanner(
     { ...trained, facts: sampleMetadata(trained.facts) },
     sampleNodes(nodes, indexNodes(starts, nodes.length / 4)),
   );
-  const groups = options.groupBags && bagged.data.groups;
+  const groups =
+    options.groupBags && (bagged.data.groups ?? (await findCopyGroups(session, bagged.data)));
   return (visit: (row: OutOfBagRow) => void) =>
     forEachTreeSum(session, indexed, resampled, (localRow, leafIndices) => {
       const row = data.first + localRow;

@@ -188,7 +188,7 @@ async function shareRows(
   const rows = isSharded ? local : { ...local, ...(await replicateBins(session, data, local)) };
   // An earlier model may have either hash.
   const hashes = [
-    ...(isSubsampled(data, options)
+    ...(isSubsampled(data, options) && local.groupBags === undefined
       ? [await hashShardedSampling(session, data, { ...local, seed })]
       : []),
     ...(isSharded ? [] : [hashSampling(session.host.arena, data, { ...rows, seed })]),
@@ -212,7 +212,9 @@ export async function prepareForest(session: Session, request: ForestRequest) {
   checkInterval({ ...userOptions, task });
   if (isNumber && userOptions.criterion === 'poisson') await checkCounts(session, request);
   const { local, columns, encoded } = await buildForestTable(session, request);
-  const sampleBytes = countSampleBytes(data, userOptions, session.world.size);
+  const sampleBytes = local.groupBags
+    ? undefined
+    : countSampleBytes(data, userOptions, session.world.size);
   const isSharded = sampleBytes !== undefined;
   const { binned, samplingHash, hasSameRows } = await shareRows(session, request, {
     local,
