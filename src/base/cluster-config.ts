@@ -15,9 +15,9 @@ export type ClusterConfig = {
   readonly rankZero: { readonly host: string; readonly port: number };
   /** Address that this host's listener binds. */
   readonly bind: string;
-  /** Shared secret of this run's hosts, 32 bytes. Undefined on loopback, or with `insecure`. */
+  /** Shared secret of this run's hosts, 32 bytes. Undefined only with the option `--insecure`. */
   readonly secret: Uint8Array | undefined;
-  /** Allows plain TCP off loopback. */
+  /** Links are not encrypted. With a secret, hosts are still authenticated. */
   readonly insecure: boolean;
   /** Identifies the run: the same for all of its hosts. */
   readonly runId: string;

@@ -5,6 +5,7 @@ import {
   formatMessage,
   joinMessages,
   msg,
+  omitCells,
   splitLines,
   type Message,
   type Wording,
@@ -191,9 +192,11 @@ export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): 
   return thrown.stack === undefined ? fault : { ...fault, stack: thrown.stack };
 }
 
-/** A fault as the command line shows it, and as logs store it. */
-export function formatFault(fault: Fault): Fault<string> {
-  return { ...fault, message: formatMessage(fault.message) };
+/** A fault as logs and `--json` keep it. The stack loses its copy of the message, which may quote cells. */
+export function formatFault({ stack, ...fault }: Fault): Fault<string> {
+  const frames = stack?.match(/^\s+at .*/gm)?.join('\n');
+  const message = formatMessage(omitCells(fault.message));
+  return { ...fault, message, ...(frames !== undefined && { stack: frames }) };
 }
 
 /** Restores the error on the other side of a thread or process. */

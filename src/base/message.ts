@@ -5,10 +5,14 @@
 //                                         ──>  use solver: 'als' or bias: false
 //
 // Only the literal parts of a template name options. Inserted strings, such as users' column names, are never changed.
+//
+// A message may also quote the user's data, with `markCell`. The terminal and a thrown error show the cell. Whatever is
+// kept, such as a model, a log or a line of `--json`, gets the message from `omitCells`.
 
 /** An option in a message, by its flag without the dashes: `max-iter`, `no-header`. */
 type OptionReference = { readonly option: string };
-type Part = string | OptionReference;
+type QuotedCell = { readonly cell: string };
+type Part = string | OptionReference | QuotedCell;
 
 /** Text for people. It is plain data, and can be sent to other threads and hosts. */
 export type Message = string | { readonly parts: readonly Part[] };
@@ -21,7 +25,7 @@ const commandLineWording: Wording = (option, following) => `--${option}${followi
 const listParts = (message: Message): readonly Part[] =>
   typeof message === 'string' ? [message] : message.parts;
 
-/** Strings and options alternate in the result, which begins and ends with a string. */
+/** Strings and other parts alternate in the result, which begins and ends with a string. */
 function fromParts(parts: readonly Part[]): Message {
   const merged: Part[] = [];
   let text = '';
@@ -35,6 +39,15 @@ function fromParts(parts: readonly Part[]): Message {
   }
   return merged.length === 0 ? text : { parts: [...merged, text] };
 }
+
+/** Marks text from the user's data that no model needs: a cell of an unused column, or a line of a file. */
+export const markCell = (cell: string): Message => fromParts([{ cell }]);
+
+/** The message as it may be kept or shared. */
+export const omitCells = (message: Message): Message =>
+  fromParts(
+    listParts(message).map((part) => (typeof part === 'object' && 'cell' in part ? '…' : part)),
+  );
 
 /** A template may quote an invalid option, which can be any object, or null. */
 const hasParts = (value: unknown): value is Exclude<Message, string> => 'parts' in Object(value);
@@ -68,15 +81,18 @@ export function formatMessage(message: Message, wording = commandLineWording): s
   const parts = listParts(message);
   return parts
     .map((part, i) => {
-      if (typeof part !== 'string') return wording(part.option, parts[i + 1] as string);
-      return i === 0 ? part : '';
+      if (typeof part === 'string') return i === 0 ? part : '';
+      const following = parts[i + 1] as string;
+      return 'cell' in part ? part.cell + following : wording(part.option, following);
     })
     .join('');
 }
 
 /** The flags that a message names, without dashes. */
 export function listOptions(message: Message): string[] {
-  return listParts(message).flatMap((part) => (typeof part === 'string' ? [] : [part.option]));
+  return listParts(message).flatMap((part) =>
+    typeof part === 'object' && 'option' in part ? [part.option] : [],
+  );
 }
 
 /** The lines of a message. The first states the problem, and the others give advice. */

@@ -30,7 +30,7 @@ const windows: typeof posix = {
   // Reserved memory counts as used here, while elsewhere it takes only address space.
   addressSpace: 'close other programs, or let Windows manage the size of its paging file',
   largerHeap: 'set the environment variable NODE_OPTIONS to --max-old-space-size=8192',
-  createSecret: `node -e "fs.writeFileSync('secret', require('crypto').randomBytes(32))"`,
+  createSecret: `node -e "fs.writeFileSync('secret', require('crypto').randomBytes(32), {mode: 0o600})"`,
   copySshKey: 'add your public key to .ssh/authorized_keys there',
   pipeData: 'type a.csv | perpetuum train mlr -',
   extractZip: 'extract it: tar -xf FILE',

@@ -1,6 +1,6 @@
 // Reports how a file is read, before a training: format, separators, names, and the use of each column.
 import { SystemError } from '../base/errors.ts';
-import { formatMessage } from '../base/message.ts';
+import { formatMessage, msg, omitCells, type Message } from '../base/message.ts';
 import { formatDay } from '../base/format-day.ts';
 import { probeFiles, parseFiles } from './load/files.ts';
 import { withSession, type LoadHost, type Session } from './load/session.ts';
@@ -62,6 +62,12 @@ export type Inspection = {
   readonly warnings: readonly string[];
 };
 
+/** `omitsCells`: the result has no cell of a dropped column, and no line of the file. */
+type InspectOptions = SamplesOptions & { readonly omitsCells?: boolean | undefined };
+
+const formatText = (text: Message, { omitsCells }: InspectOptions) =>
+  formatMessage(omitsCells ? omitCells(text) : text);
+
 const MOST_FREQUENT = 4;
 const kinds: Readonly<Record<ColumnType['kind'], string>> = {
   number: 'numbers',
@@ -85,7 +91,7 @@ function describeNumberUse({ decimal, unit, times }: CellFormat): string {
   return `numeric${measured}${decimal === ',' ? ' with a decimal comma' : ''}`;
 }
 
-function describeUse(column: ColumnStats, inferred: ColumnType): string {
+function describeUse(column: ColumnStats, inferred: ColumnType): Message {
   const marks = isConstantNumber(column, inferred) ? ', with an indicator column' : '';
   const filled = column.missing > 0 ? `, missing values imputed with the mean${marks}` : '';
   switch (inferred.kind) {
@@ -106,7 +112,7 @@ function describeUse(column: ColumnStats, inferred: ColumnType): string {
       return `one-hot, ${count} features${column.missing > 0 ? ', one for missing values' : ''}`;
     }
     case 'out':
-      return `dropped: ${describeDropReason(column, inferred.why)}${remedies[inferred.why] ?? ''}`;
+      return msg`dropped: ${describeDropReason(column, inferred.why)}${remedies[inferred.why] ?? ''}`;
   }
 }
 
@@ -117,7 +123,13 @@ function inspectColumn(
     isLabel,
     totalRows,
     tally,
-  }: { isLabel: boolean; totalRows: number; tally: FeatureTally | undefined },
+    options,
+  }: {
+    isLabel: boolean;
+    totalRows: number;
+    tally: FeatureTally | undefined;
+    options: InspectOptions;
+  },
 ): InspectedColumn {
   const { name, at, rows, numbers, texts, many, odd } = column;
   const isDate = inferred.kind === 'date';
@@ -127,21 +139,26 @@ function inspectColumn(
   const mean = sum / (tally?.count ?? numbers);
   const byFrequency = [...texts].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
   const kind = inferred.kind === 'out' && isNumber ? 'numbers' : kinds[inferred.kind];
+  const isOmitted = options.omitsCells === true && !isLabel && inferred.kind === 'out';
   const showTexts = !isNumber && !isDate && texts.size > 0;
   return {
     name,
     index: at,
     missing,
     kind: missing === rows ? 'empty' : kind,
-    ...(isNumber && { range: { min: least, max: largest, mean } }),
+    ...(isNumber && !isOmitted && { range: { min: least, max: largest, mean } }),
     ...(showTexts && {
       ...(!many && { distinct: column.distinct ?? texts.size }),
-      mostFrequent: byFrequency.slice(0, MOST_FREQUENT).map(([value, count]) => ({ value, count })),
+      mostFrequent: byFrequency
+        .slice(0, isOmitted ? 0 : MOST_FREQUENT)
+        .map(([value, count]) => ({ value, count })),
     }),
     ...(isDate && tally && { dates: { first: formatDay(least), last: formatDay(largest) } }),
     ...(isDate && odd !== undefined && { sample: odd.text.split(/[",;\t|]/)[0] || odd.text }),
     role: isLabel ? 'label' : inferred.kind === 'out' ? 'out' : 'feature',
-    use: isLabel ? 'the target; override with --label' : describeUse(column, inferred),
+    use: isLabel
+      ? 'the target; override with --label'
+      : formatText(describeUse(column, inferred), options),
   };
 }
 
@@ -217,7 +234,7 @@ async function measureColumns(
 }
 
 /** Inspects a table: the use of each column. */
-async function inspectTable(session: Session, probes: Probes, options: SamplesOptions) {
+async function inspectTable(session: Session, probes: Probes, options: InspectOptions) {
   requireSameColumns(probes);
   const [probe] = probes;
   const shape = probe.shape as CsvShape;
@@ -245,7 +262,7 @@ async function inspectTable(session: Session, probes: Probes, options: SamplesOp
       ...listTidyNotes(probes, { repeatedHeader: examined.profiled.noRows.size }),
       ...warnOfUnreadCells(cells, {}),
       ...(similarWarning === undefined ? [] : [similarWarning]),
-    ].map((text) => formatMessage(text)),
+    ].map((text) => formatText(text, options)),
     delimiter: String.fromCharCode(shape.delimiter),
     columns: columns.map((column) => {
       const inferred = types.get(column.at) ?? { kind: 'out', why: 'asked' };
@@ -254,13 +271,14 @@ async function inspectTable(session: Session, probes: Probes, options: SamplesOp
         isLabel,
         totalRows: rows,
         tally: measured.get(column.at),
+        options,
       });
     }),
   };
 }
 
 /** Inspects any other format. */
-async function inspectSamples(session: Session, path: string, options: SamplesOptions) {
+async function inspectSamples(session: Session, path: string, options: InspectOptions) {
   const samples = await loadSamplesInSession(session, [path], options);
   const { rows, columns, nonzeros, classes, base, image } = samples;
   const classList = formatTruncatedList(classes, 8);
@@ -271,15 +289,15 @@ async function inspectSamples(session: Session, path: string, options: SamplesOp
   const metadata = [
     ...(image ? [] : sizes),
     `${classes.length} labels: ${classList}`,
-    ...(samples.notes ?? []).map((text) => formatMessage(text)),
+    ...(samples.notes ?? []).map((text) => formatText(text, options)),
   ];
-  return { rows, metadata, warnings: samples.warnings.map((text) => formatMessage(text)) };
+  return { rows, metadata, warnings: samples.warnings.map((text) => formatText(text, options)) };
 }
 
 /** Reports how `loadSamples` would read a file. @throws ERR_DATA, ERR_CONFIG as loading does. */
 export function inspectFile(
   path: string,
-  options: SamplesOptions,
+  options: InspectOptions,
   host: LoadHost,
 ): Promise<Inspection> {
   const { format: requested, delimiter, header } = options;

@@ -155,8 +155,8 @@ export type TrainJob = {
   readonly wish?: ThresholdSpec | undefined;
   /** The run is watched: every host reports its state several times a second, or every second if it is only `listed`. */
   readonly watched?: boolean | 'listed' | undefined;
-  /** The run is profiled: every thread reports its times at its end. */
-  readonly profiled?: boolean | undefined;
+  /** The run is profiled: every thread reports its times at its end. `capturing`: and calls of custom kernels. */
+  readonly profiled?: boolean | 'capturing' | undefined;
   /** Directory for the record that `replay` needs. */
   readonly record?: string | undefined;
 };
@@ -164,6 +164,8 @@ export type TrainJob = {
 /** Common part of the jobs that apply a saved model to data. */
 type ScoringJob = Pick<TrainJob, 'cluster' | 'launch'> & {
   readonly modelDirectory: string;
+  /** The module of the custom algorithm that has trained the model. */
+  readonly program?: string | undefined;
   readonly data: readonly string[];
   readonly threads: number;
   /** Memory limit for data and model, in bytes. Default: most of the machine's memory. */
@@ -221,6 +223,8 @@ export type SimulateJob = {
 
 export type InspectJob = {
   readonly command: 'inspect';
+  /** The result may be kept, so it has no cell of a dropped column. */
+  readonly omitsCells?: boolean;
   readonly data: readonly string[];
   readonly threads: number;
   readonly input: InputOptions;
@@ -309,7 +313,12 @@ export type MapJob = {
 };
 
 /** Repeats a recorded run on this machine, in one thread. */
-export type ReplayJob = { readonly command: 'replay'; readonly directory: string };
+export type ReplayJob = {
+  readonly command: 'replay';
+  readonly directory: string;
+  /** The modules of the recorded job that the user has named. */
+  readonly programs?: readonly string[];
+};
 
 /** The jobs that can run on several hosts. */
 export type DistributedJob = TrainJob | PredictJob | EvaluateJob | RecommendJob;

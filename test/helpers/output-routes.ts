@@ -234,6 +234,15 @@ const commandRoutes: readonly OutputRoute[] = [
     writes: [byDefault('sum.kernel.wasm'), byDefault('sum.kernel.debug.wasm')],
     isLong: true,
   }),
+  command(
+    'profile with captured calls',
+    `profile --out captured --capture calls -- train ./summing.mjs ${table} --max-iter 2`,
+    {
+      needs: ['kernel'],
+      writes: [named('captured', 'profile'), named('calls', 'profile')],
+      isLong: true,
+    },
+  ),
   command('report', 'report --quick --only map --data report.csv', {
     writes: [byDefault('report.html'), named('report.csv')],
     isLong: true,
@@ -468,6 +477,7 @@ export function createRouteFiles(): Readonly<Record<string, string>> {
     ),
     [localInputs.vectors]: vectors.map((row) => `${JSON.stringify(row)}\n`).join(''),
     'program.mjs': program,
+    'summing.mjs': `export const kernels = './sum.kernel.wasm';\n${program.replace('[1]', '[ctx.userKernels.sum(1, ctx.rows().blocks[0].x)]')}`,
     'sum.kernel.ts': kernel,
     secret: `${canaryPrefix}clusterSecret0123456789`,
   };

@@ -397,10 +397,11 @@ longTest('custom model: the CLI trains, predicts, evaluates and reports what is 
     const done = await perpetuum([...train, '--rate', '0.6'], folder);
     assert.is(done.code, 0, done.err);
     assert.is(lastEvent(done)['model'], './line.mjs');
-    const { out } = await perpetuum(['predict', 'model', 'line.txt'], folder);
+    const applied = ['model', 'line.txt', '--program', 'line.mjs'];
+    const { out } = await perpetuum(['predict', ...applied], folder);
     assert.is(out.trim().split('\n').length, 200);
     assert.ok(Math.abs(Number(out.split('\n')[1]) - (2 / 7 - 1 / 5)) < 0.05, out.slice(0, 40));
-    const score = await perpetuum(['evaluate', 'model', 'line.txt', '--json'], folder);
+    const score = await perpetuum(['evaluate', ...applied, '--json'], folder);
     assert.ok((lastEvent(score)['metrics'] as { rmse: number }).rmse < 0.05, score.err);
     const next = await perpetuum([...train, '--warm-start', 'model', '--passes', '1'], folder);
     assert.ok(Number(lastEvent(next)['objective']) < 3e-4, next.err);
@@ -409,12 +410,12 @@ longTest('custom model: the CLI trains, predicts, evaluates and reports what is 
     const wrong = await perpetuum([...train, '--rate', '-1'], folder);
     assert.match(wrong.err, /ERR_CONFIG --rate must be a number >= 0, got "-1"/);
     writeFileSync(join(folder, 'line.mjs'), `${line}\n// better`);
-    const changed = await perpetuum(['predict', 'model', 'line.txt'], folder);
+    const changed = await perpetuum(['predict', ...applied], folder);
     assert.match(changed.err, /line\.mjs has changed since this model was trained/);
     renameSync(join(folder, 'line.mjs'), join(folder, 'moved.mjs'));
-    const moved = await perpetuum(['predict', 'model', 'line.txt'], folder);
-    assert.is(moved.code, 7);
-    assert.match(moved.err, /model was trained by \.\/line\.mjs, which does not exist/);
+    const moved = await perpetuum(['predict', ...applied], folder);
+    assert.is(moved.code, 2);
+    assert.match(moved.err, /line\.mjs does not exist/);
   }),
 );
 

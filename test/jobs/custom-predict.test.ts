@@ -127,13 +127,20 @@ test('custom predict: the command line prints, evaluates and thresholds probabil
       });`,
     );
     const train = ['train', program, rows, '--test', rows, '--threshold', '0.7', '--out', model];
-    for (const command of [train, ['evaluate', model, rows]]) {
+    for (const command of [train, ['evaluate', model, rows, '--program', program]]) {
       const result = await perpetuum([...command, '--json']);
       const metrics = lastEvent(result)['metrics'] as Record<string, number>;
       assert.ok(Math.abs(metrics['logLoss']! - logLoss) < 1e-6, result.out);
       assert.is(metrics['accuracy'], 0.75);
     }
-    const { out } = await perpetuum(['predict', model, rows, '--probabilities']);
+    const { out } = await perpetuum([
+      'predict',
+      model,
+      rows,
+      '--program',
+      program,
+      '--probabilities',
+    ]);
     assert.match(out, /no\t0\.3750*\t0\.625/, out);
   }));
 

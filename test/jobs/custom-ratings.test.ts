@@ -127,7 +127,8 @@ test('ratings program: the command line ranks, recommends, and refuses what pred
     writeFileSync(join(folder, 'rated.csv'), ['user,item,rating', ...rated].join('\n'));
     const { out } = await command('train ./parity.mjs rated.csv --test 20%');
     assert.match(out, /RMSE +\d[^]*NDCG/);
-    const list = async (flags) => (await command(`recommend m ${flags} --as csv`)).out.trim();
+    const list = async (flags) =>
+      (await command(`recommend m --program parity.mjs ${flags} --as csv`)).out.trim();
     const lines = (await list('--all-users --top 4 --exclude-known likes.csv')).split('\n');
     assert.is(lines.length, 1 + 40 * 4);
     const first = ['0,true,1,20,120', '0,true,2,10,110', '0,true,3,0,100', '0,true,4,29,29'];
@@ -138,7 +139,7 @@ test('ratings program: the command line ranks, recommends, and refuses what pred
     );
     assert.match(await list('--user stranger --top 1'), /\nstranger,false,1,0,16$/);
     for (const flags of ['--item 1', '--user 0 --ratings likes.csv']) {
-      const { code, err } = await command(`recommend m ${flags}`);
+      const { code, err } = await command(`recommend m --program parity.mjs ${flags}`);
       assert.is(code, 2, err);
       assert.match(err, /is not supported/);
     }

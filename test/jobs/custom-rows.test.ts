@@ -71,19 +71,16 @@ test('defineRows: metadata is saved with the model', () =>
     assert.is((await run(defineWith({}), { data })).metadata, undefined);
   }));
 
-test('defineRows: a warm start warns if the metadata has changed', () =>
+test('defineRows: a warm start is refused if the metadata has changed', () =>
   withFile(async (data) => {
     const word2vec = join(packageFolder, 'build/examples/09-word2vec.js');
     const request = { data, options: { minCount: 1, sample: 0 }, maxIter: 1, threads: 1 };
     writeFileSync(data, 'to be or not to be');
     const warmStart = await run(word2vec, request);
-    const warns = async () => {
-      const { summary } = await run(word2vec, { ...request, warmStart });
-      return summary.notes.join().includes('metadata differs');
-    };
-    assert.is(await warns(), false);
+    const update = () => run(word2vec, { ...request, warmStart }).then(() => 'done', String);
+    assert.is(await update(), 'done');
     writeFileSync(data, 'be or not to be');
-    assert.is(await warns(), true);
+    assert.match(await update(), 'metadata differs');
   }));
 
 const withMetadata = (metadata: unknown) => ({ prepare: () => ({ rows: [1], metadata }) });

@@ -1,5 +1,5 @@
 // Hosts with separate disks compare their copies of a program, and of the files that it reads.
-import { cpSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
@@ -140,13 +140,12 @@ test('an evaluation compares the program of a saved model', async () => {
     const data = locate(0, 'data/a.csv');
     await runInProcess(['train', locate(0, 'p.mjs'), data, '--out', locate(0, 'model')]);
     cpSync(locate(0, 'model'), locate(1, 'model'), { recursive: true });
-    // Once the folder has moved, each host finds the program beside its model.
-    renameSync(locate(0, ''), locate(2, ''));
     const adapt = (job: Job, rank: number) => ({
       ...job,
-      modelDirectory: locate(2 - rank, 'model'),
+      modelDirectory: locate(rank, 'model'),
+      program: locate(rank, 'p.mjs'),
     });
-    return (await runInProcess(['evaluate', 'model', locate(2, 'data/a.csv')], 2, adapt)).warnings;
+    return (await runInProcess(['evaluate', 'model', data], 2, adapt)).warnings;
   });
   assert.match(await outcome, /^SystemError: .*rate.json/);
 });

@@ -369,6 +369,14 @@ const warned = ({ events }: Ran) =>
 for (const [what, text, ...words] of [
   ['mutating the result of get', push("ctx.table('w').get(0)[1] += 1"), 'table "w"', 'inc', 'copy'],
   ['a run with zero clocks', source({ clocks: '() => 0' }), 'no push has run'],
+] as const) {
+  test(`mistakes: warns about ${what}`, async () => {
+    const said = warned(await run(text));
+    for (const word of words) assert.match(said, word);
+  });
+}
+
+for (const [what, text, ...words] of [
   [
     'predictions without defineProgram',
     source({ predict: '() => 1' }),
@@ -378,8 +386,8 @@ for (const [what, text, ...words] of [
   ['pull without schedule', source({ pull: '() => {}' }), 'pull is never called'],
   ['a misspelt function', source({ pasClocks: '() => 1' }), 'did you mean passClocks?'],
 ] as const) {
-  test(`mistakes: warns about ${what}`, async () => {
-    const said = warned(await run(text));
+  test(`mistakes: refuses ${what}`, async () => {
+    const said = await run(text).then(() => 'trained', String);
     for (const word of words) assert.match(said, word);
   });
 }

@@ -2,7 +2,7 @@
 // test/testdata/releases holds the data, models, logs and output (`commands.txt`) of the
 // release at that commit. STORE=COMMIT regenerates them.
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SystemError } from '../../src/base/errors.ts';
@@ -52,6 +52,15 @@ test('stored models: fixtures cover every model and released format', () => {
 /** The releases broke the ties of a ranking by position. The second figure is the mean NDCG over all orders. */
 const correctNdcg = (answer: string) => answer.replace('0.9329484106270806', '0.9388492663858742');
 
+/** The releases ran the program that a model names. A command has to name it, too. */
+function nameProgram(asked: string): string {
+  const [, model] = /^\$ perpetuum (?:predict|evaluate|explain|recommend) (\S+)/.exec(asked) ?? [];
+  if (model === undefined || asked.includes('--program')) return asked;
+  const { program } = (JSON.parse(readFileSync(join(model, 'model.json'), 'utf8')) as ModelCard)
+    .facts;
+  return program ? `${asked} --program ${basename(program)}` : asked;
+}
+
 for (const { place, folder, storing } of folders) {
   const path = join(folder, 'commands.txt');
   const exchanges = readTranscript(readFileSync(path, 'utf8'));
@@ -69,7 +78,7 @@ for (const { place, folder, storing } of folders) {
   for (const { asked, answer } of exchanges.filter((each) => !isStoring(each.asked))) {
     test(`${place}: output is unchanged for ${asked}`, async () => {
       process.chdir(folder);
-      assertTranscriptMatches(await answerTo(asked), correctNdcg(answer));
+      assertTranscriptMatches(await answerTo(nameProgram(asked)), correctNdcg(answer));
     });
   }
 }

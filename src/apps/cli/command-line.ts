@@ -146,6 +146,7 @@ async function prepareRequest<R extends JobRequest>(request: R, launch?: Launch)
     outputs: [
       { option: '--log', path: watch?.log, folder: 'log' },
       { option: '--profile', path: watch?.profile, folder: 'profile' },
+      { option: '--capture', path: watch?.capture, folder: 'profile' },
     ],
   });
   return { ...request, job };

@@ -1,7 +1,5 @@
 // Small jobs run in this process, since they finish faster than a new process starts. They use no threads either,
 // unless several are requested.
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { importsUserCode } from '../../base/program-path.ts';
 import { limits } from '../../base/limits.ts';
 import { isInputSmall, estimateInputBytes } from '../../base/small-files.ts';
@@ -12,19 +10,13 @@ import type { HostProcess } from '../../jobs/launcher/in-process-host.ts';
 import { startInProcessHost } from '../../jobs/launcher/in-process-host.ts';
 import type { JobRequest } from './arguments/request.ts';
 
-/** True if the folder has no model, or a model of a user's program. Such a program may alter the process it runs in. */
-function hasCustomProgram(modelDirectory: string): boolean {
-  const card = join(modelDirectory, 'model.json');
-  return !existsSync(card) || readFileSync(card, 'utf8').includes('"program"');
-}
-
 /** True for a training that needs a process of its own. */
 const needsOwnProcess = (job: TrainJob) =>
   importsUserCode(job) ||
   (['record', 'spill', 'memory', 'cluster', 'warmStart', 'checkpoint', 'search'] as const).some(
     (name) => job[name] !== undefined,
   ) ||
-  [job.check, job.watched, job.profiled].includes(true);
+  [job.check, job.watched, Boolean(job.profiled)].includes(true);
 
 /** The files that a job reads, if it may run in this process. */
 function listInputFiles(job: Job): readonly string[] | undefined {
@@ -44,7 +36,8 @@ export function isSmallJob(request: JobRequest): boolean {
   const bytesMax =
     countMinThreads(request) > 1 ? limits.slowJobBytes : computeInlineBytesLimit(job);
   const isSmall = files !== undefined && isInputSmall(files, bytesMax);
-  return isSmall && !('modelDirectory' in job && hasCustomProgram(job.modelDirectory));
+  // A user's program may alter the process it runs in.
+  return isSmall && !('program' in job);
 }
 
 /** True if a small job uses real threads: several were requested, and its data is larger than `singleThreadBytes`. */

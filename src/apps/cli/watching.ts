@@ -80,11 +80,16 @@ async function createLineWatcher(request: WatchRequest, run: WatchedRun): Promis
 }
 
 /** Profiles the run. Under an external launcher, each host writes its own files. */
-async function createProfileWatcher(profile: string, run: WatchedRun): Promise<Watcher> {
+async function createProfileWatcher(
+  profile: string,
+  capture: string | undefined,
+  run: WatchedRun,
+): Promise<Watcher> {
   const { job, hosts, rank, renderer } = run;
   const { createProfileCollector } = await import('../../tools/profiler/collector.ts');
   return createProfileCollector({
     directory: rank === 0 ? profile : join(profile, `host-${rank}`),
+    capture: rank === 0 ? capture : undefined,
     model: job.model,
     isDense: gainsFromWideTiles(job),
     hosts: hosts.length,
@@ -103,15 +108,17 @@ export async function attachWatchers(
 ): Promise<{ readonly job: TrainJob; readonly watcher?: Watcher }> {
   const { job } = run;
   run.renderer.setTraining(job);
-  const { profile, ...lines } = request ?? {};
+  const { profile, capture, ...lines } = request ?? {};
   const isShown = run.showsProgressBlock || Object.keys(lines).length > 0;
   const watched = isShown || run.isListed;
   if (!watched && profile === undefined) return { job };
   const watchers = [
     ...(watched ? [await createLineWatcher(lines, run)] : []),
-    ...(profile === undefined ? [] : [await createProfileWatcher(profile, run)]),
+    ...(profile === undefined ? [] : [await createProfileWatcher(profile, capture, run)]),
   ];
-  const profiled = profile !== undefined && { profiled: true };
+  const profiled = profile !== undefined && {
+    profiled: capture === undefined || ('capturing' as const),
+  };
   return {
     job: { ...job, ...(watched && { watched: isShown || 'listed' }), ...profiled },
     watcher: {

@@ -51,17 +51,37 @@ export const isS3 = (address: string): boolean => /^s3:\/\//i.test(address);
 /** Makes a path absolute; an address is returned unchanged. */
 export const absolutePath = (path: string): string => (isAddress(path) ? path : resolve(path));
 
+/** A password may have an unescaped / ? or #, as AWS keys do. What follows the colon is then no port. */
+const userInfo = /^([^:/]+:\/\/)(?:[^/?#]*@|[^/?#:[]*:(?!\d*(?:[/?#]|$))[^@]*@)/;
+
 /**
  * Strips the user, password and query from an address, since they may be secret. An S3 address has no query, and its
  * key may contain a question mark, which is kept. Local paths are returned unchanged.
  */
 export function redactAddress(address: string): string {
   if (!isAddress(address)) return address;
-  const anonymous = address.replace(/^([^:/]+:\/\/)[^/?#]*@/, '$1');
+  const anonymous = address.replace(userInfo, '$1');
   return isS3(anonymous) ? anonymous : anonymous.replace(/[?#][^]*$/, '');
 }
 
-/** Strips the secrets from all addresses in a text, such as a command-line argument. */
+/** Splits a command-line argument such as `--test=URL` before its address, which may contain spaces, or be empty. */
+export function splitArgument(argument: string): readonly [prefix: string, address: string] {
+  const start = argument.search(/\b[a-z][a-z\d+.-]+:\/\//i);
+  return start < 0 ? [argument, ''] : [argument.slice(0, start), argument.slice(start)];
+}
+
+export function redactArgument(argument: string): string {
+  const [prefix, address] = splitArgument(argument);
+  return prefix + redactAddress(address);
+}
+
+/** A copy of JSON data in which every string is redacted like an argument. */
+export const redactStrings = <T>(data: T): T =>
+  JSON.parse(JSON.stringify(data), (_, value: unknown) =>
+    typeof value === 'string' ? redactArgument(value) : value,
+  ) as T;
+
+/** Strips the secrets from all addresses in a sentence. */
 export const redactSecrets = (text: string): string =>
   text.replace(/\b[a-z][a-z\d+.-]+:\/\/\S+/gi, redactAddress);
 

@@ -2,7 +2,7 @@
 // wrong model. A host keeps its own parse results. The totals of the others give it its row and line numbers.
 import { assert } from '../../base/assert.ts';
 import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
-import { msg } from '../../base/message.ts';
+import { markCell, msg } from '../../base/message.ts';
 import {
   quoteExcerpt,
   describeViolation,
@@ -119,7 +119,8 @@ export function violationError(plan: FilePlan, lines: number, violation: Violati
     const found = `${value} in record ${line - probe.recordLines.first + 1}`;
     return positionedError(probe.path, findSourceLine(probe, line), 1, rule, found);
   }
-  const actual = violation.found === '' ? 'the end of the line' : quoteExcerpt(violation.found);
+  const actual =
+    violation.found === '' ? 'the end of the line' : markCell(quoteExcerpt(violation.found));
   return positionedError(
     probe.path,
     line,

@@ -1,6 +1,6 @@
 // Descriptions of the errors that parse kernels find.
 import { SystemError } from '../../base/errors.ts';
-import { msg, type Message } from '../../base/message.ts';
+import { markCell, msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import * as kernelCodes from '../../engine/memory/bindings/parse/codes.ts';
 
@@ -169,7 +169,7 @@ export function quoteExcerpt(text: string): string {
   return JSON.stringify(short);
 }
 
-/** The error `file:line:column: rule; found "text"`. */
+/** The error `file:line:column: rule; found "text"`. A `found` in quotes is from the file. */
 export function positionedError(
   path: string,
   line: number,
@@ -177,5 +177,6 @@ export function positionedError(
   rule: Message,
   found: Message,
 ) {
-  return new SystemError('ERR_DATA', msg`${path}:${line}:${column}: ${rule}; found ${found}`);
+  const shown = typeof found === 'string' && found.startsWith('"') ? markCell(found) : found;
+  return new SystemError('ERR_DATA', msg`${path}:${line}:${column}: ${rule}; found ${shown}`);
 }

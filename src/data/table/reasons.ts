@@ -19,7 +19,7 @@ import {
 } from '../../engine/dataset/schema.ts';
 import { DEFAULT_MAX_CATEGORIES, MIN_ROWS_PER_VALUE } from './infer-column.ts';
 import type { ColumnType } from './column-type.ts';
-import { joinMessages, msg, type Message } from '../../base/message.ts';
+import { joinMessages, markCell, msg, type Message } from '../../base/message.ts';
 
 const SAMPLE = 24;
 
@@ -91,27 +91,28 @@ function seemsRecurring({
   );
 }
 
-export function describeDropReason(column: ColumnStats, why: IgnoreReason): string {
+export function describeDropReason(column: ColumnStats, why: IgnoreReason): Message {
+  const quote = (maxCount: number) => markCell(formatSamples(column, maxCount));
   switch (why) {
     case 'index':
       return `row index from ${column.first}`;
     case 'identifier': {
       const sample = formatSamples(column, 1);
       const garbled = explainGarbled(column);
-      if (garbled !== undefined) return `${garbled} (${sample})`;
+      if (garbled !== undefined) return msg`${garbled} (${quote(1)})`;
       const isDate = (text: string) => !Number.isNaN(parseDate(toAscii(text), { dayFirst: true }));
       const isDay =
         /\D/.test(sample) &&
         ['-', ' ', ''].some((separator) => isDate(`${sample}${separator}2000`));
-      if (isDay) return `dates without a year (${sample})`;
-      return `${seemsRecurring(column) ? 'too many categories for this model' : 'ID-like'} (${sample})`;
+      if (isDay) return msg`dates without a year (${quote(1)})`;
+      return msg`${seemsRecurring(column) ? 'too many categories for this model' : 'ID-like'} (${quote(1)})`;
     }
     case 'text':
-      return `${explainGarbled(column) ?? 'free text'} (${formatSamples(column, 1)})`;
+      return msg`${explainGarbled(column) ?? 'free text'} (${quote(1)})`;
     case 'part':
-      return `dataset splits (${formatSamples(column, 2)})`;
+      return msg`dataset splits (${quote(2)})`;
     case 'constant':
-      return `constant ${formatSamples(column, 1)}`;
+      return msg`constant ${quote(1)}`;
     case 'empty':
       return 'empty';
     case 'asked':
@@ -130,7 +131,7 @@ export function describeDroppedColumns(
   if (reported.length === 0) return [];
   const lines = reported.slice(0, 8).map(({ name, at, why, usableAs }) => {
     const column = columns.find((other) => other.at === at);
-    const line = `${name === '' ? `column ${at}` : name}: ${column ? describeDropReason(column, why) : why}`;
+    const line = msg`${name === '' ? `column ${at}` : name}: ${column ? describeDropReason(column, why) : why}`;
     return usableAs
       ? msg`${line}, which --${usableAs} ${formatColumnArgument({ name, at })} keeps`
       : line;

@@ -1,6 +1,6 @@
 // Measures what the transport costs on this machine, between two hosts on the loopback interface. Both ends share one
 // thread, so a result is the processor time of sender and receiver together.
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { fromFault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { joinMesh, type Mesh } from '../transport/tcp/mesh.ts';
@@ -17,7 +17,7 @@ const largeTrips = 16;
 
 async function connectPair(): Promise<readonly [Mesh, Mesh]> {
   const [host, runId] = ['127.0.0.1', randomUUID()];
-  const common = { size: 2, host, bind: host, runId, secret: undefined, insecure: false };
+  const common = { size: 2, host, bind: host, runId, secret: randomBytes(32), insecure: true };
   const options = { ...common, threads: 1, version: 'probe', log: () => undefined };
   let onListening: (port: number) => void = () => undefined;
   const listening = new Promise<number>((resolve) => (onListening = resolve));

@@ -49,9 +49,12 @@ export class Meters {
   readonly #group = createGroup();
   readonly #slots: SharedArrayBuffer[] = [];
   readonly #ended: ThreadProfile[] = [];
+  readonly #isCapturing: boolean;
   #allJoinedMs: number;
 
-  constructor() {
+  /** `isCapturing`: calls of custom kernels are captured, with the data that they touch. */
+  constructor(isCapturing = false) {
+    this.#isCapturing = isCapturing;
     this.#allJoinedMs = machineMs();
     this.own = createThreadMeter(this.#createConfig({ role: 'supervisor', number: 0 }));
   }
@@ -92,6 +95,6 @@ export class Meters {
   #createConfig(thread: ThreadName) {
     const slots = createKernelSlots();
     this.#slots.push(slots);
-    return { ...thread, slots, startedMs: machineMs() };
+    return { ...thread, slots, startedMs: machineMs(), isCapturing: this.#isCapturing };
   }
 }

@@ -16,9 +16,8 @@
 //
 // A frame names the incarnations of both ends. Frames of other incarnations are ignored. A peer that returns with a
 // later incarnation has lost the session's state, and counts as lost.
-import { SystemError, type Fault } from '../../base/errors.ts';
+import { formatFault, SystemError, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { formatMessage } from '../../base/message.ts';
 import { assert } from '../../base/assert.ts';
 import { decodeHeader, encodeHeader, frameBytes, type Frame } from './frame.ts';
 import type { Packet } from './network.ts';
@@ -35,7 +34,7 @@ const ACK_SHARE = 16;
 
 /** The header of a goodbye: the reason why this end gives up, if it does. */
 const encodeGoodbye = (fault: Fault | undefined) =>
-  encodeHeader(fault === undefined ? null : { ...fault, message: formatMessage(fault.message) });
+  encodeHeader(fault === undefined ? null : formatFault(fault));
 
 export class Session {
   readonly #config: SessionConfig;

@@ -19,7 +19,7 @@ import {
   type ReadContext,
 } from '../read/input.ts';
 import type { DistributedJob, JobHooks, PredictJob } from '../job.ts';
-import { findSavedProgram, openModel } from './saved-model.ts';
+import { openModel } from './saved-model.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 
 export type AppliedModel = Awaited<ReturnType<typeof openModel>> & {
@@ -41,24 +41,28 @@ async function checkSameModel(world: World, directory: string, card: object): Pr
 
 /** Opens the job's model on a new host, which joins the job's other hosts. `readsRows`: see `openModel`. */
 export function withModel<T>(
-  job: Pick<PredictJob, 'modelDirectory' | 'threads' | 'typed' | 'cluster'>,
+  job: Pick<PredictJob, 'modelDirectory' | 'program' | 'threads' | 'typed' | 'cluster'>,
   hooks: JobHooks,
   use: (applied: AppliedModel) => Promise<T>,
   readsRows?: OnDiskSelector,
 ): Promise<T> {
-  const { modelDirectory, threads, typed = [], cluster } = job;
+  const { modelDirectory, program, threads, typed = [], cluster } = job;
   const options = { threads, makeHost: hooks.makeHost, hostsHere: cluster?.hostsHere };
   return withHost(options, async (host) => {
     const world = cluster
       ? await joinWorld(host, job as DistributedJob, hooks)
       : singleHostWorld(threads);
     const { onEvent } = filterHooks(world, hooks);
-    const opened = await openModel(modelDirectory, { arena: host.arena, readsRows, onEvent });
+    const opened = await openModel(modelDirectory, {
+      arena: host.arena,
+      readsRows,
+      onEvent,
+      program,
+    });
     if (world.size > 1) await checkSameModel(world, modelDirectory, opened.card);
-    if (world.size > 1 && 'program' in opened.trained.facts) {
+    if (world.size > 1 && program !== undefined) {
       const { verifyProgramCopies } = await import('#node-lazy/jobs/custom/program-copies');
-      const model = (await findSavedProgram(modelDirectory))!;
-      await verifyProgramCopies(world, { model, data: [], options: {} }, hooks);
+      await verifyProgramCopies(world, { model: program, data: [], options: {} }, hooks);
     }
     const lacksFiles =
       world.size > 1 &&

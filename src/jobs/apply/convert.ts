@@ -9,7 +9,7 @@ import { runConversionTask, type ConversionTask } from '../../models/interop/tas
 import { tensorBytes } from '../../models/store/tensors.ts';
 import { withHost } from '../host/job-host.ts';
 import type { ConvertJob, JobDone, JobHooks } from '../job.ts';
-import { openModel } from './saved-model.ts';
+import { readModel } from './saved-model.ts';
 import { createAbortError, onAbort } from '../../base/abort.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
@@ -56,7 +56,7 @@ export function convertJob(
     };
     const conversion = { ...job, signal, runTask };
     const model = await (isRemote || stats?.isDirectory() === true
-      ? exportModel(arena, (await openModel(job.from, { arena, onEvent })).trained, conversion)
+      ? exportModel(arena, (await readModel(job.from, { arena, onEvent })).trained, conversion)
       : importModel(arena, conversion));
     return { command: 'convert', model, to: job.to };
   });

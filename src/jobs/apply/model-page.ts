@@ -4,6 +4,7 @@ import { listRequiredColumns } from '../../models/anywhere/page/predictions.ts';
 import { text as style } from '../../models/anywhere/page/style.css?page';
 import { renderHtmlPage } from '../../base/page/document.ts';
 import { escapeHtml } from '../../base/page/escape-html.ts';
+import type { Schema } from '../../engine/dataset/schema.ts';
 import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
 import { isEnsemble, type EnsembleFacts } from '../../models/ensemble/stored.ts';
 import type { ModelCard } from '../../models/store/card.ts';
@@ -22,20 +23,44 @@ export const containsTrainingRows = ({ model, facts }: Card): boolean =>
     ? (facts as EnsembleFacts).members.some(containsTrainingRows)
     : traits[model]?.containsRows === true || facts.kernel === 'rbf';
 
+/** More strings than this in one column may be names, IDs or rare words, rather than kinds of things. */
+const kindsMax = 20;
+const personColumn =
+  /(^|[\W_])(e-?mail|phone|user|customer|client|patient|employee|person|(first|last|full|sur)?[\W_]?name)([\W_]?(id|name|address|number))?$/i;
+const emailAddress = /^[^\s@]+@[^\s@]+\.\w+$/;
+
+type Column = Schema['features'][number];
+
+const listStrings = (column: Column): readonly string[] =>
+  column.part !== undefined
+    ? []
+    : 'categories' in column
+      ? column.categories
+      : 'words' in column
+        ? column.words
+        : [];
+
+/** The names of the columns whose stored strings may identify people. */
+export function listIdentifyingColumns({ model, facts }: Card): readonly string[] {
+  const { schema, classes = [] } = facts;
+  const members = isEnsemble({ model, facts }) ? (facts as EnsembleFacts).members : [];
+  const columns = [
+    ...(schema?.features ?? []).map((column) => [column.name, listStrings(column)] as const),
+    [schema?.label?.name ?? 'label', classes.filter((text) => Number.isNaN(Number(text)))] as const,
+  ];
+  const own = columns.filter(
+    ([name, texts]) =>
+      texts.length > (personColumn.test(name) ? 2 : kindsMax) ||
+      texts.some((text) => emailAddress.test(text)),
+  );
+  return [...new Set([...own.map(([name]) => name), ...members.flatMap(listIdentifyingColumns)])];
+}
+
 const categoriesShown = 8;
 
 /** Tells readers of the page what information from the training data it contains. */
 function describeContents(card: Card): string {
-  const { features } = card.facts.schema!;
-  const texts = features.flatMap((feature) =>
-    feature.part !== undefined
-      ? []
-      : 'categories' in feature
-        ? feature.categories
-        : 'words' in feature
-          ? feature.words
-          : [],
-  );
+  const texts = card.facts.schema!.features.flatMap(listStrings);
   const examples = texts.slice(0, categoriesShown).map((text) => `“${text}”`);
   const more =
     texts.length > examples.length ? ` and ${texts.length - examples.length} others` : '';

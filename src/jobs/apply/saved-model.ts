@@ -1,13 +1,11 @@
 // Opens a saved model, and finds the code for its kind of model. Every job that uses a saved model starts here.
-import { stat } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename } from 'node:path';
 import type { Settings } from '../../models/core/settings/settings.ts';
 import { readCardOptions } from '../../models/store/card.ts';
-import { SystemError } from '../../base/errors.ts';
+import { SystemError, throwConfigError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { collective, type Communicator } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
-import { isAddress } from '../../base/files/address.ts';
 import { tensorBytes } from '../../models/store/tensors.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { loadModel, type LoadedModel, type OnDiskSelector } from '#node/models/store/saved';
@@ -19,40 +17,23 @@ import { splitTargets, listTargetNames } from '../../models/core/save/targets.ts
 import { findModel, type AnyModel } from '../../models/registry.ts';
 import type { JobHooks } from '../job.ts';
 
-/** Path of a saved model's program: as it was given, or in or beside the model's folder. */
-async function locateProgram(directory: string, path: string): Promise<string> {
-  const folder = resolve(directory);
-  const candidates = [path, join(dirname(folder), basename(path)), join(folder, basename(path))];
-  for (const candidate of candidates) {
-    if (await stat(candidate).catch(() => undefined)) return candidate;
+/** The code of a custom model is the `program` that the user has named, never the one that its card names. */
+async function resolveModel(
+  directory: string,
+  trained: TrainedModel,
+  program: string | undefined,
+): Promise<AnyModel> {
+  const { program: stored } = trained.facts;
+  if ((stored === undefined) !== (program === undefined)) {
+    const file = stored ? ` (${basename(stored)})` : '';
+    throwConfigError(
+      stored === undefined
+        ? msg`--program is for a custom algorithm, but ${directory} contains ${trained.model}\nremove --program`
+        : msg`${directory} was trained by a custom algorithm${file}, whose code runs only if you name it\nif you trust it, pass it to predict, evaluate, explain or recommend with --program FILE`,
+    );
   }
-  const rule = `${directory} was trained by ${path}, which does not exist`;
-  const remedy = `restore the program, or put it next to the folder ${directory}`;
-  throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
-}
-
-/** The program of a custom model; undefined for a built-in one. @throws ERR_CHECKPOINT */
-export async function findSavedProgram(directory: string): Promise<string | undefined> {
-  const { readCardAt } = await import('#node-lazy/models/store/saved');
-  const { program } = (await readCardAt(directory)).card.facts;
-  return typeof program === 'string' ? locateProgram(directory, program) : undefined;
-}
-
-async function resolveModel(directory: string, trained: TrainedModel): Promise<AnyModel> {
-  const { program } = trained.facts;
-  if (program === '') {
-    const rule = `${directory} was trained by a program that was defined inline`;
-    throw new SystemError('ERR_CHECKPOINT', `${rule}\nload it with load(…, program)`);
-  }
-  if (typeof program === 'string' && isAddress(directory)) {
-    const rule = `${directory} was trained by a custom algorithm, which is not saved with the model`;
-    const remedy = `download its folder, and put ${basename(program)} next to it`;
-    throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
-  }
-  if (typeof program === 'string') {
-    const { loadUserModel } = await import('#node-lazy/jobs/custom/user-program');
-    return loadUserModel(await locateProgram(directory, program));
-  }
+  if (program !== undefined)
+    return (await import('#node-lazy/jobs/custom/user-program')).loadUserModel(program);
   if (isPlainModel(trained)) throw createLibraryOnlyError(directory, `a ${trained.model} model`);
   const model = await findModel(trained.model);
   if (model !== undefined) return model;
@@ -78,23 +59,37 @@ type OpenOptions = Pick<JobHooks, 'onEvent'> & {
 };
 
 /**
- * Opens a model for a job, with a warning if its training was stopped early.
+ * Reads a model for a job, with a warning if its training was stopped early. It needs no code of a custom algorithm.
  * @throws ERR_CHECKPOINT if this version does not know the model, or if it was changed after it was saved
  */
-export async function openModel(
+export async function readModel(
   directory: string,
   { arena, readsRows, onEvent }: OpenOptions,
-): Promise<LoadedModel & { readonly model: AnyModel }> {
+): Promise<LoadedModel> {
   const loaded = await loadModel(directory, arena, readsRows);
   const text = describeEarlyStop(directory, loaded.card);
   if (text !== undefined) onEvent({ kind: 'warning', text, code: 'STOPPED_EARLY' });
   return attachCode(directory, arena, loaded);
 }
 
-/** Finds the code of a model that was read from `directory`, and validates the model. @throws as `openModel` */
-export async function attachCode(directory: string, arena: Arena, loaded: LoadedModel) {
+/** Reads a model, and finds its code. @throws as `readModel`; ERR_CONFIG unless a custom model has its `program` */
+export async function openModel(
+  directory: string,
+  options: OpenOptions & { readonly program?: string | undefined },
+): Promise<LoadedModel & { readonly model: AnyModel }> {
+  const loaded = await readModel(directory, options);
+  return { ...loaded, model: await resolveModel(directory, loaded.trained, options.program) };
+}
+
+/** Finds the code of a built-in model that was read from `directory`, and validates the model. @throws as `readModel` */
+export async function attachCode(
+  directory: string,
+  arena: Arena,
+  loaded: LoadedModel,
+): Promise<LoadedModel & { readonly model?: AnyModel }> {
   const { trained, sealed } = loaded;
-  const model = await resolveModel(directory, trained);
+  if (trained.facts.program !== undefined) return loaded;
+  const model = await resolveModel(directory, trained, undefined);
   const { rules } = model;
   const all = listTargetNames(trained.facts)
     ? splitTargets(trained).map((target) => target.trained)
@@ -141,7 +136,7 @@ export function openWarmStartModel(
 ): Promise<WarmStartModel> {
   const { rank, size } = world;
   const open = async (): Promise<WarmStartModel> => {
-    const { trained, card } = await openModel(directory, options);
+    const { trained, card } = await readModel(directory, options);
     const settings = card.training['settings'] as Settings | undefined;
     return { ...trained, options: readCardOptions(card), settings };
   };

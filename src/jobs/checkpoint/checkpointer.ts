@@ -1,4 +1,5 @@
 // Gives each run of a job the state that it resumes from, and takes its new ones. Runs are told apart by their numbers.
+import { forgetStoredCode } from '../../base/program-path.ts';
 import { createValueDecoder, createValueEncoder } from '../../base/message-pack.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
@@ -143,7 +144,7 @@ export const hasAutoTrials = (states: readonly SharedState[]): boolean =>
 export function createCheckpointer(states: readonly SharedState[], ports: Ports): Checkpointer {
   const trials = mergeTrials(states);
   const byAge = states.toSorted((a, b) => a.written.localeCompare(b.written));
-  const settings = byAge.at(-1)?.settings ?? {};
+  const settings = forgetStoredCode(byAge.at(-1)?.settings ?? {});
   const progress = { trials, settings, savedMs: ports.nowMs(), isTrialOpen: false };
   return openSeries({ firstRun: 0 }, { states, ports, progress });
 }

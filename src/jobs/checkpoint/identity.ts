@@ -10,7 +10,7 @@ import {
 } from '../../base/compat/options.ts';
 import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
-import { isProgramPath } from '../../base/program-path.ts';
+import { forgetStoredCode, isProgramPath } from '../../base/program-path.ts';
 import { fingerprintFiles, type DataFile, type HashScope } from '../../data/data-files.ts';
 import { toLocalPath } from '../../base/files/address.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -247,7 +247,7 @@ function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean):
  */
 export function extractDefaults({ job, given }: Identity): Readonly<Record<string, unknown>> {
   // The stored default of lda's window is only the least that its rule chooses.
-  const options = Object.entries(job['options'] ?? {}).filter(
+  const options = Object.entries(forgetStoredCode(job['options'] ?? {})).filter(
     ([name]) => job['model'] !== 'lda' || name !== 'window',
   );
   const isOld = (name: string, value: unknown) =>

@@ -1,7 +1,7 @@
 // Wraps a user's program as a model, so that it is trained, evaluated and saved like the built-in ones.
 // The metrics of a short-form program come from its sums; for other programs, from the last progress report.
 import { basename } from 'node:path';
-import { SystemError } from '../../base/errors.ts';
+import { SystemError, throwConfigError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
@@ -39,7 +39,7 @@ import {
   runProgramReader,
   type ProgramWithOrigin,
 } from './custom-runs.ts';
-import { warnAboutTables } from '../../models/custom/unused-fields.ts';
+import { checkTableFields } from '../../models/custom/unused-fields.ts';
 import { addFeatureUses } from './custom-uses.ts';
 import { warnAboutLabels, warnAboutRun, tablesToTensors } from './program-result.ts';
 import { withDivergenceHint, withErrorLocation } from './program-errors.ts';
@@ -65,14 +65,14 @@ function applyWarmStart(
   return withInitialRows(program, Object.fromEntries(initializers));
 }
 
-/** A warm start copies rows by their numbers, which may mean something else with other metadata. */
-function warnAboutMetadata({ warn }: Session, data: Dataset, from: TrainedModel | undefined): void {
+/** A warm start copies rows by their numbers, which may mean something else with other metadata. @throws ERR_CONFIG */
+function checkMetadata(data: Dataset, from: TrainedModel | undefined): void {
   const saved = from?.facts.programMetadata;
   if (saved === undefined || JSON.stringify(saved) === JSON.stringify((data as Samples).metadata))
     return;
-  warn(
-    "prepare's metadata differs from that of the warm start: its table rows may not match the data",
-  );
+  const rule =
+    "prepare's metadata differs from that of the warm start, whose table rows would not match the data";
+  throwConfigError(msg`${rule}\nlet prepare return the same metadata, or remove --warm-start`);
 }
 
 /** Fills in defaults if the program declares options; otherwise returns `values` unchanged. */
@@ -105,14 +105,14 @@ async function runProgram(
         programOptions: options,
       })
     : request.data;
-  warnAboutMetadata(session, data, request.from);
+  checkMetadata(data, request.from);
   const setup = { data, seed, partitions, options: { ...options, passes, tolerance } };
   const counted = await addFeatureUses(session, program, setup);
   let last: Readonly<Record<string, number>> = {};
   const run = await withDivergenceHint(request.options, () =>
     runWithCheckpoints(
       session,
-      applyWarmStart(session, warnAboutTables(counted, session.warn), request),
+      applyWarmStart(session, checkTableFields(counted), request),
       {
         program: origin.source,
         userKernels: origin.userKernels,
@@ -276,7 +276,8 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     noPredictions: (facts) => findNoPredictReason(custom, facts),
     train(session, request) {
       const unused = isShortForm(program) ? program.model.warnings : undefined;
-      for (const text of [...warnings, ...(unused ?? [])]) session.warn(text);
+      const [mistake] = [...warnings, ...(unused ?? [])];
+      if (mistake !== undefined) throwConfigError(mistake);
       return withErrorLocation(custom.origin, () => fit(session, custom, request));
     },
     evaluate: (session, trained, data) => evaluateProgram(session, custom, { trained, data }),

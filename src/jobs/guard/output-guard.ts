@@ -136,17 +136,6 @@ async function protectInputs(inputs: readonly WithPath<FileUse>[], replaced: rea
   }
 }
 
-/** The programs of the custom models among `inputs`. */
-async function listPrograms(inputs: readonly WithPath<FileUse>[], replaced: readonly Replaced[]) {
-  if (!replaced.some(({ path }) => isProgramPath(path))) return [];
-  const { findSavedProgram } = await import('../apply/saved-model.ts');
-  const models = inputs.filter(({ folder }) => folder === 'model');
-  const paths = await Promise.all(
-    models.map(({ path }) => findSavedProgram(path).catch(() => undefined)),
-  );
-  return paths.map((path) => ({ path })).filter(hasPath);
-}
-
 /** True if the file at `location` is, or would be, one of `use`. */
 async function covers(use: WithPath<FileUse>, location: string): Promise<boolean> {
   const root = await locate(use.path);
@@ -205,8 +194,7 @@ export async function guardOutputs(uses: FileUses): Promise<void> {
   for (const output of outputs) await checkNames(output, uses);
   const replaced = (await Promise.all(outputs.filter(isLocal).map(listReplaced))).flat();
   const inputs = uses.inputs.filter(hasPath).filter(isLocal);
-  if (replaced.length > 0)
-    await protectInputs([...inputs, ...(await listPrograms(inputs, replaced))], replaced);
+  if (replaced.length > 0) await protectInputs(inputs, replaced);
   for (const { path, output } of replaced) {
     const kind = output.folder === undefined ? identifyModelFile(path) : undefined;
     if (kind === 'model' || (kind === 'export' && !output.isExport)) refuseModel(output);
@@ -223,6 +211,7 @@ function listJobInputs(job: Job): readonly FileUse[] {
       .flat()
       .map((path) => ({ path })),
     { path: isTraining && isProgramPath(job.model) ? job.model : undefined },
+    { path: 'program' in job ? job.program : undefined },
     { path: isTraining ? job.warmStart : undefined, folder: 'model' },
     { path: isTraining ? job.settings : undefined, folder: 'model' },
     { path: 'modelDirectory' in job ? job.modelDirectory : undefined, folder: 'model' },

@@ -15,7 +15,7 @@ import { createFileRendezvous } from './file-rendezvous.ts';
 import type { RendezvousResult, Rendezvous } from './rendezvous.ts';
 import { openPmi } from './pmi.ts';
 import { isTypedInPtyShell } from './pty-shell.ts';
-import { readSecret } from './secret.ts';
+import { readSecret, readUserSecret } from './secret.ts';
 
 /** The options of `train` for runs on several hosts. */
 export type JoinOptions = {
@@ -203,7 +203,11 @@ export function joinRun(
     const { rankZero, runId } = discovery;
     if (!secured && !isLoopback(rankZero.host)) throw missingSecretError(rankInfo);
     const bind = bindAddress(rankZero.host, common);
-    const known = { ...common, rankZero, bind, secret: secretFile?.secret, insecure, runId };
+    // Traffic within this machine need not be encrypted, but other users must not join.
+    const security = secured
+      ? { secret: secretFile?.secret, insecure }
+      : { secret: readUserSecret(), insecure: true };
+    const known = { ...common, rankZero, bind, ...security, runId };
     return {
       ...base,
       resolveCluster: () => Promise.resolve(known),

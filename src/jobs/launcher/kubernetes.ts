@@ -3,7 +3,7 @@
 //
 //   pod 0 … N − 1    one host each; RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT say which, as for torchrun
 //   Service          headless: gives pods names, by which they find rank 0
-//   Secret           the shared secret that authenticates the hosts
+//   Secret           not in the manifest, which may be kept or shared: the hosts' secret, and URLs with credentials
 //   volume           data, models and checkpoints, at /data in every pod; none if all of them are in buckets
 //
 // If a host is lost, the others exit within seconds. All pods then restart, and resume from the checkpoint.
@@ -12,6 +12,7 @@
 // the Job always ends: it succeeds with rank 0; a pod whose Job has saved the model exits at once (finished-job.ts); and a
 // join timeout is a counted failure (src/jobs/host/cluster.ts). A broken program is not retried (monitor-machine.ts).
 import { exitCodeOf } from '../../base/errors.ts';
+import { redactAddress, splitArgument } from '../../base/files/address.ts';
 import { limits } from '../../base/limits.ts';
 import { podsPort } from '../../base/ports.ts';
 import { earlyEndCodes } from '../../base/signals.ts';
@@ -36,7 +37,6 @@ export type KubernetesOptions = {
   readonly line: readonly string[];
   /** Options of `launch` that the pods carry out, each as `--name` or `--name=VALUE`. */
   readonly podOptions?: readonly string[];
-  readonly secret: Uint8Array;
   /** Port of rank 0. */
   readonly port?: number | undefined;
   /** Counted failures of one rank that the Job survives. */
@@ -77,6 +77,25 @@ function createResources({ threads = 1, memory = hostBytes }: KubernetesOptions)
   return { requests: { cpu: `${threads}`, memory: bytes }, limits: { memory: bytes } };
 }
 
+/** The keys that the job's Secret needs for the URLs of these arguments, by URL: those with a password or a query. */
+export function listSecretAddresses(line: readonly string[]): ReadonlyMap<string, string> {
+  const keys = new Map<string, string>();
+  for (const word of line) {
+    const [, address] = splitArgument(word);
+    if (redactAddress(address) !== address && !keys.has(address))
+      keys.set(address, `URL_${keys.size + 1}`);
+  }
+  return keys;
+}
+
+/** Kubernetes expands $(NAME), which here stands for a secret URL. Any other $ is escaped. */
+function escapeArgument(word: string, keys: ReadonlyMap<string, string>): string {
+  const [prefix, address] = splitArgument(word);
+  const key = keys.get(address);
+  const escape = (text: string) => text.replaceAll('$', () => '$$');
+  return key === undefined ? escape(word) : `${escape(prefix)}$(${key})`;
+}
+
 /** The training's arguments, with the options that the pods need and the user has not given. */
 function createArguments(options: KubernetesOptions): readonly string[] {
   const { hosts, line, podOptions = [], threads = 1, joinTimeoutMs = podsJoinMs } = options;
@@ -92,8 +111,8 @@ function createArguments(options: KubernetesOptions): readonly string[] {
   ].filter(([option]) => !line.some((word) => toName(word) === toName(option!)));
   // Words after `--` are not options.
   const end = line.includes('--') ? line.indexOf('--') : line.length;
-  // Escapes $ as $$, because Kubernetes expands $(NAME).
-  return line.toSpliced(end, 0, ...added.flat()).map((word) => word.replaceAll('$', () => '$$'));
+  const keys = listSecretAddresses(line);
+  return line.toSpliced(end, 0, ...added.flat()).map((word) => escapeArgument(word, keys));
 }
 
 const createLabels = ({ labels = {} }: KubernetesOptions) =>
@@ -136,17 +155,21 @@ function createPodSpec(options: KubernetesOptions, master: string): Manifest {
           { name: 'MASTER_ADDR', value: master },
           { name: 'MASTER_PORT', value: `${port}` },
           { name: jobUidVariable, valueFrom: { fieldRef: { fieldPath: jobUidField } } },
+          ...[...listSecretAddresses(options.line).values()].map((key) => ({
+            name: key,
+            valueFrom: { secretKeyRef: { name, key } },
+          })),
         ],
         ...(envSecret && { envFrom: [{ secretRef: { name: envSecret } }] }),
         volumeMounts: [
           ...(claim ? [{ name: 'data', mountPath: '/data' }] : []),
-          { name: 'secret', mountPath: secretMount, readOnly: true },
+          ...(hosts > 1 ? [{ name: 'secret', mountPath: secretMount, readOnly: true }] : []),
         ],
       },
     ],
     volumes: [
       ...(claim ? [{ name: 'data', persistentVolumeClaim: { claimName: claim } }] : []),
-      { name: 'secret', secret: { secretName: name, defaultMode: 0o400 } },
+      ...(hosts > 1 ? [{ name: 'secret', secret: { secretName: name, defaultMode: 0o400 } }] : []),
     ],
   };
 }
@@ -221,18 +244,8 @@ function createPlainJob(options: KubernetesOptions): readonly Manifest[] {
   ];
 }
 
-export function createManifests(options: KubernetesOptions): readonly Manifest[] {
-  const { secret, isPlainJob } = options;
-  const secretManifest: Manifest = {
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: createMetadata(options),
-    // A second manifest of the same name must not change the secret under a running Job.
-    immutable: true,
-    data: { secret: Buffer.from(secret).toString('base64') },
-  };
-  return [secretManifest, ...(isPlainJob ? createPlainJob(options) : createJobSet(options))];
-}
+export const createManifests = (options: KubernetesOptions): readonly Manifest[] =>
+  options.isPlainJob ? createPlainJob(options) : createJobSet(options);
 
 const isScalar = (value: Json): value is string | number | boolean => typeof value !== 'object';
 

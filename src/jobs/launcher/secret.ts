@@ -1,6 +1,10 @@
 // The secret of a run, known only to its hosts. It is never on a command line, in an environment or in a message.
 import { createHash, randomBytes } from 'node:crypto';
-import { readFileSync, statSync, type Stats } from 'node:fs';
+import { linkSync, readFileSync, rmSync, statSync, writeFileSync, type Stats } from 'node:fs';
+import { join } from 'node:path';
+import { attempt } from '../../base/attempt.ts';
+import { makeTempName } from '../../base/files/temp-name.ts';
+import { ensurePrivateFolder } from '../../base/private-folder.ts';
 import { advice } from '../../base/platform-advice.ts';
 import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -12,6 +16,20 @@ const secretBytesMax = 1024 * 1024;
 /** A secret for one launch. */
 export function generateSecret(): Uint8Array {
   return new Uint8Array(randomBytes(32));
+}
+
+/**
+ * The secret that all processes of this user on this machine share. The first of them creates it.
+ * @throws ERR_CONFIG if the user's private folder cannot be used
+ */
+export function readUserSecret(): Uint8Array {
+  const file = join(ensurePrivateFolder(), 'secret');
+  const temp = makeTempName(file);
+  writeFileSync(temp, generateSecret(), { mode: 0o600 });
+  // Unlike a rename, a link never replaces the secret that another rank has already read.
+  attempt(() => linkSync(temp, file));
+  rmSync(temp);
+  return readSecret(file).secret;
 }
 
 /**

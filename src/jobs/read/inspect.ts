@@ -50,6 +50,7 @@ export function inspectJob(job: InspectJob, hooks: JobHooks): Promise<JobDone> {
           imageSize,
           several: true,
           manyCategories: true,
+          omitsCells: job.omitsCells,
         };
         const reading: ReadContext = {
           host,

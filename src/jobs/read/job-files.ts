@@ -1,7 +1,9 @@
 // The files that a job reads, local or at URLs. Remote files are read like local ones. They get names without
 // credentials, which are safe to show in messages, logs and models.
-import { resolve } from 'node:path';
-import { codeOptions, isProgramPath } from '../../base/program-path.ts';
+import { basename, resolve } from 'node:path';
+import { throwConfigError } from '../../base/errors.ts';
+import { quoteForShell } from '../../base/format.ts';
+import { codeOptions, isProgramPath, mapStoredCode } from '../../base/program-path.ts';
 import { isLanguage } from '../../data/corpus/stop-words.ts';
 import {
   absolutePath,
@@ -109,15 +111,12 @@ export function groupJobPaths(job: Job): readonly (readonly string[])[] {
   ];
 }
 
-/** The job as it is logged: without credentials in URLs. */
-export const redactJob = <J extends Job>(job: J): J => mapJobPaths(job, redactAddress);
-
 /**
  * The job in a form that can be saved and rerun from any folder: paths are absolute, URLs have no credentials, and the
  * host's place in the cluster is left out.
  */
 export function toPortableJob(original: TrainJob): TrainJob {
-  const job = mapJobPaths(redactJob(original), absolutePath);
+  const job = mapJobPaths(original, (path) => absolutePath(redactAddress(path)));
   const {
     cluster: _,
     record: __,
@@ -136,6 +135,23 @@ export function toPortableJob(original: TrainJob): TrainJob {
     ...(warmStart !== undefined && { warmStart: absolutePath(warmStart) }),
     ...(settings !== undefined && { settings: absolutePath(settings) }),
   };
+}
+
+/**
+ * A job from a log or a recording, with the modules that the user has named in place of its own.
+ * `named`: the values of --program, each of which replaces the module of the same file name. `source`: for messages.
+ * @throws ERR_CONFIG if the job has a module that is not among them
+ */
+export function nameStoredCode(job: TrainJob, named: readonly string[], source: string): TrainJob {
+  const replace = (stored: string) =>
+    named.find((path) => resolve(path) === resolve(stored)) ??
+    named.find((path) => basename(path) === basename(stored)) ??
+    throwConfigError(
+      msg`${source} is a run of ${stored}, whose code runs only if you name it\nif you trust it, add --program ${quoteForShell(stored)}`,
+    );
+  return isProgramPath(job.model)
+    ? { ...job, model: replace(job.model) }
+    : mapStoredCode(job, replace);
 }
 
 /** True if the job's program reads its files itself. It then gets the URLs unchanged. */

@@ -20,6 +20,7 @@ import { replayRun } from '../../engine/simulator/replayed-runs.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import { defaultSendOptions } from '../../engine/runtime/plan.ts';
 import type { JobHooks, ReplayDone, ReplayJob, TrainDone, TrainJob } from '../job.ts';
+import { nameStoredCode } from '../read/job-files.ts';
 import { trainJob } from '../train/train.ts';
 
 type Recordings = readonly HostRecording<TrainJob>[];
@@ -124,7 +125,11 @@ async function rerunScheduled(
  * @throws ERR_DATA if the record or its data have changed; ERR_PROGRAM saying where the replay diverged from the record
  */
 export async function replayJob(job: ReplayJob, hooks: JobHooks): Promise<ReplayDone> {
-  const records = await loadRecordings<TrainJob>(job.directory);
+  const { directory, programs = [] } = job;
+  const records = (await loadRecordings<TrainJob>(directory)).map((record) => ({
+    ...record,
+    job: nameStoredCode(record.job, programs, directory),
+  }));
   const [first] = records;
   if (first === undefined) throw new SystemError('ERR_INTERNAL', 'a record has hosts');
   await checkFiles(first);

@@ -207,7 +207,8 @@ async function trainOnHost(
     job.consistency === 'bsp' || isInputSmall(files, computeInlineBytesLimit(job));
   const [recording, check] = [job.record !== undefined, job.check === true];
   const meters =
-    job.profiled === true && new (await import('#node-lazy/engine/supervisor/meters')).Meters();
+    !!job.profiled &&
+    new (await import('#node-lazy/engine/supervisor/meters')).Meters(job.profiled === 'capturing');
   const { hostsHere } = job.cluster ?? {};
   const options = { threads, pushTimeoutMs, reproducible, recording, check, hostsHere };
   const folders: LoadRequest['folders'] = [];

@@ -1,5 +1,6 @@
-// Names the fields of a custom algorithm that have no effect. They are only warnings, since released programs may have such fields.
+// Names the fields of a custom algorithm that have no effect. A training refuses them; a saved model still opens with its program.
 import { programAliases } from '../../base/compat/programs.ts';
+import { throwConfigError } from '../../base/errors.ts';
 import { findNearestWord } from '../../base/suggest.ts';
 import type { AnyProgram, TableSpec } from '../../engine/program/program.ts';
 
@@ -55,7 +56,7 @@ function listUnused(owner: string, object: object, fields: readonly string[]): r
     const nearest = findNearestWord(name, fields) ?? fields.find((field) => name.startsWith(field));
     if (nearest === undefined && typeof value === 'function') return [];
     const hint = nearest ? `did you mean ${nearest}?` : `it has ${fields.join(', ')}`;
-    return [`${owner} has no field ${name}, which is ignored: ${hint}`];
+    return [`${owner} has no field ${name}: ${hint}`];
   });
 }
 
@@ -67,23 +68,16 @@ export function listUnusedFields(form: ShortForm, program: object): readonly str
   return listUnused(form, Object.fromEntries(standard), fields);
 }
 
-/** The program, which now warns once about each unknown field of its tables. */
-export function warnAboutTables(program: AnyProgram, warn: (text: string) => void): AnyProgram {
-  const warned = new Set<string>();
+/** The program, whose `tables` now throws ERR_CONFIG for an unknown field. */
+export function checkTableFields(program: AnyProgram): AnyProgram {
   return {
     ...program,
     tables(setup) {
       const specs = program.tables(setup);
       // Anything but a list of objects is refused when the run is planned.
       for (const spec of Array.isArray(specs) ? (specs as readonly TableSpec[]) : []) {
-        for (const text of listUnused(
-          `table "${spec?.name}"`,
-          spec ?? {},
-          Object.keys(tableFields),
-        )) {
-          if (!warned.has(text)) warn(text);
-          warned.add(text);
-        }
+        const [problem] = listUnused(`table "${spec?.name}"`, spec ?? {}, Object.keys(tableFields));
+        if (problem !== undefined) throwConfigError(problem);
       }
       return specs;
     },

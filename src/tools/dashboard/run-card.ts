@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { downgradeJob } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { DataFile } from '../../data/data-files.ts';
-import { redactSecrets } from '../../base/files/address.ts';
-import { toPortableJob, redactJob } from '../../jobs/read/job-files.ts';
+import { redactStrings } from '../../base/files/address.ts';
+import { toPortableJob } from '../../jobs/read/job-files.ts';
 import type { TrainJob } from '../../jobs/job.ts';
 import type { RunStartLine } from './log-line.ts';
 
@@ -47,16 +47,11 @@ export type RunInfo = Pick<RunCard, 'hosts' | 'command' | 'launch' | 'startedAt'
   readonly job: TrainJob;
 };
 
-/** The command's arguments, with credentials removed from URLs. */
-const redactCommand = ({ command }: Pick<RunInfo, 'command'>) =>
-  command && { command: command.map(redactSecrets) };
-
 export function createRunCard({ job, ...info }: RunInfo): RunCard {
-  return {
+  return redactStrings({
     format: cardFormat,
     version: PERPETUUM_VERSION,
     ...info,
-    ...redactCommand(info),
     node: process.version,
     platform: `${process.platform} ${process.arch}`,
     processor: cpus()[0]?.model.trim() ?? 'unknown',
@@ -64,14 +59,12 @@ export function createRunCard({ job, ...info }: RunInfo): RunCard {
     folder: process.cwd(),
     job: downgradeJob(toPortableJob(job)),
     files: [],
-  };
+  });
 }
 
-export function createRunStartLine({ job, hosts, startedAt, ...info }: RunInfo): RunStartLine {
-  const { model, data, options, seed, threads, consistency, staleness } = downgradeJob(
-    redactJob(job),
-  );
-  return {
+export function createRunStartLine({ job, hosts, startedAt, command }: RunInfo): RunStartLine {
+  const { model, data, options, seed, threads, consistency, staleness } = downgradeJob(job);
+  return redactStrings({
     at: 0,
     kind: 'begin',
     version: PERPETUUM_VERSION,
@@ -86,8 +79,8 @@ export function createRunStartLine({ job, hosts, startedAt, ...info }: RunInfo):
     tolerance: job.tolerance ?? null,
     consistency,
     staleness,
-    ...redactCommand(info),
-  };
+    ...(command && { command }),
+  });
 }
 
 /** Reads the card from the folder of a run. @throws ERR_DATA if it has none that this version can read */

@@ -2,7 +2,8 @@
 //
 //   hosts ── events ──▶ launcher ── Watcher ──▶ watchRun ── LogLine ──▶ listeners
 import { formatFault } from '../../base/errors.ts';
-import { formatEvent } from '../../jobs/job.ts';
+import { omitCells } from '../../base/message.ts';
+import { formatEvent, type JobEvent } from '../../jobs/job.ts';
 import type { Watcher } from '../../jobs/launcher/watcher.ts';
 import type { RunEndLine, EventLine, LogLine } from './log-line.ts';
 import { createRunStartLine, type RunInfo } from './run-card.ts';
@@ -20,6 +21,11 @@ type WatchOptions = {
   readonly nowMs: () => number;
 };
 
+const omitEventCells = (event: JobEvent): JobEvent =>
+  event.kind === 'facts' || event.kind === 'warning' || event.kind === 'restart'
+    ? { ...event, text: omitCells(event.text) }
+    : event;
+
 /** Emits the `begin` line at once. The run's time is measured from this call. */
 export function watchRun({ runInfo, listeners, nowMs }: WatchOptions): Watcher {
   const beganMs = nowMs();
@@ -28,7 +34,7 @@ export function watchRun({ runInfo, listeners, nowMs }: WatchOptions): Watcher {
   emit(createRunStartLine(runInfo));
   return {
     event(rank, reported) {
-      const event = formatEvent(reported);
+      const event = formatEvent(omitEventCells(reported));
       const { kind } = event;
       if (kind === 'listening' || kind === 'output') return;
       if (kind === 'profile' || kind === 'saved' || kind === 'finished') return;

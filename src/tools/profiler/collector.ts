@@ -30,6 +30,8 @@ const pageName = 'index.html';
 type CollectorOptions = {
   /** The output directory, as the user named it. */
   readonly directory: string;
+  /** The folder for calls of custom kernels, if the user has asked for them: they contain rows of the data. */
+  readonly capture: string | undefined;
   readonly model: string;
   /** The job gains from wide tiles. */
   readonly isDense: boolean;
@@ -60,6 +62,17 @@ async function chooseUnfinishedFolder({ directory, warn }: CollectorOptions): Pr
   const folder = await findUnfinishedFolder(directory, { isInside: true, mayReuse });
   warn(`${directory} keeps its profile; that of the unfinished run is saved in ${folder}`);
   return folder;
+}
+
+/** The calls of an unfinished run replace no earlier ones. */
+async function saveCapture(
+  { capture, warn }: CollectorOptions,
+  bytes: Uint8Array,
+  isFinished: boolean,
+) {
+  if (!isFinished && existsSync(join(capture!, captureFileName)))
+    return warn(`${capture} keeps its calls, because this run did not finish`);
+  await replaceFiles(capture!, { [captureFileName]: bytes }, { what: `--capture ${capture}` });
 }
 
 function buildProfile(
@@ -102,18 +115,15 @@ export async function createProfileCollector(options: CollectorOptions): Promise
       const profile = buildProfile(threads, hosts, machine);
       const captures = threads.flatMap((thread) => thread.captures ?? []);
       const folder = exitCode === 0 ? directory : await chooseUnfinishedFolder(options);
-      const { text, saved } = reportCaptures(captures, folder);
+      const { text, saved } = reportCaptures(captures, options.capture ?? folder);
       const capture = saved && { capture: { file: saved.file, command: saved.command } };
       const page = `Flame graph: ${join(folder, pageName)}\n`;
       print(`${profileText(profile)}\n${page}${text}`, { ...profile, ...capture });
-      const files = {
-        ...(saved && { [captureFileName]: saved.bytes }),
-        ...renderFiles(options, { ...profile, ...capture }, threads),
-      };
-      await replaceFiles(folder, files, {
+      await replaceFiles(folder, renderFiles(options, { ...profile, ...capture }, threads), {
         what: `--profile=${folder}`,
         permissionsFrom: directory,
       });
+      if (saved) await saveCapture(options, saved.bytes, exitCode === 0);
     },
   };
 }

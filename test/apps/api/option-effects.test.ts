@@ -118,19 +118,23 @@ test("a network's validation loss is the weighted mean", async () => {
   assert.ok(best >= 0.999 * logLoss && best < 1.2 * logLoss, `${best} against ${logLoss}`);
 });
 
-test('a custom algorithm warns about fields that have no effect', async () => {
-  const program = library.defineSamples({
-    passes: 1,
-    batchSize: 10,
-    tables: () => [{ name: 'w', rows: 1, columns: 1, optimiser: { kind: 'adagrad' } }],
-    push: (ctx) => ctx.table('w').inc(0, [1]),
-    sigmoid: (z) => 1 / (1 + Math.exp(-z)),
-  });
-  const { summary } = await run(program, { data: X, target: y });
-  assert.equal(summary.notes, [
-    'defineSamples has no field batchSize, which is ignored: did you mean batch?',
-    'table "w" has no field optimiser, which is ignored: did you mean optimizer?',
-  ]);
+test('a custom algorithm is refused for a field that has no effect', async () => {
+  const train = (fields, table) => {
+    const program = library.defineSamples({
+      passes: 1,
+      tables: () => [{ name: 'w', rows: 1, columns: 1, ...table }],
+      push: (ctx) => ctx.table('w').inc(0, [1]),
+      sigmoid: (z) => 1 / (1 + Math.exp(-z)),
+      ...fields,
+    });
+    return run(program, { data: X, target: y }).then(() => 'trained', String);
+  };
+  assert.is(await train({}, {}), 'trained');
+  assert.match(await train({ batchSize: 10 }, {}), 'has no field batchSize: did you mean batch?');
+  assert.match(
+    await train({}, { optimiser: { kind: 'adagrad' } }),
+    'table "w" has no field optimiser: did you mean optimizer?',
+  );
   const documents = library.defineDocuments({ shuffle: true, tables: () => [], push() {} });
   assert.match(documents.model.warnings[0], /^defineDocuments has no field shuffle/);
 });

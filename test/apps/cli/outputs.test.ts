@@ -61,22 +61,25 @@ const collisions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   predict: {
     out: 'm F',
     page: 'F',
-    'vocabulary stop-words': 'm a.csv --out F',
+    'vocabulary stop-words program': 'm a.csv --out F',
     secret: 'm ../a.csv --out ./',
   },
-  evaluate: { page: 'm F', 'exclude-known vocabulary stop-words secret': 'm a.csv --page F' },
-  explain: { 'rows page': 'm F', 'vocabulary stop-words': 'm a.csv --page F' },
+  evaluate: {
+    page: 'm F',
+    'exclude-known vocabulary stop-words secret program': 'm a.csv --page F',
+  },
+  explain: { 'rows page': 'm F', 'vocabulary stop-words program': 'm a.csv --page F' },
   topics: { page: 'm F', 'vocabulary stop-words': 'm a.csv --page F' },
   map: { 'page out': 'F' },
   recommend: {
     out: 'm --users F',
-    'users ratings exclude-known': 'm --user 1 --out F',
+    'users ratings exclude-known program': 'm --user 1 --out F',
     secret: 'm --all-users --out ./',
   },
   view: { out: 'F' },
   rerun: { 'out log': 'F' },
   report: { out: '--data F', data: '--out F' },
-  profile: { out: '-- train lda F' },
+  profile: { 'out capture': '-- train lda F' },
   launch: {
     profile: '--local 2 -- train lda F',
     hosts: '-- train lda a.csv --page F',
@@ -84,8 +87,9 @@ const collisions: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 };
 
-/** Inputs of commands that write nothing; and the demo, which runs `train`. */
-const exempt = /^(inspect --(vocabulary|stop-words)|profile --(against|capture)|demo --out)$/;
+/** Inputs of commands that write nothing; and the demo and rerun, which run `train`. */
+const exempt =
+  /^(inspect --(vocabulary|stop-words)|profile --against|(rerun|replay) --program|demo --out)$/;
 
 test('every option with a path has a case', () => {
   const uncovered = commandNames.flatMap((command) => {

@@ -14,7 +14,7 @@ import { some } from '../../helpers/long.ts';
 
 const ways: readonly (readonly [string, Partial<MeshOptions>])[] = [
   ['TLS', {}],
-  ['plain TCP', { secret: undefined }],
+  ['plain TCP', { secret: undefined, insecure: true }],
 ];
 
 const closeAll = (hosts: readonly Host[]) => Promise.all(hosts.map(({ mesh }) => mesh.close()));
@@ -228,18 +228,13 @@ test('mesh: payloads are readable on the wire with plain TCP, but not with TLS',
   }
 });
 
-test('mesh: a non-loopback address requires a secret of 16 bytes or --insecure', async () => {
+test('mesh: every address requires a secret of 16 bytes or --insecure', async () => {
   const plain = { ...base, secret: undefined, size: 2, rank: 1, host: '10.1.2.3' };
   const found = await captureError(joinMesh(plain));
   assert.is(found.code, 'ERR_CONFIG');
-  assert.match(
-    found.message,
-    /only use the loopback address, got 10\.1\.2\.3: .*secret, or --insecure/,
-  );
-  const wild = await captureError(
-    joinMesh({ ...base, secret: undefined, size: 2, bind: '0.0.0.0' }),
-  );
-  assert.is(wild.code, 'ERR_CONFIG');
+  assert.match(found.message, /any process could join the run: .*secret, or --insecure/);
+  const local = await captureError(joinMesh({ ...base, secret: undefined, size: 2 }));
+  assert.is(local.code, 'ERR_CONFIG');
   const short = await captureError(joinMesh({ ...base, secret: new Uint8Array(15), size: 2 }));
   assert.match(short.message, /at least 16 bytes, got 15/);
 });
@@ -274,7 +269,7 @@ test('mesh: unauthenticated peers are refused with the reason, and the run is no
     ],
     [{ runId: 'other' }, /same secret and run/, /a different secret/],
     [
-      { secret: undefined },
+      { secret: undefined, insecure: true },
       /does it have a secret that this host lacks/,
       /a different secret or run id, or none/,
     ],

@@ -42,11 +42,15 @@ test('payloads: the buffer pool is bounded', () => {
 
 test('payloads: buffer reuse corrupts no packet across reconnects', async () => {
   let proxy: Awaited<ReturnType<typeof startProxy>> | undefined;
-  const [zero, one] = await startAll(2, { secret: undefined, session: {} }, async (port) => {
-    proxy = await startProxy(port);
-    proxy.cutAfter(() => 3_000_000);
-    return proxy.port;
-  });
+  const [zero, one] = await startAll(
+    2,
+    { secret: undefined, insecure: true, session: {} },
+    async (port) => {
+      proxy = await startProxy(port);
+      proxy.cutAfter(() => 3_000_000);
+      return proxy.port;
+    },
+  );
   const [count, bytes, together] = [100, 100_000, 5];
   const buffers = new Set<ArrayBufferLike>();
   for (let i = 0; i < count; i++) {

@@ -8,6 +8,7 @@ import { SystemError } from '../../../src/base/errors.ts';
 import { formatMessage } from '../../../src/base/message.ts';
 import { readRankEnvironment } from '../../../src/jobs/launcher/environment.ts';
 import { joinRun, chooseDiscovery, type JoinOptions } from '../../../src/jobs/launcher/join.ts';
+import { withVariables } from '../../helpers/file-server.ts';
 import { withFolder } from '../../helpers/command.ts';
 
 function variables(text: string): Record<string, string> {
@@ -180,7 +181,23 @@ test('join: is skipped without cluster settings or with a world size of 1', () =
   assert.is(joinRun({ ...local, rank: 0, size: 1 }, {}, 'me'), undefined);
 });
 
-test('join: loopback needs no secret', async () => {
+const joinLocally = (temporary: string, options = local, text = '') =>
+  withVariables({ TMPDIR: temporary, TEMP: temporary }, async () =>
+    joinRun(options, variables(text), 'me')?.resolveCluster(),
+  );
+
+test('join: on loopback, the ranks of one user share a secret that no other user has', () =>
+  withFolder(async (folder) => {
+    const [own, other] = [join(folder, 'own'), join(folder, 'other')];
+    const { secret } = (await joinLocally(own))!;
+    assert.is(secret?.length, 32);
+    assert.equal((await joinLocally(own, { ...local, rank: 0 }))?.secret, secret);
+    const byHand = 'RANK=0 WORLD_SIZE=2 MASTER_ADDR=localhost MASTER_PORT=4711';
+    assert.equal((await joinLocally(own, none, byHand))?.secret, secret);
+    assert.not.equal((await joinLocally(other))?.secret, secret);
+  }));
+
+test('join: loopback needs no secret file, and no encryption', async () => {
   const place = await joinRun(local, {}, 'me')?.resolveCluster();
   assert.equal(place, {
     rank: 1,
@@ -189,8 +206,8 @@ test('join: loopback needs no secret', async () => {
     hostsHere: 1,
     rankZero: { host: '127.0.0.1', port: 4711 },
     bind: '127.0.0.1',
-    secret: undefined,
-    insecure: false,
+    secret: place?.secret,
+    insecure: true,
     runId: 'options-4711',
     joinTimeoutMs: 60_000,
   });

@@ -24,6 +24,8 @@ import {
 } from '../../helpers/command.ts';
 import { exampleData } from '../../helpers/models.ts';
 
+const signed = 'https://lake/a b.csv?signature=$1';
+
 const options = {
   hosts: 2,
   name: 'run',
@@ -33,7 +35,6 @@ const options = {
   envSecret: 'lake',
   serviceAccount: 'trainer',
   line: ['train', 'mlr', 'data.csv', '--json'],
-  secret: new Uint8Array(32).fill(7),
   threads: undefined,
   memory: undefined,
   joinTimeoutMs: undefined,
@@ -41,7 +42,6 @@ const options = {
 
 /** Fields of the API that manifests may have, by type: a name in brackets is a list of that type. */
 const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  Secret: { apiVersion: 'text', kind: 'text', metadata: 'Meta', immutable: 'flag', data: 'Texts' },
   Service: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'ServiceSpec' },
   Job: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'JobSpec' },
   JobSet: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'JobSetSpec' },
@@ -109,7 +109,8 @@ const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   EnvSource: { secretRef: 'Meta' },
   Variable: { name: 'text', value: 'text', valueFrom: 'Source' },
-  Source: { fieldRef: 'Field' },
+  Source: { fieldRef: 'Field', secretKeyRef: 'Key' },
+  Key: { name: 'text', key: 'text' },
   Field: { fieldPath: 'text' },
   Mount: { name: 'text', mountPath: 'text', readOnly: 'flag' },
   Volume: { name: 'text', persistentVolumeClaim: 'Claim', secret: 'SecretVolume' },
@@ -157,11 +158,11 @@ function findContainer(pods: Pods): Pod['containers'][number] {
 }
 
 for (const isPlainJob of [false, true]) {
-  const manifests = createManifests({ ...options, isPlainJob });
+  const manifests = createManifests({ ...options, line: ['train', 'mlr', signed], isPlainJob });
   const kinds = manifests.map(({ kind }) => kind as string);
 
   test(`kubernetes: ${kinds.join(', ')} use only valid API fields`, () => {
-    assert.equal(kinds, isPlainJob ? ['Secret', 'Service', 'Job'] : ['Secret', 'JobSet']);
+    assert.equal(kinds, isPlainJob ? ['Service', 'Job'] : ['JobSet']);
     for (const manifest of manifests) {
       assert.is(findProblem(manifest, manifest['kind'] as string, ''), undefined);
     }
@@ -189,6 +190,19 @@ test('kubernetes: command arguments are escaped to reach the pods verbatim', () 
   const line = ['train', './own.mjs', '--set', 'a=$(B) "c" $$5'];
   const text = formatYaml(createManifests({ ...options, line, isPlainJob: true }));
   assert.ok(text.includes(String.raw`"a=$$(B) \"c\" $$$$5"`), text);
+});
+
+test('kubernetes: URLs with secrets reach the pods through their Secret', () => {
+  const line = ['train', 'mlr', signed, 's3://lake/$a', '--test=https://u:p@lake/b.csv', signed];
+  const { args, env } = findContainer({ ...options, line, isPlainJob: true });
+  assert.equal(args.slice(2, 6), ['$(URL_1)', 's3://lake/$$a', '--test=$(URL_2)', '$(URL_1)']);
+  assert.equal(
+    env.slice(-2),
+    ['URL_1', 'URL_2'].map((key) => ({
+      name: key,
+      valueFrom: { secretKeyRef: { name: 'run', key } },
+    })),
+  );
 });
 
 test('kubernetes: pods get the requested thread count and join timeout', () => {
@@ -321,7 +335,7 @@ test('kubernetes: processes with the environment of the pods train together', ()
     const line = ['train', 'mlr', exampleData('digits.csv.gz'), '--passes', '5', '--json'];
     const container = findContainer({ ...options, line, isPlainJob: true });
     const secret = join(folder, 'secret');
-    writeFileSync(secret, options.secret, { mode: 0o600 });
+    writeFileSync(secret, new Uint8Array(32).fill(7), { mode: 0o600 });
     const port = 15_000 + (process.pid % 15_000);
     // Here are neither names of pods nor mounts.
     const here: Readonly<Record<string, string>> = {

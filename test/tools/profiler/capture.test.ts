@@ -68,7 +68,7 @@ writeFileSync(
   };`,
 );
 
-async function train(profiled: boolean) {
+async function train(profiled: boolean | 'capturing') {
   const captures: KernelCapture[] = [];
   const onEvent = (event: JobEvent) => {
     if (event.kind === 'profile') captures.push(...(event.captures ?? []));
@@ -78,7 +78,7 @@ async function train(profiled: boolean) {
   return { captures, modelHash };
 }
 
-const run = await train(true);
+const run = await train('capturing');
 const { text, saved } = reportCaptures(run.captures, folder);
 writeFileSync(saved!.file, saved!.bytes);
 
@@ -103,6 +103,10 @@ test('capture: a run keeps its latest calls, names the next command, and trains 
   const file = quoteForShell(relative('.', join(folder, 'rows.wasm')));
   assert.match(text, `\n  perpetuum profile kernel ${file} --capture ${quoteForShell(folder)}\n`);
   assert.is(run.modelHash, (await train(false)).modelHash);
+});
+
+test('capture: a profile has no calls unless they are asked for', async () => {
+  assert.equal((await train(true)).captures, []);
 });
 
 test('replay: every call of a kernel that updates in place starts from the captured memory', () => {
@@ -165,7 +169,7 @@ test('profile kernel: a fault on generated input says so, and how to capture rea
   const [kernel] = selectKernels(compiled, { ...request, capture: undefined, annotations }).kernels;
   assert.throws(
     () => openWorkload({ kernel: kernel!, compiled }).main.trace(),
-    /outside linear memory.*\nthe input was generated.*\n.*perpetuum profile -- train.*\n.*@profile/,
+    /outside linear memory.*\nthe input was generated.*\n.*perpetuum profile --capture DIR -- train.*\n.*@profile/,
   );
 });
 

@@ -1,4 +1,5 @@
 // Training in memory: arrays in, arrays out. The supervisor runs in the caller's process, and never blocks it.
+import { omitCells } from '../../../base/message.ts';
 import { copyFloats } from '../../../base/lists.ts';
 import { assert } from '../../../base/assert.ts';
 import { cellCost, mapInSteps, type Steps } from '../../../base/steps.ts';
@@ -161,7 +162,7 @@ export function runOnSharedHost<D, T>(
         onProgress: (_, values) => reportProgress(values),
         onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
         warn: (text, code) => {
-          warnings.add(formatForLibrary(text));
+          warnings.add(formatForLibrary(omitCells(text)));
           if (code !== undefined) warnOnce(formatForLibrary(text), code);
         },
         say: (text) => call(() => callOption(options, 'onMessage', formatForLibrary(text))),

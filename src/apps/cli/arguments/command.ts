@@ -1,4 +1,5 @@
 // A command as a value, from which parsing, help, docs/reference and execution are derived. commands.ts lists them.
+import { redactArgument } from '../../../base/files/address.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { formatMessage } from '../../../base/message.ts';
 import type { Job } from '../../../jobs/job.ts';
@@ -70,7 +71,7 @@ export type ParsedArguments<O extends Options = Options> = {
   readonly given: Flags;
   /** Beginning of the command line, for messages: `perpetuum predict`. */
   readonly context: string;
-  /** The whole line in a form that can be typed again. */
+  /** The whole line, quoted for a shell, and without the secrets of URLs. */
   readonly line: string;
 };
 
@@ -87,7 +88,7 @@ export const defineCommand = <O extends Options>({
   options: toOptionList(options),
   read(args, { grammar }) {
     const { context } = grammar;
-    const line = [context, ...args.map(quoteForShell)].join(' ');
+    const line = [context, ...args.map(redactArgument).map(quoteForShell)].join(' ');
     const { words, given: flags } = readArguments(args, grammar);
     return read({ words, given: flags, options: resolveValues(options, flags), context, line });
   },

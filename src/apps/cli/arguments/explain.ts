@@ -5,6 +5,7 @@ import {
   warnOfUnusedInput,
   inputGroups,
   parseInputOptions,
+  pickProgram,
   resolveResources,
   splitModelArgument,
   listExplicitInput,
@@ -12,7 +13,7 @@ import {
 import { switchFlag, repeatable } from '../../../jobs/options/option.ts';
 import { pickExplicit } from './option.ts';
 import { parseKeep } from './output-format.ts';
-import { deadline } from './train-options.ts';
+import { deadline, program } from './train-options.ts';
 import { usageError } from './values.ts';
 
 const options = {
@@ -39,6 +40,7 @@ const options = {
     ...text('title of the HTML report', { placeholder: 'TEXT', defaultText: 'the target' }),
     default: 'Feature importance',
   },
+  program,
   deadline,
   json: switchFlag('one JSON line per feature'),
 };
@@ -72,6 +74,7 @@ export const explain = defineCommand({
     const job = {
       command: 'explain',
       ...model,
+      ...pickProgram(given),
       threads: resolveResources(given).threads,
       input: parseInputOptions(given),
       ...(model.data.length > 0 && listExplicitInput(given)),

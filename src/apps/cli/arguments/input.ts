@@ -92,3 +92,6 @@ export function resolveResources(
     `use more than ${min}`,
   );
 }
+
+/** The value of --program, as a part of a job. */
+export const pickProgram = ({ program }: Flags) => typeof program === 'string' && { program };

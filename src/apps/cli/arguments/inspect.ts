@@ -1,5 +1,5 @@
 // perpetuum inspect: how a file is read.
-import { defineCommand, createJobRequest } from './command.ts';
+import { defineCommand, parseJsonFlags, createJobRequest } from './command.ts';
 import { checkData, inputGroups, parseInputOptions, resolveResources } from './input.ts';
 import { switchFlag } from '../../../jobs/options/option.ts';
 import { deadline, json, threads } from './train-options.ts';
@@ -30,6 +30,7 @@ export const inspect = defineCommand({
   read: ({ words, given, context }) =>
     createJobRequest(given, {
       command: 'inspect',
+      ...(parseJsonFlags(given).json && { omitsCells: true }),
       data: checkData(words, context),
       threads: resolveResources(given, words).threads,
       input: parseInputOptions(given),

@@ -3,7 +3,6 @@ import { basename } from 'node:path';
 import { redactAddress } from '../../../base/files/address.ts';
 import { isFolderPath } from '../../../base/files/folder-path.ts';
 import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
-import { quoteForShell } from '../../../base/format.ts';
 import { columnOptions, fileOptions } from '../../../jobs/options/input-options.ts';
 import { mapOptions } from '../../../models/cluster-map/options.ts';
 import { repeatable, switchFlag } from '../../../jobs/options/option.ts';
@@ -98,15 +97,10 @@ export const map = defineCommand({
       options: toOptionList({ ...fileOptions, missingValues, decimal, dayFirst }),
     },
   ],
-  read({ words, options, given, context, line }) {
+  read({ words, options, given, context, line: command }) {
     const data = checkData(words, context);
     const { text: _, drop: __, ...reading } = given;
     const { page: file, title = basename(redactAddress(data[0]!)) } = options;
-    // The page shows the command, and may be passed on.
-    const command = data.reduce(
-      (shown, path) => shown.replace(quoteForShell(path), () => quoteForShell(redactAddress(path))),
-      line,
-    );
     const job = {
       command: 'map',
       data,

@@ -15,6 +15,7 @@ import {
   checkData,
   inputGroups,
   parseInputOptions,
+  pickProgram,
   resolveResources,
   splitModelArgument,
   listExplicitInput,
@@ -29,7 +30,7 @@ import {
   rawOption,
 } from './output-format.ts';
 import { top } from './recommend.ts';
-import { deadline, json, memory, threads } from './train-options.ts';
+import { deadline, json, memory, program, threads } from './train-options.ts';
 import { usageError } from './values.ts';
 
 /** The model, the rows, and how these are read. */
@@ -39,6 +40,7 @@ function parseModelInput({ words, given, context }: ParsedArguments) {
   });
   return {
     modelDirectory,
+    ...pickProgram(given),
     data: checkData(data, `${context} ${modelDirectory}`),
     ...resolveResources(given, data),
     input: parseInputOptions(given),
@@ -114,7 +116,10 @@ export const predict = defineCommand({
     ),
     page: text('write a standalone prediction page; takes no data FILE', { placeholder: 'FILE' }),
     title: text('with --page: page title', { placeholder: 'TEXT' }),
-    yes: switchFlag('with --page: confirm that the page may contain training rows'),
+    yes: switchFlag(
+      'with --page: confirm that the page may contain training rows, or identify people',
+    ),
+    program,
     threads,
     memory,
     deadline,
@@ -166,6 +171,7 @@ export const evaluate = defineCommand({
     ),
     top: { ...top, help: 'mf: k of the top-k ranking metrics, with --exclude-known' },
     json,
+    program,
     threads,
     memory,
     deadline,

@@ -33,9 +33,12 @@ const options = {
   failAbove: text('kernel: exit with code 1 if it is slower by more than this, such as 5%', {
     placeholder: 'PERCENT',
   }),
-  capture: text('kernel: replay the calls that a profiled training has captured in this folder', {
-    placeholder: 'DIR',
-  }),
+  capture: text(
+    'training: save calls of custom kernels, with rows of the data, in this folder; kernel: replay them',
+    {
+      placeholder: 'DIR',
+    },
+  ),
   set: repeatable(
     text('kernel: set an argument, such as rows=1000 or x=f32[rows]', {
       placeholder: 'ARGUMENT=VALUE',
@@ -137,13 +140,14 @@ export const profile: Command = {
       'such as f32; without one, all kernels are timed, one line each.',
     'profile kernel benchmarks a custom kernel, shows per-line timings and suggests ' +
       'optimizations. FILE is its source, or a .wasm file from another compiler. With ' +
-      '--capture, it replays calls of a profiled training; otherwise input data ' +
+      '--capture, it replays the calls that a training has captured; otherwise input data ' +
       'is generated from the argument names and annotations (docs/kernels/profiling.md).',
   ],
   examples: [
     'profile -- train mlr a9a.gz',
     'profile kernels f32_dot mf_block',
-    'profile kernel program.kernel.ts --capture profile --watch',
+    'profile --capture calls -- train program.ts data.csv',
+    'profile kernel program.kernel.ts --capture calls --watch',
   ],
   options: toOptionList(options),
   read(args, { grammar, parse }) {
@@ -162,7 +166,11 @@ export const profile: Command = {
       const profiled = <T extends JobRequest>(train: T): T => ({
         ...train,
         view: parseOutputFlags(given, train.view),
-        watch: { ...train.watch, profile: values.out ?? 'profile' },
+        watch: {
+          ...train.watch,
+          profile: values.out ?? 'profile',
+          ...(values.capture !== undefined && { capture: values.capture }),
+        },
       });
       const request: Request = parse(line);
       if (request.kind === 'launch') return { ...request, wrapped: profiled(request.wrapped) };

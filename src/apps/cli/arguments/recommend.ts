@@ -9,10 +9,10 @@ import {
   parseJsonFlags,
 } from './command.ts';
 import { fileOptions } from '../../../jobs/options/input-options.ts';
-import { parseInputOptions, resolveResources, splitModelArgument } from './input.ts';
+import { parseInputOptions, pickProgram, resolveResources, splitModelArgument } from './input.ts';
 import { switchFlag, repeatable } from '../../../jobs/options/option.ts';
 import { checkRaw, chooseOutputFormat, listExtensionWarnings, rawOption } from './output-format.ts';
-import { deadline, memory, threads } from './train-options.ts';
+import { deadline, memory, threads, program } from './train-options.ts';
 import { usageError } from './values.ts';
 
 /** Number of items that are recommended to a user. */
@@ -84,6 +84,7 @@ export const recommend = defineCommand({
     ),
     as: dataDependent(choice('write a table with one row per item', tableFormats), 'plain text'),
     raw: rawOption,
+    program,
     threads,
     memory,
     deadline,
@@ -130,6 +131,7 @@ export const recommend = defineCommand({
     const job = {
       command: 'recommend',
       modelDirectory,
+      ...pickProgram(given),
       users: users!,
       ...(usersFile !== undefined && { usersFile }),
       ...(allUsers && { allUsers }),

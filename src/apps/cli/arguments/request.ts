@@ -47,6 +47,8 @@ export type WatchRequest = {
   readonly extraListener?: LineListener;
   /** Folder for the files of a profile. */
   readonly profile?: string;
+  /** With `profile`: folder for calls of custom kernels, which contain data. */
+  readonly capture?: string;
 };
 
 export type JobRequest = {

@@ -12,7 +12,7 @@ import {
 } from './command.ts';
 import { switchFlag } from '../../../jobs/options/option.ts';
 import type { OutputFlags } from './request.ts';
-import { deadline, json, log, out, port } from './train-options.ts';
+import { deadline, json, log, out, port, programs } from './train-options.ts';
 import { usageError } from './values.ts';
 
 const runText = 'RUN is a log folder written by perpetuum train --log RUN.';
@@ -27,6 +27,9 @@ export type ViewRequest = {
 
 export type RerunRequest = {
   readonly directory: string;
+  /** The code that the user names. A log's own modules and commands never run. */
+  readonly programs: readonly string[];
+  readonly ssh: string | undefined;
   /** Folders for the model and for a log of this run. */
   readonly out: string | undefined;
   readonly log: string | undefined;
@@ -140,7 +143,14 @@ export const rerun = defineCommand({
       'identical. The original run is left untouched.',
   ],
   examples: ['rerun runs/a'],
-  options: { out, deadline, json, log },
+  options: {
+    out,
+    program: programs,
+    ssh: text('the ssh command, if the run had its own', { placeholder: 'COMMAND' }),
+    deadline,
+    json,
+    log,
+  },
   read(parsed) {
     const directory = requireOneArgument(
       parsed,
@@ -150,6 +160,8 @@ export const rerun = defineCommand({
     const { out: folder, log: logDirectory, deadline: seconds } = parsed.options;
     const request: RerunRequest = {
       directory,
+      programs: parsed.options.program,
+      ssh: parsed.options.ssh,
       out: folder,
       log: logDirectory,
       view: parseOutputFlags(parsed.given),

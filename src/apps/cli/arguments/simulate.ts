@@ -13,7 +13,7 @@ import { switchFlag } from '../../../jobs/options/option.ts';
 import { pickExplicit } from './option.ts';
 import type { TrainingRequest } from './request.ts';
 import { defineWrapperCommand } from './wrapper-command.ts';
-import { deadline, json } from './train-options.ts';
+import { deadline, json, programs } from './train-options.ts';
 import { usageError } from './values.ts';
 
 const example = 'for example perpetuum simulate --hosts 4 -- train mlr data.csv --solver sgd';
@@ -176,10 +176,11 @@ export const replay = defineCommand({
       'differs. Requires the same version, data and kernel variant.',
   ],
   examples: ['launch --local 2 -- train mlr a9a.gz --solver sgd --record run1', 'replay run1'],
-  options: { deadline, json },
+  options: { program: programs, deadline, json },
   read(parsed) {
     const next = 'DIR is a recording written by perpetuum train --record';
     const directory = requireOneArgument(parsed, 'DIR', next);
-    return { ...createJobRequest(parsed.given, { command: 'replay', directory }), threads: 1 };
+    const job = { command: 'replay', directory, programs: parsed.options.program } as const;
+    return { ...createJobRequest(parsed.given, job), threads: 1 };
   },
 });

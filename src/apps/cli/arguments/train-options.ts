@@ -14,6 +14,15 @@ export const json = switchFlag('print results as JSON Lines');
 
 export const port = integer('dashboard port', { defaultText: 'any free port', min: 1, max: 65535 });
 
+export const program = text('the module of the custom algorithm that trained the model', {
+  placeholder: 'FILE',
+});
+export const programs = repeatable(
+  text('a module that the run used: its custom algorithm, objective or metric', {
+    placeholder: 'FILE',
+  }),
+);
+
 const profile = {
   ...text('profile the run: print a summary, and write flame graphs to DIR', {
     placeholder: '[=DIR]',
@@ -73,7 +82,7 @@ export const joinOptions = {
     defaultText: 'set by the launcher',
   }),
   portRange,
-  secret: { ...secret, defaultText: 'none; required except on loopback' },
+  secret: { ...secret, defaultText: 'one for each user on loopback; else required' },
   insecure,
   joinTimeout,
 };

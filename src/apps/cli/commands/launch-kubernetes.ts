@@ -1,9 +1,15 @@
 // perpetuum launch --kubernetes: turns its request into a manifest.
-import { isAddress } from '../../../base/files/address.ts';
+import { isAddress, redactAddress } from '../../../base/files/address.ts';
+import { quoteForShell } from '../../../base/format.ts';
+import { advice } from '../../../base/platform-advice.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
-import { backoffMaxMs, createManifests, formatYaml } from '../../../jobs/launcher/kubernetes.ts';
+import {
+  backoffMaxMs,
+  createManifests,
+  formatYaml,
+  listSecretAddresses,
+} from '../../../jobs/launcher/kubernetes.ts';
 import { checkName, deriveName, parseLabels } from '../../../jobs/launcher/kubernetes-names.ts';
-import { generateSecret } from '../../../jobs/launcher/secret.ts';
 import { listJobPaths } from '../../../jobs/read/job-files.ts';
 import type { DistributedRequest, Launch } from '../arguments/request.ts';
 import { looksLikePath } from '../arguments/train.ts';
@@ -33,18 +39,35 @@ function usesLocalFiles({ job, watch }: DistributedRequest, line: readonly strin
 }
 
 /** Warnings about settings that work badly in Kubernetes. */
-export function listPodWarnings({ hosts }: KubernetesLaunch, { join }: DistributedRequest) {
-  if (hosts.size === 1 || (join?.joinTimeoutMs ?? Infinity) > backoffMaxMs) return [];
+export function listPodWarnings({ hosts, secret }: KubernetesLaunch, { join }: DistributedRequest) {
+  if (hosts.size === 1) return [];
   const risk = `Kubernetes waits up to ${backoffMaxMs / 1000} s before it replaces a pod`;
-  return [`${risk}: with this --join-timeout, the other hosts may time out first`];
+  const isHasty = (join?.joinTimeoutMs ?? Infinity) <= backoffMaxMs;
+  return [
+    ...(isHasty ? [`${risk}: with this --join-timeout, the other hosts may time out first`] : []),
+    ...(secret === undefined ? [] : ['--secret is not copied into the manifest']),
+  ];
 }
 
-/** @throws ERR_CONFIG for an invalid name or label */
-export function formatManifest(
-  { hosts, line, port, maxRestarts }: KubernetesLaunch,
-  request: DistributedRequest,
-  secret = generateSecret(),
-): string {
+/** Says how to create the Secret that the pods wait for; empty if they need none. */
+function formatSecretSteps(name: string, { hosts, line, secret }: KubernetesLaunch): string {
+  const addresses = [...listSecretAddresses(line)];
+  const sources = [
+    ...(hosts.size > 1 ? [`--from-file=secret=${quoteForShell(secret ?? 'secret')}`] : []),
+    ...addresses.map(([, key]) => `--from-literal=${key}=URL`),
+  ];
+  if (sources.length === 0) return '';
+  const steps = [
+    ...(hosts.size > 1 && secret === undefined ? [advice.createSecret] : []),
+    `kubectl create secret generic ${name} ${sources.join(' ')}`,
+    ...addresses.map(([address, key]) => `# ${key} is the whole URL of ${redactAddress(address)}`),
+  ];
+  return `The pods start once you have created their Secret:\n  ${steps.join('\n  ')}\n`;
+}
+
+/** The manifest, and what the user has to do besides applying it. @throws ERR_CONFIG for an invalid name or label */
+export function formatManifest(launch: KubernetesLaunch, request: DistributedRequest) {
+  const { hosts, line, port, maxRestarts } = launch;
   const { job, threads, join } = request;
   const settings = {
     ...hosts,
@@ -63,5 +86,6 @@ export function formatManifest(
     hosts.name === undefined
       ? deriveName(isProgramPath(model) ? 'custom' : model, settings)
       : checkName(hosts.name);
-  return formatYaml(createManifests({ ...settings, name, secret }));
+  const manifest = formatYaml(createManifests({ ...settings, name }));
+  return { manifest, steps: formatSecretSteps(name, launch) };
 }

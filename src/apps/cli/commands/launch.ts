@@ -25,6 +25,7 @@ import { listUnusedOptions } from '../../../jobs/launcher/unused-options.ts';
 import type { Launch, LaunchRequest, TrainingRequest } from '../arguments/request.ts';
 import { createScreen, type Environment } from '../environment.ts';
 import { formatCommand } from './demo.ts';
+import { redactArgument } from '../../../base/files/address.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { Renderer } from '../render.ts';
 import { attachWatchers, type WatchedRun } from '../watching.ts';
@@ -88,7 +89,7 @@ function listWarnings(
 
 function formatDryRun(plan: LaunchPlan, { line, ssh }: Launch, hostEntry: URL): string {
   const local = [process.execPath, fileURLToPath(hostEntry)];
-  return formatPlan(plan, formatCommand(line), (rank) =>
+  return formatPlan(plan, formatCommand(line.map(redactArgument)), (rank) =>
     (rank.ssh === undefined ? local : sshCommand(splitShellWords(ssh), rank.ssh, 'node -e …'))
       .map(quoteForShell)
       .join(' '),
@@ -138,10 +139,11 @@ export async function runLaunch(
   if (hostSource.kind === 'kubernetes') {
     const { formatManifest, listPodWarnings } = await import('./launch-kubernetes.ts');
     const pods = { ...options, hosts: hostSource };
-    const manifest = formatManifest(pods, wrapped, secretFile?.secret);
+    const { manifest, steps } = formatManifest(pods, wrapped);
     const unused = listWarnings(request, { size: hostSource.size, usesSsh: false });
     warn([...unused, ...listPodWarnings(pods, wrapped)]);
     streams.out.write(manifest);
+    streams.err.write(steps);
     return 0;
   }
   const plan = createPlan({ ...options, hosts: hostSource }, threads);

@@ -7,11 +7,13 @@ import { openAny } from '../../../models/anywhere/all-models.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
+import { formatTruncatedList } from '../../../base/lists.ts';
 import { describeEarlyStop } from '../../../models/core/save/early-stop.ts';
 import { requireSingleTarget } from '../../../models/core/save/targets.ts';
 import {
   canHavePage,
   containsTrainingRows,
+  listIdentifyingColumns,
   renderModelPage,
 } from '../../../jobs/apply/model-page.ts';
 import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
@@ -24,7 +26,7 @@ type ModelPageRequest = {
   readonly modelDirectory: string;
   readonly file: string;
   readonly title: string | undefined;
-  /** True if the user agrees that rows of the training data may be in the page. */
+  /** True if the user agrees that rows of the training data, or names of people, may be in the page. */
   readonly isConfirmed: boolean;
 };
 
@@ -57,6 +59,18 @@ function checkColumns(card: ModelCard, directory: string): void {
   throwConfigError(`${rule}\ntrain it on a file with a header`);
 }
 
+/** @throws ERR_CONFIG if the page would reveal rows or people of the training data */
+function checkPrivacy(card: ModelCard): void {
+  if (containsTrainingRows(card)) {
+    const rule = `--page: this ${card.model} model contains training rows, and so would the page`;
+    throwConfigError(`${rule}; add --yes to write it anyway`);
+  }
+  const names = listIdentifyingColumns(card).map((name) => `"${name}"`);
+  if (names.length === 0) return;
+  const rule = `--page: the page would list the values of ${formatTruncatedList(names)}, which may identify people`;
+  throwConfigError(`${rule}\nadd --yes to write it anyway, or train again with --drop`);
+}
+
 /** Writes the page; returns a line for the terminal. @throws ERR_CONFIG, ERR_CHECKPOINT, ERR_LIMIT */
 export async function writeModelPage(
   request: ModelPageRequest,
@@ -75,10 +89,7 @@ export async function writeModelPage(
   if (warning !== undefined) warn(warning);
   requireSingleTarget(card.facts, '--page');
   checkColumns(card, modelDirectory);
-  if (containsTrainingRows(card) && !isConfirmed) {
-    const rule = `--page: this ${card.model} model contains training rows, and so would the page`;
-    throw new SystemError('ERR_CONFIG', `${rule}; add --yes to write it anyway`);
-  }
+  if (!isConfirmed) checkPrivacy(card);
   // Checked here: otherwise only the readers of the page would learn that its model cannot be opened.
   openAny(card, weights);
   await writeFileAtomic(file, `--page ${file}`, [renderModelPage(card, weights, request.title)]);

@@ -1,6 +1,9 @@
 // perpetuum rerun: repeats the job of a logged run, and checks whether the model is the same.
 import { expandOneArgument } from '../../../jobs/read/job-wildcards.ts';
 import { upgradeJob } from '../../../base/compat/options.ts';
+import { throwConfigError } from '../../../base/errors.ts';
+import { quoteForShell } from '../../../base/format.ts';
+import { nameStoredCode } from '../../../jobs/read/job-files.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
 import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
@@ -53,10 +56,10 @@ const findResult = (lines: readonly LogLine[]): TrainDone | undefined => {
   return last?.kind === 'end' ? last.done : undefined;
 };
 
-/** The same request, with new output paths. */
+/** The same request, with new output paths. @throws ERR_CONFIG for code that the user has not named */
 function createRerunRequest(
   { job, launch }: RunCard,
-  { out, log, view, deadlineMs }: RerunRequest,
+  { directory, programs, ssh, out, log, view, deadlineMs }: RerunRequest,
   extraListener: LineListener,
 ): TrainingRequest | LaunchRequest {
   const { threads } = job;
@@ -64,7 +67,7 @@ function createRerunRequest(
   const train: TrainingRequest = {
     kind: 'job',
     // Drop `fallbackOut`: that folder may hold the first run's model.
-    job: { ...upgradeJob(job), out, fallbackOut: undefined },
+    job: { ...nameStoredCode(upgradeJob(job), programs, directory), out, fallbackOut: undefined },
     threads,
     deadlineMs,
     view,
@@ -73,7 +76,12 @@ function createRerunRequest(
     join: joinOptions,
   };
   if (launch === undefined) return train;
-  return { kind: 'launch', launch: launch as Launch, wrapped: train };
+  const { ssh: stored } = launch as Launch;
+  if (ssh === undefined && stored !== 'ssh') {
+    const rule = `${directory} started its hosts with its own command, which runs only if you name it`;
+    throwConfigError(`${rule}\nif you trust it, add --ssh ${quoteForShell(stored)}`);
+  }
+  return { kind: 'launch', launch: { ...(launch as Launch), ssh: ssh ?? 'ssh' }, wrapped: train };
 }
 
 const joinOptions: JoinOptions = {

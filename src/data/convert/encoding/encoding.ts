@@ -1,7 +1,7 @@
 // Determines the encoding of a file: from its byte order mark, else from --encoding, else by detection on the whole
 // text.
 import { getMessage, SystemError } from '../../../base/errors.ts';
-import { msg } from '../../../base/message.ts';
+import { markCell, msg } from '../../../base/message.ts';
 import { printable } from '../../../base/printable.ts';
 import { readFileChunks } from '../../parse/stream.ts';
 import { createWordSampler, UTF8_SEQUENCE, type EncodingEvidence } from './evidence.ts';
@@ -55,7 +55,7 @@ function describeGuess(path: string, { words, line, column }: EncodingEvidence):
   const { plausible, possible } = guessEncoding(words);
   const [best] = plausible;
   const readings = [best, ...possible].map((one) => {
-    const text = msg`${path}: read as ${one.encoding} (${quoteWord(one, possible)}); override with --encoding`;
+    const text = msg`${path}: read as ${one.encoding} (${markCell(quoteWord(one, possible))}); override with --encoding`;
     return [
       one.encoding,
       { note: { text, doubt: true }, isSame: isSameReading(one, best) },

@@ -29,6 +29,8 @@ export type MeterConfig = ThreadName & {
   readonly slots: SharedArrayBuffer;
   /** Start of the thread, by the machine's clock in milliseconds. */
   readonly startedMs: number;
+  /** Calls of custom kernels are captured. */
+  readonly isCapturing?: boolean;
   /** Channel on which the host asks for profiles. All threads that end together share it. */
   readonly channel: string;
   /** i32: number of threads that have opened a meter on `channel`. */
@@ -249,13 +251,13 @@ export function createThreadMeter(config: Omit<MeterConfig, 'channel' | 'opened'
       }),
     ownKernels(kernels, { module, arena, plan }) {
       // The first worker is representative of the others. A capture in the mailbox would hold up other hosts.
-      const isCapturing = number === 0 && role !== 'mailbox' && (plan.cluster?.rank ?? 0) === 0;
+      const isFirst = number === 0 && role !== 'mailbox' && (plan.cluster?.rank ?? 0) === 0;
       const watched = { module, url: plan.userKernels, memory: arena.memory, whileCapturing };
       return meter.watch(kernels, {
         isCustom: true,
         findSlot: findKernelSlot,
         instrument: createInstrumenter(module, arena),
-        onSample: isCapturing ? captures.watch(watched) : undefined,
+        onSample: config.isCapturing && isFirst ? captures.watch(watched) : undefined,
       });
     },
     follow(control, plan, thread) {

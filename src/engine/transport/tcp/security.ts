@@ -30,7 +30,7 @@ export type Key =
     };
 
 type SecurityOptions = {
-  /** At least 16 bytes, the same on all hosts. Undefined: plain TCP, on loopback only. */
+  /** At least 16 bytes, the same on all hosts. Undefined only with `insecure`. */
   readonly secret: Uint8Array | undefined;
   /** Plain TCP for all addresses, with a secret or without. */
   readonly insecure: boolean;
@@ -42,20 +42,18 @@ type SecurityOptions = {
 const IDENTITY = 'perpetuum';
 const SECRET_BYTES_MIN = 16;
 
-/** @throws ERR_CONFIG when bytes would cross a network unencrypted without `insecure` */
+/** @throws ERR_CONFIG if there is no secret, unless `insecure` is set */
 export function deriveKey({ secret, insecure, runId, addresses }: SecurityOptions): Key {
   if (secret !== undefined && secret.length < SECRET_BYTES_MIN) {
     const rule = `a secret has at least ${SECRET_BYTES_MIN} bytes, got ${secret.length}`;
     throw new SystemError('ERR_CONFIG', `${rule}: make one with openssl rand 32`);
   }
   const psk = secret && createHmac('sha256', secret).update(`${IDENTITY} ${runId}`).digest();
-  const remote = addresses.find((address) => !isLoopback(address));
   if (insecure) {
-    return { kind: 'plain', checksums: remote !== undefined, ...(psk && { proof: psk }) };
+    return { kind: 'plain', checksums: !addresses.every(isLoopback), ...(psk && { proof: psk }) };
   }
   if (psk !== undefined) return { kind: 'tls', psk, checksums: false };
-  if (remote === undefined) return { kind: 'plain', checksums: false };
-  const rule = `without a secret, hosts can only use the loopback address, got ${remote}`;
+  const rule = 'without a secret, any process could join the run';
   throw new SystemError('ERR_CONFIG', msg`${rule}: give all hosts a secret, or --insecure`);
 }
 

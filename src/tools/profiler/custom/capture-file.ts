@@ -19,7 +19,7 @@ export type SavedCapture = Pick<KernelCapture, 'name' | 'types' | 'calls'> & {
 };
 
 /** How to get a capture, or a new one. */
-export const captureCommand = 'perpetuum profile -- train PROGRAM …';
+export const captureCommand = 'perpetuum profile --capture DIR -- train PROGRAM …';
 
 const computeChecksum = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
 
