@@ -10,12 +10,13 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { listOpenFiles } from '../helpers/platform.ts';
+import { listOpenFiles, posixTest } from '../helpers/platform.ts';
 import { SystemError } from '../../src/base/errors.ts';
 import { limits } from '../../src/base/limits.ts';
 import { singleHostWorld } from '../../src/base/world.ts';
@@ -29,6 +30,7 @@ import { hashModel } from '../../src/models/store/weights.ts';
 import type { TrainedModel } from '../../src/models/core/model.ts';
 import { readSafetensors } from '../oracle/safetensors.ts';
 import { withFolder } from '../helpers/command.ts';
+import { createBucketVariables, serveFiles, withVariables } from '../helpers/file-server.ts';
 
 const layout = planLayout(1, 64 * 2 ** 20);
 const newArena = () => openArena(createMemory(layout.bytes), layout, true);
@@ -231,6 +233,36 @@ test('readers during a save find the old model or the new one', async () => {
     await Promise.all([save(), read(), read()]);
   });
 });
+
+test('a save in a bucket that another one overtakes still leaves a whole model', async () => {
+  const server = await serveFiles();
+  await withVariables(createBucketVariables(server.url), async () => {
+    const [arena, address] = [newArena(), 's3://bucket/model'];
+    await saveModel(address, arena, placeModel(arena, 1), card);
+    const other = [...server.files];
+    // The other save ends between this one's card and its weights.
+    server.fault = ({ method, path }) => {
+      if (method !== 'PUT' || !path.endsWith('/weights.safetensors')) return false;
+      for (const [name, bytes] of other) server.files.set(name, bytes);
+      server.fault = undefined;
+      return false;
+    };
+    const hash = await saveModel(address, arena, placeModel(arena, 2), card);
+    assert.is((await loadModel(address, newArena())).card.modelHash, hash);
+  }).finally(server.close);
+});
+
+posixTest('a save into a folder of links leaves the model that they lead to alone', () =>
+  withFolder(async (folder) => {
+    const [arena, first, live] = [newArena(), join(folder, 'v1'), join(folder, 'live')];
+    const hash = await saveModel(first, arena, placeModel(arena, 1), card);
+    mkdirSync(live);
+    for (const name of readdirSync(first)) symlinkSync(join(first, name), join(live, name));
+    await saveModel(live, arena, placeModel(arena, 2), card);
+    assert.is((await loadModel(first, newArena())).card.modelHash, hash);
+    assert.is((await loadModel(live, newArena())).trained.facts['shift'], 2);
+  }),
+);
 
 test('an output folder is locked by one run, and removed if no model is saved', async () => {
   await withFolder(async (folder) => {

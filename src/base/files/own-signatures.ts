@@ -10,7 +10,8 @@ const signatures = [
   // Pages.
   /^<!doctype html>\s+<html lang="en">\s+<head>(\s+<meta [^>]+>){2}\s+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'sha256-[^']+'; script-src 'sha256-[^"]+; img-src data:; connect-src /,
   // The other files of a profile.
-  /^\{"nodes":\[\{"id":1,"callFrame":\{"functionName":"all"/,
+  // Below the root, ours have a thread, and those of Node.js a script or a name in parentheses.
+  /^\{"nodes":\[\{"id":1,[^}]+\}[^}]+\},\{"id":2,"callFrame":\{"functionName":"[^"(]+","scriptId":"0","url":""/,
   /^\{"\$schema":"[^"]+","name":"[^]*?","exporter":"perpetuum /,
   /^perpetuum capture /,
   // Kernel modules, which import a shared memory.

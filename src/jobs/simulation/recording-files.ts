@@ -59,12 +59,25 @@ export function readFileSizes(paths: readonly string[]): Promise<RecordingHeader
   return Promise.all(paths.map(async (path) => ({ path, bytes: (await stat(path)).size })));
 }
 
+/** @throws ERR_CONFIG if a recording would replace files that are not from an earlier one */
+async function checkHostFolders(directory: string): Promise<void> {
+  for (const host of (await readdir(directory)).filter((name) => /^host-\d+$/.test(name))) {
+    const folder = join(directory, host);
+    const taken = (await readdir(folder)).find((name) => /^record\.(json|bin)$/.test(name));
+    const text = await readFile(join(folder, 'record.json'), 'utf8').catch(() => '');
+    if (taken === undefined || /^\{\s*"format": \d+,[^]*"modelHash"/.test(text)) continue;
+    const rule = msg`--record ${directory} would overwrite ${join(folder, taken)}, which is not from Perpetuum`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nchoose another folder, or move that file`);
+  }
+}
+
 /** Creates the folder for recordings and checks that it is writable. @throws ERR_CONFIG, ERR_LIMIT */
 export async function prepareRecordingFolder(directory: string): Promise<void> {
   requireLocalPath(directory, msg`--record ${directory}`, 'name a folder');
   try {
     await makeFolder(resolve(directory));
     await access(directory, constants.W_OK);
+    await checkHostFolders(directory);
   } catch (cause) {
     throw toWriteError(msg`--record ${directory}`, cause);
   }

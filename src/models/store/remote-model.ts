@@ -2,7 +2,9 @@
 // saved.ts writes them, so that readers always find a complete model, old or new.
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { SystemError, toFault } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
 import { editText, msg, type Message } from '../../base/message.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
 import {
@@ -178,6 +180,38 @@ export const bucketDestination = (
   },
 });
 
+const attemptsMax = 10;
+
+/** The text of a card, its local file, and that of the weights, which the bucket has under their temporary name. */
+type LocalModel = Readonly<Record<'text' | 'card' | 'weights' | 'modelHash', string>>;
+
+/**
+ * Uploads the card, and then the weights under their final name, and returns the name that they have. A bucket has no
+ * lock, so another save may have sent its card in between. Whoever finds that starts over: the last one to send its
+ * weights then has its card there, too. @throws ERR_CONFIG
+ */
+async function publishModel(address: string, model: LocalModel): Promise<string> {
+  const { text, card, weights, modelHash } = model;
+  for (let attempt = 0; attempt < attemptsMax; attempt++) {
+    if (attempt > 0) {
+      await setTimeout(Math.random() * limits.lockHeartbeatMs);
+      await sendFile(address, pendingWeightsName(modelHash), weights);
+    }
+    await sendFile(address, cardName, card);
+    // The new model is complete. If the upload under the final name fails, the weights keep their temporary name.
+    const isRenamed = await sendFile(address, weightsName, weights).then(
+      () => true,
+      () => false,
+    );
+    if (!isRenamed) return pendingWeightsName(modelHash);
+    // Without the permission to read, this cannot be checked.
+    const found = await fetchText(address, cardName).catch(() => undefined);
+    if ((found ?? text) === text) return weightsName;
+  }
+  const rule = msg`--out ${address}: another run keeps saving its model there`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\ngive each run a folder of its own`);
+}
+
 /** Calls `save` with the bucket's folder, or with undefined on hosts without permission to write. @throws ERR_CONFIG */
 export async function withBucket<T>(
   address: string,
@@ -200,14 +234,10 @@ export async function withBucket<T>(
       async complete(text, { modelHash, parts }) {
         const before = await listCardFiles(address).catch(() => []);
         await writeFile(card, text);
-        await sendFile(address, cardName, card);
-        // The new model is complete. If the upload under the final name fails, the weights keep their temporary name.
-        const rename = () =>
-          sendFile(address, weightsName, weights).then(
-            () => weightsName,
-            () => pendingWeightsName(modelHash),
-          );
-        const named = parts?.map(({ file }) => file) ?? [await rename()];
+        if (parts !== undefined) await sendFile(address, cardName, card);
+        const named = parts?.map(({ file }) => file) ?? [
+          await publishModel(address, { text, card, weights, modelHash }),
+        ];
         await removeAllBut(named, [...before, ...sent, weightsName]);
       },
     };

@@ -9,6 +9,7 @@ import { dropSystemFiles } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Lock } from '../../base/files/lock.ts';
 import { lockFolder } from '../../base/files/locked-folder.ts';
+import { readPermissions, type Permissions } from '../../base/files/permissions.ts';
 import { createOwnFileTest, namesByFolder } from '../../jobs/guard/own-files.ts';
 import type { RunStartLine } from './log-line.ts';
 import { cardName, createRunStartLine, lockName, readCard, type RunInfo } from './run-card.ts';
@@ -98,10 +99,16 @@ async function archiveEvents({ directory, rank, logs }: LogClaim): Promise<void>
   }
 }
 
-/** Locks the folder for this host. `isRepeated`: it has an earlier attempt. @throws ERR_CONFIG, or the file system's error */
-export async function claimLogFolder(
-  claim: LogClaim,
-): Promise<{ readonly lock: Lock; readonly isRepeated: boolean }> {
+type LogFolder = {
+  readonly lock: Lock;
+  /** It has an earlier attempt. */
+  readonly isRepeated: boolean;
+  /** Those of the earlier events. */
+  readonly permissions: Permissions | undefined;
+};
+
+/** Locks the folder for this host. @throws ERR_CONFIG, or the file system's error */
+export async function claimLogFolder(claim: LogClaim): Promise<LogFolder> {
   const { directory, rank } = claim;
   let isRepeated = false;
   const lock = await lockFolder(directory, {
@@ -109,9 +116,10 @@ export async function claimLogFolder(
     lockName: rank === 0 ? lockName : `${lockName}.${rank}`,
     check: async () => (isRepeated = await checkFolder(claim)),
   });
+  const permissions = await readPermissions([join(directory, eventsName(rank))]);
   await archiveEvents(claim).catch((cause: unknown) => {
     lock.release();
     throw cause;
   });
-  return { lock, isRepeated };
+  return { lock, isRepeated, permissions };
 }

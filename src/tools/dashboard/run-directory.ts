@@ -9,6 +9,7 @@
 //
 // A run does not depend on its log: if writing fails, the run goes on without it. A run that fails before it has
 // trained leaves no log, so that the next attempt can use the same name.
+import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { rm, rmdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -17,6 +18,11 @@ import { isProgramPath } from '../../base/program-path.ts';
 import { requireLocalPath } from '../../base/files/address.ts';
 import { toWriteError } from '../../base/files/failure.ts';
 import { writeFileAtomic } from '../../base/files/atomic-file.ts';
+import {
+  applyPermissionsAt,
+  restrictGroup,
+  type Permissions,
+} from '../../base/files/permissions.ts';
 import { fingerprintFiles } from '../../data/data-files.ts';
 import { listJobPaths } from '../../jobs/read/job-files.ts';
 import { claimLogFolder, eventsName, type LogClaim } from './log-folder.ts';
@@ -40,8 +46,18 @@ function listInputFiles({ job }: RunCard): readonly string[] {
 }
 
 /** Opens the files that are written during the run. After the first failure, none of them is written any more. */
-function openFiles(paths: readonly string[], fail: (cause: unknown) => void) {
-  const streams = paths.map((path) => createWriteStream(path, { flags: 'wx' }));
+function openFiles(
+  paths: readonly string[],
+  permissions: Permissions | undefined,
+  fail: (cause: unknown) => void,
+) {
+  const mode = permissions && restrictGroup(permissions.mode) & 0o777;
+  const streams = paths.map((path) => createWriteStream(path, { flags: 'wx', mode }));
+  const permitted = streams.map((stream, i) =>
+    once(stream, 'ready')
+      .then(() => applyPermissionsAt(paths[i]!, permissions))
+      .catch(() => undefined),
+  );
   let failed = false;
   const onFailure = (cause: unknown) => {
     if (!failed) fail(cause);
@@ -51,6 +67,7 @@ function openFiles(paths: readonly string[], fail: (cause: unknown) => void) {
   return {
     write: (file: number, chunk: string | Uint8Array) => failed || streams[file]?.write(chunk),
     async end(): Promise<void> {
+      await Promise.all(permitted);
       for (const stream of streams) stream.end();
       await Promise.all(streams.map((stream) => finished(stream).catch(onFailure)));
     },
@@ -83,15 +100,17 @@ export async function openRunLog(options: RunLogOptions): Promise<LineListener> 
   requireLocalPath(directory, `--log ${directory}`, remedy);
   const folder = resolve(directory);
   const what = `--log ${directory}`;
-  const { lock, isRepeated } = await claimLogFolder(options).catch((cause: unknown) => {
-    throw toWriteError(what, cause);
-  });
+  const { lock, isRepeated, permissions } = await claimLogFolder(options).catch(
+    (cause: unknown) => {
+      throw toWriteError(what, cause);
+    },
+  );
   const onFailure = (cause: unknown) =>
     warn(`${toWriteError(what, cause).message.split('\n')[0]}; continuing`);
   const card = await writeCard(folder, what, options);
   const names = [eventsName(rank), `${tensorBoardName}.${Date.parse(facts.startedAt)}.${rank}`];
   const paths = names.map((name) => join(folder, name));
-  const files = openFiles(paths, onFailure);
+  const files = openFiles(paths, permissions, onFailure);
   const [downsampler, records] = [new LogDownsampler(), new EventRecords()];
   let hasTrained = false;
   let failed = false;
