@@ -17,7 +17,7 @@ import type { CellFormat } from '../../engine/dataset/schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { CsvShape } from '../probe/shapes.ts';
 import { incrementCount, sumBy } from '../../base/lists.ts';
-import { msg, type Message } from '../../base/message.ts';
+import { markCell, msg, type Message } from '../../base/message.ts';
 import type { TableLocale, TypeInference, ColumnType } from './column-type.ts';
 
 /** Maximum share of non-numeric cells in a numeric column: typos, markers for missing values. */
@@ -82,8 +82,9 @@ export function warnOfDroppedNumbers(column: ColumnStats, type: ColumnType | und
   if (type?.kind !== 'out' || type.why === 'asked') return [];
   const [all, cells] = [countPresent(column), column.numbers + column.eithers];
   if (cells === all || 2 * cells < all) return [];
-  const example = column.odd === undefined ? '' : `, such as ${quoteExcerpt(column.odd.text)}`;
-  const rule = `${cells} of ${all} cells are numbers, others are not${example}`;
+  const example =
+    column.odd === undefined ? '' : msg`, such as ${markCell(quoteExcerpt(column.odd.text))}`;
+  const rule = msg`${cells} of ${all} cells are numbers, others are not${example}`;
   const remedy = msg`it is dropped; keep its numbers with --numeric ${formatColumnArgument(column)}`;
   return [msg`${formatColumnName(column)}: ${rule}: ${remedy}`];
 }

@@ -1,4 +1,5 @@
 // Tells comments from rows that begin with a comment sign, such as #1002,"Mill Lane, Leeds",3.
+import { msg } from '../../base/message.ts';
 import { findNumericColumns, isAmount, isFilled, isText, splitCells } from '../probe/cells.ts';
 import { findCommonWidth } from '../probe/delimiter.ts';
 import type { HeadLine } from '../probe/head.ts';
@@ -81,6 +82,6 @@ export function separateComments(
     lines,
     rule: { ...table, signs },
     names: cells.length === width && width > 1 && cells.every(isText) ? cells : undefined,
-    note: formatTidyNote(`skipped comment lines, such as ${quoteLine(comments[0]!.text)}`),
+    note: formatTidyNote(msg`skipped comment lines, such as ${quoteLine(comments[0]!.text)}`),
   };
 }

@@ -1,5 +1,5 @@
 // What the tidy stage (stage.ts) has found in a file, as plain data for threads and hosts.
-import { msg, type Message } from '../../base/message.ts';
+import { markCell, msg, type Message } from '../../base/message.ts';
 
 /** What tells a comment from a row. `numeric`: the columns of numbers. */
 export type CommentRule = {
@@ -21,13 +21,13 @@ export type Tidying = {
 };
 
 /** Every note of the stage names the option that turns it off. */
-export const formatTidyNote = (text: string): Message => msg`${text}; disable with --no-tidy`;
+export const formatTidyNote = (text: Message): Message => msg`${text}; disable with --no-tidy`;
 
-export const quoteLine = (text: string): string => `"${text.trim().slice(0, 40)}"`;
+export const quoteLine = (text: string): Message => markCell(`"${text.trim().slice(0, 40)}"`);
 
 export function describeTitles(count: number, first: string): Message {
   const what = count === 1 ? 'line 1 is' : `${count} lines are`;
-  return formatTidyNote(`${what} above the table and skipped (${quoteLine(first)})`);
+  return formatTidyNote(msg`${what} above the table and skipped (${quoteLine(first)})`);
 }
 
 export const repeatedHeadersNote = formatTidyNote(

@@ -4,6 +4,7 @@
 //   q1,q2,q1,q2        names
 //   kg,kg,kg,kg        units
 //   1.5,2,2.5,3        rows
+import { markCell, msg } from '../../base/message.ts';
 import { countOccurrences, findIndices, formatTruncatedList } from '../../base/lists.ts';
 import {
   isAmount,
@@ -93,7 +94,10 @@ export function findMetadataLines(below: readonly SplitLine[]) {
     count === 1
       ? `line ${line.number}, which ${isRule(cells) ? 'is a rule' : 'has units'}`
       : `lines ${line.number} and ${below[1]!.line.number}, which describe the columns`;
-  return { count, note: formatTidyNote(`skipped ${what} (${formatTruncatedList(cells, 8)})`) };
+  return {
+    count,
+    note: formatTidyNote(msg`skipped ${what} (${markCell(formatTruncatedList(cells, 8))})`),
+  };
 }
 
 /** A column has a closed set of categories if it has this many cells, of which at most this share occurs only once. */

@@ -118,7 +118,7 @@ function describeFooter([first, ...others]: readonly Row[], everyLine: boolean):
   const isOne = others.length === 0;
   const what = isOne ? '1 line is' : `${others.length + 1} lines are`;
   const becomes = everyLine ? `${isOne ? 'counts as a row' : 'count as rows'}, too` : 'dropped';
-  const text = `${what} below the table and ${becomes} (${quoteLine(first.line.text)})`;
+  const text = msg`${what} below the table and ${becomes} (${quoteLine(first.line.text)})`;
   return [everyLine ? msg`${text}; silence this with --no-tidy` : formatTidyNote(text)];
 }
 
@@ -128,7 +128,7 @@ function describeSubtotals([first, ...others]: readonly Row[]): Message[] {
     others.length === 0
       ? '1 row is a total and is'
       : `${others.length + 1} rows are totals and are`;
-  return [formatTidyNote(`${which} dropped, such as ${quoteLine(first.line.text)}`)];
+  return [formatTidyNote(msg`${which} dropped, such as ${quoteLine(first.line.text)}`)];
 }
 
 function countFilledLines(head: FileHead, from: number): number {
@@ -170,8 +170,8 @@ export function findSummaryLines(
   const inner = head.purpose === 'corpus' ? [] : totals.filter((row) => !isBelow(row));
   notes.push(...describeSubtotals(inner), ...warnOfUnprovenTotal(body, [...totals, ...footer]));
   if (second < lines.length) {
-    const message = `ignoring a second table below the first (${quoteLine(lines[second]!.line.text)})`;
-    notes.push(formatTidyNote(`${message}; save it as a separate file`));
+    const message = msg`ignoring a second table below the first (${quoteLine(lines[second]!.line.text)})`;
+    notes.push(formatTidyNote(msg`${message}; save it as a separate file`));
   }
   const closed = totals.filter(isBelow).length;
   const below = endsAt === undefined ? 0 : countFilledLines(head, endsAt);

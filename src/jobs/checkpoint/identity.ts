@@ -12,7 +12,7 @@ import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import { forgetStoredCode, isProgramPath } from '../../base/program-path.ts';
 import { fingerprintFiles, type DataFile, type HashScope } from '../../data/data-files.ts';
-import { toLocalPath } from '../../base/files/address.ts';
+import { redactStrings, toLocalPath } from '../../base/files/address.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { catalogue } from '../../models/catalogue.ts';
 import { listDefaults, kebabCase, type ModelOptions } from '../../models/core/options/options.ts';
@@ -104,7 +104,7 @@ export function describeSettings(
     typed: job.typed,
   });
   return {
-    job: normalizeJson(stored) as Identity['job'],
+    job: (isProgramPath(job.model) ? redactStrings : normalizeJson)(stored) as Identity['job'],
     ...(typed && { given: typed }),
     kernels,
   };
@@ -217,7 +217,10 @@ function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean):
   const model = isProgramPath(String(job['model'])) ? 'program' : job['model'];
   const options = {
     ...toStoredOptions(String(model), listDefaults(specs)),
-    ...(job['options'] as ModelOptions),
+    // Earlier releases recorded the secrets of a program's URLs.
+    ...((model === 'program'
+      ? redactStrings(job['options'] ?? {})
+      : job['options']) as ModelOptions),
   };
   const { passes: maxIter, tolerance: tol, seed: randomState, ...fields } = job;
   const normalized = {

@@ -1,5 +1,6 @@
 // Gathers the settings of a finished training, with their sources: the user's options, a replay, and what the rules and
 // trials of this stage and of the model have chosen.
+import { redactStrings } from '../../base/files/address.ts';
 import { attempt } from '../../base/attempt.ts';
 import { groupBy } from '../../base/lists.ts';
 import { toOptionText } from '../../base/option-text.ts';
@@ -156,6 +157,8 @@ export function collectSettings(
   // Ridge's alpha keeps the unit of its class.
   const alpha = options['ridge-alpha'] ?? options['alpha'];
   const values = { ...options, alpha, maxIter: passes, tol: tolerance, randomState: seed };
+  // A custom algorithm's options may be URLs that it opens itself.
+  const given = describeValues(values, sources, () => ({ source: 'default' }));
   const isOption = (name: string) => name !== 'tfIdf' && !columnLists.includes(name as never);
   const { task } = facts;
   const schema = facts.schema ?? ('schema' in data ? data.schema : undefined);
@@ -164,7 +167,7 @@ export function collectSettings(
     : ({ source: 'rule', by: 'column-type' } as const);
   return {
     options: {
-      ...describeValues(values, sources, () => ({ source: 'default' })),
+      ...('program' in facts ? redactStrings(given) : given),
       ...replayed?.options,
       ...(options['task'] === 'auto' &&
         task !== undefined && { task: { value: task, source: 'rule', by: 'task' } }),

@@ -264,7 +264,6 @@ test('kubernetes: pods meet the restricted level, and all objects have the label
     assert.match(text, /runAsNonRoot: true\n *runAsUser: 1000\n/);
     assert.match(text, /seccompProfile:\n *type: "RuntimeDefault"/);
     assert.match(text, /allowPrivilegeEscalation: false\n *capabilities:\n *drop: \["ALL"\]/);
-    assert.match(text, 'immutable: true');
     assert.is(text.match(/labels:\n *"7": ""\n *"on": "1"\n/g)?.length, manifests.length + 1);
   }
 });

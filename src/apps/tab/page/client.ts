@@ -132,7 +132,9 @@ function renderDownloads({ files, isAtBaseline, page }: Outcome, name: string): 
   if (page !== undefined) {
     const downloadPage = () => download(`${name}.html`, 'text/html', page.text);
     const rows = page.hasRows ? ' It contains rows of your training set.' : '';
-    const description = `One HTML file that runs the model offline, with nothing to install.${rows}`;
+    const names = page.identifying.join(', ');
+    const people = names && ` It lists the values of ${names}, which may identify people.`;
+    const description = `One HTML file that runs the model offline, with nothing to install.${rows}${people}`;
     children.push(
       h('p', {}, button({ class: 'main' }, downloadPage, 'Download a standalone prediction page')),
       h('p', {}, description),

@@ -42,7 +42,11 @@ export type Outcome = {
   readonly cardsHtml: string;
   readonly files: ModelFiles;
   /** A standalone page that predicts; absent if the table has no column names. */
-  readonly page?: { readonly text: string; readonly hasRows: boolean };
+  readonly page?: {
+    readonly text: string;
+    readonly hasRows: boolean;
+    readonly identifying: readonly string[];
+  };
 };
 
 export type WorkerMessage =

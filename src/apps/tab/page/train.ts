@@ -15,6 +15,7 @@ import type { JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import {
   canHavePage,
   containsTrainingRows,
+  listIdentifyingColumns,
   renderModelPage,
 } from '../../../jobs/apply/model-page.ts';
 import { createTrainJob } from '../../../jobs/options/create-job.ts';
@@ -144,6 +145,7 @@ function describe(done: ModelArtifacts & TrainDone): Outcome {
       page: {
         text: renderModelPage(card, files['weights.safetensors']),
         hasRows: containsTrainingRows(card),
+        identifying: listIdentifyingColumns(card),
       },
     }),
   };
