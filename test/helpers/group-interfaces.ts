@@ -210,7 +210,10 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
     'src/apps/api/inputs/apply-row-values.ts',
     'src/models/core/holdout/holdout.ts',
   ],
-  'src/data/load/classes.ts': ['src/models/core/prepare/labels.ts'],
+  'src/data/load/classes.ts': [
+    'src/models/core/prepare/labels.ts',
+    'src/apps/api/inputs/labels.ts',
+  ],
   'src/data/load/extend-ids.ts': [
     'src/apps/api/estimators/mf.ts',
     'src/apps/api/inputs/program-data.ts',

@@ -8,7 +8,7 @@ from sklearn.exceptions import ConvergenceWarning, NotFittedError
 from sklearn.utils import all_estimators, check_array, column_or_1d
 from sklearn.utils.metaestimators import available_if
 
-from client import Missing, Model, Refusal, server
+from client import Missing, Model, Refusal
 
 
 def camel(name):
@@ -26,8 +26,6 @@ ALWAYS_SENT = {
     "MLP.*": "hidden_layer_sizes max_iter early_stopping alpha learning_rate_init learning_rate",
     "LatentDirichletAllocation": "n_components",
 }
-# Classes from before version 1.0 warn of an option, or of its value, only once per process.
-ignored_options = set()
 
 
 def to_matrix(X):
@@ -82,12 +80,6 @@ class Bridged(base.BaseEstimator):
         options = self._options(X, y)
         previous = vars(self).get("_model") if method == "partialFit" else None
         model = Model(name, options, X, y, *([extra] if extra else []), method=method, previous=previous)
-        said = " ".join(server.warnings)
-        ignored_options.update((name, key) for key in re.findall(r"no option (\w+)", said))
-        ignored_options.update((name, key, repr(options[key])) for key in re.findall(name + r" ignores (\w+): it must", said))
-        for key, value in options.items():
-            if {(name, key), (name, key, repr(value))} & ignored_options:
-                raise Refusal(f"warning: {name} has no option {key}")
         self._model, self._outputs = model, range(y.shape[1]) if np.ndim(y) == 2 else None
         if "Scaler" not in name and model.get("summary").get("converged") is False:
             warnings.warn("not converged", ConvergenceWarning)

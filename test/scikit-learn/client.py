@@ -42,7 +42,7 @@ def encode(value):
 
 
 class Server:
-    process, calls, freed, warnings, deadline = None, 0, [], [], math.inf
+    process, calls, freed, deadline = None, 0, [], math.inf
 
     def ask(self, **request):
         if request["op"] == "fit" and time.time() > self.deadline:
@@ -59,7 +59,6 @@ class Server:
             self.process = None
             raise Crash("no answer")
         answer = json.loads(line, object_hook=lambda o: float(o["$number"]) if "$number" in o else o)
-        self.warnings = answer["warnings"]
         if error := answer.get("error"):
             kind = {"MISSING": Missing, "ERR_CONFIG": Refusal, "ERR_DATA": Refusal, "ERR_LIMIT": Refusal}.get(error["code"], Crash)
             raise kind(f"{error['code']}: {error['message']}")

@@ -7,8 +7,7 @@ const library = await import(pathToFileURL(resolve(process.argv[2], 'build/dist/
 const models = new Map();
 /** The estimator behind each model of `partialFit`. */
 const estimators = new WeakMap();
-const warnings = [];
-process.removeAllListeners('warning').on('warning', ({ message }) => warnings.push(message));
+process.removeAllListeners('warning');
 
 function decode(_, value) {
   if (value?.$model !== undefined) return models.get(value.$model);
@@ -64,6 +63,6 @@ for await (const line of createInterface({ input: process.stdin })) {
   }
   for (const id of request.free) models.delete(id);
   await new Promise(setImmediate);
-  process.stdout.write(`${JSON.stringify({ ...answer, warnings: warnings.splice(0) }, encode)}\n`);
+  process.stdout.write(`${JSON.stringify(answer, encode)}\n`);
 }
 await library.close();

@@ -8,8 +8,8 @@ import { withCallerStack } from './caller-stack.ts';
 import { collectWarnings } from '../../engine/program/module.ts';
 import { upgradeProgram } from '../../base/compat/programs.ts';
 import { fileURLToPath } from 'node:url';
-import { renamedInputOptions, upgradeKeys } from '../../base/compat/flags.ts';
-import { SystemError } from '../../base/errors.ts';
+import { renamedInputOptions } from '../../base/compat/flags.ts';
+import { SystemError, throwConfigError } from '../../base/errors.ts';
 import { evaluateModel, predictRows } from '../../models/core/evaluate/evaluate.ts';
 import { loadModel } from '../../models/store/saved.ts';
 import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
@@ -49,9 +49,14 @@ import {
   type ProgramData,
   type Target,
 } from './inputs/program-data.ts';
-import { resolveCallOptions, resolveOptions, warnOnce } from './options/resolve-options.ts';
+import {
+  resolveCallOptions,
+  resolveOptions,
+  rejectConflicts,
+  renameOptions,
+} from './options/resolve-options.ts';
 import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
-import { resolveSynonyms } from './options/option-values.ts';
+import { synonyms, resolveSynonyms } from './options/option-values.ts';
 import { declareAbortable, addSignal, type AbortOptions } from './options/abort-options.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, runToCompletion } from '../../base/steps.ts';
@@ -364,16 +369,16 @@ async function trainProgram(
     target,
     options = {},
     ...others
-  } = resolveCallOptions('run', upgradeKeys(runOptions, renamedInputOptions), {
+  } = resolveCallOptions('run', renameOptions('run', runOptions, renamedInputOptions), {
     ...fitOptionKeys,
     data: true,
     target: true,
     options: true,
   });
+  rejectConflicts('run', others, synonyms);
   const { checkpoint, ...fit } = resolveSynonyms(others);
   // A checkpoint could not tell whether a program in memory has changed.
-  if (checkpoint !== undefined)
-    warnOnce('run has no option checkpoint, which is ignored: use train');
+  if (checkpoint !== undefined) throwConfigError('run has no option checkpoint: use train');
   const call = { options: fit, input: captureProgramInput({ data, target }, fit) };
   const runnable = await createRunnable(program);
   const { model } = runnable;

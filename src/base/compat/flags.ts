@@ -13,7 +13,7 @@ export const downgradeFlag = (name: string): string =>
   Object.entries(renamedFlags['*']).find(([, standard]) => standard === name)?.[0] ?? name;
 
 /** Released name → standard name, or the name of a nested object → its renamed keys. */
-type Renames = { readonly [name: string]: string | Renames };
+export type Renames = { readonly [name: string]: string | Renames };
 
 const table = { joinCase: 'ignoreCase' } as const;
 export const renamedTextOptions = { minDocuments: 'minDf', maxShare: 'maxDf' } as const;
@@ -52,7 +52,9 @@ export function upgradeKeys<T>(options: T, renames: Renames, convert = upgradeTe
     const value: unknown = Reflect.get(options, name);
     if (value === undefined) continue;
     if (typeof standard === 'string') {
-      upgraded = { ...(upgraded ?? options), [standard]: convert(name, value) };
+      // `null` selects the default, so it does not replace a value.
+      const kept: unknown = value === null ? Reflect.get(upgraded ?? options, standard) : undefined;
+      upgraded = { ...(upgraded ?? options), [standard]: kept ?? convert(name, value) };
       delete upgraded[name];
     } else {
       const nested = upgradeKeys(value, standard, convert);

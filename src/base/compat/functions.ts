@@ -12,14 +12,3 @@ export const renamedCallOptions = {
 } as const;
 
 export type ReleasedCallOption = keyof typeof renamedCallOptions;
-
-/** Renames the options whose standard name is in `known`. If both are given, the released one wins, as it did. */
-export function upgradeCallOptions(options: object, known: object): object {
-  const upgraded: Record<string, unknown> = { ...options };
-  for (const [released, standard] of Object.entries(renamedCallOptions)) {
-    if (!(standard in known && released in options)) continue;
-    upgraded[standard] = Reflect.get(options, released) ?? upgraded[standard];
-    delete upgraded[released];
-  }
-  return upgraded;
-}

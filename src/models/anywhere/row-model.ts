@@ -5,6 +5,7 @@ import { hashToHex } from '../../base/sha256.ts';
 import type { NamedTensor } from '../store/tensors.ts';
 import { describeEarlyStop } from '../core/save/early-stop.ts';
 import { splitTargetsWith } from '../core/save/targets.ts';
+import { addOptionChecks } from './row-options.ts';
 import { readTensors, viewBytes } from './tensors.ts';
 
 export type SavedModel = {
@@ -154,5 +155,5 @@ export const createOpener =
     const warning = describeEarlyStop('the model', card);
     // oxlint-disable-next-line no-console -- browsers and edge runtimes have no other channel
     if (warning !== undefined) console.warn(warning);
-    return openModel({ model, facts, tensors }, openers);
+    return addOptionChecks(openModel({ model, facts, tensors }, openers));
   };

@@ -9,10 +9,15 @@ export type CustomMetric = {
   /** Undefined if the direction was left open. */
   readonly greaterIsBetter: boolean | undefined;
   readonly responseMethod: ResponseMethod;
-  /** Of two classes, the one whose probability or score the metric gets; by default the second. */
+  /** The metric itself, never negated, for the result of the model's `responseMethod`. */
+  score(yTrue: unknown, response: readonly unknown[], context: ScoringContext): number;
+};
+
+/** The weights of the scored rows, and the classes of the model. */
+export type ScoringContext = {
+  readonly sampleWeight?: ArrayLike<unknown> | undefined;
+  readonly classes?: readonly unknown[] | undefined;
   readonly positive?: unknown;
-  /** The metric itself, never negated. */
-  score(yTrue: unknown, yPred: unknown, sampleWeight?: ArrayLike<unknown>): number;
 };
 
 // A registered symbol, since a user's module may import another copy of the library than the thread that runs it.
@@ -24,16 +29,3 @@ export const attachMetric = <Scorer extends object>(scorer: Scorer, value: Custo
 /** The metric behind a result of `makeScorer`; undefined for anything else. */
 export const findCustomMetric = (scoring: unknown) =>
   Reflect.get(Object(scoring) as object, metricKey) as CustomMetric | undefined;
-
-/** The result of a model's `responseMethod`, as the metric gets it. */
-export function selectResponse(
-  { responseMethod, positive }: CustomMetric,
-  predicted: readonly unknown[],
-  classes: readonly unknown[] | undefined,
-): readonly unknown[] {
-  if (classes?.length !== 2 || responseMethod === 'predict') return predicted;
-  const isFirst = classes[0] === positive;
-  if (/proba/i.test(responseMethod))
-    return predicted.map((row) => (row as number[])[isFirst ? 0 : 1]);
-  return isFirst ? predicted.map((score) => -(score as number)) : predicted;
-}

@@ -28,11 +28,12 @@ const reported = new Map([
 
 /** The losses that only the library's functions compute. */
 const computed = new Map(
-  assign(
-    'lower',
-    ['meanSquaredLogError', 'rootMeanSquaredLogError', 'meanAbsolutePercentageError', 'maxError'],
-    ['brierScoreLoss', 'meanPinballLoss', 'daviesBouldinScore'],
-  ),
+  assign('lower', [
+    'meanSquaredLogError',
+    'rootMeanSquaredLogError',
+    'meanAbsolutePercentageError',
+    'maxError',
+  ]),
 );
 
 /** Ranking metrics of recommendations end in their cutoff, as in `recall10`. */

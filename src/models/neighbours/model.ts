@@ -22,7 +22,6 @@ import {
   dataDependent,
   choice,
   flag,
-  ignoredByReleases,
   integer,
   type OptionValues,
 } from '../core/options/options.ts';
@@ -63,7 +62,7 @@ const options = {
     flag('standardize numeric features to unit variance', true),
     'tuned on the data',
   ),
-  ...ignoredByReleases(metricOption),
+  ...metricOption,
   ...weightsOption,
 };
 

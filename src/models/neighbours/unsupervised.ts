@@ -10,7 +10,6 @@ import { defineModel } from '../core/define.ts';
 import {
   choice,
   dataDependent,
-  ignoredByReleases,
   integer,
   standardizeFlag,
   withAliases,
@@ -70,7 +69,7 @@ const options = {
   nNeighbors: integer('number of neighbours', { default: 5, min: 1, max: 1000 }),
   ...searchMetricOption,
   standardize: standardizeFlag('standardize numeric features to unit variance'),
-  ...ignoredByReleases(indexOptions),
+  ...indexOptions,
 };
 
 /** The options of the graph index; undefined for the exact search. @throws ERR_CONFIG if the saved graph has another `m` */

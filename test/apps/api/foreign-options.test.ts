@@ -3,7 +3,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy } from '../../../src/base/lists.ts';
 import * as library from '../../../src/index.ts';
-import { captureWarnings } from '../../helpers/warnings.ts';
 
 const { RandomForestClassifier, RandomForestRegressor, XGBClassifier, XGBRegressor } = library;
 const one = { threads: 1 };
@@ -23,7 +22,7 @@ const boost = async (options: library.GradientBoostingOptions) =>
 test.before(() => void process.removeAllListeners('warning'));
 test.after(library.close);
 
-test('a value that states the behavior is accepted; another is refused, or a warning in a released class', async () => {
+test('a value that states the behavior is accepted; another is refused', async () => {
   assert.equal(
     await boost({ treeMethod: 'hist', missing: NaN, verbose: 0, gamma: 0, regAlpha: 0 }),
     await boost({}),
@@ -34,12 +33,8 @@ test('a value that states the behavior is accepted; another is refused, or a war
   assert.throws(() => new XGBRegressor({ alpha: 2 }), /regAlpha/);
   assert.throws(() => new XGBRegressor({ alpha: 0.1 }), /regAlpha/);
   assert.equal(await boost({ alpha: 0.9 }), await boost({}));
-  const warnings = await captureWarnings(() => [
-    new RandomForestRegressor({ oobScore: true, monotonicCst: 1 }),
-    new library.Boosting({ objective: 'binary:logitraw' } as never),
-  ]);
-  assert.is(warnings.length, 2);
-  assert.match(warnings[0]!, /RandomForestRegressor ignores monotonicCst: it must be null .*got 1/);
+  assert.throws(() => new RandomForestRegressor({ monotonicCst: 1 }), /must be null .*got 1/);
+  assert.throws(() => new library.Boosting({ objective: 'binary:logitraw' } as never), /objective/);
 });
 
 test('synonyms of boosting set their options', async () => {

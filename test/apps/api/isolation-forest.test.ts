@@ -6,7 +6,6 @@ import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { close, IsolationForest, IsolationForestModel, load } from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
-import { captureWarnings } from '../../helpers/warnings.ts';
 
 test.after(close);
 
@@ -146,8 +145,8 @@ test('invalid options are refused, and sample weights are reported', async () =>
     assert.is(error.code, 'ERR_CONFIG');
     assert.match(error.message, message);
   }
-  const warnings = await captureWarnings(() => fit({}, null, { sampleWeight: X.map(() => 2) }));
-  assert.match(String(warnings), 'without the sample weights');
+  const weighted = fit({}, null, { sampleWeight: X.map(() => 2) });
+  assert.match(await weighted.then(() => 'accepted', String), 'does not support sample weights');
 });
 
 test.run();

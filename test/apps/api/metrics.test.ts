@@ -131,21 +131,6 @@ test('a search by BIC takes the lowest', async () => {
   assert.equal(found.bestParams, { nComponents: 3 });
 });
 
-test('a search warns if it maximizes a loss for which makeScorer got no direction', async () => {
-  const search = (scoring) =>
-    captureWarnings(() =>
-      gridSearch(
-        new Ridge(options),
-        { alpha: [1] },
-        X,
-        X.map(([a]) => a),
-        { scoring, cv: 2 },
-      ),
-    );
-  assert.equal(await search(makeScorer(meanAbsoluteError, { greaterIsBetter: false })), []);
-  assert.match(String(await search(makeScorer(meanAbsoluteError))), 'is a loss');
-});
-
 test('a custom metric gets the weights, and a result that is no number never wins', async () => {
   const [y, sampleWeight] = [X.map(([a]) => a!), X.map((_, row) => 1 + (row % 3))];
   const model = new Ridge(options);

@@ -16,7 +16,6 @@ import { camelCase, resolveOptions } from '../../../src/models/core/options/opti
 import { packageFolder } from '../../helpers/command.ts';
 import { formatFlag, listValues, listWords } from '../../helpers/option-values.ts';
 import { models } from '../../helpers/registry.ts';
-import { captureWarnings } from '../../helpers/warnings.ts';
 
 /** Names that the command line and `train` read as in the releases before 1.0, and the standard classes do not. */
 const releasedMeanings = ['neighbours weights'];
@@ -103,7 +102,7 @@ test('a class and train() fit the same model with aliases', async () => {
   }
 });
 
-test('an alias that cannot be used is an error in a class, and a warning in train()', async () => {
+test('an alias that cannot be used is an error in a class and in train()', async () => {
   for (const [options, message] of [
     [{ eta: 0.5, learningRate: 0.1 }, /learningRate and eta set the same option/],
     [{ eta: 7 }, /at most 1/],
@@ -111,10 +110,8 @@ test('an alias that cannot be used is an error in a class, and a warning in trai
     [{ alpha: 2 }, /regAlpha/],
   ]) {
     assert.throws(() => new library.XGBRegressor(options), message);
-    const warnings = await captureWarnings(() =>
-      createLibraryJob({ model: 'boosting', data: 'a', options }),
-    );
-    assert.match(warnings.join(), message);
+    const job = createLibraryJob({ model: 'boosting', data: 'a', options });
+    assert.match(await job.then(() => 'accepted', String), message);
   }
 });
 

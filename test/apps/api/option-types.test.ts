@@ -7,7 +7,6 @@ import * as assert from 'uvu/assert';
 import * as P from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { all } from '../../helpers/long.ts';
-import { captureWarnings } from '../../helpers/warnings.ts';
 
 test.before(() => void process.removeAllListeners('warning'));
 test.after(P.close);
@@ -56,11 +55,7 @@ const calls = {
   ),
   ...forExports(/^make(?!Pipeline|Scorer)/, (call, options) => call(options)),
   ...forExports(/^\w*(Fold|(Shuffle|Series)Split)$/, (Type, options) =>
-    new Type(options).split(
-      X,
-      y,
-      X.map(([age]) => age),
-    ),
+    new Type(options).split(X, y, Type.name.includes('Group') ? X.map(([age]) => age) : undefined),
   ),
   ...forExports(/Scaler$|^PolynomialFeatures$|^DummyClassifier$/, (Type, options) =>
     new Type(options).fit(X, y),
@@ -68,20 +63,16 @@ const calls = {
 };
 
 /** Any value of these is valid, or has no effect on the calls above. */
-const unchecked = ['verbose', 'constant', 'table'];
+const unchecked = ['verbose', 'constant'];
 
-/** The warnings of a call, and its error. */
+/** The error of a call. */
 async function listMessages(call, options) {
-  const errors = [];
-  const warnings = await captureWarnings(async () => {
-    try {
-      await call(options);
-    } catch (error) {
-      errors.push(error);
-    }
-  });
-  const isCrash = errors.some(({ code }) => !/^ERR_(CONFIG|DATA|LIMIT)$/.test(code));
-  return { isCrash, text: [...errors.map(({ message }) => message), ...warnings].join('\n') };
+  try {
+    await call(options);
+    return { isCrash: false, text: '' };
+  } catch ({ code, message }) {
+    return { isCrash: !/^ERR_(CONFIG|DATA|LIMIT)$/.test(code), text: message };
+  }
 }
 
 for (const [index, [name, call]] of Object.entries(calls).entries()) {
@@ -98,7 +89,6 @@ for (const [index, [name, call]] of Object.entries(calls).entries()) {
         );
         for (const key of listed.replaceAll('table.', '').split(', ')) {
           if (unchecked.includes(key)) continue;
-          // Each warning is given once, so each call has a word of its own.
           const values = [`word${index}`, { index }, null, ...(all ? [2, true, [0], [null]] : [])];
           const results = [];
           for (const value of values) {
@@ -115,12 +105,13 @@ for (const [index, [name, call]] of Object.entries(calls).entries()) {
     }));
 }
 
-test('a string in place of a list is an error, and a wrong choice a warning', async () => {
+test('a string in place of a list is an error, as is a wrong choice', async () => {
   const { text } = await listMessages(calls.table, { drop: 'age' });
   assert.is(text, "table.drop must be a list of column names, got 'age'");
-  assert.equal(await captureWarnings(() => calls.table({ missing: 'median' })), [
+  assert.is(
+    (await listMessages(calls.table, { missing: 'median' })).text,
     "table.missing of DecisionTreeClassifier must be 'mean' or 'category' or 'drop' or 'error', got 'median'",
-  ]);
+  );
 });
 
 test("readTable takes Python's names of encodings, as train does", () =>

@@ -1,16 +1,7 @@
 // Names of options in a program: unknown ones raise a warning, and messages spell options as the program does.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import {
-  close,
-  gridSearch,
-  Lasso,
-  Lda,
-  Logistic,
-  RandomForest,
-  Svm,
-  train,
-} from '../../../src/index.ts';
+import { close, Lasso, Lda, Logistic, RandomForest, Svm, train } from '../../../src/index.ts';
 import { formatForLibrary } from '../../../src/apps/api/options/option-names.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
@@ -20,40 +11,22 @@ const X = Array.from({ length: 30 }, (_, i) => [i % 7, i % 4]);
 const y = X.map(([a = 0]) => (a > 3 ? 'high' : 'low'));
 const odd = (options: object) => options as { readonly threads?: number };
 
-test('an unknown option warns once and suggests the closest name', async () => {
-  const warnings = await captureWarnings(async () => {
-    const forest = new RandomForest(odd({ n_estimators: 3, n_jobs: 1, min_leaf: 2 }));
-    await new RandomForest(odd({ n_estimators: 3, threads: 1, trees: 2 })).fit(X, y);
-    forest.clone();
-    await gridSearch(
-      new RandomForest({ threads: 1, trees: 2 }),
-      { max_depth: [1, 2] } as object,
-      X,
-      y,
-      {
-        folds: 2,
-      },
+test('an unknown option is refused, with the closest name', () => {
+  const calls = [
+    [RandomForest, 'n_estimators', 'did you mean nEstimators?'],
+    [RandomForest, 'n_jobs', 'did you mean nJobs?'],
+    [RandomForest, 'min_leaf', 'did you mean minSamplesLeaf?'],
+    [Logistic, 'c', 'did you mean C?'],
+    [Logistic, 'lamda', 'did you mean lambda?'],
+    [Logistic, 'constructor', 'it has'],
+  ] as const;
+  for (const [Type, name, hint] of calls) {
+    const expected = `${Type.name} has no option ${name}: ${hint}`;
+    assert.throws(
+      () => new Type(odd({ [name]: 1, unset: undefined })),
+      (error: Error) => error.message.startsWith(expected) && !error.message.includes('unset'),
     );
-    void new Logistic(odd({ c: 1, lamda: 1, alpha: undefined }));
-    void new Logistic(odd({ constructor: 1 }));
-  });
-  const [first = ''] = warnings;
-  assert.match(
-    first,
-    /^random-forest has no option n_estimators, which is ignored: did you mean nEstimators\?$/,
-  );
-  const pairs = warnings.map((text) =>
-    /option (\S+?),.*(?:mean (\w+)|: it has)/.exec(text)?.slice(1),
-  );
-  assert.equal(pairs, [
-    ['n_estimators', 'nEstimators'],
-    ['n_jobs', 'nJobs'],
-    ['min_leaf', 'minSamplesLeaf'],
-    ['max_depth', 'maxDepth'],
-    ['c', 'C'],
-    ['lamda', 'lambda'],
-    ['constructor', undefined],
-  ]);
+  }
 });
 
 test('known options raise no warning', async () => {

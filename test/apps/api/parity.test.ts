@@ -311,12 +311,12 @@ const libraryOnly = {
   onEvent: '--json',
 };
 
-/** The keys that `train` accepts at a path, from its warning about an unknown one. */
+/** The keys that `train` accepts at a path, from its error about an unknown one. */
 async function listKeys(path?: string): Promise<readonly string[]> {
   const unknown = { qqqqqqqq: 1 };
   const options = { model: 'mlr', data: 'a', ...(path ? { [path]: unknown } : unknown) };
-  const [warning] = await captureWarnings(() => resolveTrainOptions(options));
-  const keys = /it has (.*)/.exec(warning!)![1]!.split(', ');
+  const error = await Promise.resolve(options).then(resolveTrainOptions).catch(String);
+  const keys = /it has (.*)/.exec(error as string)![1]!.split(', ');
   return path === 'search' ? keys.map((key) => `search.${key}`) : keys;
 }
 

@@ -115,13 +115,16 @@ test('columns are copied also from an object without a prototype', async () => {
   assert.is(Math.round((await pending).predictOne({ x: 9 })), 9);
 });
 
-test("train's search takes scikit-learn's metric names, and only warns about those that it lacks", async () => {
+test("train's search takes scikit-learn's metric names, and refuses those that it lacks", async () => {
   const data = `${packageFolder}/examples/data/customers.csv`;
-  const expected = { roc_auc: 'auc', neg_log_loss: 'logLoss', f1: 'accuracy' };
+  const expected = { roc_auc: 'auc', neg_log_loss: 'logLoss' };
   for (const [scoring, by] of Object.entries(expected)) {
     const search = { space: { lambda: [0.1, 0.001] }, folds: 2, scoring };
     assert.is((await train({ ...one, model: 'logistic', data, search })).search?.by, by);
   }
+  const search = { space: { lambda: [0.1] }, scoring: 'f1' };
+  const refused = train({ ...one, model: 'logistic', data, search });
+  assert.match(await refused.then(() => 'accepted', String), 'must be a metric of score');
 });
 
 test('predict with copy: false reads the array itself', async () => {

@@ -38,7 +38,10 @@ test('random search uses the folds of crossValidate on any threads, and keeps in
   assert.equal(two.cvResults, one.cvResults);
   assert.is(one.bestScore, Math.min(...one.cvResults.map(({ metrics }) => metrics['logLoss']!)));
   const last = one.cvResults.at(-1)!;
-  assert.equal(last.folds, await crossValidate(trees.clone(last.params), rows, 'sick', options));
+  assert.equal(
+    last.folds,
+    await crossValidate(trees.clone(last.params), rows, 'sick', { folds: 3 }),
+  );
   assert.equal(one.bestEstimator.params, { trees: 5, earlyStopping: 'no', ...one.bestParams });
 });
 

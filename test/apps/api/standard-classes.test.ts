@@ -218,11 +218,10 @@ test('an estimator that is given hosts points to train', async () => {
     await new library.XGBRegressor().fit(X, z, options).then(() => 'accepted', String),
     advice,
   );
-  // Released classes have always ignored unknown options.
-  assert.match(String(await captureWarnings(() => new Lasso(options))), advice);
+  assert.throws(() => new Lasso(options), advice);
 });
 
-test('GridSearchCV rejects a misspelled key of a released class, and gridSearch only warns', async () => {
+test('a search rejects a misspelled key of its grid', async () => {
   const lasso = new Lasso({ ...one, alpha: 0.1 });
   const searches = [
     new library.GridSearchCV(lasso, { alpah: [1, 2] } as never),
@@ -234,8 +233,7 @@ test('GridSearchCV rejects a misspelled key of a released class, and gridSearch 
     const outcome = await search.fit(X, z).then(() => 'accepted', String);
     assert.match(outcome, 'has no option alpah: did you mean alpha?');
   }
-  const { cvResults } = await gridSearch(lasso, { alpah: [1, 2] } as never, X, z, { cv: 2 });
-  assert.is(cvResults.length, 2);
+  await assertRejects(() => gridSearch(lasso, { alpah: [1, 2] } as never, X, z), 'alpah');
 });
 
 test('makePipeline chains several transformers, and can be saved and loaded', () =>

@@ -1,19 +1,20 @@
-// Every released function and method warns about an option that it does not know, and still does its work.
-import { writeFileSync } from 'node:fs';
+// Every exported function, class and method refuses an option that it does not know, and options that are no object.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
 import * as library from '../../../src/index.ts';
+import { open } from '../../../src/models/anywhere/index.ts';
+import { listAsyncCalls } from '../../helpers/async-calls.ts';
 import { withFolder } from '../../helpers/command.ts';
+import { assertRefused } from '../../helpers/refused-calls.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
 
-const { Autoencoder, Boosting, Dml, Kmeans, Lasso, Lda, Logistic, Mf, Pca, train } = library;
+const { Boosting, Kmeans, Lasso, Logistic, train } = library;
 const one = { threads: 1 };
 const X = Array.from({ length: 60 }, (_, i) => [i % 7, i % 4]);
 const y = X.map(([a = 0]) => Number(a > 3));
-const texts = ['rivers boats water', 'money banks trade', 'rivers water', 'money trade'];
-const ratings = X.map(([user = 0, item = 0]) => ({ user, item, rating: user + item }));
 const program = library.defineSamples({
   labels: 'number',
   passes: 1,
@@ -21,16 +22,6 @@ const program = library.defineSamples({
   push: () => undefined,
   predict: () => 1,
 });
-
-let count = 0;
-/** Each warning is given once, so each call gets a key of its own. */
-async function assertWarns(name: string, call: (options: never) => unknown, prefix = '') {
-  const key = `unheardOf${count++}`;
-  const all = await captureWarnings(() => call({ [key]: 1 } as never));
-  const warnings = all.filter((text) => !text.includes('did not converge'));
-  assert.is(warnings.length, 1, `${name}: ${warnings.join('\n')}`);
-  assert.match(warnings[0]!, `has no option ${prefix}${key},`, name);
-}
 
 const withFile = (use: (data: string, folder: string) => Promise<void>) =>
   withFolder((folder) => {
@@ -42,156 +33,283 @@ const withFile = (use: (data: string, folder: string) => Promise<void>) =>
 test.before(() => void process.removeAllListeners('warning'));
 test.after(library.close);
 
-test('every estimator constructor reports unknown options, including nested ones', async () => {
-  const classes = Object.entries(library).filter(([, value]) => findLoadSpec(value));
-  assert.ok(classes.length > 20);
-  for (const [name, Estimator] of classes as [string, typeof Pca][]) {
-    if (findLoadSpec(Estimator)!.spec.status === undefined || name.endsWith('CV')) {
-      assert.throws(() => new Estimator({ odd: 1 } as never), /has no option odd:/);
-      if (name.endsWith('CV')) continue;
-      assert.throws(
-        () => new Estimator({ table: { odd: 1 } } as never),
-        /has no option table.odd:/,
+/** What a user may pass by mistake: a misspelt key, weights, a signal and a count without their names. */
+const mistakes = [{ unheardOf: 1 }, [1, 2], new AbortController().signal, true];
+
+/** A line for each mistake that a call does not refuse with ERR_CONFIG. */
+async function listAccepted(name: string, call: (options: never) => unknown, values = mistakes) {
+  const faults: string[] = [];
+  for (const value of values) {
+    const error = await Promise.resolve()
+      .then(() => call(value as never))
+      .then(
+        () => ({ code: 'accepted', message: '' }),
+        (thrown) => thrown,
       );
-      continue;
-    }
-    await assertWarns(name, (options) => new Estimator(options));
-    await assertWarns(name, (table) => new Estimator({ table }), 'table.');
+    const isNamed = value !== mistakes[0] || error.message.includes('unheardOf');
+    if (error.code !== 'ERR_CONFIG' || !isNamed)
+      faults.push(`${name}, mistake ${mistakes.indexOf(value)}: ${error.code} ${error.message}`);
   }
-  await assertWarns('costs', (costs) => new Logistic({ costs }), 'costs.');
+  return faults;
+}
+
+const assertNone = (faults: readonly string[]) => assert.is(faults.length, 0, faults.join('\n'));
+
+const exported = Object.entries(library).filter(([, value]) => !('unavailable' in value));
+const bayes = new library.GaussianNB(one);
+const [classifiers, regressors] = [[['a', bayes]], [['a', new library.Ridge(one)]]];
+
+test('every class refuses them in its constructor, in clone and in setParams', async () => {
+  const listArguments = (name: string): unknown[] =>
+    /^(Voting|Stacking)/.test(name)
+      ? [name.endsWith('Classifier') ? classifiers : regressors]
+      : name.endsWith('SearchCV')
+        ? [bayes, { varSmoothing: [1] }]
+        : ({ CalibratedClassifierCV: [bayes], Pipeline: [classifiers] }[name] ?? []);
+  const faults: string[] = [];
+  for (const [name, Type] of exported.filter(([own]) => /^[A-Z]/.test(own))) {
+    // Only the library constructs these.
+    if (/(Model|Error)$/.test(name)) continue;
+    const create = (...options: unknown[]) => new Type(...listArguments(name), ...options);
+    faults.push(...(await listAccepted(name, create)));
+    for (const method of ['clone', 'setParams'].filter((own) => own in create()))
+      faults.push(...(await listAccepted(`${name}.${method}`, (own) => create()[method](own))));
+    if ('split' in create()) {
+      const split = (own: object) => create().split(X, y, own);
+      faults.push(...(await listAccepted(`${name}.split`, split, mistakes.toSpliced(1, 1))));
+    }
+    for (const key of findLoadSpec(Type) ? ['table', 'checkpoint'] : []) {
+      const fit = (own: object) => create({ [key]: own }).fit(X, y);
+      faults.push(...(await listAccepted(`${name}, ${key}`, fit)));
+    }
+  }
+  assertNone(faults);
 });
+
+test('every asynchronous function and method refuses them', () =>
+  withFolder(async (folder) => {
+    const faults: string[] = [];
+    for (const { name, isVariant, prepare } of (await listAsyncCalls(folder)).calls) {
+      if (isVariant && !name.includes('CV.fit(')) continue;
+      // The helper merges these options with others, and the second argument of a fit may be its labels.
+      const isMerged = !name.includes('.') || name.includes('radiusNeighbors');
+      const hasLabels =
+        /\.(fit\w*|partialFit|score)\((unlabelled|nested|sparse|numericRecords|texts|counts|ratings)/.test(
+          name,
+        );
+      const values = isMerged
+        ? mistakes.slice(0, 1)
+        : hasLabels
+          ? mistakes.toSpliced(1, 1)
+          : mistakes;
+      faults.push(...(await listAccepted(name, await prepare(200), values)));
+    }
+    assertNone(faults);
+  }));
+
+test('every other function refuses them', () =>
+  withFile(async (data, folder) => {
+    const tree = await new library.DecisionTreeClassifier(one).fit(X, y);
+    const table = await new library.GaussianNB(one).fit(await library.readTable(data), 'y');
+    const space = { varSmoothing: [1] };
+    await tree.save(join(folder, 'tree'));
+    const argumentsByName: readonly (readonly [RegExp, unknown[]])[] = [
+      [/^(grid|random|halving)Search$/, [bayes, space, X, y]],
+      [/^(crossVal|learningCurve|validationCurve)/, [bayes, X, y]],
+      [/^permutationImportance$/, [tree, X, y]],
+      [/^partialDependence$/, [tree, X, 0]],
+      [/^(exportText|toBytes|clone)$/, [tree]],
+      [/^jsonSchemaOf$/, [table]],
+      [/^(outOfRangeFeatures|unusualCells)$/, [table, { a: 1, w: 1, shop: 'g1', b: 1 }]],
+      [/^load$/, [join(folder, 'tree'), library.DecisionTreeClassifier]],
+      [/^convert$/, [join(folder, 'tree'), join(folder, 'tree.onnx')]],
+      [/^read(Table|Csv)$/, [data]],
+      [/^run$/, [program]],
+      [/^pipeline$/, [new library.PCA(), bayes]],
+      [/^(trainTestSplit|silhouetteScore|calinskiHarabaszScore|daviesBouldinScore)$/, [X, y]],
+      [/^(make|train$)/, []],
+      [/^(meanPoissonDeviance|auc)$/, [y.toSorted(), y.map(Math.exp)]],
+      [/./, [y, y]],
+    ];
+    // Parts of custom algorithms take definitions, makePipeline steps, and makeScorer the metric's options. close is a listener.
+    const withoutOptions =
+      /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|exitCodeOf|close|makePipeline|makeScorer)/;
+    const faults: string[] = [];
+    for (const [name, call] of exported.filter(([own]) => !withoutOptions.test(own))) {
+      const [, args] = argumentsByName.find(([names]) => names.test(name))!;
+      const add = (own: object) =>
+        name === 'fbetaScore' && own === mistakes[0] ? { ...own, beta: 2 } : own;
+      faults.push(...(await listAccepted(name, (own) => call(...args, add(own)))));
+    }
+    assertNone(faults);
+  }));
 
 /** The names of an object's methods, its own and those of its class. */
 const listMethods = (model: object) =>
   [model, Object.getPrototypeOf(model) as object]
+    .filter((owner) => owner !== Object.prototype)
     .flatMap((owner) => Object.entries(Object.getOwnPropertyDescriptors(owner)))
     .flatMap(([name, { value }]) => (typeof value === 'function' ? [name] : []));
 
-const coin = library.defineSamples({
-  passes: 1,
-  tables: () => [{ name: 'w', rows: 1, columns: 1 }],
-  push: () => undefined,
-  probabilities: true,
-  predict: () => [0.5, 0.5],
+test('every method for one row refuses them, also in perpetuum/anywhere, and suits map', () =>
+  withFolder(async (folder) => {
+    const two = { ...one, nComponents: 2 };
+    const estimators = [
+      bayes,
+      new library.Ridge({ ...one, interval: 80 }),
+      new library.DummyClassifier(),
+      library.makePipeline(new library.StandardScaler(), bayes),
+    ];
+    const unlabelled = [
+      new library.KMeans({ ...one, nClusters: 2 }),
+      new library.GaussianMixture(two),
+      new library.IsolationForest({ ...one, nEstimators: 2 }),
+      new library.NearestNeighbors(one),
+      new library.PCA(two),
+      new library.UMAP({ ...two, nEpochs: 1, nNeighbors: 3 }),
+      new library.StandardScaler(),
+      new library.PolynomialFeatures(),
+    ];
+    const models: object[] = [await bayes.fitTargets(X, { y, z: y })];
+    for (const estimator of estimators) models.push(await estimator.fit(X, y));
+    for (const estimator of unlabelled) models.push(await estimator.fit(X));
+    models.push(
+      await new library.Ridge(one).fit(X, X),
+      await library.run(program, { data: X, target: y }),
+    );
+    const calls = models.flatMap((model) =>
+      listMethods(model).flatMap((name) => (name.endsWith('One') ? [[model, name] as const] : [])),
+    );
+    for (const model of models.slice(0, 3)) {
+      await model.save(folder);
+      const card = JSON.parse(readFileSync(join(folder, 'model.json'), 'utf8'));
+      const anywhere = open(card, readFileSync(join(folder, 'weights.safetensors')));
+      calls.push(...listMethods(anywhere).map((name) => [anywhere, name] as const));
+    }
+    const faults: string[] = [];
+    for (const [model, name] of calls) {
+      const call = model[name].bind(model);
+      try {
+        await call(X[0]);
+      } catch {
+        // The model has this method only to refuse it.
+        continue;
+      }
+      // A number is the option of a neighbour query.
+      if (!/neighbors/i.test(name)) await Promise.all(X.slice(0, 2).map(call));
+      faults.push(
+        ...(await listAccepted(`${model.constructor.name}.${name}`, (own) => call(X[0], own))),
+      );
+    }
+    assertNone(faults);
+  }));
+
+test('unsupervised estimators take labels in their second place, and ignore them', async () => {
+  const small = { ...one, maxIter: 1 };
+  const estimators = [
+    new library.MiniBatchKMeans({ ...small, nClusters: 2 }),
+    new library.GaussianMixture(small),
+    new library.IsolationForest({ ...one, nEstimators: 2 }),
+    new library.DBSCAN(one),
+    new library.HDBSCAN(one),
+    new library.PCA(one),
+    new library.UMAP({ ...one, nEpochs: 1, nNeighbors: 3 }),
+    new library.Autoencoder({ ...small, hiddenLayerSizes: [2] }),
+    new library.LatentDirichletAllocation({ ...small, nComponents: 2 }),
+    new library.StandardScaler(),
+    new library.PolynomialFeatures(),
+  ];
+  await new library.NearestNeighbors(one).partialFit(X, y);
+  for (const estimator of estimators) {
+    for (const name of ['fitTransform', 'fitPredict'])
+      if (Object.hasOwn(estimator, name)) await estimator[name](X, y);
+    await (await estimator.fit(X, y)).score?.(X, y);
+  }
 });
 
-/** Methods that only look something up. */
-const lookups = [
-  'constructor',
-  'getParams',
-  'evalsResult',
-  'weightOf',
-  'rowOf',
-  'tensor',
-  'of',
-  'getFeatureNamesOut',
-  'getCovariance',
-  'getPrecision',
-];
-
-test('fit and all fitted-model methods report unknown options', () =>
-  withFolder(async (folder) => {
-    const lasso = new Lasso({ ...one, lambda: 0.01 });
-    const fits: readonly (readonly [owner: object, method: string, ...data: unknown[]])[] = [
-      [new Logistic(one), 'fit', X, y],
-      [lasso.clone({ interval: 80 }), 'fit', X, y],
-      [lasso, 'fitTargets', X, { y, z: y }],
-      [new Kmeans({ ...one, clusters: 2 }), 'fit', X],
-      [new Pca(one), 'fit', X, undefined],
-      [new Autoencoder({ ...one, layers: '2', passes: 1 }), 'fit', X],
-      [new Lda({ ...one, topics: 2, passes: 2 }), 'fit', texts],
-      [new Mf({ ...one, rank: 2, passes: 2 }), 'fit', ratings],
-      [library.pipeline(new Dml({ ...one, passes: 2 }), new Logistic(one)), 'fit', X, y],
-      [
-        {
-          run: (data: never, target: never, options: object) =>
-            library.run(program, { data, target, ...options }),
-        },
-        'run',
-        X,
-        y,
-      ],
-    ];
-    const invoke = (owner: object, name: string, args: readonly unknown[]) =>
-      (owner as Record<string, (...args: unknown[]) => Promise<object>>)[name]!(...args);
-    for (const [index, [owner, fit, ...data]] of fits.entries()) {
-      let model = {};
-      await assertWarns(`${index} ${fit}`, async (options) => {
-        model = await invoke(owner, fit, [...data, options]);
-      });
-      const argumentsByMethod: Readonly<Record<string, readonly unknown[]>> = {
-        score: data,
-        report: data,
-        save: [join(folder, `${index}`)],
-        clone: [],
-        truncate: [1],
-        recommend: [1],
-        recommendAll: [],
-        similarItems: [1],
-        ...(data[0] === ratings && { predictOne: [ratings[0]] }),
-      };
-      for (const name of listMethods(model).filter((method) => !lookups.includes(method))) {
-        // The options of a pipeline must have the prefix of a part, and this one ends in a classifier.
-        if (/^(clone|transform)$/.test(name) && model instanceof library.PipelineModel) continue;
-        // A regressor has these only to refuse them.
-        if (model instanceof library.RegressionModel && /Proba|decision/.test(name)) continue;
-        // The program is a regressor, so a classifier stands in for it.
-        const isRegressor = fit === 'run' && name.startsWith('predictProba');
-        let target = isRegressor ? await library.run(coin, { data: X, target: y }) : model;
-        if (fit === 'run' && name === 'recommend') {
-          const scores = library.defineRatings({ tables: () => [], push() {}, predict: () => 1 });
-          target = await library.run(scores, { data: ratings });
-        }
-        // Only trees have leaves.
-        if (name === 'apply') target = await new library.DecisionTreeRegressor(one).fit(X, y);
-        if (/^(staged|truncate)/.test(name))
-          target = await new library.GradientBoostingClassifier({ ...one, nEstimators: 2 }).fit(
-            X,
-            y,
-          );
-        // Only a PCA has a density.
-        if (name === 'scoreSamples' && !(owner instanceof Pca)) continue;
-        const args = argumentsByMethod[name] ?? [/(One|Of)$/.test(name) ? X[0] : data[0]];
-        await assertWarns(`${index} ${name}`, (options) =>
-          invoke(target, name, [...args, options]),
-        );
-      }
-    }
-  }));
-
-test('train, load, convert, explain and pipeline report unknown options', () =>
+test('nested options of train and explain are checked too', () =>
   withFile(async (data, folder) => {
-    const out = join(folder, 'model');
-    const request = { ...one, model: 'logistic', data, label: 'y', out };
-    await assertWarns('train', (options: object) => train({ ...request, ...options }));
-    await assertWarns('options', (options) => train({ ...request, options }));
-    const nested = {
-      table: {},
-      texts: {},
-      ratings: {},
-      imageSize: { width: 2, height: 2 },
-      checkpoint: { directory: join(folder, 'state') },
-      costs: { falseNegative: 2, falsePositive: 1 },
-      search: { space: { lambda: [1, 2] }, folds: 2 },
+    const request = { ...one, model: 'logistic', data, label: 'y' };
+    const nested = [
+      'options',
+      'table',
+      'texts',
+      'ratings',
+      'imageSize',
+      'checkpoint',
+      'costs',
+      'search',
+    ];
+    const model = await bayes.fit(X, y);
+    const calls = {
+      ...Object.fromEntries(nested.map((key) => [key, (own) => train({ ...request, [key]: own })])),
+      range: (C) => train({ ...request, search: { space: { C: Array.isArray(C) ? 1 : C } } }),
+      page: (page) =>
+        model.explain(X, {
+          page: page === mistakes[0] ? { file: join(folder, 'a.html'), ...page } : page,
+        }),
     };
-    for (const [name, valid] of Object.entries(nested)) {
-      const call = (options: object) => train({ ...request, [name]: { ...valid, ...options } });
-      await assertWarns(name, call, name === 'search' ? '' : `${name}.`);
-    }
-    const calls = [
-      [library.load, out],
-      [library.load, out, Logistic],
-      [library.convert, out, `${out}.onnx`],
-      [library.pipeline, new Pca(), new Logistic()],
-    ] as const;
-    for (const [call, ...args] of calls) {
-      await assertWarns(call.name, (options) => Reflect.apply(call, undefined, [...args, options]));
-    }
-    const model = await library.load(out);
-    const explain = (options: object) =>
-      model.explain(undefined, { page: { file: `${out}.html`, ...options } });
-    await assertWarns('page', explain, 'page.');
+    const faults: string[] = [];
+    for (const [name, call] of Object.entries(calls))
+      faults.push(...(await listAccepted(name, call)));
+    assertNone(faults);
   }));
+
+test('the message suggests the option that was meant', async () => {
+  const calls = {
+    'did you mean alpha?': () => new Lasso({ alhpa: 1 }),
+    'did you mean maxDepth?': () => new library.RandomForestRegressor({ max_depth: 1 }),
+    'did you mean sampleWeight?': () => library.meanSquaredError(y, y, { sample_weight: y }),
+    'did you mean { sampleWeight }?': () => library.meanSquaredError(y, y, y),
+    'did you mean greaterIsBetter?': () =>
+      library.makeScorer(() => 0, { greater_is_better: false }),
+    'must be true or false': () => library.trainTestSplit(X, { shuffle: 'false' }),
+  };
+  for (const [text, call] of Object.entries(calls)) await assertRefused(call, text);
+});
+
+test('an option with two values under two names is refused', () =>
+  withFile(async (data) => {
+    const request = { ...one, model: 'random-forest', data, label: 'y' };
+    const calls = [
+      () => new Lasso({ lambda: 1, alpha: 2 }),
+      () => new Boosting({ trees: 2, nEstimators: 3 }),
+      () => new Boosting({ passes: 2, epochs: 3 }),
+      () => new library.Ridge({ table: { joinCase: true, ignoreCase: false } }),
+      () => new library.VotingClassifier(classifiers, { threads: 1, nJobs: 2 }),
+      () => library.f1Score(y, y, { positive: 0, posLabel: 1 }),
+      () => library.crossValidate(bayes, X, y, { folds: 2, cv: 3 }),
+      () => library.gridSearch(bayes, { varSmoothing: [1] }, X, y, { threads: 1, nJobs: 2 }),
+      () => library.run(program, { data: X, target: y, epochs: 1, maxIter: 2 }),
+      () => new Boosting(one).fit(X, y, { validation: { X, y }, evalSet: [[X, y]] }),
+      () => train({ ...request, target: 'b' }),
+      () => train({ ...request, seed: 1, randomState: 2 }),
+      () => train({ ...request, options: { trees: 2, nEstimators: 3 } }),
+      () => train({ ...request, options: { 'max-depth': 2, maxDepth: 3 } }),
+      () => train({ ...request, sampleWeight: 'w', options: { sampleWeight: 'a' } }),
+    ];
+    for (const call of calls) await assertRefused(call, 'which set the same option');
+    assert.is(new Lasso({ lambda: 1, alpha: 1 }).params.alpha, 1);
+  }));
+
+test('an argument that would be ignored is refused', async () => {
+  const { crossValidate, KFold, trainTestSplit } = library;
+  const calls = {
+    'takes no validation set': () => new Logistic(one).fit(X, y, { validation: { X, y } }),
+    'must be rows': () => new Boosting(one).fit(X, y, { validation: 0.2 }),
+    'needs labels': () => new Boosting(one).fit(X, y, { validation: { X } }),
+    'gap needs': () => trainTestSplit(X, y, { gap: 2 }),
+    'complement testSize': () => trainTestSplit(X, y, { testSize: 0.2, trainSize: 0.5 }),
+    'need a number as cv': () => crossValidate(bayes, X, y, { cv: new KFold(), time: y }),
+    'cv must be': () => crossValidate(bayes, X, y, { cv: { nSplits: 3 } }),
+    'has no metric': () => crossValidate(bayes, X, y, { cv: 2, scoring: ['acuracy'] }),
+    'KFold takes no groups': () => crossValidate(bayes, X, y, { cv: new KFold(), groups: y }),
+    'use GroupKFold': () => new KFold().split(X, y, y),
+    'use makePipeline': () => library.pipeline(new library.PCA(), new library.PCA(), bayes),
+    'use train': () => library.run(program, { data: X, target: y, checkpoint: 'state' }),
+  };
+  for (const [text, call] of Object.entries(calls)) await assertRefused(call, text);
+});
 
 test("train: scikit-learn's option names give the same results as their aliases", () =>
   withFile(async (data) => {
@@ -222,31 +340,7 @@ test("train: scikit-learn's option names give the same results as their aliases"
       );
     });
     assert.equal(warnings, []);
-    const unusable = {
-      label: 'y',
-      target: 'b',
-      groups: y,
-      cv: {},
-      method: 'newton',
-      sampleWeight: y,
-      options: { trees: 3 },
-    };
-    assert.is((await captureWarnings(() => summarize(unusable as never))).length, 5);
   }));
-
-test('fit: a third argument that cannot be used is ignored', async () => {
-  const fit = async (third: unknown) => (await new Logistic(one).fit(X, y, third as never)).weights;
-  const expected = await fit(undefined);
-  for (const third of [null, 5, 'fast', { sampleWeight: null }])
-    assert.equal(await fit(third), expected);
-  for (const third of [y, { threads: 1 }, { validation: { X, y } }, { validation: [X, y] }]) {
-    const warnings = await captureWarnings(async () => assert.equal(await fit(third), expected));
-    assert.is(warnings.length, 1);
-  }
-  const trees = new Boosting({ ...one, trees: 2 });
-  const [warning = ''] = await captureWarnings(() => trees.fit(X, y, { validation: 0.2 as never }));
-  assert.match(warning, 'fit ignores validation');
-});
 
 test('sampleWeight: unsupervised and multi-output fits use it', async () => {
   const options = { sampleWeight: y.map((label) => (label === 1 ? 9 : 1)) };
@@ -260,32 +354,6 @@ test('sampleWeight: unsupervised and multi-output fits use it', async () => {
     both.of('z').intercept,
   ];
   for (const found of means) assert.ok(Math.abs(found - mean) < 1e-5, `${found}, not ${mean}`);
-});
-
-test('splits, searches and metrics report unknown options; every export is covered', async () => {
-  const [model, space] = [new Logistic(one), { lambda: [1] }];
-  const elsewhere = /^(train|readTable|load|convert|run|pipeline|makePipeline|crossValScore)$/;
-  // These reject unknown options, pass them on, or have none.
-  const unreleased =
-    /^(clone|permutationImportance|partialDependence|(learning|validation)Curve|make\w+|exportText|toBytes|readCsv|auc|(silhouette|calinskiHarabasz|daviesBouldin|adjustedRand|normalizedMutualInfo|vMeasure|homogeneity|completeness)Score)$/;
-  // Parts of custom algorithms, whose arguments are definitions, and lookups.
-  const withoutOptions =
-    /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|outOfRangeFeatures|unusualCells)|Of$/;
-  for (const [name, call] of Object.entries(library)) {
-    if ('unavailable' in call) continue;
-    if (elsewhere.test(name) || unreleased.test(name) || withoutOptions.test(name)) continue;
-    const args = name.endsWith('Search')
-      ? [model, space, X, y]
-      : name.startsWith('crossVal')
-        ? [model, X, y]
-        : name === 'trainTestSplit'
-          ? [X, y]
-          : [y, name === 'meanPoissonDeviance' ? y.map(Math.exp) : y];
-    const required = name === 'fbetaScore' && { beta: 2 };
-    await assertWarns(name, (options: object) =>
-      Reflect.apply(call, undefined, [...args, { ...options, ...required }]),
-    );
-  }
 });
 
 test('run: the table option selects the columns', async () => {

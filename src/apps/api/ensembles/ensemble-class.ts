@@ -22,9 +22,14 @@ import { findRowValues, type MarginOptions } from '../inputs/row-values.ts';
 import { checkTarget } from '../inputs/rows.ts';
 import type { Target } from '../inputs/selection.ts';
 import { splitSignal } from '../options/abort-options.ts';
-import { toThreadCount } from '../options/option-values.ts';
-import { isOptionsObject, rejectUnknownOptions } from '../options/resolve-options.ts';
-import { toStoredParams } from '../options/saved-params.ts';
+import { synonyms, toThreadCount } from '../options/option-values.ts';
+import {
+  isOptionsObject,
+  rejectConflicts,
+  rejectUnknownOptions,
+  requireOptionsObject,
+} from '../options/resolve-options.ts';
+import { keepAcceptedParams, toStoredParams } from '../options/saved-params.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
 import { openEnsembleModel } from './ensemble-model.ts';
 import {
@@ -150,7 +155,8 @@ async function fitEnsemble(spec: AnySpec, fit: EnsembleFit, given: EnsembleParam
 const callKeys = { sampleWeight: true, groups: true, time: true, baseMargin: true } as const;
 
 /** The first argument is the list of members, the single estimator, or all options. */
-function readArguments({ keys, slot }: ParamSpec, [first, options]: readonly unknown[]) {
+function readArguments({ name, keys, slot }: ParamSpec, [first, options]: readonly unknown[]) {
+  requireOptionsObject(name, options, keys);
   if (isOptionsObject(first) && !isPart(first)) return { ...first, ...(options as object) };
   const key = 'estimators' in keys ? 'estimators' : slot!.name;
   return { ...(first !== undefined && { [key]: first }), ...(options as object) };
@@ -188,6 +194,7 @@ export function defineEnsemble<Params, Class>(typed: EnsembleSpec<Params>): Clas
     #configure(params: EnsembleParams): void {
       spec.check(params);
       toThresholdSpec(params as never);
+      rejectConflicts(spec.name, params, synonyms);
       this.params = params;
       estimatorInfos.set(this, {
         ...describeEstimator(spec, params),
@@ -249,5 +256,7 @@ export function restoreEnsembleEstimator(
   )?.map(([name, kind]) => [name, kind === 'drop' ? kind : restore(kind, models[next++]!)]);
   const single = slot &&
     stored[slot.name] !== undefined && { [slot.name]: restore(stored[slot.name], models.at(-1)!) };
-  return new Type({ ...stored, ...(estimators && { estimators }), ...single } as never);
+  const create = (params: object) =>
+    new Type({ ...params, ...(estimators && { estimators }), ...single } as never);
+  return create(keepAcceptedParams(stored, create));
 }

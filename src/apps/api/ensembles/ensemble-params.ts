@@ -4,7 +4,11 @@ import { configError, throwConfigError } from '../../../base/errors.ts';
 import { snapshotEstimator } from '../estimators/estimator-info.ts';
 import { isLibraryModel } from '../fitted/library-model.ts';
 import { addHiddenEntries } from '../fitted/fitted-params.ts';
-import { rejectUnknownOptions, type KeyTree } from '../options/resolve-options.ts';
+import {
+  requireOptionsObject,
+  rejectUnknownOptions,
+  type KeyTree,
+} from '../options/resolve-options.ts';
 import { isFrozen, type Part, type SharedParams } from './training.ts';
 
 type NamedPart = readonly [name: string, part: Part | 'drop'];
@@ -82,6 +86,7 @@ export function applyChanges(
   changes: Readonly<Record<string, unknown>>,
 ): EnsembleParams {
   const { name, keys, slot } = spec;
+  requireOptionsObject(name, changes, keys);
   const list = changes['estimators'] ?? params.estimators;
   if ('estimators' in keys) checkMembers(spec, list);
   const members = 'estimators' in keys ? (list as readonly NamedPart[]) : [];

@@ -45,7 +45,7 @@ export async function loadEnsemble(
   const model = openEnsembleModel(fitted, models, {});
   if (Own === undefined) {
     const params = readGivenParams(fitted, Auto.name, model) ?? { ensemble: true };
-    return registerEstimator(model, findLoadSpec(Auto)!.create(params));
+    return registerEstimator(model, findLoadSpec(Auto)!.restore(params));
   }
   return given
     ? registerEstimator(model, restoreEnsembleEstimator(Own, given.params, models))

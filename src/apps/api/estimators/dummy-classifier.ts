@@ -23,10 +23,10 @@ import { refuseBaseMargin } from '../inputs/base-margins.ts';
 import { checkTarget, type AnyData } from '../inputs/rows.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
-import { rejectUnknownOptions } from '../options/resolve-options.ts';
+import { declareNoOptions, rejectUnknownOptions } from '../options/resolve-options.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
 import { definePlainEstimator } from './plain-estimator.ts';
-import type { AbortOptions } from '../options/abort-options.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { captureLabels, captureRowOptions } from '../inputs/capture-input.ts';
@@ -216,6 +216,9 @@ export class DummyClassifierModel {
     return [];
   }
 }
+
+declareAbortable(DummyClassifierModel, ['predict', 'predictProba', 'predictLogProba']);
+declareNoOptions(DummyClassifierModel, ['predictOne', 'predictProbaOne']);
 
 export interface DummyClassifierModel extends FittedModel {}
 addFittedMembers(DummyClassifierModel);

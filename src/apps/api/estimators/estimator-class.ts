@@ -7,12 +7,18 @@ import { createParamRules, type ClassSpec, type ModelSpec } from '../options/est
 import { registerEstimator } from '../fitted/fitted-params.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import {
+  dropLabels,
   checkExtraArguments,
+  dropMapArguments,
+  listCallAliases,
+  renameOptions,
+  requireOptionsObject,
+  toKeyTree,
   rejectUnknownOptions,
   copyOptions,
   type KeyTree,
 } from '../options/resolve-options.ts';
-import { transientOptions } from '../options/saved-params.ts';
+import { keepAcceptedParams, transientOptions } from '../options/saved-params.ts';
 import type { Batches } from './partial-fit.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import { findAdvice } from '../options/option-advice.ts';
@@ -52,6 +58,8 @@ export type ClassLoadSpec = LoadSpec & {
   readonly of: string;
   readonly spec: ClassSpec;
   readonly create: (params: object) => BaseEstimator<object>;
+  /** Creates the estimator of a loaded model. `effective`: the result of `restoreParams`. */
+  readonly restore: (params: object, effective?: object) => BaseEstimator<object>;
   /** All options of a saved model, with defaults and tuned values, as this class takes them. */
   readonly restoreParams: (fitted: Fitted) => object;
   /** The names of all options that the class accepts. */
@@ -73,7 +81,7 @@ const listLastingParams = (params: FitOptions, fitted: object) => ({
 /** Its `length` must count all its parameters, so none may have a default value. */
 type FitMethod = (...data: never[]) => Promise<object>;
 
-/** Checks the options of a call: a class that rejects unknown options does so in its methods, too. */
+/** Checks the options of a call. @throws ERR_CONFIG */
 export type CallCheck = (options: unknown, keys: KeyTree) => void;
 
 type Implementation = LoadSpec & {
@@ -109,8 +117,9 @@ function describeEstimator(
 const createCallCheck =
   ({ name: className, status }: ClassSpec, isParam: (name: string) => boolean): CallCheck =>
   (options, keys) => {
-    if (status !== undefined) return;
-    rejectUnknownOptions(`${className}.fit`, options, keys, (name) =>
+    const caller = `${className}.fit`;
+    const renamed = status ? renameOptions(caller, options, listCallAliases(keys)) : options;
+    rejectUnknownOptions(caller, renamed, keys, (name) =>
       isParam(name) ? 'pass it to the constructor' : findAdvice(name, []),
     );
   };
@@ -129,9 +138,9 @@ function createMethods(options: object, { bind, check, register }: MethodContext
       const [data, signal] = splitSignal(args, own);
       const fit =
         signal === own ? usual : bind(copyOptions(options, { ...options, signal }))[name]!;
-      const extra = data.slice(fit.length);
-      for (const argument of extra) check(argument, {});
-      checkExtraArguments(name, extra);
+      const [next, ...others] = dropMapArguments(data.slice(fit.length));
+      for (const argument of [fit.length === 1 ? dropLabels(next) : next, ...others])
+        check(argument, {});
       return register(await withCallerStack(() => fit(...data)));
     };
     return [name, method] as const;
@@ -156,6 +165,8 @@ export function createEstimatorClass<
       spec,
       of: spec.task === undefined ? model.name : `${model.name} ${spec.task}`,
       create: (params) => new Estimator(params),
+      restore: (params, effective) =>
+        new Estimator(keepAcceptedParams(params as never, rules.checkSaved, effective as never)),
       restoreParams: rules.restore,
       listKeys: rules.listKeys,
       derive: (other) => createEstimatorClass(model, other, implementation),
@@ -163,7 +174,8 @@ export function createEstimatorClass<
     params!: object;
     readonly #batches: Batches = { count: 0 };
 
-    constructor(params: object = {}) {
+    constructor(params: object = {}, ...extra: unknown[]) {
+      checkExtraArguments(spec.name, extra);
       this.#configure(params);
     }
 
@@ -184,10 +196,12 @@ export function createEstimatorClass<
     }
 
     clone(changes?: object): Estimator {
+      requireOptionsObject('clone', changes, toKeyTree(rules.listKeys()));
       return new Estimator(rules.merge(this.params, { ...changes }));
     }
 
     setParams(changes: object): this {
+      requireOptionsObject('setParams', changes, toKeyTree(rules.listKeys()));
       this.#configure(rules.merge(this.params, { ...changes }));
       return this;
     }

@@ -31,9 +31,8 @@ import { resolveWeightOptions } from './fit-roles.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import type { ClassSpec } from '../options/estimator-params.ts';
 import { fitAndApply } from './fit-and-apply.ts';
-import { configError } from '../../../base/errors.ts';
-import { isList } from '../../../data/cells/values.ts';
 import { isLabelMatrix } from '../inputs/labels.ts';
+import { dropLabels } from '../options/resolve-options.ts';
 
 /** The class of fitted models. */
 type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
@@ -69,11 +68,6 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
       ...(batchOptions && { partialFit }),
       async fit(X: InputData['X'], y: InputData['y'], given?: FitCallOptions) {
         checkTarget(y);
-        if (spec.status === undefined && isList(given))
-          throw configError(
-            'the third argument of fit must be options, as in { sampleWeight }',
-            'a list',
-          );
         check(given, fitCallKeys);
         const call = resolveFitOptions(given);
         if (isLabelMatrix(y))
@@ -148,12 +142,12 @@ export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOpt
     createMembers(options: FitOptions, check, batches) {
       async function fit(X: AnyData, y?: unknown, call?: WeightOptions) {
         // Labels are ignored, so the options may take their place.
-        check(call ?? y, { sampleWeight: true });
-        const roles = resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined));
+        const given = call ?? (dropLabels(y) as WeightOptions | undefined);
+        check(given, { sampleWeight: true });
+        const roles = resolveWeightOptions('fit', given);
         return new Model(await fitRows(model, options, { X, roles }, 'none'), options);
       }
-      function partialFit(X: AnyData, ...rest: unknown[]) {
-        check(rest[1] ?? rest[0], {});
+      function partialFit(X: AnyData) {
         const input = captureInput({ X }, options);
         return addBatch(batches, async (warmStart = options.warmStart, batch) => {
           const own = { ...spec.batchOptions!(options, batch), isIncremental: true, warmStart };

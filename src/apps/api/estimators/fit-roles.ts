@@ -1,4 +1,5 @@
 // Decides where a fit gets its weights, base margins, groups and times from: columns that the loader reads, or lists beside the rows.
+import { configError, throwConfigError } from '../../../base/errors.ts';
 import type { Model } from '../../../models/core/model.ts';
 import type { ModelOptions } from '../../../models/core/options/options.ts';
 import { selectRowColumns } from '../../../models/core/prepare/row-columns.ts';
@@ -46,9 +47,14 @@ export function* resolveRoles(
   const takesMargins = model.options.some(({ name }) => name === 'base-margin');
   if (!takesMargins && (dependence.offsets ?? call.baseMargin)) refuseBaseMargin(model.name);
   const takesWeights = model.weightRules !== undefined;
-  if (!takesWeights && (weights ?? call.sampleWeight) !== undefined) {
-    warnOnce(`${model.name} is fitted without the sample weights, which it does not support`);
-  }
+  if (!takesWeights && (call.sampleWeight ?? undefined) !== undefined)
+    throwConfigError(`${model.name} does not support sample weights: remove sampleWeight`);
+  // The weights of a pipeline or a cross-validation also serve its other steps, or its scores.
+  if (!takesWeights && weights !== undefined)
+    warnOnce(
+      `${model.name} is fitted without the sample weights, which it does not support`,
+      'UNUSED_OPTION',
+    );
   /** In a pipeline, the values of a column arrive without the column. */
   const pickColumn = (given: unknown, own: unknown, list: unknown) =>
     typeof given === 'string'
@@ -59,7 +65,7 @@ export function* resolveRoles(
   const query = model.groupBy?.(options);
   const group = pickColumn(call.groups, query ?? options['group'], dependence.groups ?? !query);
   if (typeof options['group'] === 'string' && (group ?? dependence.groups) === undefined) {
-    warnOnce(`${model.name} ignores the option group: the rows have no column ${options['group']}`);
+    throw configError(`group of ${model.name} must name a column of the rows`, options['group']);
   }
   return {
     values: { ...dependence, ...(takesWeights && { weights }) },

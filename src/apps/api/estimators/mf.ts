@@ -68,7 +68,7 @@ import {
   type Recommendation,
   type UserRecommendations,
 } from '../fitted/recommend-all.ts';
-import { declareNoOptions, resolveOptions, warnOnce } from '../options/resolve-options.ts';
+import { declareNoOptions, resolveOptions } from '../options/resolve-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
@@ -221,8 +221,6 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     user: AnyId | readonly ItemRating<AnyId, AnyNumber>[],
     options: RecommendOptions = {},
   ): Promise<Recommendation<Item>[]> {
-    if (typeof options === 'number')
-      warnOnce('recommend ignores a number as its options: write { top: 5 }');
     resolveOptions('recommend', options, {
       top: true,
       exclude: true,

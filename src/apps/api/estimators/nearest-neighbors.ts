@@ -22,6 +22,7 @@ import type { AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
+import { requireOptionsObject } from '../options/resolve-options.ts';
 
 /** Options of `NearestNeighbors`. */
 export type NearestNeighborsOptions = CommonOptions &
@@ -129,6 +130,8 @@ export class NearestNeighborsModel {
   }
 
   #readCount(query: NeighborsQuery | number): Request {
+    if (typeof query !== 'number')
+      requireOptionsObject('kneighbors', query, { nNeighbors: true, filter: true });
     const { nNeighbors: k = this.#facts.neighbours, ...options } =
       typeof query === 'number' ? { nNeighbors: query } : query;
     const max = Math.min(this.#facts.rows, neighbourSearch.table.nNeighbors.maximum!);

@@ -2,7 +2,12 @@
 import type { FitOptions } from './estimator.ts';
 import { withCallerStack } from '../caller-stack.ts';
 import { registerEstimator } from '../fitted/fitted-params.ts';
-import { rejectUnknownOptions, type KeyTree } from '../options/resolve-options.ts';
+import {
+  checkExtraArguments,
+  requireOptionsObject,
+  rejectUnknownOptions,
+  type KeyTree,
+} from '../options/resolve-options.ts';
 import { estimatorInfos, snapshotEstimator, type EstimatorInfo } from './estimator-info.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { unfittedPrototype } from './unfitted.ts';
@@ -32,7 +37,9 @@ export function definePlainEstimator<Instance extends { readonly params: object 
     params: Params;
     #signal: AbortSignal | undefined;
 
-    constructor(options = {} as Params) {
+    constructor(options = {} as Params, ...extra: unknown[]) {
+      requireOptionsObject(name, options, keys);
+      checkExtraArguments(name, extra);
       // Cross-validations set these in every step of a pipeline.
       const { threads: _threads, signal, ...own } = options as FitOptions;
       this.#signal = signal;
@@ -48,6 +55,7 @@ export function definePlainEstimator<Instance extends { readonly params: object 
     }
 
     clone(changes?: Params): Estimator {
+      requireOptionsObject('clone', changes, keys);
       return new Estimator({
         ...(this.#signal && { signal: this.#signal }),
         ...this.params,

@@ -1,5 +1,5 @@
 // The validation set of a fit: rows that are passed to `fit`, like XGBoost's `eval_set`, or a file.
-import { editMessage, configError } from '../../../base/errors.ts';
+import { editMessage, configError, throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
 import type { Model, Session } from '../../../models/core/model.ts';
@@ -7,7 +7,7 @@ import type { ModelOptions, OptionTable } from '../../../models/core/options/opt
 import type { FitOptions } from './estimator.ts';
 import { loadInput, type InputData } from '../inputs/input-data.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import { resolveCallOptions, warnOnce } from '../options/resolve-options.ts';
+import { resolveCallOptions, throwConflict } from '../options/resolve-options.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import {
   findMarginNames,
@@ -89,12 +89,10 @@ export function describeEvalSets(evalSet: unknown, { X, y }: InputData) {
 }
 
 export function resolveFitOptions(options: FitCallOptions | undefined): FitCallOptions {
-  if (isList(options)) {
-    warnOnce('fit ignores a list as its third argument: did you mean { sampleWeight }?');
-    return {};
-  }
   const { evalSet, verbose: _, ...others } = { ...resolveCallOptions('fit', options, fitCallKeys) };
-  return evalSet ? { ...others, validation: others.validation ?? readEvalSet(evalSet) } : others;
+  if (evalSet === undefined || evalSet === null) return others;
+  if ((others.validation ?? evalSet) !== evalSet) throwConflict('fit', 'evalSet', 'validation');
+  return { ...others, validation: readEvalSet(evalSet) };
 }
 
 /** The validation rows of a call, if it has any. `trainY`: the second argument of `fit`. */
@@ -104,10 +102,8 @@ export function readValidationRows(
 ): InputData | undefined {
   const { validation } = options;
   if (validation === undefined || validation === null) return undefined;
-  if (typeof validation !== 'object') {
-    warnOnce(`fit ignores validation: it must be rows, or { X, y }, got a ${typeof validation}`);
-    return undefined;
-  }
+  if (typeof validation !== 'object')
+    throw configError('a validation set must be rows, or { X, y }', validation);
   // An object of arrays may have a column named X.
   const isLabelled =
     'X' in validation &&
@@ -127,23 +123,20 @@ export function readValidationRows(
     );
   const values = runToCompletion(parseRowValues({ sampleWeight, baseMargin }));
   if (y !== undefined) return { X, y, values };
-  warnOnce(
-    'fit ignores validation without labels: pass { X, y }, with no other key than sampleWeight and baseMargin',
+  return throwConfigError(
+    'a validation set needs labels: pass { X, y }, with no other key than sampleWeight and baseMargin',
   );
-  return undefined;
 }
 
-/** False, with a warning, for a model without early stopping. @throws ERR_CONFIG if `validation` names a file, too */
+/** @throws ERR_CONFIG for a model without early stopping, or if `validation` names a file, too */
 export function checkTakesValidation(
   { name, table }: { readonly name: string; readonly table: OptionTable },
   params: FitOptions & { readonly validation?: unknown; readonly nIterNoChange?: unknown },
-): boolean {
-  if (!('validation' in table)) {
-    warnOnce(
-      `${name} ignores validation, which is for early stopping: evaluate the fitted model with score`,
+): true {
+  if (!('validation' in table))
+    throwConfigError(
+      `${name} takes no validation set, which is for early stopping: evaluate the fitted model with score`,
     );
-    return false;
-  }
   if (params.nIterNoChange === 0)
     throw configError('validation needs early stopping: nIterNoChange must be above 0', 0);
   if (params.validation === undefined) return true;

@@ -4,6 +4,8 @@ import { throwIfAborted } from '../../../base/abort.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import type { BaseMargin } from '../../../models/core/model/facts.ts';
+import { readPositiveClass } from '../../../models/metrics/positive-class.ts';
+import type { ClassLabel } from '../inputs/labels.ts';
 import { findFitted } from './fitted.ts';
 
 export const isLibraryModel = (model: object): boolean =>
@@ -13,6 +15,18 @@ export const isLibraryModel = (model: object): boolean =>
 export function findSavedMargin(model: object): BaseMargin | undefined {
   const final: unknown = 'step' in model && Reflect.get(model, 'model');
   return final ? findSavedMargin(final) : findFitted(model)?.facts.baseMargin;
+}
+
+/** The positive class of a model of two classes, or of the final model of a pipeline. Undefined if it stores none. */
+export function findPositiveLabel(model: object): ClassLabel | undefined {
+  const final: unknown =
+    ('step' in model && Reflect.get(model, 'model')) || Reflect.get(model, 'bestEstimator');
+  if (final) return findPositiveLabel(final);
+  const facts = findFitted(model)?.facts;
+  if (facts?.classes?.length !== 2) return undefined;
+  return (model as { readonly classes?: readonly ClassLabel[] }).classes?.[
+    readPositiveClass(facts)
+  ];
 }
 
 /** For a model whose `fit` was given base margins: a user's estimator may have dropped them. @throws ERR_CONFIG */

@@ -29,7 +29,7 @@ import { PipelineModel } from '../pipelines/pipeline-model.ts';
 import { getEstimator, registerEstimator } from './fitted-params.ts';
 import { restoreEstimator } from './loaded-estimator.ts';
 import { restoreSteps } from '../pipelines/pipeline-steps.ts';
-import type { GivenParams } from '../options/saved-params.ts';
+import { keepAcceptedParams, type GivenParams } from '../options/saved-params.ts';
 import { DummyClassifier, DummyClassifierModel } from '../estimators/dummy-classifier.ts';
 import { PolynomialFeatures, PolynomialFeaturesModel } from '../pipelines/polynomial-features.ts';
 import { ScalerModel, type ScalerState } from '../pipelines/scaler-model.ts';
@@ -130,9 +130,11 @@ function openPlainModel(fitted: Fitted, type?: unknown): object | undefined {
     'dummy-classifier': [DummyClassifier, DummyClassifierModel] as const,
     'polynomial-features': [PolynomialFeatures, PolynomialFeaturesModel] as const,
   }[fitted.model] ?? [{ StandardScaler, MinMaxScaler, RobustScaler }[state.name], ScalerModel];
-  if ((type ?? Type) === Type)
-    return registerEstimator(new Model(state as never), new Type(state.params));
-  throw configError(`this model needs load(…, ${Type.name})`, 'another class');
+  if ((type ?? Type) !== Type)
+    throw configError(`this model needs load(…, ${Type.name})`, 'another class');
+  const create = (params: object) => new Type(params);
+  const estimator = create(keepAcceptedParams({ ...state.params }, create));
+  return registerEstimator(new Model(state as never), estimator);
 }
 
 /** Opens a part of a pipeline, whichever class it has. */

@@ -1,10 +1,9 @@
 // The estimator behind `params`, `getParams` and `clone` of a loaded model: the class that fitted it, with the options that
 // its caller gave. Defaults and tuned values stay open, so a clone is the same before and after saving.
 import { attempt } from '../../../base/attempt.ts';
-import { upgradeKeys } from '../../../base/compat/flags.ts';
 import { renamedRunOptions } from '../../../base/compat/options.ts';
 import type { ClassLoadSpec } from '../estimators/estimator-class.ts';
-import { withStrictKeys } from '../options/resolve-options.ts';
+import { renameOptions } from '../options/resolve-options.ts';
 import { readGivenParams } from '../options/saved-params.ts';
 import { addHiddenEntries, registerEstimator } from './fitted-params.ts';
 import type { Fitted } from './fitted.ts';
@@ -20,14 +19,14 @@ export function restoreEstimator<Model extends object>(
   released = own,
 ): Model {
   const saved = own.restoreParams(fitted);
-  const estimator = own.create(readGivenParams(fitted, own.spec.name, model) ?? saved);
+  const estimator = own.restore(readGivenParams(fitted, own.spec.name, model) ?? saved, saved);
   addHiddenEntries(estimator.params, saved);
   if (released === own) return registerEstimator(model, estimator);
-  const fallback = released.create(released.restoreParams(fitted));
+  const fallback = released.restore(released.restoreParams(fitted));
   addHiddenEntries(estimator.params, fallback.params);
   const cloneOwn = estimator.clone.bind(estimator);
   estimator.clone = (changes = {}) =>
-    attempt(() => withStrictKeys(() => cloneOwn(upgradeKeys(changes, renamedRunOptions)))) ??
+    attempt(() => cloneOwn(renameOptions('clone', changes, renamedRunOptions))) ??
     fallback.clone(changes);
   return registerEstimator(model, estimator);
 }

@@ -18,6 +18,7 @@ import type { TargetModel } from './targets-model.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively, startSlice } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost } from '../../../base/steps.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
 
 /** The columns of `y`, by the names of their targets. @throws ERR_CONFIG unless all rows have the same length */
 export function splitOutputs(y: LabelMatrix, width = y[0]?.length || 1): Record<string, LabelList> {
@@ -120,6 +121,8 @@ export class MultiOutputModel<Output = number> {
     return averageMetrics(await awaitAllSettled(this.estimators.map(score)));
   }
 }
+
+declareNoOptions(MultiOutputModel, ['predictOne']);
 
 // oxlint-disable-next-line no-unused-vars -- merged declarations must have the same parameters
 export interface MultiOutputModel<Output = number> extends FittedModel {}

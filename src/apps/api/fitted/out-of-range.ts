@@ -19,6 +19,7 @@ import { isEnsemble, type EnsembleFacts } from '../../../models/ensemble/stored.
 import { findFitted } from './fitted.ts';
 import { readRowMetadata, type RowMetadata } from './row-schema.ts';
 import { isUnreadable } from './strict.ts';
+import { checkExtraArguments } from '../options/resolve-options.ts';
 
 type RangedModel = RowMetadata & { readonly ranges: FeatureRanges };
 
@@ -97,7 +98,7 @@ function createRowCheck(model: object): RowCheck {
     .map((feature) => [feature.name, createCellCheck(feature, schema!)] as const);
   const context = schema && { convert: findCellConverter(schema) };
   return (given) => {
-    const row = toRowInput(metadata, given as Row) as object;
+    const row = toRowInput(metadata, given) as object;
     const isList = isNumberArray(row);
     if (isList ? row.length !== metadata.features : schema === undefined)
       throw configError(`the row must be a list of ${metadata.features} numbers`, row);
@@ -126,7 +127,13 @@ const checks = new WeakMap<object, RowCheck>();
  * the model may be wrong.
  * @throws ERR_CONFIG for a model without the ranges of its training data, such as an imported one
  */
-export function outOfRangeFeatures(model: object, row: object): readonly string[] {
+export function outOfRangeFeatures(model: object, row: object): readonly string[];
+export function outOfRangeFeatures(
+  model: object,
+  row: object,
+  ...extra: unknown[]
+): readonly string[] {
+  checkExtraArguments('outOfRangeFeatures', extra);
   if (!checks.has(model)) checks.set(model, createRowCheck(model));
   return checks.get(model)!(row);
 }

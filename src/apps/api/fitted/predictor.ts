@@ -73,7 +73,7 @@ import type { MarginOptions, RowValues, WeightOptions } from '../inputs/row-valu
 import { findBaseMargins } from '../inputs/base-margins.ts';
 import { loadBaseMargins } from '../../../models/core/prepare/base-margin.ts';
 import { withScoringValues } from '../inputs/row-list.ts';
-import { resolveOptions } from '../options/resolve-options.ts';
+import { dropRowIndex, resolveOptions } from '../options/resolve-options.ts';
 import {
   predictOptionKeys,
   type PredictOneOptions,
@@ -297,7 +297,7 @@ export class Predictor<P> {
   }
 
   #checkRow(row: object, checks: RowChecks): void {
-    this.#checkOptions(checks);
+    this.#checkOptions(dropRowIndex(checks));
     if (checks.strict === true && typeof row === 'object' && row !== null && !isNumberArray(row)) {
       (this.#check ??= createRowCheck(this.fitted, checks))?.(row as Row, 'row');
     }
@@ -450,7 +450,7 @@ export class Predictor<P> {
     return findBaseMargins(X, this.fitted.facts.baseMargin, options?.baseMargin);
   }
 
-  #checkOptions(options: RowChecks): void {
+  #checkOptions(options: RowChecks | undefined): void {
     resolveOptions(
       'predict',
       options as PredictOptions,

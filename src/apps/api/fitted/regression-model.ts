@@ -20,7 +20,11 @@ import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import type { RegressionScores } from '../metrics/scores.ts';
 import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
 import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
-import { declareNoOptions, type OptionKeys } from '../options/resolve-options.ts';
+import {
+  requireOptionsObject,
+  declareNoOptions,
+  type OptionKeys,
+} from '../options/resolve-options.ts';
 import {
   predictOptionKeys,
   type PredictOneOptions,
@@ -259,6 +263,7 @@ export class RegressionModel {
     X: Data<R>,
     checks: PredictOptions = {},
   ): Promise<PredictionInterval[]> {
+    requireOptionsObject('predictIntervals', checks, predictOptionKeys);
     return this.predict(X, { ...checks, interval: true });
   }
 

@@ -9,6 +9,7 @@ import {
 import { nameByPosition } from '../../../models/anywhere/positions.ts';
 import type { ColumnFacts, SharedFacts } from '../../../models/core/model/facts.ts';
 import { findFitted } from './fitted.ts';
+import { checkExtraArguments } from '../options/resolve-options.ts';
 
 type JsonType = 'array' | 'boolean' | 'null' | 'number' | 'object' | 'string';
 
@@ -95,7 +96,9 @@ const isPlainMatrix = (schema: Schema): boolean =>
  *
  *     app.post('/predict', { schema: { body: jsonSchemaOf(model) } }, …)
  */
-export function jsonSchemaOf(model: object): JsonSchema {
+export function jsonSchemaOf(model: object): JsonSchema;
+export function jsonSchemaOf(model: object, ...extra: unknown[]): JsonSchema {
+  checkExtraArguments('jsonSchemaOf', extra);
   const { features, schema } = readRowMetadata(model);
   if (schema === undefined || isPlainMatrix(schema)) {
     return { type: 'array', items: { type: 'number' }, minItems: features, maxItems: features };

@@ -21,6 +21,7 @@ import { isDataTable } from '../tables/data-table.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { captureRowOptions } from './capture-input.ts';
+import { dropLabels } from '../options/resolve-options.ts';
 
 /** The columns of a table; undefined for a matrix. */
 export function* listColumnNames(X: Data): Steps<readonly string[] | undefined> {
@@ -134,7 +135,7 @@ export function withFeatureRows<T>(
   use: (features: FeatureRows) => Steps<T>,
 ): Promise<T> {
   const { sampleWeight } = captureRowOptions(
-    resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined)),
+    resolveWeightOptions('fit', call ?? (dropLabels(y) as WeightOptions | undefined)),
   );
   return computeFromRows(X, signal, function* (data) {
     const { weights } = yield* readRowValues(data, { sampleWeight });

@@ -4,6 +4,7 @@ import { configError } from '../../../base/errors.ts';
 import { unknownClassTarget } from '../../../base/unknown-classes.ts';
 import { findCategory, indexCategories, mergeSpellings } from '../../../data/cells/categories.ts';
 import { toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
+import { classNames } from '../../../data/load/classes.ts';
 import { isMissingLabel } from '../../../data/missing.ts';
 import type { SharedFacts } from '../../../models/core/model/facts.ts';
 
@@ -70,13 +71,19 @@ export function recode(codes: Int32Array, table: ArrayLike<number>): Int32Array 
 
 const listDistinct = (y: Labels) => factorize(y, toCell).distinct as ClassLabel[];
 
-/** One label for each class: 1, '1', '1.0' and true are one. The order is that of files: by value, else by text. */
+/** One label for each class: 1, '1', '1.0' and true are one. They are in the order of a file's classes. */
 function listClasses(y: Labels): ClassLabel[] {
   const distinct = listDistinct(y);
   const labelByText = new Map(distinct.toReversed().map((label) => [String(label), label]));
-  const classes = mergeSpellings(distinct.map(String)).map((text) => labelByText.get(text)!);
-  const numeric = distinct.every((label) => typeof label === 'number' || typeof label === 'bigint');
-  return classes.sort((a, b) => ((numeric ? a < b : String(a) < String(b)) ? -1 : 1));
+  const texts = mergeSpellings(distinct.map(String));
+  const toCellText = (text: string) => text.normalize('NFC').trim();
+  const ranks = indexCategories(classNames(new Set(texts.map(toCellText))));
+  const ranked = texts.map((text) => ({
+    text,
+    rank: findCategory(ranks, toCellText(text)) ?? ranks.get(String(Number(text)))!,
+  }));
+  ranked.sort((a, b) => a.rank - b.rank || (a.text < b.text ? -1 : 1));
+  return ranked.map(({ text }) => labelByText.get(text)!);
 }
 
 /** The names of the classes among the labels that are none of the `known` ones. */

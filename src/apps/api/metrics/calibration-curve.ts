@@ -53,7 +53,7 @@ export function calibrationCurve(
   if (strategy !== 'uniform' && strategy !== 'quantile')
     throw configError("strategy must be 'uniform' or 'quantile'", strategy);
   const { values, classes, wanted, truth, weights } = runToCompletion(
-    encodeScores(actual, probabilities, { ...others, caller, rule: 'greater' }),
+    encodeScores(actual, probabilities, { ...others, caller, isSymmetric: false }),
   );
   if (wanted < 0) throw configError(`${caller} needs two classes, or posLabel`, classes.length);
   requireProbabilities(values);

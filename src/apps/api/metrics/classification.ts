@@ -9,6 +9,7 @@ import {
   type PerClassOptions,
 } from './averages.ts';
 import { encodePredictions, resolveMetricOptions, type MetricOptions } from './inputs.ts';
+import { requireOptionsObject } from '../options/resolve-options.ts';
 import { toNamedTuple } from '../named-tuple.ts';
 
 /** The F-beta score, in which recall counts `beta` times as much as precision. */
@@ -17,8 +18,9 @@ export function fbetaScore(
   predicted: LabelList,
   options: AverageOptions & { readonly beta: number },
 ): number {
+  requireOptionsObject('fbetaScore', options, { beta: true, sampleWeight: true });
   const { beta, ...others } = { ...options };
-  if (!(beta >= 0 && beta < Infinity))
+  if (!(typeof beta === 'number' && beta >= 0 && beta < Infinity))
     throw configError('fbetaScore needs a beta of at least 0, as in { beta: 2 }', beta);
   return averageClasses(
     {
@@ -68,6 +70,10 @@ export function precisionRecallFscoreSupport(
   predicted: LabelList,
   options: AverageOptions | Partial<PerClassOptions> = {},
 ): object {
+  requireOptionsObject('precisionRecallFscoreSupport', options, {
+    average: true,
+    sampleWeight: true,
+  });
   const compute = (rate: Parameters<typeof averageClasses>[0]['rate']) =>
     averageClasses({ caller: 'precisionRecallFscoreSupport', rate }, [actual, predicted], {
       ...options,
@@ -114,7 +120,7 @@ export function cohenKappaScore(
   predicted: LabelList,
   options: MetricOptions = {},
 ): number {
-  if (Reflect.get(options, 'weights'))
+  if (Reflect.get(Object(options) as object, 'weights'))
     throw configError(
       'cohenKappaScore is unweighted, so weights must be left out',
       Reflect.get(options, 'weights'),

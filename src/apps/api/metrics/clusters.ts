@@ -13,7 +13,7 @@ import {
 import { openDenseRows } from '../inputs/dense-rows.ts';
 import { checkCount } from '../fitted/explain-request.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import { rejectUnknownOptions } from '../options/resolve-options.ts';
+import { checkExtraArguments, rejectUnknownOptions } from '../options/resolve-options.ts';
 import { readValues, type Data } from '../inputs/selection.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 
@@ -86,11 +86,15 @@ export function silhouetteScore(
 }
 
 /** The Calinski–Harabasz index: the variance between clusters over that within them. Higher is better. */
-export function calinskiHarabaszScore(X: Data, labels: LabelList): number {
+export function calinskiHarabaszScore(X: Data, labels: LabelList): number;
+export function calinskiHarabaszScore(X: Data, labels: LabelList, ...extra: unknown[]): number {
+  checkExtraArguments('calinskiHarabaszScore', extra);
   return computeCalinskiHarabasz(readClusters('calinskiHarabaszScore', [X, labels]));
 }
 
 /** The Davies–Bouldin index: the mean similarity of each cluster to the most similar one. Lower is better. */
-export function daviesBouldinScore(X: Data, labels: LabelList): number {
+export function daviesBouldinScore(X: Data, labels: LabelList): number;
+export function daviesBouldinScore(X: Data, labels: LabelList, ...extra: unknown[]): number {
+  checkExtraArguments('daviesBouldinScore', extra);
   return computeDaviesBouldin(readClusters('daviesBouldinScore', [X, labels]));
 }

@@ -10,6 +10,7 @@ import {
   type ClassMetricOptions,
   type ClassScores,
 } from './inputs.ts';
+import { checkExtraArguments } from '../options/resolve-options.ts';
 import { toNamedTuple } from '../named-tuple.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 
@@ -20,11 +21,10 @@ type Curve<Axis extends string> = Record<Axis | 'thresholds', number[]> &
 function listSteps(
   caller: string,
   lists: readonly [LabelList, ClassScores],
-  given: ClassMetricOptions,
+  options: ClassMetricOptions,
 ) {
-  const options = resolveClassOptions(caller, sortLabelsOption(given));
   const { values, ...rows } = runToCompletion(
-    encodeScores(...lists, { ...options, caller, rule: 'one' }),
+    encodeScores(...lists, { ...options, caller, isSymmetric: false }),
   );
   if (rows.wanted < 0)
     throw configError(`${caller} needs two classes, or posLabel`, rows.classes.length);
@@ -47,7 +47,11 @@ export function rocCurve(
   scores: ClassScores,
   options: ClassMetricOptions & { readonly dropIntermediate?: boolean } = {},
 ): Curve<'fpr' | 'tpr'> {
-  const { dropIntermediate = true, ...others } = options;
+  const { dropIntermediate = true, ...others } = resolveClassOptions(
+    'rocCurve',
+    sortLabelsOption(options),
+    { dropIntermediate: 'boolean' },
+  );
   const all = listSteps('rocCurve', [actual, scores], others);
   const bends = (i: number, side: 'positives' | 'negatives') =>
     (all[i - 1]?.[side] ?? NaN) + (all[i + 1]?.[side] ?? NaN) !== 2 * all[i]![side];
@@ -72,7 +76,9 @@ export function precisionRecallCurve(
   scores: ClassScores,
   options: ClassMetricOptions = {},
 ): Curve<'precision' | 'recall'> {
-  const steps = listSteps('precisionRecallCurve', [actual, scores], options).reverse();
+  const caller = 'precisionRecallCurve';
+  const resolved = resolveClassOptions(caller, sortLabelsOption(options));
+  const steps = listSteps(caller, [actual, scores], resolved).reverse();
   const total = steps[0]!.positives;
   return toNamedTuple({
     precision: [...steps.map(({ positives, negatives }) => positives / (positives + negatives)), 1],
@@ -82,7 +88,9 @@ export function precisionRecallCurve(
 }
 
 /** The area under a curve, by the trapezoidal rule. @throws ERR_CONFIG unless `x` ascends or descends */
-export function auc(x: ArrayLike<number>, y: ArrayLike<number>): number {
+export function auc(x: ArrayLike<number>, y: ArrayLike<number>): number;
+export function auc(x: ArrayLike<number>, y: ArrayLike<number>, ...extra: unknown[]): number {
+  checkExtraArguments('auc', extra);
   if (!(x?.length >= 2) || x.length !== y?.length)
     throw configError(
       'auc needs two lists of the same length, at least 2',

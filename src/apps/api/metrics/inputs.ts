@@ -1,8 +1,8 @@
 // Checks and encodes the arguments of the metric functions. Rows without a true label are left out, as `score` does.
 import { configError } from '../../../base/errors.ts';
 import { findIndices, formatTruncatedList } from '../../../base/lists.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
 import { toCell, toNumber } from '../../../data/cells/values.ts';
-import { findYesClass } from '../../../models/metrics/positive-class.ts';
 import {
   appendLabels,
   checkLabel,
@@ -15,13 +15,15 @@ import {
   type Labels,
   type LabelList,
 } from '../inputs/labels.ts';
-import {
-  resolveOptions,
-  warnOnce,
-  type KeyTree,
-  type OptionKeys,
-} from '../options/resolve-options.ts';
+import { resolveOptions, type KeyTree, type OptionKeys } from '../options/resolve-options.ts';
 import { parseWeights, requirePositiveWeight, type WeightList } from '../inputs/row-values.ts';
+import {
+  derivePositive,
+  findScoredModel,
+  sortTwoClasses,
+  throwAmbiguous,
+  type ScoredModel,
+} from './positive-label.ts';
 import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 
 /** Options of all metric functions. */
@@ -33,8 +35,8 @@ export type MetricOptions = {
 /** Options of the classification metrics. */
 export type ClassMetricOptions = MetricOptions & {
   /**
-   * The positive class of two. The default is scikit-learn's: 1 or `true` for precision, recall, F1 and average
-   * precision, and otherwise the greater label.
+   * The positive class of two. The default is that of a model: the label that means yes, such as `true` or `1`; otherwise
+   * the rarer class. In a scorer, it is the scored model's.
    */
   readonly positive?: ClassLabel;
   /** The classes, in the order of the probability columns, such as `model.classes`. Default: the sorted labels. */
@@ -49,7 +51,7 @@ export type ClassMetricOptions = MetricOptions & {
 export type ClassScores = ArrayLike<number> | readonly ArrayLike<number>[];
 
 export function resolveMetricOptions(caller: string, options: MetricOptions): MetricOptions {
-  const { sampleWeight } = resolveOptions(caller, options, { sampleWeight: true });
+  const { sampleWeight } = { ...resolveOptions(caller, options, { sampleWeight: true }) };
   return sampleWeight === undefined ? {} : { sampleWeight };
 }
 
@@ -145,10 +147,10 @@ function encodeKnown(labels: Labels, classes: readonly string[], what: string): 
 }
 
 const complements = new Map<string, ClassLabel>(
-  Object.entries({ 0: 1, 1: 0, false: true, true: false, no: 'yes', yes: 'no' }),
+  Object.entries({ 0: 1, 1: 0, '-1': 1, false: true, true: false, no: 'yes', yes: 'no' }),
 );
 
-/** The classes in scikit-learn's order. With `isBinary`, a batch that has only one class also gets the other, if that is known. */
+/** The classes in the order of a model. With `isBinary`, a batch that has only one class also gets the other, if that is known. */
 function listClasses(
   labels: Labels,
   options: ClassMetricOptions,
@@ -158,91 +160,92 @@ function listClasses(
   if (classes.length !== 1 || !isBinary) return classes;
   const named = indexLabels([...classes, positive ?? classes[0]]).classes;
   if (named.length === 2) return named;
-  return indexLabels([
-    ...classes,
-    complements.get(String(classes[0])) ?? (typeof classes[0] === 'string' ? '' : 1),
-  ]).classes;
+  return indexLabels([...classes, complements.get(String(classes[0])) ?? '']).classes;
 }
 
-/** scikit-learn's default for the positive class of a metric: the label 1, or the greater label. */
-type PositiveRule = 'one' | 'greater';
+const encodePositive = (positive: ClassLabel, classes: readonly string[]) =>
+  encodeKnown([positive], classes, 'positive')[0]!;
 
-/**
- * The index of the positive class; −1 if there is none. It never depends on the class counts. Where scikit-learn has no
- * default, it is the label that means yes, or else the greater one. `caller` warns if the choice is in doubt.
- */
-function findPositive(
-  classes: readonly ClassLabel[],
-  {
-    positive,
-    rule,
-    caller,
-  }: { positive?: ClassLabel; rule: PositiveRule; caller: string | undefined },
-): number {
-  const names = classes.map(String);
-  if (positive !== undefined) return encodeKnown([positive], names, 'positive')[0]!;
-  if (classes.length !== 2) return -1;
-  if (rule === 'one' && names.includes('1')) return names.indexOf('1');
-  const greater = names.indexOf(String(indexLabels(classes).classes[1]));
-  const yes = findYesClass(names);
-  const chosen = rule === 'one' ? (yes ?? greater) : greater;
-  const isInDoubt = yes === undefined ? rule === 'one' || names.includes('') : yes !== chosen;
-  if (isInDoubt && caller !== undefined) {
-    warnOnce(
-      `${caller} takes "${names[chosen]}" as the positive class: name it with the option positive`,
-      'POSITIVE_CLASS',
-    );
-  }
-  return chosen;
-}
+const ONE_CLASS = 'the true labels have only one class';
 
 /**
  * Numbers true and predicted labels. The first `listed` classes are those of the options, and other labels follow them.
- * `caller` is given if the result is that of the positive class.
+ * `caller` is given if the result is that of the positive class. `wanted` is its index, or −1.
  */
 export function encodePredictions(
   actual: Labels,
   predicted: Labels,
-  options: ClassMetricOptions,
+  given: ClassMetricOptions,
   caller?: string,
 ) {
+  const scored = caller === undefined ? {} : findScoredModel(actual);
+  const options = { ...omitUndefined(scored), ...omitUndefined(given) } as ClassMetricOptions;
   const { findRow, weights, ...rows } = selectLabelledRows(actual, predicted, options);
   const lists = [rows.actual, rows.predicted].map((list) => factorizeLabels(list, findRow));
   const labels = lists.flatMap(({ distinct }) => distinct);
   const listed = listClasses(labels, options, (caller ?? options.positive) !== undefined);
   const classes = appendLabels(listed.map(String), labels);
-  const all = [...listed, ...classes.slice(listed.length)];
-  const wanted = findPositive(all, { ...options, rule: 'one', caller });
   const [truth, best] = lists.map(({ distinct, codes }) =>
     recode(codes, encodeLabels(distinct, classes).targets),
   ) as [Int32Array, Int32Array];
-  return { classes, listed: listed.length, wanted, truth, best, weights };
-}
-
-/** scikit-learn sorts "10" before "2", but a model of a table has such classes in numeric order. */
-function warnOfTextOrder(classes: readonly string[], caller: string): void {
-  const numbers = classes.map(Number);
-  if (
-    numbers.some(Number.isNaN) ||
-    numbers.every((number, k) => k === 0 || number > numbers[k - 1]!)
-  )
-    return;
-  warnOnce(
-    `${caller} takes the columns in the order ${formatTruncatedList(classes)}: pass model.classes as the option classes`,
-    'CLASS_ORDER',
-  );
+  const findPositive = () => {
+    if (options.positive !== undefined) return encodePositive(options.positive, classes);
+    if (classes.length !== 2) return -1;
+    const all = [...listed, ...classes.slice(listed.length)];
+    const derived = derivePositive({ classes: all, truth, weights });
+    return derived ?? (caller === undefined ? -1 : throwAmbiguous(caller, ONE_CLASS));
+  };
+  return { classes, listed: listed.length, wanted: findPositive(), truth, best, weights };
 }
 
 /** As in scikit-learn, score columns are in sorted order, whatever the order of `labels`. */
 export const sortLabelsOption = <Options extends ClassMetricOptions>(options: Options): Options =>
-  options.labels ? { ...options, labels: indexLabels(options.labels).classes } : options;
+  options?.labels ? { ...options, labels: indexLabels(options.labels).classes } : options;
+
+/** `isSymmetric`: with a column for each class, the metric is the same whichever is positive. */
+type ScoreRules = ClassMetricOptions & { readonly caller: string; readonly isSymmetric: boolean };
+
+type ScoredRows = Parameters<typeof derivePositive>[0] & { readonly scores: ArrayLike<unknown> };
+
+/** True if the rows of class `k` have the higher mean of a single score. */
+function isScoredHigher({ truth, weights, scores }: ScoredRows, k: number): boolean {
+  const [sums, totals] = [new Float64Array(2), new Float64Array(2)];
+  for (let row = 0; row < truth.length; row++) {
+    const weight = weights?.[row] ?? 1;
+    sums[truth[row]!]! += weight * Number(scores[row]);
+    totals[truth[row]!]! += weight;
+  }
+  return sums[k]! / totals[k]! > sums[1 - k]! / totals[1 - k]!;
+}
+
+/**
+ * The index of the class that scores are about; −1 if there is none. A single score for each row is that of the second
+ * class, as in `decisionFunction`. @throws ERR_CONFIG if the caller may have meant the positive class instead
+ */
+function findScoredClass(rows: ScoredRows, rules: ScoreRules, scored: ScoredModel): number {
+  const { positive, caller, isSymmetric } = rules;
+  const names = rows.classes.map(String);
+  if (positive !== undefined) return encodePositive(positive, names);
+  if (names.length !== 2) return -1;
+  const [isSingle, [, second]] = [typeof rows.scores[0] === 'number', sortTwoClasses(rows.classes)];
+  if (isSymmetric && !isSingle) return second;
+  const wanted =
+    scored.positive === undefined ? derivePositive(rows) : encodePositive(scored.positive, names);
+  if (wanted === undefined)
+    return isSymmetric && !names.includes('') ? second : throwAmbiguous(caller, ONE_CLASS);
+  if (!isSingle || wanted === second || scored.isSelected) return wanted;
+  if (isSymmetric && isScoredHigher(rows, second)) return second;
+  const choices = `"${names[wanted]}", the positive class, or of "${names[second]}", the second one`;
+  return throwAmbiguous(caller, `one score for each row may be that of ${choices}`);
+}
 
 /** The true classes, and the scores as rows × classes. One value p for a row becomes 1 − p and p. */
-export function* encodeScores(
-  actual: Labels,
-  scores: ClassScores,
-  options: ClassMetricOptions & { rule: PositiveRule; caller: string },
-) {
+export function* encodeScores(actual: Labels, scores: ClassScores, given: ScoreRules) {
+  const scored = findScoredModel(actual);
+  const options = {
+    ...(scored.classes && { classes: scored.classes }),
+    ...omitUndefined(given),
+  } as ScoreRules;
   const { findRow, weights, ...rows } = selectLabelledRows<ClassScores[number]>(
     actual,
     scores,
@@ -256,13 +259,12 @@ export function* encodeScores(
   const listed = listClasses(labels, options, isSingle || first?.length === 2);
   // The column of a class is unknown if the other class is.
   const classes = listed.map(String).filter((name) => isSingle || name !== '');
-  if (options.classes === undefined && !isSingle) warnOfTextOrder(classes, options.caller);
   const truth = recode(codes, encodeKnown(labels, classes, 'a label'));
-  // With a column for each class, only average precision depends on which is positive.
-  const wanted = findPositive(listed, {
-    ...options,
-    ...(!isSingle && options.rule === 'greater' && { caller: undefined }),
-  });
+  const wanted = findScoredClass(
+    { classes: listed, truth, weights, scores: rows.predicted },
+    options,
+    scored,
+  );
   const K = classes.length;
   const values = new Float64Array(truth.length * K);
   const pair = new Float64Array(2);

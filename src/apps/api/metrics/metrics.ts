@@ -190,7 +190,7 @@ function reportProbabilities(
     encodeScores(actual, scores, {
       ...resolveClassOptions(caller, sortLabelsOption(options)),
       caller,
-      rule: 'greater',
+      isSymmetric: true,
     }),
   );
   requireProbabilities(values);
@@ -241,7 +241,7 @@ export function rootMeanSquaredError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) =>
+  return averageOutputs([actual, predicted], (column) =>
     computeRmse(encodeNumbers('rootMeanSquaredError', column, options)),
   );
 }
@@ -254,7 +254,6 @@ export function meanSquaredError(
 ): number {
   return averageOutputs(
     [actual, predicted],
-    options,
     (column) => computeRmse(encodeNumbers('meanSquaredError', column, options)) ** 2,
   );
 }
@@ -265,7 +264,7 @@ export function meanAbsoluteError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) =>
+  return averageOutputs([actual, predicted], (column) =>
     averageRows(encodeNumbers('meanAbsoluteError', column, options), { kind: 'absolute' }),
   );
 }
@@ -276,7 +275,7 @@ export function medianAbsoluteError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) =>
+  return averageOutputs([actual, predicted], (column) =>
     computeMedianError(encodeNumbers('medianAbsoluteError', column, options)),
   );
 }
@@ -287,7 +286,7 @@ export function r2Score(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) => {
+  return averageOutputs([actual, predicted], (column) => {
     const rows = encodeNumbers('r2Score', column, options);
     if (rows.truth.length < 2) return NaN;
     const center = averageRows(rows, { kind: 'value' });

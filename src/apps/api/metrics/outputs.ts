@@ -3,7 +3,6 @@ import { configError } from '../../../base/errors.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import { isList } from '../../../data/cells/values.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import type { MetricOptions } from './inputs.ts';
 
 /** A value or a row of outputs for each sample. A regression metric is the mean over the columns. */
 export type Outputs<Value = number> = ArrayLike<Value | ArrayLike<number>>;
@@ -16,16 +15,10 @@ type Rows = readonly ArrayLike<number>[];
 /** @throws ERR_CONFIG for matrices of different shapes */
 export function averageOutputs(
   lists: readonly [TrueOutputs, Outputs],
-  options: MetricOptions & { readonly multioutput?: unknown },
   score: (column: readonly [LabelList, ArrayLike<number>]) => number,
 ): number {
   const matrices = lists as readonly [Rows, Rows];
   if (!matrices.every((rows) => isList(rows?.[0]))) return score(lists as never);
-  if ((options.multioutput ?? 'uniform_average') !== 'uniform_average')
-    throw configError(
-      'multioutput must be uniform_average: score each column for other averages',
-      options.multioutput,
-    );
   const width = matrices[0][0]!.length;
   const readColumn = (rows: Rows, j: number) =>
     rows.map((row, i) => {

@@ -1,6 +1,7 @@
 // Metrics that compare two clusterings of the same rows, whatever the names of their clusters.
 import { sumBy, incrementCount } from '../../../base/lists.ts';
 import { factorize, recode, type LabelList, type Labels } from '../inputs/labels.ts';
+import { checkExtraArguments } from '../options/resolve-options.ts';
 import { selectLabelledRows } from './inputs.ts';
 
 /** Numbers the clusters. Labels with the same text, such as 1 and '1', are one. */
@@ -43,7 +44,13 @@ function sumOverSizes(
  * The adjusted Rand index (ARI): 1 for identical clusterings, and about 0 for independent ones.
  * @example adjustedRandScore(y, await new KMeans({ nClusters: 3 }).fitPredict(X));
  */
-export function adjustedRandScore(actual: LabelList, predicted: LabelList): number {
+export function adjustedRandScore(actual: LabelList, predicted: LabelList): number;
+export function adjustedRandScore(
+  actual: LabelList,
+  predicted: LabelList,
+  ...extra: unknown[]
+): number {
+  checkExtraArguments('adjustedRandScore', extra);
   return adjustRandIndex([actual, predicted]);
 }
 
@@ -65,16 +72,34 @@ export function normalizeInformation(pairs: LabelPairs, share: number): number {
 }
 
 /** The mutual information of two clusterings over the arithmetic mean of their entropies (NMI). It equals the V-measure. */
-export function normalizedMutualInfoScore(actual: LabelList, predicted: LabelList): number {
+export function normalizedMutualInfoScore(actual: LabelList, predicted: LabelList): number;
+export function normalizedMutualInfoScore(
+  actual: LabelList,
+  predicted: LabelList,
+  ...extra: unknown[]
+): number {
+  checkExtraArguments('normalizedMutualInfoScore', extra);
   return normalizeInformation([actual, predicted], 0.5);
 }
 
 /** Homogeneity: 1 if every cluster has rows of only one class. */
-export function homogeneityScore(actual: LabelList, predicted: LabelList): number {
+export function homogeneityScore(actual: LabelList, predicted: LabelList): number;
+export function homogeneityScore(
+  actual: LabelList,
+  predicted: LabelList,
+  ...extra: unknown[]
+): number {
+  checkExtraArguments('homogeneityScore', extra);
   return normalizeInformation([actual, predicted], 1);
 }
 
 /** Completeness: 1 if all rows of a class are in one cluster. */
-export function completenessScore(actual: LabelList, predicted: LabelList): number {
+export function completenessScore(actual: LabelList, predicted: LabelList): number;
+export function completenessScore(
+  actual: LabelList,
+  predicted: LabelList,
+  ...extra: unknown[]
+): number {
+  checkExtraArguments('completenessScore', extra);
   return normalizeInformation([actual, predicted], 0);
 }

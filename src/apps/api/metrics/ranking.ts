@@ -1,12 +1,13 @@
 // The ranking metrics of class scores, in steps, so that cross-validations can compute them in time slices.
+import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
+import { oneOf } from '../../../base/option-types.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { splitScores } from '../../../models/metrics/classes.ts';
 import { rankInSteps } from '../../../models/metrics/ranking.ts';
 import { localReducer } from '../../../models/metrics/reducer.ts';
 import { reduceWeights } from '../../../models/metrics/weights.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import { warnOnce } from '../options/resolve-options.ts';
 import { averageTerms } from './averages.ts';
 import {
   encodeScores,
@@ -30,18 +31,16 @@ export function* rankClasses(
   [actual, scores]: readonly [LabelList, ClassScores],
   given: RankingMetricOptions,
 ): Steps<number> {
-  const [caller, rule] =
-    metric === 'auc'
-      ? (['rocAucScore', 'greater'] as const)
-      : (['averagePrecisionScore', 'one'] as const);
+  const caller = metric === 'auc' ? 'rocAucScore' : 'averagePrecisionScore';
   const { average = 'macro', ...options } = resolveClassOptions(caller, sortLabelsOption(given), {
-    average: true,
-    ...(given.multiClass === 'ovr' && { multiClass: true }),
+    average: oneOf('macro', 'weighted', 'micro'),
+    multiClass: oneOf('ovr'),
   });
-  const { values, ...rows } = yield* encodeScores(actual, scores, { ...options, caller, rule });
-  if (rows.wanted < 0 && !['macro', 'weighted'].includes(average)) {
-    warnOnce(`${caller} has no average ${average}, and uses macro: it also has weighted`);
-  }
+  const rules = { ...options, caller, isSymmetric: metric === 'auc' };
+  const { values, ...rows } = yield* encodeScores(actual, scores, rules);
+  // With two classes, there is nothing to average.
+  if (rows.wanted < 0 && !['macro', 'weighted'].includes(average))
+    throw configError(`average of ${caller} must be 'macro' or 'weighted'`, average);
   const terms = [];
   for (const k of rows.wanted >= 0 ? [rows.wanted] : upTo(rows.classes.length)) {
     const [positives, negatives] = (yield* splitScores({ ...rows, scores: values }, k))!;

@@ -4,6 +4,7 @@ import { averageRows } from './error-terms.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { encodeNumbers, type MetricOptions } from './inputs.ts';
 import { averageOutputs, type Outputs, type TrueOutputs } from './outputs.ts';
+import { rejectUnknownOptions } from '../options/resolve-options.ts';
 
 /** The mean absolute percentage error (MAPE), as a fraction. It is huge if a true value is 0. */
 export function meanAbsolutePercentageError(
@@ -11,7 +12,7 @@ export function meanAbsolutePercentageError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) => {
+  return averageOutputs([actual, predicted], (column) => {
     const rows = encodeNumbers('meanAbsolutePercentageError', column, options);
     return averageRows(rows, { kind: 'percentage' });
   });
@@ -23,7 +24,7 @@ export function meanSquaredLogError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) => {
+  return averageOutputs([actual, predicted], (column) => {
     const rows = encodeNumbers('meanSquaredLogError', column, options);
     for (let i = 0; i < rows.truth.length; i++) {
       const least = Math.min(rows.truth[i]!, rows.values[i]!);
@@ -39,7 +40,7 @@ export function rootMeanSquaredLogError(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) =>
+  return averageOutputs([actual, predicted], (column) =>
     Math.sqrt(meanSquaredLogError(...column, options)),
   );
 }
@@ -63,7 +64,7 @@ export function explainedVarianceScore(
   predicted: Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) => {
+  return averageOutputs([actual, predicted], (column) => {
     const rows = encodeNumbers('explainedVarianceScore', column, options);
     const [mean, bias] = [
       averageRows(rows, { kind: 'value' }),
@@ -81,9 +82,10 @@ export function meanPinballLoss(
   predicted: Outputs,
   options: MetricOptions & { readonly alpha?: number } = {},
 ): number {
-  return averageOutputs([actual, predicted], options, (column) => {
-    const { alpha = 0.5, ...others } = options;
-    if (!(alpha >= 0 && alpha <= 1)) throw configError('alpha must be from 0 to 1', alpha);
+  rejectUnknownOptions('meanPinballLoss', options, { sampleWeight: true, alpha: 'number' });
+  const { alpha = 0.5, ...others } = { ...options };
+  if (!(alpha >= 0 && alpha <= 1)) throw configError('alpha must be from 0 to 1', alpha);
+  return averageOutputs([actual, predicted], (column) => {
     const rows = encodeNumbers('meanPinballLoss', column, others);
     return averageRows(rows, { kind: 'quantile', center: alpha });
   });

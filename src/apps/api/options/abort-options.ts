@@ -1,6 +1,13 @@
 // The option `signal`, which every asynchronous call takes.
 import { isList } from '../../../data/cells/values.ts';
-import { isOptionsObject, copyOptions, checkKeys, type KeyTree } from './resolve-options.ts';
+import {
+  dropLabels,
+  isOptionsObject,
+  copyOptions,
+  dropMapArguments,
+  rejectUnknownOptions,
+  type KeyTree,
+} from './resolve-options.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { requireType, optionTypes } from '../../../base/option-types.ts';
 import { isStream } from '../tables/sources.ts';
@@ -39,7 +46,8 @@ export function readAbortOptions(
   extra: readonly unknown[],
   more: KeyTree = {},
 ): AbortOptions {
-  for (const options of extra) checkKeys(caller, options, { signal: true, ...more });
+  for (const options of dropMapArguments(extra))
+    rejectUnknownOptions(caller, options, { signal: true, ...more });
   const options = (extra.findLast(isOptionsObject) ?? {}) as Readonly<Record<string, never>>;
   requireSignal(options['signal']);
   const keys = ['signal', ...Object.keys(more)].filter((key) => options[key] ?? false);
@@ -57,7 +65,10 @@ export function declareAbortable<Instance extends object>(
     Object.assign(prototype, {
       async [name](...args: unknown[]) {
         const data = Array.from({ length: method.length }, (_, i) => args[i]);
-        return method.call(this, ...data, readAbortOptions(name, args.slice(method.length), more));
+        const extra = dropMapArguments(args.slice(method.length));
+        const takesLabels = name === 'score' && method.length === 1;
+        const rest = takesLabels ? [dropLabels(extra[0]), ...extra.slice(1)] : extra;
+        return method.call(this, ...data, readAbortOptions(name, rest, more));
       },
     });
   }

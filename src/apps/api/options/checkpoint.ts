@@ -1,4 +1,5 @@
 // The option `checkpoint`, of `train` and of the estimator classes.
+import { isUrl } from '../../../base/built-ins.ts';
 import type { OptionKeys } from './resolve-options.ts';
 
 /** Where and how often checkpoints are written. */
@@ -13,8 +14,14 @@ export type CheckpointOptions = {
   readonly everySeconds?: number;
 };
 
-export const checkpointKeys: OptionKeys<CheckpointOptions, 'everySeconds'> = {
+const keys: OptionKeys<CheckpointOptions, 'everySeconds'> = {
   directory: true,
   intervalSeconds: true,
-  fresh: true,
+  fresh: 'boolean',
 };
+
+export const checkpointKeys = [
+  'a directory, or an object with one',
+  (value: unknown) => typeof value === 'string' || isUrl(value),
+  keys,
+] as const;

@@ -3,13 +3,13 @@ import {
   renamedInputOptions,
   renamedTextOptions,
   renamedTrainOptions,
-  upgradeKeys,
 } from '../../../base/compat/flags.ts';
 import {
   downgradeParams,
   listRenamedOptions,
   toStoredOptions,
   upgradeParams,
+  upgradeValue,
 } from '../../../base/compat/options.ts';
 import { listAliases } from '../../../models/core/options/aliases.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
@@ -22,19 +22,20 @@ import {
 import type { Settings } from '../../../models/core/settings/settings.ts';
 import { fitOptionKeys } from '../estimators/estimator.ts';
 import type { Fitted } from '../fitted/fitted.ts';
-import { resolveSynonyms, toOptionValues } from './option-values.ts';
+import { resolveSynonyms, synonyms, toOptionValues } from './option-values.ts';
 import {
   copyOptions,
   rejectUnknownOptions,
-  checkKeys,
-  hasStrictKeys,
+  renameOptions,
+  requireOptionsObject,
+  throwConflict,
   toKeyTree,
   warnOnce,
   type KeyTree,
 } from './resolve-options.ts';
 import { copySavedMark, findChanges, markAsSaved } from './saved-params.ts';
 import { findAdvice } from './option-advice.ts';
-import { configError, SystemError } from '../../../base/errors.ts';
+import { configError } from '../../../base/errors.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
 import { describeFix, describeRule, isAccepted, listFixedOptions } from './fixed-options.ts';
 
@@ -54,7 +55,7 @@ export type ModelSpec = {
 /** What sets a class apart from others of the same model. */
 export type ClassSpec<Options = never> = {
   readonly name: string;
-  /** Classes from before version 1.0 also take the released option names, and only warn about unknown options. */
+  /** Classes from before version 1.0 also take the released option names. */
   readonly status?: 'released' | 'deprecated';
   /** The task that the class selects. */
   readonly task?: string | undefined;
@@ -120,8 +121,7 @@ function listOtherNames(model: ModelSpec, { status, counterparts }: ClassSpec) {
   const { balanced: _, ...released } = status ? listRenamedOptions(model.name) : {};
   return new Map(
     Object.entries({
-      epochs: 'maxIter',
-      nJobs: 'threads',
+      ...synonyms,
       ...counterparts,
       ...renamedTextOptions,
       ...released,
@@ -129,22 +129,25 @@ function listOtherNames(model: ModelSpec, { status, counterparts }: ClassSpec) {
   );
 }
 
-/** Reports an option that has different values under two of its names. @throws ERR_CONFIG */
+/** @throws ERR_CONFIG for an option that has different values under two of its names */
 function checkConflicts(
-  { name, status }: ClassSpec,
+  { name: model }: ModelSpec,
+  { name }: ClassSpec,
   params: Params,
   otherNames: Map<string, string>,
 ) {
-  for (const [other, standard] of status === 'deprecated' ? [] : otherNames) {
-    const values = [params[other], params[standard]];
-    if (values.includes(undefined) || values[0] === values[1]) continue;
-    const text = `${name} got both ${standard} and ${other}, which set the same option: remove one`;
-    if (status === undefined) throw new SystemError('ERR_CONFIG', text);
-    warnOnce(text);
+  const firstNames = new Map<string, string>();
+  const read = (key: string) => JSON.stringify(upgradeValue(model, key, params[key]));
+  for (const [other, standard] of otherNames) {
+    if ((params[other] ?? null) === null) continue;
+    const first = firstNames.get(standard) ?? standard;
+    if (params[first] !== undefined && read(first) !== read(other))
+      throwConflict(name, first, other);
+    firstNames.set(standard, other);
   }
 }
 
-/** Drops the accepted values of `listFixedOptions`. A released class warns about the others. */
+/** Drops the accepted values of `listFixedOptions`. @throws ERR_CONFIG for the others */
 function dropFixedOptions(
   model: ModelSpec,
   spec: ClassSpec,
@@ -156,12 +159,7 @@ function dropFixedOptions(
     const rule = rules.get(name);
     if (rule && isAccepted(rule, params[name])) return false;
     if (!rule || name in keys) return true;
-    if (spec.status === undefined || hasStrictKeys())
-      throw configError(`${name} of ${spec.name} ${describeRule(rule)}`, params[name]);
-    warnOnce(
-      configError(`${spec.name} ignores ${name}: it ${describeRule(rule)}`, params[name]).message,
-    );
-    return false;
+    throw configError(`${name} of ${spec.name} ${describeRule(rule)}`, params[name]);
   });
 }
 
@@ -197,11 +195,33 @@ function translateParams({ toModelOptions: translate }: ClassSpec, values: Param
   return { ...options, userNames: Object.keys({ ...values, ...options }).filter(isChanged) };
 }
 
+/** What to use in place of an unknown option. */
+function adviseOnKey(model: ModelSpec, keys: KeyTree, name: string) {
+  const fixed = listFixedOptions(model.name);
+  if (fixed.has(name)) return describeFix(fixed.get(name)!);
+  const camel = camelCase(name.replaceAll('_', '-'));
+  const standard = [camel, listRenamedOptions(model.name)[camel] ?? ''].find(
+    (key) => Object.hasOwn(keys, key) || fixed.has(key),
+  );
+  return standard ? `did you mean ${standard}?` : findAdvice(name, Object.keys(keys));
+}
+
+/** JavaScript cannot tell the count 1 from the fraction 1.0. */
+function warnOfOneFeature(table: OptionTable, { maxFeatures }: Params): void {
+  if (maxFeatures !== 1 || table['maxFeatures']?.words?.['1']) return;
+  warnOnce(
+    "maxFeatures: 1 is one feature; for scikit-learn's 1.0, write 'all'",
+    'AMBIGUOUS_OPTION',
+  );
+}
+
+const renames = { ...renamedInputOptions, checkpoint: renamedTrainOptions.checkpoint };
+
 export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const { options: own = {}, omits = [], keys: raw = [], task } = spec;
-  const isStrict = spec.status === undefined;
+  const isStandard = spec.status === undefined;
   const table = {
-    ...filterKeys(model.table, (name) => !omits.includes(name) && !(isStrict && name === 'task')),
+    ...filterKeys(model.table, (name) => !omits.includes(name) && !(isStandard && name === 'task')),
     ...own,
   };
   const specs = toOptionSpecs(filterKeys({ ...runTable, ...table }, (name) => !raw.includes(name)));
@@ -209,46 +229,48 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const names = [...Object.keys(table), ...aliases.keys(), ...raw];
   const keys = { ...toKeyTree(names), ...model.more, ...fitOptionKeys };
   const has = (name: string) => Object.hasOwn(keys, name);
-  const route = { caller: spec.name, isStrict, task: model.classifies ? 'classification' : task };
+  const route = { caller: spec.name, task: model.classifies ? 'classification' : task };
   const otherNames = listOtherNames(model, spec);
   const toStandardName = (name: string) => otherNames.get(name) ?? aliases.get(name) ?? name;
-  function advise(name: string) {
-    const fixed = listFixedOptions(model.name);
-    if (fixed.has(name)) return describeFix(fixed.get(name)!);
-    const camel = camelCase(name.replaceAll('_', '-'));
-    const standard = [camel, listRenamedOptions(model.name)[camel] ?? ''].find(
-      (key) => has(key) || fixed.has(key),
-    );
-    return standard ? `did you mean ${standard}?` : findAdvice(name, Object.keys(keys));
+  /** The options that the caller has set: not a loaded model's own, nor those that a released name implies. */
+  function listGivenKeys(values: Params, params: Params) {
+    const typed = findChanges(params) ?? (isStandard ? values : params);
+    const names = Object.keys(typed).map(toStandardName);
+    return Object.keys(values).filter((name) => names.includes(toStandardName(name)));
   }
-  return {
+  const rules = {
     has,
     listKeys: () => [...Object.keys(keys), ...listFixedOptions(model.name).keys()],
     toStandardName,
     /** The options for the model. @throws ERR_CONFIG */
     resolve(params: object): Params {
-      if (isStrict && (typeof params !== 'object' || params === null || Array.isArray(params)))
+      if (params === null)
         throw configError(`${spec.name} takes its options by name, in one object`, params);
-      const renamed = upgradeKeys(isStrict ? params : upgradeParams(model.name, params), {
-        ...renamedInputOptions,
-        checkpoint: renamedTrainOptions.checkpoint,
-      });
+      requireOptionsObject(spec.name, params, toKeyTree(Object.keys(table)));
+      const renamed = renameOptions(
+        spec.name,
+        isStandard ? params : upgradeParams(model.name, params),
+        renames,
+      );
       const upgraded = dropFixedOptions(model, spec, renamed as Params, keys);
-      if (isStrict) rejectUnknownOptions(spec.name, upgraded, keys, advise);
-      else checkKeys(model.name, upgraded, keys, advise);
-      checkConflicts(spec, params as Params, otherNames);
-      // JavaScript cannot tell the count 1 from the fraction 1.0.
-      const isOne = upgraded['maxFeatures'] === 1 && !table['maxFeatures']?.words?.['1'];
-      if (isOne && spec.status !== 'deprecated' && !('tries' in params))
-        warnOnce("maxFeatures: 1 is one feature; for scikit-learn's 1.0, write 'all'");
+      rejectUnknownOptions(spec.name, upgraded, keys, (name) => adviseOnKey(model, keys, name));
+      checkConflicts(model, spec, params as Params, otherNames);
+      if (spec.status !== 'deprecated' && !('tries' in params)) warnOfOneFeature(table, upgraded);
       const values = toOptionValues(specs, resolveSynonyms(upgraded), route);
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));
       return copyOptions(params, {
         ...translateParams(spec, values),
         ...(task && { task }),
         givenParams: { estimator: spec.name, params },
-        ...(isStrict && { className: spec.name, givenKeys: Object.keys(values) }),
+        givenKeys: listGivenKeys(values, params as Params),
+        ...(isStandard && { className: spec.name }),
       });
+    },
+    /** As `resolve`. The classes from before version 1.0 also ignored some invalid values, which only `fit` would notice. */
+    checkSaved(params: object): void {
+      const options = rules.resolve(params);
+      if (!isStandard)
+        checkOptions(toOptionSpecs(model.table), toModelOptions(model.table, options));
     },
     merge: (params: object, changes: object) =>
       mergeParams(params, changes as Params, toStandardName, model),
@@ -260,7 +282,8 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
     restore(fitted: Fitted): object {
       const saved = readSavedParams(fitted, spec);
       const params = filterKeys({ ...(spec.fromModelOptions?.(saved, fitted) ?? saved) }, has);
-      return markAsSaved(isStrict ? params : addReleasedParams(params, fitted));
+      return markAsSaved(isStandard ? params : addReleasedParams(params, fitted));
     },
   };
+  return rules;
 }

@@ -12,7 +12,6 @@ import {
 } from '../../../models/core/options/options.ts';
 import type { WrittenOptions } from '../../../models/core/options/written-options.ts';
 import type { CommonOptions } from '../estimators/estimator.ts';
-import { warnOnce } from './resolve-options.ts';
 import { isUrl } from '../../../base/built-ins.ts';
 import { toPath } from './paths.ts';
 
@@ -51,39 +50,24 @@ function redirectLists(specs: readonly OptionSpec[], params: Params): Params {
 }
 
 /** Reports an invalid value under the name that the caller has used. */
-function dropInvalidAliases(
+function checkAliasValues(
   specs: readonly OptionSpec[],
   params: Params,
-  report: (problem: string) => void,
-): Params {
-  const invalid = listAliases(specs).flatMap(({ name, alias, spec }) => {
+  report: (problem: string) => never,
+): void {
+  for (const { name, alias, spec } of listAliases(specs)) {
     const value = alias.values ? undefined : convertValue(spec, params[name]);
     const rule = value === undefined ? undefined : findViolatedRule(spec, value);
-    if (rule === undefined) return [];
+    if (rule === undefined) continue;
     report(
       [`${name} must be ${rule}, got ${formatExcerpt(value)}`, alias.hint ?? []].flat().join('; '),
     );
-    return [name];
-  });
-  return Object.fromEntries(Object.entries(params).filter(([name]) => !invalid.includes(name)));
-}
-
-function dropIgnoredValues(specs: readonly OptionSpec[], params: Params, caller: string): Params {
-  const isUsable = ([name, value]: readonly [string, unknown]) => {
-    const spec = specs.find((each) => each.wasIgnored && camelCase(each.name) === name);
-    const rule = spec && findViolatedRule(spec, value);
-    if (rule)
-      warnOnce(`${caller} ignores ${name}: it must be ${rule}, got ${formatExcerpt(value)}`);
-    return !rule;
-  };
-  return Object.fromEntries(Object.entries(params).filter(isUsable));
+  }
 }
 
 type Route = {
   /** The name of the class or model, for messages. */
   readonly caller: string;
-  /** An alias that cannot be used is an error. In `train` and the released classes it has always been a warning. */
-  readonly isStrict: boolean;
   readonly task?: string | undefined;
 };
 
@@ -94,7 +78,7 @@ type Route = {
 export function toOptionValues(
   specs: readonly OptionSpec[],
   params: Params,
-  { caller, isStrict, task }: Route,
+  { caller, task }: Route,
 ): Params {
   const convertAll = (settings: Params) =>
     Object.entries(settings).flatMap(([key, value]): (readonly [string, unknown])[] => {
@@ -102,18 +86,14 @@ export function toOptionValues(
       const converted = spec ? convertValue(spec, value) : value;
       return converted === undefined ? [] : [[key, converted]];
     });
-  const report = (problem: string) =>
-    isStrict
-      ? throwConfigError(`${caller}: ${problem}`)
-      : warnOnce(`${caller} ignores an alias: ${problem}`);
-  const usable = dropInvalidAliases(specs, params, report);
-  const expanded = expandAliases(specs, redirectLists(specs, usable), {
+  const report = (problem: string) => throwConfigError(`${caller}: ${problem}`);
+  checkAliasValues(specs, params, report);
+  const expanded = expandAliases(specs, redirectLists(specs, params), {
     task,
     report,
     spell: (name, value) => (value === undefined ? name : `${name}: ${formatExcerpt(value)}`),
   });
-  const values = Object.fromEntries(convertAll(expanded));
-  return isStrict ? values : dropIgnoredValues(specs, values, caller);
+  return Object.fromEntries(convertAll(expanded));
 }
 
 /** The threads for scikit-learn's `nJobs`: -1 is all cores, -2 all but one, and so on. @throws ERR_CONFIG */
@@ -123,6 +103,8 @@ export function toThreadCount(nJobs: number | null | undefined): number | undefi
     throw configError('nJobs must be a number of threads, or -1 for all cores', nJobs);
   return nJobs > 0 ? nJobs : Math.max(1, defaultThreads() + 1 + nJobs);
 }
+
+export const synonyms = { epochs: 'maxIter', nJobs: 'threads' } as const;
 
 /** Replaces `epochs` by `maxIter`, and `nJobs` by `threads`. The default of `threads` is up to one per core already. */
 export function resolveSynonyms<

@@ -1,20 +1,28 @@
-// Checks the keys of every options object of the public API, and resolves aliases. An unknown key is an error in the
-// classes of version 1.0. Elsewhere it is a warning, because existing programs must keep running. For the same reason, a
-// value of the wrong type is a warning here; code that cannot use it calls `requireType`.
+// Checks every options object of the public API, and resolves aliases. An unknown key, a value of the wrong type and an
+// option with two values under two names are errors.
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
-import { formatExcerpt, SystemError } from '../../../base/errors.ts';
+import { configError, formatExcerpt, throwConfigError } from '../../../base/errors.ts';
 import { oneOf, optionTypes, type OptionType } from '../../../base/option-types.ts';
-import { upgradeCallOptions, type ReleasedCallOption } from '../../../base/compat/functions.ts';
+import { upgradeKeys, type Renames } from '../../../base/compat/flags.ts';
+import { renamedCallOptions, type ReleasedCallOption } from '../../../base/compat/functions.ts';
 import type { Options as JobOptions } from '../../../jobs/options/option.ts';
 
+/** An option that is an object with these keys, or else has this type. */
+type KeysOrType = readonly [...OptionType, keys: KeyTree];
+
 /** An option's type, or the keys of a nested options object; `true` if the code that uses it checks its value. */
-type KeySpec = true | keyof typeof optionTypes | OptionType | KeyTree;
+type KeySpec = true | keyof typeof optionTypes | OptionType | KeyTree | KeysOrType;
 
 /** Options by name. */
 export type KeyTree = { readonly [name: string]: KeySpec };
 
-const isKeyTree = (spec: KeySpec): spec is KeyTree =>
-  typeof spec === 'object' && !Array.isArray(spec);
+/** The keys of an option that may be an object. */
+const findNestedKeys = (spec: KeySpec): KeyTree | undefined =>
+  typeof spec !== 'object'
+    ? undefined
+    : Array.isArray(spec)
+      ? (spec as KeysOrType)[2]
+      : (spec as KeyTree);
 
 /** Exactly the keys of `Options`: the compiler rejects a literal with a key too many or too few. */
 export type OptionKeys<Options, Alias extends string = never> = {
@@ -26,146 +34,156 @@ export type NestedKeys<Options, Name extends keyof Options> = OptionKeys<
   Extract<Options[Name], object>
 >;
 
-/**
- * The key that an alias stands for, with an optional test of its value. Releases ignored the alias, so a value that
- * only another library takes must stay a warning.
- */
-type AliasTarget<Key> = Key | readonly [key: Key, accepts: (value: unknown) => boolean];
-
 const warned = new Set<string>();
 
 /** Emits a process warning, the first time that it occurs. */
-export function warnOnce(message: string, code = 'UNKNOWN_OPTION'): void {
+export function warnOnce(message: string, code: string): void {
   if (warned.has(message)) return;
   warned.add(message);
   process.emitWarning(message, { type: 'PerpetuumWarning', code });
 }
 
-/** False for lists of labels, and for what `map` passes after an element: its index and the array. */
+/** False for lists, such as labels. */
 export const isOptionsObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !(Symbol.iterator in value || 0 in value);
+
+/** The kind of a value that cannot hold options, such as a list, or a signal that was meant as `{ signal }`. */
+function describeNonOptions(value: unknown): string | undefined {
+  if (typeof value !== 'object') return `the ${typeof value} ${formatExcerpt(value)}`;
+  if (!isOptionsObject(value)) return 'a list';
+  const kind = Reflect.get(value, Symbol.toStringTag) as string | undefined;
+  return kind === undefined || kind === 'Module' ? undefined : `an instance of ${kind}`;
+}
+
+export const optionsObject: OptionType = ['an object', (value) => !describeNonOptions(value)];
 
 /** Advice about an unknown option that only the caller can give. */
 type Advise = (name: string) => string | undefined;
 
-/** The path of each unknown key, with its fix. */
-function listUnknownKeys(
-  options: unknown,
+type Level = {
+  readonly caller: string;
+  readonly prefix: string;
+  readonly advise?: Advise | undefined;
+};
+
+function describeUnknownKey(
+  name: string,
   keys: KeyTree,
-  advise?: Advise,
-  prefix = '',
-): [string, string][] {
-  if (!isOptionsObject(options)) return [];
-  return Object.entries(options).flatMap(([name, value]) => {
-    const nested = Object.hasOwn(keys, name) ? keys[name] : undefined;
-    if (value === undefined || (nested && !isKeyTree(nested))) return [];
-    if (nested !== undefined) return listUnknownKeys(value, nested, undefined, `${prefix}${name}.`);
-    const known = Object.keys(keys);
-    const suggestion = suggestOption(name, known);
-    const hint =
-      suggestion === undefined
-        ? `it has ${known.map((key) => prefix + key).join(', ') || 'no options'}`
-        : `did you mean ${prefix}${suggestion}?`;
-    return [[prefix + name, advise?.(name) ?? hint]];
+  { caller, prefix, advise }: Level,
+): string {
+  const known = Object.keys(keys);
+  const suggestion = suggestOption(name, known);
+  const hint =
+    suggestion === undefined
+      ? `it has ${known.map((key) => prefix + key).join(', ') || 'no options'}`
+      : `did you mean ${prefix}${suggestion}?`;
+  return `${caller} has no option ${prefix}${name}: ${advise?.(name) ?? hint}`;
+}
+
+/** A line for each unknown key, and for each value of the wrong type. */
+function listProblems(options: object, keys: KeyTree, level: Level): string[] {
+  const { caller, prefix } = level;
+  return Object.entries(options).flatMap(([name, value]: [string, unknown]) => {
+    if (value === undefined) return [];
+    if (!Object.hasOwn(keys, name)) return describeUnknownKey(name, keys, level);
+    const spec = keys[name]!;
+    if (spec === true || value === null) return [];
+    const nested = findNestedKeys(spec);
+    if (nested && describeNonOptions(value) === undefined)
+      return listProblems(value, nested, { caller, prefix: `${prefix}${name}.` });
+    const [expected, accepts] = (
+      typeof spec === 'string' ? optionTypes[spec] : nested === spec ? optionsObject : spec
+    ) as OptionType;
+    if (accepts(value)) return [];
+    return `${prefix}${name} of ${caller} must be ${expected}, got ${formatExcerpt(value)}`;
   });
 }
 
-function warnOfWrongTypes(caller: string, options: unknown, keys: KeyTree, prefix = ''): void {
-  if (!isOptionsObject(options)) return;
-  for (const [name, value] of Object.entries(options)) {
-    const spec = Object.hasOwn(keys, name) ? keys[name]! : true;
-    if (spec === true || value === undefined || value === null) continue;
-    if (isKeyTree(spec)) {
-      warnOfWrongTypes(caller, value, spec, `${prefix}${name}.`);
-      continue;
-    }
-    const [expected, accepts] = typeof spec === 'string' ? optionTypes[spec] : spec;
-    if (accepts(value)) continue;
-    const rule = `${prefix}${name} of ${caller} must be ${expected}`;
-    warnOnce(`${rule}, got ${formatExcerpt(value)}`, 'INVALID_OPTION');
-  }
+/** @throws ERR_CONFIG unless `options` is an object or absent */
+export function requireOptionsObject(caller: string, options: unknown, keys: KeyTree): void {
+  const kind = options === undefined || options === null ? undefined : describeNonOptions(options);
+  if (kind === undefined) return;
+  const names = Object.keys(keys);
+  if (names.length === 0) throwConfigError(`${caller} takes no further argument, got ${kind}`);
+  const rule = `${caller} takes its options by name, in one object`;
+  if (kind === 'a list' && 'sampleWeight' in keys)
+    throwConfigError(`${rule}, got a list: did you mean { sampleWeight }?`);
+  throw configError(`${rule}, as in { ${names.slice(0, 3).join(', ')} }`, kind);
 }
 
-let isStrict = false;
-
-export const hasStrictKeys = (): boolean => isStrict;
-
-/** Runs a synchronous action in which unknown keys are errors, even in released classes. */
-export function withStrictKeys<Result>(action: () => Result): Result {
-  const wasStrict = isStrict;
-  isStrict = true;
-  try {
-    return action();
-  } finally {
-    isStrict = wasStrict;
-  }
-}
-
-/** Warns once about each unknown key, and each value of the wrong type. */
-export function checkKeys(caller: string, options: unknown, keys: KeyTree, advise?: Advise): void {
-  if (isStrict) return rejectUnknownOptions(caller, options, keys, advise);
-  for (const [name, hint] of listUnknownKeys(options, keys, advise)) {
-    warnOnce(`${caller} has no option ${name}, which is ignored: ${hint}`);
-  }
-  warnOfWrongTypes(caller, options, keys);
-}
-
-/** @throws ERR_CONFIG with a line for each unknown key */
+/** @throws ERR_CONFIG with a line for each unknown key, and for each value of the wrong type */
 export function rejectUnknownOptions(
   caller: string,
   options: unknown,
   keys: KeyTree,
   advise?: Advise,
 ): void {
-  const lines = listUnknownKeys(options, keys, advise).map(
-    ([name, hint]) => `${caller} has no option ${name}: ${hint}`,
+  if (options === undefined || options === null) return;
+  requireOptionsObject(caller, options, keys);
+  const lines = listProblems(options, keys, { caller, prefix: '', advise });
+  if (lines.length > 0) throwConfigError(lines.join('\n'));
+}
+
+/** @throws ERR_CONFIG for an option that has different values under its standard name and another one */
+export function rejectConflicts(caller: string, options: unknown, renames: Renames): void {
+  if (!isOptionsObject(options)) return;
+  const names = new Map<string, string>();
+  for (const [other, standard] of Object.entries(renames)) {
+    if ((options[other] ?? null) === null) continue;
+    if (typeof standard !== 'string') {
+      rejectConflicts(caller, options[other], standard);
+      continue;
+    }
+    const first = names.get(standard) ?? standard;
+    if ((options[first] ?? options[other]) !== options[other]) throwConflict(caller, first, other);
+    names.set(standard, other);
+  }
+}
+
+export const throwConflict = (caller: string, name: string, other: string): never =>
+  throwConfigError(
+    `${caller} got both ${name} and ${other}, which set the same option: remove one`,
   );
-  if (lines.length > 0) throw new SystemError('ERR_CONFIG', lines.join('\n'));
-  warnOfWrongTypes(caller, options, keys);
+
+/** Gives keys their standard names. @throws ERR_CONFIG as `rejectConflicts` */
+export function renameOptions<Options>(
+  caller: string,
+  options: Options,
+  renames: Renames,
+): Options {
+  rejectConflicts(caller, options, renames);
+  return upgradeKeys(options, renames);
 }
 
 /** `values` with the prototype of `options`, which may be an instance of a class, with callbacks as methods. */
 export const copyOptions = <T extends object>(options: object, values: T): T =>
   Object.setPrototypeOf({ ...values }, Object.getPrototypeOf(options) as object | null) as T;
 
-/**
- * Warns once about each key that is neither in `keys` nor an alias. Returns the options with each alias replaced by the
- * key that it stands for. If both are given, the key wins.
- */
+/** Returns the options with each alias replaced by the key that it stands for. @throws ERR_CONFIG */
 export function resolveOptions<Options extends object | undefined, Alias extends string = never>(
   caller: string,
   options: Options,
   keys: NoInfer<OptionKeys<NonNullable<Options>, Alias>>,
-  aliases?: Readonly<Record<Alias, NoInfer<AliasTarget<keyof NonNullable<Options> & string>>>>,
+  aliases?: Readonly<Record<Alias, NoInfer<keyof NonNullable<Options> & string>>>,
 ): Options {
-  if (!isOptionsObject(options)) return options;
-  let resolved: Readonly<Record<string, unknown>> = options;
-  for (const [alias, target] of Object.entries<AliasTarget<string>>(aliases ?? {})) {
-    const [name, accepts] = typeof target === 'string' ? [target] : target;
-    if ((resolved[alias] ?? null) === null || accepts?.(resolved[alias]) === false) continue;
-    const { [alias]: value, ...others } = resolved;
-    const winner = resolved[name] ?? value;
-    if (winner !== value) warnOnce(`${caller} got both ${name} and ${alias}: ${alias} is ignored`);
-    resolved = copyOptions(options, { ...others, [name]: winner });
-  }
-  checkKeys(caller, resolved, keys);
-  return resolved as Options;
+  const resolved = aliases ? renameOptions(caller, options, aliases) : options;
+  rejectUnknownOptions(caller, resolved, keys);
+  return resolved;
 }
 
 /** Exactly the standard keys of a function's options. */
 export type CallKeys<Options> = OptionKeys<Options, ReleasedCallOption>;
 
-/** Returns the options of a function by their standard names, and warns about unknown ones. */
-export function resolveCallOptions<Options extends object | undefined>(
+/** The released names of those among `keys` that have one. */
+export const listCallAliases = (keys: KeyTree) =>
+  Object.fromEntries(Object.entries(renamedCallOptions).filter(([, name]) => name in keys));
+
+/** Returns the options of a function by their standard names. @throws ERR_CONFIG */
+export const resolveCallOptions = <Options extends object | undefined>(
   caller: string,
   options: Options,
   keys: NoInfer<CallKeys<NonNullable<Options>>>,
-): Options {
-  if (!isOptionsObject(options)) return options;
-  const upgraded = copyOptions(options, upgradeCallOptions(options, keys));
-  checkKeys(caller, upgraded, keys);
-  return upgraded as Options;
-}
+): Options => resolveOptions(caller, options, keys as never, listCallAliases(keys) as never);
 
 /** The keys of options that are declared at run time, such as a model's hyperparameters. */
 export const toKeyTree = (names: readonly string[]): KeyTree =>
@@ -181,9 +199,23 @@ export function toOptionKeys<Table extends JobOptions>(table: Table, { checksRan
   return Object.fromEntries(keys) as OptionKeys<Table>;
 }
 
-/** For a function without options: warns about the keys of the objects that it got beyond its parameters. */
+/** The arguments beyond a function's parameters, without the index and the list that `map` passes to its callback. */
+export const dropMapArguments = (extra: readonly unknown[]): readonly unknown[] =>
+  extra.length === 2 && typeof extra[0] === 'number' && Array.isArray(extra[1]) ? [] : extra;
+
+/** The second argument of an unsupervised `fit` or `score`, unless it is labels. They are ignored, as in scikit-learn. */
+export const dropLabels = (second: unknown): unknown =>
+  typeof second === 'string' || (typeof second === 'object' && !isOptionsObject(second))
+    ? undefined
+    : second;
+
+/** The options of a method for one row. A number is the index that `rows.map` passes. */
+export const dropRowIndex = <Options>(options: Options | number): Options | undefined =>
+  typeof options === 'number' ? undefined : options;
+
+/** For a function without options. @throws ERR_CONFIG for an argument beyond its parameters */
 export function checkExtraArguments(caller: string, extra: readonly unknown[]): void {
-  for (const options of extra) checkKeys(caller, options, {});
+  for (const options of dropMapArguments(extra)) rejectUnknownOptions(caller, options, {});
 }
 
 /** Applies `checkExtraArguments` to methods of a class. Their declared signatures stay as they are. */
@@ -195,7 +227,8 @@ export function declareNoOptions<Instance extends object>(
     const method = prototype[name] as (...args: unknown[]) => unknown;
     Object.assign(prototype, {
       [name](...args: unknown[]) {
-        checkExtraArguments(name, args.slice(method.length));
+        const extra = args.slice(method.length);
+        if (!name.endsWith('One') || typeof extra[0] !== 'number') checkExtraArguments(name, extra);
         return method.apply(this, args);
       },
     });

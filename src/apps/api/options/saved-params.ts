@@ -1,5 +1,6 @@
 // The hyperparameters that are saved with a model. They are told from those that the caller has changed since loading it: in
 // `{ ...model.getParams(), alpha: 2 }`, a saved `lambda` would otherwise compete with the new `alpha`.
+import { attempt } from '../../../base/attempt.ts';
 import { isPlain } from '../../../data/cells/records.ts';
 import { isUrl } from '../../../base/built-ins.ts';
 import { inlineCodeText } from '../../../base/option-text.ts';
@@ -72,6 +73,32 @@ export function toStoredParams({ estimator, params }: GivenParams): GivenParams 
   if (!isJson(kept)) return undefined;
   const isReplay = params['settings'] !== undefined;
   return { estimator, params: structuredClone({ ...kept, ...(isReplay && { settings: true }) }) };
+}
+
+/**
+ * Those of a card's options that `check` accepts. Releases up to 1.2 saved what they had ignored with a warning: misspelt
+ * keys, values of the wrong type, and second names. Of two names, the one stays that has its value in `effective`.
+ */
+export function keepAcceptedParams(
+  params: Params,
+  check: (params: Params) => unknown,
+  effective: Params = {},
+): Params {
+  const accepts = (some: Params) => attempt(() => [check(some)]) !== undefined;
+  if (accepts(params)) return params;
+  const isOverridden = ([name, value]: [string, unknown]) => Number(effective[name] !== value);
+  const entries = Object.entries(params).sort((a, b) => isOverridden(a) - isOverridden(b));
+  let kept: Params = {};
+  // An option may need one that comes after it.
+  for (const [name, value] of [...entries, ...entries]) {
+    const add = (own: unknown) => ({ ...kept, [name]: own });
+    const isNested = typeof value === 'object' && value !== null && isPlain(value);
+    const next = add(
+      isNested ? keepAcceptedParams(value as Params, (own) => check(add(own))) : value,
+    );
+    if (accepts(next)) kept = next;
+  }
+  return markAsSaved(kept);
 }
 
 /** The options that the class `estimator` fitted a loaded `model` with, if its card has them. After a replay, it is the source of the settings. */

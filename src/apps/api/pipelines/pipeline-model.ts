@@ -33,7 +33,7 @@ import {
 } from '../inputs/selection.ts';
 import type { MarginOptions, WeightOptions, RowValues } from '../inputs/row-values.ts';
 import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.ts';
-import { checkKeys } from '../options/resolve-options.ts';
+import { dropRowIndex, rejectUnknownOptions } from '../options/resolve-options.ts';
 import { captureLabels, captureData, markCaptured } from '../inputs/capture-input.ts';
 import {
   addRenamedMembers,
@@ -201,7 +201,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   #predictRow(name: string, row: object, options: unknown): unknown {
-    checkKeys(`${name}One`, options, marginKeys);
+    rejectUnknownOptions(`${name}One`, dropRowIndex(options), marginKeys);
     const saved = findSavedMargin(this);
     const isInRow = saved?.name !== undefined && saved.column === undefined;
     const baseMargin =

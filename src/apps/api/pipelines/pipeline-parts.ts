@@ -50,6 +50,7 @@ import { throwIfAborted } from '../../../base/abort.ts';
 import { addSignal, checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion } from '../../../base/steps.ts';
+import { requireOptionsObject } from '../options/resolve-options.ts';
 
 /** A part of a pipeline. A user's own part may lack `params` and `clone`. */
 export type Part = { readonly params?: object; clone?(changes: never): Part; fit?: unknown };
@@ -83,6 +84,7 @@ export function clonePart(
 }
 
 function cloneParts(parts: Parts, changes: object): Parts {
+  requireOptionsObject('clone', changes, { 'step.…': true, 'model.…': true });
   const named = Object.entries(changes).map(
     ([name, value]) => [...splitName(name), value] as const,
   );

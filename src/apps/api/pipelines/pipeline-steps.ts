@@ -7,7 +7,11 @@ import { fittedSteps, type PipelineModel } from './pipeline-model.ts';
 import { clonePart, createPipeline, type Chain, type Part } from './pipeline-parts.ts';
 import { unfittedPrototype } from '../estimators/unfitted.ts';
 import type { FitCallOptions } from '../estimators/validation-rows.ts';
-import { rejectUnknownOptions } from '../options/resolve-options.ts';
+import {
+  requireOptionsObject,
+  toKeyTree,
+  rejectUnknownOptions,
+} from '../options/resolve-options.ts';
 
 type NamedStep = readonly [name: string, step: Part | 'passthrough' | null];
 
@@ -76,7 +80,11 @@ export class StepPipeline {
   /** The steps that run, each with its path in the nested pipelines, such as `model.step.`. */
   #active!: readonly { name: string; part: Part; path: string }[];
 
-  constructor(given: readonly NamedStep[] | { readonly steps: readonly NamedStep[] }) {
+  constructor(
+    given: readonly NamedStep[] | { readonly steps: readonly NamedStep[] },
+    options?: object,
+  ) {
+    rejectUnknownOptions('Pipeline', options, { verbose: true });
     const { steps } = { steps: given, ...given };
     if (steps !== given) rejectUnknownOptions('Pipeline', given, { steps: true, verbose: true });
     this.#setSteps(steps as readonly NamedStep[]);
@@ -138,6 +146,7 @@ export class StepPipeline {
   }
 
   clone(changes: Readonly<Record<string, unknown>> = {}): StepPipeline {
+    requireOptionsObject('clone', changes, toKeyTree(Object.keys(this.namedSteps)));
     const keys = Object.keys(changes).map((key) => ({ key, ...this.#splitKey(key) }));
     return new StepPipeline(
       this.steps.map(([name, step]) => {

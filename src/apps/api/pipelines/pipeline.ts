@@ -2,7 +2,7 @@
 //
 //     const model = await pipeline(new LatentDirichletAllocation({ nComponents: 20 }), new LogisticRegression()).fit(texts, labels);
 //     await model.predict(['another text']);
-import { configError } from '../../../base/errors.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
 import type { AnyLabel } from '../inputs/labels.ts';
 import type { FinalModel, PipelineModel } from './pipeline-model.ts';
 import { createPipeline, type Part } from './pipeline-parts.ts';
@@ -15,7 +15,7 @@ import type {
   FinalPrediction,
   WithNames,
 } from './step-types.ts';
-import { checkExtraArguments, warnOnce } from '../options/resolve-options.ts';
+import { checkExtraArguments } from '../options/resolve-options.ts';
 import type { FitCallOptions } from '../estimators/validation-rows.ts';
 
 /** A transformer: an estimator whose fitted model has `transform`, such as `PCA` or `LatentDirichletAllocation`. */
@@ -83,8 +83,8 @@ export function pipeline<
 >;
 export function pipeline(step: Part, model: Part, ...extra: (Part | undefined)[]): object {
   checkParts([step, model]);
-  if (extra[0]?.fit === undefined) checkExtraArguments('pipeline', extra);
-  else warnOnce('pipeline ignores a third part: use makePipeline(a, b, model)');
+  if (extra[0]?.fit) throwConfigError('pipeline takes two parts: use makePipeline(a, b, model)');
+  checkExtraArguments('pipeline', extra);
   return createPipeline({ step, model });
 }
 

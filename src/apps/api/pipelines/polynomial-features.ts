@@ -21,7 +21,7 @@ import { withRowList, computeFromRows } from '../inputs/row-list.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import { isMatrix, type AnyData } from '../inputs/rows.ts';
 import type { Data } from '../inputs/selection.ts';
-import { checkSignal, type AbortOptions } from '../options/abort-options.ts';
+import { declareAbortable, checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import {
   runToCompletion,
@@ -32,6 +32,7 @@ import {
   type Steps,
 } from '../../../base/steps.ts';
 import { captureData } from '../inputs/capture-input.ts';
+import { declareNoOptions, dropLabels } from '../options/resolve-options.ts';
 
 /** Options of `PolynomialFeatures`. */
 export type PolynomialFeaturesOptions = {
@@ -145,8 +146,7 @@ export class PolynomialFeaturesModel {
   transform(X: SparseMatrix, options?: AbortOptions): Promise<SparseMatrix>;
   /** The products of every row. @throws ERR_CONFIG unless the rows have the columns of the training data */
   transform(X: AnyData, options?: AbortOptions): Promise<number[][]>;
-  async transform(X: AnyData, options?: AbortOptions): Promise<number[][] | SparseMatrix> {
-    const signal = options?.signal;
+  async transform(X: AnyData, { signal }: AbortOptions = {}): Promise<number[][] | SparseMatrix> {
     checkSignal(signal, X);
     // Few rows can have many products, so only the reading depends on their number.
     if (!isSparseInput(X)) {
@@ -204,6 +204,9 @@ export class PolynomialFeaturesModel {
   }
 }
 
+declareAbortable(PolynomialFeaturesModel, ['transform']);
+declareNoOptions(PolynomialFeaturesModel, ['transformOne']);
+
 export interface PolynomialFeaturesModel extends FittedModel {}
 addFittedMembers(PolynomialFeaturesModel);
 
@@ -234,7 +237,7 @@ export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({
     withRowList(X, signal, (data) => {
       if (isSparseInput(data)) {
         checkShape(data);
-        resolveWeightOptions('fit', call ?? y);
+        resolveWeightOptions('fit', call ?? (dropLabels(y) as never));
         return new PolynomialFeaturesModel({ params, names: undefined, width: data.columns });
       }
       return withFeatureRows(name, { X: data, y, call, signal }, ({ width, names }) =>

@@ -9,8 +9,9 @@ import { trivialSummary } from '../fitted/plain-models.ts';
 import { computeFromRows } from '../inputs/row-list.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import type { Data } from '../inputs/selection.ts';
-import type { AbortOptions } from '../options/abort-options.ts';
+import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { runToCompletion, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
 
 export type ColumnStatistics = Readonly<Record<'mean' | 'variance' | 'min' | 'max', number>>;
 
@@ -148,3 +149,6 @@ export class ScalerModel {
     await saveFitted(directory, this.#fitted, { ...options });
   }
 }
+
+declareAbortable(ScalerModel, ['transform', 'inverseTransform', 'save']);
+declareNoOptions(ScalerModel, ['transformOne']);

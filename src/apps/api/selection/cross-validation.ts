@@ -2,7 +2,7 @@
 //
 //     const scores = await crossValidate(new LogisticRegression({ C: 0.1 }), rows, 'churned');
 import { withCallerStack } from '../caller-stack.ts';
-import { configError } from '../../../base/errors.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
 import { estimatorInfos, setInAllParts, snapshotEstimator } from '../estimators/estimator-info.ts';
 import {
   createFolds,
@@ -16,7 +16,7 @@ import {
 } from './folds.ts';
 import { indexLabels, type ClassLabel, type LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
-import { rejectUnknownOptions, resolveCallOptions, warnOnce } from '../options/resolve-options.ts';
+import { rejectUnknownOptions, resolveCallOptions } from '../options/resolve-options.ts';
 import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
 import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
 import {
@@ -158,7 +158,7 @@ export async function crossValidate<
   const list = tabulateFolds(results, resolved.scoring);
   for (const { key, metric } of listScores(resolved.scoring)) {
     if (list.some((metrics) => key in metrics)) continue;
-    warnOnce(
+    throwConfigError(
       `crossValidate has no metric ${String(metric)} here: it reports ${Object.keys(list[0]!).join(', ')}`,
     );
   }

@@ -1,6 +1,6 @@
 // The folds of cross-validations and searches. The rows of each fold carry their weights, groups and times (row-values.ts).
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
-import { SystemError } from '../../../base/errors.ts';
+import { configError, SystemError, throwConfigError } from '../../../base/errors.ts';
 import { lookUpColumn } from '../../../data/cells/records.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
@@ -33,7 +33,7 @@ import {
   type Target,
   type RowSubset,
 } from '../inputs/selection.ts';
-import { isFoldSource, readSplits, type FoldSource } from './split-lists.ts';
+import { isFoldSource, readSplits, requireGroupSplitter, type FoldSource } from './split-lists.ts';
 import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
 import { isNumberArray } from '../inputs/caller-arrays.ts';
 import { markCaptured } from '../inputs/capture-input.ts';
@@ -124,8 +124,8 @@ function fitSingleClass(X: Data, y: Target, labels: LabelValues, { train }: Spli
 }
 
 /**
- * The positive class of all rows, if the classifier of some fold would take the other one, because that is rarer in its
- * rows. The average precisions of the folds would then be those of different classes.
+ * The positive class of all rows. `isDisputed`: the classifier of some fold would take the other one, because that is rarer
+ * in its rows. The average precisions of the folds would then be those of different classes.
  */
 function* findCommonPositive(
   labels: LabelValues,
@@ -151,9 +151,8 @@ function* findCommonPositive(
     counts.push(sums.slice(0, classes.length));
   }
   const choices = counts.map((rows) => choosePositiveClass(classes.map(String), rows));
-  return new Set(choices).size > 1 && counts.flat().every(Boolean)
-    ? classes[choices[0]!]
-    : undefined;
+  const isDisputed = new Set(choices).size > 1 && counts.flat().every(Boolean);
+  return { label: classes[choices[0]!], isDisputed };
 }
 
 /** Five, or one for each group if there are fewer. */
@@ -169,16 +168,15 @@ function* createSplits(
   const cv = options.cv ?? (yield* countDefaultFolds(attributes));
   if (isFoldSource(cv)) {
     if ((options.time ?? options.gap ?? options.shuffle) !== undefined)
-      warnOnce('time, gap and shuffle affect the folds only if cv is a number');
+      throwConfigError('time, gap and shuffle need a number as cv: remove them, or the splitter');
+    if ((options.groups ?? undefined) !== undefined) requireGroupSplitter(cv);
     return yield* readSplits(cv, X, attributes);
   }
-  // Releases ignored `cv`, so another kind of object is only a warning.
-  const isIgnored = typeof cv === 'object';
-  if (isIgnored)
-    warnOnce('cv is ignored: it must be a number of folds, a splitter, or [train, test] pairs');
+  if (typeof cv !== 'number')
+    throw configError('cv must be a number of folds, a splitter, or [train, test] pairs', cv);
   return yield* createCrossValidationSplits(attributes, {
     ...toSplitterOptions(options, attributes),
-    folds: isIgnored ? 5 : cv,
+    folds: cv,
   });
 }
 
@@ -213,7 +211,7 @@ function* readGivenValues(
   return { given, fitOptions: (named ? [named] : []) as [] };
 }
 
-/** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name. */
+/** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name, or else that of all rows. */
 export type FittedFold<Fitted> = {
   readonly fitted: Fitted;
   readonly fitTime: number;
@@ -244,10 +242,8 @@ export function* createFolds(
   const select = (rows: Int32Array, carried: RowValues, isPrivate: boolean) =>
     selectCarrying({ X: features, y }, rows, { carried, isPrivate });
   const named = positiveOption && (params as Readonly<Record<string, unknown>>)[positiveOption];
-  const positive =
-    positiveOption && labels && named === undefined
-      ? yield* findCommonPositive(labels, splits, values)
-      : undefined;
+  const common =
+    labels && named === undefined ? yield* findCommonPositive(labels, splits, values) : undefined;
   const classLabels = positiveOption === undefined ? undefined : labels;
   return {
     splits,
@@ -256,7 +252,7 @@ export function* createFolds(
     /** The labels of all rows, if the estimator is a classifier. */
     classLabels,
     /** Options for the estimators of all folds. */
-    settings: positive === undefined ? {} : { [positiveOption!]: positive },
+    settings: positiveOption && common?.isDisputed ? { [positiveOption]: common.label } : {},
     features: attachRowValues(features, given),
     /** Copies the rows of a fold. A fit reads the columns that its estimator names by itself. `isPrivate`: no user's code gets them. */
     *select(fold: number, isPrivate = false) {
@@ -289,7 +285,7 @@ export function* createFolds(
         // oxlint-disable-next-line no-console -- the caller asked for it, and browsers have no stderr
         console.error(`Fold ${fold + 1}/${splits.length}: ${fitTime.toFixed(2)} s`);
       const selectTrain = () => select(splits[fold]!.train, values, false);
-      return { fitted, fitTime, test, selectTrain, positive: named };
+      return { fitted, fitTime, test, selectTrain, positive: named ?? common?.label };
     },
   };
 }

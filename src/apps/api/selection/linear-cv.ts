@@ -26,7 +26,7 @@ import { isLabelMatrix, isMissing, type LabelList } from '../inputs/labels.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
 import { checkTarget, isMatrix } from '../inputs/rows.ts';
 import { readValues, type Data } from '../inputs/selection.ts';
-import { toKeyTree } from '../options/resolve-options.ts';
+import { requireOptionsObject, toKeyTree } from '../options/resolve-options.ts';
 import type { Evaluated, FoldOptions } from './folds.ts';
 import type { Scorer } from './scoring.ts';
 import { search } from './search.ts';
@@ -115,7 +115,7 @@ async function searchGrid(
   // A given penalty would otherwise leave the columns of a table unscaled.
   const model = isMatrix(X) ? base : base.clone({ standardize: true, ...base.params });
   const { cv, scoring, signal } = options;
-  const request = { model: model as never, space, X, y, isStrict: true };
+  const request = { model: model as never, space, X, y };
   const folds = { ...call, ...(cv !== undefined && { cv }), scoring, signal };
   const settings = await tryColumns(model, space, { X, y, call });
   if (settings === undefined) return (await search('grid', request, folds)).bestEstimator as object;
@@ -189,6 +189,7 @@ function defineSearching<Instance extends { readonly params: object }>(
       { X: given, y: labels, call: options, signal }: Omit<Rows, 'signal'> & AbortOptions,
     ) {
       checkTarget(labels);
+      requireOptionsObject('fit', options, { sampleWeight: true, groups: true });
       if (!isMultiOutput && isLabelMatrix(labels))
         throw configError(`${Type.name}CV takes one target: fit each target alone`, 'several');
       const [base, call] = [

@@ -129,6 +129,7 @@ const scorers = new Map<string, NamedScorer>(
       const options = {
         average: 'weighted',
         classes,
+        ...(classes?.length === 2 && { positive: classes[1]! }),
         ...(weights && { sampleWeight: weights }),
       } as const;
       await yieldIfDue();

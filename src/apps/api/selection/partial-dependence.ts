@@ -10,7 +10,11 @@ import { attachRowValues, type MarginOptions, type WeightOptions } from '../inpu
 import { findBaseMargins } from '../inputs/base-margins.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { readRowValues, readValues, measureRowCost, type Data } from '../inputs/selection.ts';
-import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
+import {
+  requireOptionsObject,
+  rejectUnknownOptions,
+  type OptionKeys,
+} from '../options/resolve-options.ts';
 import { createGrid, type GridOptions, type GridValue } from './dependence-grid.ts';
 import { callMethod } from './scoring.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -118,6 +122,7 @@ export function partialDependence<
     Rows extends Numbers ? number : GridValue
   >
 > {
+  requireOptionsObject('partialDependence', options, keys);
   const { customValues = {}, ...named } = captureRowOptions({ ...options });
   const run = <T>(steps: Steps<T>) => runCooperatively(steps, named.signal);
   return withCapturedRows({}, { X, y: undefined, signal: named.signal }, async (data) => {

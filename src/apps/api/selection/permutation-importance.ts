@@ -8,8 +8,6 @@ import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
 import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
 import { findBaseMargins, listMarginColumns } from '../inputs/base-margins.ts';
 import { checkCount } from '../fitted/explain-request.ts';
-import { getEstimator } from '../fitted/fitted-params.ts';
-import { findFitted } from '../fitted/fitted.ts';
 import type { Evaluated } from './folds.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
@@ -23,7 +21,6 @@ import {
   listScores,
   resolveScoring,
   scorePart,
-  warnIfMaximizingLoss,
   type Scorer,
   type Scoring,
 } from './scoring.ts';
@@ -131,9 +128,7 @@ export async function permutationImportance<Fitted extends Evaluated>(
   } = captureRowOptions(options);
   checkCount('nRepeats', repeats);
   resolveScoring(options.scoring);
-  warnIfMaximizingLoss(options.scoring);
   const scoring = options.scoring as Scoring;
-  const positive = findFitted(model) && getEstimator(model).params['positive'];
   return withCapturedRows({}, { X, y: y ?? undefined, signal }, async (rows, target) => {
     const saved = findSavedMargin(model);
     const values = {
@@ -142,7 +137,7 @@ export async function permutationImportance<Fitted extends Evaluated>(
     };
     const score = async (part: Data) => {
       const subset = { X: carryRowValues(part, values), y: target };
-      const metrics = await scorePart(model, subset, { scoring, positive, signal });
+      const metrics = await scorePart(model, subset, { scoring, signal });
       const fault = describeNaNScore(metrics, listScores(scoring)[0]);
       if (fault !== undefined) throw new SystemError('ERR_NOT_FINITE', fault);
       return metrics;

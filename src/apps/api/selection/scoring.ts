@@ -3,24 +3,21 @@ import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { configError } from '../../../base/errors.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import type { Evaluated, FittedFold } from './folds.ts';
-import type { AnyLabel } from '../inputs/labels.ts';
+import { encodeLabels, type AnyLabel, type ClassLabel } from '../inputs/labels.ts';
 import type { MetricOptions } from '../metrics/metrics.ts';
 import { findNamedScorer } from './named-scorers.ts';
 import { camelCase } from '../../../base/name-case.ts';
 import { chooseSearchMetric } from '../../../models/search/metric.ts';
 import { findRowValues } from '../inputs/row-values.ts';
 import { readValues, type RowSubset } from '../inputs/selection.ts';
-import { findDirection } from '../../../models/metrics/directions.ts';
-import { warnOnce } from '../options/resolve-options.ts';
+import { suggestOption } from '../../../models/core/options/suggest-option.ts';
+import { attachScoredModel, findScoredModel, type ScoredModel } from '../metrics/positive-label.ts';
+import { rejectUnknownOptions, requireOptionsObject } from '../options/resolve-options.ts';
+import { ownMetrics } from './own-metrics.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
-import { passSignal } from '../fitted/library-model.ts';
+import { findPositiveLabel, passSignal } from '../fitted/library-model.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import {
-  attachMetric,
-  findCustomMetric,
-  selectResponse,
-  type CustomMetric,
-} from '../../../models/metrics/custom-metric.ts';
+import { attachMetric, type CustomMetric } from '../../../models/metrics/custom-metric.ts';
 
 /** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
 export type Scorer<Fitted, Row> = {
@@ -87,9 +84,9 @@ type Predicting = { predict(X: unknown): Promise<number[]>; readonly classes: re
 
 /** Options of `makeScorer`. Any others are passed to the metric. */
 export type ScorerOptions = Readonly<Record<string, unknown>> & {
-  /** `false` negates the metric. Default: true. */
+  /** `false` negates the metric. Default: false for the library's own losses, such as `meanSquaredError`, and otherwise true. */
   readonly greaterIsBetter?: boolean;
-  /** The model's method whose result the metric gets. Of two probabilities, it gets that of `posLabel`, or else the second. Default: `'predict'`. */
+  /** The model's method whose result the metric gets. Of two probabilities, it gets that of `posLabel`, or else of the model's positive class. Default: `'predictProba'` for the library's metrics of probabilities, such as `logLoss`, and otherwise `'predict'`. */
   readonly responseMethod?: 'predict' | 'predictProba' | 'decisionFunction';
 };
 
@@ -109,6 +106,34 @@ export function callMethod(
   );
 }
 
+const scorerKeys = { greaterIsBetter: 'boolean', responseMethod: 'string' } as const;
+
+/** Other options are for the metric, unless they are these misspelt. @throws ERR_CONFIG */
+function checkScorerOptions(metric: unknown, options: ScorerOptions): void {
+  if (typeof metric !== 'function') throw configError('makeScorer takes a function', metric);
+  requireOptionsObject('makeScorer', options, scorerKeys);
+  const isOlder = (name: string) => /^needs_?(proba|threshold)$/i.test(name);
+  const own = Object.entries({ ...options }).filter(
+    ([name]) => isOlder(name) || suggestOption(name, Object.keys(scorerKeys)) !== undefined,
+  );
+  rejectUnknownOptions('makeScorer', Object.fromEntries(own), scorerKeys, (name) =>
+    isOlder(name) ? 'use responseMethod' : undefined,
+  );
+}
+
+/** Of two classes, a metric gets only the probability or the score of the positive one. */
+function selectResponse(
+  method: string,
+  response: readonly unknown[],
+  { classes, positive }: ScoredModel,
+): readonly unknown[] {
+  if (classes?.length !== 2 || method === 'predict') return response;
+  const isFirst =
+    positive !== undefined && encodeLabels([positive], classes.map(String)).targets[0] === 0;
+  if (/proba/i.test(method)) return response.map((row) => (row as number[])[isFirst ? 0 : 1]);
+  return isFirst ? response.map((score) => -(score as number)) : response;
+}
+
 /**
  * Turns a metric function into a value for `scoring`, or for the `evalMetric` of boosting. The function gets the true values, the model's response, and
  * `{ sampleWeight }` if the rows have weights.
@@ -126,15 +151,29 @@ export function makeScorer(
   metric: (actual: never, predicted: never, options: never) => number,
   options: ScorerOptions = {},
 ): Scorer<object, unknown> {
-  const { greaterIsBetter, responseMethod = 'predict', ...fixed } = options;
+  checkScorerOptions(metric, options);
+  const { greaterIsBetter: direction, responseMethod: method, ...fixed } = { ...options };
+  const known = ownMetrics.get(metric);
+  const greaterIsBetter = direction ?? known?.greaterIsBetter;
+  const responseMethod = method ?? known?.responseMethod ?? 'predict';
   const custom: CustomMetric = {
     name: metric.name,
     greaterIsBetter,
     responseMethod,
-    positive: fixed['posLabel'] ?? fixed['positive'],
-    score(yTrue, yPred, sampleWeight) {
+    score(yTrue, response, { sampleWeight, ...model }) {
+      const classes = model.classes?.length ? (model.classes as ClassLabel[]) : undefined;
+      // Without a positive class, as for a user's model, the response is that of the second one.
+      const second = classes?.length === 2 && responseMethod !== 'predict' ? classes[1] : undefined;
+      const positive = (fixed['posLabel'] ??
+        fixed['positive'] ??
+        model.positive ??
+        second) as ClassLabel;
+      const scored = { classes, positive, isSelected: true };
+      // The caller's list may serve other scorers.
+      const labels = classes ? attachScoredModel(Array.from(yTrue as unknown[]), scored) : yTrue;
+      const predicted = selectResponse(responseMethod, response, scored);
       const given = { ...(sampleWeight && { sampleWeight }), ...fixed };
-      const score: unknown = metric(yTrue as never, yPred as never, given as never);
+      const score: unknown = metric(labels as never, predicted as never, given as never);
       if (typeof score === 'object' || score === undefined)
         throw configError('the metric of makeScorer must return a number', score);
       return Number(score);
@@ -142,18 +181,16 @@ export function makeScorer(
   };
   const scorer: Scorer<object, unknown> = async (model, X, y, weights) => {
     const response = await callMethod(model, responseMethod, { X });
-    const predicted = selectResponse(custom, response, (model as Partial<Predicting>).classes);
-    return ((greaterIsBetter ?? true) ? 1 : -1) * custom.score(y, predicted, weights?.sampleWeight);
+    const { classes } = model as Partial<Predicting>;
+    const positive = findPositiveLabel(model) ?? findScoredModel(y).positive;
+    const score = custom.score(y, response, {
+      classes,
+      positive,
+      sampleWeight: weights?.sampleWeight,
+    });
+    return (greaterIsBetter ?? true) ? score : -score;
   };
   return attachMetric(scorer, custom);
-}
-
-/** For a caller that maximizes a score. */
-export function warnIfMaximizingLoss(scoring: unknown): void {
-  const { name = '', greaterIsBetter } = findCustomMetric(scoring) ?? {};
-  if (greaterIsBetter !== undefined || findDirection(toMetricKey(name)) !== 'lower') return;
-  const remedy = `pass { greaterIsBetter: false } to makeScorer`;
-  warnOnce(`${name} is a loss, but its scorer is maximized: ${remedy}`, 'INVALID_OPTION');
 }
 
 /** Why the result of a user's function cannot be compared with others, if it cannot. */
@@ -171,9 +208,9 @@ export async function scorePart(
   { X, y }: RowSubset,
   {
     scoring,
-    positive,
+    positive: common,
     signal,
-  }: AbortOptions & { readonly scoring: Scoring; readonly positive: unknown },
+  }: AbortOptions & { readonly scoring: Scoring; readonly positive?: unknown },
 ): Promise<Metrics> {
   let metrics = await fitted.score(
     X as never,
@@ -181,19 +218,25 @@ export async function scorePart(
     ...(passSignal(fitted, signal) as []),
   );
   for (const { key, metric } of listScores(scoring)) {
-    const named = typeof metric !== 'function' && !(key in metrics) && findNamedScorer(key);
-    if (!named && typeof metric !== 'function') continue;
+    const scorer = typeof metric !== 'function' && !(key in metrics) && findNamedScorer(key);
+    if (!scorer && typeof metric !== 'function') continue;
     const labels = (
       y === undefined ? [] : await runCooperatively(readValues(X, y, 'y'), signal)
     ) as AnyLabel[];
     const { weights } = findRowValues(X);
     const { classes } = fitted as Evaluated & Pick<Predicting, 'classes'>;
+    const positive = findPositiveLabel(fitted) ?? (common as ClassLabel | undefined);
     const apply = (method: string) => callMethod(fitted, method, { X, signal });
-    const score = await (named
-      ? named({ y: labels, weights, classes, positive, signal, apply })
-      : (metric as Scorer<Evaluated, unknown>)(fitted, X as unknown[], labels, {
-          ...(weights && { sampleWeight: weights }),
-        }));
+    const score = await (scorer
+      ? scorer({ y: labels, weights, classes, positive, signal, apply })
+      : (metric as Scorer<Evaluated, unknown>)(
+          fitted,
+          X as unknown[],
+          attachScoredModel([...labels], { classes, positive }),
+          {
+            ...(weights && { sampleWeight: weights }),
+          },
+        ));
     if (typeof score !== 'number') throw configError('scoring must return a number', score);
     metrics = { ...metrics, [key]: score };
   }

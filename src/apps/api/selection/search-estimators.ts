@@ -3,7 +3,11 @@ import { configError, throwConfigError } from '../../../base/errors.ts';
 import type { Estimator, Evaluated } from './folds.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { findAdvice } from '../options/option-advice.ts';
-import { rejectUnknownOptions, type KeyTree } from '../options/resolve-options.ts';
+import {
+  requireOptionsObject,
+  rejectUnknownOptions,
+  type KeyTree,
+} from '../options/resolve-options.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import {
   gridKeys,
@@ -88,8 +92,10 @@ function toPositional(args: readonly unknown[], spaceKey: string): SearchArgumen
 /** @throws ERR_CONFIG for invalid arguments of the constructor */
 function createFit<Params, Fitted>(
   { name, method: kind, keys }: { name: string; method: 'grid' | 'random'; keys: KeyTree },
-  [estimator, space, { refit, ...options } = {}]: SearchArguments,
+  [estimator, space, given]: SearchArguments,
 ): SearchFit<Params, Fitted> {
+  requireOptionsObject(name, given, keys);
+  const { refit, ...options } = { ...given };
   if (typeof estimator?.fit !== 'function' || typeof space !== 'object') {
     throw configError(
       `the arguments must be as in new ${name}(estimator, { maxDepth: [4, 8] }, { cv: 5 })`,
@@ -97,8 +103,8 @@ function createFit<Params, Fitted>(
     );
   }
   rejectUnknownOptions(name, options, keys, (option) => findAdvice(option, Object.keys(keys)));
-  return async (X, y, given) => {
-    const [[, call], signal] = splitSignal([X, given] as const, (options as AbortOptions).signal);
+  return async (X, y, own) => {
+    const [[, call], signal] = splitSignal([X, own] as const, (options as AbortOptions).signal);
     rejectUnknownOptions(`${name}.fit`, call, {
       groups: true,
       sampleWeight: true,
@@ -107,7 +113,7 @@ function createFit<Params, Fitted>(
     });
     const result = await search(
       kind,
-      { model: estimator as never, space, X, y, refit, isStrict: true },
+      { model: estimator as never, space, X, y, refit },
       addSignal({ ...options, ...call }, signal),
     );
     const best = result.bestEstimator as Record<string, (() => unknown) | undefined> | undefined;

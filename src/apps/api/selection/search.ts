@@ -37,15 +37,19 @@ import { tabulateCandidates } from './scoring-columns.ts';
 import {
   describeNaNScore,
   listScores,
-  warnIfMaximizingLoss,
   scoreFold,
   type FoldResult,
   type NamedScore,
   type Scorings,
 } from './scoring.ts';
-import { resolveCallOptions, withStrictKeys, type CallKeys } from '../options/resolve-options.ts';
+import {
+  rejectConflicts,
+  requireOptionsObject,
+  resolveCallOptions,
+  type CallKeys,
+} from '../options/resolve-options.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
-import { toThreadCount } from '../options/option-values.ts';
+import { synonyms, toThreadCount } from '../options/option-values.ts';
 import { toPublicResult, type SearchResult } from '../results.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
@@ -137,8 +141,6 @@ type SearchCall = {
   readonly space: object;
   /** Only the classes set it: the released functions always return a model. */
   readonly refit?: boolean | string | undefined;
-  /** Rejects unknown keys that a released estimator would only warn about. */
-  readonly isStrict?: boolean;
   readonly X: unknown;
   readonly y: Target | undefined;
 };
@@ -150,6 +152,8 @@ export async function search<Params, Fitted>(
   options: SearchOptions<Fitted, never>,
 ) {
   const model = snapshotEstimator(call.model);
+  requireOptionsObject(`${method}Search`, options, gridKeys);
+  rejectConflicts(`${method}Search`, options, synonyms);
   const rules = captureRowOptions(options);
   return withCallerStack(() =>
     withCapturedRows(model, { ...call, signal: options.signal }, (X, y) =>
@@ -195,7 +199,6 @@ async function searchRows<Params, Fitted>(
   const { nIter: trials } = options;
   const scores = listScores(options.scoring);
   const decisive = chooseDecisiveScore(scores, call.refit);
-  warnIfMaximizingLoss(decisive?.metric);
   const seed = options.randomState ?? 1;
   // The released option is a key of the metrics as it stands, which a user's estimator may spell in any way.
   const by = given.by ?? decisive?.key;
@@ -220,8 +223,7 @@ async function searchRows<Params, Fitted>(
         return parts;
       });
       const parts = await selected[fold];
-      const clone = () => model.clone({ ...settings, ...folds.settings, ...params });
-      const estimator = call.isStrict ? withStrictKeys(clone) : clone();
+      const estimator = model.clone({ ...settings, ...folds.settings, ...params });
       const fitted = await folds.fit(estimator, fold, parts).catch(reportDivergence);
       if (typeof fitted === 'string') return fitted;
       const trial = await scoreFold(fitted, options);

@@ -1,5 +1,5 @@
 // Folds that the caller gives as `cv`: a splitter, or pairs of row indices.
-import { configError } from '../../../base/errors.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
 import { isList } from '../../../data/cells/values.ts';
 import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
 import { forEachInSteps, type Steps } from '../../../base/steps.ts';
@@ -14,6 +14,15 @@ export const splitterSteps = new WeakMap<
   object,
   (X: object, y: RowAttributes['labels'], groups: RowAttributes['groups']) => Steps<Iterable<Split>>
 >();
+
+/** The library's splitters that divide the rows without regard to their groups. */
+export const ungroupedSplitters = new WeakSet<object>();
+
+/** For a call that names both `cv` and `groups`. @throws ERR_CONFIG if the splitter would ignore them */
+export function requireGroupSplitter(cv: object): void {
+  if (ungroupedSplitters.has(cv))
+    throwConfigError(`${cv.constructor.name} takes no groups: use GroupKFold to keep them intact`);
+}
 
 export const isFoldSource = (cv: unknown): cv is FoldSource =>
   typeof cv === 'object' && cv !== null && ('split' in cv || Symbol.iterator in cv);

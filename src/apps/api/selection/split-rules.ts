@@ -1,6 +1,6 @@
 // The options that `trainTestSplit`, cross-validation and searches share.
-import { configError } from '../../../base/errors.ts';
-import { warnOnce, type CallKeys } from '../options/resolve-options.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
+import type { CallKeys } from '../options/resolve-options.ts';
 import type { DependenceOptions, RowValues } from '../inputs/row-values.ts';
 
 /** Rules for dividing rows into training and test sets. */
@@ -25,7 +25,7 @@ export const splitKeys: CallKeys<SplitRules> = {
 
 /** The options of the splitter. */
 export function toSplitterOptions({ gap, shuffle, randomState }: SplitRules, { times }: RowValues) {
-  if (gap && times === undefined) warnOnce('gap is ignored without the option time');
+  if (gap && times === undefined) throwConfigError('gap needs the option time');
   return { gap, shuffle, seed: randomState ?? 1 };
 }
 
@@ -41,11 +41,11 @@ export function resolveTestShare(
   // 1 − 0.7 must give the split of 0.3.
   const rest = isFraction(trainSize) ? Number((1 - trainSize!).toPrecision(14)) : undefined;
   const share = testSize ?? rest ?? 0.2;
-  if (trainSize !== undefined && !(Math.abs(share - (rest ?? NaN)) < 1e-12)) {
-    warnOnce(
-      'trainTestSplit ignores trainSize: it must be a fraction or a number of rows, and complement testSize',
+  if (trainSize !== undefined && !(Math.abs(share - (rest ?? NaN)) < 1e-12))
+    throw configError(
+      'trainSize must be a fraction or a number of rows, and complement testSize',
+      options.trainSize,
     );
-  }
   if (isFraction(share)) return share;
   throw configError(
     `testSize must be between 0 and 1, or a number of rows from 2 to ${rows - 1}`,

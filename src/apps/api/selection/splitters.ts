@@ -12,11 +12,17 @@ import {
 } from '../../../models/splits/splitter.ts';
 import { checkGap } from '../../../models/splits/times.ts';
 import { checkCount } from '../fitted/explain-request.ts';
-import { rejectUnknownOptions, warnOnce, type KeyTree } from '../options/resolve-options.ts';
+import {
+  checkExtraArguments,
+  requireOptionsObject,
+  rejectUnknownOptions,
+  warnOnce,
+  type KeyTree,
+} from '../options/resolve-options.ts';
 import type { DependenceOptions } from '../inputs/row-values.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
 import { createPrng } from '../../../base/prng.ts';
-import { splitterSteps } from './split-lists.ts';
+import { requireGroupSplitter, splitterSteps, ungroupedSplitters } from './split-lists.ts';
 
 /** Options of `KFold` and its stratified and grouped variants. */
 export type KFoldOptions = {
@@ -81,6 +87,13 @@ function toFold({ train, holdout }: Split): Fold {
   return Object.defineProperties(pair, names) as Fold;
 }
 
+/** The third argument of `split`: the groups, or an object with them. @throws ERR_CONFIG */
+function readGroupsArgument(name: string, third: unknown): DependenceOptions {
+  if (typeof third === 'string' || isList(third)) return { groups: third } as DependenceOptions;
+  rejectUnknownOptions(`${name}.split`, third, { groups: true });
+  return { ...(third as DependenceOptions) };
+}
+
 function defineSplitter<Options extends { readonly nSplits?: number }>(
   { name, keys, isGrouped = false, folds = { min: 2, usual: 5 } }: SplitterSpec,
   createSplits: (input: SplitInput, options: Options) => Steps<Iterable<Split>>,
@@ -90,6 +103,8 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
     readonly #options: Options;
 
     constructor(options?: Options | number, more?: Options) {
+      for (const own of [typeof options === 'number' ? undefined : options, more])
+        requireOptionsObject(name, own, { nSplits: true, ...keys });
       this.#options = {
         ...(typeof options === 'object' ? options : { nSplits: options }),
         ...more,
@@ -101,7 +116,9 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
           `nSplits of ${name} must be an integer of at least ${folds.min}`,
           this.nSplits,
         );
-      if (new.target === NamedSplitter) splitterSteps.set(this, (...data) => this.#split(...data));
+      if (new.target !== NamedSplitter) return;
+      splitterSteps.set(this, (...data) => this.#split(...data));
+      if (!isGrouped) ungroupedSplitters.add(this);
     }
 
     getNSplits(): number {
@@ -109,6 +126,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
     }
 
     split(...data: Parameters<Splitter['split']>): Fold[] {
+      if (readGroupsArgument(name, data[2]).groups) requireGroupSplitter(this);
       return Array.from(runToCompletion(this.#split(...data)), toFold);
     }
 
@@ -119,15 +137,15 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
           `${name}.split needs a list of rows, a matrix or a table from readTable`,
           X,
         );
-      const given = typeof third === 'string' || isList(third) ? { groups: third } : { ...third };
-      const { groups } = yield* readRowValues(X, given as DependenceOptions);
+      const { groups } = yield* readRowValues(X, readGroupsArgument(name, third));
       if (isGrouped && !groups)
         throw configError(
           `${name} needs groups, as in split(X, y, groups) or { cv, groups }`,
           'none',
         );
+      // These groups came with the rows, as from an outer cross-validation.
       if (groups && !isGrouped)
-        warnOnce(`${name} ignores groups: use GroupKFold to keep them intact`);
+        warnOnce(`${name} ignores groups: use GroupKFold to keep them intact`, 'UNUSED_OPTION');
       const input = { X, y, groups: isGrouped ? groups : undefined, folds: this.nSplits };
       return yield* createSplits(input, this.#options);
     }
@@ -348,13 +366,20 @@ export const StratifiedShuffleSplit: SplitterClass<ShuffleSplitOptions> = define
  * @example const folds = new LeaveOneOut().split(X);
  */
 export class LeaveOneOut {
+  constructor();
+  constructor(...extra: unknown[]) {
+    checkExtraArguments('LeaveOneOut', extra);
+  }
+
   /** The number of rows. */
   getNSplits(X: object): number {
     return countRows(X as Data);
   }
 
   /** The row indices of each fold, ascending. */
-  split(X: object): [train: number[], test: number[]][] {
+  split(X: object): [train: number[], test: number[]][];
+  split(X: object, _y?: unknown, groups?: unknown): [train: number[], test: number[]][] {
+    readGroupsArgument('LeaveOneOut', groups);
     return new KFold(Math.max(2, this.getNSplits(X))).split(X);
   }
 }

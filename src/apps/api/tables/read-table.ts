@@ -19,6 +19,7 @@ import { runOnSharedHost } from '../estimators/estimator.ts';
 import { createLibraryWording } from '../options/option-names.ts';
 import type { DataTable } from './data-table.ts';
 import { toPath } from '../options/paths.ts';
+import { requireOptionsObject } from '../options/resolve-options.ts';
 
 /** Options of `readTable`. By default, the format and its dialect are detected from the contents. */
 export type ReadTableOptions = {
@@ -86,6 +87,7 @@ function checkReadOptions(options: unknown): void {
       'the second argument of readTable must be its options; pass several paths as a list',
       options,
     );
+  requireOptionsObject('readTable', options, rules);
   const known = Object.keys(rules);
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue;
@@ -154,7 +156,10 @@ export async function readTable<R extends object = Row>(
  * `readTable` for a CSV file, whatever its name.
  * @example const customers = await readCsv('customers.csv');
  */
-export const readCsv = <R extends object = Row>(
+export async function readCsv<R extends object = Row>(
   source: Parameters<typeof readTable>[0],
   options: Omit<ReadTableOptions, 'format' | 'sheet'> = {},
-): Promise<DataTable<NoInfer<R>>> => readTable<R>(source, { ...options, format: 'csv' });
+): Promise<DataTable<NoInfer<R>>> {
+  requireOptionsObject('readCsv', options, rules);
+  return readTable<R>(source, { ...options, format: 'csv' });
+}

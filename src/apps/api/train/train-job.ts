@@ -1,5 +1,9 @@
 // Checks the options of `train`, and reads its hyperparameters and its search for the job.
-import { listImpliedOptions, upgradeOptions } from '../../../base/compat/options.ts';
+import {
+  hasStandardWeights,
+  listImpliedOptions,
+  upgradeOptions,
+} from '../../../base/compat/options.ts';
 import { configError } from '../../../base/errors.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { isDataTable } from '../tables/data-table.ts';
@@ -25,7 +29,12 @@ import {
 import { listGivenOptions } from '../estimators/estimator.ts';
 import { toOptionValues } from '../options/option-values.ts';
 import type { TrainCallOptions, TrainSearchOptions } from './train-options.ts';
-import { copyOptions, resolveOptions, toKeyTree } from '../options/resolve-options.ts';
+import {
+  copyOptions,
+  resolveOptions,
+  throwConflict,
+  toKeyTree,
+} from '../options/resolve-options.ts';
 import { toPath } from '../options/paths.ts';
 
 /** The numbers and choices of a table, by their keys. A value outside their ranges is an error. */
@@ -45,12 +54,26 @@ function toList(paths: string | readonly string[] = []): readonly string[] {
   return [paths ?? []].flat().map((path) => toPath(path, 'train takes the paths or URLs of files'));
 }
 
+/** @throws ERR_CONFIG for a hyperparameter with two values: under its released name, or in two spellings */
+function rejectSecondNames(model: string, options: Readonly<Record<string, unknown>>): void {
+  const seen = new Map<string, readonly [key: string, text: string]>();
+  for (const [key, value] of Object.entries(options)) {
+    if (value === undefined || (key === 'weights' && hasStandardWeights(model, options))) continue;
+    for (const [name, own] of Object.entries(upgradeOptions(model, { [key]: value }))) {
+      const [first, text] = seen.get(camelCase(name)) ?? [key, JSON.stringify(own)];
+      if (text !== JSON.stringify(own)) throwConflict(model, first, key);
+      seen.set(camelCase(name), [first, text]);
+    }
+  }
+}
+
 /** Converts the options of a request to their names on the command line. */
 function normalizeOptions({ model: name, options: given = {}, search }: TrainCallOptions) {
   const model = catalogue.find((candidate) => candidate.name === name);
   // Users' programs check their options themselves.
   if (model === undefined) return { specs: undefined, options: given as ModelOptions };
   const specs = model.options;
+  rejectSecondNames(name, given);
   const options: typeof given = {
     ...upgradeOptions(name, given, camelCase),
     ...listImpliedOptions(name, { ...given, ...search?.space }),
@@ -64,10 +87,7 @@ function normalizeOptions({ model: name, options: given = {}, search }: TrainCal
         value,
       ]),
     );
-  const values = toOptionValues(specs, renameKnown(options, camelCase), {
-    caller: name,
-    isStrict: false,
-  });
+  const values = toOptionValues(specs, renameKnown(options, camelCase), { caller: name });
   return { specs, options: renameKnown(values, kebabCase) as ModelOptions };
 }
 
@@ -77,7 +97,7 @@ function normalizeSpace(specs: readonly OptionSpec[], space: TrainSearchOptions<
     const name = renameAlias(specs, kebabCase(key));
     const fallback = specs.find((spec) => spec.name === name)?.default;
     const convert = (value: unknown) => {
-      const route = { caller: 'search', isStrict: true };
+      const route = { caller: 'search' };
       const { [camelCase(name)]: own = fallback, ...others } = toOptionValues(
         specs,
         { [camelCase(name)]: value },

@@ -1,6 +1,7 @@
 // The keys of the options of `train`, with their synonyms and released names.
-import { renamedTrainOptions, upgradeKeys } from '../../../base/compat/flags.ts';
-import { isString } from '../../../base/option-types.ts';
+import { renamedTrainOptions } from '../../../base/compat/flags.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
+import { isString, requireType } from '../../../base/option-types.ts';
 import { renamedRunOptions } from '../../../base/compat/options.ts';
 import { corpusOptions, ratingOptions, tableOptions } from '../../../jobs/options/input-options.ts';
 import { flattenTable } from '../../../jobs/options/option.ts';
@@ -12,17 +13,21 @@ import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { isReportedMetric } from '../../../models/metrics/directions.ts';
 import type { SearchRange } from '../../../models/search/space.ts';
 import {
-  checkKeys,
+  optionsObject,
   copyOptions,
+  rejectConflicts,
+  rejectUnknownOptions,
+  renameOptions,
+  requireOptionsObject,
   resolveOptions,
-  warnOnce,
+  throwConflict,
   toOptionKeys,
   type OptionKeys,
 } from '../options/resolve-options.ts';
 import { checkpointKeys } from '../options/checkpoint.ts';
-import { resolveSynonyms } from '../options/option-values.ts';
+import { resolveSynonyms, synonyms } from '../options/option-values.ts';
 import { thresholdOptionKeys } from '../options/threshold.ts';
-import type { TrainCallOptions, TrainSearchOptions } from './train-options.ts';
+import type { TrainCallOptions } from './train-options.ts';
 import { isUrl } from '../../../base/built-ins.ts';
 import { toPath } from '../options/paths.ts';
 
@@ -61,38 +66,23 @@ const rangeKeys: OptionKeys<SearchRange> = {
   integer: 'boolean',
 };
 
-const isFoldCount = (value: unknown) => Number.isInteger(value) && (value as number) >= 2;
-
-function checkSearchKeys(search: TrainSearchOptions<unknown>): void {
-  const space = Object.fromEntries(
-    Object.keys(search.space ?? {}).map((name) => [name, rangeKeys]),
-  );
-  const keys = { space, ...toOptionKeys(searchOptions, { checksRanges: false }) };
-  checkKeys("train's search", search, keys);
-}
-
-/** Releases ignored these options of a search, so a value that cannot be used is a warning. */
-function dropUnusableSearchOptions(request: TrainCallOptions): TrainCallOptions {
-  const isBuiltIn = catalogue.some(({ name }) => name === request.model);
-  const isUsable: Readonly<Record<string, (value: unknown) => boolean>> = {
-    scoring: (value) => isString(value) && (!isBuiltIn || isReportedMetric(toMetricKey(value))),
-    cv: isFoldCount,
-    nIter: (value) => Number.isInteger(value) && (value as number) >= 1,
-  };
-  const entries = Object.entries(request.search ?? {});
-  const usable = entries.filter(([name, value]) => {
-    if (value === undefined || isUsable[name]?.(value) !== false) return true;
-    warnOnce(
-      `train's search ignores this value of ${name}: use one like scoring: 'roc_auc', cv: 5, nIter: 20`,
+/** @throws ERR_CONFIG */
+function checkSearch({ model, search }: TrainCallOptions): void {
+  const values = ['a list of values, or a range', Array.isArray, rangeKeys] as const;
+  const space = Object.fromEntries(Object.keys(search?.space ?? {}).map((name) => [name, values]));
+  const keys = {
+    space,
+    ...toOptionKeys(searchOptions, { checksRanges: false }),
+    scoring: 'string',
+  } as const;
+  rejectUnknownOptions("train's search", search, keys);
+  const { scoring } = search ?? {};
+  const isBuiltIn = catalogue.some(({ name }) => name === model);
+  if (scoring && isBuiltIn && !isReportedMetric(toMetricKey(scoring)))
+    throw configError(
+      "scoring of train's search must be a metric of score, such as 'roc_auc'",
+      scoring,
     );
-    return false;
-  });
-  return usable.length === entries.length
-    ? request
-    : copyOptions(request, {
-        ...request,
-        search: Object.fromEntries(usable) as TrainSearchOptions,
-      });
 }
 
 /** Estimators take these among their hyperparameters, so `options` may have them, too. */
@@ -112,14 +102,15 @@ function hoistRunOptions(request: TrainCallOptions): TrainCallOptions {
 
 /** The hyperparameters, including `sampleWeight`. */
 function addWeights({ model, options = {}, sampleWeight }: TrainCallOptions) {
-  if (sampleWeight === undefined) return options;
+  if (sampleWeight === undefined || sampleWeight === null) return options;
   const specs = catalogue.find(({ name }) => name === model)?.options ?? [];
-  if (isString(sampleWeight) && specs.some(({ name }) => name === 'sample-weight'))
-    return { sampleWeight, ...options };
-  warnOnce(
-    'train ignores sampleWeight: it must name a column, and the model must support sample weights',
-  );
-  return options;
+  if (!isString(sampleWeight))
+    throw configError('sampleWeight of train must name a column', sampleWeight);
+  if (!specs.some(({ name }) => name === 'sample-weight'))
+    throwConfigError(`${model} does not support sample weights: remove sampleWeight`);
+  if ((Reflect.get(options, 'sampleWeight') ?? sampleWeight) !== sampleWeight)
+    throwConflict('train', 'sampleWeight', 'options.sampleWeight');
+  return { ...options, sampleWeight };
 }
 
 /** Replaces each URL among the options, such as `out`, with its path. */
@@ -130,23 +121,19 @@ function convertUrls(request: TrainCallOptions): TrainCallOptions {
   return copyOptions(request, { ...request, ...Object.fromEntries(paths) });
 }
 
-/** Warns about unknown options, and gives all others their standard names. `onEvent` must be called on the original. */
+/** Gives the options their standard names. `onEvent` must be called on the original. @throws ERR_CONFIG */
 export function resolveTrainOptions(given: TrainCallOptions): TrainCallOptions {
-  const hasTestSet = (given.test ?? given.testSize) !== undefined;
-  const upgraded = upgradeKeys(dropUnusableSearchOptions(given), {
-    ...renamedRunOptions,
-    ...renamedTrainOptions,
-  });
+  requireOptionsObject('train', given, trainKeys);
+  requireType('options of train', given?.options ?? undefined, optionsObject);
+  const upgraded = renameOptions('train', given, { ...renamedRunOptions, ...renamedTrainOptions });
   const request = convertUrls(hoistRunOptions(upgraded));
-  if (request.search) checkSearchKeys(request.search);
-  return resolveOptions<Omit<TrainCallOptions, ReleasedKey>, Synonym>(
+  rejectConflicts('train', request, synonyms);
+  checkSearch(request);
+  const resolved = resolveOptions<Omit<TrainCallOptions, ReleasedKey>, Synonym>(
     'train',
-    copyOptions(request, { ...resolveSynonyms(request), options: addWeights(request) }),
+    copyOptions(request, resolveSynonyms(request)),
     trainKeys,
-    {
-      ...aliases,
-      groups: [aliases.groups, isString],
-      cv: [aliases.cv, (folds) => !hasTestSet && isFoldCount(folds)],
-    },
+    aliases,
   );
+  return copyOptions(resolved, { ...resolved, options: addWeights(resolved) });
 }

@@ -65,8 +65,6 @@ export type OptionSpec = {
   readonly shorthands?: Readonly<Record<string, Expansion>>;
   /** Further words that the option accepts, with the values that they stand for. In the library, `null` is `none`. */
   readonly words?: Readonly<Record<string, number | string>>;
-  /** Released programs may pass any value for the option, which had only a warning. An invalid one keeps having that. */
-  readonly wasIgnored?: true;
   /** Placeholder of the value in help: FILE, DIR, … */
   readonly placeholder?: string;
   /** Text for the default if it is not a plain value. */
@@ -158,12 +156,6 @@ export const orShare = <T extends number | undefined>(option: Option<T>): Option
   ...option,
   or: 'share',
 });
-
-/** Marks options that `train` and the released classes took, and ignored, before the model had them. */
-export const ignoredByReleases = <const Table extends OptionTable>(table: Table): Table =>
-  Object.fromEntries(
-    Object.entries(table).map(([name, option]) => [name, { ...option, wasIgnored: true }]),
-  ) as Table;
 
 /** Adds words, such as other libraries' names of the choices. */
 export const withWords = <

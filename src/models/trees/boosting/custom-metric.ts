@@ -6,7 +6,8 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { weighsStopMetric } from '../../core/holdout/holdout.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
-import { selectResponse, type CustomMetric } from '../../metrics/custom-metric.ts';
+import type { CustomMetric } from '../../metrics/custom-metric.ts';
+import { readPositiveClass } from '../../metrics/positive-class.ts';
 import { callUserCode } from './user-code.ts';
 import type { BoostOptions, CustomStop } from './worker-group.ts';
 
@@ -42,10 +43,15 @@ export function* applyMetric(
     return labels.length === 2 ? scores[1] : scores;
   };
   const actual = yield* list((at) => (labels.length > 0 ? labels[rows[at]!] : rows[at]! + offset));
-  const predicted = selectResponse(metric, yield* list(respond), labels);
+  const predicted = yield* list(respond);
   const unit = data.weights?.unit ?? 1;
   const weights = weighsStopMetric(data) ? yield* list((at) => unit * rows[at + 1]!) : undefined;
-  const value = callUserCode('metric', stop, () => metric.score(actual, predicted, weights));
+  const context = {
+    sampleWeight: weights,
+    classes: labels,
+    positive: labels[readPositiveClass(data)],
+  };
+  const value = callUserCode('metric', stop, () => metric.score(actual, predicted, context));
   if (Number.isNaN(value))
     throw new SystemError(
       'ERR_NOT_FINITE',

@@ -10,7 +10,6 @@ import {
   dataDependent,
   choice,
   flag,
-  ignoredByReleases,
   integer,
   number,
   orAuto,
@@ -191,26 +190,24 @@ export const options = {
       '1; for classification on small data sets without ' +
       `--max-depth, ${smallTableShare}, or all if that validates better`,
   }),
-  ...ignoredByReleases({
-    // 1 is the default of the histogram classes and of XGBoost, where it is a fraction.
-    maxFeatures: withAliases(maxFeaturesOption("all of the tree's", { '1': 'all' }), {
-      colsampleBynode: {},
-    }),
-    growPolicy: dataDependent(
-      choice('which leaf is split next, up to --max-leaves: the best one, or the shallowest', [
-        'lossguide',
-        'depthwise',
-      ]),
-      'lossguide',
-    ),
-    importanceType: dataDependent(
-      choice(
-        "what featureImportances measures: the gain or the Hessians (cover) of a feature's splits, in total or on average, or their number (weight)",
-        ['total_gain', 'gain', 'total_cover', 'cover', 'weight'],
-      ),
-      'total_gain',
-    ),
+  // 1 is the default of the histogram classes and of XGBoost, where it is a fraction.
+  maxFeatures: withAliases(maxFeaturesOption("all of the tree's", { '1': 'all' }), {
+    colsampleBynode: {},
   }),
+  growPolicy: dataDependent(
+    choice('which leaf is split next, up to --max-leaves: the best one, or the shallowest', [
+      'lossguide',
+      'depthwise',
+    ]),
+    'lossguide',
+  ),
+  importanceType: dataDependent(
+    choice(
+      "what featureImportances measures: the gain or the Hessians (cover) of a feature's splits, in total or on average, or their number (weight)",
+      ['total_gain', 'gain', 'total_cover', 'cover', 'weight'],
+    ),
+    'total_gain',
+  ),
   interactionConstraints: withForm(
     text('interaction constraints: groups of features that can interact', {
       placeholder: 'A,B;C,D',

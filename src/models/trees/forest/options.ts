@@ -5,7 +5,6 @@ import {
   choice,
   dataDependent,
   flag,
-  ignoredByReleases,
   integer,
   number,
   orShare,
@@ -49,46 +48,42 @@ const defineTreeOptions = (defaultTexts: Readonly<Record<'leaf' | 'features', st
     }),
   ),
   maxFeatures: maxFeaturesOption(defaultTexts.features),
-  ...ignoredByReleases({
-    maxLeafNodes: integer('maximum number of leaves per tree, grown best first', {
-      min: 2,
-      max: 1e9,
-    }),
-    minWeightFractionLeaf: number("minimum weight of a leaf, as a fraction of the tree's total", {
-      min: 0,
-      max: 0.5,
-    }),
-    minImpurityDecrease: number(
-      "minimum decrease of the impurity by a split, times the node's share of the rows",
-      { min: 0, max: 1e30 },
-    ),
-    ccpAlpha: number(
-      'cost-complexity pruning: a branch stays if it decreases the impurity by more than this per split',
-      { min: 0, max: 1e30 },
-    ),
-    criterion: withWords(
-      dataDependent(
-        choice('impurity measure', ['gini', 'entropy', 'squared_error', 'poisson']),
-        'gini; squared_error for regression',
-      ),
-      { log_loss: 'entropy', friedman_mse: 'squared_error' },
-    ),
+  maxLeafNodes: integer('maximum number of leaves per tree, grown best first', {
+    min: 2,
+    max: 1e9,
   }),
+  minWeightFractionLeaf: number("minimum weight of a leaf, as a fraction of the tree's total", {
+    min: 0,
+    max: 0.5,
+  }),
+  minImpurityDecrease: number(
+    "minimum decrease of the impurity by a split, times the node's share of the rows",
+    { min: 0, max: 1e30 },
+  ),
+  ccpAlpha: number(
+    'cost-complexity pruning: a branch stays if it decreases the impurity by more than this per split',
+    { min: 0, max: 1e30 },
+  ),
+  criterion: withWords(
+    dataDependent(
+      choice('impurity measure', ['gini', 'entropy', 'squared_error', 'poisson']),
+      'gini; squared_error for regression',
+    ),
+    { log_loss: 'entropy', friedman_mse: 'squared_error' },
+  ),
   ...classWeightOption,
 });
 
 const defineSamplingOptions = (bootstrap: boolean) => ({
-  ...ignoredByReleases({
-    bootstrap: dataDependent(
-      flag('grow each tree on rows drawn with replacement, not on all rows', bootstrap),
-      bootstrap ? 'yes' : 'no',
-    ),
-    maxSamples: withWords(
-      orShare(integer('rows drawn for each tree: a count or a fraction', { min: 2, max: 1e9 })),
-      // JavaScript cannot tell 1 from 1.0, and a tree of one row is useless.
-      { ...allWords, '1': 'all' },
-    ),
-  }),
+  bootstrap: dataDependent(
+    flag('grow each tree on rows drawn with replacement, not on all rows', bootstrap),
+    bootstrap ? 'yes' : 'no',
+  ),
+  maxSamples: withWords(
+    orShare(integer('rows drawn for each tree: a count or a fraction', { min: 2, max: 1e9 })),
+    // JavaScript cannot tell 1 from 1.0, and a tree of one row is useless.
+    { ...allWords, '1': 'all' },
+  ),
   ...intervalOption,
 });
 
