@@ -47,10 +47,12 @@ async function saveOptions(line: string): Promise<ModelOptions> {
 }
 
 test('every model stores its defaults under the released names and values', () => {
+  // A rule chooses this default, so only the facts store it.
+  const isChosen = (model: string, name: string) => model === 'sparse-coding' && name === 'lambda';
   for (const { model, options } of released)
     assert.equal(
       toStoredOptions(model, listDefaults(specsFor(model))),
-      listDefaults(options),
+      listDefaults(options.filter(({ name }) => !isChosen(model, name))),
       model,
     );
 });

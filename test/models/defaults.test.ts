@@ -329,6 +329,10 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'class', stated: 1, other: 15, beside: { 'n-clusters': 12 } },
     { file: 'words', stated: 5, other: 1 },
   ],
+  'gaussian-mixture reg-covar': [{ file: 'amounts', stated: 1e-6, other: 1e-3 }],
+  'sparse-coding alpha': [
+    { file: 'amounts', stated: 1, other: 0.5, beside: { 'n-components': 3 } },
+  ],
   'nmf init': [
     { file: 'amounts', stated: 'nndsvd', other: 'columns', beside: { 'n-components': 3 } },
     {

@@ -17,6 +17,7 @@ import { singlePassOptions } from '../core/options/unused.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import { countSumPartitions } from '../core/parallel/single-host.ts';
 import { rejectNumericLabels, requireClasses } from '../core/prepare/labels.ts';
+import { chooseRangeFactor } from '../core/prepare/range-factor.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import { allocateArray, f64 } from '../core/solver/buffers.ts';
@@ -40,6 +41,7 @@ import {
   distributions,
   fillTable,
   measureTable,
+  undoRangeFactors,
   type BayesFacts,
   type Statistics,
 } from './table.ts';
@@ -62,11 +64,12 @@ const toReading = (
 
 function viewStatistics(arena: Arena, model: Saved): Statistics {
   const [variances, kinds] = [findTensor(model, 'variances'), findTensor(model, 'kinds')!];
-  return {
+  const stored = {
     sums: viewFloats(arena, findTensor(model, 'sums')!),
     variances: variances ? viewFloats(arena, variances) : [],
     kinds: arena.i32.subarray(kinds.at / 4, kinds.at / 4 + kinds.shape[0]!),
   };
+  return undoRangeFactors(stored, copyFloats(arena, model, 'rangeFactors'));
 }
 
 /** Each partition clears and adds the sums of all classes, so wide sparse data gets few. */
@@ -108,20 +111,38 @@ function fillEarlierRows({ host: { arena } }: Session, from: Saved, batch: WarmB
   return replaceFloats(arena, from, { sums });
 }
 
+/** The range factor of each column, by which its variances fit into f32. Empty if all are 1. */
+function chooseRangeFactors(cells: Float64Array, { K, hasSquares }: Reading, d: number) {
+  const sumClasses = (cell: number) => {
+    let sum = 0;
+    for (let k = 0; k < K; k++) sum += cells[(k * cells.length) / K + cell]!;
+    return sum;
+  };
+  const rows = sumClasses(0);
+  const factors = new Float32Array(hasSquares * d).map((_, j) => {
+    const size = Math.sqrt(sumClasses(1 + d + j) / rows);
+    return chooseRangeFactor({ spread: size, size });
+  });
+  return factors.every((factor) => factor === 1) ? new Float32Array() : factors;
+}
+
 /** Splits the kernel's sums into the class counts and the tensors. */
-function splitSums(cells: Float64Array, { K, hasSquares }: Reading, d: number) {
+function splitSums(cells: Float64Array, reading: Reading, d: number) {
+  const [{ K, hasSquares }, factors] = [reading, chooseRangeFactors(cells, reading, d)];
   const [sums, variances] = [new Float32Array(K * d), new Float32Array(hasSquares * K * d)];
   const classCounts = Array.from({ length: K }, (_, k) => {
     const first = (k * cells.length) / K;
     const count = cells[first]!;
     sums.set(cells.subarray(first + 1, first + 1 + d), k * d);
     for (let j = 0; j < hasSquares * d && count > 0; j++) {
-      const mean = cells[first + 1 + j]! / count;
-      variances[k * d + j] = Math.max(0, cells[first + 1 + d + j]! / count - mean ** 2);
+      const [mean, factor = 1] = [cells[first + 1 + j]! / count, factors[j]];
+      sums[k * d + j] = factor * cells[first + 1 + j]!;
+      variances[k * d + j] =
+        factor ** 2 * Math.max(0, cells[first + 1 + d + j]! / count - mean ** 2);
     }
     return count;
   });
-  return { classCounts, sums, variances };
+  return { classCounts, sums, variances, factors };
 }
 
 /** The score is linear in the kernel's sums, so the objective needs no pass over the rows. */
@@ -176,7 +197,7 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
   const { sums: cells, negativeColumn } = result.buffers;
   if (negativeColumn[0]! >= 0) refuseNegative(data, negativeColumn[0]!);
   if (from) addSaved(cells, from, viewStatistics(arena, from));
-  const { classCounts, sums, variances } = splitSums(cells, reading, data.columns);
+  const { classCounts, sums, variances, factors } = splitSums(cells, reading, data.columns);
   const [kinds, shape] = [listColumnKinds(data, distribution), [reading.K, data.columns]];
   const facts = {
     classes: data.classes,
@@ -187,7 +208,9 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
     alpha: values.alpha,
     varSmoothing: values.varSmoothing,
     hasUnits: data.schema !== undefined,
+    ...(factors.length > 0 && { hasRangeFactors: true as const }),
   };
+  const stats = undoRangeFactors({ sums, variances, kinds }, factors);
   return {
     run: result,
     facts,
@@ -197,9 +220,12 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
       ...(reading.hasSquares
         ? [{ name: 'variances', shape, at: storeFloats(arena, variances) }]
         : []),
+      ...(factors.length > 0
+        ? [{ name: 'rangeFactors', shape: [data.columns], at: storeFloats(arena, factors) }]
+        : []),
     ],
     passes: 1,
-    objective: computeObjective(facts, { sums, variances, kinds }, cells),
+    objective: computeObjective(facts, stats, cells),
   };
 }
 
@@ -255,10 +281,15 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
     stored.floats('sums', shape);
     stored.integers('kinds', shape[1]!, [columnKinds.unused, shape[1]!]);
     if (stored.fact('distribution') === 'gaussian') stored.floats('variances', shape);
+    if (stored.fact('hasRangeFactors') !== undefined) stored.floats('rangeFactors', [shape[1]!]);
   },
   // New classes have no rows so far, and `addSaved` leaves them out.
   axes: () => ({
-    tensors: { sums: { column: 1 }, variances: { column: 1 } },
+    tensors: {
+      sums: { column: 1 },
+      variances: { column: 1 },
+      rangeFactors: { column: 0, initial: 1 },
+    },
     learnsFromOneClass: true,
     adapt: fillEarlierRows,
   }),

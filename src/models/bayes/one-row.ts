@@ -4,15 +4,16 @@ import {
   countTableCells,
   fillTable,
   measureTable,
+  undoRangeFactors,
   type BayesFacts,
   type Statistics,
 } from './table.ts';
 
-export const readStatistics = ({ floats, integers }: Tensors): Statistics => ({
-  sums: floats('sums'),
-  variances: floats('variances'),
-  kinds: integers('kinds'),
-});
+export const readStatistics = ({ floats, integers }: Tensors): Statistics =>
+  undoRangeFactors(
+    { sums: floats('sums'), variances: floats('variances'), kinds: integers('kinds') },
+    floats('rangeFactors'),
+  );
 
 /** Returns a function for the joint log-likelihood of a row and each class. `nonzeros`: the row's nonzero columns, if they are known. */
 export function createBayesScorer(

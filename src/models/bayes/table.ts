@@ -17,6 +17,8 @@ export type BayesFacts = {
   readonly hasUnits: boolean;
   /** For the Bernoulli distribution: larger values count as 1. */
   readonly binarize?: number;
+  /** The sums and variances are those of the columns times the tensor `rangeFactors`. */
+  readonly hasRangeFactors?: true;
 };
 
 /** The distribution of a column. A kind from 0 on is the first column of its multinomial distribution. */
@@ -24,6 +26,14 @@ export const columnKinds = { gaussian: -1, bernoulli: -2, unused: -3 } as const;
 
 /** Classes × columns, but for `kinds`. `variances` is empty unless the distribution is Gaussian. */
 export type Statistics = Readonly<Record<'sums' | 'variances' | 'kinds', ArrayLike<number>>>;
+
+/** The statistics of the columns as given, from the stored ones. `factors`: empty if all are 1. */
+export function undoRangeFactors(stored: Statistics, factors: Float32Array): Statistics {
+  if (factors.length === 0) return stored;
+  const divide = (values: ArrayLike<number>, power: number) =>
+    Float64Array.from(values, (value, at) => value / factors[at % factors.length]! ** power);
+  return { ...stored, sums: divide(stored.sums, 1), variances: divide(stored.variances, 2) };
+}
 
 /** Stands for the logarithm of 0, but keeps sums finite. */
 const impossible = -1e30;

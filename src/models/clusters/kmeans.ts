@@ -63,6 +63,8 @@ import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import type { Points } from '../../base/option-text.ts';
 import type { FormValues } from '../core/options/forms.ts';
+import { multiplyFloats, withProgressUnit } from '../core/prepare/range-factor.ts';
+import { chooseCentreFactor, dropRepeatedCentres } from './centres.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 
 const defaultLimits = { passes: 300, tolerance: 1e-5 };
@@ -111,6 +113,8 @@ type ClusterFacts = ColumnFacts & {
   readonly sizes?: readonly number[];
   /** The sizes are sums of sample weights. */
   readonly areWeights?: boolean;
+  /** The number of clusters that was asked for, if the rows were too few distinct ones for it. */
+  readonly requested?: number;
 };
 
 type Values = OptionValues<typeof options>;
@@ -124,10 +128,12 @@ async function findNearestCentres(
   trained: TrainedModel<ClusterFacts>,
   data: Samples,
 ) {
-  const [, means, density] = await computeScales(session, data, false);
+  const { arena } = session.host;
+  const { means, density, deviations } = await computeScales(session, data, false);
   const { clusters } = trained.facts;
+  const factor = chooseCentreFactor(arena, trained, { means, deviations, rows: data.rows });
   const addresses = {
-    scales: tensorAddress(trained, 'scales'),
+    scales: multiplyFloats(arena, tensorAddress(trained, 'scales'), data.columns, factor),
     means,
     centres: tensorAddress(trained, 'centres'),
   };
@@ -143,10 +149,9 @@ async function findNearestCentres(
   const runResult = await run(session, kmeansProgram, { data, partitions, options: lloydOptions });
   const { results, nearest, near } = runResult.buffers;
   return {
-    inertia: results[0]!,
+    inertia: results[0]! / factor ** 2,
     best: nearest,
-    /** Squared distances of the rows from their centres. */
-    apart: near,
+    readDistance: (row: number) => Math.sqrt(near[row]!) / factor,
   };
 }
 
@@ -187,8 +192,8 @@ async function loadInitialCentres(
   if (typeof centers === 'object') return copyCentres(session, data, centers);
   if (centers !== undefined) return readCentres(session, data, centers);
   if (from === undefined) return { clusters, centres: 0 };
-  checkShape(from, 'clusters', clusters, 'n-clusters');
-  return { clusters, centres: tensorAddress(from, 'centres') };
+  if (from.facts['requested'] !== clusters) checkShape(from, 'clusters', clusters, 'n-clusters');
+  return { clusters: from.facts['clusters'] as number, centres: tensorAddress(from, 'centres') };
 }
 
 /** Restarts for each candidate number of clusters. */
@@ -221,19 +226,18 @@ async function trainClusters(
     const rule = msg`--n-clusters must be at most the number of rows, ${data.rows}`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, got ${clusters}`);
   }
-  const [scales, means, density] = await computeScales(
-    session,
-    data,
-    values.standardize,
-    request.from,
-  );
-  const addresses = { scales, means, centres };
+  const { arena } = session.host;
+  const scaling = await computeScales(session, data, values.standardize, request.from);
+  const { scales, means, density, rangeFactor } = scaling;
+  const reporting = withProgressUnit(session, 'inertia', rangeFactor ** -2);
+  const inRange = multiplyFloats(arena, scales, data.columns, rangeFactor);
+  const addresses = { scales: inRange, means, centres };
   const restarts = values.nInit;
   const keepsEmpty = request.from !== undefined;
   const lloydOptions = { ...values, clusters, restarts, keepsEmpty, ...limits, density, addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
-  let runResult = await run(session, kmeansProgram, runRequest);
+  let runResult = await run(reporting, kmeansProgram, runRequest);
   const triesAfresh =
     request.from && changesInitialization(request.from, { 'n-init': restarts, init: values.init });
   if (triesAfresh && restarts > 1 && clusters <= data.rows && !(await hasEndedEarly(session))) {
@@ -243,23 +247,32 @@ async function trainClusters(
       addresses: { ...addresses, centres: 0 },
     };
     const options = { ...lloydOptions, ...seeded };
-    const fresh = await run(session, kmeansProgram, { ...runRequest, options });
+    const fresh = await run(reporting, kmeansProgram, { ...runRequest, options });
     if (fresh.buffers.results[0]! < (1 - minRestartGain) * runResult.buffers.results[0]!) {
       runResult = fresh;
       session.warn(replacedClustersWarning);
     }
   }
   const { results, best } = runResult.buffers;
-  const [objective = NaN, passes = 0, improvement = 0] = results;
+  const [inertia = NaN, passes = 0, improvement = 0] = results;
+  const found = Array.from(results.subarray(3, 3 + clusters));
+  // Given centres keep their numbers, and later batches may fill the clusters.
+  const sizes = centres > 0 || request.isIncremental ? found : dropRepeatedCentres(best, found);
+  if (sizes.length < clusters) {
+    const rows = `${sizes.length} distinct ${sizes.length === 1 ? 'row' : 'rows'}`;
+    session.warn(`the data has only ${rows}, so the model has that many clusters, not ${clusters}`);
+  }
   return {
     run: runResult,
     facts: {
-      clusters,
-      sizes: Array.from(results.subarray(3, 3 + clusters)),
+      clusters: sizes.length,
+      sizes,
+      ...(values.centers === undefined &&
+        sizes.length < values.nClusters && { requested: values.nClusters }),
       ...(data.weights !== undefined && { areWeights: true }),
     },
     tensors: { centres: best.byteOffset, scales },
-    objective,
+    objective: inertia / rangeFactor ** 2,
     passes,
     ...convergenceFields(improvement, limits),
     ...searched,
@@ -347,9 +360,9 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     return describeClusters(facts, centres, { sizes, areRows, maxClusters });
   },
   async predict(session, trained, data) {
-    const { best, apart } = await findNearestCentres(session, trained, data);
+    const { best, readDistance } = await findNearestCentres(session, trained, data);
     const classes = Array.from({ length: trained.facts.clusters }, (_, k) => `${k}`);
-    const distance = (row: number) => roundToDigits(Math.sqrt(apart[row]!), 6);
+    const distance = (row: number) => roundToDigits(readDistance(row), 6);
     return { kind: 'classes', classes, best, beside: [{ name: 'distance', of: distance }] };
   },
   async evaluate(session, trained, data) {

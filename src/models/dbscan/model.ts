@@ -29,7 +29,7 @@ import { dbscanBalls } from './program.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 
 const options = {
-  eps: number('maximum distance between neighbours', { default: 0.5, above: 0, max: 1e18 }),
+  eps: number('maximum distance between neighbours', { default: 0.5, above: 0, max: 1e39 }),
   minSamples: number('neighbours of a core point, with itself; or the sum of their weights', {
     default: 5,
     above: 0,
@@ -51,7 +51,8 @@ function searchBalls(
   { data, points }: { readonly data: Samples; readonly points: Points },
   { eps, minSamples, metric = 'euclidean', parents = 0 }: Options & { readonly parents?: number },
 ) {
-  const radius = { euclidean: eps * eps, manhattan: eps, cosine: 2 * eps }[metric];
+  const reach = eps * (points.facts.rangeFactor ?? 1);
+  const radius = { euclidean: reach * reach, manhattan: reach, cosine: 2 * reach }[metric];
   const balls = { radius, minWeight: minSamples, weights: data.weights?.at ?? 0, parents };
   const { threads } = session.host;
   return runLocal(session, dbscanBalls, {
@@ -92,7 +93,7 @@ async function assignRows(
   const [{ i32 }, first] = [session.host.arena, findTensor(model, 'targets')!.at / 4];
   return labels.map((_, row) => {
     const { distances, indices } = read(row);
-    return isWithin(distances[0] ?? Infinity, model.facts.eps) ? i32[first + indices[0]!]! : noise;
+    return isWithin(distances[0] ?? NaN, model.facts) ? i32[first + indices[0]!]! : noise;
   });
 }
 

@@ -12,8 +12,8 @@ export type DbscanFacts = PointFacts & {
 export const noise = -1;
 
 /** Distances are roots of squares in f32. */
-export const isWithin = (distance: number, eps: number): boolean =>
-  distance <= Math.sqrt(Math.fround(eps * eps));
+export const isWithin = (distance: number, { eps, rangeFactor = 1 }: DbscanFacts): boolean =>
+  rangeFactor * distance <= Math.sqrt(Math.fround((rangeFactor * eps) ** 2));
 
 export function createDbscanPredictor(
   facts: DbscanFacts & { readonly scale: number },
@@ -23,6 +23,6 @@ export function createDbscanPredictor(
   const [find, clusters] = [createPointFinder(facts, tensors, scan), tensors.integers('targets')];
   return (row) => {
     const { distances, indices } = find(row, 1);
-    return [isWithin(distances[0] ?? Infinity, facts.eps) ? clusters[indices[0]!]! : noise];
+    return [isWithin(distances[0] ?? NaN, facts) ? clusters[indices[0]!]! : noise];
   };
 }

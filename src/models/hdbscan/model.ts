@@ -67,11 +67,17 @@ async function clusterGraph(
   const [minSamples, points] = [resolveMinSamples(values), locatePoints(graph)];
   const { minClusterSize, alpha, algorithm, storeCenters } = values;
   const settings = { minSamples, minClusterSize, alpha, isExact: algorithm === 'exact' };
+  const clusterSelectionEpsilon = values.clusterSelectionEpsilon * (graph.facts.rangeFactor ?? 1);
   const run = await runLocal(session, hdbscanTree, {
     data,
     partitions: Math.min(data.rows, session.host.threads),
     stepNs: estimateSearchNs(data, data.rows),
-    options: { ...points, ...settings, lists: graph.lists, selection: values },
+    options: {
+      ...points,
+      ...settings,
+      lists: graph.lists,
+      selection: { ...values, clusterSelectionEpsilon },
+    },
   });
   const { labels, strengths, cores, ends, heights, births, deaths } = run.buffers;
   const clusters = run.buffers.clusters[0]!;

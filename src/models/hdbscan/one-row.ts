@@ -24,7 +24,7 @@ export const countCandidates = ({ minSamples }: HdbscanFacts): number => 2 * min
 
 type Neighbours = Readonly<Record<'distances' | 'indices', ArrayLike<number>>>;
 
-/** Returns a function for the membership of a row, from its nearest points. */
+/** Returns a function for the membership of a row, from its nearest points. Their distances include the range factor. */
 export function createPlacer(
   { minSamples, alpha }: HdbscanFacts,
   { floats, integers }: Pick<Tensors, 'floats' | 'integers'>,
@@ -58,5 +58,11 @@ export function createHdbscanPredictor(
   scan?: DenseScan,
 ): (row: ArrayLike<number>) => number[] {
   const [find, place] = [createPointFinder(facts, tensors, scan), createPlacer(facts, tensors)];
-  return (row) => [place(find(row, countCandidates(facts))).label];
+  const { rangeFactor = 1 } = facts;
+  return (row) => {
+    const { distances, indices } = find(row, countCandidates(facts));
+    return [
+      place({ distances: distances.map((distance) => rangeFactor * distance), indices }).label,
+    ];
+  };
 }

@@ -25,7 +25,7 @@ export const options = {
   clusterSelectionEpsilon: number('merge clusters that are nearer than this', {
     default: 0,
     min: 0,
-    max: 1e18,
+    max: 1e39,
   }),
   maxClusterSize: integer('most rows of a cluster, for eom', {
     min: 1,

@@ -13,6 +13,8 @@ export type MixtureFacts = {
   readonly mixingWeights: readonly number[];
   /** Number of training rows. */
   readonly rows: number;
+  /** Absent if it is the usual default. It is the default of a warm start. */
+  readonly regCovar?: number;
 };
 
 export const isFull = (type: CovarianceType): boolean => type === 'full' || type === 'tied';

@@ -38,7 +38,9 @@ import { sumOverHosts } from '../core/parallel/host-sums.ts';
 import { computeScales, momentBytes } from '../core/parallel/moments.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import { withFeatureStats } from '../core/prepare/feature-stats.ts';
+import { multiplyFloats } from '../core/prepare/range-factor.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import { allocateArray, f64 } from '../core/solver/buffers.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import {
@@ -80,7 +82,11 @@ const options = {
     'covariance of a component; diag: only variances; tied: the same for all; spherical: one variance',
     covarianceTypes,
   ),
-  regCovar: number('added to the variances', { default: 1e-6, min: 0, max: 1e18 }),
+  regCovar: number('added to the variances', {
+    min: 0,
+    max: 1e78,
+    defaultText: '1e-6; for tiny or huge features, 1e-6 of the largest variance',
+  }),
   nInit: integer('number of runs with different initial means; the best is kept', {
     default: 1,
     min: 1,
@@ -95,7 +101,33 @@ const options = {
   ...weightsOption,
 };
 type Facts = ColumnFacts & MixtureFacts;
-type Request = TrainRequest<Samples, OptionValues<typeof options>, Facts>;
+type Values = OptionValues<typeof options>;
+type Chosen = { readonly regCovar: number };
+type Request = TrainRequest<Samples, Resolved<Values, Chosen>, Facts>;
+type Scaling = Awaited<ReturnType<typeof computeScales>>;
+
+const usualRegCovar = 1e-6;
+/** Below this variance, `usualRegCovar` would blur the components. */
+const minUsualVariance = 1e-3;
+
+/** Returns the scaling of the columns, with their range factor applied. */
+async function resolveRegCovar(
+  session: Session,
+  { data, options: { standardize }, from }: TrainRequest<Samples, Values, Facts>,
+  resolver: Resolver<Chosen>,
+): Promise<Scaling> {
+  const scaling = await computeScales(session, data, standardize);
+  const { scales, deviations, rangeFactor } = scaling;
+  const variance = deviations.reduce((max, deviation) => Math.max(max, deviation), 0) ** 2;
+  const isUsual =
+    standardize || variance === 0 || (variance >= minUsualVariance && rangeFactor === 1);
+  const own = isUsual ? usualRegCovar : roundToDigits(usualRegCovar * variance, 2);
+  resolver.applyRule('mixture-reg-covar', {
+    regCovar: from ? (from.facts.regCovar ?? usualRegCovar) : own,
+  });
+  const inRange = multiplyFloats(session.host.arena, scales, data.columns, rangeFactor);
+  return { ...scaling, scales: inRange };
+}
 
 /** The options of k-means for each of --init-params. */
 const initializations = {
@@ -105,8 +137,8 @@ const initializations = {
 } as const;
 
 function toLloydOptions(
-  { nComponents: clusters, initParams }: Request['options'],
-  [scales, means, density]: readonly [number, number, number],
+  { nComponents: clusters, initParams }: Values,
+  { scales, means, density }: Pick<Scaling, 'scales' | 'means' | 'density'>,
 ) {
   const run = { restarts: 1, tolerance: 1e-4, batchSize: 0, keepsEmpty: false };
   const addresses = { scales, means, centres: 0 };
@@ -120,10 +152,11 @@ const estimateStepNs = ({ rows, columns }: Samples, K: number, type: CovarianceT
 async function runOnce(
   session: Session,
   request: Request,
-  { seed, scaling }: { readonly seed: number; readonly scaling: readonly [number, number, number] },
+  { seed, scaling }: { readonly seed: number; readonly scaling: Scaling },
 ) {
   const { data, options: values, from } = request;
-  const { nComponents: K, covarianceType, regCovar } = values;
+  const { nComponents: K, covarianceType } = values;
+  const regCovar = values.regCovar * scaling.rangeFactor ** 2;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
   const common = { data, seed, partitions };
   const cluster = () => {
@@ -139,7 +172,7 @@ async function runOnce(
     : { means: (await cluster()).buffers.best.byteOffset };
   const result = await run(session, mixtureProgram, {
     ...common,
-    options: { K, covarianceType, regCovar, ...limits, scales: scaling[0], ...start },
+    options: { K, covarianceType, regCovar, ...limits, scales: scaling.scales, ...start },
     stepNs: estimateStepNs(data, K, covarianceType),
   });
   const [logLikelihood = NaN, change = NaN, passes = 0, singular = 0] = result.buffers.results;
@@ -150,7 +183,11 @@ async function runOnce(
   throw new SystemError('ERR_DATA', msg`${what}: raise --reg-covar, or lower --n-components`);
 }
 
-async function train(session: Session, request: Request): Promise<FitResult<FittedFacts<Facts>>> {
+async function train(
+  session: Session,
+  request: Request,
+  scaling: Scaling,
+): Promise<FitResult<FittedFacts<Facts>>> {
   const { data, options: values, seed, from } = request;
   const { nComponents, covarianceType, nInit } = values;
   if (from !== undefined) {
@@ -161,7 +198,6 @@ async function train(session: Session, request: Request): Promise<FitResult<Fitt
     const rule = msg`--n-components must be at most the number of rows, ${data.rows}`;
     throwConfigError(msg`${rule}, got ${nComponents}`);
   }
-  const scaling = await computeScales(session, data, values.standardize);
   let best = await runOnce(session, request, { seed, scaling });
   const [first, { from: _, ...fresh }] = [best, request];
   const initial = { 'n-init': nInit, 'init-params': values.initParams };
@@ -184,7 +220,12 @@ async function train(session: Session, request: Request): Promise<FitResult<Fitt
   const { means, factors, weights } = best.run.buffers;
   return {
     ...best,
-    facts: { covarianceType, mixingWeights: Array.from(weights), rows: data.rows },
+    facts: {
+      covarianceType,
+      mixingWeights: Array.from(weights),
+      rows: data.rows,
+      ...(values.regCovar !== usualRegCovar && { regCovar: values.regCovar }),
+    },
     tensors: { means: means.byteOffset, factors: factors.byteOffset },
   };
 }
@@ -242,7 +283,10 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
   countPartitions: countRowPartitions,
   needs(estimate, values) {
     const partitions = estimateRowPartitions(estimate);
-    const lloyd = { options: toLloydOptions(values, [0, 0, 1]), partitions };
+    const lloyd = {
+      options: toLloydOptions(values, { scales: 0, means: 0, density: 1 }),
+      partitions,
+    };
     const mixture = { options: { ...values, K: values.nComponents }, partitions };
     const runBytes =
       estimateBufferBytes(kmeansProgram, estimate, lloyd) +
@@ -261,7 +305,7 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
   keptOptions: (values) => ({ 'init-params': explainUnusedInit(values) }),
   hasFixedColumns: true,
   axes: () => ({ fixedColumns: true }),
-  train: withFeatureStats(train),
+  train: withFeatureStats(resolveThenTrain(resolveRegCovar, train)),
   async clusters(session, trained, { data, most: maxClusters }) {
     const { facts } = trained;
     const sizes = facts.mixingWeights.map((weight) => (data ? 0 : Math.round(weight * facts.rows)));

@@ -26,7 +26,7 @@ export type NeighbourLists = {
   readonly rows: number;
   /** Entries of a list: as many as were asked for, or all points if there are fewer. */
   readonly k: number;
-  /** Addresses of `rows` × `k` distances (f32, not squared), and of as many indices of points (i32). */
+  /** Addresses of `rows` × `k` distances (f32, not squared, times the range factor), and of as many indices of points (i32). */
   readonly distances: number;
   readonly indices: number;
 };
@@ -64,14 +64,14 @@ type Search = {
 async function fillLists(session: Session, points: PointModel, search: Search): Promise<void> {
   const [{ arena }, { data, lists, firstPoint }] = [session.host, search];
   const [{ f32, i32 }, { k, distances, indices }] = [arena, lists];
-  const mark = arena.mark();
+  const [{ rangeFactor = 1 }, mark] = [points.facts, arena.mark()];
   const read = await queryPoints(session, points, { data, k });
   const copyList = (i: number) => {
     const [found, row] = [read(i), i + (firstPoint ?? 0)];
     const [own, end] = [firstPoint === undefined ? -1 : row, (row + 1) * k];
     let to = row * k;
     const append = (distance: number, point: number) => {
-      f32[distances / 4 + to] = distance;
+      f32[distances / 4 + to] = rangeFactor * distance;
       i32[indices / 4 + to++] = point;
     };
     if (own >= 0) append(found.distances[0] ?? 0, own);

@@ -3,7 +3,7 @@
 import { NO_DIRECTION } from '../../engine/memory/bindings/models/near-metric.ts';
 import type { Tensors } from '../store/tensors.ts';
 import type { SearchMetric } from './metric.ts';
-import { toDistance, toSquare, type NearestPoints } from './ranks.ts';
+import { toDataDistance, toSquare, type NearestPoints } from './ranks.ts';
 import type { NeighboursFacts, PointFacts } from './stored.ts';
 import { sharedVotes, weighByDistance } from './votes.ts';
 
@@ -144,7 +144,7 @@ export function createPointFinder(facts: RowFacts, tensors: Tensors, scan?: Dens
   return (row: ArrayLike<number>, query: RowQuery | number): NearestPoints => {
     const near = search(row, typeof query === 'number' ? { k: query } : query);
     return {
-      distances: near.map(({ distance }) => toDistance(distance, facts.metric)),
+      distances: near.map(({ distance }) => toDataDistance(distance, facts)),
       indices: near.map(({ point }) => point),
     };
   };

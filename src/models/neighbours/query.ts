@@ -20,10 +20,11 @@ export type PointQuery = ({ readonly k: number } | { readonly radius: number }) 
   readonly efSearch?: number | undefined;
 };
 
-export function resolveGoal({ rows, metric, hnsw }: PointFacts, query: PointQuery): Goal {
+export function resolveGoal(facts: PointFacts, query: PointQuery): Goal {
+  const { rows, hnsw } = facts;
   const { efSearch = hnsw?.efSearch ?? 1 } = query;
   if ('k' in query) return { k: query.k, efSearch };
-  return { k: rows, efSearch, limit: findRankLimit(metric, query.radius) };
+  return { k: rows, efSearch, limit: findRankLimit(facts, query.radius) };
 }
 
 /** Approximate number of points that a query measures, without a filter. */
@@ -124,6 +125,5 @@ export async function queryPoints(
     },
   });
   const { lists } = buffers;
-  return (row) =>
-    readEntries(arena, { at: lists[2 * row]!, count: lists[2 * row + 1]! }, facts.metric);
+  return (row) => readEntries(arena, { at: lists[2 * row]!, count: lists[2 * row + 1]! }, facts);
 }

@@ -10,11 +10,17 @@ export const toSquare = (rank: number, metric: SearchMetric = 'euclidean'): numb
     ? rank
     : Math.fround((metric === 'cosine' ? Math.min(rank / 2, 2) : rank) ** 2);
 
-export const toDistance = (rank: number, metric?: SearchMetric): number =>
-  metric === 'inner-product' ? 1 + rank : Math.sqrt(toSquare(rank, metric));
+/** What a distance between points depends on. */
+type Space = { readonly metric?: SearchMetric | undefined; readonly rangeFactor?: number };
+
+/** The distance of a rank in the units of the data. */
+export const toDataDistance = (rank: number, { metric, rangeFactor = 1 }: Space): number =>
+  metric === 'inner-product'
+    ? 1 + rank / rangeFactor ** 2
+    : Math.sqrt(toSquare(rank, metric)) / rangeFactor;
 
 /** The largest finite f32 rank whose distance is at most `radius`, by bisection of its bits; or −∞. */
-export function findRankLimit(metric: SearchMetric | undefined, radius: number): number {
+export function findRankLimit(space: Space, radius: number): number {
   const bits = new Int32Array(1);
   const floats = new Float32Array(bits.buffer);
   const toRank = (ordinal: number) => {
@@ -22,10 +28,10 @@ export function findRankLimit(metric: SearchMetric | undefined, radius: number):
     return ordinal < 0 ? -floats[0]! : floats[0]!;
   };
   const infinite = 0x7f800000;
-  let [within, beyond] = [metric === 'inner-product' ? -infinite : 0, infinite];
+  let [within, beyond] = [space.metric === 'inner-product' ? -infinite : 0, infinite];
   while (beyond - within > 1) {
     const middle = Math.floor((within + beyond) / 2);
-    if (toDistance(toRank(middle), metric) <= radius) within = middle;
+    if (toDataDistance(toRank(middle), space) <= radius) within = middle;
     else beyond = middle;
   }
   return toRank(within);
@@ -35,11 +41,11 @@ export function findRankLimit(metric: SearchMetric | undefined, radius: number):
 export function readEntries(
   { f32, i32 }: { readonly f32: Float32Array; readonly i32: Int32Array },
   { at, count }: Readonly<Record<'at' | 'count', number>>,
-  metric: SearchMetric | undefined,
+  space: Space,
 ): NearestPoints {
   const [distances, indices]: [number[], number[]] = [[], []];
   for (let cell = at / 4; indices.length < count; cell += 2) {
-    distances.push(toDistance(f32[cell]!, metric));
+    distances.push(toDataDistance(f32[cell]!, space));
     indices.push(i32[cell + 1]!);
   }
   return { distances, indices };

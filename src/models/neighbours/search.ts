@@ -63,12 +63,16 @@ export function runSearch(session: Session, model: Points, { data, ...input }: S
 }
 
 /** Returns a reader of the `kept` points of each row, or all points if there are fewer. */
-export function createListReader(near: Float32Array, kept: number): (row: number) => NearestPoints {
+export function createListReader(
+  near: Float32Array,
+  kept: number,
+  { rangeFactor = 1 }: Pick<PointFacts, 'rangeFactor'> = {},
+): (row: number) => NearestPoints {
   const cells = new Int32Array(near.buffer, near.byteOffset, near.length);
   return (row) => {
     const [distances, indices]: [number[], number[]] = [[], []];
     for (let at = 2 * row * kept; indices.length < kept && cells[at + 1]! >= 0; at += 2) {
-      distances.push(Math.sqrt(near[at]!));
+      distances.push(Math.sqrt(near[at]!) / rangeFactor);
       indices.push(cells[at + 1]!);
     }
     return { distances, indices };
@@ -81,7 +85,11 @@ export async function findNearestPoints(
   model: Points,
   input: { readonly data: Samples; readonly kept: number },
 ) {
-  return createListReader((await runSearch(session, model, input)).buffers.near, input.kept);
+  return createListReader(
+    (await runSearch(session, model, input)).buffers.near,
+    input.kept,
+    model.facts,
+  );
 }
 
 /** Two columns: the mean distance of a row from its nearest rows, and the names of the first `named`. */

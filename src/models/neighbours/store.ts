@@ -11,6 +11,11 @@ import {
 } from '../core/parallel/moments.ts';
 import { appendPointsProgram, type Scaling } from '../core/parallel/points.ts';
 import { isMostlyZeros } from '../core/parallel/rows.ts';
+import {
+  chooseRangeFactor,
+  measureRowExtent,
+  multiplyFloats,
+} from '../core/prepare/range-factor.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
 import { runLocal } from '../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
@@ -18,7 +23,7 @@ import { findTensor } from '../core/warm-start/axes.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { Metric, SearchMetric } from './metric.ts';
 import { neighboursEntries } from './sparse-points.ts';
-import type { PointFacts } from './stored.ts';
+import type { PointFacts, PointModel } from './stored.ts';
 
 export type ScalingOptions = {
   readonly metric?: Metric | undefined;
@@ -58,6 +63,21 @@ async function fitScaling(
     arena.f32[scales / 4 + column] = factors[column]!;
   }
   return { centres, scales };
+}
+
+/** Fits the scaling, with the range factor of rows that it leaves in their units. Cosines need none. */
+async function fitScalingInRange(session: Session, data: Samples, options: StoreOptions) {
+  const { arena } = session.host;
+  const { centres, scales } = await fitScaling(session, data, options);
+  const hasUnits =
+    options.scales === undefined
+      ? options.standardize === false
+      : arena.f32.subarray(scales / 4, scales / 4 + data.columns).every((scale) => scale === 1);
+  const rangeFactor =
+    hasUnits && options.metric !== 'cosine'
+      ? chooseRangeFactor(await measureRowExtent(session, data))
+      : 1;
+  return { centres, scales: multiplyFloats(arena, scales, data.columns, rangeFactor), rangeFactor };
 }
 
 /** The tensor of vote weights, for the model's existing points and the new rows. None if neither has weights. */
@@ -162,7 +182,7 @@ export type StoreOptions = Omit<ScalingOptions, 'metric'> & {
   readonly metric?: SearchMetric | undefined;
   readonly from?: TrainedModel<PointFacts> | undefined;
   /** A model whose scaling is used, but not its points. Default: `from`. */
-  readonly like?: Pick<TrainedModel, 'tensors'> | undefined;
+  readonly like?: PointModel | undefined;
 };
 
 /** Stores the rows as points, after the points of a given model. */
@@ -174,12 +194,15 @@ export async function storePoints(
   const { arena } = session.host;
   const before = from?.facts.rows ?? 0;
   const { metric = from?.facts.metric ?? 'euclidean' } = scalingOptions;
-  const scaling = {
-    ...(like === undefined
-      ? await fitScaling(session, data, scalingOptions)
-      : { centres: findTensor(like, 'centres')!.at, scales: findTensor(like, 'scales')!.at }),
-    isNormalized: metric === 'cosine',
-  };
+  const { rangeFactor = 1, ...addresses } =
+    like === undefined
+      ? await fitScalingInRange(session, data, scalingOptions)
+      : {
+          centres: findTensor(like, 'centres')!.at,
+          scales: findTensor(like, 'scales')!.at,
+          rangeFactor: like.facts.rangeFactor,
+        };
+  const scaling = { ...addresses, isNormalized: metric === 'cosine' };
   const input = { scaling, from, before };
   const isSparseStore = isStoredSparse(arena, data, input);
   const { run, ...points } = await (isSparseStore ? storeSparsePoints : storeDensePoints)(
@@ -200,7 +223,13 @@ export async function storePoints(
     { name: 'scales', shape: [columns], at: scaling.scales },
     ...storeVoteWeights(arena, data, { from, before }),
   ];
-  const facts = { classes, features: columns, rows, ...points.facts };
+  const facts = {
+    classes,
+    features: columns,
+    rows,
+    ...points.facts,
+    ...(rangeFactor !== 1 && { rangeFactor }),
+  };
   return { run, before, tensors, facts: { ...facts, ...(metric !== 'euclidean' && { metric }) } };
 }
 

@@ -20,6 +20,8 @@ export type PointFacts = {
   readonly entries?: number;
   /** Absent for the Euclidean one. */
   readonly metric?: SearchMetric;
+  /** The scales include this factor (core/prepare/range-factor.ts), so all distances between points do. */
+  readonly rangeFactor?: number;
   /** Present if the points have a graph index. */
   readonly hnsw?: HnswFacts;
   /** Names of the rows, if their table has a column with names. */
@@ -50,6 +52,8 @@ export function checkPoints(stored: StateRules, minRows = 1): number {
   } else stored.floats('points', [rows, features]);
   stored.floats('centres', [features]);
   stored.floats('scales', [features]);
+  if (stored.fact('rangeFactor') !== undefined)
+    stored.check(stored.number('rangeFactor') > 0, '"rangeFactor" must be positive');
   if (stored.fact('hnsw') !== undefined) checkGraph(stored, rows);
   if (stored.fact('names') !== undefined) {
     stored.check(stored.texts('names').length === rows, `"names" must have ${rows} strings`);
@@ -78,11 +82,15 @@ export function declarePointAxes(
   { metric }: { readonly metric: SearchMetric | undefined },
 ): Axes {
   if (metric) checkShape({ facts: { metric: facts.metric ?? 'euclidean' } }, 'metric', metric);
-  const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };
+  const { rangeFactor = 1 } = facts;
+  const scaling = { centres: { column: 0 }, scales: { column: 0, initial: rangeFactor } };
   const points = !('entries' in facts) && { points: { column: 1 } };
   return {
     tensors: { ...scaling, ...points },
-    scaling: { whole: true, ...(points && { centres: 'centres', keepsCentres: true }) },
+    // Only columns that are not standardized get a range factor.
+    ...(rangeFactor === 1 && {
+      scaling: { whole: true, ...(points && { centres: 'centres', keepsCentres: true }) },
+    }),
     remap: remapEntries,
     learnsFromOneClass: true,
   };

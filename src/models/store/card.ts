@@ -58,14 +58,16 @@ const needsFormat8 = ({
   ((combiner ?? baseMargin ?? quantiles ?? hnsw) !== undefined || metric === 'inner-product') &&
   program === undefined;
 
-/** True for a stack on log odds, which a reader of format 8 would clip at another probability. */
-const needsFormat9 = (facts: AnyFacts): boolean =>
-  facts['combiner'] !== undefined &&
-  facts['program'] === undefined &&
-  (facts as EnsembleFacts).members.some(
-    (member) =>
-      member.inputs?.some((input) => 'minProbability' in input) || needsFormat9(member.facts),
+/** True if a reader of format 8 would clip a stack's log odds at another probability, or ignore a range factor. */
+function needsFormat9(facts: AnyFacts): boolean {
+  if (facts.program !== undefined) return false;
+  const members = facts['combiner'] === undefined ? [] : (facts as EnsembleFacts).members;
+  return (
+    (facts['rangeFactor'] ?? facts['hasRangeFactors']) !== undefined ||
+    members.some(({ inputs }) => inputs?.some((input) => 'minProbability' in input)) ||
+    [...members, ...(facts.targets ?? [])].some((part) => needsFormat9(part.facts))
   );
+}
 
 /**
  * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and

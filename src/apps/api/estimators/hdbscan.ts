@@ -117,7 +117,8 @@ export class HDBSCANModel {
       throw configError('minClusterSize must be a positive integer', minClusterSize);
     const { floats, integers } = createTensorLookup(this.#predictor.fitted.tensors);
     const tree = { ends: integers('ends'), heights: floats('heights') };
-    return cutTree(tree, cutDistance, minClusterSize);
+    const rangeFactor = Number(this.#predictor.fitted.facts['rangeFactor'] ?? 1);
+    return cutTree(tree, rangeFactor * cutDistance, minClusterSize);
   }
 
   /** For every row, the cluster that it would join if the hierarchy stayed as it is, or −1. */

@@ -10,6 +10,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { findTensor, viewFloats } from '../warm-start/axes.ts';
 import type { Session, TrainedModel } from '../model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../train/size-estimate.ts';
+import { chooseFactorByMoments } from '../prepare/range-factor.ts';
 import { runLocal } from '../train/run.ts';
 import { withFittingThreads } from '../train/fit-threads.ts';
 import { sumOverHosts } from './host-sums.ts';
@@ -175,15 +176,16 @@ export function findSavedScales(arena: Arena, standardize: boolean, from?: Train
 }
 
 /**
- * Returns the addresses of two f32 vectors: the column factors (`columnScales`), and the column means; and the share
- * of values that are not 0. A warm start keeps the factors of its model, `from`, if they suit `standardize`.
+ * Returns the addresses of two f32 vectors: the column factors (`columnScales`), and the column means; the share of values
+ * that are not 0; and the range factor, by which a training multiplies the column factors. A warm start keeps the factors
+ * of its model, `from`, if they suit `standardize`.
  */
 export async function computeScales(
   session: Session,
   data: Samples,
   standardize: boolean,
   from?: TrainedModel,
-): Promise<readonly [scales: number, means: number, density: number]> {
+) {
   const { arena } = session.host;
   const { means, deviations, density } = await computeMeanAndStdDev(session, data);
   const store = (values: Float64Array) => {
@@ -192,7 +194,13 @@ export async function computeScales(
     return at;
   };
   const saved = findSavedScales(arena, standardize, from)?.byteOffset;
-  return [saved ?? store(columnScales(data, { deviations, standardize })), store(means), density];
+  return {
+    scales: saved ?? store(columnScales(data, { deviations, standardize })),
+    means: store(means),
+    density,
+    deviations,
+    rangeFactor: standardize ? 1 : chooseFactorByMoments({ means, deviations }, data.rows),
+  };
 }
 
 /** If the standard deviations of two columns differ by more than this factor, the units seem to differ. */

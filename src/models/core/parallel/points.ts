@@ -12,6 +12,8 @@ export type Scaling = {
   /** Addresses of the columns' centres and scales. */
   readonly centres: number;
   readonly scales: number;
+  /** The scales include this factor (../prepare/range-factor.ts). Default: 1. */
+  readonly rangeFactor?: number;
   /** Rows are then scaled to length 1. */
   readonly isNormalized?: boolean;
 };

@@ -94,7 +94,7 @@ function createFinder(memory: Memory, facts: RowFacts, tensors: readonly Movable
       kernels.hnsw_scan(rows, 0, search.at);
     }
     const count = kernels.hnsw_finish(search.at);
-    return readEntries(memory, { at: search.get('found'), count }, facts.metric);
+    return readEntries(memory, { at: search.get('found'), count }, facts);
   };
 }
 

@@ -34,6 +34,9 @@ import { checkConvergence } from '../factorize/convergence.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
+import { withRowsInRange } from '../factorize/range.ts';
+import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
+import { roundToDigits } from '../../../base/decimal.ts';
 import { computeMeanAndStdDev, warnIfScalesDiffer } from '../../core/parallel/moments.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
@@ -49,9 +52,9 @@ const options = {
     max: 1000,
   }),
   alpha: number('L1 regularization strength λ of the codes: larger values give sparser codes', {
-    default: 1,
     min: 0,
-    max: 1e9,
+    max: 1e39,
+    defaultText: '1; for rows shorter than 2, a tenth of their length',
   }),
   nonNegative: flag('constrain atoms and codes to be non-negative', false),
   batchSize: withAutoDefault(
@@ -107,7 +110,31 @@ function computeCodes(session: Session, trained: TrainedModel<SparseCodingFacts>
   });
 }
 
-type Request = TrainRequest<Samples, OptionValues<typeof options>>;
+type Values = OptionValues<typeof options>;
+type Chosen = { readonly alpha: number };
+type Request = TrainRequest<Samples, Resolved<Values, Chosen>, SparseCodingFacts>;
+
+/** An atom has at most the length 1, so a row needs a length well above λ to get a code. */
+const [minUsualLength, shortRowShare] = [2, 0.1];
+
+async function resolveAlpha(
+  session: Session,
+  { data, from }: TrainRequest<Samples, Values, SparseCodingFacts>,
+  resolver: Resolver<Chosen>,
+): Promise<void> {
+  const mark = session.host.arena.mark();
+  const { means, deviations } = await computeMeanAndStdDev(session, data);
+  session.host.arena.release(mark);
+  const remedy = 'the atoms will mostly fit the largest features; rescale them in the data';
+  if (data.storage === 'f32') warnIfScalesDiffer(session, data, { deviations, remedy });
+  const length = Math.sqrt(
+    means.reduce((sum, mean, j) => sum + mean ** 2 + deviations[j]! ** 2, 0),
+  );
+  const isShort = length > 0 && length < minUsualLength;
+  resolver.applyRule('sparse-coding-alpha', {
+    alpha: from?.facts.lambda ?? (isShort ? roundToDigits(shortRowShare * length, 2) : 1),
+  });
+}
 
 async function trainRows(
   session: Session,
@@ -123,11 +150,6 @@ async function trainRows(
     transformAlgorithm: transform,
   } = modelOptions;
   if (from !== undefined) checkShape(from, 'atoms', atoms, 'n-components');
-  if (data.storage === 'f32') {
-    const { deviations } = await computeMeanAndStdDev(session, data);
-    const remedy = 'the atoms will mostly fit the largest features; rescale them in the data';
-    warnIfScalesDiffer(session, data, { deviations, remedy });
-  }
   const nonzeros = Math.min(atoms, modelOptions.transformNNonzeroCoefs ?? Math.ceil(atoms / 10));
   const facts = { atoms, lambda, nonNegative, transform, nonzeros };
   const initialFactors = from === undefined ? 0 : tensorAddress(from, 'dictionary');
@@ -137,13 +159,18 @@ async function trainRows(
     first: initialFactors,
     fresh: from === undefined,
   } as const;
-  const result = await factorize(session, data, {
-    seed,
-    partitions,
-    stepNs: countEntries(data) * atoms,
-    options: { ...toFactorizeOptions(facts), ...trainOptions, ...limits, leastGain: 0 },
-  });
+  const result = await withRowsInRange(session, data, (rows, factor) =>
+    factorize(session, rows, {
+      seed,
+      partitions,
+      factor,
+      stepNs: countEntries(data) * atoms,
+      options: { ...toFactorizeOptions(facts), ...trainOptions, ...limits, leastGain: 0 },
+    }),
+  );
   const { done: runResult, objective, passes, left, squares } = result;
+  if (squares > 0 && lambda > 0 && relativeError(left, squares) >= 1 - 1e-6)
+    session.warn(msg`all codes are 0, because --alpha ${lambda} is too large for these rows`);
   return {
     run: runResult,
     facts,
@@ -207,7 +234,7 @@ export const sparseCoding = defineModel<'samples', typeof options, SparseCodingF
   },
   axes: () => ({ tensors: { dictionary: { column: 1 } } }),
   sampleWeights: { scale: 'given' },
-  train: trainRows,
+  train: resolveThenTrain(resolveAlpha, trainRows),
   ...defineCoding({ name: 'atom', count: 'atoms', tensor: 'dictionary', solve: computeCodes }),
   async evaluate(session, trained, data) {
     const sums = await sumOverParts(session, data, async (part) => {

@@ -33,9 +33,10 @@ import { project } from '../project.ts';
 import { resolveDirectionCount } from '../pca/directions.ts';
 import { lanczosProgram } from '../pca/lanczos/program.ts';
 import { asPairs, drawPairs, readPairs } from './pairs.ts';
-import { findPreconditioner, scaleColumns } from './precondition.ts';
+import { findPreconditioner, findUniformFactor, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
+import { chooseFactorByMoments, multiplyFloats } from '../../core/prepare/range-factor.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { minPartitions } from '../../../base/world.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -152,15 +153,23 @@ async function prepareStart(
     ? tensorAddress(from, 'scales')
     : allocateFloats(columnScales(data, { deviations, standardize }));
   const means = allocateFloats(moments.means);
-  const axes = await computePrincipalAxes(session, data, { ...shape, scales, means });
+  const factor = standardize ? 1 : chooseFactorByMoments({ ...moments, deviations }, data.rows);
+  const inRange = multiplyFloats(arena, scales, data.columns, factor);
+  const unitAxes = await computePrincipalAxes(session, data, { ...shape, scales: inRange, means });
+  const axes = multiplyFloats(arena, unitAxes, shape.rank * data.columns, factor);
   const start = {
     scales,
     axes,
     initialMap: from === undefined ? axes : tensorAddress(from, 'matrix'),
   };
   const scaled = deviations.map((deviation, j) => deviation * arena.f32[scales / 4 + j]!);
-  const factors = standardize || !preconditions ? undefined : findPreconditioner(data, scaled);
-  if (factors === undefined) return start;
+  if (standardize || !preconditions) return start;
+  const factors = findPreconditioner(data, scaled);
+  if (factors === undefined) {
+    const uniform = findUniformFactor(scaled);
+    if (uniform === 1) return start;
+    return { ...start, preconditioner: allocateFloats(scaled.fill(uniform)) };
+  }
   const preconditioner = allocateFloats(factors);
   if (from !== undefined) return { ...start, preconditioner };
   const components = await computePrincipalAxes(session, data, {

@@ -7,6 +7,7 @@ import {
   hasUniformScale,
   listMeasuredColumns,
 } from '../../core/parallel/moments.ts';
+import { floorToFactor } from '../../core/prepare/range-factor.ts';
 
 /** Ratio of the largest to the smallest standard deviation from which the columns are standardized. */
 const maxDeviationRatio = 100;
@@ -28,6 +29,16 @@ export function findPreconditioner(
   const factors = new Float64Array(deviations.length).fill(1);
   for (const j of varying) factors[j] = Math.fround(1 / deviations[j]!);
   return factors;
+}
+
+/** The first step of L-BFGS has the length 1, which suits the L of rows whose spread is in this range. */
+const suitedSpread = { min: 2 ** -4, max: 2 ** 12 };
+
+/** One factor for columns of the same unit; 1 if the solver needs none. */
+export function findUniformFactor(deviations: Float64Array): number {
+  const spread = Math.sqrt(deviations.reduce((sum, deviation) => sum + deviation ** 2, 0));
+  const isSuited = spread === 0 || (spread >= suitedSpread.min && spread <= suitedSpread.max);
+  return isSuited ? 1 : floorToFactor(4 / spread);
 }
 
 /** A copy of a matrix of `rows` × d f32, with each column times its factor. */

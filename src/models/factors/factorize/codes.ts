@@ -8,9 +8,11 @@ import type { Model, Session, TrainedModel, ColumnFacts, AnyFacts } from '../../
 import { run, type RunOptions } from '../../core/train/run.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { computeLocalFeatureStats } from '../../core/prepare/feature-stats.ts';
+import { multiplyFloats, withProgressUnit } from '../../core/prepare/range-factor.ts';
 import { paddedWidth } from '../products.ts';
 import type { FactorizeOptions } from './layout.ts';
 import { factorizeRows } from './program.ts';
+import { splitFactor, withRowsInRange } from './range.ts';
 import { prepareWarmStart } from './warm-start.ts';
 
 /** Maximum number of columns named in a message. */
@@ -36,30 +38,47 @@ function checkObjective(session: Pick<Session, 'host'>, data: Samples, objective
 }
 
 type FactorizeRequest = Omit<RunOptions, 'data' | 'options'> & {
+  /** In the units of the data, except for a `fresh` start. */
   readonly options: FactorizeOptions;
+  /** What the rows have been multiplied by: see `withRowsInRange`. */
+  readonly factor: number;
 };
 
-/** Factorizes the rows. With 0 passes it only computes their codes. @throws ERR_DATA */
+/** A larger penalty makes all codes 0 as well, and could overflow. */
+const maxPenalty = 1e18;
+
+/** Factorizes the rows. With 0 passes it only computes their codes. Results are in the units of the data. @throws ERR_DATA */
 export async function factorize(session: Session, data: Samples, request: FactorizeRequest) {
-  const { rank, fresh, passes: maxPasses } = request.options;
+  const [{ arena, kernels }, { factor }] = [session.host, request];
+  const { rank, fresh, first, l1, l2, passes: maxPasses } = request.options;
+  const by = splitFactor(request.options, factor);
+  const inRange = {
+    ...request.options,
+    first: fresh ? first : multiplyFloats(arena, first, rank * data.columns, by.vectors),
+    l1: Math.min(maxPenalty, (l1 * by.loss) / by.codes),
+    l2: Math.min(maxPenalty, (l2 * by.loss) / by.codes ** 2),
+  };
   const options =
-    fresh || maxPasses === 0
-      ? request.options
-      : await prepareWarmStart(session, data, request.options);
-  const runResult = await run(session, factorizeRows, { ...request, options, data });
-  const { results } = runResult.buffers;
+    fresh || maxPasses === 0 ? inRange : await prepareWarmStart(session, data, inRange);
+  const reporting = withProgressUnit(session, 'objective', 1 / by.loss);
+  const runResult = await run(reporting, factorizeRows, { ...request, options, data });
+  const { results, w, parts } = runResult.buffers;
+  if (factor !== 1) {
+    kernels.f32_scale(w.length, 1 / by.codes, w.byteOffset);
+    kernels.f32_scale(parts.length, 1 / by.vectors, parts.byteOffset);
+  }
   const [objective = NaN, passes = 0, improvement = 0, loss = NaN, squares = NaN] = results;
   checkObjective(session, data, objective);
   return {
     done: runResult,
-    objective,
+    objective: objective / by.loss,
     passes,
     fall: improvement,
     /** `lossValue`: ½ ‖X − W H‖² or the divergence. `sumSquares`: ‖X‖². */
-    left: loss,
-    squares,
+    left: loss / by.loss,
+    squares: squares / factor ** 2,
     /** For each vector, the sum of its codes w over the rows. */
-    weights: [...results.slice(5, rank + 5)],
+    weights: Array.from(results.subarray(5, rank + 5), (sum) => sum / by.codes),
     converged: results[rank + 5] === 1,
   };
 }
@@ -73,10 +92,13 @@ export const encodeRows = (
   data: Samples,
   options: Omit<FactorizeOptions, keyof typeof codesOnly>,
 ) =>
-  factorize(session, data, {
-    partitions: defaultPartitionCount(session.world),
-    options: { ...options, ...codesOnly },
-  });
+  withRowsInRange(session, data, (rows, factor) =>
+    factorize(session, rows, {
+      partitions: defaultPartitionCount(session.world),
+      options: { ...options, ...codesOnly },
+      factor,
+    }),
+  );
 
 /** ‖X − W H‖ / ‖X‖ */
 export const relativeError = (loss: number, sumSquares: number): number =>

@@ -122,6 +122,10 @@ function reconstructColumn({ H, d, k }: Factors, w: Vector, j: number): number {
 
 const MIN_DIVISOR = 1e-30;
 
+/** The least approximation that a value of this row is divided by. It follows the scale of a tiny row. */
+const findMinDivisor = (x: Vector): number =>
+  MIN_DIVISOR * Math.min(1, x.reduce((max, value) => (value > max ? value : max), 0) || 1);
+
 /** Moves a number towards 0 by l1. */
 const softThreshold = (a: number, { l1, signed }: CodingOptions) =>
   Math.max(a - l1, 0) + (signed ? Math.min(a + l1, 0) : 0);
@@ -204,8 +208,9 @@ function takeMultiplicativeStep(
   x: Vector,
   w: Vector,
 ): void {
+  const minDivisor = findMinDivisor(x);
   const ratios = x.map((value, j) =>
-    value === value ? value / Math.max(reconstructColumn(factors, w, j), MIN_DIVISOR) : 1,
+    value === value ? value / Math.max(reconstructColumn(factors, w, j), minDivisor) : 1,
   );
   const numerators = multiplyVectors(factors, ratios);
   for (let t = 0; t < w.length; t++) {
@@ -221,11 +226,12 @@ function computeLoss(
   w: Vector,
 ): number {
   const penalty = w.reduce((sum, code) => sum + l1 * Math.abs(code) + (l2 / 2) * code * code, 0);
+  const minDivisor = findMinDivisor(x);
   return x.reduce((sum, value, j) => {
     const approximation = reconstructColumn(factors, w, j);
     if (loss === 'frobenius') return sum + (value - approximation) ** 2 / 2;
     const logTerm =
-      value > 0 ? value * Math.log(value / Math.max(approximation, MIN_DIVISOR)) - value : 0;
+      value > 0 ? value * Math.log(value / Math.max(approximation, minDivisor)) - value : 0;
     return sum + logTerm + (value === value ? approximation : 0);
   }, penalty);
 }

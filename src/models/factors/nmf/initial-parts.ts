@@ -8,6 +8,7 @@ import { createPrng } from '../../../base/prng.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { computeMoments } from '../../core/parallel/moments.ts';
+import { chooseRangeFactor } from '../../core/prepare/range-factor.ts';
 import { allocateArray, f32 } from '../../core/solver/buffers.ts';
 import { run } from '../../core/train/run.ts';
 import { lanczosProgram } from '../pca/lanczos/program.ts';
@@ -65,13 +66,15 @@ export async function initializeNndsvd(
   return parts;
 }
 
+/** Σ x² of each column, up to a common factor. */
 async function sumColumnSquares(session: Session, data: Samples): Promise<Float32Array> {
   const mark = session.host.arena.mark();
   const moments = await computeMoments(session, data);
-  const squares = new Float32Array(data.columns);
-  for (let j = 0; j < squares.length; j++) squares[j] = moments.squares(j);
+  const squares = new Float64Array(data.columns).map((_, j) => moments.squares(j));
   session.host.arena.release(mark);
-  return squares;
+  const size = Math.sqrt(squares.reduce((max, x) => (x > max ? x : max), 0));
+  const factor = chooseRangeFactor({ spread: size, size }) ** 2;
+  return new Float32Array(squares.map((x) => factor * x));
 }
 
 /** Columns dominate if the others have at most this share of Σ x². Above it, both starts end at about the same loss. */

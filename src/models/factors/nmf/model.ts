@@ -32,6 +32,7 @@ import { lanczosBytes } from '../pca/lanczos/program.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
+import { withRowsInRange } from '../factorize/range.ts';
 import { hasDominantColumns, initializeFromColumns, initializeNndsvd } from './initial-parts.ts';
 import { summarizeParts, computePartShares, listParts } from './parts.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
@@ -61,7 +62,7 @@ const options = {
     ),
     'nndsvd; columns if a few features dominate',
   ),
-  lambda: number('regularization strength λ', { default: 0, min: 0, max: 1e9 }),
+  lambda: number('regularization strength λ', { default: 0, min: 0, max: 1e60 }),
   l1Ratio: number('L1 fraction α of the regularization; L1 gives sparse factors', {
     default: 0,
     min: 0,
@@ -120,11 +121,12 @@ async function resolveInit(
   resolver.applyRule('nmf-init', { init: usesColumns ? 'columns' : 'nndsvd' });
 }
 
-async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
+/** `factor`: what the rows of the request have been multiplied by. */
+async function factorizeInRange(session: Session, request: Request, factor: number) {
   const { data, options: modelOptions, seed, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
-  const { nComponents: rank, betaLoss: loss, lambda, l1Ratio, solver } = modelOptions;
+  const { nComponents: rank, betaLoss: loss, solver } = modelOptions;
   if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
   const fresh = from === undefined;
   let first = fresh ? 0 : tensorAddress(from, 'parts');
@@ -139,6 +141,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult<
   const result = await factorize(session, data, {
     seed,
     partitions,
+    factor,
     stepNs: countEntries(data) * rank,
     options: {
       ...nmfOptions,
@@ -147,6 +150,15 @@ async function trainRows(session: Session, request: Request): Promise<FitResult<
       ...(fresh && modelOptions.init === 'nndsvda' && { fillsZeros: true }),
     },
   });
+  return { ...result, tolerance: limits.tolerance };
+}
+
+async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
+  const { data } = request;
+  const { nComponents: rank, betaLoss: loss, lambda, l1Ratio } = request.options;
+  const result = await withRowsInRange(session, data, (rows, factor) =>
+    factorizeInRange(session, { ...request, data: rows }, factor),
+  );
   const { done: runResult, objective, passes, left, squares, weights } = result;
   const isDivergence = loss === 'kullback-leibler';
   const parts = runResult.buffers.parts.byteOffset;
@@ -159,7 +171,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult<
     passes,
     metrics: computeErrorMetric(loss, left, squares),
     topics: summarizeParts(session.host.arena, { ...data, shares, parts }),
-    ...(await checkConvergence(session, data, { ...result, ...limits, isDivergence })),
+    ...(await checkConvergence(session, data, { ...result, isDivergence })),
   };
 }
 

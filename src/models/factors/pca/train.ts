@@ -8,6 +8,7 @@ import {
   computeMeanAndStdDev,
   warnIfScalesDiffer,
 } from '../../core/parallel/moments.ts';
+import { chooseFactorByMoments, withProgressUnit } from '../../core/prepare/range-factor.ts';
 import type { Resolver } from '../../core/settings/resolver.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { convergenceFields, resolveLimits } from '../../core/train/run.ts';
@@ -51,7 +52,7 @@ const takeAboutZero = ({ means, deviations }: Moments): Moments => ({
   deviations: deviations.map((deviation, j) => Math.hypot(deviation, means[j]!)),
 });
 
-/** Writes the column scales and means to the arena, and computes the total variance. */
+/** Writes the column scales and means to the arena. The variances include the range factor, which `unit` undoes. */
 async function prepareColumns(session: Session, { data, from, options }: Request) {
   const { standardize, isCentred } = options;
   const { arena } = session.host;
@@ -63,7 +64,9 @@ async function prepareColumns(session: Session, { data, from, options }: Request
   if (isCentred && !standardize && from === undefined)
     warnIfScalesDiffer(session, data, { deviations, remedy });
   const saved = findSavedScales(arena, standardize, from);
-  const scales = saved ? Float64Array.from(saved) : columnScales(data, { deviations, standardize });
+  const stored = saved ? Float64Array.from(saved) : columnScales(data, { deviations, standardize });
+  const factor = standardize ? 1 : chooseFactorByMoments({ means, deviations }, data.rows);
+  const scales = factor === 1 ? stored : stored.map((scale) => factor * scale);
   const columnVariances = deviations.map((x, j) => (x * scales[j]!) ** 2);
   const total = columnVariances.reduce((sum, x) => sum + x, 0);
   const magnitudes = allocateDoubles(
@@ -79,7 +82,9 @@ async function prepareColumns(session: Session, { data, from, options }: Request
     means: allocateFloats(arena, means),
     origin: hasOffsets ? allocateFloats(arena, means) : 0,
   };
-  return { total, columnVariances, addresses, moments, stats: { means, deviations, scales } };
+  const storedScales = factor === 1 ? addresses.scales : allocateFloats(arena, stored);
+  const stats = { means, deviations, scales };
+  return { total, columnVariances, addresses, moments, stats, storedScales, unit: factor ** -2 };
 }
 
 /** Eigenvalues are exact up to about this share: they come from f32 sums over blocks of hundreds of rows. */
@@ -123,10 +128,8 @@ export async function trainComponents(
   const partitions = resolvePartitions(session, request);
   const { nComponents } = modelOptions;
   if (from !== undefined) checkShape(from, 'components', nComponents, 'n-components');
-  const { total, columnVariances, addresses, stats, moments } = await prepareColumns(
-    session,
-    request,
-  );
+  const prepared = await prepareColumns(session, request);
+  const { total, columnVariances, addresses, stats, moments, unit } = prepared;
   const initialVectors = from === undefined ? 0 : tensorAddress(from, 'components');
   const search = { initialVectors, ...limits, seed, partitions, ...addresses };
   const biasFactor = (data.rows - 1) / data.rows;
@@ -134,31 +137,31 @@ export async function trainComponents(
   const effectiveRows = data.weights?.areWhole === true ? data.weights.sum : data.rows;
   const correction =
     effectiveRows === data.rows ? 1 : (biasFactor * effectiveRows) / (effectiveRows - 1);
-  const {
-    done: runResult,
-    gap,
-    count,
-    variances,
-  } = await findDirections(session, data, {
+  const found = await findDirections(withProgressUnit(session, 'explained', unit), data, {
     ...search,
     components: nComponents,
     total: total / biasFactor,
     usesCovariance: modelOptions.usesCovariance,
     stats,
   });
+  const { done: runResult, gap, count, variances } = found;
   const components = variances.length;
   const explained = biasFactor * variances.reduce((sum, x) => sum + x, 0);
   const shares = variances.map((variance) => (total > 0 ? (biasFactor * variance) / total : 0));
   const { vectors } = runResult.buffers;
-  const corrected = variances.map((variance) => correction * variance);
+  const corrected = variances.map((variance) => unit * correction * variance);
   const squares = variances.map((variance) => biasFactor * variance);
   const isPrecise = total - explained > 50 * varianceError * total;
-  const tensors = {
-    components: vectors.byteOffset,
-    means: addresses.means,
-    scales: addresses.scales,
+  const { means } = addresses;
+  const tensors = { components: vectors.byteOffset, means, scales: prepared.storedScales };
+  const uncentred = {
+    ...moments,
+    tensors,
+    squares: squares.map((x) => unit * x),
+    rows: effectiveRows,
+    partitions,
   };
-  const uncentred = { ...moments, tensors, squares, rows: effectiveRows, partitions };
+  const rest = isPrecise ? total - explained : residualVariance(columnVariances, vectors, squares);
   return {
     run: runResult,
     facts: {
@@ -171,7 +174,7 @@ export async function trainComponents(
     },
     tensors,
     metrics: { explained: total > 0 ? Math.min(1, explained / total) : 1 },
-    objective: isPrecise ? total - explained : residualVariance(columnVariances, vectors, squares),
+    objective: unit * rest,
     passes: count,
     ...convergenceFields(gap, limits),
   };

@@ -61,7 +61,7 @@ export const svmOptions = {
       'with --kernel rbf: kernel coefficient in exp(−γ ‖x − x′‖²), or scale or auto; large values overfit',
       {
         above: 0,
-        max: 1e30,
+        max: 1e90,
         defaultText: 'tuned on the data',
       },
     ),

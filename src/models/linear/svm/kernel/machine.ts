@@ -26,6 +26,13 @@ type Values = OptionValues<typeof svmOptions>;
 export type SvmRequest = TrainRequest<Samples, Values & { readonly lambda: number }>;
 type TrainLinear = (session: Session, request: SvmRequest) => Promise<FitResult<SvmFacts>>;
 
+/** With a larger γ, all distinct rows have the similarity 0 as well. */
+const maxPointGamma = 1e30;
+
+/** γ for the scaled rows, which the model stores, from that of the option. */
+export const toPointGamma = (gamma: number, { rangeFactor = 1 }: Scaling): number =>
+  Math.min(maxPointGamma, gamma / rangeFactor ** 2);
+
 export const isKernelModel = (trained: TrainedModel): trained is TrainedModel<KernelFacts> =>
   trained.facts.kernel === 'rbf';
 
@@ -107,7 +114,7 @@ export async function computeRbfFeatures(
 export async function resolveGamma(
   session: Session,
   { data, options }: TrainRequest<Samples, Values>,
-  { scales }: Scaling,
+  { scales, rangeFactor = 1 }: Scaling,
 ) {
   const { gamma, standardize } = options;
   if (gamma !== 'scale') return gamma === 'auto' ? 1 / data.columns : gamma;
@@ -117,7 +124,8 @@ export async function resolveGamma(
   const factors = session.host.arena.f32.subarray(scales / 4);
   const center = means.reduce((sum, mean) => sum + mean, 0) / data.columns;
   const squares = means.reduce(
-    (sum, mean, j) => sum + (factors[j]! * deviations[j]!) ** 2 + (mean - center) ** 2,
+    (sum, mean, j) =>
+      sum + ((factors[j]! / rangeFactor) * deviations[j]!) ** 2 + (mean - center) ** 2,
     0,
   );
   return 1 / (squares || 1);
@@ -161,7 +169,7 @@ export async function trainKernel(
 ): Promise<FitResult<SvmFacts>> {
   const { data, options, seed } = request;
   const { scaling } = linear;
-  const gamma = (await resolveGamma(session, request, scaling))!;
+  const gamma = toPointGamma((await resolveGamma(session, request, scaling))!, scaling);
   const drawn = await drawLandmarks(session, data, { scaling, seed, maxCount: options.landmarks });
   const whitened = await whiten(session, data, { ...drawn, gamma });
   const rbfFeatures = await computeRbfFeatures(session, data, whitened);

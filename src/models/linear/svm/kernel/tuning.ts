@@ -9,6 +9,7 @@ import type { Session, TrainRequest } from '../../../core/model.ts';
 import type { OptionValues } from '../../../core/options/options.ts';
 import { computeScales } from '../../../core/parallel/moments.ts';
 import type { Scaling } from '../../../core/parallel/points.ts';
+import { multiplyFloats } from '../../../core/prepare/range-factor.ts';
 import type { Resolver } from '../../../core/settings/resolver.ts';
 import { getReplayed } from '../../../core/settings/settings.ts';
 import { runTrial } from '../../../core/settings/trial.ts';
@@ -20,6 +21,7 @@ import {
   computeRbfFeatures,
   drawLandmarks,
   resolveGamma,
+  toPointGamma,
   whiten,
   type SvmRequest,
 } from './machine.ts';
@@ -33,7 +35,7 @@ const grid = { widths: [1, 3, 9], factors: [1, 10] } as const;
 /** A tighter gap hardly changes held-out scores. */
 const tolerance = 0.05;
 
-/** The rows and landmarks of the trial, and the mean squared distance of the scaled rows from their centre. */
+/** The rows and landmarks of the trial, and the mean squared distance of the standardized rows from their centre. */
 async function splitSample(session: Session, { data, seed }: Request, scaling: Scaling) {
   const { arena, kernels } = session.host;
   const count = Math.min(data.rows, tuningSizes.rows);
@@ -52,7 +54,12 @@ async function splitSample(session: Session, { data, seed }: Request, scaling: S
   );
   const drawn = typical === train ? landmarks : await draw(typical, tuningSizes.rows);
   const squares = kernels.f32_sum_squares(drawn.count * data.columns, drawn.points);
-  return { train, holdout, landmarks, variance: squares / Math.max(1, drawn.count) || 1 };
+  return {
+    train,
+    holdout,
+    landmarks,
+    variance: squares / Math.max(1, drawn.count) / (scaling.rangeFactor ?? 1) ** 2 || 1,
+  };
 }
 
 type Tuner = {
@@ -66,11 +73,12 @@ export async function resolveKernel(session: Session, request: Request, tuner: T
   const { data, options } = request;
   if (session.world.size > 1)
     throwConfigError(msg`--kernel rbf does not support distributed training: use one host`);
-  const [scales, centres] = await computeScales(session, data, options.standardize);
-  const scaling = { centres, scales };
+  const { arena } = session.host;
+  const { scales, means, rangeFactor } = await computeScales(session, data, options.standardize);
+  const inRange = multiplyFloats(arena, scales, data.columns, rangeFactor);
+  const scaling = { centres: means, scales: inRange, rangeFactor };
   const fixedC = options.C ?? (options.lambda && invertPenalty(data, options.lambda));
   if (options.gamma !== undefined && fixedC !== undefined) return scaling;
-  const { arena } = session.host;
   const mark = arena.mark();
   const fixedGamma = await resolveGamma(session, request, scaling);
   const { train, holdout, landmarks, variance } = await splitSample(session, request, scaling);
@@ -82,7 +90,10 @@ export async function resolveKernel(session: Session, request: Request, tuner: T
     name: 'rbf-grid',
     async *candidates() {
       for (const gamma of gammas) {
-        const whitened = await whiten(session, train, { ...landmarks, gamma });
+        const whitened = await whiten(session, train, {
+          ...landmarks,
+          gamma: toPointGamma(gamma, scaling),
+        });
         const features = await computeRbfFeatures(session, train, whitened);
         const scored = await computeRbfFeatures(session, holdout, whitened);
         for (const C of Cs) yield { gamma, C, features, scored };
