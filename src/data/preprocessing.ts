@@ -17,7 +17,10 @@ type Variants = {
     | 'weightColumn'
     | 'labelOffset'
     | 'labelScale'
-  >;
+  > & {
+    /** Rows are read with their remainders (engine/dataset/rows/remainders.ts). */
+    readonly hasRemainders?: true;
+  };
   readonly corpus: Pick<
     Corpus,
     'words' | 'vocabulary' | 'base' | 'sets' | 'cut' | 'phrases' | 'labelColumn' | 'legacyTypes'

@@ -50,6 +50,12 @@ function compactExactLabels(
   if (isInFile(exact)) transferSpilledLabels(data, labels, { at: exact, mode: 'write' });
 }
 
+function compactRemainders(arena: Arena, { remainders }: SampleBlock, rows: readonly number[]) {
+  if (remainders === undefined) return;
+  const [cells, { width }] = [arena.f32.subarray(remainders.at / 4), remainders];
+  rows.forEach((row, i) => cells.copyWithin(i * width, row * width, (row + 1) * width));
+}
+
 /** Renumbers the labels in place, and returns the classes that occur among them. */
 function dropAbsentClasses(classes: readonly string[], labels: readonly Int32Array[]) {
   const occurs = new Uint8Array(classes.length);
@@ -74,6 +80,7 @@ export async function keepRows(
     const remaining = upTo(block.rows).filter((row) => isKept[first + row]);
     first += block.rows;
     compactExactLabels(arena, data, block, remaining);
+    compactRemainders(arena, block, remaining);
     return compactBlock(arena, data, block, remaining);
   });
   const blocks = compacted.filter((block) => block.rows > 0);

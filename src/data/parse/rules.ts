@@ -171,6 +171,8 @@ export type TableRules = ColumnRules &
     readonly groups: boolean;
     /** Number of labels that are also kept in f64: 1 for a numeric label, or the number of targets, the last columns. */
     readonly exactCount: number;
+    /** The ascending output columns whose remainders are kept (engine/dataset/rows/remainders.ts). Not with several targets. */
+    readonly remainderColumns?: readonly number[] | undefined;
   };
 export type ParseRules =
   | LibsvmRules

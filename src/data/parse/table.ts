@@ -1,4 +1,5 @@
 // The passes over a table's batches that encode its rows by a plan, and that count the words of a column.
+import { computeRemainder } from '../../base/remainder.ts';
 import { StagedColumn, COLUMN_BYTES } from '../../engine/memory/bindings/parse/columns.ts';
 import { countWorkBytes, Tally, TALLY } from '../../engine/memory/bindings/parse/encode.ts';
 import {
@@ -74,9 +75,35 @@ function readTallies(batch: StagedBatch, at: number, records: number): Tallies {
 const hasCells = ({ numbers, unread }: Tallies): boolean =>
   unread.length > 0 || numbers.some((value, i) => i % 4 === 1 && value !== 0);
 
+/** The slots before the first column in `exact`: a numeric label's, and one for the records without a column. */
+const LEADING_SLOTS = 2;
+
+/** The output columns that `table_encode` also writes in f64. */
+function chooseExactRange({ columns, exactCount, remainderColumns }: TableRules) {
+  const last = remainderColumns?.at(-1);
+  if (last !== undefined)
+    return { exactFrom: -LEADING_SLOTS, exactCount: LEADING_SLOTS + last + 1 };
+  return { exactFrom: exactCount > 1 ? columns - exactCount : columns, exactCount };
+}
+
+function storeRemainders(
+  { arena }: LoaderThread,
+  columns: readonly number[],
+  { exact, rows }: Readonly<Record<'exact' | 'rows', number>>,
+) {
+  const width = columns.length;
+  const at = arena.allocate(4 * rows * width);
+  columns.forEach((column, i) => {
+    const values = arena.f64.subarray(exact / 8 + (LEADING_SLOTS + column) * rows);
+    for (let row = 0; row < rows; row++)
+      arena.f32[at / 4 + row * width + i] = computeRemainder(values[row]!);
+  });
+  return { at, width };
+}
+
 /** Allocates the buffers of `table_encode`. */
 function allocateOutput({ rows, wordBytes, allocate }: StagedBatch, rules: TableRules) {
-  const { records, stride, columns, exactCount } = rules;
+  const [{ records, stride }, { exactFrom, exactCount }] = [rules, chooseExactRange(rules)];
   const entriesMax = stride === 0 ? 2 * records * (rows + 1) + wordBytes : 0;
   return {
     entriesMax,
@@ -85,7 +112,7 @@ function allocateOutput({ rows, wordBytes, allocate }: StagedBatch, rules: Table
     target: allocate(rows * 4),
     ids: allocate(rows * 16),
     exact: exactCount > 0 ? allocate(exactCount * rows * 8) : 0,
-    exactFrom: exactCount > 1 ? columns - exactCount : columns,
+    exactFrom,
     exactCount,
     rowStart: allocate((rows + 1) * 4),
     index: allocate(entriesMax * 4),
@@ -110,15 +137,21 @@ function encodeBatch(batch: StagedBatch, rules: TableRules): void {
   const tallies = readTallies(batch, buffers.tallies, records);
   if (state.rows === 0 && !hasCells(tallies)) return;
   const groups = rules.groups ? buffers.ids + rows * 8 : 0;
-  const output = { ...buffers, names: rules.ids ? buffers.ids : 0, groups };
+  const labels = { exact: rules.exactCount && buffers.exact, exactCount: rules.exactCount };
+  const output = { ...buffers, ...labels, names: rules.ids ? buffers.ids : 0, groups };
+  const block = storeBlock(batch, output, state.rows, state.entries);
+  const kept = block.isStored && rules.remainderColumns;
   done.pieces.push({
-    ...storeBlock(batch, output, state.rows, state.entries),
+    ...block,
+    ...(kept && {
+      remainders: storeRemainders(batch.thread, kept, { ...buffers, rows: state.rows }),
+    }),
     ...(records > 0 && { tallies }),
   });
 }
 
 export function createEncodingPass(rules: TableRules): TablePass {
-  const { records, stride, exactCount } = rules;
+  const [{ records, stride }, { exactCount }] = [rules, chooseExactRange(rules)];
   const outputBytes = 24 + 8 * exactCount + (stride === 0 ? 16 * records : 4 * stride);
   return {
     rowBytes: countWorkBytes(records) + outputBytes,

@@ -217,7 +217,7 @@ function isMonth(value: number): boolean {
  * True for dates written as plain numbers: 20210304, 20210304123000, 01.2023, the spreadsheet day 44259, or Unix
  * seconds or milliseconds (1614861000) in a column such as created_at.
  */
-function hasNumericDates(column: ColumnStats): boolean {
+function hasNumericDates(column: ColumnStats, { keepsUnixTimes }: InferOptions): boolean {
   const { least, largest } = plainRange(column);
   if (column.numbers < countPresent(column)) return false;
   const ends = [least, largest, column.first, column.last];
@@ -225,7 +225,8 @@ function hasNumericDates(column: ColumnStats): boolean {
   if (column.codes > 0 && ends.every(isMonth)) return true;
   if (least >= SERIAL[0] && largest <= SERIAL[1]) return isDateName(column.heading);
   const isWithin = (unit: number) => least >= unit * SECONDS[0] && largest < unit * SECONDS[1];
-  if (isWithin(1) || isWithin(1000)) return isEventTimeName(column.heading) && hasIntegers(column);
+  if (isWithin(1) || isWithin(1000))
+    return !keepsUnixTimes && isEventTimeName(column.heading) && hasIntegers(column);
   const unit = least > 1e13 ? 1e6 : 1;
   if (least < unit * 19_000_101 || largest >= unit * 22_001_232) return false;
   // Without a date-like name, the first, last, minimum and maximum must all be valid dates, which is rarely chance.
@@ -306,6 +307,8 @@ type InferOptions = TableOptions & {
   readonly keepsPositions?: boolean | undefined;
   readonly splitsTagsIntoWords?: boolean | undefined;
   readonly isIncremental?: boolean | undefined;
+  /** Unix times stay numbers, so that a radius or a distance is in their unit. */
+  readonly keepsUnixTimes?: boolean;
   /** True if the column has ids, whatever its name. */
   readonly isId?: boolean;
   readonly asked?: Encoding | 'numeric' | undefined;
@@ -328,7 +331,7 @@ export function inferColumnType(
   if (tags !== undefined) return tags;
   const identifier = named ? inferIdentifier(column, options.isId) : undefined;
   if (identifier !== undefined) return identifier;
-  if (hasNumericDates(column)) {
+  if (hasNumericDates(column, options)) {
     const inferred = toInference({ kind: 'date', form: { dayFirst: locale.dayFirst } });
     return addTimeZone(inferred, column, options.timeZone);
   }

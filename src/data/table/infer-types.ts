@@ -67,7 +67,7 @@ function inferColumnTypes(
     Pick<
       SamplesOptions,
       'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds' | 'isIncremental'
-    >,
+    > & { readonly keepsUnixTimes: boolean },
   uses: Uses,
   allowsRowIndex = false,
 ): InferredTypes {
@@ -191,7 +191,8 @@ export async function inferTable(
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
   const { splitsTagsIntoWords, hasRatingIds, isIncremental, distinctValuesMax } = options;
-  const rules = { splitsTagsIntoWords, hasRatingIds, isIncremental };
+  const keepsUnixTimes = options.comparesRows === true && options.labels === 'none';
+  const rules = { splitsTagsIntoWords, hasRatingIds, isIncremental, keepsUnixTimes };
   const table = { ...options.table, ...rules, keepsPositions: session.keepsPositions };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);

@@ -7,6 +7,7 @@
 //
 // A table of plain numbers takes a single pass with a faster kernel; plain.ts infers its columns from the first lines.
 import { SystemError } from '../../base/errors.ts';
+import { omitUndefined } from '../../base/optional-fields.ts';
 import { parseFiles } from '../load/files.ts';
 import type { FilePlan } from '../load/parse-tasks.ts';
 import type { Session } from '../load/session.ts';
@@ -20,6 +21,7 @@ import {
   baseSizeEstimate,
   toSampleBlock,
 } from '../load/text-samples.ts';
+import { listRemainderColumns } from '../../engine/dataset/rows/remainders.ts';
 import { isMissingLabel } from '../missing.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
 import type { KernelStep } from '../tasks.ts';
@@ -106,7 +108,7 @@ export async function planRows(
   probes: Probes,
   placing: FieldMapping,
   rows: Pick<TableRules, 'columns' | 'stride' | 'labelled' | 'gaps'> &
-    Partial<Pick<TableRules, 'exactCount' | 'ones'>>,
+    Partial<Pick<TableRules, 'exactCount' | 'remainderColumns' | 'ones'>>,
 ) {
   const { fields } = asCsvShape(probes[0]);
   const { id = -1, group = -1 } = placing;
@@ -142,8 +144,17 @@ async function createRowPlans(
 ) {
   const { like, labels, table = {}, compared = false, columns, stride } = options;
   const exactCount = schema.targets?.length ?? Number(mapping.label?.kind === 'number');
-  if (plain !== undefined && probes.some((probe) => probe.typed ?? asCsvShape(probe).stored)) {
-    const rows = { columns, stride, labelled: false, gaps: 'plain', exactCount } as const;
+  const remainderColumns = listRemainderColumns(schema, options);
+  const isTyped = probes.some((probe) => probe.typed ?? asCsvShape(probe).stored);
+  if (plain !== undefined && (isTyped || remainderColumns)) {
+    const rows = {
+      columns,
+      stride,
+      labelled: false,
+      gaps: 'plain',
+      exactCount,
+      remainderColumns,
+    } as const;
     return { plans: await planRows(session, probes, mapping, rows), labelled: false };
   }
   if (plain !== undefined) {
@@ -173,7 +184,7 @@ async function createRowPlans(
   const isWeighed = schema.features.some((feature) => feature.kind === 'words' && feature.rarity);
   const sharesOnes = options.sharesOnes === true && options.sparse && !isWeighed;
   const ones = sharesOnes ? createOnesPool(session.arena) : undefined;
-  const rows = { columns, stride, labelled, gaps, exactCount, ones } as const;
+  const rows = { columns, stride, labelled, gaps, exactCount, remainderColumns, ones } as const;
   const plans = await planRows(session, probes, mapping, rows);
   return { plans, labelled };
 }
@@ -333,6 +344,7 @@ export async function loadTable(
     nonzeros,
     classes: labelling.classes,
     ...pickUnknownClasses(labelling),
+    ...omitUndefined({ remainderColumns: listRemainderColumns(schema, options) }),
     columnNames: plain && !schema.named ? [] : columnNames(schema),
     schema,
     ...(mapping.label === undefined && { unlabelled: true as const }),

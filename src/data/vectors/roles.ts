@@ -3,12 +3,12 @@ import { SystemError } from '../../base/errors.ts';
 import { groupBy } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import { toVectorName } from '../cells/lists.ts';
-import type { ColumnStats } from '../table/column-stats.ts';
+import { estimateDistinctNumbers, type ColumnStats } from '../table/column-stats.ts';
 import type { ColumnType } from '../table/column-type.ts';
 import { isConstant } from '../table/default-label.ts';
 import { findColumn, findColumns } from '../table/find-columns.ts';
 import { classifyHighCardinality } from '../table/infer-column.ts';
-import { formatColumnName, isIdName } from '../table/names.ts';
+import { formatColumnName, isIdName, isTargetName } from '../table/names.ts';
 import { hasUnevenLists } from './lengths.ts';
 import { findColumnName, matchColumns } from '../../base/column-names.ts';
 
@@ -46,11 +46,29 @@ function listSeries(columns: readonly TypedColumn[]): ReadonlyMap<string, readon
 
 const isListItem = ({ name }: TypedColumn) => toVectorName(name) !== name;
 
-/** The longest list; else the longest series, if it has most of the numeric columns; else all of these. */
+/** The last word of a name for classes or groups of rows, which may be followed by `id`: class_id, trueLabel. */
+const CODE_NAME =
+  /(label|class|target|cluster|category|group|topic|fold|split)[ _-]?(id|idx|index|code|no)?$/i;
+/** Integer columns with at most this many values may be codes. */
+const CODES_MAX = 256;
+
+/** True for a column that says what a row is, and measures nothing. Beside an `x`, a `y` is a coordinate. */
+function isLabel(column: TypedColumn, columns: readonly TypedColumn[]): boolean {
+  const { name, fractions } = column;
+  const isY = name.toLowerCase() === 'y';
+  if (isY && columns.some((other) => other.name.toLowerCase() === 'x')) return false;
+  if (isTargetName(name) && !isY) return true;
+  const areCodes = fractions === 0 && estimateDistinctNumbers(column) <= CODES_MAX;
+  return areCodes && (isY || CODE_NAME.test(name));
+}
+
+/** The longest list; else the longest series, if it has most of the numeric columns; else all of these but the labels. */
 function chooseVector(candidates: readonly TypedColumn[]): readonly TypedColumn[] {
   const columns = candidates.filter((column) => !isId(column));
   const series = [...listSeries(columns).values()].sort((a, b) => b.length - a.length);
-  const numeric = columns.filter(({ type }) => type.kind === 'number');
+  const numeric = columns.filter(
+    (column) => column.type.kind === 'number' && !isLabel(column, columns),
+  );
   const [longest = []] = series;
   if (2 * longest.length > numeric.length) return longest;
   return series.find((members) => members.every(isListItem)) ?? numeric;

@@ -79,6 +79,8 @@ export type SampleBlock = {
   readonly target: number;
   /** Numeric labels as given, an f64 for each row. Absent if `target` has all their digits. */
   readonly exact?: number;
+  /** `width` f32 for each row, always in memory: see `Samples.remainderColumns`. If absent, they count as 0. */
+  readonly remainders?: { readonly at: number; readonly width: number };
   /** Dense rows, `data.stride` elements apart: f32, or u8 to be multiplied by `data.scale`. */
   readonly x: number;
   /** Sparse rows: `rows` + 1 i32. Row r has the entries from rowStart[r] up to rowStart[r + 1]; rowStart[0] need not be 0. */
@@ -185,6 +187,8 @@ export type Samples = SamplesBase & {
   readonly schema?: Schema;
   /** For data without a schema: what was subtracted from the columns that are far from zero. */
   readonly columnOffsets?: readonly ColumnOffset[];
+  /** The columns whose blocks keep what rounding to f32 has taken (rows/remainders.ts); −1 for one that was removed. */
+  readonly remainderColumns?: readonly number[];
   /** What a solver's copy has subtracted from some columns after they were rounded to float32. */
   readonly shifts?: readonly (readonly [column: number, shift: number])[];
   /** For a training set: the predicted column, and the reason for its choice. */

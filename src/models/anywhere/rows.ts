@@ -31,7 +31,7 @@ import {
 } from '../../data/cells/unreadable.ts';
 
 /** Encodes a cell into the feature vector `x`. `since`: the start date, if the feature is a date difference. */
-type CellWriter = (cell: Cell, x: Float32Array, since: Cell) => void;
+type CellWriter = (cell: Cell, x: Float32Array | Float64Array, since: Cell) => void;
 
 type NumericColumn = NumberColumn | CodeColumn;
 
@@ -75,7 +75,7 @@ function createNumberWriter(
     if (!isFilled && cell !== null) checkMissing(toText(cell));
     x[to] = isFilled ? value : mean;
     if (!isFilled && missing !== undefined) x[missing] = 1;
-    if (Math.abs(x[to]) === Infinity) {
+    if (Math.abs(Math.fround(x[to])) === Infinity) {
       const rule = `row.${name} is beyond the range of 32-bit floats`;
       throw new SystemError('ERR_DATA', `${rule}, got ${String(cell)}`);
     }
@@ -121,7 +121,12 @@ function createCellWriter(feature: FeatureColumn, schema: Schema): CellWriter {
   return (cell, x) => write(texts.toText(cell), x);
 }
 
-export function createRowEncoder(schema: Schema, columns: number): (row: Row) => Float32Array {
+/** `Cells`: the type of the result, which is Float64Array for a model with remainders. */
+export function createRowEncoder(
+  schema: Schema,
+  columns: number,
+  Cells: Float32ArrayConstructor | Float64ArrayConstructor = Float32Array,
+): (row: Row) => Float32Array | Float64Array {
   const { features, rewritten } = schema;
   const writers = features.map((feature) => createCellWriter(feature, schema));
   const sourceNames = features.map(sourceColumnName);
@@ -135,7 +140,7 @@ export function createRowEncoder(schema: Schema, columns: number): (row: Row) =>
     isDate(cell) ? resolveDate(cell, dateForms.get(name)) : cell;
   return (row) => {
     const names = rewritten ? matchColumnNames(row, schema) : sourceNames;
-    const x = new Float32Array(columns);
+    const x = new Cells(columns);
     const vectors = hasVectors ? new Map() : undefined;
     for (let i = 0; i < writers.length; i++) {
       const name = names[i]!;

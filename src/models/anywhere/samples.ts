@@ -50,10 +50,13 @@ export function toRowInput({ schema, features }: EncodingFacts, row: RowInput): 
 function createReader(
   facts: EncodingFacts,
   allowsNaN: boolean,
-): (row: RowInput) => Float32Array | number[] {
+): (row: RowInput) => Float32Array | Float64Array | number[] {
   const { schema, features } = facts;
   const offsets = listOffsets(facts);
-  const read = schema && createRowEncoder(nameByPosition(schema), features);
+  const round = facts.hasRemainders ? Number : Math.fround;
+  const read =
+    schema &&
+    createRowEncoder(nameByPosition(schema), features, facts.hasRemainders && Float64Array);
   return (given) => {
     const row = toRowInput(facts, given);
     // The check is needed at run time, since a request may contain anything.
@@ -68,8 +71,7 @@ function createReader(
       (x) => !Number.isFinite(x) && !(allowsNaN && Number.isNaN(x)),
     );
     if (invalid >= 0) throw configError(`row[${invalid}] must be a finite number`, row[invalid]);
-    for (const { column, offset } of offsets)
-      numbers[column] = Math.fround(numbers[column]! - offset);
+    for (const { column, offset } of offsets) numbers[column] = round(numbers[column]! - offset);
     return numbers;
   };
 }

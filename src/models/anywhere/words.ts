@@ -38,7 +38,7 @@ export function createWordEncoder({ words, rarity, cut, separator, to }: WordsCo
   const tokenize = separator
     ? (text: string) => splitTags(text, separator)
     : createTokenizer(words, cut);
-  return (text: string, x: Float32Array): void => {
+  return (text: string, x: Float32Array | Float64Array): void => {
     const counts = new Map<number, number>();
     const tokens = tokenize(text);
     for (const word of hasPairs ? addBigrams(tokens) : tokens) {

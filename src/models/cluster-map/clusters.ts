@@ -6,12 +6,14 @@
 // A UMAP of five dimensions gives hardly better clusters, and they would not be the groups that the map shows.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import { maxBy, upTo } from '../../base/lists.ts';
+import { maxBy, minBy, upTo } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import { denseBlock, sampleDefaults, type Samples } from '../../engine/dataset/dataset.ts';
+import { sampleRows } from '../../engine/dataset/rows/samples.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import { muteSession } from '../core/holdout/fold-model.ts';
+import { takeSamples } from '../core/holdout/subset.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { resolveOptions, toModelOptions } from '../core/options/options.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
@@ -132,14 +134,68 @@ function listSettings(given: MapSettings, chosen: SettingMap): SettingMap {
   return { ...(Object.fromEntries(constant) as SettingMap), ...chosen };
 }
 
+type MapRequest = { readonly settings: MapSettings; readonly seed: number };
+
+/** The rows that are not all 0. */
+function listDirectedRows(arena: Arena, data: Samples): number[] {
+  const rows: number[] = [];
+  for (const { number, values } of sampleRows(arena, data, { first: 0, last: data.rows }))
+    if (values.some(Boolean)) rows.push(number);
+  return rows;
+}
+
+/** The margin between the map and the place of the rows that it leaves out, as a share of its size. */
+const MARGIN_SHARE = 0.1;
+
+/** Extends a map of the rows `mapped` to all rows. The others are noise, and lie beyond its lower left corner. */
+function addUnmappedRows(map: ClusteredMap, mapped: readonly number[], rows: number): ClusteredMap {
+  const corner = [0, 1].map((axis) => {
+    const values = Array.from(map.positions.filter((_, at) => at % 2 === axis));
+    const [least, most] = [minBy(values, Number), maxBy(values, Number)];
+    return least - MARGIN_SHARE * (most - least || 1);
+  });
+  const positions = new Float32Array(2 * rows).map((_, at) => corner[at % 2]!);
+  const [labels, strengths] = [new Int32Array(rows).fill(noise), new Float32Array(rows)];
+  mapped.forEach((row, i) => {
+    positions.set(map.positions.subarray(2 * i, 2 * i + 2), 2 * row);
+    [labels[row], strengths[row]] = [map.labels[i]!, map.strengths[i]!];
+  });
+  const clusters = map.clusters.map((each) => ({ ...each, typical: mapped[each.typical]! }));
+  return { ...map, positions, labels, strengths, clusters };
+}
+
 /** @throws ERR_DATA, ERR_CONFIG for too few rows; ERR_LIMIT if the memory is full */
 export async function clusterVectors(
   session: Session,
   data: Samples,
-  { settings: given, seed }: { readonly settings: MapSettings; readonly seed: number },
+  request: MapRequest,
 ): Promise<ClusteredMap> {
-  if (data.rows < 2)
-    throw new SystemError('ERR_DATA', `a map needs at least 2 rows, got ${data.rows}`);
+  const { arena } = session.host;
+  // A vector of zeros, as a failed call for an embedding leaves, has no direction and so no neighbours.
+  const isCosine = withDefaults(request.settings).metric === 'cosine';
+  const mapped = isCosine ? listDirectedRows(arena, data) : upTo(data.rows);
+  const zeros = data.rows - mapped.length;
+  if (mapped.length < 2) {
+    const found =
+      zeros > 0 ? `${mapped.length} beside ${zeros} whose vectors are all 0` : data.rows;
+    throw new SystemError('ERR_DATA', `a map needs at least 2 rows, got ${found}`);
+  }
+  if (zeros === 0) return mapRows(session, data, request);
+  const first = upTo(data.rows).find((row) => mapped[row] !== row)! + 1;
+  const what =
+    zeros === 1
+      ? `the vector of row ${first} is`
+      : `${zeros} vectors, the first in row ${first}, are`;
+  session.warn(`${what} all 0, and so without a direction: such rows are in no cluster`);
+  const map = await mapRows(session, takeSamples(arena, data, mapped), request);
+  return addUnmappedRows(map, mapped, data.rows);
+}
+
+async function mapRows(
+  session: Session,
+  data: Samples,
+  { settings: given, seed }: MapRequest,
+): Promise<ClusteredMap> {
   const { arena } = session.host;
   const options = {
     ...resolveOptions(umapOptions, toModelOptions(umapOptions, withDefaults(given))),

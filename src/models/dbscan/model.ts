@@ -6,7 +6,10 @@
 //
 // The last rule also labels new rows. The objective is the share of noise; it is reported, not minimized.
 import { findIndices, upTo } from '../../base/lists.ts';
+import { SystemError } from '../../base/errors.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { msg } from '../../base/message.ts';
+import { MAX_REMAINDER_COLUMNS } from '../../engine/dataset/rows/remainders.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
@@ -20,12 +23,16 @@ import type { FitResult } from '../core/train/fit-result.ts';
 import { runLocal } from '../core/train/run.ts';
 import { findTensor } from '../core/warm-start/axes.ts';
 import { explainMetricOrigin, metricOption } from '../neighbours/metric.ts';
+import { viewTensors } from '../neighbours/fine-columns.ts';
+import { queryPoints } from '../neighbours/query.ts';
 import { estimateSearchNs, findNearestPoints, locatePoints } from '../neighbours/search.ts';
+import { createSweep } from '../neighbours/sweep.ts';
 import { estimatePointBytes, storePoints } from '../neighbours/store.ts';
 import { checkPoints } from '../neighbours/stored.ts';
 import { countNoise, toClusterPredictions } from './labels.ts';
 import { isWithin, noise, type DbscanFacts } from './one-row.ts';
 import { dbscanBalls } from './program.ts';
+import { joinNearPoints, markCorePoints } from './sweep.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 
 const options = {
@@ -66,6 +73,23 @@ function searchBalls(
   });
 }
 
+const openSweep = ({ host }: Session, points: Points) =>
+  createSweep({ ...points.facts, scale: 1 }, viewTensors(host.arena, points));
+
+const toReach = ({ facts }: Points, { eps }: Options) => eps * (facts.rangeFactor ?? 1);
+
+/** Returns 1 for each core point, and the last run. */
+async function findCorePoints(session: Session, data: Samples, points: Points, values: Options) {
+  if (!points.facts.hasRemainders) {
+    const run = await searchBalls(session, { data, points }, values);
+    return { run, isCore: run.buffers.isCore };
+  }
+  const weights = data.weights && session.host.arena.f64.subarray(data.weights.at / 8);
+  const balls = { reach: toReach(points, values), minWeight: values.minSamples, weights };
+  const steps = markCorePoints(openSweep(session, points), balls);
+  return { run: points.run, isCore: await runCooperatively(steps, session.signal) };
+}
+
 /** Links the core points. Returns the address of their clusters (i32), and the number of clusters. */
 async function linkCorePoints(session: Session, data: Samples, points: Points, values: Options) {
   const { arena } = session.host;
@@ -73,8 +97,11 @@ async function linkCorePoints(session: Session, data: Samples, points: Points, v
     arena,
     new Int32Array(data.rows).map((_, point) => point),
   );
-  await searchBalls(session, { data, points }, { ...values, parents });
   const cells = arena.i32.subarray(parents / 4, parents / 4 + data.rows);
+  if (points.facts.hasRemainders) {
+    const steps = joinNearPoints(openSweep(session, points), toReach(points, values), cells);
+    await runCooperatively(steps, session.signal);
+  } else await searchBalls(session, { data, points }, { ...values, parents });
   let clusters = 0;
   // A parent precedes its child, so it has its cluster already.
   cells.forEach((parent, point) => (cells[point] = parent === point ? clusters++ : cells[parent]!));
@@ -89,7 +116,9 @@ async function assignRows(
 ): Promise<Int32Array> {
   const labels = new Int32Array(data.rows).fill(noise);
   if (model.facts.rows === 0) return labels;
-  const read = await findNearestPoints(session, model, { data, kept: 1 });
+  const read = await (model.facts.hasRemainders
+    ? queryPoints(session, model, { data, k: 1 })
+    : findNearestPoints(session, model, { data, kept: 1 }));
   const [{ i32 }, first] = [session.host.arena, findTensor(model, 'targets')!.at / 4];
   return labels.map((_, row) => {
     const { distances, indices } = read(row);
@@ -113,7 +142,7 @@ async function clusterCorePoints(
   const { arena } = session.host;
   const isKept = ({ name }: Tensor) => name !== 'targets' && name !== 'weights';
   if (core.length === 0) {
-    const { entries: _, ...facts } = { entries: 0, ...all.facts };
+    const { entries: _, hasRemainders: __, ...facts } = { entries: 0, ...all.facts };
     const scaling = all.tensors.filter(({ name }) => name === 'centres' || name === 'scales');
     const { at } = scaling[0]!;
     const empty = [
@@ -136,13 +165,14 @@ const COARSE_SHARE = 1 / 8;
 /** Rows that are checked for such steps, at most. */
 const CHECKED_ROWS = 101;
 
-/** Warns of a column whose typical values, after its offset, are so large that float32 cannot resolve eps. */
-function warnOfCoarseColumn(
+/** @throws ERR_DATA for a column without remainders, if float32 cannot resolve eps at its typical values */
+function refuseCoarseColumn(
   session: Session,
   data: Samples,
   { eps, metric, standardize }: Options,
 ) {
-  if (data.storage !== 'f32' || metric === 'cosine' || standardize === true) return;
+  const isChecked = data.storage === 'f32' || data.columns <= MAX_REMAINDER_COLUMNS;
+  if (!isChecked || metric === 'cosine' || standardize === true) return;
   const { arena } = session.host;
   const count = Math.min(data.rows, CHECKED_ROWS);
   const mark = arena.mark();
@@ -152,15 +182,15 @@ function warnOfCoarseColumn(
     upTo(count).map((i) => Math.floor((i * data.rows) / count)),
   );
   for (const column of upTo(data.columns)) {
+    if (data.remainderColumns?.includes(column)) continue;
     const sizes = readColumn(arena, sample, column).map(Math.abs).sort();
     const step = 2 ** (Math.floor(Math.log2(sizes[count >> 1]!)) - 23);
-    // Float32 holds integers exactly as long as its steps are at most 1.
-    const isExact = sizes[0] === sizes.at(-1) || (step <= 1 && sizes.every(Number.isInteger));
-    if (step <= COARSE_SHARE * eps || isExact) continue;
+    // A tiny eps for small numbers asks for copies of a row, and rounding keeps those.
+    if (step <= Math.max(1, COARSE_SHARE * eps) || sizes[0] === sizes.at(-1)) continue;
     const name = data.columnNames[column] ?? `column ${column + data.base}`;
     const rule = msg`32-bit floats round ${name} to steps of about ${Number(step.toPrecision(3))}, too coarse for --eps ${eps}`;
-    session.warn(msg`${rule}; cluster a narrower range of it at a time, or raise --eps`);
-    break;
+    const remedy = `pass a table or matrix of at most ${MAX_REMAINDER_COLUMNS} numeric columns`;
+    throw new SystemError('ERR_DATA', msg`${rule}; ${remedy}, or raise --eps`);
   }
   arena.release(mark);
 }
@@ -171,10 +201,10 @@ async function train(
 ): Promise<FitResult<DbscanFacts>> {
   const { data, options: values } = request;
   const { arena } = session.host;
-  warnOfCoarseColumn(session, data, values);
+  refuseCoarseColumn(session, data, values);
   const all = await storePoints(session, data, values);
-  const run = await searchBalls(session, { data, points: all }, values);
-  const [core, others] = [1, 0].map((mark) => findIndices(run.buffers.isCore, (x) => x === mark));
+  const { run, isCore } = await findCorePoints(session, data, all, values);
+  const [core, others] = [1, 0].map((mark) => findIndices(isCore, (x) => x === mark));
   const { tensors, ...found } = await clusterCorePoints(session, request, { all, core: core! });
   const facts = { ...found.facts, eps: values.eps };
   const labels = new Int32Array(data.rows).fill(noise);

@@ -11,9 +11,14 @@ export type DbscanFacts = PointFacts & {
 
 export const noise = -1;
 
-/** Distances are roots of squares in f32. */
-export const isWithin = (distance: number, { eps, rangeFactor = 1 }: DbscanFacts): boolean =>
-  rangeFactor * distance <= Math.sqrt(Math.fround((rangeFactor * eps) ** 2));
+/** Without remainders, distances are roots of squares in f32. */
+export const isWithin = (
+  distance: number,
+  { eps, rangeFactor = 1, hasRemainders }: DbscanFacts,
+): boolean =>
+  hasRemainders
+    ? distance <= eps
+    : rangeFactor * distance <= Math.sqrt(Math.fround((rangeFactor * eps) ** 2));
 
 export function createDbscanPredictor(
   facts: DbscanFacts & { readonly scale: number },

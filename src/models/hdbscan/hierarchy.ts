@@ -41,7 +41,7 @@ export function sortEdges({ ends, heights }: SpanningTree, lengths: Float32Array
 }
 
 /** Disjoint sets of rows. A root's cell is minus the size of its set. */
-function createSets(rows: number) {
+export function createSets(rows: number) {
   const cells = new Int32Array(rows).fill(-1);
   return {
     find(row: number): number {

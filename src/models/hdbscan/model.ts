@@ -19,10 +19,12 @@ import { singlePassOptions } from '../core/options/unused.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { runLocal } from '../core/train/run.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
-import { findTensor } from '../core/warm-start/axes.ts';
+import { allocateArray, f32, i32, toAddresses } from '../core/solver/buffers.ts';
 import { countNoise, toClusterPredictions } from '../dbscan/labels.ts';
 import { noise } from '../dbscan/one-row.ts';
 import { buildNeighbourGraph, findNeighbourLists } from '../neighbours/graph.ts';
+import { viewTensors } from '../neighbours/fine-columns.ts';
+import { createSweep } from '../neighbours/sweep.ts';
 import { explainMetricOrigin } from '../neighbours/metric.ts';
 import { estimateSearchNs, locatePoints } from '../neighbours/search.ts';
 import { estimatePointBytes } from '../neighbours/store.ts';
@@ -31,6 +33,7 @@ import { computeCenters } from './centers.ts';
 import { countCandidates, createPlacer, type HdbscanFacts } from './one-row.ts';
 import { options } from './options.ts';
 import { hdbscanTree } from './program.ts';
+import { growSweptTree } from './sweep.ts';
 
 export { cutTree } from './hierarchy.ts';
 
@@ -58,6 +61,22 @@ const toTensor = (name: string, values: Float32Array | Int32Array, type?: 'I32')
   ...(type && { type }),
 });
 
+/** Grows the spanning tree in float64, and returns the addresses of its arrays. */
+async function sweepTree({ host, signal }: Session, graph: Graph, values: Options) {
+  const { rows, k, distances } = graph.lists;
+  const tree = {
+    cores: allocateArray(host, f32(rows)),
+    ends: allocateArray(host, i32(2 * (rows - 1))),
+    heights: allocateArray(host, f32(rows - 1)),
+    lengths: allocateArray(host, f32(rows - 1)),
+  };
+  const first = distances / 4 + resolveMinSamples(values) - 1;
+  tree.cores.forEach((_, row) => (tree.cores[row] = host.arena.f32[first + row * k]!));
+  const sweep = createSweep({ ...graph.facts, scale: 1 }, viewTensors(host.arena, graph));
+  await runCooperatively(growSweptTree(sweep, tree, values.alpha), signal);
+  return toAddresses(tree);
+}
+
 /** Clusters the rows of a graph, whose lists must reach their core distances. */
 async function clusterGraph(
   session: Session,
@@ -76,14 +95,19 @@ async function clusterGraph(
       ...points,
       ...settings,
       lists: graph.lists,
+      ...(graph.facts.hasRemainders && { grown: await sweepTree(session, graph, values) }),
       selection: { ...values, clusterSelectionEpsilon },
     },
   });
   const { labels, strengths, cores, ends, heights, births, deaths } = run.buffers;
   const clusters = run.buffers.clusters[0]!;
   if (clusters < 0) {
-    const what = 'distances between the rows overflow 32-bit floats';
-    throw new SystemError('ERR_DATA', msg`${what}: scale the columns, or add --standardize`);
+    const what =
+      'some rows are over 1e30 times as far away as the others, which 32-bit floats cannot compare';
+    throw new SystemError(
+      'ERR_DATA',
+      `${what}: remove them, or the marker for missing values in them`,
+    );
   }
   if (clusters === 0) {
     const remedy = msg`lower --min-cluster-size or --min-samples, or add --allow-single-cluster`;
@@ -109,21 +133,14 @@ async function clusterGraph(
 }
 
 async function placeRows(session: Session, model: TrainedModel<HdbscanFacts>, data: Samples) {
-  const { f32, i32 } = session.host.arena;
-  const locate = (name: string) => {
-    const { at, shape } = findTensor(model, name)!;
-    return [at / 4, at / 4 + shape[0]!] as const;
-  };
-  const place = createPlacer(model.facts, {
-    floats: (name) => f32.subarray(...locate(name)),
-    integers: (name) => i32.subarray(...locate(name)),
-  });
+  const { arena } = session.host;
+  const place = createPlacer(model.facts, viewTensors(arena, model));
   const lists = await findNeighbourLists(session, model, { data, k: countCandidates(model.facts) });
   const [labels, strengths] = [new Int32Array(data.rows), new Float32Array(data.rows)];
   const placeRow = (row: number) => {
     const span = (at: number) => [at / 4 + row * lists.k, at / 4 + (row + 1) * lists.k] as const;
-    const distances = f32.subarray(...span(lists.distances));
-    const found = place({ distances, indices: i32.subarray(...span(lists.indices)) });
+    const distances = arena.f32.subarray(...span(lists.distances));
+    const found = place({ distances, indices: arena.i32.subarray(...span(lists.indices)) });
     [labels[row], strengths[row]] = [found.label, found.probability];
   };
   await runCooperatively(forEachInSteps(data.rows, 64 + 4 * lists.k, placeRow), session.signal);

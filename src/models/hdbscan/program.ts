@@ -26,6 +26,8 @@ import {
 import { condenseTree, sortEdges } from './hierarchy.ts';
 import { labelRows, type SelectionOptions } from './selection.ts';
 
+const treeArrays = ['cores', 'ends', 'heights', 'lengths'] as const;
+
 /** The rows are the points. */
 type TreeOptions = PointSet & {
   readonly lists: NeighbourLists;
@@ -34,6 +36,8 @@ type TreeOptions = PointSet & {
   readonly minClusterSize: number;
   readonly alpha: number;
   readonly selection: SelectionOptions;
+  /** Addresses of a tree that has been grown already (sweep.ts). */
+  readonly grown?: Readonly<Record<(typeof treeArrays)[number], number>>;
 };
 
 /** A k-d tree may have a leaf for this many rows, which leaves room for uneven splits. */
@@ -194,9 +198,14 @@ function* growTree(ctx: Driver): Steps<boolean> {
 
 export const hdbscanTree = solver.program([], function* (ctx) {
   const { buffers, options } = ctx;
-  yield* startForest(ctx);
   buffers.clusters[0] = -1;
-  if (!(yield* growTree(ctx))) return;
+  if (options.grown === undefined) {
+    yield* startForest(ctx);
+    if (!(yield* growTree(ctx))) return;
+  } else {
+    for (const name of treeArrays)
+      ctx.arena.copy(buffers[name].byteOffset, options.grown[name], buffers[name].byteLength);
+  }
   sortEdges(buffers, buffers.lengths);
   if (buffers.heights.at(-1) === Infinity) return;
   ctx.poll();

@@ -1,7 +1,6 @@
 // The k-nearest-neighbour graph of a data set, for the models that are built on one. It depends on the rows and the
 // seed alone, not on threads or hosts: every host has all rows and the whole index, and the hosts divide the searches.
 import { collective } from '../../base/collective.ts';
-import { SystemError } from '../../base/errors.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -40,11 +39,6 @@ export type GraphOptions = ScalingOptions & {
 
 type Query = { readonly data: Samples; readonly k: number };
 
-function createOverflowError(row: number): SystemError {
-  const rule = `the distances of row ${row + 1} from the others are too large for 32-bit floats`;
-  return new SystemError('ERR_DATA', `${rule}; scale the columns down`);
-}
-
 function allocateLists(arena: Arena, { facts }: PointModel, { data, k }: Query): NeighbourLists {
   const entries = Math.min(k, facts.rows);
   const allocate = () => arena.allocate(data.rows * entries * 4);
@@ -78,7 +72,6 @@ async function fillLists(session: Session, points: PointModel, search: Search): 
     found.indices.forEach((point, j) => {
       if (to < end && point !== own) append(found.distances[j]!, point);
     });
-    if (to < end) throw createOverflowError(row);
   };
   await runCooperatively(forEachInSteps(data.rows, cellCost * k, copyList), session.signal);
   arena.release(mark);

@@ -3,16 +3,13 @@
 import { NO_DIRECTION } from '../../engine/memory/bindings/models/near-metric.ts';
 import type { Tensors } from '../store/tensors.ts';
 import type { SearchMetric } from './metric.ts';
+import { createDistanceFunction, readPoints, type RowFacts, type RowQuery } from './points.ts';
 import { toDataDistance, toSquare, type NearestPoints } from './ranks.ts';
-import type { NeighboursFacts, PointFacts } from './stored.ts';
+import type { NeighboursFacts } from './stored.ts';
+import { createSweepFinder, hasOverflowed } from './sweep.ts';
 import { sharedVotes, weighByDistance } from './votes.ts';
 
-type Points = {
-  readonly points: Float32Array;
-  /** Start offset of each point's entries if the points are sparse; empty if they are dense. */
-  readonly starts: Int32Array;
-  readonly columns: Int32Array;
-};
+export type { RowFacts, RowQuery };
 
 const { fround } = Math;
 
@@ -27,38 +24,6 @@ const termAdders: Record<SearchMetric, typeof addSquare> = {
   'inner-product': (sum, x, y) => fround(sum - fround(x * y)),
 };
 
-/** Returns a function for what the points are ranked by. */
-function createDistanceFunction(
-  query: Float32Array,
-  { points, starts, columns }: Points,
-  addTerm: typeof addSquare,
-) {
-  const { length } = query;
-  if (!starts.length) {
-    return (point: number) => {
-      let sum = 0;
-      for (let j = 0; j < length; j++) {
-        sum = addTerm(sum, query[j]!, points[point * length + j]!);
-      }
-      return sum;
-    };
-  }
-  const nonzero = [...query.keys()].filter((j) => query[j]);
-  return (point: number) => {
-    let sum = 0;
-    let i = 0;
-    for (let at = starts[point]!; ; at++) {
-      const column = at < starts[point + 1]! ? columns[at]! : length;
-      // Skip columns that are 0 in both the row and the point: they add nothing.
-      for (; nonzero[i]! <= column; i++) {
-        if (nonzero[i]! < column) sum = addTerm(sum, query[nonzero[i]!]!, 0);
-      }
-      if (column === length) return sum;
-      sum = addTerm(sum, query[column]!, points[at]!);
-    }
-  };
-}
-
 /** Returns the distances of some points, from `first` on. */
 type ChunkReader = (first: number) => Float32Array;
 
@@ -68,14 +33,6 @@ export type DenseScan = (
   points: Float32Array,
   metric: SearchMetric,
 ) => ChunkReader;
-
-/** The `k` nearest of the points that a filter `allows`, and that rank at most `limit`. `efSearch` is for a graph. */
-export type RowQuery = {
-  readonly k: number;
-  readonly limit?: number;
-  readonly efSearch?: number;
-  readonly allows?: ((point: number) => unknown) | undefined;
-};
 
 /** The points of a query, the nearest first. */
 function findNearest(readChunk: ChunkReader, rows: number, query: RowQuery) {
@@ -102,8 +59,6 @@ function normalize(query: Float32Array): void {
   else query.forEach((x, j) => (query[j] = factor * x));
 }
 
-export type RowFacts = PointFacts & { readonly scale: number };
-
 /** Returns a function that scales a row like the points. Its result is valid until its next call. */
 export function createRowScaler({ features, scale, metric }: RowFacts, { floats }: Tensors) {
   const [centres, scales] = [floats('centres'), floats('scales')];
@@ -119,13 +74,7 @@ export function createRowScaler({ features, scale, metric }: RowFacts, { floats 
 
 /** Returns a function for the points of a row's query, with what they are ranked by. */
 function createSearch(facts: RowFacts, tensors: Tensors, scan?: DenseScan) {
-  const [{ rows, features, metric = 'euclidean' }, { floats, integers }] = [facts, tensors];
-  const stored = {
-    // A DBSCAN model may have no core point.
-    points: floats('points', rows === 0 ? undefined : facts.entries ? 1 : features),
-    starts: integers('starts'),
-    columns: integers('columns'),
-  };
+  const [{ rows, metric = 'euclidean' }, stored] = [facts, readPoints(facts, tensors)];
   const scaleRow = createRowScaler(facts, tensors);
   return (row: ArrayLike<number>, query: RowQuery): Neighbour[] => {
     const x = scaleRow(row);
@@ -141,12 +90,30 @@ function createSearch(facts: RowFacts, tensors: Tensors, scan?: DenseScan) {
 /** Returns a function for the nearest points of a row, by an exact search. A number is the query's `k`. */
 export function createPointFinder(facts: RowFacts, tensors: Tensors, scan?: DenseScan) {
   const search = createSearch(facts, tensors, scan);
-  return (row: ArrayLike<number>, query: RowQuery | number): NearestPoints => {
-    const near = search(row, typeof query === 'number' ? { k: query } : query);
+  const find = withSweep(facts, tensors, (row, query) => {
+    const near = search(row, query);
     return {
       distances: near.map(({ distance }) => toDataDistance(distance, facts)),
       indices: near.map(({ point }) => point),
     };
+  });
+  return (row: ArrayLike<number>, query: RowQuery | number) =>
+    find(row, typeof query === 'number' ? { k: query } : query);
+}
+
+type Finder = (row: ArrayLike<number>, query: RowQuery) => NearestPoints;
+
+/** Wraps a search in float32, so that the one in float64 answers what it cannot. */
+export function withSweep(facts: RowFacts, tensors: Tensors, find: Finder): Finder {
+  let sweep: Finder | undefined;
+  return (row, query) => {
+    if (!facts.hasRemainders) {
+      const found = find(row, query);
+      const isFull = query.radius === undefined && query.allows === undefined;
+      const count = isFull ? Math.min(query.k, facts.rows) : found.indices.length;
+      if (!hasOverflowed(found, count)) return found;
+    }
+    return (sweep ??= createSweepFinder(facts, tensors))(row, query);
   };
 }
 
@@ -162,6 +129,21 @@ const computeVoteWeight = (distance: number, next = 0) =>
 
 const sum = (values: readonly number[]) => values.reduce((a, b) => fround(a + b), 0);
 
+/** Returns a function for the nearest points of a row, with their squared distances. */
+function createSquareFinder(facts: RowFacts, tensors: Tensors, scan?: DenseScan) {
+  const search = createSearch(facts, tensors, scan);
+  const sweep = facts.hasRemainders && createSweepFinder(facts, tensors);
+  return (row: ArrayLike<number>, query: RowQuery): Neighbour[] => {
+    if (!sweep)
+      return search(row, query).map(({ distance, point }) => ({
+        distance: toSquare(distance, facts.metric),
+        point,
+      }));
+    const { distances, indices } = sweep(row, query);
+    return indices.map((point, i) => ({ distance: distances[i]! ** 2, point }));
+  };
+}
+
 /** Returns a function that predicts a row: a number; or for each class the logarithm of its share of the votes. */
 export function createNeighboursPredictor(
   facts: NeighboursFacts & RowFacts,
@@ -170,17 +152,14 @@ export function createNeighboursPredictor(
 ): (row: ArrayLike<number>) => number[] {
   const { classes, neighbours, rows, votes = 'equal' } = facts;
   const { floats, integers } = tensors;
-  const search = createSearch(facts, tensors, scan);
+  const findSquares = createSquareFinder(facts, tensors, scan);
   const labels = integers('targets');
   const targets = labels.length > 0 ? labels : floats('targets');
   // Weight of each point's vote; empty if all are 1.
   const weights = floats('weights');
   const voters = Math.min(neighbours, rows);
   return (row) => {
-    const near = search(row, { k: neighbours + 1 }).map(({ distance, point }) => ({
-      distance: toSquare(distance, facts.metric),
-      point,
-    }));
+    const near = findSquares(row, { k: neighbours + 1 });
     const isNearer = votes === 'nearer';
     const next = isNearer ? near[voters]?.distance : undefined;
     const ballots = near.slice(0, voters).map(({ distance, point }) => {

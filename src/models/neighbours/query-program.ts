@@ -1,6 +1,5 @@
 // The searches that program.ts does not cover: in a graph, by the inner product, and within a radius. Every host does
 // them for all of its rows. A row's list is allocated when its length is known.
-import { SystemError } from '../../base/errors.ts';
 import { createReusableBuffer } from '../../engine/memory/arena.ts';
 import { GAVE_UP } from '../../engine/memory/bindings/hnsw/walk.ts';
 import { Ball, BALL_ENTRIES, LISTS_POINTS } from '../../engine/memory/bindings/models/near-ball.ts';
@@ -11,6 +10,7 @@ import type { Chunk } from '../core/solver/partition.ts';
 import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
 import { createSearcher, describeGoal, type Goal, type Space } from './hnsw/searcher.ts';
 import { countChunkRows, createScanner, type PointSet } from './scan.ts';
+import { createRadiusLimitError } from './sweep-rows.ts';
 
 type QueryOptions = PointSet & {
   readonly space: Space;
@@ -88,8 +88,7 @@ function listBalls(ctx: Worker, chunk: Chunk, limit: number) {
 function countFound({ arena, options }: Worker, count: number): void {
   const max = options.maxTotal;
   if (Atomics.add(arena.i32, options.total / 4, count) + count <= max) return;
-  const rule = `a radius query may find ${max.toLocaleString('en-US')} neighbours in all, but this one finds more`;
-  throw new SystemError('ERR_LIMIT', `${rule}; use a smaller radius, or fewer rows in a call`);
+  throw createRadiusLimitError(max);
 }
 
 export const neighboursQuery = solver.localProgram((ctx, { scan }) => {

@@ -14,17 +14,21 @@ import { neighboursQuery } from './query-program.ts';
 import { findRankLimit, readEntries, type NearestPoints } from './ranks.ts';
 import { estimateSearchNs, findNearestPoints, locatePoints } from './search.ts';
 import type { PointFacts, PointModel } from './stored.ts';
+import { sweepRows, withoutOverflow } from './sweep-rows.ts';
 
 /** The `k` nearest points, or all within a `radius`. `efSearch`: instead of the model's. */
 export type PointQuery = ({ readonly k: number } | { readonly radius: number }) & {
   readonly efSearch?: number | undefined;
 };
 
-export function resolveGoal(facts: PointFacts, query: PointQuery): Goal {
+export function resolveGoal(
+  facts: PointFacts,
+  query: PointQuery,
+): Goal & { readonly radius?: number } {
   const { rows, hnsw } = facts;
   const { efSearch = hnsw?.efSearch ?? 1 } = query;
   if ('k' in query) return { k: query.k, efSearch };
-  return { k: rows, efSearch, limit: findRankLimit(facts, query.radius) };
+  return { k: rows, efSearch, limit: findRankLimit(facts, query.radius), radius: query.radius };
 }
 
 /** Approximate number of points that a query measures, without a filter. */
@@ -100,6 +104,21 @@ async function searchExactly(
 
 /** Returns a reader of each row's points, the nearest first. It reads the host's memory. */
 export async function queryPoints(
+  session: Session,
+  model: PointModel,
+  query: BatchQuery,
+): Promise<ListReader> {
+  const [{ facts }, { data, filter }] = [model, query];
+  const allows = filter && ((point: number) => filter[point] === ALLOWED);
+  const exact = { ...resolveGoal(facts, query), data, allows };
+  if (facts.hasRemainders) return sweepRows(session, model, exact);
+  const read = await queryWithKernels(session, model, query);
+  if (!('k' in query)) return read;
+  const allowed = filter?.reduce((sum, mark) => sum + Number(mark === ALLOWED), 0) ?? facts.rows;
+  return withoutOverflow(session, model, { ...exact, read, count: Math.min(query.k, allowed) });
+}
+
+async function queryWithKernels(
   session: Session,
   model: PointModel,
   query: BatchQuery,

@@ -21,6 +21,7 @@ import { runLocal } from '../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
 import { findTensor } from '../core/warm-start/axes.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
+import { storeFineColumns } from './fine-columns.ts';
 import type { Metric, SearchMetric } from './metric.ts';
 import { neighboursEntries } from './sparse-points.ts';
 import type { PointFacts, PointModel } from './stored.ts';
@@ -183,6 +184,8 @@ export type StoreOptions = Omit<ScalingOptions, 'metric'> & {
   readonly from?: TrainedModel<PointFacts> | undefined;
   /** A model whose scaling is used, but not its points. Default: `from`. */
   readonly like?: PointModel | undefined;
+  /** The one distance that decides, if there is one. */
+  readonly eps?: number;
 };
 
 /** Stores the rows as points, after the points of a given model. */
@@ -216,8 +219,11 @@ export async function storePoints(
   const { columns, classes } = data;
   const rows = before + data.rows;
   const type = classes.length > 0 ? 'I32' : 'F32';
+  const radius = scalingOptions.eps && rangeFactor * scalingOptions.eps;
+  const fine = await storeFineColumns(session, data, { scaling, radius, like, from });
   const tensors = [
     ...points.tensors,
+    ...fine,
     { name: 'targets', shape: [rows], at: targets, type } as const,
     { name: 'centres', shape: [columns], at: scaling.centres },
     { name: 'scales', shape: [columns], at: scaling.scales },
@@ -229,6 +235,7 @@ export async function storePoints(
     rows,
     ...points.facts,
     ...(rangeFactor !== 1 && { rangeFactor }),
+    ...(fine.length > 0 && { hasRemainders: true as const }),
   };
   return { run, before, tensors, facts: { ...facts, ...(metric !== 'euclidean' && { metric }) } };
 }

@@ -22,6 +22,8 @@ export type PointFacts = {
   readonly metric?: SearchMetric;
   /** The scales include this factor (core/prepare/range-factor.ts), so all distances between points do. */
   readonly rangeFactor?: number;
+  /** The points have fine columns (fine-columns.ts), so later rows are read with their remainders. */
+  readonly hasRemainders?: true;
   /** Present if the points have a graph index. */
   readonly hnsw?: HnswFacts;
   /** Names of the rows, if their table has a column with names. */
@@ -54,6 +56,11 @@ export function checkPoints(stored: StateRules, minRows = 1): number {
   stored.floats('scales', [features]);
   if (stored.fact('rangeFactor') !== undefined)
     stored.check(stored.number('rangeFactor') > 0, '"rangeFactor" must be positive');
+  if (stored.fact('hasRemainders') !== undefined) {
+    const count = stored.length('fineColumns');
+    stored.integers('fineColumns', count, [0, features]);
+    stored.floats('finePoints', [rows, 2 * count]);
+  }
   if (stored.fact('hnsw') !== undefined) checkGraph(stored, rows);
   if (stored.fact('names') !== undefined) {
     stored.check(stored.texts('names').length === rows, `"names" must have ${rows} strings`);
@@ -61,10 +68,10 @@ export function checkPoints(stored: StateRules, minRows = 1): number {
   return rows;
 }
 
-/** Renumbers the columns of points that are stored as lists of entries. */
+/** Renumbers the columns of points that are stored as lists of entries, and the fine columns. */
 function remapEntries(arena: Arena, { tensors }: TrainedModel<PointFacts>, { columns }: Remapping) {
   return tensors.map((tensor) => {
-    if (tensor.name !== 'columns') return tensor;
+    if (tensor.name !== 'columns' && tensor.name !== 'fineColumns') return tensor;
     const entries = arena.i32.subarray(tensor.at / 4, tensor.at / 4 + tensor.shape[0]!);
     return {
       ...tensor,

@@ -58,12 +58,12 @@ const needsFormat8 = ({
   ((combiner ?? baseMargin ?? quantiles ?? hnsw) !== undefined || metric === 'inner-product') &&
   program === undefined;
 
-/** True if a reader of format 8 would clip a stack's log odds at another probability, or ignore a range factor. */
+/** True if a reader of format 8 would clip a stack's log odds at another probability, or ignore a range factor or remainders. */
 function needsFormat9(facts: AnyFacts): boolean {
   if (facts.program !== undefined) return false;
   const members = facts['combiner'] === undefined ? [] : (facts as EnsembleFacts).members;
   return (
-    (facts['rangeFactor'] ?? facts['hasRangeFactors']) !== undefined ||
+    (facts['rangeFactor'] ?? facts['hasRangeFactors'] ?? facts.hasRemainders) !== undefined ||
     members.some(({ inputs }) => inputs?.some((input) => 'minProbability' in input)) ||
     [...members, ...(facts.targets ?? [])].some((part) => needsFormat9(part.facts))
   );

@@ -116,6 +116,32 @@ test('map: options choose the columns, and --drop keeps one out of the page', as
   assert.equal([dimensions, label?.kind === 'categories' && label.codes], [8, groups]);
 });
 
+test('map: a column of labels is a color, and a coordinate is a part of the vector', async () => {
+  const writeTable = (names: string, extra: (row: number) => number) =>
+    write(
+      'c.csv',
+      toLines([names, ...rows.map(({ embedding }, row) => [...embedding.slice(0, 3), extra(row)])]),
+    );
+  for (const name of ['label', 'Class', 'target', 'y', 'topic_id']) {
+    writeTable(`length,width,depth,${name}`, (row) => (row * row) % 7);
+    const { columns, labels } = await map('@c.csv');
+    assert.equal([columns.colorBy, labels], [[name], expected], name);
+  }
+  writeTable('w,x,z,y', (row) => (row * row) % 7);
+  assert.is((await map('@c.csv')).dimensions, 4);
+});
+
+test('map: vectors of zeros are in no cluster, and do not change the others', async () => {
+  const zeros = upTo(30).map(() => ({ embedding: upTo(8).fill(0) }));
+  write('z.jsonl', toJsonLines([...zeros, ...rows.map(({ embedding }) => ({ embedding }))]));
+  const { labels, clusters } = await map('@z.jsonl');
+  assert.equal(labels, [...zeros.map(() => -1), ...expected]);
+  assert.equal(
+    clusters.map(({ typical }) => labels[typical.index]),
+    [0, 1, 2],
+  );
+});
+
 longTest('map: every option of UMAP and HDBSCAN changes the result, and is a setting', async () => {
   const summarize = async (options: string) => {
     const { settings } = await map(`@a.npy --out @o.csv ${options}`);

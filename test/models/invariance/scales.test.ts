@@ -364,7 +364,7 @@ for (const [turn, [line, Class, method, power]] of jobs.entries()) {
       const rows = forms.table(scaleMatrix(s));
       writeFileSync(
         path,
-        [Object.keys(rows[0]!), ...rows.map((row) => Object.values(row))].join('\n'),
+        [Object.keys(rows[0]), ...rows.map((row) => Object.values(row))].join('\n'),
       );
       const job = parseTrainJob(`${line.replace(' ', ` ${path} `)} --out ${directory}`);
       await trainOnSite(job, { threads, makeHost }, () => ({}));
@@ -407,6 +407,19 @@ test('neighbours of tiny rows are found beside a constant column, and beside an 
     wild(matrix, 3e38),
   ])
     assert.equal(await find(X), expected);
+});
+
+test('a query finds its neighbours however far away they are', async () => {
+  for (const algorithm of ['exact', 'approximate'] as const) {
+    const model = await new P.NearestNeighbors({ algorithm, nNeighbors: 2 }).fit([
+      [0],
+      [1],
+      [2e37],
+    ]);
+    const batch = await model.kneighbors(upTo(4).map(() => [3e37]));
+    for (const distances of [model.kneighborsOne([3e37]).distances, batch.distances[3]!])
+      assertClose(distances, [1e37, 3e37], algorithm);
+  }
 });
 
 test.run();

@@ -20,20 +20,10 @@ import type { InputData } from '../inputs/input-types.ts';
 import { countMatrixRows } from '../inputs/matrix.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
-import { warnOnce } from '../options/resolve-options.ts';
 import { Predictor } from './predictor.ts';
 
 export type CheckedQuery = PointQuery & Pick<RowQuery, 'allows'>;
 type Finder = (row: ArrayLike<number>, query: RowQuery) => NearestPoints;
-
-/** A search cannot rank points whose distance has overflowed: it leaves them out, or gives them an infinite one. */
-function warnOfOverflow(found: NearestPoints, query: CheckedQuery): NearestPoints {
-  if ('k' in query && !query.allows && !Number.isFinite(found.distances[query.k - 1])) {
-    const problem = 'a query has distances that are too large for 32-bit floats';
-    warnOnce(`${problem}, so it lacks some neighbours: scale the columns down`, 'OVERFLOW');
-  }
-  return found;
-}
 
 /** The lists of rows, with a pause whenever they have had many entries. */
 function* collectLists(rows: number, read: (row: number) => NearestPoints, rowWork = 0) {
@@ -90,8 +80,7 @@ export class PointQueries {
 
   findOne(row: ArrayLike<number>, query: CheckedQuery): NearestPoints {
     const find = this.#find ?? runToCompletion(this.#openFinder());
-    const found = find(row, { ...resolveGoal(this.#facts, query), allows: query.allows });
-    return warnOfOverflow(found, query);
+    return find(row, { ...resolveGoal(this.#facts, query), allows: query.allows });
   }
 
   /** True if the walks of all rows would read fewer points than a copy of the model to a host does. */
@@ -100,6 +89,8 @@ export class PointQueries {
     const rows = Array.isArray(X) ? X.length : isMatrix(X) ? countMatrixRows(X) : Infinity;
     // Encoded rows would be scaled twice.
     if (facts.hnsw === undefined || openGraph === undefined || facts.scale !== 1) return false;
+    // They would also lack their remainders.
+    if (facts.hasRemainders) return false;
     return rows * estimateVisits(facts, resolveGoal(facts, query)) < facts.rows;
   }
 
@@ -131,8 +122,7 @@ export class PointQueries {
         data,
         filter,
       });
-      const readChecked = (row: number) => warnOfOverflow(read(row), query);
-      return runCooperatively(collectLists(data.rows, readChecked), session.signal);
+      return runCooperatively(collectLists(data.rows, read), session.signal);
     });
   }
 }

@@ -31,7 +31,7 @@ function isPlainCell(feature: FeatureColumn, cell: unknown): boolean {
   return 'categories' in feature && (cell === null || feature.categories.includes(cell as string));
 }
 
-function toSparse(rows: readonly Float32Array[], columns: number): SparseMatrix {
+function toSparse(rows: readonly ArrayLike<number>[], columns: number): SparseMatrix {
   const [rowStart, index, value]: [number[], number[], number[]] = [[0], [], []];
   for (const row of rows) {
     for (let j = 0; j < columns; j++) {
@@ -49,9 +49,10 @@ export function createBatchEncoder({
   schema,
   columns,
   storage,
+  hasRemainders,
 }: Preprocessing<'samples'>): (X: InputData['X']) => Numbers | undefined {
-  // Kernels for bytes round differently from those for floats.
-  if (!hasNamedFeatures(schema) || storage === 'u8') return () => undefined;
+  // Kernels for bytes round differently from those for floats. Encoded rows have no remainders.
+  if (!hasNamedFeatures(schema) || storage === 'u8' || hasRemainders) return () => undefined;
   const encode = createRowEncoder(schema, columns);
   const isPlain = (row: Row | null) =>
     row?.constructor === Object &&

@@ -54,6 +54,7 @@ const preprocessingFields: Readonly<Record<keyof Preprocessing<'samples'>, true>
   weightColumn: true,
   labelOffset: true,
   labelScale: true,
+  hasRemainders: true,
 };
 
 /** Everything that decides the bytes and addresses of loaded rows. The addresses depend on the number of threads. */

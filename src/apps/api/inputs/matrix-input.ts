@@ -17,6 +17,8 @@ import {
 } from './matrix-labels.ts';
 import { shareMatrixOnes } from './matrix-ones.ts';
 import { chooseOffsets } from './matrix-offsets.ts';
+import { addRemainders } from './matrix-remainders.ts';
+import { keepsRemainders } from '../../../engine/dataset/rows/remainders.ts';
 import {
   checkColumns,
   checkShape,
@@ -109,7 +111,8 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
     targets,
     classes: names,
   };
-  return { plan, read, kind, all, single, classes, unknownClasses } as const;
+  const hasRemainders = keepsRemainders(options);
+  return { plan, read, kind, all, single, classes, unknownClasses, hasRemainders } as const;
 }
 
 type Planned = ReturnType<typeof planMatrix> extends Steps<infer T> ? T : never;
@@ -122,8 +125,11 @@ function* copyLabelledMatrix(
 ): Steps<LoadedInput> {
   const { plan, read, kind, all, single, classes, unknownClasses, spilled } = planned;
   const { kept } = plan;
-  const data =
+  const copy =
     spilled ?? (yield* shareMatrixOnes(host, yield* copyMatrixToArena(host, X, plan), plan));
+  const data = planned.hasRemainders
+    ? yield* addRemainders(host.arena, copy, { ...plan, X })
+    : copy;
   if (!isMultiTarget) {
     const labelling =
       single === undefined ? { unlabelled: true as const } : unknownClasses && { unknownClasses };

@@ -138,6 +138,11 @@ export async function removeColumn(arena: Arena, data: Samples, column: number):
     stride,
     blocks,
     columnNames: data.columnNames.filter((_, j) => j !== column),
+    ...(data.remainderColumns && {
+      remainderColumns: data.remainderColumns.map((j) =>
+        j === column ? -1 : j - Number(j > column),
+      ),
+    }),
     ...(schema && { schema: removeFeature(schema, column) }),
   };
 }

@@ -41,7 +41,7 @@ export function sliceSamples(
     range,
     countRows: ({ rows }) => rows,
     slice(block, from, to) {
-      const { target, exact, x, rowStart } = block;
+      const { target, exact, remainders, x, rowStart } = block;
       const sparse = rowStart !== 0;
       const entry = (row: number) => i32[rowStart / 4 + row] ?? 0;
       return {
@@ -50,6 +50,9 @@ export function sliceSamples(
         nonzeros: sparse ? entry(to) - entry(from) : 0,
         target: target + from * 4,
         ...(exact !== undefined && { exact: exact + from * 8 }),
+        ...(remainders && {
+          remainders: { ...remainders, at: remainders.at + from * 4 * remainders.width },
+        }),
         x: x === 0 ? 0 : x + from * strideBytes,
         rowStart: sparse ? rowStart + from * 4 : 0,
       };

@@ -106,6 +106,20 @@ function* takeExactLabels(
   return { exact };
 }
 
+function* takeRemainders(
+  { allocate, copy }: Arena,
+  { blocks }: Samples,
+  { count, forEach }: RowLocations<SampleBlock>,
+): Steps<Pick<SampleBlock, 'remainders'>> {
+  const { width = 0 } = blocks[0]?.remainders ?? {};
+  if (width === 0) return {};
+  const [to, bytes] = [allocate(4 * count * width), 4 * width];
+  yield* forEach(width, (block, at, i) =>
+    copy(to + i * bytes, block.remainders!.at + at * bytes, bytes),
+  );
+  return { remainders: { at: to, width } };
+}
+
 /** Copies what rows have outside their blocks. */
 function takeRowValues(arena: Arena, data: Samples, rows: ArrayLike<number>): Partial<Samples> {
   const [{ i32, f64 }, count] = [arena, rows.length];
@@ -167,12 +181,13 @@ export function* takeSamplesInSteps(
     );
   }
   const exact = yield* takeExactLabels({ ...arena, copy }, locations);
+  const remainders = yield* takeRemainders(arena, data, locations);
   return {
     ...data,
     rows: count,
     first: 0,
     nonzeros: own.nonzeros,
-    blocks: [{ ...own, ...exact, rows: count, x, value: values }],
+    blocks: [{ ...own, ...exact, ...remainders, rows: count, x, value: values }],
     ...takeRowValues(arena, data, rows),
   };
 }

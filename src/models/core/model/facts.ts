@@ -53,6 +53,8 @@ export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
   readonly schema?: Schema;
   /** For data without a schema: what was subtracted from the columns that are far from zero. */
   readonly columnOffsets?: readonly ColumnOffset[];
+  /** Rows are read with what rounding to f32 takes from them (engine/dataset/rows/remainders.ts). */
+  readonly hasRemainders?: true;
   /** Shape of the columns as an image. */
   readonly image?: ImageShape;
   /** The column that had the sample weights. It is 0 in all data. */

@@ -9,7 +9,12 @@ import { ALLOWED, REFUSED, UNASKED } from '../../../engine/memory/bindings/hnsw/
 import { ASKS, GAVE_UP } from '../../../engine/memory/bindings/hnsw/walk.ts';
 import { createPrivateMemory } from '../../../engine/memory/workspace.ts';
 import { createTensorLookup, type NamedTensor, type TensorValues } from '../../store/tensors.ts';
-import { createRowScaler, type RowFacts, type RowQuery } from '../../neighbours/one-row.ts';
+import {
+  createRowScaler,
+  withSweep,
+  type RowFacts,
+  type RowQuery,
+} from '../../neighbours/one-row.ts';
 import { readEntries, type NearestPoints } from '../../neighbours/ranks.ts';
 import {
   countSearcherBytes,
@@ -110,7 +115,7 @@ export function* openGraph(facts: RowFacts, tensors: readonly MovableTensor[]) {
   const tensorBytes = sumBy(moved, ({ values }) => values.byteLength + 32);
   const memory = openMemory(tensorBytes + searcherBytes + 8 * features + rows + 64);
   for (const tensor of moved) yield* moveTensor(memory, tensor);
-  const find = createFinder(memory, facts, tensors);
+  const find = withSweep(facts, createTensorLookup(tensors), createFinder(memory, facts, tensors));
   let isBusy = false;
   return (row: ArrayLike<number>, query: RowQuery): NearestPoints => {
     if (isBusy)
