@@ -73,6 +73,7 @@ export type ReadingRules = Pick<
   | 'needsOrigin'
   | 'roundedRatio'
   | 'examinesSkippedRows'
+  | 'keepsLabelTexts'
   | 'manyCategories'
   | 'distinctValuesMax'
   | 'hasRatingIds'

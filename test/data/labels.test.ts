@@ -31,10 +31,11 @@ test('time targets are converted to hours', async () => {
 const churn = 'calls,churn\n1,No\n2,no\n3,YES\n4,yes\n5,Yes\n6,no\n';
 
 test('labels that differ only in case raise a warning that names the option', async () => {
-  const got = await read(churn);
+  assert.equal((await read(churn)).classes, ['no', 'yes']);
+  const got = await read('a,y\n1,Ham\n2,ham\n3,SPAM\n4,Spam\n5,spam\n6,ham\n');
   assert.is(got.classes.length, 5);
   const said = got.warnings.join('\n');
-  assert.match(said, '"No", "no" and "YES", "Yes", "yes"');
+  assert.match(said, '"Ham", "ham" and "SPAM", "Spam", "spam"');
   assert.match(said, '--ignore-case makes them 2');
   assert.is((await read('a,y\n1,no\n2,yes\n')).warnings.join(), '');
 });
@@ -57,7 +58,9 @@ test('labels can be merged case-insensitively, also at prediction time', async (
 
 test('one-letter labels such as Y can be merged with the full word', async () => {
   const short = 'calls,churn\n1,No\n2,N\n3,Y\n4,yes\n5,no\n6,yes\n';
-  assert.match((await read(short)).warnings.join(), /case and abbreviation .*makes them 2/);
+  assert.equal((await read(short)).classes, ['no', 'yes']);
+  const sexes = await read('a,y\n1,male\n2,M\n3,F\n4,female\n5,male\n6,F\n');
+  assert.match(sexes.warnings.join(), /case and abbreviation .*makes them 2/);
   const train = await read(short, { table: { ignoreCase: true } });
   assert.equal(train.classes, ['no', 'yes']);
   const later = await read('calls,churn\n1,Y\n2,n\n', { like: train });

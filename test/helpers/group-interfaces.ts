@@ -246,7 +246,6 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
     'src/models/linear/solvers/dual/solve.ts',
     'src/models/core/prepare/shuffling.ts',
   ],
-  'src/data/table/missing-markers.ts': ['src/models/core/prepare/label-values.ts'],
   'src/data/table/derived-features.ts': ['src/models/explain/fields.ts'],
   'src/data/table/rewritten-names.ts': ['src/models/anywhere/cells.ts'],
   'src/engine/parameter-server/sparse-rows.ts': ['src/jobs/custom/program-result.ts'],

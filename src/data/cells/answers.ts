@@ -27,7 +27,7 @@ function createAnswerReader(labels: readonly string[]): (text: string) => string
 }
 
 /** The labels by class. The last of a group, which names it, is its fullest spelling in the lowest case. */
-function groupAnswers(labels: readonly string[]): string[][] {
+export function groupAnswers(labels: readonly string[]): string[][] {
   const readAnswer = createAnswerReader(labels);
   const groups = groupBy(labels, (label) => readAnswer(label) ?? label);
   const order = (a: string, b: string) => a.length - b.length || (a < b ? -1 : 1);

@@ -1,7 +1,7 @@
 // Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
 // order, so each block's numbers are remapped.
 import { msg, type Message } from '../../base/message.ts';
-import { findCategory, indexCategories, joinTags, parseBoolean } from '../cells/categories.ts';
+import { joinTags, parseBoolean } from '../cells/categories.ts';
 import { isMissingLabel } from '../missing.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import { isNumber } from '../probe/cells.ts';
@@ -13,16 +13,17 @@ import { formatTruncatedList, groupBy } from '../../base/lists.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import { gatherShards, type Session } from './session.ts';
 import { booleanWordPairs } from '../../base/booleans.ts';
+import { createClassFinder, groupAnswers } from '../cells/answers.ts';
 
 /** Derives the classes from the labels, or uses the `known` ones. `toTarget` maps a label to its target. */
 export function buildClassMap(
   texts: ReadonlySet<string>,
   known: readonly string[] | undefined,
-  ignoreCase = false,
+  ignoreCase?: boolean,
 ) {
   const numeric = areNumbers([...(known ?? texts)]);
   const keys = known?.map((text) => toClassKey(text, numeric)) ?? sortClassKeys(texts, numeric);
-  const { classes, numbers } = indexClasses(keys, ignoreCase && known === undefined);
+  const { classes, numbers } = indexClasses(keys, known === undefined && ignoreCase);
   const unknown: string[] = [];
   const targetByLabel = new Map<string | undefined, number>();
   for (const text of texts) {
@@ -62,8 +63,13 @@ export const pickUnknownClasses = ({
 export function buildSampleClassMap(texts: ReadonlySet<string>, options: SamplesOptions) {
   const { like, table, extend } = options;
   const known = like && extend === true ? extendClasses(like.classes, texts) : like?.classes;
-  const classMap = buildClassMap(texts, known, table?.ignoreCase);
-  const similarWarning = like === undefined ? describeSimilarLabels(classMap.classes) : undefined;
+  const classMap = buildClassMap(
+    texts,
+    known,
+    table?.ignoreCase ?? (options.keepsLabelTexts ? false : undefined),
+  );
+  const isOpen = like === undefined && table?.ignoreCase === undefined;
+  const similarWarning = isOpen ? describeSimilarLabels(classMap.classes) : undefined;
   return similarWarning === undefined ? classMap : { ...classMap, warnings: [similarWarning] };
 }
 
@@ -199,7 +205,7 @@ export const classNames = (texts: ReadonlySet<string>): readonly string[] =>
  * "true". Returns −1 unless exactly one class matches.
  */
 function findSimilarClass(text: string, classes: readonly string[]): number {
-  const spelled = findCategory(indexCategories(classes), text);
+  const spelled = createClassFinder(classes)(text);
   if (spelled !== undefined) return spelled;
   const normalized = normalizeLabel(text);
   const names = classes.map(normalizeLabel);
@@ -211,11 +217,15 @@ function findSimilarClass(text: string, classes: readonly string[]): number {
   return matches.length === 1 ? (matches[0] ?? -1) : -1;
 }
 
-/** Numbers the training labels. With `ignoreCase`, variants share a class, named by the last (lower-case) one. */
-function indexClasses(labels: readonly string[], ignoreCase: boolean) {
-  const groups = ignoreCase ? groupSimilarLabels(labels) : labels.map((text) => [text]);
+/**
+ * Numbers the training labels. Spellings of yes and no share a class, and with `ignoreCase` all variants do, unless it is
+ * false. The last (lower-case) one names it.
+ */
+function indexClasses(labels: readonly string[], ignoreCase: boolean | undefined) {
+  const merge = ignoreCase === true ? groupSimilarLabels : groupAnswers;
+  const groups = ignoreCase === false ? labels.map((text) => [text]) : merge(labels);
   const named = groups.map((group) => ({ text: group.at(-1) ?? '', group }));
-  if (ignoreCase) named.sort((a, b) => (a.text < b.text ? -1 : 1));
+  if (ignoreCase || groups.length < labels.length) named.sort((a, b) => (a.text < b.text ? -1 : 1));
   return {
     classes: named.map(({ text }) => text),
     numbers: new Map(named.flatMap(({ group }, i) => group.map((text) => [text, i] as const))),

@@ -302,7 +302,8 @@ export async function applySchema(
   }
   const partial = { features, label, locale: schema, lexicons, codes, id, group };
   const mapping = completeMapping(profiled, partial, !compared);
-  if (schema.recordsStrays && !options.isSplitPart) checkFormatChanges(mapping, columns, file);
+  const read = compared || options.extend ? mapping : { ...mapping, label: undefined };
+  if (schema.recordsStrays && !options.isSplitPart) checkFormatChanges(read, columns, file);
   const forms = prefixWithPath(
     first,
     warnOfFormatChanges(mapping, columns, { trained: schema, current: locale }),

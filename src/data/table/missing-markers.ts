@@ -47,5 +47,3 @@ export function findMissingMarkers(column: ColumnStats): MissingMarkers {
   const cells = isWhole ? unread : markers.reduce((sum, [, cells]) => sum + cells, 0);
   return { texts: markers.map(([text]) => text).sort(), cells };
 }
-
-export { isMissingMark };

@@ -84,8 +84,13 @@ function findSkippedStrays(
   schema: Schema,
   { all, used }: { readonly all: ColumnStats; readonly used: ColumnStats | undefined },
 ): NumberColumn['strays'] {
+  // A profile does not list plain numbers, which are strays among dates, for example.
+  const needsTexts = (feature.kind !== 'number' || feature.part) && all.others > all.numbers;
+  if (needsTexts && all.numbers > (used?.numbers ?? 0)) return 'any';
   const read = createCellParser(feature, schema);
-  const texts = [...all.texts].filter(([text]) => Number.isNaN(read(text)));
+  const texts = [...all.texts].filter(
+    ([text, cells]) => cells !== used?.texts.get(text) && Number.isNaN(read(text)),
+  );
   const listed = sumBy(texts, ([text, cells]) => cells - (used?.texts.get(text) ?? 0));
   if (all.many && countUnparsed(all) - countUnparsed(used) > listed) return 'any';
   return texts.flatMap(([text]) => (isKnownMissing(feature, text) ? [] : hashStray(text)));

@@ -107,6 +107,7 @@ export type ReadContext = Pick<
   | 'needsOrigin'
   | 'roundedRatio'
   | 'examinesSkippedRows'
+  | 'keepsLabelTexts'
   | 'several'
 > &
   Pick<RatingsOptions, 'values' | 'repeated' | 'keepsEvents' | 'everyLine'> & {

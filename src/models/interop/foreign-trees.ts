@@ -143,6 +143,7 @@ export function buildColumnMetadata(
     ...(isNamed && { rewritten: true }),
     fields: features,
     features: columns,
+    recordsStrays: true,
     leftOut: [],
     label: null,
     decimal: '.',

@@ -117,6 +117,8 @@ test('the strays of the training rows are missing values, also those of skipped 
     const other = await captureRefusal(() => model.predictOne({ ...all[0], [name]: 'other' }));
     assert.match(other, /^ERR_DATA/);
   }
+  const numbered = withCell(rows, 50, { sent: 12, price: null });
+  assert.is((await (await ridge().fit(numbered, 'price')).predict(numbered)).length, rows.length);
 });
 
 test('a saved model has its strays as hashes, and one without the record takes any text', async () => {

@@ -1,12 +1,12 @@
 // The outputs of a fitted member for many rows, as the columns that a stored ensemble computes from it.
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, mapInSteps } from '../../../base/steps.ts';
-import { findCategory, indexCategories } from '../../../data/cells/categories.ts';
 import { createOutputReader, type RowOutput } from '../../../models/ensemble/outputs.ts';
 import type { MemberInput } from '../../../models/ensemble/stored.ts';
 import type { ClassLabel } from '../inputs/labels.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import { callMethod } from '../selection/scoring.ts';
+import { createClassFinder } from '../../../data/cells/answers.ts';
 
 export const outputMethods = {
   prediction: 'predict',
@@ -25,10 +25,10 @@ export const listLabels = (model: object): readonly ClassLabel[] =>
 
 /** The classes of a model by their names in `classes`, which may spell them as a file does: `True` for `true`. */
 export function nameClasses(model: object, classes: readonly string[]): string[] {
-  const indices = indexCategories(classes);
+  const findClass = createClassFinder(classes);
   return listLabels(model).map((label) => {
     const text = String(label);
-    return classes[findCategory(indices, text) ?? -1] ?? text;
+    return classes[findClass(text) ?? -1] ?? text;
   });
 }
 

@@ -3,10 +3,10 @@ import { configError } from '../../../base/errors.ts';
 import { mix } from '../../../base/mix.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
-import { findCategory, indexCategories } from '../../../data/cells/categories.ts';
 import { indexLabels, type ClassLabel } from '../inputs/labels.ts';
 import type { LoadedInput } from '../inputs/input-data.ts';
 import type { FitOptions } from './estimator.ts';
+import { createClassFinder } from '../../../data/cells/answers.ts';
 
 /** A network takes one pass over a batch. There is no end of the training for a schedule to aim at. */
 export const trainOneEpoch = (options: FitOptions, batch: number) => ({
@@ -41,9 +41,9 @@ export function addBatch<Model extends object>(
 export function placeClasses(labels: readonly string[], declared: ArrayLike<ClassLabel>) {
   const { classes } = indexLabels(declared);
   const names = classes.map(String);
-  const indices = indexCategories(names);
+  const findClass = createClassFinder(names);
   const places = labels.map((name) => {
-    const index = findCategory(indices, name);
+    const index = findClass(name);
     if (index !== undefined) return index;
     throw configError(`each label must be one of classes: ${names.slice(0, 20).join(', ')}`, name);
   });

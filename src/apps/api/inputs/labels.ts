@@ -7,6 +7,7 @@ import { toCell, toNumber, type DriverValue } from '../../../data/cells/values.t
 import { classNames } from '../../../data/load/classes.ts';
 import { isMissingLabel } from '../../../data/missing.ts';
 import type { SharedFacts } from '../../../models/core/model/facts.ts';
+import { createClassFinder, mergeAnswers } from '../../../data/cells/answers.ts';
 
 /** A class label that is a string or a number. */
 export type Label = string | number;
@@ -71,11 +72,11 @@ export function recode(codes: Int32Array, table: ArrayLike<number>): Int32Array 
 
 const listDistinct = (y: Labels) => factorize(y, toCell).distinct as ClassLabel[];
 
-/** One label for each class: 1, '1', '1.0' and true are one. They are in the order of a file's classes. */
+/** One label for each class: 1, '1', '1.0' and true are one, and so are yes and YES. They are in the order of a file's classes. */
 function listClasses(y: Labels): ClassLabel[] {
   const distinct = listDistinct(y);
   const labelByText = new Map(distinct.toReversed().map((label) => [String(label), label]));
-  const texts = mergeSpellings(distinct.map(String));
+  const texts = mergeAnswers(mergeSpellings(distinct.map(String)));
   const toCellText = (text: string) => text.normalize('NFC').trim();
   const ranks = indexCategories(classNames(new Set(texts.map(toCellText))));
   const ranked = texts.map((text) => ({
@@ -88,10 +89,10 @@ function listClasses(y: Labels): ClassLabel[] {
 
 /** The names of the classes among the labels that are none of the `known` ones. */
 function listNewClasses(known: readonly string[], y: Labels): string[] {
-  const indices = indexCategories(known);
+  const findClass = createClassFinder(known);
   return listClasses(y)
     .map(String)
-    .filter((name) => findCategory(indices, name) === undefined);
+    .filter((name) => findClass(name) === undefined);
 }
 
 /** The known classes, followed by the labels that are none of them. */
@@ -135,11 +136,11 @@ export function createLabelMetadata(
 
 /** The index of each label among `names`, mapped by `toTarget`. */
 function mapLabels(y: Labels, names: readonly string[], toTarget = (index: number) => index) {
-  const indices = indexCategories(names);
+  const findClass = createClassFinder(names);
   const { distinct, codes } = factorize(y, toCell);
   return recode(
     codes,
-    distinct.map((label) => toTarget(findCategory(indices, String(label))!)),
+    distinct.map((label) => toTarget(findClass(String(label))!)),
   );
 }
 

@@ -86,7 +86,8 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
   const { X, lists, isMultiTarget, reserved } = input;
   const kind = options.labels === 'number' ? 'number' : 'class';
   const scanned = [];
-  for (const [, list] of lists) scanned.push(yield* scanLabels(list, kind));
+  for (const [, list] of lists)
+    scanned.push(yield* scanLabels(list, kind, isMultiTarget ? undefined : options.like?.classes));
   const { kept, notes = [] } =
     lists.length > 0 ? yield* findLabelledRows(scanned, countMatrixRows(X)) : {};
   const selected = [];

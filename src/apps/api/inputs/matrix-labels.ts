@@ -5,6 +5,7 @@ import { configError } from '../../../base/errors.ts';
 import { toCell, toNumber } from '../../../data/cells/values.ts';
 import type { SamplesOptions } from '../../../data/load/sample-options.ts';
 import {
+  factorize,
   appendLabels,
   checkLabel,
   encodeLabels,
@@ -17,6 +18,8 @@ import {
 import { isNumberArray } from './caller-arrays.ts';
 import { openList } from '../tables/sources.ts';
 import { borrowClass } from '../../../base/constant-target.ts';
+import { areNames } from '../../../data/cells/answers.ts';
+import { isNa } from '../../../data/missing.ts';
 
 /** `values`: for each row its number, NaN if it is missing; or the index of its label in `distinct`, −1 if it is missing. */
 type ScannedLabels = {
@@ -54,8 +57,19 @@ function copyKnownCodes(
   return row;
 }
 
-/** @throws ERR_CONFIG for an invalid label */
-export function* scanLabels(y: Labels, kind: 'class' | 'number'): Steps<ScannedLabels> {
+/** True if the string NA is a class: the list has null for a missing label, and the others are names. */
+function hasNaClass(y: Labels): boolean {
+  const { distinct } = factorize(y, toCell);
+  const labels = distinct.filter((label) => !isMissing(label));
+  return distinct.includes(null) && areNames(labels.map(String));
+}
+
+/** `known`: the classes of the model that the labels are for. @throws ERR_CONFIG for an invalid label */
+export function* scanLabels(
+  y: Labels,
+  kind: 'class' | 'number',
+  known?: readonly string[],
+): Steps<ScannedLabels> {
   const { read } = openList(y);
   const numbers = isNumberArray(y) ? y : undefined;
   const values = new (kind === 'class' ? Int32Array : Float64Array)(y.length);
@@ -65,7 +79,8 @@ export function* scanLabels(y: Labels, kind: 'class' | 'number'): Steps<ScannedL
   const distinct: ClassLabel[] = [];
   let hasMissing = false;
   const convert = (label: unknown, row: number) => {
-    if (isMissing(label)) {
+    const mayBeClass = kind === 'class' && typeof label === 'string' && isNa(label);
+    if (isMissing(label) && !(mayBeClass && (known?.includes(label) ?? hasNaClass(y)))) {
       hasMissing = true;
       return kind === 'class' ? -1 : NaN;
     }
@@ -81,9 +96,9 @@ export function* scanLabels(y: Labels, kind: 'class' | 'number'): Steps<ScannedL
       if (numbers && kind === 'class')
         row = copyKnownCodes({ numbers, byteCodes, values }, row, last - 1);
       const label = numbers ? numbers[row] : toCell(read(row));
-      const known = kind === 'class' ? codes.get(label) : undefined;
-      values[row] = known ?? convert(label, row);
-      if (kind === 'number' || known !== undefined) continue;
+      const code = kind === 'class' ? codes.get(label) : undefined;
+      values[row] = code ?? convert(label, row);
+      if (kind === 'number' || code !== undefined) continue;
       codes.set(label, values[row]!);
       if (numbers && isByte(numbers[row]!)) byteCodes[numbers[row]!] = values[row]!;
     }

@@ -35,6 +35,7 @@ import { tabulateFolds, type FoldColumns } from './scoring-columns.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, mapInSteps } from '../../../base/steps.ts';
 import type { Split } from '../../../models/splits/attributes.ts';
+import { createClassFinder } from '../../../data/cells/answers.ts';
 
 /** Options of `crossValidate`. */
 export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
@@ -234,7 +235,8 @@ export async function crossValPredict<
   const allClasses = indexLabels(results.flatMap(({ classes }) => classes)).classes.map(String);
   const predictions = Array<unknown>(countRows(folds.features)).fill(undefined);
   for (const [fold, { rows, classes }] of results.entries()) {
-    const columns = allClasses.map((name) => classes.map(String).indexOf(name));
+    const findClass = createClassFinder(classes.map(String));
+    const columns = allClasses.map((name) => findClass(name) ?? -1);
     const hasColumns = /^predict_?proba/i.test(method) && classes.length > 0;
     const { holdout } = folds.splits[fold]!;
     const placing = forEachInSteps(holdout.length, cellCost * (1 + columns.length), (i) => {

@@ -8,7 +8,7 @@ import { parseDate } from '../../../data/cells/dates.ts';
 import { parseHours } from '../../../data/cells/times.ts';
 import { toAscii } from '../../../data/cells/to-ascii.ts';
 import type { LabelValue } from './label-shape.ts';
-import { isMissingMark } from '../../../data/table/missing-markers.ts';
+import { isMissingMark } from '../../../data/missing.ts';
 
 /** Matches a number with a currency or unit: 98,41 € · $ 1,234.50 · CHF 70.00 · 8.2 kg */
 const NUMBER = /^([$€£¥]|[A-Z]{3} )? ?([+-]?\d[\d.,'’ \u00a0\u202f]*)([^\d\s]{1,6})?$/u;

@@ -133,6 +133,7 @@ export function planColumns(
     named,
     fields: table.length,
     features,
+    recordsStrays: true,
     leftOut: table.flatMap(({ name }, at) =>
       byPosition.has(at) ? [] : [{ name, at, why: 'asked' }],
     ),
