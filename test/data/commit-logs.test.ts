@@ -69,10 +69,10 @@ for (const [name, { earlier, log, text, nothing }] of Object.entries(protocols))
       await expectWith(content, `ERR_DATA .*${log}: the commit log`);
   });
 
-  test(`${name}: a committed part that is gone is reported`, () =>
+  test(`${name}: a committed part that is gone is an error`, () =>
     expectAll(
       listEverywhere({ ...fill(first), ...earlier, [log]: text }, ['']),
-      `\\[${first}\\] .*parts are missing: ${second}`,
+      `ERR_DATA .*parts are missing: ${second}`,
     ));
 }
 
@@ -116,8 +116,8 @@ const stagingFolders =
 for (const staging of stagingFolders.split(' '))
   test(`${staging} marks a table as unfinished, also in a partition without parts`, async () => {
     const expected = `\\[${first}\\] .*is unfinished: .*${staging}`;
-    await expectAll(listEverywhere(fill(first, `${staging}/0/${second}`)), expected);
-    const partitioned = fill(`day=1/${first}`, `day=2/${staging}/0/${second}`);
+    await expectAll(listEverywhere(fill(first, '_SUCCESS', `${staging}/0/${second}`)), expected);
+    const partitioned = fill('_SUCCESS', `day=1/${first}`, `day=2/${staging}/0/${second}`);
     await expectAll(listEverywhere(partitioned, ['']), expected);
   });
 

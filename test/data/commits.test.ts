@@ -5,7 +5,15 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { withFolder } from '../helpers/command.ts';
 import type { Fault } from '../helpers/file-server.ts';
-import { fill, list, listInBucket, listOnDisk, type Files } from '../helpers/part-listings.ts';
+import {
+  fill,
+  list,
+  listInBucket,
+  listOnDisk,
+  refused,
+  type Files,
+} from '../helpers/part-listings.ts';
+import { captureRefusal } from '../helpers/refusal.ts';
 
 const commit = (added: string[], removed: string[] = []) => JSON.stringify({ added, removed });
 const batch = (name: string) => `v1\n{"path":"hdfs://elsewhere/${name}","action":"add"}`;
@@ -26,8 +34,13 @@ const cases: Readonly<Record<string, readonly [Files, read: string[], note: RegE
   checksums: [fill(a, b, `.${a}.crc`, `${b}.crc`, '_SUCCESS'), [a, b], /^$/],
   workbooks: [fill('part-0.xlsx', 'part-1.xlsx'), ['part-0.xlsx', 'part-1.xlsx'], /^$/],
   leftovers: [fill(a, ...suffixes.map((suffix) => a + suffix)), [a], /^skipping temporary files/],
-  'an incomplete copy': [fill(a, `${b}._COPYING_`, '_SUCCESS'), [a], /is unfinished: part-0-tid-2/],
-  'a staging folder': [fill(a, `_temporary/0/${b}`), [a], /is unfinished: .*_temporary/],
+  'the open file of a stream': [fill(a, `${b}.inprogress`), [a], /^skipping temporary files/],
+  'a part that was set aside': [fill(a, `${b}.bak`), [a], /^skipping temporary files/],
+  'a staging folder': [
+    fill(a, `_temporary/0/${b}`, '_SUCCESS'),
+    [a],
+    /is unfinished: .*_temporary/,
+  ],
   'a failed job': [
     { ...fill(a, b, '_started_1', '_started_2'), _committed_2: commit([b]) },
     [b],
@@ -43,7 +56,6 @@ const cases: Readonly<Record<string, readonly [Files, read: string[], note: RegE
     [b],
     /^skipping/,
   ],
-  'a lost part': [{ ...fill(b), _committed_2: commit([b, c]) }, [b], /parts are missing: part-1/],
   'a stream': [
     {
       ...fill(a, b, c),
@@ -68,6 +80,48 @@ for (const [name, [files, read, note]] of Object.entries(cases)) {
     }
   });
 }
+
+const losses: Readonly<Record<string, readonly [Files, patterns: string[], lost: string]>> = {
+  'a lost part': [{ ...fill(a), _committed_1: commit([a, c]) }, ['', '*', 'part-*', '**/*.csv'], c],
+  'a lost part of a partition': [
+    { ...fill(`day=1/${a}`), 'day=2/_committed_2': commit([c]) },
+    [''],
+    c,
+  ],
+  'a lost part of a matched folder': [
+    { ...fill(`day=1/${a}`), 'day=1/_committed_1': commit([a, c]) },
+    ['', 'day=*', 'day=*/*.csv'],
+    c,
+  ],
+  'a lost part of a stream': [
+    { ...fill(a), '_spark_metadata/0': batch(a), '_spark_metadata/1': batch(c) },
+    ['', 'part-*'],
+    c,
+  ],
+  'an incomplete copy': [fill(a, `${c}._COPYING_`, '_SUCCESS'), ['', '*', 'part-*.csv'], c],
+  'an interrupted commit': [fill(a, `_temporary/0/${c}`), [''], '_temporary'],
+};
+
+for (const [name, [files, patterns, lost]] of Object.entries(losses)) {
+  test(`rows that are known to be missing are an error, unless they are not asked for: ${name}`, async () => {
+    for (const listIn of [listOnDisk, listInBucket]) {
+      for (const pattern of patterns) {
+        const refusal = await captureRefusal(() => listIn(files, pattern));
+        assert.match(
+          refusal,
+          new RegExp(`^ERR_DATA .*${lost}`),
+          `${listIn.name} ${pattern}: ${refusal}`,
+        );
+      }
+      assert.equal((await listIn(files, '**/part-0-*.csv')).names, [a]);
+    }
+  });
+}
+
+test('a link to a part that is gone is an error', async () => {
+  const files: Files = { ...fill(a, '_SUCCESS'), [b]: refused };
+  assert.match(await captureRefusal(() => listOnDisk(files, '')), new RegExp(`^ERR_DATA .*${b}`));
+});
 
 test('a folder without a finished part, or from a killed predict, is refused', async () => {
   for (const files of [

@@ -18,7 +18,6 @@ const photos = () =>
     'dog/2.png': grey(40),
     'dog/notes.txt': 'none',
     'dog/.hidden.png': grey(50),
-    'emu/cut.png': grey(60).subarray(0, 50),
     'emu/3.png': grey(70),
   });
 
@@ -42,12 +41,11 @@ test('images: subfolders are classes, and other files are reported and skipped',
   ]);
   assert.equal(got.warnings, [
     'skipped files that are not images (PNG, JPEG, WebP, BMP, GIF or TIFF): dog/notes.txt',
-    'skipped 1 of 6 images: emu/cut.png (it is corrupt or truncated)',
   ]);
-  assert.equal(got.rowCounts, { read: 7, used: 5, skipped: { unreadable: 2 } });
+  assert.equal(got.rowCounts, { read: 6, used: 5, skipped: { unreadable: 1 } });
 });
 
-test('images: sharding is consistent whichever host finds a corrupt file', async () => {
+test('images: sharding is consistent', async () => {
   const folder = photos();
   const without = ({ ids, ...rest }: PlainLoad) => ({ names: listNames(ids ? { ids } : {}), rest });
   const whole = without(await loadPlainSamples(getTestHost(), [folder]));
@@ -164,11 +162,12 @@ test('images: class names are Unicode-normalized', async () => {
 
 test('images: unsupported formats are reported with a conversion command', async () => {
   const avif = Buffer.from('\0\0\0\x20ftypavif', 'latin1');
-  const mixed = await loadPlainSamples(getTestHost(), [
-    createFolder({ 'a/1.png': grey(1), 'a/2.avif': avif, 'b/1.png': grey(2) }),
-  ]);
+  const folder = createFolder({ 'a/1.png': grey(1), 'a/2.avif': avif, 'b/1.png': grey(2) });
+  const mixed = await captureLoadError(getTestHost(), () =>
+    loadPlainSamples(getTestHost(), [folder]),
+  );
   assert.match(
-    mixed.warnings.join(),
+    mixed.message,
     /AVIF images are not supported, convert them to PNG: magick .*[/\\]\*[/\\]\*\.avif/,
   );
   const file = put(getTestHost(), Buffer.from('\0\0\0\x18ftypheic', 'latin1'), 'a.heic');
@@ -186,6 +185,19 @@ const refused: readonly (readonly [string, () => readonly string[], SamplesOptio
     { labels: 'none' },
     'ERR_DATA cut.png: it is corrupt or truncated',
   ],
+  ...Object.entries({
+    'a damaged image': ['cut.png', grey(1).subarray(0, 50), 'cut.png: it is corrupt'],
+    'an empty image': ['none.png', '', 'TIFF): b/none.png'],
+    'a partly copied image': ['3.png.crdownload', grey(1), 'is an incomplete file'],
+  } as const).map(
+    ([name, [file, content, message]]) =>
+      [
+        `${name} in a folder`,
+        () => [createFolder({ 'a/1.png': grey(1), 'b/2.png': grey(2), [`b/${file}`]: content })],
+        {},
+        message,
+      ] as const,
+  ),
   [
     'a truncated JPEG file',
     () => [put(getTestHost(), picture('baseline.jpg').subarray(0, 250), 'cut.jpg')],

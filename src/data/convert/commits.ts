@@ -10,7 +10,7 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { formatTruncatedList, mapConcurrently } from '../../base/lists.ts';
 import { readJobCommits, readStreamCommits, type Folder, type Store } from './commit-logs.ts';
-import { describeLeftovers, findFinalName, isLeftover } from './leftovers.ts';
+import { describeLeftovers, findFinalName, isIncompleteCopy, isLeftover } from './leftovers.ts';
 import { isOwnPart, isPartFolder, isStaged, toStem } from './part-names.ts';
 
 const OWN_LOG = '_committed_perpetuum';
@@ -18,14 +18,11 @@ const OWN_LOG = '_committed_perpetuum';
 /** True if a folder of predictions has a complete result. */
 const hasOwnResult = (names: ReadonlySet<string>) => names.has('_SUCCESS') || names.has(OWN_LOG);
 
-/** Why a folder is unfinished, if its names show that. `stems`: those of the table's parts. */
-function explainUnfinished({ names }: Folder, stems: ReadonlySet<string>): string | undefined {
+/** Why a folder is unfinished, if its names show that. */
+function explainUnfinished({ names }: Folder): string | undefined {
   for (const name of names) {
     if (isStaged(name)) return `a job is still writing to ${name}, or has failed`;
     if (isOwnPart(name) && !hasOwnResult(names)) return 'it has predictions, but no _SUCCESS';
-    const final = findFinalName(name);
-    const isPart = final !== undefined && (stems.size === 0 || stems.has(toStem({ name: final })));
-    if (isPart && !names.has(final)) return `${name} is an incomplete part`;
   }
   return undefined;
 }
@@ -66,21 +63,70 @@ async function examineFolders(paths: readonly string[], store: Store, root: stri
   return folders;
 }
 
-/** Says why the first unfinished folder is unfinished. */
-function findProblem(folders: readonly Examined[], stems: ReadonlySet<string>, root?: string) {
-  const everyName = new Set(folders.flatMap(({ names }) => [...names]));
-  for (const folder of folders) {
-    const { path, names, jobs, stream } = folder;
+/** The folder that was named, or a test of the paths that a wildcard asks for. Undefined for files that were named. */
+type Request = string | ((path: string) => boolean) | undefined;
+
+/** Rows that a folder is known to lack: `names` are their parts, or the staging folder that has them. */
+type Loss = { readonly path: string; readonly names: readonly string[]; readonly reason: string };
+
+/** `stems`: those of the table's parts. */
+function listLosses(
+  folders: ReadonlyMap<string, Examined>,
+  stems: ReadonlySet<string>,
+  request: Request,
+): Loss[] {
+  const everyName = new Set([...folders.values()].flatMap(({ names }) => [...names]));
+  const isFinished = (path: string) =>
+    listTableFolders(path).some((folder) => {
+      const { names, stream } = folders.get(folder) ?? {};
+      return stream ?? [...(names ?? [])].some((name) => /^_(SUCCESS$|committed_)/.test(name));
+    });
+  return [...folders.values()].flatMap(({ path, names, jobs, stream }) => {
+    const all = [...names];
     // A stream's log also covers its partitions, which are all known only below the named folder.
-    const streamed = (path === root && stream?.live) || [];
+    const isWhole = path === request || (typeof request === 'function' && !all.some(isPartFolder));
+    const streamed = (isWhole && stream?.live) || [];
     const lost = [
       ...jobs.live.filter((name) => !names.has(name)),
       ...streamed.filter((name) => !everyName.has(name)),
     ];
-    const reason =
-      lost.length > 0
-        ? `committed parts are missing: ${formatTruncatedList(lost)}`
-        : (jobs.unfinished ?? stream?.unfinished ?? explainUnfinished(folder, stems));
+    const isPart = (name: string) => stems.size === 0 || stems.has(toStem({ name }));
+    const copies = all.filter(
+      (name) =>
+        isIncompleteCopy(name) && !names.has(findFinalName(name)!) && isPart(findFinalName(name)!),
+    );
+    // Hadoop moves the parts out of this folder one by one, and then writes _SUCCESS.
+    const staged = names.has('_temporary') && !isFinished(path) ? ['_temporary'] : [];
+    return [
+      { path, names: lost, reason: `committed parts are missing: ${formatTruncatedList(lost)}` },
+      {
+        path,
+        names: copies.map((name) => findFinalName(name)!),
+        reason: `${copies[0]} is an incomplete part`,
+      },
+      { path, names: staged, reason: 'it has _temporary, but no _SUCCESS' },
+    ].filter((loss) => loss.names.length > 0);
+  });
+}
+
+const describeLoss = ({ path, reason }: Loss) => `${path} is unfinished: ${reason}`;
+
+/** @throws ERR_DATA if the request includes rows that are known to be missing */
+function requireAllRows(losses: readonly Loss[], request: Request): void {
+  const loss = losses.find(({ path, names }) =>
+    typeof request === 'function' ? names.some((name) => request(`${path}/${name}`)) : request,
+  );
+  if (loss === undefined) return;
+  const remedy =
+    'wait for the job or the copy that writes it, or repeat that; to read the other parts, name them';
+  throw new SystemError('ERR_DATA', `${describeLoss(loss)}\n${remedy}`);
+}
+
+/** Says why the first unfinished folder is unfinished. */
+function findProblem(folders: Iterable<Examined>) {
+  for (const folder of folders) {
+    const { path, jobs, stream } = folder;
+    const reason = jobs.unfinished ?? stream?.unfinished ?? explainUnfinished(folder);
     if (reason !== undefined) return `${path} is unfinished: ${reason}`;
   }
   return undefined;
@@ -93,16 +139,17 @@ const isOwnRun = ({ names, jobs }: Examined, listed: ReadonlySet<string>) =>
     : [...names].some((name) => name.startsWith('_started-perpetuum-'));
 
 /**
- * Drops the leftovers and the uncommitted parts among `candidates`. `root`: the folder that was named, if one was.
- * Without it, a list of nothing but such files is kept, since it was asked for.
- * @throws ERR_DATA if a commit log cannot be read; if `root` has no finished part, or is the output of a run of ours
- *   that has not ended
+ * Drops the leftovers and the uncommitted parts among `candidates`. Unless a folder was named, a list of nothing but
+ * such files is kept, since it was asked for.
+ * @throws ERR_DATA if a commit log cannot be read; if a requested part is gone or incomplete; if the named folder has no
+ *   finished part, or is the output of a run of ours that has not ended
  */
 export async function selectCommitted<F extends { readonly path: string }>(
   candidates: readonly F[],
   store: Store,
-  root?: string,
+  request?: Request,
 ): Promise<{ readonly files: readonly F[]; readonly warning: string | undefined }> {
+  const root = typeof request === 'string' ? request : undefined;
   const isTemporary = ({ path }: F) => isLeftover(path) || (root === undefined && isStaged(path));
   const temporary = new Set(candidates.filter(isTemporary));
   const whole = candidates.filter((file) => !temporary.has(file));
@@ -119,7 +166,9 @@ export async function selectCommitted<F extends { readonly path: string }>(
     });
   const uncommitted = new Set(whole.filter(isUncommitted));
   const files = whole.filter((file) => !uncommitted.has(file));
-  const problem = findProblem([...folders.values()], stems, root);
+  const losses = listLosses(folders, stems, request);
+  requireAllRows(losses, request);
+  const problem = losses.map(describeLoss)[0] ?? findProblem(folders.values());
   const isAbandoned = files.length === 0 && (problem !== undefined || candidates.length > 0);
   const listed = new Set(files.map(({ path }) => basename(path)));
   const isRunning = [...folders.values()].some((folder) => isOwnRun(folder, listed));

@@ -1,4 +1,6 @@
 // Recognizes the files that interrupted copies, downloads, stream writers and editors leave next to data.
+import { basename, dirname, join, normalize } from 'node:path';
+import { SystemError } from '../../base/errors.ts';
 import { isTempName } from '../../base/files/temp-name.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
 import type { LoadNote } from '../tasks.ts';
@@ -25,10 +27,16 @@ export function findFinalName(path: string): string | undefined {
 
 export const isLeftover = (path: string): boolean => findFinalName(path) !== undefined;
 
+/** False for a backup, for a lock, and for the open file of a stream writer, whose rows are not due yet. */
+export const isIncompleteCopy = (path: string): boolean =>
+  isLeftover(path) &&
+  !isTempName(basename(path)) &&
+  !/(^|[/\\])~\$|(\.(in-?progress(\.[\w-]+)?|pending|bak|orig)|~)$/i.test(path);
+
 export const describeLeftovers = (paths: readonly string[]): string =>
   `skipping temporary files: ${formatTruncatedList(paths)}`;
 
-/** Skips the leftovers in folders of documents or images, with a warning. */
+/** Skips the leftovers in folders of documents or images, with a warning. @throws ERR_DATA for a file that is only partly copied */
 export function dropLeftovers<F extends { readonly path: string; readonly folder?: string }>(
   files: readonly F[],
   notify: (note: LoadNote) => void,
@@ -36,6 +44,15 @@ export function dropLeftovers<F extends { readonly path: string; readonly folder
   const isSkipped = ({ path, folder }: F) => folder !== undefined && isLeftover(path);
   const skipped = files.filter(isSkipped).map(({ path }) => path);
   if (skipped.length === 0) return files;
+  const paths = new Set(files.map(({ path }) => normalize(path)));
+  const copy = skipped.find(
+    (path) => isIncompleteCopy(path) && !paths.has(join(dirname(path), findFinalName(path)!)),
+  );
+  if (copy !== undefined)
+    throw new SystemError(
+      'ERR_DATA',
+      `${copy} is an incomplete file\nfinish its copy, or remove it`,
+    );
   notify({ text: describeLeftovers(skipped), doubt: true });
   return files.filter((file) => !isSkipped(file));
 }

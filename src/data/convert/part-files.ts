@@ -1,5 +1,5 @@
 // Expands the paths of a load to files: a folder, a prefix or a wildcard that holds one table stands for its parts.
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { dropSystemFiles, isSystemFile } from '../../base/files/system-files.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -60,6 +60,14 @@ export async function listPartFiles(
     const { holdRecords } = await import('#node-lazy/data/convert/part-contents');
     if (!holdRecords(files, mayBeDocuments)) return undefined;
   }
+  // A link to a part that is gone is listed like an empty part.
+  for (const { path } of all.filter((file) => isDataFile(file) && file.bytes === 0))
+    await stat(path).catch((error: Error) => {
+      throw new SystemError(
+        'ERR_DATA',
+        `${path}: this part cannot be read (${error.message})\nrestore it, or name the other parts`,
+      );
+    });
   await rejectLakeTable(
     folder,
     files.map(({ path }) => dirname(path)),
@@ -67,8 +75,11 @@ export async function listPartFiles(
   return { parts: files.map(({ path, name }) => ({ path, inner: name })), warnings: [warning] };
 }
 
-/** Applies the rules of a folder to local files that were named one by one, as by a shell's wildcard. */
-async function listNamedFiles(paths: readonly string[]): Promise<FileList> {
+/** Applies the rules of a folder to local files that were named one by one, as by a shell's wildcard. `isMatch`: the wildcard, if it is known. */
+export async function listNamedFiles(
+  paths: readonly string[],
+  isMatch?: (path: string) => boolean,
+): Promise<FileList> {
   const named = paths.map((path) => ({ path }));
   const whole = named.filter(({ path }) => !isLeftover(path));
   // The markers in a folder such as Downloads say nothing about its other files.
@@ -76,7 +87,7 @@ async function listNamedFiles(paths: readonly string[]): Promise<FileList> {
     paths.some((path) => basename(path).startsWith('part-')) ||
     (whole.length > 1 && arePartsOfTable(whole));
   const store = areParts ? disk : { ...disk, list: () => Promise.resolve([]) };
-  const { files, warning } = await selectCommitted(named, store);
+  const { files, warning } = await selectCommitted(named, store, isMatch);
   const lake = await describeLocalLakeTable(paths.map((path) => dirname(path)));
   return { parts: files, warnings: [warning, lake] };
 }

@@ -2,6 +2,7 @@
 // load_files:
 //
 //     news/sport/1.txt    news/money/1    ──>    text,class
+import { extname } from 'node:path';
 import { limits } from '../../base/limits.ts';
 import { readFirstBytes } from '../../base/files/bytes.ts';
 import { isImage } from '../images/header.ts';
@@ -62,7 +63,13 @@ export async function listTextFiles(
   if (splits !== undefined) throw splitsError(splits);
   const classes = files.map(({ name }) => findClassFolder(name));
   if (!hasModel && (classes.includes(undefined) || new Set(classes).size < 2)) return undefined;
-  const kinds = files.map(classifyFile);
+  const found = files.map(classifyFile);
+  // A file that is named like the documents is one. If it is binary, it is in UTF-16, compressed, or damaged.
+  const toExtension = ({ name }: NamedFile) => extname(name.replace(/\.gz$/i, '')).toLowerCase();
+  const extensions = new Set(files.filter((_, i) => found[i] === 'text').map(toExtension));
+  const kinds = found.map((kind, i) =>
+    kind === 'other' && extensions.has(toExtension(files[i]!)) ? 'text' : kind,
+  );
   if (kinds.includes('image')) return undefined;
   const others = files.filter((_, i) => kinds[i] === 'other');
   return {

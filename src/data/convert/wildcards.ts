@@ -54,7 +54,7 @@ async function matchSegments(folder: string, segments: readonly string[]): Promi
 export const isPattern = (path: string) =>
   !isAddress(path) && WILDCARD.test(path) && !existsSync(path);
 
-/** The sorted paths that a pattern matches, with forward slashes. */
+/** The sorted paths that a pattern matches, with forward slashes. @throws ERR_DATA if it would match a part that is gone */
 async function listMatches(path: string): Promise<readonly string[]> {
   if (!isPattern(path)) return [path];
   const pattern = toPosixPath(path);
@@ -62,6 +62,9 @@ async function listMatches(path: string): Promise<readonly string[]> {
   const folder = pattern.slice(0, start) || '.';
   const paths = await matchSegments(folder, pattern.slice(start).split(/\/+/));
   const data = paths.filter((match) => isDataFile({ name: toPosixPath(relative(folder, match)) }));
+  const whole = attempt(() => new RegExp(`^${translateWildcard(pattern.slice(start))}$`, caseFlag));
+  const { listNamedFiles } = await import('./part-files.ts');
+  await listNamedFiles(data, (part) => whole?.test(toPosixPath(relative(folder, part))) === true);
   return (data.length > 0 ? data : paths).map(toPosixPath).sort(compareText);
 }
 

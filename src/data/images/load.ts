@@ -11,7 +11,7 @@ import { printable } from '../../base/printable.ts';
 import { readFirstBytes, type ByteSource } from '../../base/files/bytes.ts';
 import { sampleDefaults, splitDenseRows, type ImageShape } from '../../engine/dataset/dataset.ts';
 import { isNumber } from '../probe/cells.ts';
-import { collectLabels, createYielder } from '../load/labels.ts';
+import { collectLabels } from '../load/labels.ts';
 import type { Session } from '../load/session.ts';
 import { localRowRange } from '../load/shares.ts';
 import { requireStorage } from '../load/text-samples.ts';
@@ -19,10 +19,16 @@ import { findClassFolder, findSplits, splitsError } from '../convert/splits.ts';
 import { isFolder, expandPaths, type NamedFile } from '../convert/paths.ts';
 import { dropLeftovers } from '../convert/leftovers.ts';
 import type { DecodeTask, MeasureTask } from '../tasks.ts';
-import { formatConvertHint, imageFormats, MAGIC_BYTES, detectUnsupportedImage } from './header.ts';
+import {
+  formatConvertHint,
+  imageFormats,
+  imageNamePattern,
+  MAGIC_BYTES,
+  detectUnsupportedImage,
+} from './header.ts';
 import type { ListedImage } from './table.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
-import { countOccurrences, formatTruncatedList, sumBy, findIndices } from '../../base/lists.ts';
+import { countOccurrences, formatTruncatedList, sumBy } from '../../base/lists.ts';
 import { buildSampleClassMap, pickUnknownClasses } from '../load/classes.ts';
 import { allocateExactLabels } from '../exact-labels.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
@@ -155,13 +161,18 @@ async function detectBitDepth(
   return measured.reduce((max, shape) => Math.max(max, shape?.depth ?? 0), 1);
 }
 
+const detectUnsupportedFile = ({ path }: NamedFile) =>
+  existsSync(path) ? detectUnsupportedImage(readFirstBytes(path, MAGIC_BYTES)) : undefined;
+
+/** False for the other files in a folder of images, such as annotations. */
+const isMeantAsImage = (file: NamedFile) =>
+  imageNamePattern.test(file.name) || detectUnsupportedFile(file) !== undefined;
+
 /** A message that names the unsupported image formats among the files and a command to convert them, if any. */
 function describeUnsupported(files: readonly NamedFile[]): string | undefined {
   const globs = new Map<string, string>();
-  for (const { path, name, folder } of files.slice(0, SAMPLE_FILES)) {
-    const format = existsSync(path)
-      ? detectUnsupportedImage(readFirstBytes(path, MAGIC_BYTES))
-      : undefined;
+  for (const file of files.slice(0, SAMPLE_FILES)) {
+    const [{ path, name, folder }, format] = [file, detectUnsupportedFile(file)];
     if (format === undefined || globs.has(format)) continue;
     // A glob that covers all class folders: web/*/*.webp.
     const between = Array<string>(name.split('/').length - 1).fill('*');
@@ -243,7 +254,8 @@ async function scanImages(
   const images = labelByFileNames(readable, options);
   const others = files.filter((_, i) => measured[i] === null);
   const names = formatTruncatedList(others.map(({ name }) => name));
-  const unsupported = describeUnsupported(others);
+  const lost = others.filter((file) => file.folder === undefined || isMeantAsImage(file));
+  const unsupported = describeUnsupported(lost);
   const convert = unsupported === undefined ? '' : `; ${unsupported}`;
   const named = others.find(({ folder }) => folder === undefined);
   if (named !== undefined) {
@@ -255,9 +267,14 @@ async function scanImages(
     const rule = `a folder with no ${imageFormats} images; pass the data files themselves`;
     throw new SystemError('ERR_DATA', `${paths[0]}: ${rule}; found ${what}${convert}`);
   }
+  if (lost.length > 0) {
+    const rule = `${paths[0]}: ${lost.length} of ${files.length} files cannot be read as images (${imageFormats})`;
+    const list = formatTruncatedList(lost.map(({ name }) => name));
+    throw new SystemError('ERR_DATA', `${rule}: ${list}${convert}\nreplace or remove them`);
+  }
   const depth = options.like === undefined ? await detectBitDepth(session, images, shapes) : 0;
   const image = chooseShape(shapes, depth, options);
-  const skipWarning = `skipped files that are not images (${imageFormats}): ${names}${convert}`;
+  const skipWarning = `skipped files that are not images (${imageFormats}): ${names}`;
   const classes = formatTruncatedList([...new Set(images.map(({ label = '' }) => label))]);
   const byNames = `${paths[0]}: classes taken from the file names: ${classes}`;
   return {
@@ -275,51 +292,27 @@ async function scanImages(
   };
 }
 
-type FailedImage = NamedFile & { readonly reason: string };
-
-/** Decodes images into consecutive rows at address `x`. Damaged images are skipped. */
-async function decode(session: Session, images: readonly ListedImage[], image: ImageShape) {
-  const { arena, control } = session;
+/** Decodes this host's share of the images into consecutive rows at address `x`. @throws ERR_DATA for a damaged image on any host */
+async function decodeLocalShare(session: Session, { images, image }: ImageScan) {
+  const { arena, control, comm } = session;
+  const share = localRowRange(session, images.length);
+  const rows = images.slice(share.first, share.last);
   const stride = computeStride(image);
-  const x = arena.allocate(images.length * stride);
+  const x = arena.allocate(rows.length * stride);
   const tasks: DecodeTask[] = [];
-  for (let first = 0, last = 0; first < images.length; first = last) {
-    for (let bytes = 0; last < images.length && bytes < BYTES_PER_TASK; last++)
-      bytes += images[last]!.bytes + 4096;
-    const sources = images.slice(first, last).map((one) => resolveSource(session, one));
+  for (let first = 0, last = 0; first < rows.length; first = last) {
+    for (let bytes = 0; last < rows.length && bytes < BYTES_PER_TASK; last++)
+      bytes += rows[last]!.bytes + 4096;
+    const sources = rows.slice(first, last).map((one) => resolveSource(session, one));
     tasks.push({ kind: 'decode', control, sources, image, stride, x: x + first * stride });
   }
   const reasons = (await session.askEach(tasks)).flat();
-  const decoded = findIndices(reasons, (reason) => reason === '');
-  const maybeYield = createYielder();
-  for (const [to, from] of decoded.entries()) {
-    if (to === from) continue;
-    arena.u8.copyWithin(x + to * stride, x + from * stride, x + (from + 1) * stride);
-    await maybeYield(stride >> 10);
-  }
-  const failed = reasons.flatMap((reason, i): FailedImage[] =>
-    reason === '' ? [] : [{ ...images[i]!, reason }],
-  );
-  return { x, rows: decoded.map((i) => images[i]!), failed };
-}
-
-/**
- * Decodes this host's share of the images. Dropping damaged files shifts the shares, so all hosts then decode again.
- */
-async function decodeLocalShare(session: Session, { images: all, image }: ImageScan) {
-  const { arena, world, comm } = session;
-  const failed: FailedImage[] = [];
-  const mark = arena.mark();
-  for (let images = all; ;) {
-    const { first, last } = localRowRange(session, images.length);
-    const local = await decode(session, images.slice(first, last), image);
-    const allFailed = (await comm.allGather(local.failed)).flat();
-    const fresh = new Map(allFailed.map((one) => [one.path, one]));
-    failed.push(...fresh.values());
-    images = images.filter(({ path }) => !fresh.has(path));
-    if (fresh.size === 0 || world.size === 1) return { ...local, images, first, failed };
-    arena.release(mark);
-  }
+  const own = reasons.flatMap((reason, i) => (reason === '' ? [] : `${rows[i]!.path}: ${reason}`));
+  const [failure, ...others] = new Set((await comm.allGather(own)).flat());
+  if (failure === undefined) return { x, rows, first: share.first };
+  const more = others.length > 0 ? `; also ${formatTruncatedList(others)}` : '';
+  const remedy = images.length > 1 ? '\nreplace or remove such images' : '';
+  throw new SystemError('ERR_DATA', failure + more + remedy);
 }
 
 /** Bytes from one row to the next. */
@@ -350,19 +343,6 @@ function requireLabels(images: readonly ListedImage[], options: SamplesOptions):
   throw new SystemError('ERR_DATA', msg`${unlabelled.path}: ${rule}; ${remedy}`);
 }
 
-function reportFailures(
-  failed: readonly FailedImage[],
-  remaining: number,
-  total: number,
-): string[] {
-  const named =
-    failed.find(({ folder }) => folder === undefined) ?? (remaining === 0 ? failed[0] : undefined);
-  if (named !== undefined) throw new SystemError('ERR_DATA', `${named.path}: ${named.reason}`);
-  if (failed.length === 0) return [];
-  const list = formatTruncatedList(failed.map(({ name, reason }) => `${name} (${reason})`));
-  return [`skipped ${failed.length} of ${total} images: ${list}`];
-}
-
 export async function loadImages(
   session: Session,
   paths: readonly string[],
@@ -372,12 +352,10 @@ export async function loadImages(
   requireStorage(paths[0] ?? '', false, options);
   const { arena } = session;
   const scan = await session.broadcast(() => scanImages(session, paths, options));
-  const { image, notes, warnings, images: all } = scan;
-  requireLabels(all, options);
-  session.setTotalBytes(sumBy(all, ({ bytes }) => bytes));
-  const { images, rows, x, first, failed } = await decodeLocalShare(session, scan);
-  const damaged = new Set(failed.map(({ path }) => path));
-  const skipWarning = reportFailures(failed, images.length, all.length);
+  const { image, notes, warnings, images } = scan;
+  requireLabels(images, options);
+  session.setTotalBytes(sumBy(images, ({ bytes }) => bytes));
+  const { rows, x, first } = await decodeLocalShare(session, scan);
   const labels = images.map(({ label }) => (isNumeric ? undefined : label));
   const classes = buildSampleClassMap(await collectLabels(labels, images[0]?.path ?? ''), options);
   const target = arena.allocate(rows.length * 4);
@@ -392,9 +370,7 @@ export async function loadImages(
   return {
     ...sampleDefaults,
     format: 'images',
-    rowCounts: skipRows(scan.rowCounts, {
-      unreadable: all.filter(({ path }) => damaged.has(path)).length,
-    }),
+    rowCounts: scan.rowCounts,
     storage: isDeep ? 'f32' : 'u8',
     labels: isNumeric ? 'number' : 'class',
     rows: images.length,
@@ -415,6 +391,6 @@ export async function loadImages(
     blocks: isNumeric
       ? withLabelsAt(blocks, target, allocateExactLabels(arena, rows.map(parseNumericLabel)))
       : blocks,
-    warnings: [...warnings, ...skipWarning, ...classes.warnings],
+    warnings: [...warnings, ...classes.warnings],
   };
 }

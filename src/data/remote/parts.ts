@@ -157,6 +157,7 @@ async function listMatches(connection: Connection, address: string) {
   const { files, warning } = await selectCommitted(
     candidates,
     createStore(connection, { prefix, objects }),
+    (path) => pattern.test(splitAddress(path).key),
   );
   const keys = files.map((file) => file.key);
   const parts = files.map(({ path, bytes, version }, i) => {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadPlainSamples } from '../../helpers/loading.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 import { closeHosts, host } from '../../helpers/ways.ts';
 
 test.after(closeHosts);
@@ -41,5 +42,19 @@ if (process.platform !== 'win32') {
     assert.equal([rows, classes], [6, ['money', 'sport']]);
   });
 }
+
+test('text folders: a file that is named like the documents is read, or is an error', async () => {
+  const folder = createNewsFolder(['money', 'sport']);
+  writeFileSync(
+    join(folder, 'sport/3.txt'),
+    Buffer.from('\ufeffA long story in UTF-16.', 'utf16le'),
+  );
+  assert.is((await loadPlainSamples(host(), [folder])).rows, 7);
+  writeFileSync(join(folder, 'sport/4.txt'), Buffer.from([0, 1, 2, 0, 0, 3]));
+  assert.match(
+    await captureRefusal(() => loadPlainSamples(host(), [folder])),
+    /^ERR_DATA .*4\.txt/,
+  );
+});
 
 test.run();
