@@ -30,6 +30,7 @@ import { warnOfNoEffect } from './convert/detect-format.ts';
 import { checkOffsetFormat, findLostDigits, subtractsOffsets } from './load/rounded-formats.ts';
 import type { ColumnTable } from './columns/store.ts';
 import { listOffsets } from './offsets/saved.ts';
+import { checkRequiredCells } from './load/required-cells.ts';
 import { checkLoadedRows } from './load/shares.ts';
 import { checkRowLimit } from '../base/row-counts.ts';
 
@@ -199,6 +200,7 @@ export async function loadSamplesInSession(
     read.rowCounts,
     sumBy(read.blocks, ({ rows }) => rows),
   );
+  await checkRequiredCells(session, read, { paths, schema: like?.schema });
   if (like === undefined && read.schema !== undefined && !session.legacyTypes)
     read = { ...read, schema: { ...read.schema, logicalTypes: true } };
   const columnOffsets = like === undefined || read.schema !== undefined ? [] : listOffsets(like);

@@ -91,6 +91,8 @@ export type NumberColumn = FeatureBase & {
   /** Subtracted from each value before it is rounded to 32 bits (../offsets). `mean` is that of the differences. */
   readonly offset?: number;
   readonly mean?: number;
+  /** An imported model has no mean, and cannot take NaN either: a missing cell is an error. */
+  readonly unimputed?: true;
   readonly form?: CellFormat;
   /** Hashes of the unreadable texts in the training data, or 'any' if these were too many: see data/cells/unreadable.ts. */
   readonly strays?: readonly number[] | 'any';

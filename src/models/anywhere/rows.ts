@@ -73,6 +73,11 @@ function createNumberWriter(
     if (offset !== undefined) value = subtractOffset(value, offset, toText(cell));
     const isFilled = !Number.isNaN(value);
     if (!isFilled && cell !== null) checkMissing(toText(cell));
+    if (!isFilled && 'unimputed' in feature)
+      throw new SystemError(
+        'ERR_DATA',
+        `row.${name} needs a number, since the imported model has no imputer`,
+      );
     x[to] = isFilled ? value : mean;
     if (!isFilled && missing !== undefined) x[missing] = 1;
     if (Math.abs(Math.fround(x[to])) === Infinity) {

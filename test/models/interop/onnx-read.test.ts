@@ -16,6 +16,7 @@ import {
   type Fields,
 } from '../../../src/models/interop/onnx/protobuf.ts';
 import { runOnnx, type Cells } from '../../helpers/onnx-runtimes.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-onnx-read-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -353,6 +354,22 @@ test('onnx: imports a default encoder, which rejects unknown categories', async 
     ['Rome', 'Lima', 'Kiev'].map((city) => taken.predictOne({ city })),
     [2.5, 4.5, 0.5],
   );
+});
+
+test('onnx: a linear model without an imputer refuses a missing number', async () => {
+  const line = { coefficients: Float32Array.of(2), intercepts: Float32Array.of(0.5) };
+  const nodes: Node[] = [['LinearRegressor', 'age', 'number', line]];
+  const taken = await takeOver(
+    write({ inputs: { age: 1 }, nodes, outputs: [describeTensor('number', 1)] }),
+  );
+  assert.is(taken.predictOne({ age: 3 }), 6.5);
+  const many = Array.from({ length: 5000 }, (_, i) => ({ age: i === 4000 ? null : i }));
+  assert.match(await captureRefusal(() => taken.predict(many)), /^ERR_DATA .*row 4001 .*"age"/);
+  assert.match(
+    await captureRefusal(() => taken.predict([{ age: 3 }, { age: null }])),
+    /^ERR_DATA .*age.* no imputer/,
+  );
+  assert.match(await captureRefusal(() => taken.predictOne({ age: null })), /^ERR_DATA row.age/);
 });
 
 test('onnx: import errors name the unsupported operator and give advice', async () => {

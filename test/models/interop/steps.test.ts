@@ -102,7 +102,7 @@ async function fit(family: keyof typeof families, one: Case) {
   const all = { threads: 1, ...defaults, ...(family === 'linear' && { alpha: 0.01 }), ...options };
   const estimator = isClass
     ? new Classifier(Object.fromEntries(Object.entries(all).filter(([key]) => key !== 'alpha')))
-    : new Regressor(all as never);
+    : new Regressor(all);
   const y = table.map((row) => row[label]);
   const given = baseMargin ? { baseMargin } : {};
   const model = (await estimator.fit(
@@ -176,7 +176,7 @@ for (const [name, one] of Object.entries({ ...steps, ...offsets })) {
       );
     await exporting();
     await P.convert(`${path}.json`, `${path}-back`);
-    const actual = respond((await P.load(`${path}-back`)) as unknown as Fitted);
+    const actual = respond(await P.load(`${path}-back`));
     assertNear(actual.numbers, expected.numbers);
     assert.equal(actual.predictions, expected.predictions);
   });
@@ -228,7 +228,7 @@ test('export steps: in XGBoost, an entry that a sparse file leaves out is 0', as
     out: path,
     threads: 1,
     options: { task: 'regression' },
-  } as never);
+  });
   await P.convert(path, `${path}.json`);
   await P.convert(`${path}.json`, `${path}-back`);
   const [own, back] = (await Promise.all([

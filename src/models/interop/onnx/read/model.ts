@@ -7,6 +7,7 @@
 import { isErrorType } from '../../../../base/built-ins.ts';
 import { getMessage, throwConfigError, SystemError } from '../../../../base/errors.ts';
 import { msg } from '../../../../base/message.ts';
+import type { Schema } from '../../../../engine/dataset/schema.ts';
 import type { TrainedModel } from '../../../core/model.ts';
 import type { TreesMetadata } from '../../../trees/stored.ts';
 import {
@@ -140,6 +141,16 @@ function interpretOutputs(values: readonly Value[]): OutputSpec {
   return { classes, scores, how: shares?.transform ?? 'plain' };
 }
 
+/** Only trees have a way for NaN. Any other model needs the numbers that the file does not impute. */
+const markUnimputed = (schema: Schema): Schema => ({
+  ...schema,
+  features: schema.features.map((feature) =>
+    feature.kind === 'number' && feature.mean === undefined
+      ? { ...feature, unimputed: true }
+      : feature,
+  ),
+});
+
 /** For two classes, the score of the second; undefined if the probabilities need both scores. */
 function findBinaryScore({ scores, how }: OutputSpec): Column | undefined {
   if (scores.length !== 2) return undefined;
@@ -153,7 +164,7 @@ function readLinearModel(table: readonly TableColumn[], spec: OutputSpec): Impor
   const scores = second === undefined ? spec.scores : [second];
   const sources = new Set(scores.flatMap(({ terms }) => [...terms.keys()]));
   const columns = planColumns(table, sources, false);
-  const facts = { ...schemaMetadata(columns.schema), classes };
+  const facts = { ...schemaMetadata(markUnimputed(columns.schema)), classes };
   const { features } = facts;
   const [width, weights] = [scores.length, new Float32Array(features * scores.length)];
   scores.forEach(({ terms }, k) => {
@@ -263,7 +274,7 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
     return 'input' in source ? { source, scale, start: column.intercept } : refuseOrder();
   });
   const columns = planColumns(table, new Set<Source>(axes.map(({ source }) => source)), false);
-  const facts = schemaMetadata(columns.schema);
+  const facts = schemaMetadata(markUnimputed(columns.schema));
   const { features } = facts;
   const [centres, scales] = [
     new Float32Array(features * distances.length),
