@@ -275,6 +275,9 @@ export type OpenTask = Wrapped &
     readonly to: string;
     /** See convert/saved-values.ts. */
     readonly valuesFile?: HostFile | undefined;
+    /** See convert/saved-text.ts. `savedText`: what an earlier layer has saved. */
+    readonly textFile?: HostFile | undefined;
+    readonly savedText?: Probe['savedText'];
     readonly control: SharedArrayBuffer;
   };
 
@@ -300,8 +303,8 @@ export type ConversionResult = {
   readonly names?: boolean;
   /** For a table: it may be formatted for people. Otherwise its source has declared its rows, and it is not tidied. */
   readonly isReport?: true;
-  /** What the text of a typed file does not tell. */
-  readonly original?: Pick<Probe, 'values' | 'emptyColumns' | 'recordLines'>;
+  /** What the converted text does not tell. */
+  readonly original?: Pick<Probe, 'values' | 'savedText' | 'emptyColumns' | 'recordLines'>;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
   readonly guess?: PartEncoding | undefined;

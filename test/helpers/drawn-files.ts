@@ -22,16 +22,17 @@ export const spellCell = (cell: Cell): string =>
 const listRows = (table: Table) =>
   table[0]!.cells.map((_, row) => table.map(({ cells }) => cells[row]!));
 
-function drawCsvWriter(prng: Prng): Writer {
+function drawCsvWriter(prng: Prng, all: Table): Writer {
   const delimiter = pick(prng, [',', ',', ',', ';', '\t', '|']);
   const newline = pick(prng, ['\n', '\r\n']);
-  const encoding = pick(prng, ['utf8', 'utf8', 'utf8', 'utf8', 'latin1', 'utf16le'] as const);
+  const narrow = /[^\0-\xff]/.test(JSON.stringify(all)) ? 'utf8' : 'latin1';
+  const encoding = pick(prng, ['utf8', 'utf8', 'utf8', 'utf8', narrow, 'utf16le'] as const);
   const [quotesStrings, hasOneHeader, isGzipped, isUnterminated, hasBom] = upTo(5).map(
     () => prng.below(5) === 0,
   );
   const bom = encoding === 'utf16le' || (encoding === 'utf8' && hasBom) ? '\ufeff' : '';
   const format = (cell: Cell) =>
-    typeof cell === 'string' && (quotesStrings || cell.includes(delimiter) || /["\n]/.test(cell))
+    typeof cell === 'string' && (quotesStrings || cell.includes(delimiter) || /["\r\n]/.test(cell))
       ? `"${cell.replaceAll('"', '""')}"`
       : spellCell(cell);
   return {
@@ -54,7 +55,7 @@ function encodeWorkbook(table: Table): Uint8Array {
     if (cell instanceof Date)
       return `<c r="${place}" s="1"><v>${cell.getTime() / 86_400_000 + 25_569}</v></c>`;
     if (typeof cell === 'string')
-      return `<c r="${place}" t="inlineStr"><is><t xml:space="preserve">${cell}</t></is></c>`;
+      return `<c r="${place}" t="inlineStr"><is><t xml:space="preserve">${cell.replaceAll('\r', '&#13;')}</t></is></c>`;
     return `<c r="${place}" t="${typeof cell === 'boolean' ? 'b' : 'n'}"><v>${Number(cell)}</v></c>`;
   };
   const rows = [table.map(({ name }) => name), ...listRows(table)].map((cells, row) => {
@@ -87,12 +88,22 @@ function drawJsonWriter(prng: Prng): Writer {
   return {
     extension,
     encode(table) {
-      const fields = nestColumns(table);
+      // A literal is first written as a string with this mark.
+      const mark = (cell: Cell) => cell && `\uffff${String(cell)}`;
+      const unmark = (text: string) =>
+        text.replace(/"\uffff(?:[^"\\]|\\.)*"/g, (string) =>
+          (JSON.parse(string) as string).slice(1),
+        );
+      const fields = nestColumns(
+        table.map((column) =>
+          column.isLiteral ? { ...column, cells: column.cells.map(mark) } : column,
+        ),
+      );
       const rows = table[0]!.cells.map((_, row) =>
         Object.fromEntries(fields.map(({ name, data }) => [name, data[row]])),
       );
-      if (extension === 'json') return JSON.stringify(rows, replace, indent);
-      return rows.map((row) => `${JSON.stringify(row, replace)}\n`).join('');
+      if (extension === 'json') return unmark(JSON.stringify(rows, replace, indent));
+      return rows.map((row) => `${unmark(JSON.stringify(row, replace))}\n`).join('');
     },
   };
 }
@@ -155,7 +166,7 @@ const writers = {
     extension: 'arrow',
     encode: (table) => encodeArrow(table, pick(prng, ['file', 'stream'])),
   }),
-} satisfies Record<string, (prng: Prng) => Writer>;
+} satisfies Record<string, (prng: Prng, table: Table) => Writer>;
 
 export type Format = keyof typeof writers;
 
@@ -166,7 +177,7 @@ export function writeTable(
   folder: string,
 ): { format: Format; path: string } {
   const format = pick<Format>(prng, ['csv', 'csv', 'csv', 'json', 'xlsx', 'parquet', 'arrow']);
-  const { extension, encode } = writers[format](prng);
+  const { extension, encode } = writers[format](prng, table);
   if (prng.below(2) === 0) {
     const path = join(folder, `orders.${extension}`);
     writeFileSync(path, encode(table, 0));

@@ -9,6 +9,8 @@ export type Column = {
   readonly name: string;
   readonly type: 'string' | 'number' | 'boolean' | 'date';
   readonly cells: readonly Cell[];
+  /** The strings are JSON texts, which a JSON file has as values. */
+  readonly isLiteral?: true;
 };
 
 export const pick = <T>(prng: Prng, choices: readonly T[]): T =>
@@ -134,4 +136,45 @@ export function drawTable(prng: Prng): readonly Column[] {
   ];
   const usual = [id, ...others, ...numbers];
   return pick(prng, [usual, [...others, id, ...numbers], shuffle(prng, usual)]);
+}
+
+const keptTexts: Readonly<Record<string, readonly string[]>> = {
+  street: [
+    '1 Main St\nLeeds',
+    'two\r\n\r\nbreaks',
+    'old\rMac',
+    'say "hi"\nthen go',
+    'one line',
+    '\n',
+  ],
+  file: [
+    'cafe\u0301.jpg',
+    'caf\u00e9.jpg',
+    '\u212b',
+    '\u1112\u1161\u11ab',
+    ' e\u0301 ',
+    'a, e\u0301\nb',
+  ],
+  formula: ['=1+1', '@home', '  ', 'trailing ', 'plain'],
+};
+
+const keptLiterals: Readonly<Record<string, readonly string[]>> = {
+  serial: ['7', '-3', '9007199254740993', '-9223372036854775808'],
+  token: ['18446744073709551615', '1'],
+  amount: ['0.5', '2', '-1.25'],
+  anything: ['"7"', '7', '7.0', 'true', '"true"', '0.1234567890123456789012', '""', '"a\\nb"'],
+  meta: ['{"a":{"b":[1,9007199254740993]},"2":null}', '{"a":{"b":[]},"2":"x, y"}', '{}'],
+  items: ['["a b","c"]', '[]', '["]"]'],
+};
+
+/** Adds columns that no model reads, and whose values are easily changed on their way through `--keep`. */
+export function addKeptColumns(prng: Prng, table: readonly Column[]): readonly Column[] {
+  const added = shuffle(prng, Object.entries({ ...keptTexts, ...keptLiterals }))
+    .slice(0, 4)
+    .map(([name, texts]): Column => {
+      const cells = table[0]!.cells.map(() => pick(prng, texts));
+      const isLiteral = name in keptLiterals && { isLiteral: true as const };
+      return { name, type: 'string', cells: arrange(prng, cells), ...isLiteral };
+    });
+  return table.toSpliced(1, 0, ...added);
 }

@@ -1,14 +1,23 @@
 // Drawn tables, whose true cells are known, lose no row and no value in readTable, train and predict --keep, in any
 // format and on one to three hosts. The files of a failed draw are left in place.
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect, isDeepStrictEqual } from 'node:util';
+import { tableFromIPC } from '@uwdata/flechette';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readTable } from '../../src/apps/api/tables/read-table.ts';
+import { upTo } from '../../src/base/lists.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import { computeFee, drawTable, pick, type Cell, type Column } from '../helpers/drawn-tables.ts';
+import {
+  addKeptColumns,
+  computeFee,
+  drawTable,
+  pick,
+  type Cell,
+  type Column,
+} from '../helpers/drawn-tables.ts';
 import { spellCell, writeTable, type Format } from '../helpers/drawn-files.ts';
 import { fuzzAsync } from '../helpers/fuzz.ts';
 import { runInProcess } from '../helpers/jobs-in-process.ts';
@@ -19,7 +28,11 @@ type Draw = {
   readonly path: string;
   readonly folder: string;
   readonly hosts: number;
+  readonly seed: number;
 };
+
+/** The random numbers of the writer: the files to train on and to predict have the same format. */
+const FILE_STREAM = 9;
 
 const isText = (format: Format) => format === 'csv' || format === 'xlsx';
 const findCells = ({ table }: Draw, wanted: string) =>
@@ -84,39 +97,102 @@ async function checkTrain(draw: Draw, prng: Prng) {
   assertSame(done.result.rowCounts, { read, used, skipped }, 'row counts');
 }
 
+/** The JSON text of the value that a file has for a cell. Text has no types, and a workbook's are not kept. */
+function spellLiteral(cell: Cell, { isLiteral }: Column, format: Format): string {
+  if (cell === null || (format === 'json' && isLiteral)) return String(cell);
+  if (format === 'xlsx' && typeof cell === 'boolean') return `"${spellCell(cell).toUpperCase()}"`;
+  const isSpelled = isText(format) || (cell instanceof Date && format !== 'json');
+  return JSON.stringify(isSpelled ? spellCell(cell) : cell);
+}
+
+const toText = (literal: string) =>
+  literal.startsWith('"') ? (JSON.parse(literal) as string) : literal;
+
+/** For each output format: the rows of a file, and what it has for the JSON text of a value. */
+const outputs = {
+  jsonl: {
+    read(bytes: Buffer, names: readonly string[]) {
+      const pattern = new RegExp(
+        `^\\{${[...names, 'prediction'].map((name) => `"${name.replace(/\W/g, '.')}":(.*?)`).join()}\\}$`,
+      );
+      return bytes
+        .toString()
+        .split('\n')
+        .slice(0, -1)
+        .map((line) => pattern.exec(line)!.slice(1));
+    },
+    expect: (literal: string) => literal,
+  },
+  csv: {
+    read(bytes: Buffer, { length }: readonly string[]) {
+      const cells = Array.from(
+        bytes.toString().matchAll(/("(?:[^"]|"")*"|[^,\n]*)[,\n]/g),
+        ([, cell]) =>
+          cell!.startsWith('"') ? cell!.slice(1, -1).replaceAll('""', '"') : cell || null,
+      );
+      const width = length + 1;
+      return upTo(cells.length / width - 1).map((row) =>
+        cells.slice(width * (row + 1), width * (row + 2)),
+      );
+    },
+    expect: (literal: string) => (literal === 'null' ? null : toText(literal)),
+  },
+  arrow: {
+    read(bytes: Buffer) {
+      const options = { useBigInt: true, useDate: true, useDecimalInt: true };
+      const { children, schema, numRows } = tableFromIPC(bytes, options);
+      const spell = (value: unknown, field: number) => {
+        const isJson = schema.fields[field]!.metadata?.get('ARROW:extension:name') === 'arrow.json';
+        if (isJson || typeof value === 'bigint') return String(value);
+        return JSON.stringify(value instanceof Date ? spellCell(value) : value);
+      };
+      return upTo(numRows).map((row) => children.map((column, i) => spell(column.at(row), i)));
+    },
+    expect: (literal: string) => literal,
+  },
+};
+
 async function checkPredict(draw: Draw, prng: Prng) {
-  const { format, path, folder, hosts } = draw;
-  const [model, out] = [join(folder, 'model'), join(folder, 'scores/')];
+  const { folder, hosts, seed } = draw;
+  const [model, out, input] = [join(folder, 'model'), join(folder, 'scores/'), join(folder, 'new')];
   // The training has reported its failure.
   if (!existsSync(model)) return;
-  const kept = listFilled(draw).filter(
-    ({ name }) => name === 'id' || (name !== 'fee' && prng.below(2) === 0),
+  mkdirSync(input);
+  const table = addKeptColumns(prng, draw.table);
+  const { format, path } = writeTable(createPrng(seed, FILE_STREAM), table, input);
+  const kept = listFilled({ ...draw, table }).filter(
+    (column) =>
+      column.name === 'id' ||
+      !draw.table.includes(column) ||
+      (column.name !== 'fee' && prng.below(2) === 0),
   );
-  const keep = kept.map(({ name }) => name).join();
-  const { done } = await runInProcess(
-    ['predict', model, path, '--keep', keep, '--as', 'jsonl', '--out', out],
-    hosts,
-  );
+  const names = kept.map(({ name }) => name);
+  const as = pick(prng, ['jsonl', 'jsonl', 'csv', 'arrow'] as const);
+  const options = ['--keep', names.join(), '--as', as, ...(as === 'csv' ? ['--raw'] : [])];
+  const { done } = await runInProcess(['predict', model, path, ...options, '--out', out], hosts);
   const [marker, ...parts] = readdirSync(out).sort();
   assertSame(marker, '_SUCCESS', 'the marker');
-  const rows = parts
-    .flatMap((name) => readFileSync(join(out, name), 'utf8').split('\n').slice(0, -1))
-    .map((line) => JSON.parse(line) as Record<string, unknown>);
-  const listAllowed = (cell: Cell) => {
-    if (cell === null) return [null];
-    if (cell instanceof Date) return [format === 'json' ? cell.toISOString() : spellCell(cell)];
-    if (format === 'xlsx' && typeof cell === 'boolean') return [spellCell(cell).toUpperCase()];
-    if (isText(format)) return listSpellings(spellCell(cell));
-    return [format === 'json' ? spellCell(cell) : cell];
+  const { read, expect } = outputs[as];
+  const files = parts.map((name) => readFileSync(join(out, name)));
+  const rows = files.flatMap((bytes): (string | null)[][] => read(bytes, names));
+  for (const bytes of as === 'arrow' ? files : [])
+    assertSame(tableFromIPC(bytes).schema, tableFromIPC(files[0]!).schema, 'the schema of a part');
+  const listAllowed = (literal: string) => {
+    // Without quotes, text has no empty string, and a workbook no cell of white space.
+    const isBlank =
+      isText(format) && (literal === '""' || (format === 'xlsx' && !toText(literal).trim()));
+    return (isBlank ? [literal, 'null'] : [literal]).map(expect);
   };
   const weights = findCells(draw, 'weight') as readonly number[];
   assertSame(rows.length, weights.length, 'rows');
   assert.ok(done.command === 'predict');
   assertSame(done.rowCounts, { read: rows.length, used: rows.length, skipped: {} }, 'row counts');
   for (const [row, values] of rows.entries()) {
-    for (const { name, cells } of kept)
-      assertAllowed(values[name], listAllowed(cells[row]!), `${name}[${row}]`);
-    const [predicted, fee] = [Number(Object.values(values).at(-1)), computeFee(weights[row]!)];
+    for (const [i, column] of kept.entries()) {
+      const allowed = listAllowed(spellLiteral(column.cells[row]!, column, format));
+      assertAllowed(values[i], allowed, `${as}: ${column.name}[${row}]`);
+    }
+    const [predicted, fee] = [Number(values.at(-1)), computeFee(weights[row]!)];
     assert.ok(
       Math.abs(predicted - fee) < 3,
       `prediction ${row}: expected ${fee}, got ${predicted}`,
@@ -134,7 +210,8 @@ async function checkDraw(seed: number): Promise<string[]> {
   const draw = {
     table,
     folder,
-    ...writeTable(prng, table, folder),
+    seed,
+    ...writeTable(createPrng(seed, FILE_STREAM), table, folder),
     hosts: pick(prng, [1, 1, 2, 3]),
   };
   const failures: string[] = [];

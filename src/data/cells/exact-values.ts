@@ -6,6 +6,7 @@
 //     date                          a number: days since 1970
 //     time, duration, timestamp     a bigint, in the unit of its type; a time of day in seconds or milliseconds is a number
 //     string, json                  a string
+//     literal                       a string: the JSON text of any value but null
 //     binary, uuid                  bytes
 //     list, struct                  an array, an object
 import { isErrorType } from '../../base/built-ins.ts';
@@ -17,6 +18,8 @@ export type ExactType =
   | LogicalType
   /** A column that has only nulls, or that a file lacks. */
   | { readonly kind: 'null' }
+  /** The values of a JSON file, which may differ in type. `holds`: the `literalKinds` among them, if they were scanned. */
+  | { readonly kind: 'literal'; readonly holds: number }
   | { readonly kind: 'list'; readonly item: ExactType }
   | { readonly kind: 'struct'; readonly fields: readonly ExactField[] };
 
@@ -51,6 +54,7 @@ export function formatType(type: ExactType): string {
     case 'date':
     case 'interval':
     case 'json':
+    case 'literal':
     case 'null':
     case 'other':
     case 'string':
@@ -72,10 +76,51 @@ export function mapLeafTypes(type: ExactType, map: (leaf: ExactType) => ExactTyp
 const findMember = (fields: readonly ExactField[], name: string): ExactType =>
   fields.find((field) => field.name === name)?.type ?? { kind: 'null' };
 
+/** Bit flags. An integer is `small` if a float64 holds it, `long` if an int64 does, and `wide` up to 38 digits. */
+const literalKinds = { string: 1, boolean: 2, small: 4, long: 8, wide: 16, float: 32, other: 64 };
+
+export function classifyLiteral(text: string | null): number {
+  if (text === null) return 0;
+  if (/^["tf[{]/.test(text))
+    return literalKinds[text[0] === '"' ? 'string' : /^[tf]/.test(text) ? 'boolean' : 'other'];
+  if (/^-?\d{1,38}$/.test(text)) {
+    if (Number.isSafeInteger(Number(text))) return literalKinds.small;
+    return literalKinds[BigInt.asIntN(64, BigInt(text)) === BigInt(text) ? 'long' : 'wide'];
+  }
+  const digits = text.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '');
+  return literalKinds[digits.length <= 17 && Number.isFinite(Number(text)) ? 'float' : 'other'];
+}
+
+/** The kinds of literals that the values of a type become. */
+function listLiteralKinds(type: ExactType): number {
+  if (type.kind === 'literal') return type.holds;
+  if (type.kind === 'integer')
+    return literalKinds[type.bits < 64 ? 'small' : type.isSigned ? 'long' : 'wide'];
+  if (type.kind === 'boolean' || type.kind === 'float') return literalKinds[type.kind];
+  return literalKinds[/^(decimal|list|struct)$/.test(type.kind) ? 'other' : 'string'];
+}
+
+/** The type that stores scanned literals in a typed file. Nested and mixed values remain JSON. */
+export function toStorableType(type: ExactType): ExactType {
+  if (type.kind !== 'literal') return type;
+  const { string, boolean, small, long, wide, float } = literalKinds;
+  const candidates: readonly (readonly [number, ExactType])[] = [
+    [string, { kind: 'string' }],
+    [boolean, { kind: 'boolean' }],
+    [small | long, { kind: 'integer', bits: 64, isSigned: true }],
+    [small | long | wide, { kind: 'decimal', precision: 38, scale: 0 }],
+    [small | float, { kind: 'float', bits: 64 }],
+  ];
+  return candidates.find(([kinds]) => (type.holds & ~kinds) === 0)?.[1] ?? { kind: 'json' };
+}
+
 /** The narrowest type that holds the values of both. Unrelated types meet as strings. */
 export function unifyTypes(a: ExactType, b: ExactType): ExactType {
   if (a.kind === 'null') return b;
-  if (b.kind === 'null' || formatType(a) === formatType(b)) return a;
+  if (b.kind === 'null') return a;
+  if (a.kind === 'literal' || b.kind === 'literal')
+    return { kind: 'literal', holds: listLiteralKinds(a) | listLiteralKinds(b) };
+  if (formatType(a) === formatType(b)) return a;
   if (a.kind === 'integer' && b.kind === 'integer') {
     const isSigned = a.isSigned || b.isSigned;
     const bits = Math.max(
@@ -105,6 +150,13 @@ const isTicks = (type: ExactType): type is Extract<ExactType, { unit: TimeUnit }
 /** @throws RangeError for a time that overflows in the finer unit */
 function createPresentCast(from: ExactType, to: ExactType): Cast {
   if (to.kind === 'string') return (value) => formatExact(value, from);
+  if (to.kind === 'literal')
+    return (value) => formatExactJson(value, from).replace(/^null$/, '') || null;
+  if (from.kind === 'literal' && to.kind !== 'json')
+    return (text) =>
+      /^(integer|decimal)$/.test(to.kind)
+        ? BigInt(text as string)
+        : (JSON.parse(text as string) as unknown);
   if (to.kind === 'integer' && to.bits === 64) return (value) => BigInt(value as number);
   if (from.kind === 'decimal' && to.kind === 'decimal')
     return (value) => (value as bigint) * 10n ** BigInt(to.scale - from.scale);
@@ -195,6 +247,10 @@ export function formatExact(value: unknown, type: ExactType): string {
       return formatClock(BigInt(value as bigint | number), type.unit);
     case 'timestamp':
       return formatTimestamp(value as bigint, type.unit, type.isInstant ? 'Z' : '');
+    case 'literal':
+      return (value as string).startsWith('"')
+        ? (JSON.parse(value as string) as string)
+        : (value as string);
     case 'uuid':
       return convertUuid(value as Uint8Array);
     case 'binary':
@@ -220,6 +276,7 @@ export function formatExact(value: unknown, type: ExactType): string {
 /** Numbers keep all their digits. JSON has no NaN or infinities, so they are null. */
 export function formatExactJson(value: unknown, type: ExactType): string {
   if (value === null || (type.kind === 'float' && !Number.isFinite(value))) return 'null';
+  if (type.kind === 'literal') return value as string;
   const text = formatExact(value, type);
   return /^(boolean|integer|float|decimal|list|struct)$/.test(type.kind)
     ? text

@@ -63,6 +63,17 @@ export type SavedValues = {
   readonly batches: readonly (Range & { readonly rows: number })[];
 };
 
+/** See convert/saved-text.ts. `names`: the columns of JSON records that are objects. */
+export type SavedText = {
+  readonly kind: 'text' | 'cells' | 'records';
+  readonly file: HostFile;
+  readonly names?: readonly string[] | undefined;
+  /** The keys that have an empty list or object in some record. Such a value has no column. */
+  readonly hollowNames?: readonly string[];
+  /** The bytes of each block of whole lines. */
+  readonly blocks: readonly (Range & { readonly lines: number })[];
+};
+
 /** Some rows of a reader's columns. Those that were not asked for, or that have no cells, may be undefined. */
 export type ColumnRows = {
   readonly rows: number;

@@ -3,7 +3,7 @@
 import { statSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 import { joinMessages, msg } from '../../base/message.ts';
-import type { TypedSource } from '../columns/source.ts';
+import type { SavedText, TypedSource } from '../columns/source.ts';
 import type { ColumnTable } from '../columns/store.ts';
 import type { Session } from '../load/session.ts';
 import { hasNoRows, type CsvShape, type Probe, type FileFormatOptions } from '../probe/shapes.ts';
@@ -82,8 +82,28 @@ function redirect(
     text.original = { ...text.original, recordLines: undefined };
   // After a layout, saved values can be found only by their names.
   if (content === 'table' && !text.original?.values?.names)
-    text.original = opened.original ?? { ...text.original, values: undefined };
+    text.original = { ...text.original, values: undefined, ...opened.original };
   notes.forEach(notify);
+}
+
+/** What a conversion saves for `--keep` (saved-text.ts), given the text that an `earlier` layer has saved. */
+async function planSavedText(
+  { observer, files, world }: Session,
+  { wrapping }: Wrapped,
+  earlier: SavedText | undefined,
+) {
+  const isText = /^(text|utf-)/.test(wrapping);
+  // Records are found by their number and their keys, and text by its lines, which normalizing leaves in place.
+  const stays = earlier !== undefined && (isText || earlier.names !== undefined);
+  if (stays) return { kept: earlier };
+  const saves = observer !== undefined && (isText || /^(json|zip|layout)$/.test(wrapping));
+  if (!saves) return {};
+  const textFile = { rank: world.rank, path: await files.scratch.create() };
+  if (earlier === undefined || earlier.kind === 'records') return { textFile };
+  // JSON in another encoding is read from its decoded text, which is not normalized.
+  return wrapping === 'json'
+    ? { textFile, place: earlier.file.path }
+    : { textFile, savedText: earlier };
 }
 
 /** Unwraps one layer of `path` into a temporary file, which is read in its place. */
@@ -100,17 +120,22 @@ export async function convertFile(
   const encoding =
     loadTextFlags(text.cell) & textFlag.plain ? 'utf-8' : (opening.encoding ?? text.encoding);
   const task = { ...layer, ...opening, encoding, path, place: localPath, to, control };
+  const { kept, ...saving } = await planSavedText(session, layer, text.original?.savedText);
+  const savesValues = session.savesValues || (session.observer && layer.wrapping !== 'json');
   const valuesFile =
-    session.savesValues && holdsRecords(layer)
+    savesValues && holdsRecords(layer)
       ? { rank: session.world.rank, path: await files.scratch.create() }
       : undefined;
   const result = await session.ask({
     ...task,
+    ...saving,
     valuesFile,
     kind: 'open',
     defersGuess: text.defersGuess,
   });
   redirect(session, path, to, result);
+  if (session.observer)
+    text.original = { ...text.original, savedText: kept ?? result.original?.savedText };
   text.isConverted ||= result.content === 'table' && layer.wrapping !== 'layout';
   await files.scratch.drop(localPath);
   const unbroken = result.content === 'table' || layer.delimiter !== undefined;

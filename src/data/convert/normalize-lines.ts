@@ -113,11 +113,16 @@ function createJoiner(path: string, delimiter: string) {
   };
 }
 
-/** `delimiter`: the field separator. If it is undefined, quotes are ordinary characters. */
-export function createLineNormalizer(path: string, delimiter: string | undefined): LineNormalizer {
+/** `delimiter`: the field separator. If it is undefined, quotes are ordinary characters. `save` gets the lines unchanged. */
+export function createLineNormalizer(
+  path: string,
+  delimiter: string | undefined,
+  save?: (text: string) => void,
+): LineNormalizer {
   const joiner = delimiter === undefined ? undefined : createJoiner(path, delimiter);
   let rest = '';
   const normalize = (text: string) => {
+    save?.(text);
     const ended = text.includes('\r') ? text.replace(/\r+\n|\r/g, '\n') : text;
     const composed = ended.normalize('NFC');
     return joiner === undefined ? composed : joiner.push(composed);

@@ -7,6 +7,7 @@ import { readFileChunks } from '../parse/stream.ts';
 import { resolveEncoding } from './encoding/encoding.ts';
 import { createLineNormalizer } from './normalize-lines.ts';
 import { withOutput } from './output.ts';
+import { withSavedText, type SaveLines } from './saved-text.ts';
 import { positionedError } from '../parse/codes.ts';
 import type { ConversionResult, OpenTask, LoadNote } from '../tasks.ts';
 
@@ -15,10 +16,11 @@ async function streamText(
   task: OpenTask,
   delimiter: string | undefined,
   onText: (text: string) => void,
+  save: SaveLines | undefined,
 ) {
   const { path, place, control } = task;
   const { name, decoder, notes, guess } = await resolveEncoding(task);
-  const normalizer = createLineNormalizer(path, delimiter);
+  const normalizer = createLineNormalizer(path, delimiter, save);
   let lines = 0;
   /** Decodes strictly: invalid bytes are an error, since replacement characters would make different texts equal. */
   const decode = (chunk?: Uint8Array) => {
@@ -39,18 +41,21 @@ async function streamText(
 
 export async function rewriteText(task: OpenTask): Promise<ConversionResult> {
   const delimiter = task.delimiter === undefined ? undefined : String.fromCharCode(task.delimiter);
-  const result = await withOutput(task, (output) => streamText(task, delimiter, output.text));
-  return { content: 'text', ...result };
+  const [result, savedText] = await withSavedText(task, { kind: 'text' }, (save) =>
+    withOutput(task, (output) => streamText(task, delimiter, output.text, save)),
+  );
+  return { content: 'text', ...result, original: { savedText } };
 }
 
 /**
  * Passes the lines to `onLine`, with their numbers from 1; a record with line breaks in quotes counts as one line.
- * Returns notes about the encoding. @throws ERR_DATA for a line that is too long
+ * `save` gets them earlier, and unchanged. Returns notes about the encoding. @throws ERR_DATA for a line that is too long
  */
 export async function forEachLine(
   task: OpenTask,
   delimiter: string | undefined,
   onLine: (line: string, number: number) => void,
+  save?: SaveLines,
 ): Promise<readonly LoadNote[]> {
   let number = 0;
   const { notes } = await streamText(
@@ -62,6 +67,7 @@ export async function forEachLine(
       if (lines.pop() !== '') throw positionedError(task.path, number + 1, 1, rule, 'a longer one');
       for (const line of lines) onLine(line, ++number);
     },
+    save,
   );
   return notes;
 }

@@ -1,5 +1,6 @@
-// The text that a typed file is converted to loses types, padding and line breaks. For `readTable` and `--keep`, the
-// conversion therefore also saves the file's values, as packed batches in a second temporary file.
+// The text that a typed file is converted to loses types, padding and line breaks. For `readTable`, and for `--keep`
+// of a Parquet or Arrow file, the conversion therefore also saves the file's values, as packed batches in a
+// second temporary file.
 import type { SavedValues } from '../columns/source.ts';
 import { packBatch } from '../columns/pack.ts';
 import type { SimpleColumn } from '../columns/transform.ts';

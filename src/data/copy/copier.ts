@@ -7,14 +7,22 @@ import { fillBatch } from '../../base/files/batch-bytes.ts';
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
 import { sumBy } from '../../base/lists.ts';
-import { castValues, type ExactColumn } from '../cells/exact-values.ts';
-import type { LoadObserver, Session } from '../load/session.ts';
+import { castValues, toStorableType, type ExactColumn } from '../cells/exact-values.ts';
+import { detectFormat } from '../convert/detect-format.ts';
+import {
+  withSession,
+  type LoadHost,
+  type LoadObserver,
+  type LoadOptions,
+  type Session,
+} from '../load/session.ts';
 import { createLoaderThread } from '../parse/thread.ts';
-import { listHeadings } from '../probe/shapes.ts';
-import type { ExactRows } from './exact-table.ts';
+import { hasNoRows, listHeadings } from '../probe/shapes.ts';
+import { toStringFields, type ExactRows } from './exact-table.ts';
 import {
   agreeOnFields,
   describeKept,
+  listKeptColumns,
   locateColumn,
   missingColumnError,
   type KeptField,
@@ -22,7 +30,9 @@ import {
 import {
   fetchLeadFields,
   notTableError,
+  openRecords,
   openSource,
+  type KeptNames,
   type ParsedFile,
   type Source,
 } from './sources.ts';
@@ -36,10 +46,7 @@ export type KeptRows = Range & { readonly columns: readonly ExactColumn[] };
 export type ReadKept = (first: number, count: number) => AsyncIterable<KeptRows>;
 
 /** `fields`: from `surveyKeptFields`, if the load has only some of the job's files. */
-export type KeepOptions = {
-  readonly names: readonly string[];
-  readonly fields?: readonly KeptField[];
-};
+export type KeepOptions = KeptNames & { readonly fields?: readonly KeptField[] };
 
 function unmatchedRowsError(path: string, rows: number, predictions: number): SystemError {
   const rule = msg`${path}: --keep needs one prediction per row; found ${predictions} for ${rows} rows`;
@@ -52,17 +59,18 @@ function unmatchedRowsError(path: string, rows: number, predictions: number): Sy
 /** The columns to read from a file, and a function that makes the kept columns of them. */
 function planColumns(source: Source, fields: readonly KeptField[]) {
   const locations = fields.map(({ name }) => locateColumn(source, name));
-  const wanted = [
-    ...new Set(
-      locations.flatMap((location) => (location && 'column' in location ? [location.column] : [])),
-    ),
-  ];
+  const wanted = listKeptColumns(
+    source,
+    fields.map(({ name }) => name),
+  );
   const select = ({ rows, columns }: ExactRows) =>
     locations.map((location, i) => {
-      if (location === undefined || 'value' in location)
-        return new Array<unknown>(rows).fill(location?.value ?? null);
-      let values = columns[wanted.indexOf(location.column)]!;
-      for (const member of location.members)
+      if (location === undefined) return new Array<unknown>(rows).fill(null);
+      let values: readonly unknown[] =
+        'value' in location
+          ? new Array<unknown>(rows).fill(location.value)
+          : columns[wanted.indexOf(location.column)]!;
+      for (const member of 'value' in location ? [] : location.members)
         values = values.map((value) => (value as Record<string, unknown> | null)?.[member] ?? null);
       return castValues({ ...fields[i]!, type: location.type, values }, fields[i]!.type);
     });
@@ -97,7 +105,11 @@ async function* readBatches(
   }
 }
 
-function openCursor(sources: readonly Source[], fields: readonly KeptField[]) {
+/** In a text output, each value can keep the type of its own file. */
+const allowMixedValues = (field: KeptField): KeptField =>
+  field.conflict === undefined ? field : { ...field, type: { kind: 'literal', holds: 0 } };
+
+function openCursor(sources: readonly Source[], fields: readonly KeptField[], isTyped: boolean) {
   let batches: ReturnType<typeof readBatches> | undefined;
   let [current, at]: [ExactRows['columns'], number] = [[[]], 0];
   const take = async (rowsMax: number) => {
@@ -110,7 +122,10 @@ function openCursor(sources: readonly Source[], fields: readonly KeptField[]) {
         for (let row = at; row < last; row++) values.push(current[i]![row]);
       [rows, free, at] = [rows + last - at, free - bytes, last];
     }
-    return columns;
+    return columns.map((column) => {
+      const type = isTyped ? toStorableType(column.type) : column.type;
+      return { ...column, type, values: castValues(column, type) };
+    });
   };
   const read: ReadKept = async function* (start, count) {
     batches ??= readBatches(sources, fields, start);
@@ -127,28 +142,51 @@ function openCursor(sources: readonly Source[], fields: readonly KeptField[]) {
   return { read, close: () => batches?.return(undefined) };
 }
 
+/** The kept fields of a file without metadata, for `surveyKeptFields`. Only JSON has types, and must be read for them. */
+export async function describeTextFile(
+  path: string,
+  keep: KeptNames,
+  { host, options }: { readonly host: LoadHost; readonly options: LoadOptions },
+): Promise<readonly KeptField[]> {
+  const strings = toStringFields(keep.names).map((field) => ({ ...field, isFound: false }));
+  if (/\.(csv|tsv|xlsx)(\.\w+)?$/i.test(path)) return strings;
+  const cleanups: (() => Promise<void>)[] = [];
+  const observer: LoadObserver = {
+    onParsed() {},
+    deferCleanup: (cleanup) => void cleanups.push(cleanup),
+  };
+  try {
+    return await withSession(host, { ...options, observer }, async (session) => {
+      const { probe } = await detectFormat(session, path, { purpose: 'samples', mayBeEmpty: true });
+      if (hasNoRows(probe)) return describeKept({ path, fields: [] }, keep.names);
+      if (probe.savedText?.kind !== 'records') return strings;
+      return describeKept(await openRecords(session, probe, keep), keep.names);
+    });
+  } catch (error) {
+    // The file is read again with the job's options, which either succeeds or reports the error.
+    if (error instanceof SystemError && error.code === 'ERR_DATA') return strings;
+    throw error;
+  } finally {
+    for (const cleanup of cleanups) await cleanup();
+  }
+}
+
 /** Pass `observer` to one load. Then all its hosts call `open`, and in any case `close`. `module`: the kernels. */
-export function createColumnCopier(
-  { names, fields: surveyed }: KeepOptions,
-  module: WebAssembly.Module,
-) {
+export function createColumnCopier(keep: KeepOptions, module: WebAssembly.Module) {
+  const { fields: surveyed, isTyped = false } = keep;
   let parsed: { readonly session: Session; readonly files: readonly ParsedFile[] } | undefined;
   const cleanups: (() => unknown)[] = [];
   const observer: LoadObserver = {
     onParsed(session, all) {
       const headings =
         all.map(({ probe }) => listHeadings(probe)).find(({ length }) => length > 0) ?? [];
-      const files = all.map(({ probe, tasks }) => ({
-        probe,
-        headings,
-        tasks: tasks.filter(({ rows }) => rows > 0),
-      }));
-      parsed = { session, files: files.filter(({ tasks }) => tasks.length > 0) };
+      const files = all.filter(({ tasks }) => tasks.some(({ rows }) => rows > 0));
+      parsed = { session, files: files.map((file) => ({ ...file, headings })) };
     },
     deferCleanup: (cleanup) => void cleanups.push(cleanup),
   };
-  /** `rows`: the size of the loaded data. @throws ERR_CONFIG, ERR_DATA if the columns cannot be copied */
-  const open = async (path: string, rows: number): Promise<ReadKept> => {
+  /** `rows`: the size of the loaded data. `names`: if the load has chosen them. @throws ERR_CONFIG, ERR_DATA if the columns cannot be copied */
+  const open = async (path: string, rows: number, names = keep.names): Promise<ReadKept> => {
     if (parsed === undefined) throw notTableError(path);
     const { session, files } = parsed;
     const thread = createLoaderThread({ ...session.arena, module }, 0);
@@ -157,7 +195,7 @@ export function createColumnCopier(
       const lead = await fetchLeadFields(session);
       for (const file of files)
         sources.push({
-          ...(await openSource(session, file, { thread, kept: names })),
+          ...(await openSource(session, file, { thread, keep: { names, isTyped } })),
           lead: lead ?? sources[0]?.fields,
         });
       return [
@@ -173,9 +211,13 @@ export function createColumnCopier(
     for (const { name, isFound, conflict } of fields) {
       if (!isFound) throw missingColumnError(sources[0]!, name);
       const text = msg`${path}: "${name}" is ${conflict} in different files; --keep writes it as a string`;
-      if (conflict !== undefined) session.notify({ text, doubt: true });
+      if (conflict !== undefined && isTyped) session.notify({ text, doubt: true });
     }
-    const { read, close } = openCursor(sources, fields);
+    const { read, close } = openCursor(
+      sources,
+      isTyped ? fields : fields.map(allowMixedValues),
+      isTyped,
+    );
     cleanups.unshift(close);
     return read;
   };

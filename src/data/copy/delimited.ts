@@ -1,5 +1,6 @@
 // Reads columns of delimited text as strings, with the splitter of the load. An empty cell is null, unless it is quoted.
 import { withBytes } from '../../base/files/bytes.ts';
+import { normalizeCell, type openRecordFinder } from '../convert/saved-text.ts';
 import { feedLines, viewField, type StagedBatch } from '../parse/feed.ts';
 import { createParseProgress, type LineBatch } from '../parse/kernel.ts';
 import { fieldNeed } from '../parse/needs.ts';
@@ -30,13 +31,38 @@ function appendCells(cells: (string | null)[], batch: StagedBatch, field: number
     );
 }
 
+type Chunk = {
+  readonly task: ParseTask;
+  readonly shape: CsvShape | RatingsShape;
+  /** For text that was rewritten: the cells that a line of the chunk, from 0, had in the input. */
+  readonly findRecord?: ReturnType<typeof openRecordFinder> | undefined;
+};
+
+/** Gives the last rows of `columns`, those of the batch, the Unicode form and the line breaks of the input. */
+function restoreCells(
+  columns: readonly (string | null)[][],
+  { thread, lines, rows, done }: StagedBatch,
+  { fields, findRecord }: Pick<Chunk, 'findRecord'> & { readonly fields: readonly number[] },
+): void {
+  const first = columns[0]!.length - rows;
+  for (let row = 0; findRecord && row < rows; row++) {
+    const records = findRecord(done.lines + thread.u32[lines / 4 + row]!);
+    for (let i = 0; records.length > 0 && i < fields.length; i++) {
+      const cell = columns[i]![first + row]!;
+      const spellings = records.map((cells) => cells[fields[i]!] ?? '');
+      const isSame = (text: string) => text === cell || normalizeCell(text).trim() === cell.trim();
+      if (cell) columns[i]![first + row] = spellings.find(isSame) ?? cell;
+    }
+  }
+}
+
 /**
  * The rows of a finished parse task. `wanted`: at least one field, as the file numbers them. It borrows the scratch of
  * `thread`, so no loader may be running.
  */
 export function readDelimitedRows(
   thread: LoaderThread,
-  { task, shape }: { readonly task: ParseTask; readonly shape: CsvShape | RatingsShape },
+  { task, shape, findRecord }: Chunk,
   wanted: readonly number[],
 ): ExactRows {
   const hasColons = shape.kind === 'ratings' && shape.delimiter === COLON;
@@ -47,8 +73,10 @@ export function readDelimitedRows(
   const delimiter = hasColons ? COLONS.charCodeAt(0) : shape.delimiter;
   const rules: CopyRules = { ...shape, kind: 'copy', delimiter, needs, codes: [] };
   const columns = fields.map((): (string | null)[] => []);
-  const run = (batch: StagedBatch) =>
+  const run = (batch: StagedBatch) => {
     fields.forEach((field, i) => appendCells(columns[i]!, batch, field));
+    restoreCells(columns, batch, { fields, findRecord });
+  };
   const { source, chunk } = task;
   thread.arena.reserveScratch(1);
   try {

@@ -37,6 +37,11 @@ export function locateColumn({ path, fields, lead }: FileFields, name: string) {
   return type && { type, value: [...partitions.values()][column] || null };
 }
 
+/** The columns of a file that have the kept `names`, each once. */
+export const listKeptColumns = (file: FileFields, names: readonly string[]): readonly number[] => [
+  ...new Set(names.flatMap((name) => findField(file.fields, name, file.lead)?.column ?? [])),
+];
+
 /** @throws ERR_CONFIG for a type that cannot be written */
 export const describeKept = (file: FileFields, names: readonly string[]): readonly KeptField[] =>
   names.map((name) => {
@@ -86,24 +91,32 @@ export const agreeOnFields = (
     return unify(await comm.allGather(unify(await describe())));
   });
 
-/** For a job that loads a few files at a time: the fields of all files, from their metadata. `paths`: this host's. */
+/** `describeText`: the fields of a file that has no metadata, if the output needs their types. */
+type Survey = {
+  readonly world: World;
+  readonly remote: RemoteFiles | undefined;
+  readonly describeText: ((path: string) => Promise<readonly KeptField[]>) | undefined;
+};
+
+/** For a job that loads a few files at a time: the fields of all files. `paths`: this host's. */
 export const surveyKeptFields = (
   paths: readonly string[],
   names: readonly string[],
-  { world, remote }: { readonly world: World; readonly remote: RemoteFiles | undefined },
+  { world, remote, describeText }: Survey,
 ): Promise<readonly KeptField[]> =>
   agreeOnFields(world, names, async () => {
+    const texts: string[] = [];
     const describe = async (path: string) => {
       const schema = await fetchSchema(path, remote);
-      if (schema === undefined)
-        return [toStringFields(names).map((field) => ({ ...field, isFound: false }))];
-      return schema.isEmpty ? [] : [describeKept({ path, ...schema }, names)];
+      if (schema === undefined) texts.push(path);
+      return schema?.isEmpty === false ? [describeKept({ path, ...schema }, names)] : [];
     };
     const lists = [];
     for (let first = 0; first < paths.length; first += limits.remotePartsAhead)
       lists.push(
         await awaitAllSettled(paths.slice(first, first + limits.remotePartsAhead).map(describe)),
       );
+    for (const path of describeText ? texts : []) lists.push([[await describeText!(path)]]);
     return lists.flat(2);
   });
 

@@ -2,27 +2,37 @@
 // whose row counts say where any row is.
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
+import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { ExactField } from '../cells/exact-values.ts';
 import { readColumnCell } from '../columns/cells.ts';
 import { withColumnReader } from '../columns/read.ts';
+import { openRecordFinder } from '../convert/saved-text.ts';
 import { formatPlainCell } from '../convert/tables/cells.ts';
 import type { Session } from '../load/session.ts';
 import type { LoaderThread } from '../parse/thread.ts';
-import { listHeadings, type Probe } from '../probe/shapes.ts';
+import { listHeadings, type CsvShape, type Probe } from '../probe/shapes.ts';
 import { readDeclaredText } from '../read/declared-values.ts';
 import type { ParseTask } from '../tasks.ts';
 import { findField, toStringFields, type ExactRows } from './exact-table.ts';
 import { readDelimitedRows } from './delimited.ts';
-import { listSavedBatches } from './saved.ts';
-import type { FileFields } from './kept-types.ts';
+import { openJsonRecords, scanJsonRecords } from './json.ts';
+import { fetchSavedBytes, listSavedBatches } from './saved.ts';
+import { listKeptColumns, type FileFields } from './kept-types.ts';
 import { fetchSchema, readSchema, readTypedRows } from './typed-files.ts';
+
+/** `isTyped`: the output needs one type for each column. */
+export type KeptNames = { readonly names: readonly string[]; readonly isTyped?: boolean };
 
 export type ParsedFile = {
   readonly probe: Probe;
   /** The column names of the table, if any of its files has a header. */
   readonly headings: readonly string[];
-  readonly tasks: readonly { readonly task: ParseTask; readonly rows: number }[];
+  readonly tasks: readonly {
+    readonly task: ParseTask;
+    readonly rows: number;
+    readonly lines: number;
+  }[];
 };
 
 type Batches = AsyncIterable<ExactRows> | Iterable<ExactRows>;
@@ -71,15 +81,9 @@ async function openOriginal(
   );
 }
 
-/** The values of JSON, as strings. Undefined if a layout of ratings has made other rows of its records. */
-function openSaved(
-  session: Session,
-  { probe, tasks }: ParsedFile,
-  headings: readonly string[],
-): Source | undefined {
+/** The values of a Parquet or Arrow file that has no original on disk, as strings. */
+function openSaved(session: Session, probe: Probe, headings: readonly string[]): Source {
   const batches = listSavedBatches(session, probe);
-  const count = (parts: readonly { readonly rows: number }[]) => sumBy(parts, ({ rows }) => rows);
-  if (count(batches) !== count(tasks)) return undefined;
   const chunks = batches.map(({ rows, read }) => ({
     rows,
     async read(wanted: readonly number[]) {
@@ -93,6 +97,43 @@ function openSaved(
     },
   }));
   return { path: probe.path, fields: toStringFields(probe.values!.names ?? headings), chunks };
+}
+
+/** The records of a JSON file. The host that has converted it finds their types, if the output needs them. */
+export async function openRecords(
+  session: Session,
+  probe: Probe,
+  { names: kept, isTyped }: KeptNames,
+  headings = listHeadings(probe),
+): Promise<Source> {
+  const records = openJsonRecords(session, probe, { headings, kept });
+  if (!isTyped || probe.savedText!.file.rank !== session.world.rank) return records;
+  return { ...records, fields: await scanJsonRecords(records, listKeptColumns(records, kept)) };
+}
+
+/** Returns a function for the cells that the `lines` of a chunk had in the input. `from`: its first line. */
+async function findChunkRecords(
+  session: Session,
+  { path, savedText, shape }: Probe,
+  { from, lines }: Readonly<Record<'from' | 'lines', number>>,
+) {
+  if (savedText === undefined || savedText.kind === 'records') return undefined;
+  const { file, blocks } = savedText;
+  let end = 1;
+  const ends = blocks.map((block) => (end += block.lines));
+  const [first, last] = [from, from + lines].map((line) =>
+    blocks.at(ends.findIndex((next) => next > line))!,
+  );
+  // The last record may continue beyond the chunk.
+  const range = { first: first!.first, last: last!.last + 4 * limits.lineBytesMax };
+  const place = await fetchSavedBytes(
+    session,
+    { name: `${path} (text)`, file, parts: blocks },
+    range,
+  );
+  const delimiter = String.fromCharCode((shape as CsvShape).delimiter);
+  const findRecord = openRecordFinder(savedText, place, { delimiter, from });
+  return (line: number) => findRecord(from + line);
 }
 
 /** The fields of the table's first part, if positions need them and the load does not have that part. */
@@ -113,25 +154,56 @@ export const notTableError = (path: string): SystemError =>
     msg`--keep copies columns of a table, and ${path} is not read as one\nremove --keep`,
   );
 
-/** `file` has at least one task. @throws ERR_CONFIG if it is not a table */
+/** The values that a conversion has saved. Undefined if there are none, or if a layout has changed the rows or the kept columns. */
+async function openDeclared(
+  session: Session,
+  { probe, tasks }: ParsedFile,
+  { keep, headings }: { readonly keep: KeptNames; readonly headings: readonly string[] },
+): Promise<Source | undefined> {
+  const { savedText, values } = probe;
+  const saved =
+    savedText?.kind === 'records'
+      ? await openRecords(session, probe, keep, headings)
+      : values && openSaved(session, probe, headings);
+  const count = (parts: readonly { readonly rows: number }[]) => sumBy(parts, ({ rows }) => rows);
+  if (saved === undefined || count(saved.chunks) !== count(tasks)) return undefined;
+  // Only the text has the elements of a string that spells a vector, and positions count them.
+  const needsText = (name: string) =>
+    findField(toStringFields(headings), name) &&
+    (/^\d+$/.test(name) || !findField(saved.fields, name));
+  const { length } = savedText?.names ?? values?.names ?? headings;
+  return length === headings.length || !keep.names.some(needsText) ? saved : undefined;
+}
+
+/** `file` has at least one row. @throws ERR_CONFIG if it is not a table */
 export async function openSource(
   session: Session,
   file: ParsedFile,
-  { thread, kept }: { readonly thread: LoaderThread; readonly kept: readonly string[] },
+  { thread, keep }: { readonly thread: LoaderThread; readonly keep: KeptNames },
 ): Promise<Source> {
   const { files, texts } = session;
   const { path, shape, typed } = file.probe;
+  type Chunk = ParsedFile['tasks'][number] & { readonly from: number };
   const listChunks = (
-    read: (task: ParseTask, columns: readonly number[]) => Batches | Promise<Batches>,
-  ) =>
-    file.tasks.map(({ task, rows }) => ({
-      rows,
-      read: (columns: readonly number[]) => files.runFetched(task, async () => read(task, columns)),
+    read: (chunk: Chunk, columns: readonly number[]) => Batches | Promise<Batches>,
+  ) => {
+    let next = file.probe.dataLine;
+    const chunks = file.tasks.map((chunk) => ({
+      ...chunk,
+      from: (next += chunk.lines) - chunk.lines,
     }));
+    return chunks
+      .filter(({ rows }) => rows > 0)
+      .map((chunk) => ({
+        rows: chunk.rows,
+        read: (columns: readonly number[]) =>
+          files.runFetched(chunk.task, async () => read(chunk, columns)),
+      }));
+  };
   if (typed !== undefined && typed.format !== 'npy') {
     const { first, last } = typed.metadata!;
     const source = { path, place: await files.fetchFile(path, last, first), format: typed.format };
-    const chunks = listChunks((task, columns) =>
+    const chunks = listChunks(({ task }, columns) =>
       readTypedRows(source, columns, task.source.typed!.chunk),
     );
     return { path, fields: (await readSchema(source))!.fields, chunks };
@@ -147,19 +219,13 @@ export async function openSource(
       ? (shape.stored ?? shape).headings
       : shape.names;
   const headings = names.length > 0 ? names : upTo(shape.fields).map(String);
-  const saved = file.probe.values && openSaved(session, file, headings);
   const fields = toStringFields(headings);
-  // Only the text has the elements of a string that spells a vector, and positions count them.
-  const needsText = (name: string) =>
-    findField(fields, name) && (/^\d+$/.test(name) || !findField(saved!.fields, name));
-  if (saved && (saved.fields.length === fields.length || !kept.some(needsText))) return saved;
-  return {
-    path,
-    fields,
-    chunks: listChunks(
-      typed
-        ? readArrayRows
-        : (task, columns) => [readDelimitedRows(thread, { task, shape }, columns)],
-    ),
-  };
+  const saved = await openDeclared(session, file, { keep, headings });
+  if (saved) return saved;
+  const chunks = listChunks(async ({ task, ...lines }, columns) => {
+    if (typed) return readArrayRows(task, columns);
+    const findRecord = await findChunkRecords(session, file.probe, lines);
+    return [readDelimitedRows(thread, { task, shape, findRecord }, columns)];
+  });
+  return { path, fields, chunks };
 }

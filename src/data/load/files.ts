@@ -258,12 +258,12 @@ async function findFault(
 async function notifyObserver(
   session: Session,
   plans: readonly FilePlan[],
-  rows: readonly number[],
+  counts: readonly Readonly<Record<'rows' | 'lines', number>>[],
 ) {
   let at = 0;
   const files = (await listFileShares(session, plans)).map(({ plan, tasks }) => ({
     probe: plan.probe,
-    tasks: tasks.map((task) => ({ task, rows: rows[at++]! })),
+    tasks: tasks.map((task) => ({ task, ...counts[at++]! })),
   }));
   session.observer?.onParsed(session, files);
 }
@@ -311,7 +311,11 @@ export async function parseFiles(
     throw fromFault(found.fault);
   }
   if (session.observer)
-    await notifyObserver(session, plans, (await gather(results.map(({ rows }) => rows))).flat());
+    await notifyObserver(
+      session,
+      plans,
+      (await gather(results.map(({ rows, lines }) => ({ rows, lines })))).flat(),
+    );
   const rowCounts = sumRowCounts([
     totals.rowCounts,
     ...plans.map(({ probe }) => countProbedRows(probe)),

@@ -69,7 +69,11 @@ export type LoadObserver = {
     session: Session,
     files: readonly {
       readonly probe: Probe;
-      readonly tasks: readonly { readonly task: ParseTask; readonly rows: number }[];
+      readonly tasks: readonly {
+        readonly task: ParseTask;
+        readonly rows: number;
+        readonly lines: number;
+      }[];
     }[],
   ): void;
   /** Takes over the removal of the load's temporary files. */
@@ -107,7 +111,7 @@ export type LoadOptions = OpenOptions & {
   /** Directory for temporary files, such as unpacked text and spilled documents (see `Session.spillTo`). */
   readonly spill?: { readonly directory: string } | undefined;
   readonly observer?: LoadObserver | undefined;
-  /** See convert/saved-values.ts. Default: true with an `observer`. */
+  /** See convert/saved-values.ts. */
   readonly savesValues?: boolean;
   /** Set if the files are only some parts of a table. */
   readonly tableStart?: TableStart | undefined;
@@ -369,7 +373,7 @@ export async function withSession<R>(
       profiles: options.profiles,
       observer: options.observer,
       tableStart: options.tableStart,
-      savesValues: options.savesValues ?? options.observer !== undefined,
+      savesValues: options.savesValues === true,
       partitionRule: options.partitionRule,
       keepsPositions: options.keepsPositions === true,
       legacyTypes: options.legacyTypes === true,

@@ -1,5 +1,5 @@
 // Results of a probe: the format of a file, and the structure of its lines.
-import type { SavedValues, TypedTable } from '../columns/source.ts';
+import type { SavedText, SavedValues, TypedTable } from '../columns/source.ts';
 import type { SkippedRows } from '../../base/row-counts.ts';
 import type { Message } from '../../base/message.ts';
 import type { Tidying } from '../tidy/findings.ts';
@@ -171,6 +171,8 @@ export type Probe = {
   readonly typed?: TypedTable;
   /** The values of a typed file that was converted to text, if the load saves them. */
   readonly values?: SavedValues | undefined;
+  /** What the input said before its conversion, if the load keeps columns. */
+  readonly savedText?: SavedText | undefined;
   /** Columns of a typed file that have no values, and that other files may have as nested columns. */
   readonly emptyColumns?: readonly string[] | undefined;
   /** Set if the text was converted from JSON, and still has a line for each record. */

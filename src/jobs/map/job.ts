@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { makeFolder, openAtomicFile } from '../../base/files/atomic-file.ts';
 import { toWriteError } from '../../base/files/failure.ts';
-import { parseOutputName } from '../../base/files/output-formats.ts';
+import { isBinaryFormat, parseOutputName } from '../../base/files/output-formats.ts';
 import { formatTruncatedList, sumBy } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import { createColumnCopier, type ReadKept } from '../../data/copy/copier.ts';
@@ -76,6 +76,10 @@ function renderPage({ page, roles }: MapJob, map: ClusteredMap, vectors: LoadedV
   return renderMapPage({ ...page, contents: describeContents(vectors), data });
 }
 
+/** The columns of a table that are kept by default. */
+const listLeadingColumns = ({ vectorName, id, text }: LoadedVectors): readonly string[] =>
+  vectorName === undefined ? [] : [...new Set([id, text].flatMap((column) => column?.name ?? []))];
+
 type RowsOutput = {
   readonly format: NonNullable<MapJob['rows']>;
   readonly sink: ByteSink;
@@ -85,7 +89,7 @@ type RowsOutput = {
 
 async function writeRows(
   { labels, strengths, positions }: ClusteredMap,
-  { id, text }: LoadedVectors,
+  { id }: LoadedVectors,
   { format, sink, readKept, hooks }: RowsOutput,
 ): Promise<void> {
   const columns = [
@@ -93,10 +97,10 @@ async function writeRows(
     ...listMatrixColumns(strengths, ['strength'], { digits: precision.probability }),
     ...listMatrixColumns(positions, ['x', 'y'], { digits: precision.f32 }),
   ];
-  const leading = [...new Set([id, text])].filter((column) => column !== undefined);
-  const names = {
-    columns: leading.map(({ name }) => name),
-    readCells: (row: number) => leading.map(({ values }) => formatValue(values[row]!)),
+  // The names of image files are no column that could be kept.
+  const names = id && {
+    columns: [id.name],
+    readCells: (row: number) => [formatValue(id.values[row]!)],
   };
   const layout = layOutColumns({ ...format, watch: createEscapeWatcher(format, hooks) });
   const { gzip } = parseOutputName(format.file);
@@ -161,11 +165,15 @@ export function mapJob(job: MapJob, hooks: JobHooks): Promise<JobDone> {
   const { threads, rows: format } = job;
   const run = (writePage: (text: string) => Promise<void>, sink?: ByteSink) =>
     withHost({ threads, makeHost: hooks.makeHost, reproducible: true }, async (host) => {
-      const copier = format?.keep && createColumnCopier(format.keep, host.module);
+      const copier =
+        format &&
+        createColumnCopier({ names: [], isTyped: isBinaryFormat(format.as) }, host.module);
       try {
         const vectors = await readVectors(job, host, hooks, copier);
         const { samples } = vectors;
-        const readKept = await copier?.open(job.data[0]!, samples.rows);
+        const kept = format?.keep?.names ?? listLeadingColumns(vectors);
+        const readKept =
+          kept.length > 0 ? await copier?.open(job.data[0]!, samples.rows, kept) : undefined;
         const map = await clusterVectors(createSession(host, hooks, host.world), samples, job);
         await writePage(renderPage(job, map, vectors));
         if (format && sink) await writeRows(map, vectors, { format, sink, readKept, hooks });

@@ -1,15 +1,18 @@
 // Predicts into a part folder, on one host or several. Each batch of input files (batches.ts) gives one part.
 import { broadcast, collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
+import { isBinaryFormat } from '../../base/files/output-formats.ts';
 import { formatMessage, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import { listTableFiles, type LoadOptions } from '../../data/load-samples.ts';
+import type { LoaderPool } from '../../data/loader-pool.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import { localSamples } from '../../models/core/parallel/rows.ts';
 import { applyAlone, type AppliedModel } from '../apply/applied-model.ts';
 import { filterHooks } from '../host/job-host.ts';
 import type { JobEvent, JobHooks, PredictJob } from '../job.ts';
+import { createReadOptions, withLoaders } from '../read/input.ts';
 import type { ByteSink } from '../writers/table-writer.ts';
 import { planBatches, type Batch, type SizedFile } from './batches.ts';
 import { withPartFolder, type PartFolder } from './part-folder.ts';
@@ -162,12 +165,26 @@ async function surveyInput(
   paths: readonly string[],
 ): Promise<PredictJob> {
   if (job.keep === undefined) return job;
-  const [{ names }, { world }] = [job.keep, applied.session];
-  const { surveyKeptFields } = await import('../../data/copy/copier.ts');
-  return {
-    ...job,
-    keep: { names, fields: await surveyKeptFields(paths, names, { world, remote: hooks.remote }) },
-  };
+  const keep = { names: job.keep.names, isTyped: isBinaryFormat(job.as) };
+  const { describeTextFile, surveyKeptFields } = await import('../../data/copy/copier.ts');
+  const { host, session } = applied;
+  const options = createReadOptions({
+    hooks: { ...hooks, onEvent: () => undefined },
+    input: job.input,
+  });
+  const survey = (pool?: LoaderPool) =>
+    surveyKeptFields(paths, keep.names, {
+      world: session.world,
+      remote: hooks.remote,
+      describeText:
+        pool &&
+        ((path) =>
+          describeTextFile(path, keep, { host: { arena: host.arena, pool }, options }).finally(() =>
+            hooks.remote?.get(path)?.evict?.(),
+          )),
+    });
+  const fields = await (keep.isTyped ? withLoaders(host, survey, paths) : survey());
+  return { ...job, keep: { ...keep, fields } };
 }
 
 /** Returns the counts of all hosts. All hosts must call this. */

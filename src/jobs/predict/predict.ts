@@ -36,7 +36,7 @@ import { readRatings, readSamples, withLoaders, type ReadContext } from '../read
 import type { EvaluateJob, JobDone, JobHooks, PredictJob } from '../job.ts';
 import { computeRankingBudget, createScoringSpillPolicy } from '../memory/scoring.ts';
 import { preloadTables } from '../memory/preload-tables.ts';
-import { parseOutputName } from '../../base/files/output-formats.ts';
+import { isBinaryFormat, parseOutputName } from '../../base/files/output-formats.ts';
 import { openTableWriter, withTableWriter } from '../writers/table-writer.ts';
 import { createEscapeWatcher } from './escape-warning.ts';
 import { filterHooks } from '../host/job-host.ts';
@@ -397,7 +397,10 @@ const createRowReader =
   async (job, { applied, hooks, tableStart }, use) => {
     const copier =
       job.keep &&
-      (await import('../../data/copy/copier.ts')).createColumnCopier(job.keep, applied.host.module);
+      (await import('../../data/copy/copier.ts')).createColumnCopier(
+        { ...job.keep, isTyped: isBinaryFormat(job.as) },
+        applied.host.module,
+      );
     const { session, trained, host } = applied;
     const { as = 'lines', raw = false, probabilities } = job;
     const readOptions = {

@@ -66,6 +66,7 @@ function packValues(values: Values, type: ExactType): Buffers {
     case 'null':
     case 'string':
     case 'json':
+    case 'literal':
       return packStrings(values as string[]);
     case 'binary':
       return packBytes(values as Uint8Array[]);

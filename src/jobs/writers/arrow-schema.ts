@@ -35,6 +35,7 @@ export function toArrowType(type: ExactType): DataType {
       return arrow.struct(type.fields.map(toArrowField));
     case 'interval':
     case 'json':
+    case 'literal':
     case 'null':
     case 'other':
     case 'string':

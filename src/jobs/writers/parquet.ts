@@ -67,6 +67,7 @@ function describeLeaf(type: Exclude<ExactType, { kind: 'list' | 'struct' }>): El
     case 'uuid':
       return { type: 'FIXED_LEN_BYTE_ARRAY', type_length: 16, logical_type: { type: 'UUID' } };
     case 'json':
+    case 'literal':
       return { type: 'BYTE_ARRAY', logical_type: { type: 'JSON' } };
     case 'interval':
     case 'null':

@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { openAsText, openFailure } from '../../helpers/opened.ts';
+import { captureRefusal } from '../../helpers/refusal.ts';
 
 const decode = (text: string) => Buffer.from(text, 'base64');
 const lines = ['x,y', '0.125,left', '7.5,right', '-31,up', '4096,down', '5,no'];
@@ -37,6 +38,26 @@ for (const wrapping of ['zstd', 'bzip2', 'xz', 'gzip'] as const) {
     assert.match(await openFailure(file.subarray(0, -2), { wrapping }), /truncated/);
   });
 }
+
+for (const wrapping of ['zstd', 'bzip2', 'xz', 'gzip'] as const) {
+  test(`${wrapping}: concatenated files are all read, and none may be truncated`, async () => {
+    const { length } = files[wrapping];
+    const both = Buffer.concat([files[wrapping], files[wrapping]]);
+    assert.equal((await openAsText(both, { wrapping })).lines, [...lines, ...lines]);
+    for (const end of [20, length - 1, length + 8, length + 30, 2 * length - 1])
+      assert.match(
+        await captureRefusal(() => openAsText(both.subarray(0, end), { wrapping })),
+        /^ERR_DATA/,
+      );
+  });
+}
+
+test('a JSON list that ends between two records is truncated', async () => {
+  for (const end of ['', ',', ',\n']) {
+    const opening = () => openAsText(Buffer.from(`[{"a":1},\n{"a":2}${end}`), { wrapping: 'json' });
+    assert.match(await captureRefusal(opening), /^ERR_DATA.*must end with \]/);
+  }
+});
 
 test('zstd: decodes frames much longer than their window', async () => {
   const long = readFileSync('test/testdata/parquet/window.zst');

@@ -132,6 +132,93 @@ test('keep: all parts get the same types, although the input widened a column an
   ]);
 });
 
+/** The kept columns of each row of JSON Lines. */
+const listKept = (jsonl: string) =>
+  jsonl
+    .trimEnd()
+    .split('\n')
+    .map((line) => line.slice(1, line.search(/,"(prediction|cluster)"/)));
+
+test('keep: line breaks and accents survive in every chunk of a long file, also on another host', async () => {
+  const notes = upTo(30_000).map(
+    (i) => `${['a\r\nb', 'e\u0301', '\u00e9', 'c\n\n'][i % 4]}${'.'.repeat(i % 97)}${i}`,
+  );
+  const lines = notes.map((note, i) => `${i % 7},"${note}"\r\n`);
+  write('long.csv', Buffer.from(`\ufeffx,note\r\n${lines.join('')}`, 'utf16le'));
+  await run('predict m long.csv --keep note --as jsonl --out long/', 2);
+  const kept = listKept(
+    readdirSync(join(folder, 'long'))
+      .sort()
+      .slice(1)
+      .map((name) => readFileSync(join(folder, 'long', name), 'utf8'))
+      .join(''),
+  );
+  assert.is(kept.length, notes.length);
+  assert.is(
+    kept.findIndex((text, i) => text !== `"note":${JSON.stringify(notes[i])}`),
+    -1,
+  );
+});
+
+test('keep: values survive a layout, backslash escapes, an envelope, and JSON in another encoding', async () => {
+  const record = '{"x": 1, "v": {"id": 9007199254740993, "7": "e\u0301"}}';
+  const nested = '"v":{"id":9007199254740993,"7":"e\u0301"}';
+  for (const [name, content, column, expected] of [
+    [
+      'vectors.csv',
+      'v,x,w\n" a\ne\u0301",1,"[1.5,2,3,4]"\nb,2,"[2,3,4.5,5]"\n',
+      'v',
+      '"v":" a\\ne\u0301"',
+    ],
+    ['escapes.csv', 'v,x\n"5\\" pipe\nlong",1\nb,2\n', 'v', '"v":"5\\" pipe\\nlong"'],
+    ['envelope.json', `{"count": 2, "rows": [${record}, ${record}]}`, 'v', nested],
+    ['wide.jsonl', Buffer.from(`\ufeff${record}\n${record}\n`, 'utf16le'), 'v', nested],
+    ['member.jsonl', `${record}\n${record}\n`, 'v.id', '"v.id":9007199254740993'],
+    ['mongo.jsonl', '{"x":1,"v":{"$numberLong":"12"}}\n', 'v', '"v":12'],
+    ['lists.jsonl', '["v","x"]\n[true,1]\n[false,2]\n', 'v', '"v":true'],
+  ] as const) {
+    write(name, content);
+    assert.is(
+      listKept(await run(`predict m ${name} --keep ${column} --as jsonl`))[0],
+      expected,
+      name,
+    );
+  }
+});
+
+test('keep: all parts of JSON get one type, which holds every value', async () => {
+  write('json/part-0.jsonl', '{"x":1,"n":1,"id":7,"any":1,"note":"padding"}\n');
+  write('json/part-1.jsonl', '{"x":2,"n":0.5,"id":9007199254740993,"any":"a"}\n');
+  await run('predict m json --keep n,id,any,x --as parquet --out typed/', 2);
+  const types = [];
+  for (const name of readdirSync(join(folder, 'typed')).filter((entry) =>
+    entry.startsWith('part'),
+  )) {
+    const schema = await readSchema({ path: name, place: join(folder, 'typed', name) });
+    types.push(
+      schema!.fields
+        .slice(0, 3)
+        .map(({ type }) => formatType(type))
+        .join(),
+    );
+  }
+  assert.equal(types, ['float64,int64,json', 'float64,int64,json']);
+});
+
+test('keep: map copies its id and text like kept columns', async () => {
+  const rows = upTo(40).map((i) => ({
+    id: 1000 + i,
+    text: `a sentence of\ntwo lines about e\u0301 number ${i}`,
+    embedding: [i % 2, i / 40, (i % 5) / 9, 1],
+  }));
+  write('vectors.jsonl', rows.map((row) => JSON.stringify(row)).join('\n'));
+  await run('map vectors.jsonl --page map.html --out map.jsonl');
+  assert.equal(
+    listKept(readFileSync(join(folder, 'map.jsonl'), 'utf8')),
+    rows.map(({ id, text }) => JSON.stringify({ id, text }).slice(1, -1)),
+  );
+});
+
 test('keep: a struct member can be named; an unknown column and a map are errors', async () => {
   assert.match(
     await run('predict m exact.parquet --keep user.id'),

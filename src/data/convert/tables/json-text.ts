@@ -24,6 +24,10 @@ export const stripKeyMarks = (text: string): string => text.replaceAll(MARK, '')
 /** Adds the marker to an integer key, so that it keeps its position. */
 export const markIntegerKey = (name: string): string => (/^\d+$/.test(name) ? MARK + name : name);
 
+/** The JSON text of a parsed value, without its markers. */
+export const formatMarkedJson = (value: object): string =>
+  stripKeyMarks(stripLiteralMarks(JSON.stringify(value).replace(/(?<!\\)"\ufdd1(-?\d+)"/g, '$1')));
+
 /** Quotes integers that JavaScript would round, and replaces Python's NaN and Infinity by null. */
 export function sanitizeJsonNumbers(text: string, mark: (digits: string) => string): string {
   if (!/(?<![.\d])\d{16}|NaN|Infinity/.test(text)) return text;

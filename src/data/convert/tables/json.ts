@@ -3,6 +3,7 @@ import { limits } from '../../../base/limits.ts';
 import { cellTypes } from '../../columns/batch.ts';
 import { buildColumn, type SimpleColumn } from '../../columns/transform.ts';
 import type { OutputWriter } from '../output.ts';
+import { withSavedText } from '../saved-text.ts';
 import { withTableOutput, type SaveBatch } from '../saved-values.ts';
 import { formatCsvRow, type Cell } from './cells.ts';
 import { isLiteral, markLiteral, stripLiteralMarks } from './json-text.ts';
@@ -65,17 +66,25 @@ export async function convertJson(task: OpenTask): Promise<ConversionResult> {
       path: task.path,
       readChunks: () => readTextChunks(task),
       ...chooseFlatteningRules(task),
-      ...(task.valuesFile && { mark: markLiteral }),
+      ...((task.valuesFile ?? task.textFile) && { mark: markLiteral }),
     };
     const { names, emptyColumns, recordLines, notes, rows } = await readRecords(json);
-    const values = await withTableOutput(task, names, async (output, save) => {
-      if (save) await writeAndSave(rows(), output, save);
-      else for await (const row of rows()) output.row(row);
-    });
+    const hollowNames = new Set<string>();
+    const [values, text] = await withSavedText(task, { kind: 'records', names }, (saveText) =>
+      withTableOutput(task, names, async (output, save) => {
+        const all = rows(saveText && { save: saveText, hollowNames });
+        if (save) return writeAndSave(all, output, save);
+        for await (const row of all) {
+          if (saveText) output.text(`${stripLiteralMarks(formatCsvRow(row))}\n`);
+          else output.row(row);
+        }
+      }),
+    );
+    const savedText = text && { ...text, hollowNames: [...hollowNames] };
     return {
       content: 'table',
       was: 'JSON',
-      original: { values, emptyColumns, recordLines },
+      original: { values, savedText, emptyColumns, recordLines },
       notes,
       ...(names !== undefined && { names: true }),
     };

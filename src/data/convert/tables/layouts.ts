@@ -9,6 +9,15 @@ import type { LoadNote, OpenTask, ConversionResult } from '../../tasks.ts';
 import { probeWithLayout } from '../../probe/probe.ts';
 import { forEachLine } from '../rewrite.ts';
 import { withOutput } from '../output.ts';
+import {
+  createRecordFinder,
+  formatSavedCells,
+  normalizeCell,
+  openRecordFinder,
+  withSavedText,
+  type SaveLines,
+} from '../saved-text.ts';
+import type { Cell } from './cells.ts';
 import { isCommentLine } from '../../tidy/comments.ts';
 
 /** X.csv and y.csv: the labels become the last column. */
@@ -54,6 +63,30 @@ function rebuildLayout({ probed }: OpenTask): TableLayout {
   return result.layout;
 }
 
+/** Saves the rows of a layout with the cells of the input. A layout moves cells, so they are recognized by their text. */
+function createRowSaver({ savedText }: OpenTask, delimiter: string, save: SaveLines) {
+  const queue: string[] = [];
+  const findRecord = savedText
+    ? openRecordFinder(savedText, savedText.file.path, { delimiter, from: 1 })
+    : createRecordFinder(() => queue.shift(), { kind: 'text', delimiter, firstLine: 1 });
+  let spellings = new Map<Cell, string[]>();
+  const restore = (cell: Cell) => {
+    const found = spellings.get(cell) ?? [];
+    return (found.length > 1 ? found.shift() : found[0]) ?? cell;
+  };
+  return {
+    addLines: savedText ? undefined : (text: string) => void (text && queue.push(text)),
+    startLine(number: number): void {
+      spellings = new Map();
+      for (const cell of findRecord(number).flat()) {
+        const key = normalizeCell(cell).trim();
+        if (key !== '') spellings.set(key, [...(spellings.get(key) ?? []), cell]);
+      }
+    },
+    saveRow: (cells: readonly Cell[]) => save(formatSavedCells(cells.map(restore), cells)),
+  };
+}
+
 export async function convertLayout(task: OpenTask): Promise<ConversionResult> {
   const { layer, delimiter, tidying } = task.beside
     ? await createLabelJoin(task, task.beside)
@@ -62,18 +95,28 @@ export async function convertLayout(task: OpenTask): Promise<ConversionResult> {
   const notes = layer.notes.map((text): LoadNote => ({ text: msg`${task.path}: ${text}`, doubt }));
   for (const text of tidying?.notes ?? [])
     notes.push({ text: msg`${task.path}: ${text}`, doubt: true });
-  await withOutput(task, async ({ row }) => {
-    if (names !== 'first' && names.length > 0) row(names);
-    const encoding = await forEachLine(task, delimiter, (line, number) => {
-      if (number < firstLine || line.trim() === '' || isCommentLine(line, tidying)) return;
-      take(splitCells(line, delimiter), row, number);
-    });
-    notes.push(...encoding, ...(end?.(row) ?? []).map((text) => ({ text, doubt: true })));
-  });
+  const [, savedText] = await withSavedText(task, { kind: 'cells' }, (save) =>
+    withOutput(task, async (output) => {
+      const saver = save && createRowSaver(task, delimiter, save);
+      const row = (cells: readonly Cell[]) => {
+        output.row(cells);
+        saver?.saveRow(cells);
+      };
+      if (names !== 'first' && names.length > 0) row(names);
+      const takeLine = (line: string, number: number) => {
+        if (number < firstLine || line.trim() === '' || isCommentLine(line, tidying)) return;
+        saver?.startLine(number);
+        take(splitCells(line, delimiter), row, number);
+      };
+      const encoding = await forEachLine(task, delimiter, takeLine, saver?.addLines);
+      notes.push(...encoding, ...(end?.(row) ?? []).map((text) => ({ text, doubt: true })));
+    }),
+  );
   return {
     content: 'table',
     names: names === 'first' || names.length > 0,
     isReport: true,
+    original: { savedText },
     was,
     notes,
   };

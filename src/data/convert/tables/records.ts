@@ -5,10 +5,11 @@ import { limits } from '../../../base/limits.ts';
 import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
 import { unsupportedFormatError } from '../errors.ts';
 import type { Cell } from './cells.ts';
-import type { RecordVisitor } from './columns.ts';
+import { COLUMNS_MAX, type RecordVisitor } from './columns.ts';
 import { decodeExtendedJson } from '../../cells/extended-json.ts';
 import { findNestedRows, isKnownRecord, type NestedRecords } from './json-object.ts';
 import {
+  formatMarkedJson,
   JSON_COMMENTS,
   reordersKeys,
   sanitizeJsonNumbers,
@@ -114,6 +115,14 @@ function createRecordSplitter(path: string) {
     },
     end(): void {
       skipGap(rest);
+      if (open)
+        throw positionedError(
+          path,
+          line,
+          1,
+          'a list of records must end with ]; the file may be truncated',
+          'the end of the file',
+        );
     },
   };
 }
@@ -181,6 +190,15 @@ async function findNestedRecords(json: JsonSource): Promise<NestedRecords | unde
   return nested;
 }
 
+/** Adds the names of the empty lists and objects in a value. */
+function addHollowNames(names: Set<string>, value: unknown, name = ''): void {
+  if (typeof value !== 'object' || value === null || names.size >= COLUMNS_MAX) return;
+  const members = Object.entries(value);
+  if (members.length === 0 && name !== '') names.add(stripKeyMarks(name));
+  for (const [key, member] of Array.isArray(value) ? [] : members)
+    addHollowNames(names, member, name === '' ? key : `${name}.${key}`);
+}
+
 /** Reads the records. `names` is undefined if they are arrays. @throws ERR_DATA if there are no records */
 export async function readRecords(json: JsonSource) {
   const { path } = json;
@@ -189,13 +207,18 @@ export async function readRecords(json: JsonSource) {
   async function* records(
     rules: FlatteningRules,
     keepsKeyOrder: boolean,
-  ): AsyncGenerator<readonly [object, RecordVisitor, line: number]> {
+  ): AsyncGenerator<readonly [object, RecordVisitor, line: number, text?: string]> {
     for (const record of nested?.records ?? [])
       yield [record, visitUnmarkedCells(record, rules), 1];
     for await (const source of nested ? [] : readRecordTexts(json)) {
       const isMarked = keepsKeyOrder && reordersKeys(source.text);
       const record = parse(json, source, isMarked ? markIntegerKeys(source.text) : source.text);
-      yield [record, (isMarked ? visitUnmarkedCells : visitCells)(record, rules), source.line];
+      yield [
+        record,
+        (isMarked ? visitUnmarkedCells : visitCells)(record, rules),
+        source.line,
+        source.text,
+      ];
     }
   }
   // The file is read twice: a key may first appear in the last record.
@@ -221,8 +244,19 @@ export async function readRecords(json: JsonSource) {
     emptyColumns: columns.names.length === 0 ? [''] : columns.emptyColumns,
     recordLines: { first: named ? 2 : 1, runs: starts.listRuns() },
     notes: [...sourceNotes, ...(named ? warnOfAmbiguousLabel(path, columns) : [])],
-    async *rows() {
-      for await (const [, fill] of records(rules, false)) yield columns.row(fill);
+    /** `save` gets each record as a line of JSON, and `hollowNames` its keys that have no column. */
+    async *rows(saving?: {
+      readonly save: (text: string) => void;
+      readonly hollowNames: Set<string>;
+    }) {
+      for await (const [record, fill, , text] of records(rules, false)) {
+        if (saving) {
+          const line = text?.replace(/[\r\n]\s*/g, '') ?? formatMarkedJson(record);
+          if (/\[\s*\]|\{\s*\}/.test(line)) addHollowNames(saving.hollowNames, record);
+          saving.save(`${line}\n`);
+        }
+        yield columns.row(fill);
+      }
     },
   };
 }

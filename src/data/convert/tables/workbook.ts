@@ -2,6 +2,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { withOutput } from '../output.ts';
+import { formatSavedCells, withSavedText } from '../saved-text.ts';
 import { readEntry, type Zip } from '../compression/zip.ts';
 import { openBook, openSheet, type Archive, type Sheet } from './book.ts';
 import type { ConversionResult, OpenTask } from '../../tasks.ts';
@@ -37,15 +38,19 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
       msg`${path}: the sheet "${sheet.name}" has no cells; ${next}`,
     );
   }
-  await withOutput(task, async (output) => {
-    let line = 1;
-    for await (const { number, texts } of rows) {
-      // Pad with empty lines, so that line numbers equal the sheet's row numbers.
-      output.text('\n'.repeat(Math.max(number - line, 0)));
-      line = Math.max(number, line) + 1;
-      output.row(texts);
-    }
-  });
+  const [, savedText] = await withSavedText(task, { kind: 'cells' }, (save) =>
+    withOutput(task, async (output) => {
+      let line = 1;
+      for await (const { number, texts } of rows) {
+        // Pad with empty lines, so that line numbers equal the sheet's row numbers.
+        const padding = '\n'.repeat(Math.max(number - line, 0));
+        line = Math.max(number, line) + 1;
+        output.text(padding);
+        output.row(texts);
+        save?.(padding + formatSavedCells(texts));
+      }
+    }),
+  );
   const others = sheets.filter(({ name, hidden }) => !hidden && name !== sheet.name);
   const isAmbiguous = others.length > 0 && task.sheet === undefined;
   const names = others.map(({ name }) => `"${name}"`).join(', ');
@@ -55,6 +60,7 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
   return {
     content: 'table',
     isReport: true,
+    original: { savedText },
     was: `xlsx, sheet "${sheet.name}"`,
     notes: [{ text, doubt: isAmbiguous }, ...(rows.hasMerges ? [merged] : [])],
   };
