@@ -27,13 +27,13 @@ const columnSets = 64;
 const groupsMax = 2 ** 17;
 
 /** Those of the rows in `own`, counted from its first, that show whether a table of `rows` rows has repeats. */
-function drawProbeRows(rows: number, { first, last }: Range): Steps<Int32Array> {
+export function drawProbeRows(rows: number, { first, last }: Range): Steps<Int32Array> {
   const limit = (2 ** 32 * probeFactor) / Math.sqrt(rows);
   return filterRowsInSteps(last - first, (row) => mix(0xc091e5, first + row) < limit);
 }
 
 /** False if the keys of the probe rows have less than half the repeats that the fewest copies would give them. */
-function mayHaveCopies(keys: readonly number[], rows: number): boolean {
+export function mayHaveCopies(keys: readonly number[], rows: number): boolean {
   const repeats = keys.length - new Set(keys).size;
   return 2 * repeats * rows > negligibleShare * keys.length ** 2;
 }

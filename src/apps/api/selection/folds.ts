@@ -34,7 +34,8 @@ import {
   type RowSubset,
 } from '../inputs/selection.ts';
 import { isFoldSource, readSplits, requireGroupSplitter, type FoldSource } from './split-lists.ts';
-import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+import { openCallerCells } from './caller-cells.ts';
+import { findsCopies, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
 import { isNumberArray } from '../inputs/caller-arrays.ts';
 import { markCaptured } from '../inputs/capture-input.ts';
 import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
@@ -161,7 +162,7 @@ function* countDefaultFolds(attributes: RowAttributes): Steps<number> {
 }
 
 function* createSplits(
-  X: Data,
+  { X, y, estimator }: RowSubset & { readonly estimator: object },
   attributes: RowAttributes & RowValues,
   options: FoldOptions,
 ): Steps<readonly Split[]> {
@@ -174,10 +175,20 @@ function* createSplits(
   }
   if (typeof cv !== 'number')
     throw configError('cv must be a number of folds, a splitter, or [train, test] pairs', cv);
-  return yield* createCrossValidationSplits(attributes, {
-    ...toSplitterOptions(options, attributes),
-    folds: cv,
-  });
+  const roles = Object.values(estimatorInfos.get(estimator)?.columns ?? {});
+  const known = {
+    labels: attributes.labels,
+    omitted: [y, options.sampleWeight, ...roles],
+    estimator,
+  };
+  const cells = findsCopies(options, attributes) ? yield* openCallerCells(X, known) : undefined;
+  return yield* createCrossValidationSplits(
+    { ...attributes, cells },
+    {
+      ...toSplitterOptions(options, attributes),
+      folds: cv,
+    },
+  );
 }
 
 /** Copies some rows, which carry their part of `carried`. `isPrivate`: no user's code gets them. */
@@ -234,7 +245,8 @@ export function* createFolds(
   const { columns = { group: params.group }, positiveOption } = info ?? {};
   const { given, fitOptions } = yield* readGivenValues(X, options, { ...params, columns });
   const values = { ...(yield* readRoleColumns(X, info?.columns)), ...given };
-  const splits = yield* createSplits(X, { rows: countRows(X), labels, ...values }, options);
+  const attributes = { rows: countRows(X), labels, ...values };
+  const splits = yield* createSplits({ X, y, estimator }, attributes, options);
   const features = yield* omitColumns(
     X,
     [groups, sampleWeight].filter((name) => !Object.values(columns).includes(name)),

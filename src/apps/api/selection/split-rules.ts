@@ -23,6 +23,10 @@ export const splitKeys: CallKeys<SplitRules> = {
   randomState: 'number',
 };
 
+/** True if the rows are split at random, so that the splitter looks for their copies. */
+export const findsCopies = ({ shuffle }: SplitRules, { groups, times }: RowValues): boolean =>
+  shuffle !== false && (groups ?? times) === undefined;
+
 /** The options of the splitter. */
 export function toSplitterOptions({ gap, shuffle, randomState }: SplitRules, { times }: RowValues) {
   if (gap && times === undefined) throwConfigError('gap needs the option time');

@@ -12,14 +12,21 @@ import {
   readRowValues,
 } from '../inputs/selection.ts';
 import { createHoldoutSplit } from '../../../models/splits/splitter.ts';
-import { resolveTestShare, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+import { openCallerCells } from './caller-cells.ts';
+import {
+  findsCopies,
+  resolveTestShare,
+  splitKeys,
+  toSplitterOptions,
+  type SplitRules,
+} from './split-rules.ts';
 import { resolveCallOptions, type CallKeys } from '../options/resolve-options.ts';
 import { isDataTable, type DataTable } from '../tables/data-table.ts';
 import { isList } from '../../../data/cells/values.ts';
 
 /** Options of `trainTestSplit`. */
 export type SplitOptions = SplitRules & {
-  /** Size of the test set: a fraction between 0 and 1, or a number of rows from 2. With `groups` or `time` it is approximate. Default: 0.2. */
+  /** Size of the test set: a fraction between 0 and 1, or a number of rows from 2. With `groups`, `time` or copied rows it is approximate. Default: 0.2. */
   readonly testSize?: number;
   /** The same for the training set, in place of `testSize`. */
   readonly trainSize?: number;
@@ -48,7 +55,7 @@ const keys: CallKeys<SplitOptions> = {
 };
 
 /**
- * Splits rows at random into a training set and a test set. Both keep the order of the rows.
+ * Splits rows at random into a training set and a test set. Both keep the order of the rows. The copies of a row stay together.
  * @example const { train, test } = trainTestSplit(customers, { stratify: 'churned', testSize: 0.25 });
  */
 export function trainTestSplit<X extends Splittable>(
@@ -110,9 +117,16 @@ export function trainTestSplit(
       ? undefined
       : runToCompletion(readValues(X, stratify, 'stratify'));
   const values = runToCompletion(readRowValues(X, { ...options, sampleWeight: undefined }));
+  const known = {
+    labels: y ? runToCompletion(readValues(X, y, 'y')) : labels,
+    omitted: [stratify],
+  };
+  const cells = findsCopies(options, values)
+    ? runToCompletion(openCallerCells(X, known))
+    : undefined;
   const split = runToCompletion(
     createHoldoutSplit(
-      { rows, labels, ...values },
+      { rows, labels, cells, ...values },
       { ...toSplitterOptions(options, values), share },
     ),
   );
