@@ -1,4 +1,4 @@
-// Warm starts of linear models: categories that the user has one-hot encoded, and the penalty that was tuned.
+// Warm starts of linear models: categories that the user has one-hot encoded.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -94,38 +94,15 @@ for (const [place, train] of Object.entries(places)) {
   });
 }
 
-test('a small batch that lacks a category keeps a tuned penalty, unless an option decides', async () => {
-  function writeTable(name: string, count: number, regions: readonly string[]) {
-    const rows = upTo(count).map((i) => {
-      const x = upTo(20).map(() => prng.below(100));
-      const label = name === 'noise' ? prng.below(2) : Number(x[0] + x[1] > 99);
-      return [regions[i % regions.length], ...x, label];
-    });
-    write(`${name}.csv`, rows);
-  }
-  writeTable('noise', 80, ['north', 'south', 'west']);
-  writeTable('complete', 200, ['north', 'south', 'west']);
-  writeTable('small', 200, ['south', 'west']);
-  writeTable('large', 900, ['south', 'west']);
-  const train = async (line: string) =>
-    (await run(`train logistic ${line}`)).done.result.settings.options.C;
-  const { value, by } = await train('@noise.csv --out @tuned');
-  assert.is(by, 'penalty');
-  const kept = { value, source: 'rule', by: 'penalty-warm-start' };
-  assert.equal(await train('@small.csv --warm-start @tuned --out @next'), kept);
-  assert.equal(await train('@small.csv --warm-start @next'), kept);
-  assert.equal(await train('@small.csv --warm-start @tuned --C 3'), { value: 3, source: 'user' });
-  for (const line of ['@complete.csv', '@large.csv', '@small.csv --no-standardize'])
-    assert.is.not((await train(`${line} --warm-start @tuned`)).by, kept.by, line);
-});
-
 test('in a file without a header, an absent category is named alone', async () => {
-  const writeRegions = (name: string, regions: readonly string[]) => {
-    const lines = upTo(90).map((i) => `${regions[i % regions.length]},${i % 7},${prng.below(2)}\n`);
+  const writeRegions = (name: string, regions: readonly string[], count: number) => {
+    const lines = upTo(count).map(
+      (i) => `${regions[i % regions.length]},${i % 7},${prng.below(2)}\n`,
+    );
     writeFileSync(join(folder, name), lines.join(''));
   };
-  writeRegions('all.csv', ['north', 'south', 'west']);
-  writeRegions('some.csv', ['south', 'west']);
+  writeRegions('all.csv', ['north', 'south', 'west'], 90);
+  writeRegions('some.csv', ['south', 'west'], 100);
   await run('train logistic @all.csv --out @unnamed');
   const { said } = await run('train logistic @some.csv --warm-start @unnamed');
   assert.match(said, 'no row with north,');

@@ -137,12 +137,16 @@ test('recommend finds similar items and folds in a new user', async () => {
   });
 });
 
-test('constant ratings suggest --implicit, and unknown users are reported', async () => {
+test('constant ratings are implicit feedback, and unknown users are reported', async () => {
   await withFolder(async (folder) => {
     const lines = Array.from({ length: 60 }, (_, k) => `${3 + (k % 7) * 2},i${k % 11},1`);
     writeFileSync(join(folder, 'likes.csv'), `user,item,rating\n${lines.join('\n')}\n`);
     const trained = await perpetuum(['train', 'mf', 'likes.csv', '--out', 'm'], folder);
-    assert.match(trained.err, /all ratings are 1: .*--implicit/);
+    assert.not.match(trained.err, 'all ratings are');
+    const { training } = JSON.parse(readFileSync(join(folder, 'm', 'model.json'), 'utf8'));
+    assert.is(training.settings.options.implicit.value, true);
+    const explicit = await perpetuum(['train', 'mf', 'likes.csv', '--no-implicit'], folder);
+    assert.match(explicit.err, /all ratings are 1: .*--implicit/);
     const asked = ['recommend', 'm', '--user', '5', '--user', '6', '--top', '2'];
     const { out, err } = await perpetuum(asked, folder);
     assert.match(out, /^5\n/);

@@ -18,6 +18,8 @@ import { findModel, loadModels } from '../../models/registry.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { Checkpoint, ResumeInfo } from '../checkpoint/checkpoint.ts';
 import { resolveTraining } from '../resolve/resolve.ts';
+import { explainInheritedOptions, markInherited } from '../resolve/warm-start.ts';
+import { inheritOptions } from './update-job.ts';
 import { createResolveContext, createTrainingRequest, updateJob } from './resolve-context.ts';
 import { choosePartitionCount } from '../read/partition-count.ts';
 import { createSession, filterHooks, joinWorld } from '../host/job-host.ts';
@@ -204,14 +206,17 @@ async function prepareJob(
       job: await resolveSplitFolder(settled, { model: resolved, world, comm, hooks }),
     };
   });
-  await checkSpill(located, model);
   if (located.cluster !== undefined && world.size > 1)
     await verifyHosts(world, located, { model, hooks });
-  const job = await resolveNeighbourWeights(host, model, { job: located, hooks, world });
+  const named = await resolveNeighbourWeights(host, model, { job: located, hooks, world });
   const { onEvent } = filterHooks(world, hooks);
-  const from = await openWarmStart(job, model, { world, arena: host.arena, onEvent });
-  checkHoldoutAllowed(job.heldBack, from);
-  return { job, resumed, world, model, from, userNames: listUserNames(requestedJob) };
+  const from = await openWarmStart(named, model, { world, arena: host.arena, onEvent });
+  checkHoldoutAllowed(named.heldBack, from);
+  // A resumed training has its options from the checkpoint.
+  const inherits = from && requestedJob.warmStart !== undefined && !resumed?.states.length;
+  const { job, inherited } = inheritOptions(named, model, inherits ? from : undefined);
+  await checkSpill(job, model);
+  return { job, resumed, world, model, from, inherited, userNames: listUserNames(requestedJob) };
 }
 
 type PreparedJob = Awaited<ReturnType<typeof prepareJob>> & {
@@ -229,7 +234,7 @@ function omitDefaultHoldout(job: TrainJob): TrainJob {
 async function finishLoading(
   host: JobHost,
   { hooks: allHooks, startMs }: LoadRequest,
-  { job, resumed, world, model, from, userNames, pooled }: PreparedJob,
+  { job, resumed, world, model, from, inherited, userNames, pooled }: PreparedJob,
   read: TrainingData,
 ): Promise<LoadedTraining> {
   const hooks = filterHooks(world, allHooks);
@@ -261,7 +266,7 @@ async function finishLoading(
               host,
             }),
     },
-    { options: job.options, table: job.input.table, read },
+    markInherited({ options: job.options, table: job.input.table, read }, inherited),
   );
   const { notes = [], chosen } = resolved;
   for (const note of notes) session.say?.(note);
@@ -417,13 +422,12 @@ async function loadAndTrain(
   return runOnRankZero(host, { world, hooks: loadRequest.hooks, help }, trainSingleHost);
 }
 
-/** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
-export async function withLoadedTraining(
+async function trainPrepared(
   host: JobHost,
   loadRequest: LoadRequest,
+  prepared: PreparedJob,
   train: (loaded: LoadedTraining) => Promise<TrainDone>,
 ): Promise<TrainDone> {
-  const prepared = await prepareJob(host, loadRequest);
   const { job, world, model, from } = prepared;
   if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
   const { openBalancer } = world.size > 1 ? await import('#node-lazy/jobs/rebalance/balancer') : {};
@@ -441,5 +445,17 @@ export async function withLoadedTraining(
     return loadAndTrain(host, { ...loadRequest, hooks }, attempt, (loaded) =>
       train(balancer.attach(loaded)),
     );
+  });
+}
+
+/** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
+export async function withLoadedTraining(
+  host: JobHost,
+  loadRequest: LoadRequest,
+  train: (loaded: LoadedTraining) => Promise<TrainDone>,
+): Promise<TrainDone> {
+  const prepared = await prepareJob(host, loadRequest);
+  return trainPrepared(host, loadRequest, prepared, train).catch((thrown: unknown) => {
+    throw explainInheritedOptions(thrown, prepared.inherited);
   });
 }

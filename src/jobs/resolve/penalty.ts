@@ -2,15 +2,9 @@
 import { upTo } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import {
-  camelCase,
-  formatOptionFlags,
-  type ModelOptions,
-} from '../../models/core/options/options.ts';
+import { formatOptionFlags, type ModelOptions } from '../../models/core/options/options.ts';
 import { runTrial } from '../../models/core/settings/trial.ts';
 import { measureGain } from '../../models/core/settings/winner.ts';
-import { findAbsentCategories } from '../../models/core/warm-start/absent-categories.ts';
-import { findSavedOption } from '../../models/core/warm-start/saved-options.ts';
 import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import {
@@ -67,28 +61,6 @@ export const needsPenaltyTrial = (
   options: ModelOptions,
 ): boolean => scalePenalty(context, { data, options }, 1) !== undefined;
 
-/**
- * If the batch of a warm start lacks a category, a penalty that was tuned for the saved model is kept. The category's
- * weight stays as it is, so another penalty would put the refitted weights out of proportion to it.
- */
-async function keepTunedPenalty<Read extends WithData>(
-  context: DefaultsContext<Read>,
-  setup: TrainingSetup<Read>,
-  data: Samples,
-): Promise<TrainingSetup<Read> | undefined> {
-  const rule = { source: 'rule', by: 'penalty-warm-start' } as const;
-  const { from } = context.request;
-  const [name] = Object.keys(scalePenalty(context, { data, options: setup.options }, 1)!);
-  const saved = from?.settings?.options[camelCase(name!)];
-  if (saved?.by !== 'penalty' && saved?.by !== rule.by) return undefined;
-  // A penalty is in the units of the scaled columns.
-  if (findSavedOption(from!, 'standardize') !== setup.options['standardize']) return undefined;
-  if ((await findAbsentCategories(context.session, data)).length === 0) return undefined;
-  const options = { [name!]: Number(saved.value) };
-  const note = msg`using the saved model's ${formatPenalty(options)}, because the batch lacks a category`;
-  return applyChoice(setup, { ...rule, options, note });
-}
-
 function formatPenalty(change: ModelOptions) {
   const rounded = Object.entries(change).map(
     ([name, value]) => [name, Number(Number(value).toPrecision(3))] as const,
@@ -103,8 +75,6 @@ export async function choosePenalty<Read extends WithData>(
   const { options, read } = setup;
   const { data } = read;
   if (!canRunTrial(context, data) || !needsPenaltyTrial(context, data, options)) return setup;
-  const kept = await keepTunedPenalty(context, setup, data);
-  if (kept !== undefined) return kept;
   const score = createScorer(context, Int32Array.from(upTo(data.rows)), folds);
   const standings = await tunePenalty(context, score, { data, options });
   const gain = formatGain(standings);

@@ -4,6 +4,7 @@ import { sumBy } from '../../base/lists.ts';
 import { roundToDigits } from '../../base/decimal.ts';
 import { limits } from '../../base/limits.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import { createRowLoss } from '../../models/core/evaluate/row-losses.ts';
 import { takeSamples } from '../../models/core/holdout/subset.ts';
 import type { Model } from '../../models/core/model.ts';
 import { resolveOptions, type ModelOptions } from '../../models/core/options/options.ts';
@@ -15,7 +16,6 @@ import {
 import { balancedWeights } from '../../models/core/prepare/row-columns.ts';
 import type { Standings } from '../../models/core/settings/trial.ts';
 import type { Score } from '../../models/core/settings/winner.ts';
-import { computeRowLoss } from '../../models/metrics/losses.ts';
 import type { FoldPredictions } from '../evaluate/fold-predictions.ts';
 import { predictFolds } from '../evaluate/holdout.ts';
 import type { DefaultsContext } from './data-defaults-types.ts';
@@ -48,27 +48,6 @@ export const suitsTrial = (
 export const canRunTrial = (context: DefaultsContext<unknown>, data: Dataset): data is Samples =>
   context.session.world.size === 1 && suitsTrial(context, data);
 
-/** The model's own loss for numbers; for classes the log loss, or without probabilities the error rate. */
-function createRowLoss({ predictions: batches, truth }: FoldPredictions, isMedian: boolean) {
-  const predictions = joinPredictions(batches)!;
-  if (predictions.kind === 'numbers') {
-    const { loss, values } = predictions;
-    if (isMedian)
-      return { name: 'absolute error', of: (i: number) => Math.abs(truth[i]! - values[i]!) };
-    return loss
-      ? {
-          name: `${loss.kind} loss`,
-          of: (i: number) => computeRowLoss(loss, truth[i]!, values[i]!),
-        }
-      : { name: 'squared error', of: (i: number) => (truth[i]! - values[i]!) ** 2 };
-  }
-  const { best, probabilities, classes } = predictions;
-  if (probabilities === undefined)
-    return { name: 'error rate', of: (i: number) => Number(best[i] !== truth[i]) };
-  const getProbability = (i: number) => probabilities[i * classes.length + truth[i]!]!;
-  return { name: 'log loss', of: (i: number) => -Math.log(Math.max(1e-7, getProbability(i))) };
-}
-
 /** Held-out rows get the class weights of the training. Otherwise any setting that undoes these would seem to help. */
 function weighHeldOutRows(
   parts: readonly FoldPredictions[],
@@ -92,11 +71,14 @@ function listLosses(parts: readonly FoldPredictions[], isMedian: boolean): Losse
     parts,
     ({ weights, truth }) => weights?.reduce((a, b) => a + b, 0) ?? truth.length,
   );
-  const rowLosses = parts.flatMap((part) => {
-    const { of } = createRowLoss(part, isMedian);
+  const losses = parts.map(({ predictions, truth }) =>
+    createRowLoss(joinPredictions(predictions)!, truth, isMedian),
+  );
+  const rowLosses = parts.flatMap((part, fold) => {
+    const { of } = losses[fold]!;
     return Array.from(part.truth, (_, i) => (of(i) * (part.weights?.[i] ?? 1)) / total);
   });
-  return { name: createRowLoss(parts[0]!, isMedian).name, loss: sumBy(rowLosses), rowLosses };
+  return { name: losses[0]!.name, loss: sumBy(rowLosses), rowLosses };
 }
 
 /** Runs a part of a trial. Settings that the model or the reader refuses are no candidates. */

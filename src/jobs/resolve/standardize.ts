@@ -40,7 +40,7 @@ async function chooseStandardize(context: Context, options: ModelOptions, data: 
   const isOpen = isScalingOpen(context, options);
   // A warm start keeps the scaling of its model.
   const saved = request.from?.options?.['standardize'];
-  if (isOpen && typeof saved === 'boolean') return saved;
+  if (typeof saved === 'boolean') return saved;
   if (!hasUnits(data)) return false;
   // Scaling would amplify the nearly constant pixels at the edges, which a model of distances cannot weigh down.
   if (isOpen) return !(model.purpose === 'patterns' && (await arePixels(session, data)));
@@ -57,7 +57,8 @@ export async function withScaling<Read extends { readonly data: Dataset }>(
   setup: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
   const isFixed = context.keepsScaling === true || context.typed.includes('standardize');
-  if (setup.options['standardize'] !== false || isFixed) return setup;
+  const isInherited = setup.settings?.['standardize']?.by === 'warm-start';
+  if (setup.options['standardize'] !== false || isFixed || isInherited) return setup;
   const { arena } = context.session.host;
   const mark = arena.mark();
   const standardize = await chooseStandardize(context, setup.options, setup.read.data);

@@ -5,6 +5,7 @@
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { Session, TrainOutcome, TrainRequest, TrialReport } from '../../models/core/model.ts';
 import { warnIfWorseThanConstant } from '../../models/core/evaluate/constant-check.ts';
+import { acceptRounding } from '../../models/core/options/convergence.ts';
 import { attachSchema } from '../../models/core/save/attach-schema.ts';
 import { trainFinite } from '../../models/core/train/finite.ts';
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
@@ -49,10 +50,11 @@ async function train(
   stored?.keep({ chosen: resolved, isComplete: true });
   const trials = [...earlier];
   const onTrial = (trial: TrialReport) => void trials.push(trial);
-  const outcome = await trainFinite(model.options, request.options, () =>
+  const solved = await trainFinite(model.options, request.options, () =>
     // TypeScript cannot know that the data has the kind that the model reads.
     model.train({ ...session, checkpointer, onTrial }, upgraded as TrainRequest<never>),
   );
+  const outcome = sources.userNames.includes('tol') ? solved : acceptRounding(solved);
   const { data } = request;
   if (data.kind === 'samples') {
     const samples = { ...request, data, test: undefined, validation: undefined };

@@ -5,6 +5,7 @@ import { assert } from '../../base/assert.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import type { Axes } from './warm-start/axes.ts';
+import { addSeenWeight } from './warm-start/evidence.ts';
 import { checkWarmStart, checkSamples } from './warm-start/warm-start-checks.ts';
 import type {
   Model,
@@ -215,7 +216,7 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
 /** Checks a warm start, and prepares one on samples. @throws ERR_CONFIG if the saved model does not fit */
 async function prepareWarmStart(
   session: Session,
-  model: Parameters<typeof checkWarmStart>[0],
+  model: Model<never>,
   request: TrainRequest<Dataset>,
   declareAxes: (from: TrainedModel) => Axes | undefined,
 ) {
@@ -232,7 +233,7 @@ async function prepareWarmStart(
   return createWarmStart(
     session,
     { ...request, from, data, test: undefined, validation: undefined },
-    axes,
+    { model: model as unknown as Model<Samples>, axes },
   );
 }
 
@@ -285,8 +286,10 @@ async function finishTraining<Data extends Dataset>(
     readonly score: Model<Data>['evaluate'] | false | undefined;
   },
 ): Promise<TrainOutcome> {
-  const fitted = assembleModel(model, request.data, { facts, tensors });
-  const unscored = (await warm?.finish(fitted)) ?? fitted;
+  const data: Dataset = request.data;
+  const seen = data.kind === 'samples' && warm === undefined && addSeenWeight({ data });
+  const fitted = assembleModel(model, data, { facts: { ...seen, ...facts }, tensors });
+  const { trained: unscored = fitted, updateShare } = (await warm?.finish(fitted)) ?? {};
   if (evaluate !== undefined || request.test !== undefined) await session.arrived?.(unscored);
   const {
     facts: extraFacts,
@@ -296,7 +299,14 @@ async function finishTraining<Data extends Dataset>(
   const trained = { ...unscored, facts: { ...unscored.facts, ...extraFacts } };
   const tested = score && request.test && (await score(session, trained, request.test));
   const report = { trained, metrics: { ...metrics, ...tested }, ...summarizeRun(run) };
-  return { ...noTolerance, ...results, ...evaluation, ...report };
+  const outcome = { ...noTolerance, ...results, ...evaluation, ...report };
+  if (updateShare === undefined) return outcome;
+  const share = { value: updateShare, source: 'trial', by: 'update-share' } as const;
+  const settings = { options: { ...outcome.settings?.options, updateShare: share } };
+  if (updateShare === 1) return { ...outcome, settings };
+  // The metrics of the training describe the fit to the batch, which is not the model.
+  const { topics: _, path: __, ...limited } = outcome;
+  return { ...limited, settings, metrics: { ...tested } };
 }
 
 /** Wraps a model of samples in what all of them share. */
@@ -351,8 +361,7 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
     async train(outer, rawRequest) {
       const session = withDataPartitions(outer, defined, rawRequest);
       const options = resolveOptions(table, rawRequest.options);
-      const named = { name: model.name, ...warmStartRule };
-      const warm = await prepareWarmStart(session, named, rawRequest, (from) =>
+      const warm = await prepareWarmStart(session, defined as never, rawRequest, (from) =>
         axes?.(from, options),
       );
       if (warm?.unchanged) return warm.unchanged;
@@ -365,7 +374,7 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
       const fitRequest = { ...request, options };
       const fitResult = await ((fitEach as typeof train | undefined) ?? fit)(session, fitRequest);
       const score = test ?? model.evaluate;
-      const context = { model: { ...named, state }, request, warm, score };
+      const context = { model: { name: model.name, state }, request, warm, score };
       return finishTraining<DataOf<Kind>>(session, fitResult, context);
     },
     ...wrapMemoryRules(table, memoryRules),

@@ -37,6 +37,11 @@ export type Model<Data extends Dataset, Facts extends AnyFacts = AnyFacts> = Des
     readonly linkedSettings?: readonly (readonly string[])[];
     /** Options that a warm start cannot change. Maps command-line names to reasons, which begin with "because". */
     keptOptions?(options: ModelOptions): Readonly<Record<string, Message | false>>;
+    /** Defaults that a warm start has in place of the usual ones. */
+    readonly updateDefaults?: (
+      from: TrainedModel,
+      batch: { readonly data: Samples; readonly options: ModelOptions },
+    ) => ModelOptions;
     /** Options that have no effect with these options and this data. Maps command-line names to reasons. */
     unused?(options: ModelOptions, data: Data): Unused<string>;
     /** Validates a saved model's facts and tensors. Used if its card has no checksum. */

@@ -24,11 +24,13 @@ import {
   type Option,
   type OptionValues,
 } from '../core/options/options.ts';
+import { perRun } from '../core/options/per-run.ts';
 import { lockStepUnusedOptions } from '../core/options/unused.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
-import { formatOmittedOption } from '../core/warm-start/warm-start-checks.ts';
+import { computeBatchShare } from '../core/warm-start/evidence.ts';
+import { countUpdatedTrees } from '../trees/added-trees.ts';
 import { allWords } from '../trees/feature-count.ts';
 import { remapTrees } from '../trees/remap.ts';
 import { validateStoredTrees } from '../trees/stored.ts';
@@ -49,7 +51,7 @@ const [autoSamples, autoThreshold] = [256, 0.5];
 export type { IsolationFacts };
 
 const options = {
-  nEstimators: integer('number of trees', { default: 100, min: 1, max: 10_000 }),
+  nEstimators: perRun(integer('number of trees', { default: 100, min: 1, max: 10_000 })),
   maxSamples: withWords(
     orShare(
       integer('rows of each tree, if there are so many: a count, a fraction or all', {
@@ -109,6 +111,17 @@ const toMetrics = (sum: number, anomalies: number, { rows }: Samples) => ({
   anomalyRate: anomalies / rows,
 });
 
+/** A small batch is too few rows for the quantile of --contamination, and moves the saved threshold only by its share. */
+function limitThreshold(
+  request: TrainRequest<Samples, ForestOptions, IsolationFacts>,
+  threshold: number,
+): number {
+  const { from, options } = request;
+  if (from?.options?.['contamination'] !== options.contamination) return threshold;
+  const [saved, share] = [from.facts.scoreThreshold, computeBatchShare(request)];
+  return share > 0 && share < 0.5 ? saved + share * (threshold - saved) : threshold;
+}
+
 async function trainForest(
   session: Session,
   request: TrainRequest<Samples, ForestOptions, IsolationFacts>,
@@ -127,9 +140,6 @@ async function trainForest(
     const what = `the model already has ${trees} trees, so none are added for these rows`;
     session.warn(msg`${what}: use --n-estimators ${2 * trees} to add as many`);
   }
-  const earlier = from?.options?.['contamination'];
-  if (contamination === 'auto' && typeof earlier === 'number')
-    session.warn(formatOmittedOption('contamination', earlier));
   const { run, tensors } = await growIsolationForest(session, { data, seed, partitions }, plan);
   const treeRows = added === 0 ? from!.facts.treeRows : plan.samples;
   const facts = { trees, treeRows, outputs: 1, link: 'votes', offset: 0 } as const;
@@ -144,7 +154,7 @@ async function trainForest(
   return {
     run,
     tensors,
-    facts: { ...facts, scoreThreshold: scored.threshold },
+    facts: { ...facts, scoreThreshold: limitThreshold(request, scored.threshold) },
     passes: added,
     objective: meanScore,
     metrics: { trainAnomalyRate: anomalyRate },
@@ -202,6 +212,7 @@ export const isolationForest = defineModel<'samples', typeof options, IsolationF
     stored.count('treeRows', 1);
     stored.number('scoreThreshold');
   },
+  updateDefaults: countUpdatedTrees,
   axes: () => ({ remap: remapTrees }),
   train: trainForest,
   async predict(session, trained, data) {

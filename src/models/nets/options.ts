@@ -15,6 +15,7 @@ import {
   text,
   type OptionValues,
 } from '../core/options/options.ts';
+import { perRun } from '../core/options/per-run.ts';
 import { optimizers, schedules } from './optimizer.ts';
 import { evalMetricOption, validationOption } from '../core/holdout/holdout.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
@@ -26,9 +27,11 @@ export const formula =
 
 const trainingOptions = {
   ...classWeightOption,
-  kernels: text('WebAssembly module with the kernels of custom layers', {
-    placeholder: 'FILE.wasm',
-  }),
+  kernels: perRun(
+    text('WebAssembly module with the kernels of custom layers', {
+      placeholder: 'FILE.wasm',
+    }),
+  ),
   activation: withWords(
     choice('activation function of hidden units', ['relu', 'gelu', 'tanh', 'sigmoid']),
     { logistic: 'sigmoid' },
@@ -52,12 +55,14 @@ const trainingOptions = {
     min: 0,
     max: 0.9999,
   }),
-  schedule: choice('learning rate schedule', schedules),
-  warmUp: number('fraction of the steps used for learning rate warmup', {
-    default: 0.05,
-    min: 0,
-    max: 1,
-  }),
+  schedule: perRun(choice('learning rate schedule', schedules)),
+  warmUp: perRun(
+    number('fraction of the steps used for learning rate warmup', {
+      default: 0.05,
+      min: 0,
+      max: 1,
+    }),
+  ),
   batchSize: withAutoDefault(
     integer('mini-batch size; with several hosts, the maximum per host', {
       min: 1,
@@ -78,19 +83,23 @@ const trainingOptions = {
   standardize: flag('standardize features to unit variance', true),
   ...validationOption,
   ...evalMetricOption,
-  validationFraction: number('validation fraction, used to choose the best epoch', {
-    min: 0,
-    max: 0.9,
-    defaultText: '0.1 with 1000 rows or more; else 0.2 in a trial run, then 0',
-  }),
-  nIterNoChange: integer(
-    'epochs without improvement before the learning rate decays and training stops; 0: keep ' +
-      'the last epoch',
-    {
-      default: 10,
+  validationFraction: perRun(
+    number('validation fraction, used to choose the best epoch', {
       min: 0,
-      max: 100_000,
-    },
+      max: 0.9,
+      defaultText: '0.1 with 1000 rows or more; else 0.2 in a trial run, then 0',
+    }),
+  ),
+  nIterNoChange: perRun(
+    integer(
+      'epochs without improvement before the learning rate decays and training stops; 0: keep ' +
+        'the last epoch',
+      {
+        default: 10,
+        min: 0,
+        max: 100_000,
+      },
+    ),
   ),
 };
 

@@ -123,16 +123,6 @@ test('a warm start gives the forest of one fit, also if that outgrows its first 
   assert.equal(await warm.scoreSamples(X), await cold.scoreSamples(X));
 });
 
-test('a warm start warns if it drops the contamination of the first fit', async () => {
-  const warmStart = await new IsolationForest({ threads, contamination: 0.01 }).fit(X);
-  const listNotes = async (more) =>
-    (
-      await new IsolationForest({ threads, nEstimators: 110, warmStart, ...more }).fit(X)
-    ).summary.notes.join();
-  assert.match(await listNotes({}), 'was trained with contamination: 0.01, but this run is not');
-  assert.not.match(await listNotes({ contamination: 0.02 }), 'was trained with');
-});
-
 test('invalid options are refused, and sample weights are reported', async () => {
   const fit = async (options: object, ...rest: unknown[]) =>
     new IsolationForest({ threads, ...options }).fit(X, ...rest);

@@ -52,7 +52,7 @@ test('linear models: absent categories and constant columns keep their effect, n
   }
 });
 
-test('a warm start warns of omitted weights, and of a column that needs a new offset', async () => {
+test('a warm start inherits the weights, and warns of a column that needs a new offset', async () => {
   const rows = first.map((row, i) => ({ ...row, share: 1 + (i % 3) }));
   const warmStart = await new P.Lasso({ ...oneThread, weights: 'share' }).fit(rows, 'price');
   const update = async (batch: typeof rows, options: { weights?: string }) => {
@@ -60,7 +60,7 @@ test('a warm start warns of omitted weights, and of a column that needs a new of
     return model.summary.notes.filter((text) => text.includes('warm start'));
   };
   assert.equal(await update(rows, { weights: 'share' }), []);
-  assert.match((await update(rows, {})).join(), /sampleWeight.*share/);
+  assert.equal(await update(rows, {}), []);
   const far = rows.map((row) => ({ ...row, age: row.age + 1.7e9 }));
   assert.match((await update(far, { weights: 'share' })).join(), /age .*1700000000/);
 });

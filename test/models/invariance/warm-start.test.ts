@@ -127,14 +127,12 @@ function hasStepSize(variant: Variant): boolean {
   return hasOption(variant, 'learning-rate') && solver === 'sgd' && !isImplicit(variant);
 }
 
-const linearModels = ['logistic', 'mlr', 'lasso', 'elastic-net', 'svm', 'svr'];
-
 /**
- * Added trees, hidden layers, interactions and the weights of other columns apply to all categories, and no row of the
+ * Added trees, hidden layers and interactions apply to all categories, and no row of the
  * batch holds them back on an absent one.
  */
 const warnsOfAbsentCategory = ({ model, layout }: Variant) =>
-  ['boosting', 'dnn', 'fm', ...linearModels].includes(model.name) && layout !== 'sparse';
+  ['boosting', 'dnn', 'fm'].includes(model.name) && layout !== 'sparse';
 
 /** These variants forget more than half of what they knew, so the warning is all that they promise. */
 const forgetful =

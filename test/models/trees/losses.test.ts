@@ -239,14 +239,18 @@ test('boosting: a warm start keeps the automatically selected loss', async () =>
   }
 });
 
-test('boosting: a warm start without --loss rejects a model trained with an explicit loss', async () => {
+test('boosting: a warm start with another loss rejects a model trained with an explicit one', async () => {
   const data = join(folder, 'chosen.csv');
   const lines = rows.map(({ a, b }) => `${a},${b},${(1 + a / 100) ** 30}`);
   writeFileSync(data, ['a,b,y', ...lines].join('\n'));
   const out = join(folder, 'chosen');
   const chosen = { 'n-estimators': 5, loss: 'tweedie', power: 1.2 };
   await trainOn('boosting', { data, out, options: chosen });
-  const next = trainOn('boosting', { data, warmStart: out, options: { 'n-estimators': 10 } });
+  const next = trainOn('boosting', {
+    data,
+    warmStart: out,
+    options: { 'n-estimators': 10, loss: 'squared_error' },
+  });
   assert.match(await next.then(() => 'trained', String), 'the model has --loss tweedie');
 });
 

@@ -70,7 +70,7 @@ test('quantiles: a warm start continues each level, also with a new category', a
   assert.ok(joint.filter((row, i) => row[0] === lowest[i]).length > more.length / 2);
   const warmStart = await fit({});
   await assertRefused(
-    () => new GradientBoostingRegressor({ warmStart }).fit(more, 'y'),
+    () => new GradientBoostingRegressor({ warmStart, loss: 'squared_error' }).fit(more, 'y'),
     'quantile to its levels: 0.3,0.4,0.5,0.6',
   );
 });

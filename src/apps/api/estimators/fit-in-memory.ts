@@ -7,6 +7,7 @@ import {
   type ResolvedTraining,
 } from '../../../jobs/resolve/resolve.ts';
 import type { TrainingSetup } from '../../../jobs/resolve/data-defaults-types.ts';
+import { markInherited } from '../../../jobs/resolve/warm-start.ts';
 import { countFreeBytes } from '../../../jobs/memory/budget.ts';
 import { fit, type Fit } from '../../../jobs/train/fit.ts';
 import { formatMembers } from '../../../models/ensemble/chosen-members.ts';
@@ -66,7 +67,7 @@ function createResolveContext<Read>(session: Session, source: Source<Read>): Res
     request,
     template: params.replay?.template,
     trialSite: { job: { model: model.name, options: source.options, memory: params.memory } },
-    typed: set.map(([name]) => name),
+    typed: set.map(([name]) => name).filter((name) => params.inherited?.[name] === undefined),
     // The options of a loaded model include the defaults.
     given: (params.givenKeys ?? [])
       .map(kebabCase)
@@ -99,7 +100,10 @@ async function resolveAndFit<Read extends Loaded>(
     return (await resume({ ...context, request, model: source.model.name }))?.open();
   };
   const setup = { options: source.options, table: params.table ?? undefined, read: source.loaded };
-  const resolved = await resolveTraining({ ...context, openCheckpoint }, setup);
+  const resolved = await resolveTraining(
+    { ...context, openCheckpoint },
+    markInherited(setup, params.inherited),
+  );
   const { model, options, read: loaded, chosen } = resolved;
   const added = (await source.prepare?.(resolved)) ?? {};
   const fresh = {

@@ -45,6 +45,11 @@ import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { captureInput, captureRowOptions } from '../inputs/capture-input.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
 import { muteSession } from '../../../models/core/holdout/fold-model.ts';
+import { inheritOptions } from '../options/inherit.ts';
+import { explainInheritedOptions } from '../../../jobs/resolve/warm-start.ts';
+import { applyWording } from '../../../base/errors.ts';
+import { libraryWording } from '../options/option-names.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
 import { applyReplay, type ResolvedParams } from '../options/replay.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion } from '../../../base/steps.ts';
@@ -61,7 +66,7 @@ export type Learner = Defined<Samples, OptionTable> & {
   /** `given`: the command-line names of the caller's options. @throws ERR_CONFIG */
   selectVariant?(data: Samples, given: readonly string[]): Learner;
   /** Defaults that apply to a matrix, but not to a table. */
-  readonly matrixDefaults?: object;
+  readonly matrixDefaults?: (y: unknown, options: object) => object;
 };
 
 /** The options of an estimator, with what no option table can hold. */
@@ -170,11 +175,6 @@ async function prepareRows(
   return { session: recording, request, complete };
 }
 
-/** A warm start standardizes if its model did. */
-function inheritScaling(saved: Fitted | undefined) {
-  return saved?.options['standardize'] === true ? { standardize: true } : {};
-}
-
 /** Classes of a warm start's model keep their types, also if the batch lacks them. */
 function addLabelTypes(fitted: Fitted, saved: Fitted | undefined, classes: readonly ClassLabel[]) {
   const isTyped = saved !== undefined && ('labels' in saved.facts || 'labelType' in saved.facts);
@@ -272,15 +272,15 @@ export async function fitRows(
 ): Promise<Fitted> {
   const { variants, matrixDefaults } = learner as Partial<Learner>;
   const replay = applyReplay(params, listReplayable(learner, params), labels);
-  const [fit, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
-  const model = replay.model ?? variants?.find(({ name }) => findWarmStart(fit, name)) ?? learner;
+  const [own, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
+  const model = replay.model ?? variants?.find(({ name }) => findWarmStart(own, name)) ?? learner;
+  const fit = inheritOptions(own, model, Object.keys(omitUndefined({ ...roles })));
   if (fit.baseMargin && !('baseMargin' in model.table)) refuseBaseMargin(model.name);
   const validation =
     given && checkTakesValidation(model, fit) ? captureInput(given, fit) : undefined;
   const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
   const options = resolveModelOptions(model, {
-    ...(matrixDefaults && isMatrix(input.X) && matrixDefaults),
-    ...inheritScaling(saved),
+    ...(!saved && isMatrix(input.X) && matrixDefaults?.(input.y, fit)),
     ...fit,
     ...toColumnOptions(roles),
   });
@@ -330,5 +330,7 @@ export async function fitRows(
         ? restoreLabelTypes(fitted, loaded.labelsByTarget)
         : addLabelTypes(fitted, saved, classes);
     },
-  );
+  ).catch((thrown: unknown) => {
+    throw applyWording(explainInheritedOptions(thrown, fit.inherited), libraryWording);
+  });
 }

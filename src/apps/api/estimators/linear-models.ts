@@ -1,6 +1,8 @@
 // scikit-learn's linear estimators and SVMs, as special cases of the models logistic, mlr, elastic-net, svm and svr.
 // test/apps/api/scikit-learn.test.ts compares their coefficients with scikit-learn's.
 import { throwConfigError } from '../../../base/errors.ts';
+import { sumBy, upTo } from '../../../base/lists.ts';
+import { isList } from '../../../data/cells/values.ts';
 import { msg } from '../../../base/message.ts';
 import {
   choice,
@@ -200,6 +202,11 @@ function describeL2Class(
       ...options,
       ...resolvePower(power ?? options.power, options.link),
       l1Ratio: 0,
+      fixedNames: [
+        'l1Ratio',
+        ...((power ?? options.power) === undefined ? [] : ['loss', 'power']),
+        ...(takes.includes('alpha') ? [] : ['alpha', 'alphaRatio']),
+      ],
     }),
     fromModelOptions(saved) {
       const found = { alpha: readAlpha(saved), power: readPower(saved) };
@@ -245,6 +252,7 @@ export const Ridge = defineRegressor<RidgeOptions>(
     takes: ['alpha'],
     defaults: {
       deriveOptions: convertRidgeAlpha,
+      convertSaved: (saved: Record<string, unknown>) => ({ ...saved, alpha: saved['ridge-alpha'] }),
       scalePenalty: createPenaltyScaler('alpha', getRidgeAlpha),
     },
     power: 0,
@@ -301,7 +309,23 @@ export const TweedieRegressor = defineRegressor<TweedieRegressorOptions>(
 export type TweedieRegressor = InstanceType<typeof TweedieRegressor>;
 
 /** A table keeps an unregularized intercept: its columns and targets are rarely centered. */
-const liblinearDefaults = { matrixDefaults: { interceptScaling: 1 } };
+const liblinearDefaults = { matrixDefaults: () => ({ interceptScaling: 1 }) };
+
+/**
+ * With the default C, a regularized intercept b leaves b more rows above the prediction than below. If the targets' level is
+ * a tenth of their number, that begins to lose to a constant.
+ */
+function chooseSvrDefaults(
+  y: unknown,
+  options: { readonly C?: unknown; readonly lambda?: unknown },
+) {
+  const labels = (isList(y) ? y : []) as ArrayLike<unknown>;
+  const count = Math.min(labels.length, 1000);
+  const sum = sumBy(upTo(count), (i) => Number(labels[Math.floor((i * labels.length) / count)]));
+  const isFar =
+    (options.C ?? options.lambda) === undefined && Math.abs(sum / count) > labels.length / 10;
+  return isFar ? {} : liblinearDefaults.matrixDefaults();
+}
 
 /** An infinite scaling is no regularization. */
 const resolveScaling = ({ interceptScaling }: { readonly interceptScaling?: number }) =>
@@ -401,7 +425,7 @@ export type LinearSVROptions = CommonOptions & NaturalSettings<typeof svr> & Wit
 /**
  * Linear support vector regression. Use it for a linear fit that is robust to outliers in the target. The defaults are
  * the ε-insensitive loss, `epsilon: 0` and `C: 1`; on a table, `C` follows the unit of the target. The intercept is
- * regularized as in `LinearSVC`.
+ * regularized as in `LinearSVC`, unless the default `C` would keep it from reaching the targets.
  *
  * Main options: `C`, `epsilon`, `loss`.
  *
@@ -409,7 +433,7 @@ export type LinearSVROptions = CommonOptions & NaturalSettings<typeof svr> & Wit
  * @example const model = await new LinearSVR({ C: 100 }).fit(houses, 'price');
  */
 export const LinearSVR = defineRegressor<LinearSVROptions>(
-  { ...svr, ...liblinearDefaults },
+  { ...svr, matrixDefaults: chooseSvrDefaults },
   {
     name: 'LinearSVR',
     keys: ['dual'],

@@ -73,6 +73,7 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
 import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
+import { inheritOptions } from '../options/inherit.ts';
 import { applyReplay } from '../options/replay.ts';
 import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { createSlicer, runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -347,7 +348,7 @@ async function fitMf(
   given: MatrixFactorizationOptions,
   ratings: Ratable,
 ): Promise<MatrixFactorizationModel> {
-  const { params } = applyReplay(given, [mf]);
+  const params = inheritOptions(applyReplay(given, [mf]).params, mf);
   const options = resolveModelOptions(mf, params);
   const arrays = await readRatings(ratings, { ...params, withRatings: true });
   checkLengths(arrays);

@@ -113,7 +113,7 @@ const defineNaiveBayes = (distribution: BayesFacts['distribution'], omits: reado
       name: classNames[distribution],
       omits: ['distribution', ...omits],
       variant: ({ facts }) => facts['distribution'] === distribution,
-      toModelOptions: (options) => ({ ...options, distribution }),
+      toModelOptions: (options) => ({ ...options, distribution, fixedNames: ['distribution'] }),
       batchOptions: (options) => options,
     },
     attributes,

@@ -91,6 +91,8 @@ export type Fitted<Facts extends AnyFacts = AnyFacts> = {
     readonly values: TensorValues;
   })[];
   readonly options: Readonly<Record<string, unknown>>;
+  /** A custom objective that is a function or an object, for warm starts. It is not saved. */
+  readonly objective?: object;
   readonly summary: FitSummary;
   /** Loss curves. They are saved, in `training`, only if they include a validation loss. */
   readonly history?: TrainingHistory;
@@ -143,6 +145,7 @@ export async function extractFitted(
     options: Object.fromEntries(
       Object.entries(options).map(([name, value]) => [name, toOptionText(value)]),
     ),
+    ...(typeof options['loss'] === 'object' && { objective: options['loss'] }),
     summary: createSummary(outcome, notes, outcome.trained),
     trials: outcome.trials?.map(({ name }) => name),
     training: {

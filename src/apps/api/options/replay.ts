@@ -12,6 +12,7 @@ import {
 } from '../../../jobs/resolve/replay.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import type { LooseModel } from '../../../models/core/model.ts';
+import type { ModelOptions } from '../../../models/core/options/options.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { findFitted } from '../fitted/fitted.ts';
 import { formatForLibrary, libraryWording } from './option-names.ts';
@@ -20,7 +21,11 @@ import type { Labelling } from '../../../engine/dataset/dataset.ts';
 
 /** The options of a fit, with what its class has added. `userNames`: the options that follow from the caller's. */
 export type ResolvedParams = FitOptions &
-  Pick<TrainJob, 'replay'> & { readonly userNames?: readonly string[] };
+  Pick<TrainJob, 'replay'> & {
+    readonly userNames?: readonly string[];
+    /** The options that a warm start has taken from its model. */
+    readonly inherited?: ModelOptions;
+  };
 
 type Replaying = Pick<LooseModel, 'name' | 'linkedSettings'>;
 

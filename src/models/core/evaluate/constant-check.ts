@@ -11,9 +11,9 @@ import { withTarget } from '../../../engine/dataset/targets.ts';
 import { readPositiveClass } from '../../metrics/positive-class.ts';
 import { takeSamplesInSteps } from '../holdout/subset.ts';
 import type { Model, Session, TrainedModel, TrainOutcome, TrainRequest } from '../model.ts';
-import type { ModelOptions } from '../options/options.ts';
+import { resolveOptions, type ModelOptions } from '../options/options.ts';
 import type { ClassPredictions, NumberPredictions } from '../predict/predictions.ts';
-import { listClassWeights, type ClassWeight } from '../prepare/class-weights.ts';
+import { classWeightOption, listClassWeights } from '../prepare/class-weights.ts';
 import { readLabels, readTrueLabels } from '../prepare/read-labels.ts';
 import { countWeights } from '../prepare/sample-weights.ts';
 import { hasEndedEarly } from '../train/run.ts';
@@ -99,7 +99,7 @@ async function scoreSample(session: Session, fitted: Fitted, count: number): Pro
 function compareClasses({ rows, hasProbabilities }: Sample, { data, options }: Fitted): Comparison {
   const sizes = data.classes.map(() => 0);
   for (const [k, weight] of rows) sizes[k]! += weight;
-  const given = (options['class-weight'] ?? 'none') as ClassWeight;
+  const given = resolveOptions(classWeightOption, options).classWeight;
   const [positive, positiveWeight] =
     options['scale-pos-weight'] === undefined
       ? [1, Number(options['positive-weight'] ?? 1)]

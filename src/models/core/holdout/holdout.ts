@@ -16,6 +16,7 @@ import { takeSamples } from './subset.ts';
 import { evaluatePredictions } from '../evaluate/evaluate.ts';
 import { metricWords, resolveMetricKey, metricNames, type MetricName } from '../options/metrics.ts';
 import { withForm, withWords, choice, text } from '../options/options.ts';
+import { perRun } from '../options/per-run.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import type { Predictions } from '../predict/predictions.ts';
 import { readLabels } from '../prepare/read-labels.ts';
@@ -26,18 +27,22 @@ import type { RowWeights } from '../../metrics/weights.ts';
 import { checkRowLimit } from '../../../base/row-counts.ts';
 
 export const validationOption = {
-  validation: text('validation set for early stopping, instead of a held-out fraction', {
-    placeholder: 'FILE',
-  }),
+  validation: perRun(
+    text('validation set for early stopping, instead of a held-out fraction', {
+      placeholder: 'FILE',
+    }),
+  ),
 };
 
 export const evalMetricOption = {
-  evalMetric: withForm(
-    withWords(
-      choice('validation metric for early stopping', ['loss', ...metricNames]),
-      metricWords,
+  evalMetric: perRun(
+    withForm(
+      withWords(
+        choice('validation metric for early stopping', ['loss', ...metricNames]),
+        metricWords,
+      ),
+      'last',
     ),
-    'last',
   ),
 };
 

@@ -13,6 +13,16 @@ export type Unconverged = {
   readonly stalled?: StallReason | undefined;
 };
 
+/** Rounding weights to float32 costs less than this share of the objective, even if a fit is nearly exact. */
+const maxRoundingGap = 0.01;
+
+/** A default tolerance asks for no more than float32 weights can give. */
+export function acceptRounding<Outcome extends Unconverged>(outcome: Outcome) {
+  const { stalled, ...others } = outcome;
+  if (stalled !== 'rounding' || !(outcome.gap! <= maxRoundingGap)) return outcome;
+  return { ...others, converged: true, tolerance: maxRoundingGap };
+}
+
 export function formatConvergenceRemedy({ gap, stalled }: Unconverged): Message {
   if (stalled !== undefined) return stalls[stalled];
   return gap === null ? msg`increase --max-iter` : msg`increase --max-iter or --tol`;

@@ -2,6 +2,7 @@
 // extend-model.ts makes room for new columns and classes, and keep-absent.ts keeps the parameters of absent ones.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Metrics } from '../options/options.ts';
 import type { Session, Tensor, TrainedModel, TrainRequest, AnyFacts } from '../model.ts';
 
 /** The axes of an f32 tensor, counted from 0. */
@@ -42,6 +43,32 @@ export type WarmBatch = Pick<TrainRequest<Samples>, 'data' | 'newColumns' | 'isI
   readonly fitted: ReadonlySet<number>;
 };
 
+/** The saved model, moved by `share` of the way to the model of the batch. */
+export type Blend = (fitted: TrainedModel, share: number) => TrainedModel;
+
+/** For a model whose training fits the batch alone: see limit-update.ts. All hosts call its functions. */
+export type Refit<Facts extends AnyFacts = AnyFacts> = {
+  /** The mean loss of the rows of all hosts. Default: the loss of the predicted labels. */
+  measureLoss?(
+    this: void,
+    session: Session,
+    model: TrainedModel<Facts>,
+    rows: Samples,
+  ): Promise<number>;
+  /** The same, if it follows from the metrics of `evaluate`. */
+  readonly readLoss?: (metrics: Metrics) => number;
+  /** The loss is a negative log-likelihood, and not in proportion to a variance. Default: true for classes. */
+  readonly isLogLoss?: boolean;
+  /** Without it, an update is kept either whole or not at all. `from`: the extended model. */
+  readonly createBlend?: (
+    session: Session,
+    batch: Pick<WarmBatch, 'data' | 'newColumns'> & {
+      readonly from: TrainedModel;
+      readonly savedClassCount: number;
+    },
+  ) => Promise<Blend> | Blend;
+};
+
 export type Axes<Facts extends AnyFacts = AnyFacts> = {
   readonly tensors?: Readonly<Record<string, TensorAxes>>;
   /** The tensor that is subtracted from the columns. A column of zeros is absent only if its value there is 0. */
@@ -55,6 +82,7 @@ export type Axes<Facts extends AnyFacts = AnyFacts> = {
   readonly learnsFromOneClass?: boolean;
   /** The parameters that serve all categories, such as "hidden layers". Training them also affects absent ones. */
   readonly sharedParameters?: string;
+  readonly refit?: Refit<Facts> | undefined;
   /** Required with `masksAbsent`: the weighted sum of the log losses of all hosts' rows, divided by their number. */
   measureLoss?(session: Session, model: TrainedModel<Facts>, data: Samples): Promise<number>;
   /** Completes the extended model from the batch, before the training. It must not change the tensors that it gets. */

@@ -4,7 +4,7 @@
 // If the validation rows clearly favour the update, the data has changed or the model had more to learn, and all of it is kept.
 // Otherwise the batch counts as it would in a training on all rows, by its share of their weight.
 import { sumBy } from '../../../base/lists.ts';
-import { msg } from '../../../base/message.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, SharedFacts } from '../model.ts';
 import { weightOf } from '../prepare/sample-weights.ts';
@@ -27,16 +27,26 @@ export function addSeenWeight({ data, from }: Update): Pick<SharedFacts, 'seenWe
 }
 
 /**
- * The log-likelihood ratio. For numbers it is that of normal errors, whose variance is in proportion to the loss. One outlier
- * can inflate that, so the best of several folds counts only as the mean of the others.
+ * Tests the log-likelihood ratio. Unless the loss is a log loss, it is that of normal errors, whose variance is in proportion
+ * to the loss. One outlier can inflate that, so the best of several folds counts only as the mean of the others.
  */
-function measureEvidence({ classes }: Samples, folds: readonly Validation[]): number {
+export function hasClearGain(folds: readonly Validation[], isLogLoss: boolean): boolean {
   const ratios = folds.map(
-    ({ before, after, rows }) =>
-      rows * (classes.length > 0 ? before - after : Math.log(before / after) / 2),
+    ({ before, after, rows }) => rows * (isLogLoss ? before - after : Math.log(before / after) / 2),
   );
   const counted = ratios.length > 1 ? ratios.sort((a, b) => a - b).slice(0, -1) : ratios;
-  return (folds.length * sumBy(counted)) / counted.length;
+  return (folds.length * sumBy(counted)) / counted.length > minEvidence;
+}
+
+/** The batch's share of all rows so far; 0 if the saved model has not counted its own. */
+export function computeBatchShare(update: Update): number {
+  const { seenWeight = Infinity } = addSeenWeight(update);
+  return Math.min(1, weightOf(update.data) / seenWeight);
+}
+
+export function sayShare({ say }: Session, share: number, advice: Message = ''): void {
+  const kept = `${Number((100 * share).toPrecision(2))}% of the update is kept`;
+  say?.(msg`warm start: validation rows show no clear gain, so ${kept}${advice}`);
 }
 
 /** The share of the update to keep. `option`: the option that asks for all of it. */
@@ -48,12 +58,8 @@ export function chooseUpdateShare(
     option,
   }: { readonly folds: readonly Validation[]; readonly option: 'n-estimators' | 'max-iter' },
 ): number {
-  if (measureEvidence(update.data, folds) > minEvidence) return 1;
-  const { seenWeight = Infinity } = addSeenWeight(update);
-  const share = Math.min(1, weightOf(update.data) / seenWeight);
-  const kept = `${Math.round(100 * share)}% of the update is kept`;
-  session.say?.(
-    msg`warm start: validation rows show no clear gain, so ${kept}; --${option} keeps all`,
-  );
+  if (hasClearGain(folds, update.data.classes.length > 0)) return 1;
+  const share = computeBatchShare(update);
+  sayShare(session, share, msg`; --${option} keeps all`);
   return share;
 }

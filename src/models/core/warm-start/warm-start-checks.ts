@@ -95,7 +95,3 @@ export function mapIdsToModelRows({ facts }: TrainedModel, data: Ratings, side: 
     row >= shift && row - shift < size ? row - shift : -1,
   );
 }
-
-/** The warning about an option of the first training that a warm start does not inherit. */
-export const formatOmittedOption = (name: string, value: string | number): Message =>
-  msg`warm start: the model was trained with --${name} ${value}, but this run is not; pass it again to keep it`;

@@ -1,6 +1,6 @@
 // The warm start of a model of samples, the same for all models: `defineModel` calls it around the training.
 //
-//   saved model ──▶ extended to the batch ──▶ scales completed ──▶ training ──▶ absent columns and classes restored
+//   saved model ──▶ extended to the batch ──▶ scales completed ──▶ training ──▶ absent columns and classes restored ──▶ limited
 import { findLostDigits } from '../../../data/load/rounded-formats.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -15,7 +15,9 @@ import {
 } from './keep-absent.ts';
 import { fitOpenScales } from './open-scales.ts';
 import { countClassRows } from '../prepare/label-values.ts';
+import { limitUpdate } from './limit-update.ts';
 import type {
+  Model,
   Session,
   TrainedModel,
   TrainOutcome,
@@ -26,15 +28,14 @@ import type {
 } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { averageWithSaved, calibrateAbsentClasses } from './shared-layers.ts';
-import { formatOmittedOption } from './warm-start-checks.ts';
 
 export type WarmStart = {
   /** The fields of the training request that change. */
   readonly request: Pick<TrainRequest<Samples>, 'data' | 'from' | 'newColumns' | 'hasNewClasses'>;
   /** Set if there is nothing to learn from the batch. */
   readonly unchanged?: TrainOutcome;
-  /** Restores what the batch lacks, and carries over the saved metadata that is still valid. */
-  finish(trained: TrainedModel): Promise<TrainedModel>;
+  /** Restores what the batch lacks, limits the update, and carries over the saved metadata that is still valid. */
+  finish(trained: TrainedModel): ReturnType<typeof limitUpdate>;
 };
 
 /** Widens the saved range of each column to that of the batch. Ranges tell `outOfRangeFeatures` what the model has seen. */
@@ -42,14 +43,14 @@ function mergeRanges(
   saved: FeatureStats,
   batch: FeatureStats,
   mapping: Int32Array | undefined,
-): FeatureStats {
+): Pick<FeatureStats, 'least' | 'most'> {
   const [min, max] = [[...batch.least], [...batch.most]];
   saved.least.forEach((low, j) => {
     const to = mapping?.[j] ?? j;
     min[to] = Math.min(min[to]!, low);
     max[to] = Math.max(max[to]!, saved.most[j]!);
   });
-  return { ...batch, least: min, most: max };
+  return { least: min, most: max };
 }
 
 /** Adds what the saved model knows about the batch. */
@@ -104,18 +105,6 @@ async function warnOfAbsentCategories(session: Session, axes: Axes, data: Sample
   );
 }
 
-/** Options that change what the rows mean, or what the model predicts. A warm start does not inherit them. */
-const significantOptions = ['sample-weight', 'exposure', 'interval'];
-
-function warnOfOmittedOptions({ warn }: Session, { from, options }: TrainRequest<Samples>): void {
-  for (const name of significantOptions) {
-    const value = from?.options?.[name];
-    if (typeof value !== 'string' && typeof value !== 'number') continue;
-    if (options[name] !== undefined) continue;
-    warn(formatOmittedOption(name, value));
-  }
-}
-
 /** Fits what the extended model lacks before it can train on the batch. */
 async function adaptModel(
   session: Session,
@@ -129,17 +118,36 @@ async function adaptModel(
   return (await axes.adapt?.(session, model, { ...batch, fitted })) ?? model;
 }
 
+/** Restores, in place, the parameters of the columns and classes that the batch lacks. `rows`: by class. */
+async function restoreAbsent(
+  session: Session,
+  { from, trained }: Readonly<Record<'from' | 'trained', TrainedModel>>,
+  batch: Pick<WarmBatch, 'data'> & Omit<Parameters<typeof keepAbsentClasses>[2], 'units'>,
+): Promise<void> {
+  const { arena } = session.host;
+  const { data, axes, rows, savedClassCount } = batch;
+  const update = { from, tensors: trained.tensors };
+  await keepAbsentColumns(session, update, batch);
+  const absent = rows.filter((count) => count === 0).length;
+  const units = absent > 0 ? await measureColumnUnits(session, data, axes) : undefined;
+  keepAbsentClasses(arena, update, { ...batch, units });
+  if (absent === 0 || !hasSharedLayers(axes)) return;
+  // The batch speaks only for its share of the classes. A new class has no saved weights to average with.
+  if (data.classes.length === savedClassCount)
+    averageWithSaved(arena, { from, trained }, absent / savedClassCount);
+  await calibrateAbsentClasses(session, { from, trained }, batch);
+}
+
 /** Prepares a training from `request.from`. @throws ERR_CONFIG if the model cannot be extended to the batch */
 export async function createWarmStart(
   session: Session,
   request: TrainRequest<Samples, ModelOptions, ColumnFacts>,
-  axes: Axes,
+  { model, axes }: { readonly model: Model<Samples>; readonly axes: Axes },
 ): Promise<WarmStart> {
   const { arena } = session.host;
   const saved = request.from!;
   const { classes, seen, labels, features } = saved.facts;
   const data = completeBatch(request.data, saved.facts);
-  warnOfOmittedOptions(session, request);
   const reason = 'the model has no offset for it';
   for (const text of findLostDigits(arena, data, 'warm start', reason)) session.warn(text);
   const mapping = findColumnMapping(saved, data);
@@ -165,10 +173,7 @@ export async function createWarmStart(
   const hasNothingToLearn =
     present.length === 1 && data.classes.length === classes.length && !axes.learnsFromOneClass;
   const absent = data.classes.filter((_, k) => rows[k] === 0);
-  if (!hasNothingToLearn && !request.isIncremental) {
-    warnOfAbsentClasses(session, axes, absent);
-    await warnOfAbsentCategories(session, axes, data);
-  }
+  if (!hasNothingToLearn) warnOfAbsentClasses(session, axes, absent);
   const { seen: _, ...withoutStats } = extended.facts;
   const same = data.columns === features ? extended : { ...from, facts: withoutStats };
   return {
@@ -179,20 +184,18 @@ export async function createWarmStart(
       ...(data.classes.length > classes.length && { hasNewClasses: true }),
     },
     ...(hasNothingToLearn && { unchanged: leaveUnchanged(session, request, same, present[0]!) }),
-    async finish(trained) {
-      const update = { from, tensors: trained.tensors };
-      await keepAbsentColumns(session, update, { data, axes });
-      const units = absent.length > 0 ? await measureColumnUnits(session, data, axes) : undefined;
-      keepAbsentClasses(arena, update, { rows, savedClassCount: classes.length, axes, units });
-      if (absent.length > 0 && hasSharedLayers(axes)) {
-        // The batch speaks only for its share of the classes. A new class has no saved weights to average with.
-        if (data.classes.length === classes.length)
-          averageWithSaved(arena, { from, trained }, absent.length / classes.length);
-        await calibrateAbsentClasses(session, { from, trained }, { data, rows, axes });
-      }
-      const batch = trained.facts.seen;
-      const ranges = seen && batch && { seen: mergeRanges(seen, batch, mapping) };
-      return { ...trained, facts: { ...carried, ...trained.facts, ...ranges } };
+    async finish(fitted) {
+      const batch = { data, rows, axes, savedClassCount: classes.length };
+      await restoreAbsent(session, { from, trained: fitted }, batch);
+      const update = { ...batch, model, request: { ...request, data }, from, ...added };
+      const limited = await limitUpdate(session, update, fitted);
+      const { trained, updateShare = 1 } = limited;
+      if (updateShare === 1 && !request.isIncremental && !request.isTrial)
+        await warnOfAbsentCategories(session, axes, data);
+      const [own, stats] = [trained.facts.seen, fitted.facts.seen];
+      const ranges = seen && stats && { seen: { ...own!, ...mergeRanges(seen, stats, mapping) } };
+      const facts = { ...carried, ...trained.facts, ...ranges };
+      return { ...limited, trained: { ...trained, facts } };
     },
   };
 }

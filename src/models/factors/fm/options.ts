@@ -18,6 +18,7 @@ import {
   number,
   type OptionValues,
 } from '../../core/options/options.ts';
+import { perRun } from '../../core/options/per-run.ts';
 import { countEntries } from '../../core/train/run.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import type { Resolved } from '../../core/settings/resolver.ts';
@@ -68,11 +69,13 @@ export const fmOptions = {
     'on, except for large data whose labels are in random order',
   ),
   ...validationOption,
-  validationFraction: number('validation fraction, used to choose the number of epochs', {
-    min: 0,
-    max: 0.9,
-    defaultText: `0.1; 0 with --max-iter or fewer than ${minFmHoldoutRows} rows`,
-  }),
+  validationFraction: perRun(
+    number('validation fraction, used to choose the number of epochs', {
+      min: 0,
+      max: 0.9,
+      defaultText: `0.1; 0 with --max-iter or fewer than ${minFmHoldoutRows} rows`,
+    }),
+  ),
   cacheRows: integer(
     'replicate the factors of this many features, and shard the others over the hosts',
     {

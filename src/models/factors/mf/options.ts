@@ -14,7 +14,7 @@ import {
 import type { Session, TrainRequest } from '../../core/model.ts';
 import type { Resolved, Resolver } from '../../core/settings/resolver.ts';
 import { maxBlocks, type MfOptions } from './layout.ts';
-import { getMfFacts, type MfFacts } from './packed.ts';
+import { getFitSettings, getMfFacts, type MfFacts } from './packed.ts';
 import type { RowsOptions } from './rows/layout.ts';
 import { lockStepOnly, type Unused } from '../../core/options/unused.ts';
 
@@ -62,7 +62,7 @@ export const options = {
         'low-confidence zeros',
       false,
     ),
-    'yes for files without ratings',
+    'yes for files without ratings, or with only one value',
   ),
   confidence: number('implicit: a count of r has the confidence 1 + confidence·r', {
     above: 0,
@@ -147,9 +147,18 @@ function defaultPassCount(solver: Solver, { count }: Ratings): number {
   return Math.min(maxSgdPasses, Math.max(defaultPasses.sgd, passes));
 }
 
+/** Ratings that are all equal only say which pairs occur: a model of their values would predict a constant. */
+const isImplicit = ({ solver = 'als' }: MfOptionValues, data: Ratings): boolean =>
+  data.areEvents === true ||
+  (solver === 'als' &&
+    data.count > 1 &&
+    data.minimum === data.maximum &&
+    data.minimum > 0 &&
+    !data.labelOffset);
+
 /** The options, with the values of the rules where they are open. Estimates of memory need them before the training. */
 export function addDefaults(values: MfOptionValues, data: Ratings): MfRequest['options'] {
-  const { implicit = data.areEvents === true, solver = implicit ? 'als' : 'sgd' } = values;
+  const { implicit = isImplicit(values, data), solver = implicit ? 'als' : 'sgd' } = values;
   return {
     ...values,
     implicit,
@@ -172,7 +181,8 @@ export function resolveMf(
   { data, options: values, from, passes }: TrainRequest<Ratings, MfOptionValues, MfFacts>,
   resolver: Resolver<Chosen>,
 ): void {
-  const defaults = addDefaults(values, data);
+  const saved = from && !data.areEvents ? getFitSettings(from).confidence > 0 : undefined;
+  const defaults = addDefaults({ ...values, implicit: values.implicit ?? saved }, data);
   const { implicit, solver, epochs, lambda, relativeLambda, confidence } = defaults;
   resolver.applyRule('mf-feedback', { implicit, solver });
   resolver.applyRule('mf-rank', {

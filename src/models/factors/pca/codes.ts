@@ -68,12 +68,24 @@ export async function predict(session: Session, trained: TrainedModel<PcaFacts>,
   return { kind: 'codes', ...describeCodes(trained.facts), values } as const;
 }
 
-export async function evaluate(session: Session, trained: TrainedModel<PcaFacts>, data: Samples) {
-  const addresses = locateTensors(trained);
-  const total = await sumSquaredDeviations(session, data, addresses);
+/** The sum of the squared codes of all rows. */
+export async function sumCodeSquares(
+  session: Session,
+  trained: TrainedModel<PcaFacts>,
+  data: Samples,
+) {
+  const addresses = { ...locateTensors(trained), vectors: getCodingVectors(session, trained) };
   const [squares = 0] = await sumOverParts(session, data, async (part) => {
     return [(await project(session, part, addresses)).squares];
   });
+  return squares;
+}
+
+export async function evaluate(session: Session, trained: TrainedModel<PcaFacts>, data: Samples) {
+  const addresses = locateTensors(trained);
+  const total = await sumSquaredDeviations(session, data, addresses);
+  const unwhitened = { ...trained, facts: { ...trained.facts, whiten: false } };
+  const squares = await sumCodeSquares(session, unwhitened, data);
   return {
     explained: total > 0 ? Math.min(1, squares / total) : 1,
     distance: Math.max(0, total - squares) / data.rows,

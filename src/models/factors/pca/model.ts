@@ -7,6 +7,7 @@
 // the model's components.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
+import type { TrainedModel } from '../../core/model.ts';
 import {
   flag,
   integer,
@@ -15,6 +16,7 @@ import {
   standardizeFlag,
   type OptionValues,
 } from '../../core/options/options.ts';
+import { perRun } from '../../core/options/per-run.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
@@ -30,18 +32,22 @@ import {
   directionBytes,
   maxComponents,
 } from './directions.ts';
+import { describeRefit } from './refit.ts';
 import { defaultLimits, resolveComponents, trainComponents, type PcaFacts } from './train.ts';
 
 export type { PcaFacts };
 export { createDensityScorer, isSingular, raiseCovariance } from './likelihood.ts';
 
 const options = {
-  nComponents: orShare(
-    integer('number of components, or the fraction of variance to explain', {
-      min: 1,
-      max: maxComponents,
-      defaultText: '10, or the number of features',
-    }),
+  // A fraction is resolved once: an update has the saved number of components.
+  nComponents: perRun(
+    orShare(
+      integer('number of components, or the fraction of variance to explain', {
+        min: 1,
+        max: maxComponents,
+        defaultText: '10, or the number of features',
+      }),
+    ),
   ),
   whiten: flag('scale each component to unit variance', false),
   standardize: standardizeFlag('standardize numeric features to unit variance'),
@@ -93,7 +99,8 @@ const common = {
     stored.floats('scales', [features]);
   },
   // Components must stay orthonormal, so absent columns cannot keep their values.
-  axes: () => ({
+  axes: (from: TrainedModel<PcaFacts>) => ({
+    refit: describeRefit(from),
     tensors: { components: { column: 1 }, means: { column: 0 }, scales: { column: 0, initial: 1 } },
     scaling: {},
   }),

@@ -7,6 +7,7 @@ import {
   withAliases,
   type OptionValues,
 } from '../../core/options/options.ts';
+import { perRun } from '../../core/options/per-run.ts';
 import { lockStepOnly, type Unused } from '../../core/options/unused.ts';
 import { intervalOption } from '../../core/options/regression-loss.ts';
 import { baseMarginOption } from '../../core/prepare/base-margin.ts';
@@ -40,17 +41,18 @@ export const lassoOptions = {
     max: 1e6,
   }),
   ...pathOptions,
-  cv: integer(
-    'cross-validation folds for tuning --alpha; 0: 5 for small data without a given λ, else none',
-    {
-      default: 0,
-      min: 0,
-      max: 100,
-    },
+  cv: perRun(
+    integer(
+      'cross-validation folds for tuning --alpha; 0: 5 for small data without a given λ, else none',
+      {
+        default: 0,
+        min: 0,
+        max: 100,
+      },
+    ),
   ),
-  oneStandardError: flag(
-    'with --cv: choose the largest λ within one standard error of the best',
-    false,
+  oneStandardError: perRun(
+    flag('with --cv: choose the largest λ within one standard error of the best', false),
   ),
   fitIntercept: flag('fit an intercept, which is not regularized', true),
   nonNegative: withAliases(

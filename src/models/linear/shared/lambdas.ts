@@ -1,5 +1,6 @@
 // The values of λ that a linear model with an L1 penalty is solved for.
 import { integer, number } from '../../core/options/options.ts';
+import { perRun } from '../../core/options/per-run.ts';
 
 /** Maximum λ: with a larger one, λ times a square can overflow float32. */
 export const maxAllowedLambda = 1e15;
@@ -16,16 +17,20 @@ export type LambdaOptions = {
 };
 
 export const pathOptions = {
-  path: integer('number of λ values on the regularization path, from λmax down; 0: a single λ', {
-    default: 0,
-    min: 0,
-    max: maxPathLength,
-  }),
-  pathRatio: number('smallest λ of the path, as a fraction of λmax', {
-    default: 0.01,
-    above: 0,
-    max: 1,
-  }),
+  path: perRun(
+    integer('number of λ values on the regularization path, from λmax down; 0: a single λ', {
+      default: 0,
+      min: 0,
+      max: maxPathLength,
+    }),
+  ),
+  pathRatio: perRun(
+    number('smallest λ of the path, as a fraction of λmax', {
+      default: 0.01,
+      above: 0,
+      max: 1,
+    }),
+  ),
 };
 
 /** Message that explains why a λ path ignores a warm-start model. */

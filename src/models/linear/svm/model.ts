@@ -202,7 +202,8 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
   state: checkSvmState,
   refuseWarmStart: ({ kernel }) =>
     kernel === 'linear' ? undefined : msg`--kernel rbf always trains from scratch`,
-  axes(from, { multiClass }) {
+  axes(from, options) {
+    const { multiClass } = options;
     const { kernel = 'linear', together, classes } = from.facts;
     checkShape({ facts: { kernel } }, 'kernel', 'linear');
     // For two classes, only Crammer–Singer has weights for each class.
@@ -210,7 +211,7 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
       const saved = together === true ? 'crammer-singer' : 'coupled';
       checkShape({ facts: { 'multi-class': saved } }, 'multi-class', multiClass);
     }
-    return linearAxes(from);
+    return linearAxes(from, options);
   },
   columnJudge: 'self',
   scalePenalty: createPenaltyScaler('C', (data, { kernel }) =>

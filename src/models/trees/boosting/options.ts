@@ -16,6 +16,7 @@ import {
   text,
   type OptionValues,
 } from '../../core/options/options.ts';
+import { perRun } from '../../core/options/per-run.ts';
 import { intervalOption, lossOptions } from '../../core/options/regression-loss.ts';
 import { classMarginsOption } from '../../core/prepare/base-margin.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
@@ -73,13 +74,12 @@ const objectives = {
 };
 
 export const options = {
-  nEstimators: integer(
-    'number of boosting rounds; each adds one tree, or one per class for multiclass',
-    {
+  nEstimators: perRun(
+    integer('number of boosting rounds; each adds one tree, or one per class for multiclass', {
       min: 1,
       max: 100_000,
       defaultText: `${rounds.usual}, or up to ${rounds.found} if --early-stopping chooses the number`,
-    },
+    }),
   ),
   task: choice(
     'task type; auto: inferred from the labels; ranking: learning to rank within groups',
@@ -214,27 +214,33 @@ export const options = {
     }),
     'groups',
   ),
-  validationFraction: number('validation fraction for early stopping', {
-    default: 0,
-    min: 0,
-    max: 0.9,
-  }),
-  earlyStopping: orAuto(
-    dataDependent(
-      flag('first choose the number of rounds on a 20% validation set', true),
-      'on with --early-stopping-rounds; otherwise on, except for large data sets and with --n-estimators',
+  validationFraction: perRun(
+    number('validation fraction for early stopping', {
+      default: 0,
+      min: 0,
+      max: 0.9,
+    }),
+  ),
+  earlyStopping: perRun(
+    orAuto(
+      dataDependent(
+        flag('first choose the number of rounds on a 20% validation set', true),
+        'on with --early-stopping-rounds; otherwise on, except for large data sets and with --n-estimators',
+      ),
     ),
   ),
-  earlyStoppingRounds: withAliases(
-    withWords(
-      integer('early stopping: rounds without improvement on the validation set; 0: never stop', {
-        defaultText: `${defaultPatience}`,
-        min: 0,
-        max: 100_000,
-      }),
-      { none: 0, false: 0 },
+  earlyStoppingRounds: perRun(
+    withAliases(
+      withWords(
+        integer('early stopping: rounds without improvement on the validation set; 0: never stop', {
+          defaultText: `${defaultPatience}`,
+          min: 0,
+          max: 100_000,
+        }),
+        { none: 0, false: 0 },
+      ),
+      { nIterNoChange: {} },
     ),
-    { nIterNoChange: {} },
   ),
   ...validationOption,
   // The loss of a ranking is 1 − NDCG.

@@ -28,7 +28,6 @@ import { planHistograms } from './quantization.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
 import { linkCode } from '../../core/predict/link-functions.ts';
 import { openUserCode } from './open-code.ts';
-import { msg } from '../../../base/message.ts';
 
 export type BoostRequest = TrainRequest<Samples, OptionValues<typeof options>, TreesMetadata>;
 
@@ -39,10 +38,6 @@ export async function resolveLoss(session: Session, table: BoostTable, given: Op
   const link = inferLink(loss);
   if (from === undefined || (link === 'quantile' && from.link === 'quantile')) return loss;
   if (loss.custom ?? from.customObjective) {
-    if (!loss.custom)
-      session.warn(
-        msg`warm start: the model has a custom objective, but this run has none; set --objective`,
-      );
     if (linkCode[link] === linkCode[from.link]) return loss;
     throwWarmStartError(
       'the model has another link function than the loss of this run',

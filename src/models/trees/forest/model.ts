@@ -38,6 +38,7 @@ import {
   randomForestOptions,
   type ForestOptions,
 } from './options.ts';
+import { countUpdatedTrees } from '../added-trees.ts';
 import { resolveForest } from './resolve.ts';
 import { trainForest, type ForestFacts } from './train.ts';
 
@@ -91,6 +92,7 @@ const common = {
   },
   needs: estimateForestBytes,
   state: validateStoredTrees,
+  updateDefaults: countUpdatedTrees,
   axes: () => ({ remap: remapTrees }),
   sampleWeights: treeWeights,
   predict: predictTrees,

@@ -11,6 +11,7 @@ import {
   withWords,
   type OptionValues,
 } from '../../core/options/options.ts';
+import { perRun } from '../../core/options/per-run.ts';
 import { intervalOption } from '../../core/options/regression-loss.ts';
 import { lockStepUnusedOptions, type Unused } from '../../core/options/unused.ts';
 import { classWeightOption } from '../../core/prepare/class-weights.ts';
@@ -19,11 +20,13 @@ import { allWords, maxFeaturesOption } from '../feature-count.ts';
 import type { EncodingSettings } from '../target-encoding/statistics.ts';
 
 const treeCountOption = {
-  nEstimators: integer('number of trees: more are slower, but do not overfit', {
-    default: 100,
-    min: 1,
-    max: 10_000,
-  }),
+  nEstimators: perRun(
+    integer('number of trees: more are slower, but do not overfit', {
+      default: 100,
+      min: 1,
+      max: 10_000,
+    }),
+  ),
 };
 
 const defineTreeOptions = (defaultTexts: Readonly<Record<'leaf' | 'features', string>>) => ({

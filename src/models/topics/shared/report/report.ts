@@ -9,6 +9,7 @@ import { toWriteError } from '#node/base/files/failure';
 import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
 import { writeUnfinishedFile } from '#node/base/files/unfinished-path';
 import { text, type OptionValues } from '../../../core/options/options.ts';
+import { perRun } from '../../../core/options/per-run.ts';
 import type { Session } from '../../../core/model.ts';
 import type { PageData } from '../page/types.ts';
 import { buildPageData, type PageContent } from '#node/models/topics/shared/report/page-data';
@@ -34,10 +35,12 @@ const maxSparklineWidth = 30;
 
 /** Options for the page, which all topic models share. */
 export const pageOptions = {
-  page: text('write an interactive HTML topic browser', {
-    placeholder: 'FILE',
-  }),
-  title: text('page title', { placeholder: 'TEXT', defaultText: 'Topics' }),
+  page: perRun(
+    text('write an interactive HTML topic browser', {
+      placeholder: 'FILE',
+    }),
+  ),
+  title: perRun(text('page title', { placeholder: 'TEXT', defaultText: 'Topics' })),
 };
 
 /** File and title of the page, if the options ask for one. */

@@ -1,0 +1,61 @@
+// The option `warmStart` of an estimator: takes the saved model's options in place of its defaults.
+import { applyWording } from '../../../base/errors.ts';
+import type { LooseModel } from '../../../models/core/model.ts';
+import {
+  camelCase,
+  listDefaults,
+  toModelOptions,
+  type ModelOptions,
+  type OptionTable,
+} from '../../../models/core/options/options.ts';
+import { listInheritedOptions } from '../../../models/core/warm-start/saved-options.ts';
+import { findWarmStart } from '../fitted/fitted.ts';
+import { libraryWording } from './option-names.ts';
+import type { ResolvedParams } from './replay.ts';
+import type { GivenParams } from './saved-params.ts';
+
+/** What a class adds to its options for a warm start. */
+type ClassInheritance = {
+  readonly givenParams?: GivenParams;
+  /** The options of the model that the class decides. */
+  readonly fixedNames?: readonly string[];
+  /** Converts the saved options to the units of the class. */
+  readonly convertSaved?: (saved: Readonly<Record<string, unknown>>) => typeof saved;
+};
+
+type Inheriting = Pick<LooseModel, 'name' | 'options' | 'linkedSettings'> & {
+  readonly table: OptionTable;
+};
+
+/** The options with the inherited ones. `callNames`: the options that the call of `fit` sets. @throws ERR_CONFIG */
+export function inheritOptions<Params extends ResolvedParams>(
+  params: Params & ClassInheritance,
+  model: Inheriting,
+  callNames: readonly string[] = [],
+): Params {
+  const saved = findWarmStart(params, model.name);
+  if (saved === undefined) return params;
+  const { userNames = [], fixedNames = [], givenParams, replay, convertSaved } = params;
+  // `null` turns an option off, and so leaves no value.
+  const written = Object.entries(model.table).filter(([name, { aliases = {} }]) =>
+    [name, ...Object.keys(aliases)].some((key) => givenParams?.params[key] !== undefined),
+  );
+  const given = [
+    ...['task', ...userNames, ...fixedNames, ...callNames],
+    ...written.map(([name]) => name),
+    ...Object.keys(replay?.settings.options ?? {}),
+  ];
+  const stored = { ...saved.options, ...(saved.objective && { loss: saved.objective }) };
+  const from = { options: convertSaved?.(stored) ?? stored, settings: saved.summary.settings };
+  const options = { ...listDefaults(model.options), ...toModelOptions(model.table, params) };
+  let inherited: ModelOptions;
+  try {
+    inherited = listInheritedOptions(model, from, { options, given });
+  } catch (thrown) {
+    throw applyWording(thrown, libraryWording);
+  }
+  const values = Object.entries(inherited).map(
+    ([name, value]) => [camelCase(name), value] as const,
+  );
+  return { ...params, ...Object.fromEntries(values), inherited };
+}

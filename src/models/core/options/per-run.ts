@@ -1,0 +1,11 @@
+// An update inherits the options of its saved model (../warm-start/saved-options.ts), except for those that are marked here.
+import type { OptionSpec } from './options.ts';
+
+/** Marks an option that belongs to one training run: its length, validation rows, initialization, searches and files. */
+export const perRun = <Declared extends object>(option: Declared): Declared => ({
+  ...option,
+  perRun: true,
+});
+
+export const isPerRun = (spec: OptionSpec): boolean =>
+  'perRun' in spec || /^(centers|(n-)?init|init-params|(dis)?similar)$/.test(spec.name);

@@ -1,0 +1,213 @@
+// Limits the update of a model whose training converges to the optimum of its batch, wherever it starts. Such a fit alone
+// would forget the earlier rows.
+//
+//   the batch may include the earlier rows, or the call changes the model     the fit replaces the saved model
+//   validation rows show a clear gain (evidence.ts)                           the step towards the fit that validates best
+//   otherwise                                                                 the batch's share of it, or none if that validates worse
+import { collective } from '../../../base/collective.ts';
+import { SystemError } from '../../../base/errors.ts';
+import { minBy, sumBy } from '../../../base/lists.ts';
+import { msg } from '../../../base/message.ts';
+import { singleHostWorld } from '../../../base/world.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
+import { createFeasibleSplits } from '../../splits/splitter.ts';
+import { createRowLoss } from '../evaluate/row-losses.ts';
+import { openDivision } from '../holdout/division.ts';
+import { muteSession, withFoldModel } from '../holdout/fold-model.ts';
+import { createSplitUnits } from '../holdout/subset.ts';
+import { countTrialFolds, trialShare } from '../holdout/trial-folds.ts';
+import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
+import { resolveOptions } from '../options/options.ts';
+import type { ClassPredictions, NumberPredictions } from '../predict/predictions.ts';
+import { classWeightOptions, resolveClassWeights } from '../prepare/class-weights.ts';
+import { readLabels } from '../prepare/read-labels.ts';
+import { balancedWeights } from '../prepare/row-columns.ts';
+import { countWeights, weightOf } from '../prepare/sample-weights.ts';
+import { hasEndedEarly } from '../train/run.ts';
+import type { Axes, Blend } from './axes.ts';
+import { addSeenWeight, computeBatchShare, hasClearGain, sayShare } from './evidence.ts';
+import { findChangedOption } from './saved-options.ts';
+
+type Update = {
+  readonly model: Model<Samples>;
+  /** `from` is the model as it was saved. */
+  readonly request: TrainRequest<Samples>;
+  /** The saved model, extended to the batch. */
+  readonly from: TrainedModel;
+  readonly newColumns?: Uint8Array;
+  /** The batch's rows by class. */
+  readonly rows: readonly number[];
+  readonly savedClassCount: number;
+  readonly axes: Axes;
+};
+
+/** The shares of the update that are tried, besides the batch's own. */
+const steps = [1, 0.5, 0.25];
+
+/** Column means that differ by less, in standard deviations, are those of the same rows. */
+const meanTolerance = 1e-4;
+
+/** Undefined if a model has no statistics of its columns. */
+function haveSameMeans({ seen: saved }: TrainedModel['facts'], { seen }: TrainedModel['facts']) {
+  if (saved === undefined || seen === undefined) return undefined;
+  return seen.means.every(
+    (mean, j) => Math.abs(mean - saved.means[j]!) <= meanTolerance * seen.deviations[j]!,
+  );
+}
+
+/** The weight of the earlier rows. Of the models of earlier releases, only a few have counted them. */
+const readEarlierWeight = ({ facts }: TrainedModel) =>
+  facts.seenWeight ?? (facts['rows'] as number | undefined);
+
+/** True if the batch may be all rows so far, as when a training continues. */
+function mayIncludeEarlierRows({ from, data }: Update['request'], fitted: TrainedModel): boolean {
+  const { facts, settings } = from!;
+  const [earlier, weight] = [readEarlierWeight(from!), Math.fround(weightOf(data))];
+  const areSame = haveSameMeans(facts, fitted.facts);
+  if (earlier === undefined) return areSame === true;
+  // The statistics of an updated model are not those of all its rows.
+  const isComparable = weight === earlier && settings?.options['updateShare'] === undefined;
+  return isComparable ? areSame !== false : weight >= earlier;
+}
+
+/** The mean loss of the predictions for the rows of all hosts, with the weights of the training. */
+async function measureLabelLoss(
+  session: Session,
+  { model, request: { options }, rows: classRows }: Update,
+  { trained, rows }: { readonly trained: TrainedModel; readonly rows: Samples },
+): Promise<number> {
+  const { host, world } = session;
+  const alone = { ...session, world: singleHostWorld(host.threads) };
+  const given = resolveClassWeights(resolveOptions(classWeightOptions, options), rows);
+  const factors = given === 'balanced' ? balancedWeights(classRows) : given;
+  const isMedian = model.predictsMedian?.(options) === true;
+  const local = { loss: 0, weight: 0 };
+  for (const [, part] of rows.spill ? iterateParts(host, rows) : [[0, rows] as const]) {
+    const [labels, weights] = [readLabels(host.arena, part), countWeights(host.arena, part)];
+    if (labels.length === 0) continue;
+    const predictions = await model.predict(alone, trained, part, { probabilities: true });
+    const { of } = createRowLoss(
+      predictions as ClassPredictions | NumberPredictions,
+      labels,
+      isMedian,
+    );
+    for (let i = 0; i < labels.length; i++) {
+      const weight = (weights?.[i] ?? 1) * (rows.classes.length > 0 ? factors[labels[i]!]! : 1);
+      local.loss += weight * of(i);
+      local.weight += weight;
+    }
+  }
+  const all = await collective(world, 'update loss', (comm) => comm.allGather(local));
+  // Rounding removes the bits that depend on the number of hosts.
+  return Math.fround(sumBy(all, ({ loss }) => loss) / sumBy(all, ({ weight }) => weight));
+}
+
+async function measureLoss(
+  session: Session,
+  update: Update,
+  { trained, rows }: { readonly trained: TrainedModel; readonly rows: Samples },
+): Promise<number> {
+  const { measureLoss: measure, readLoss } = update.axes.refit!;
+  if (readLoss) return Math.fround(readLoss(await update.model.evaluate(session, trained, rows)));
+  return measure?.(session, trained, rows) ?? measureLabelLoss(session, update, { trained, rows });
+}
+
+/** The validation loss at each share of the update. */
+type FoldLosses = { readonly rows: number; readonly losses: ReadonlyMap<number, number> };
+
+async function validate(
+  outer: Session,
+  update: Update,
+  { blend, shares }: { readonly blend: Blend; readonly shares: readonly number[] },
+): Promise<readonly FoldLosses[]> {
+  const session = muteSession(outer);
+  const { model, request } = update;
+  const { interval: _, ...options } = request.options;
+  const trial = { model, request: { ...request, options, isTrial: true as const } };
+  const count = await countTrialFolds(session, request);
+  const size = count > 1 ? { folds: 1 / trialShare } : { share: trialShare };
+  const { split, take } = await openDivision(session, trial, (data) =>
+    createSplitUnits(session.host.arena, data),
+  );
+  const splits = await split((rows) => createFeasibleSplits(rows, { ...size, seed: request.seed }));
+  const score = async (fitted: TrainedModel, rows: Samples): Promise<FoldLosses> => {
+    const losses = new Map<number, number>();
+    for (const share of shares) {
+      const trained = share === 1 ? fitted : blend(fitted, share);
+      losses.set(share, await measureLoss(session, update, { trained, rows }));
+    }
+    return { rows: rows.rows, losses };
+  };
+  const folds: FoldLosses[] = [];
+  for (const fold of splits.slice(0, count))
+    folds.push(await withFoldModel(session, trial, { ...fold, take }, score));
+  return folds;
+}
+
+/** A batch may be too small to be split, or to train on a part of it. */
+function ignoreRefusal(thrown: unknown): readonly FoldLosses[] {
+  const refusals = ['ERR_CONFIG', 'ERR_DATA'];
+  if (thrown instanceof SystemError && refusals.includes(thrown.code)) return [];
+  throw thrown;
+}
+
+async function chooseShare(session: Session, update: Update, blend: Blend): Promise<number> {
+  const { request, axes } = update;
+  const { createBlend, isLogLoss = request.data.classes.length > 0 } = axes.refit!;
+  const own = createBlend ? computeBatchShare(request) : 0;
+  const larger = createBlend ? steps.filter((step) => step > own) : [1];
+  const shares = [...new Set([...larger, own, 0])];
+  if (await hasEndedEarly(session)) return own;
+  const folds = await validate(session, update, { blend, shares }).catch(ignoreRefusal);
+  const sumLosses = (share: number) =>
+    sumBy(folds, ({ rows, losses }) => rows * losses.get(share)!);
+  const best = shares.find((share) => sumLosses(share) === minBy(shares.map(sumLosses), Number));
+  const validations = folds.map(({ rows, losses }) => {
+    return { rows, before: losses.get(0)!, after: losses.get(best ?? 0)! };
+  });
+  if (hasClearGain(validations, isLogLoss)) return best!;
+  const share = sumLosses(own) <= sumLosses(0) ? own : 0;
+  sayShare(session, share);
+  return share;
+}
+
+/** The saved model, for a model that cannot keep a part of an update. */
+const keepSaved =
+  ({ from, request: { data } }: Update): Blend =>
+  ({ facts: { seen } }) => {
+    const hasGrown = seen !== undefined && from.facts.seen?.means.length !== data.columns;
+    const facts = { ...from.facts, ...(hasGrown && { seen }) };
+    return { model: from.model, facts, tensors: from.tensors };
+  };
+
+/** Returns the model to save, and the share of the update that it has, unless `fitted` needs no limit. All hosts must call this. */
+export async function limitUpdate(
+  session: Session,
+  update: Update,
+  fitted: TrainedModel,
+): Promise<{ readonly trained: TrainedModel; readonly updateShare?: number }> {
+  const { model, request, axes } = update;
+  const { data, from, options } = request;
+  if (axes.refit === undefined)
+    return { trained: { ...fitted, facts: { ...addSeenWeight(request), ...fitted.facts } } };
+  const whole = { ...fitted, facts: { ...fitted.facts, ...addSeenWeight({ data }) } };
+  if (request.isTrial || mayIncludeEarlierRows(request, fitted)) return { trained: whole };
+  const [earlier, weight] = [readEarlierWeight(from!) ?? Infinity, weightOf(data)];
+  const changed = findChangedOption(model, from!, options);
+  if (changed !== undefined) {
+    const rule = msg`warm start: --${changed} differs from that of the saved model`;
+    if (weight < earlier)
+      session.warn(msg`${rule}, so the model is fitted to this batch alone; train on all rows`);
+    return { trained: whole };
+  }
+  const blend = (await axes.refit.createBlend?.(session, { ...update, data })) ?? keepSaved(update);
+  const updateShare = await chooseShare(session, update, blend);
+  if (updateShare === 1) return { trained: whole, updateShare };
+  const blended = blend(fitted, updateShare);
+  const { seenWeight: _, ...facts } = blended.facts;
+  // A larger step than the batch's share has forgotten some of the earlier rows.
+  const all = Math.min(earlier + weight, weight / updateShare);
+  const seen = all < Infinity && { seenWeight: Math.fround(all) };
+  return { trained: { ...blended, facts: { ...facts, ...seen } }, updateShare };
+}
