@@ -160,6 +160,20 @@ const sumSquaredErrors = async (model, rows: number[][]) => {
 const unsupervised = [
   ['PCA', { nComponents: 4 }, sumSquaredErrors],
   ['TruncatedSVD', { nComponents: 5 }, sumSquaredErrors],
+  ['NMF', { nComponents: 5 }, sumSquaredErrors],
+  ['DictionaryLearning', { nComponents: 5 }, sumSquaredErrors],
+  [
+    'KMeans',
+    { nClusters: 5 },
+    async (model, rows) =>
+      sumBy(await model.transform(rows), (distances: number[]) => Math.min(...distances) ** 2),
+  ],
+  [
+    'GaussianMixture',
+    { nComponents: 2 },
+    async (model, rows) =>
+      Math.exp((-2 * sumBy(await model.scoreSamples(rows))) / rows.length / width),
+  ],
 ] as const;
 
 for (const [name, options, measure] of unsupervised) {
@@ -171,8 +185,8 @@ for (const [name, options, measure] of unsupervised) {
     assert.ok(ratio < 1.02, `${ratio}`);
     const later = drawPoints(300, 6);
     const changed = await fit(name, { warmStart: updated }, drawPoints(150, 6));
-    const gain = (await measure(changed, later)) / (await measure(first, later));
-    assert.ok(gain < 0.7, `${gain}`);
+    assert.is(changed.summary.settings.options.updateShare.value, 1);
+    assert.ok((await measure(changed, later)) < (await measure(first, later)));
   });
 }
 

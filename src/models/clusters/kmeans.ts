@@ -43,6 +43,7 @@ import {
   resolveOptions,
   improvementTolerance,
 } from '../core/options/options.ts';
+import { perRun } from '../core/options/per-run.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import {
   convergenceFields,
@@ -55,6 +56,7 @@ import { withFeatureStats } from '../core/prepare/feature-stats.ts';
 import { hasUniformScale, momentBytes, computeScales } from '../core/parallel/moments.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
+import { blendCentres } from './blend.ts';
 import { chooseClusterCount, maxAutoClusters } from './cluster-count.ts';
 import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
@@ -73,23 +75,27 @@ export const [minTextColumns, textRestarts] = [1000, 5];
 
 const options = {
   nClusters: orAuto(integer('number of clusters', { default: 8, min: 1, max: 100_000 })),
-  centers: withForm(
-    text('table of initial centers, instead of --n-clusters', { placeholder: 'FILE' }),
-    'points',
+  centers: perRun(
+    withForm(
+      text('table of initial centers, instead of --n-clusters', { placeholder: 'FILE' }),
+      'points',
+    ),
   ),
-  init: {
+  init: perRun({
     ...choice(
       'initialization; parallel: k-means‖, which samples many centers at once; k-means++: one at a time; random: rows drawn by their weights alone',
       ['parallel', 'k-means++', 'random'],
     ),
     listAs: { option: 'centers', length: 'nClusters' },
-  } as Option<'parallel' | 'k-means++' | 'random', FormValues['points']>,
-  nInit: orAuto(
-    integer('number of runs with different initial centers; the best is kept', {
-      min: 1,
-      max: 999,
-      defaultText: '1; 5 for text; 10 with --init random; 1 in a warm start',
-    }),
+  } as Option<'parallel' | 'k-means++' | 'random', FormValues['points']>),
+  nInit: perRun(
+    orAuto(
+      integer('number of runs with different initial centers; the best is kept', {
+        min: 1,
+        max: 999,
+        defaultText: '1; 5 for text; 10 with --init random; 1 in a warm start',
+      }),
+    ),
   ),
   batchSize: withAutoDefault(
     integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
@@ -336,7 +342,12 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     stored.floats('scales', [stored.count('features', 1)]);
   },
   keptOptions: (values) => ({ init: explainUnusedInit(values) }),
-  axes: () => ({
+  axes: (_, { nInit }) => ({
+    // New initializations have other cluster numbers, and cannot be averaged with the saved centres.
+    refit:
+      Number(nInit) > 1
+        ? undefined
+        : { readLoss: ({ meanDistance }) => meanDistance!, createBlend: blendCentres },
     tensors: { centres: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
     scaling: {},
   }),

@@ -33,6 +33,7 @@ import {
   standardizeFlag,
   type OptionValues,
 } from '../core/options/options.ts';
+import { perRun } from '../core/options/per-run.ts';
 import { lockStepUnusedOptions } from '../core/options/unused.ts';
 import { sumOverHosts } from '../core/parallel/host-sums.ts';
 import { computeScales, momentBytes } from '../core/parallel/moments.ts';
@@ -87,16 +88,20 @@ const options = {
     max: 1e78,
     defaultText: '1e-6; for tiny or huge features, 1e-6 of the largest variance',
   }),
-  nInit: integer('number of runs with different initial means; the best is kept', {
-    default: 1,
-    min: 1,
-    max: 999,
-  }),
-  initParams: choice('initial means: the centers of k-means, its seeds, or random rows', [
-    'kmeans',
-    'k-means++',
-    'random_from_data',
-  ]),
+  nInit: perRun(
+    integer('number of runs with different initial means; the best is kept', {
+      default: 1,
+      min: 1,
+      max: 999,
+    }),
+  ),
+  initParams: perRun(
+    choice('initial means: the centers of k-means, its seeds, or random rows', [
+      'kmeans',
+      'k-means++',
+      'random_from_data',
+    ]),
+  ),
   standardize: standardizeFlag('measure k-means and --reg-covar in standard deviations'),
   ...weightsOption,
 };
@@ -304,7 +309,10 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
   },
   keptOptions: (values) => ({ 'init-params': explainUnusedInit(values) }),
   hasFixedColumns: true,
-  axes: () => ({ fixedColumns: true }),
+  axes: () => ({
+    refit: { readLoss: ({ logLikelihood }) => -logLikelihood!, isLogLoss: true },
+    fixedColumns: true,
+  }),
   train: withFeatureStats(resolveThenTrain(resolveRegCovar, train)),
   async clusters(session, trained, { data, most: maxClusters }) {
     const { facts } = trained;

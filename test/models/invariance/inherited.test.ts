@@ -17,7 +17,7 @@ import { mergeOptions, variants } from './variants.ts';
 /** Lengths, validation, initialization, searches and files. */
 const perRun = new RegExp(
   '^(\\S+ (n-estimators|validation(-fraction)?|early-stopping(-rounds)?|eval-metric|n-iter-no-change|n-init|path(-ratio)?|' +
-    'cv|one-standard-error|kernels|centers|(dis)?similar|page|title)|[cd]nn (schedule|warm-up)|(kmeans|nmf|umap) init|' +
+    'cv|one-standard-error|kernels|centers|(dis)?similar|page|title)|[cd]nn (schedule|warm-up)|(kmeans|nmf) init|' +
     'gaussian-mixture init-params|pca n-components)$',
 );
 

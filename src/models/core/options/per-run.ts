@@ -7,5 +7,4 @@ export const perRun = <Declared extends object>(option: Declared): Declared => (
   perRun: true,
 });
 
-export const isPerRun = (spec: OptionSpec): boolean =>
-  'perRun' in spec || /^(centers|(n-)?init|init-params|(dis)?similar)$/.test(spec.name);
+export const isPerRun = (spec: OptionSpec): boolean => 'perRun' in spec;

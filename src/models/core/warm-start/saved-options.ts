@@ -3,7 +3,6 @@ import { throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { camelCase } from '../../../base/name-case.ts';
 import { toOptionText } from '../../../base/option-text.ts';
-import type { LooseModel } from '../model.ts';
 import { isUserCode } from '../options/forms.ts';
 import type { ModelOptions, OptionSpec } from '../options/options.ts';
 import { isPerRun } from '../options/per-run.ts';
@@ -18,7 +17,10 @@ export type SavedOptions = {
 export const findSavedOption = ({ options, settings }: SavedOptions, name: string): unknown =>
   settings?.options[camelCase(name)]?.value ?? options?.[name];
 
-type Inheriting = Pick<LooseModel, 'options' | 'linkedSettings'>;
+type Inheriting = {
+  readonly options: readonly OptionSpec[];
+  readonly linkedSettings?: readonly (readonly string[])[];
+};
 
 /** Options that exclude each other in every model that has them. */
 const classWeightNames = ['classWeight', 'positiveWeight', 'scalePosWeight'];

@@ -232,7 +232,10 @@ export const sparseCoding = defineModel<'samples', typeof options, SparseCodingF
     stored.count('nonzeros', 1);
     stored.floats('dictionary', [atoms, features]);
   },
-  axes: () => ({ tensors: { dictionary: { column: 1 } } }),
+  axes: () => ({
+    refit: { readLoss: ({ meanObjective }) => meanObjective! },
+    tensors: { dictionary: { column: 1 } },
+  }),
   sampleWeights: { scale: 'given' },
   train: resolveThenTrain(resolveAlpha, trainRows),
   ...defineCoding({ name: 'atom', count: 'atoms', tensor: 'dictionary', solve: computeCodes }),

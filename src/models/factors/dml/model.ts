@@ -19,6 +19,7 @@ import {
   text,
   type OptionValues,
 } from '../../core/options/options.ts';
+import { perRun } from '../../core/options/per-run.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
 import { runTrial } from '../../core/settings/trial.ts';
 import type { Score } from '../../core/settings/winner.ts';
@@ -68,10 +69,12 @@ const options = {
     min: 1,
     max: 1_000_000,
   }),
-  similar: text('file of similar pairs, instead of sampling: two row indices per line, from 0', {
-    placeholder: 'FILE',
-  }),
-  dissimilar: text('file of dissimilar pairs', { placeholder: 'FILE' }),
+  similar: perRun(
+    text('file of similar pairs, instead of sampling: two row indices per line, from 0', {
+      placeholder: 'FILE',
+    }),
+  ),
+  dissimilar: perRun(text('file of dissimilar pairs', { placeholder: 'FILE' })),
   standardize: standardizeFlag('standardize numeric features to unit variance'),
 };
 
@@ -363,7 +366,12 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
     stored.floats('scales', [features]);
   },
   keptOptions: () => ({ standardize: 'because the saved weights fit the saved scales' }),
-  axes: () => ({
+  axes: ({ facts }, { similar }) => ({
+    // Pairs from a file cannot be split into folds.
+    refit:
+      similar === undefined && facts.classes?.length
+        ? { readLoss: ({ accuracy }) => 1 - accuracy! }
+        : undefined,
     tensors: { matrix: { column: 1, keepsAbsent: true }, scales: { column: 0, initial: 1 } },
     scaling: {},
   }),

@@ -23,6 +23,7 @@ import {
   type Metrics,
   type OptionValues,
 } from '../../core/options/options.ts';
+import { perRun } from '../../core/options/per-run.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../../core/settings/resolver.ts';
 import { getReplayed } from '../../core/settings/settings.ts';
@@ -55,12 +56,14 @@ const options = {
     ),
     { cd: 'coordinate', mu: 'multiplicative' },
   ),
-  init: dataDependent(
-    choice(
-      'initialization; nndsvd: non-negative double SVD; nndsvda: with the mean for zeros; columns: the largest features',
-      ['nndsvd', 'nndsvda', 'random', 'columns'],
+  init: perRun(
+    dataDependent(
+      choice(
+        'initialization; nndsvd: non-negative double SVD; nndsvda: with the mean for zeros; columns: the largest features',
+        ['nndsvd', 'nndsvda', 'random', 'columns'],
+      ),
+      'nndsvd; columns if a few features dominate',
     ),
-    'nndsvd; columns if a few features dominate',
   ),
   lambda: number('regularization strength λ', { default: 0, min: 0, max: 1e60 }),
   l1Ratio: number('L1 fraction α of the regularization; L1 gives sparse factors', {
@@ -220,7 +223,10 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
     stored.floats('parts', [rank, features]);
   },
   keptOptions: () => ({ init: 'because it begins with the saved components' }),
-  axes: () => ({ tensors: { parts: { column: 1 } } }),
+  axes: () => ({
+    refit: { readLoss: ({ error, divergence }) => divergence ?? error! ** 2 },
+    tensors: { parts: { column: 1 } },
+  }),
   sampleWeights: { scale: 'given' },
   linkedSettings: [['tol', 'minGain']],
   train: resolveThenTrain(resolveInit, trainRows),
