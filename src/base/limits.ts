@@ -41,6 +41,12 @@ export const limits = {
   inlineWorkMax: 2 ** 22,
   /** Neighbours that a radius query finds for all rows of a call. As lists of numbers they take about 1 GiB of the heap. */
   radiusNeighboursMax: 50_000_000,
+  /** The share of the JavaScript heap that the results of one batch may take. Near a full heap, V8 ends the process. */
+  resultHeapShare: 0.75,
+  /** Rows of a batch whose results show how large all will be. With `classesMax` probabilities each, they take 256 MiB. */
+  firstPartRows: 8192,
+  /** Warnings that a process does not repeat. A service that retrains would collect them for ever. */
+  rememberedWarningsMax: 1000,
   /** Phases of a scheduled program that may be in flight before the oldest is pulled. */
   pipelineMax: 64,
   /** Time limits of the whole report, which takes some minutes, and of one of its runs, which takes seconds. */

@@ -23,7 +23,8 @@ import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { checkpointKeys, type CheckpointOptions } from '../options/checkpoint.ts';
 import { formatForLibrary } from '../options/option-names.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
-import { toOptionKeys, warnOnce, type OptionKeys } from '../options/resolve-options.ts';
+import { emitWarning } from '../options/emit-warning.ts';
+import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
 import type { ReleasedRunOptions } from '../../../base/compat/option-types.ts';
 import { toPublicResult } from '../results.ts';
 
@@ -163,7 +164,7 @@ export function runOnSharedHost<D, T>(
         onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
         warn: (text, code) => {
           warnings.add(formatForLibrary(omitCells(text)));
-          if (code !== undefined) warnOnce(formatForLibrary(text), code);
+          if (code !== undefined || job === 'fit') emitWarning(text, code);
         },
         say: (text) => call(() => callOption(options, 'onMessage', formatForLibrary(text))),
       };

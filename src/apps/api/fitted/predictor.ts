@@ -79,6 +79,8 @@ import {
   type PredictOneOptions,
   type PredictOptions,
 } from '../options/predict-options.ts';
+import { limits } from '../../../base/limits.ts';
+import { checkResultSize } from './result-size.ts';
 import { isLinear } from './attributes.ts';
 import { sampleRows, type SampleRow } from '../../../engine/dataset/rows/samples.ts';
 import { toPublicResult, type Explanation } from '../results.ts';
@@ -255,7 +257,8 @@ export class Predictor<P> {
     const predictParts = async (session: Session, trained: TrainedModel, data: Samples) => {
       const parts: T[][] = [];
       // Parts bound the memory of the predictions, the time for copying them, and the rows that are read from disk.
-      for (const [, part] of iterateParts(session.host, data)) {
+      for (const [, part] of iterateParts(session.host, data, undefined, limits.firstPartRows)) {
+        if (parts.length === 1) checkResultSize(parts[0]![0], data.rows);
         parts.push(await compute(session, trained, part));
       }
       return parts.length === 1 ? parts[0]! : ([] as T[]).concat(...parts);

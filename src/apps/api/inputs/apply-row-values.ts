@@ -60,7 +60,10 @@ async function takeRowColumns(
   return {
     ...loaded,
     data,
-    read: { notes: [...(loaded.read.notes ?? []), ...notes], warnings },
+    read: {
+      notes: [...(loaded.read.notes ?? []), ...notes],
+      warnings: [...loaded.read.warnings, ...warnings],
+    },
     classes: loaded.classes.filter((label) => remainingClasses.has(String(label))),
   };
 }

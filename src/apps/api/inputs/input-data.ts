@@ -29,6 +29,7 @@ import { checkRowLimit, collectInput, hasDisk, loadCollected, type Call } from '
 import type { CollectedTable } from '../tables/collect.ts';
 import { finishMatrix } from './apply-row-values.ts';
 import { canCaptureInHost, captureInput } from './capture-input.ts';
+import { emitWarning } from '../options/emit-warning.ts';
 import { checkSignal } from '../options/abort-options.ts';
 import { isSplitPart } from './split-parts.ts';
 
@@ -143,9 +144,15 @@ export async function withInputOnHost<T>(
   call: Call & { readonly ifEmpty?: T },
   input: InputData,
   inputOptions: InputOptions,
-  body: Body<T>,
+  use: Body<T>,
 ): Promise<T> {
   checkSignal(call.options.signal, input.X);
+  const body: Body<T> = (session, loaded, reload) => {
+    // A fit or a score may leave rows out, and its result does not show that.
+    if (call.job === 'fit' || inputOptions.compared)
+      for (const text of loaded.read.warnings) emitWarning(text);
+    return use(session, loaded, reload);
+  };
   input = sparseTables.get(input.X)?.(input, inputOptions) ?? input;
   const { X } = input;
   const { ifEmpty } = call;

@@ -88,14 +88,14 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
   const scanned = [];
   for (const [, list] of lists)
     scanned.push(yield* scanLabels(list, kind, isMultiTarget ? undefined : options.like?.classes));
-  const { kept, notes = [] } =
+  const { kept, warnings: dropped = [] } =
     lists.length > 0 ? yield* findLabelledRows(scanned, countMatrixRows(X)) : {};
   const selected = [];
   for (const list of scanned)
     selected.push(yield* selectTargets(list, kept, isMultiTarget ? {} : options));
   const all = completeClasses(selected);
   const { offsets, warnings } = yield* chooseOffsets(X, { kept, weights: input.weights }, options);
-  const read = { notes, warnings };
+  const read = { warnings: [...dropped, ...warnings] };
   const single = isMultiTarget ? undefined : all[0];
   const { classes = options.like?.classes ?? [], unknownClasses } = single ?? {};
   const rows = kept?.length ?? countMatrixRows(X);

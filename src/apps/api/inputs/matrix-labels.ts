@@ -108,7 +108,7 @@ export function* scanLabels(
 
 /** The rows that have all their labels; undefined if all do. @throws ERR_CONFIG if none does */
 export function* findLabelledRows(lists: readonly ScannedLabels[], count: number) {
-  if (!lists.some(({ hasMissing }) => hasMissing)) return { kept: undefined, notes: [] };
+  if (!lists.some(({ hasMissing }) => hasMissing)) return { kept: undefined, warnings: [] };
   const rows = new Int32Array(count);
   let kept = 0;
   yield* forEachRange(count, 4 * lists.length, (first, last) => {
@@ -121,9 +121,9 @@ export function* findLabelledRows(lists: readonly ScannedLabels[], count: number
   });
   const dropped = count - kept;
   if (kept === 0) throw configError('y must have labels', `only missing values (${count})`);
-  const note =
+  const warning =
     dropped === 1 ? 'dropped 1 row with no label' : `dropped ${dropped} rows with no label`;
-  return { kept: rows.subarray(0, kept), notes: [note] };
+  return { kept: rows.subarray(0, kept), warnings: [warning] };
 }
 
 type ModelOptions = Pick<SamplesOptions, 'like' | 'extend'>;

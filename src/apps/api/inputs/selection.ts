@@ -2,7 +2,7 @@
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
 import { isRecord, toCell, toNumber, isList } from '../../../data/cells/values.ts';
-import { configError } from '../../../base/errors.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
 import { isNumberArray } from './caller-arrays.ts';
 import { packRows, takeValues } from './pack-rows.ts';
 import { openList } from '../tables/sources.ts';
@@ -17,7 +17,6 @@ import {
   attachRowValues,
 } from './row-values.ts';
 import type { RoleColumns } from '../estimators/estimator-info.ts';
-import { warnOnce } from '../options/resolve-options.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
 import { isDataTable, tableInternals, type DataTable } from '../tables/data-table.ts';
@@ -91,7 +90,7 @@ export const lacksColumn = (X: unknown, name: unknown): boolean =>
   !isPosition(name) &&
   (isNumbers(X) || ((Array.isArray(X) || isDataTable(X)) && !hasColumn(X, name)));
 
-/** Attaches the values of a transformer's input to its output, unless it has changed the number of rows. */
+/** Attaches the values of a transformer's input to its output. @throws ERR_CONFIG if it has changed the number of rows */
 export function carryRowValues<T>(output: T, values: RowValues): T {
   const rows =
     Array.isArray(output) || isDataTable(output) || isNumbers(output)
@@ -99,11 +98,9 @@ export function carryRowValues<T>(output: T, values: RowValues): T {
       : undefined;
   if (rows === undefined || Object.values(values).every((list) => !list || list.length === rows))
     return keepCaptured(output, attachRowValues(output, values));
-  warnOnce(
-    'a step of the pipeline changes the number of rows, so their weights, groups and times do not reach the model',
-    'ROW_VALUES',
-  );
-  return output;
+  const rule =
+    'a step of the pipeline changes the number of rows, so their weights, groups and times no longer match them';
+  throwConfigError(`${rule}: filter or resample the rows before the pipeline`);
 }
 
 function readMatrixColumn(X: Numbers, column: number): Steps<readonly unknown[]> {

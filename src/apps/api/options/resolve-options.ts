@@ -1,5 +1,6 @@
 // Checks every options object of the public API, and resolves aliases. An unknown key, a value of the wrong type and an
 // option with two values under two names are errors.
+import { limits } from '../../../base/limits.ts';
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
 import { configError, formatExcerpt, throwConfigError } from '../../../base/errors.ts';
 import { oneOf, optionTypes, type OptionType } from '../../../base/option-types.ts';
@@ -39,6 +40,7 @@ const warned = new Set<string>();
 /** Emits a process warning, the first time that it occurs. */
 export function warnOnce(message: string, code: string): void {
   if (warned.has(message)) return;
+  if (warned.size === limits.rememberedWarningsMax) warned.clear();
   warned.add(message);
   process.emitWarning(message, { type: 'PerpetuumWarning', code });
 }

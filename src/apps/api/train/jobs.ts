@@ -19,11 +19,11 @@ import { importsUserCode } from '../../../base/program-path.ts';
 import { callOption, withCallbacks, type SafeCall } from '../hosts/callbacks.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
-import { createLibraryWording, formatForLibrary } from '../options/option-names.ts';
+import { createLibraryWording } from '../options/option-names.ts';
 import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
 import { createLibraryJob } from './train-job.ts';
 import type { TrainCallOptions } from './train-options.ts';
-import { warnOnce } from '../options/resolve-options.ts';
+import { emitWarning } from '../options/emit-warning.ts';
 import { resolveTrainOptions } from './train-option-keys.ts';
 import { toPublicResult, type TrainResult } from '../results.ts';
 import { getTrainedModel } from '../../../base/compat/results.ts';
@@ -35,10 +35,9 @@ type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 /** `checkpoint` may be the directory itself. */
 const wording = createLibraryWording(jobOptions.filter(({ name }) => name !== 'checkpoint'));
 
-/** Warnings with a code also reach callers that listen to no events. */
+/** Warnings also reach callers that listen to no events. */
 function emitProcessWarning(event: JobEvent): void {
-  if (event.kind === 'warning' && event.code !== undefined)
-    warnOnce(formatForLibrary(event.text), event.code);
+  if (event.kind === 'warning') emitWarning(event.text, event.code);
 }
 
 /** Opens the log of a run, like `--log`. */

@@ -59,11 +59,12 @@ export function* iterateParts<Data extends Exclude<Dataset, Corpus>>(
   tools: KernelContext,
   data: Data,
   maxRows = chooseRowsPerPart(data),
+  firstRows = maxRows,
 ): Generator<readonly [first: number, part: Data]> {
   const { arena } = tools;
   const total = countRecords(data);
-  for (let first = 0; first < total; first += maxRows) {
-    const range = { first, last: Math.min(total, first + maxRows) };
+  for (let first = 0, last = Math.min(firstRows, maxRows); first < total; last += maxRows) {
+    const range = { first, last: Math.min(total, last) };
     const mark = arena.mark();
     try {
       const part: Dataset =
@@ -74,6 +75,7 @@ export function* iterateParts<Data extends Exclude<Dataset, Corpus>>(
     } finally {
       arena.release(mark);
     }
+    first = last;
   }
 }
 
