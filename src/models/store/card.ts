@@ -2,6 +2,8 @@
 // `modelHash` covers the weights. Cards saved by older versions have no checksum.
 import { createHash } from 'node:crypto';
 import { toStoredOptions, upgradeOptions } from '../../base/compat/options.ts';
+import { redactStrings } from '../../base/files/address.ts';
+import { forgetStoredCode } from '../../base/program-path.ts';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
@@ -109,10 +111,19 @@ function computeChecksum(card: object): string {
   return createHash('sha256').update(JSON.stringify(card)).digest('hex');
 }
 
+/** A custom algorithm gets its URLs unchanged, as data or as options, so they still have their secrets. */
+function redactProgramCard({ options, training, facts }: Omit<ModelCard, 'format'>) {
+  const { options: own } = facts as { readonly options?: object };
+  const redacted = redactStrings({ options, training });
+  return { ...redacted, facts: { ...facts, ...(own && { options: redactStrings(own) }) } };
+}
+
 export function serializeCard(card: Omit<ModelCard, 'format'>): string {
-  const options =
-    'program' in card.facts ? card.options : toStoredOptions(card.model, card.options);
-  const versioned = { format: chooseFormatVersion(card), ...card, options };
+  const stored =
+    'program' in card.facts
+      ? redactProgramCard(card)
+      : { options: toStoredOptions(card.model, card.options) };
+  const versioned = { format: chooseFormatVersion(card), ...card, ...stored };
   return JSON.stringify({ ...versioned, checksum: computeChecksum(versioned) }, null, 2) + '\n';
 }
 
@@ -171,5 +182,6 @@ export function parseCard(
   if (checksum !== undefined && checksum !== computeChecksum(card)) {
     refuse('was changed after it was saved: its checksum differs', `restore it, or ${remedy}`);
   }
-  return { card: card as ModelCard, sealed: checksum !== undefined };
+  const named = 'program' in facts! ? card : forgetStoredCode(card);
+  return { card: named as ModelCard, sealed: checksum !== undefined };
 }

@@ -184,6 +184,7 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
   'it joins `UMAP` and `HDBSCAN`, which a program calls itself, and writes a page for people': [
     'map *',
   ],
+  'load takes the program': ['* program'],
   'the function exportText does it': ['explain tree'],
   'it writes a page for people, from a saved model': [
     'predict page',

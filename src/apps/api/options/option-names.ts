@@ -1,7 +1,7 @@
 // How the library spells the options in a message (base/message.ts):
 //
 //     use --solver als, --no-bias or --path 20  ──>  use solver: 'als', bias: false or path: 20
-import { formatMessage, type Message, type Wording } from '../../../base/message.ts';
+import { formatMessage, omitCells, type Message, type Wording } from '../../../base/message.ts';
 import { columnOptions } from '../../../jobs/options/input-options.ts';
 import { flattenTable } from '../../../jobs/options/option.ts';
 import { camelCase } from '../../../models/core/options/options.ts';
@@ -45,5 +45,6 @@ export function createLibraryWording(spellings: Spellings = []): Wording {
 
 export const libraryWording = createLibraryWording();
 
+/** For notes and warnings, which are saved with a model or end up in the logs of a service. */
 export const formatForLibrary = (message: Message): string =>
-  formatMessage(message, libraryWording);
+  formatMessage(omitCells(message), libraryWording);
