@@ -339,7 +339,7 @@ async function createCodeSchema(applied: CodedModel): Promise<Preprocessing<'sam
     return { kind: 'number', name: `${name}${at}`, at, to: at, mean: 0 } as const;
   });
   const table = { named: true, fields: columns, features, leftOut: [], label: null } as const;
-  const schema = { ...table, decimal: '.', dayFirst: false } as const;
+  const schema = { ...table, recordsStrays: true, decimal: '.', dayFirst: false } as const;
   return { storage: 'f32', columns, base: 0, classes: [], scale: 1, schema };
 }
 

@@ -184,7 +184,9 @@ test('missing: error and drop apply to a stray', async () => {
 });
 
 test('the command predicts its training file, with strays, a repeated header and a footer', async () => {
-  const lines = rows.map(({ size, price }, i) => (i === 40 ? 'pending,' : `${size},${price}`));
+  const lines = rows.map(({ size, price }, i) =>
+    i === 40 ? 'pending,' : [size, price].map(String).join(),
+  );
   const header = 'size,price';
   const put = (name: string, body: readonly string[]) =>
     writeFileSync(join(folder, name), `${[header, ...body].join('\n')}\n`);
