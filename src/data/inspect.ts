@@ -23,6 +23,7 @@ import { warnOfUnreadCells, sumTallies, type FeatureTally } from './table/warnin
 import { planRows } from './table/load.ts';
 import { describeSimilarLabels } from './load/classes.ts';
 import { listTidyNotes } from './tidy/findings.ts';
+import { mergeAnswers } from './cells/answers.ts';
 
 export type InspectedColumn = {
   readonly name: string;
@@ -250,7 +251,9 @@ async function inspectTable(session: Session, probes: Probes, options: InspectOp
   const labelWarning =
     label && warnOfGuessedLabel(probe, { name: label.name, isGuessed, ...notLast });
   const similarWarning =
-    label && !label.many ? describeSimilarLabels([...label.texts.keys()]) : undefined;
+    label && !label.many && options.table?.ignoreCase === undefined
+      ? describeSimilarLabels(mergeAnswers([...label.texts.keys()]))
+      : undefined;
   return {
     rows,
     hasHeader: shape.hasHeader,

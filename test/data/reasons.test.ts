@@ -111,10 +111,15 @@ test('spreadsheet serial numbers are dates if the column name suggests it', asyn
 });
 
 test('inspect warns about labels that differ only in case', async () => {
-  const label: Cell = (i) => ['yes', 'no', 'Yes'][i % 3]!;
+  const label: Cell = (i) => ['spam', 'ham', 'Spam'][i % 3]!;
   const { doubts, train } = await inspectAndLoad({ size: kinds['size']!, churned: label });
   const said = train.warnings.find((text) => text.includes('differ only in capitals'));
   assert.ok(said !== undefined && doubts.includes(said), doubts.join('\n'));
+  const churned: Cell = (i) => ['yes', 'no', 'Yes'][i % 3]!;
+  assert.not.match(
+    (await inspectAndLoad({ size: kinds['size']!, churned })).doubts.join(),
+    'capitals',
+  );
 });
 
 test('a train/test split column is neither the label nor a feature', async () => {

@@ -36,7 +36,7 @@ test("an unusable target's error explains its selection, and suggests binary col
 
 test('the error for labels that differ only in case suggests --ignore-case', async () => {
   const { message } = await refusal(
-    writeCsv('days,left', (i) => `${i % 7},${['No', 'no', 'YES', 'yes'][i % 4]}`),
+    writeCsv('days,left', (i) => `${i % 7},${['Ham', 'ham', 'SPAM', 'spam'][i % 4]}`),
   );
   assert.match(message, '--ignore-case makes them 2');
 });

@@ -32,6 +32,8 @@ const readingChanges = [
   'skipRules',
   // A warm start adds columns and the words of single rows, and fits the scales that its model lacks.
   'addedColumns',
+  // Spellings of yes and no are one class, and NA may be one.
+  'labelTexts',
 ] as const;
 
 export type Change = (typeof trainingChanges | typeof readingChanges)[number];
@@ -61,6 +63,7 @@ function upgradeReading(
     ...(predates('validatedDefaults') && { splitsTagsIntoWords: true, hasRatingIds: false }),
     ...(predates('unlimitedCounts') && { distinctValuesMax: 2 ** 21 }),
     ...(predates('roundedOffsets') && { roundedRatio: Infinity }),
+    ...(predates('labelTexts') && { keepsLabelTexts: true }),
     ...(predates('skipRules') && { examinesSkippedRows: true }),
   };
 }
