@@ -23,7 +23,7 @@ const unpackers: Readonly<Record<string, Unpacker>> = {
     const chunks = readChunks(file);
     (await import('./bzip2.ts')).inflateBzip2(() => chunks.next().value, write);
   },
-  xz: async (_, write, file) => (await import('./xz.ts')).unxz(file, write),
+  xz: async (chunks, write) => (await import('./xz.ts')).unxz(chunks, write),
   zstd: async (_, write, file) => (await import('./zstd.ts')).inflateZstd(file, write),
 };
 
