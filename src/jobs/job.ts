@@ -352,7 +352,7 @@ export type JobEvent<Text = Message> =
   | {
       readonly kind: 'warning';
       readonly text: Text;
-      readonly code?: 'STOPPED_EARLY' | 'CONVERSION';
+      readonly code?: 'STOPPED_EARLY';
     }
   /** A host was lost, and all hosts restart from the last checkpoint. */
   | {

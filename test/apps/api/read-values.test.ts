@@ -259,7 +259,7 @@ test('a fit to a table of long numbers and awkward strings has the bits of train
   }
 });
 
-test('--keep copies the exact strings of JSON, on one host and on two', async () => {
+test('--keep copies the exact values of JSON, on one host and on two', async () => {
   const x = texts.map((_, i) => i / 2);
   const lines = encoders.jsonl([
     ['text', string, texts],
@@ -282,7 +282,7 @@ test('--keep copies the exact strings of JSON, on one host and on two', async ()
       .flatMap((name) => readFileSync(join(out, name), 'utf8').split('\n').slice(0, -1));
     deepStrictEqual(
       rows.map((line) => Object.values(JSON.parse(line) as library.Row).slice(0, 2)),
-      texts.map((text, i) => [text, String(x[i])]),
+      texts.map((text, i) => [text, x[i]]),
     );
   }
 });
