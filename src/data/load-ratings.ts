@@ -1,6 +1,7 @@
 // Ratings from files: triples `user item rating`, or a Matrix Market coordinate matrix. On several hosts, each parses
 // and keeps a share of the blocks, unless the option `whole` is set. Ids and statistics are the same on all hosts.
 import type { RatingNames, Ratings } from '../engine/dataset/dataset.ts';
+import { SystemError } from '../base/errors.ts';
 import { sumBy } from '../base/lists.ts';
 import { fitRatingOffset } from './preprocessing.ts';
 import { countRatings, extendRatings } from './load/extend-ids.ts';
@@ -94,9 +95,14 @@ async function readAll(
     ...probes.flatMap((p) => (p.shape?.kind === 'ratings' ? p.shape.notes : [])),
   ]);
   if (minimum + labelOffset >= MIN_TIMESTAMP && shape?.kind === 'ratings') {
-    warnings.push(
-      msg`${path}: ratings of ${minimum + labelOffset} and above look like timestamps; choose the column with --rating`,
-    );
+    const doubt = msg`${path}: ratings of ${minimum + labelOffset} and above look like timestamps; choose the column with --rating`;
+    const isGuessed =
+      shape.names.length === 0 &&
+      options.columns?.rating === undefined &&
+      options.like === undefined;
+    if (isGuessed && !session.given.has(path))
+      throw new SystemError('ERR_DATA', msg`${doubt}, or add a header such as user,item,timestamp`);
+    warnings.push(doubt);
   }
   return {
     kind: 'ratings',

@@ -222,9 +222,14 @@ test('a Matrix Market file with an inflated size line is rejected before allocat
   );
 });
 
-test('timestamps in the rating column raise a warning', async () => {
-  const { warnings } = await read('1 2 978300760\n1 3 978300761\n');
-  assert.match(warnings.join(), /look like timestamps; choose the column with --rating/);
+test('timestamps are no ratings, unless their column is named as that', async () => {
+  const text = '1 2 978300760\n1 3 978300761\n';
+  const { code, message } = await captureLoadError(host, () => read(text));
+  assert.is(code, 'ERR_DATA');
+  assert.match(message, /look like timestamps; choose the column with --rating/);
+  const { warnings } = await read(text, { columns: { rating: '2' } });
+  assert.match(warnings.join(), /look like timestamps/);
+  assert.equal((await read(`user item timestamp\n${text}`, { values: 'optional' })).warnings, []);
 });
 
 test.run();
