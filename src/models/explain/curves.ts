@@ -15,8 +15,11 @@ export type ExplainTarget = {
   readonly model: Model<Samples>;
   readonly trained: TrainedModel<SampleFacts>;
 };
-/** `classIndex`: index of the class whose score is explained, 0 for regression. `isTimedOut`: true once the time is up. */
-export type ExplainContext = ExplainTarget & { readonly classIndex: number; isTimedOut(): boolean };
+/** `classIndex`: index of the class whose score is explained, 0 for regression. `isTimedOut`: true once the time, or this share of it, is up. */
+export type ExplainContext = ExplainTarget & {
+  readonly classIndex: number;
+  isTimedOut(share?: number): boolean;
+};
 
 /** Maximum points in the curve of a numeric column, and of a categorical one (most frequent categories first). */
 const numbersShown = 10;

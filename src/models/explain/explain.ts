@@ -150,11 +150,11 @@ async function prepareExplainer(target: ExplainTarget, { data, row: number, labe
     data && number !== undefined ? await predictRequestedRow(target, data, number) : undefined;
   const classIndex = chooseExplainedClass(trained, label, row);
   if (label !== undefined && trained.facts.classes.length === 0)
-    session.warn(msg`--class has no effect on a regression model`);
+    throw new SystemError('ERR_CONFIG', msg`--class is for classifiers: remove it`);
   const context = {
     ...target,
     classIndex,
-    isTimedOut: () => performance.now() - started > limits.explainMs,
+    isTimedOut: (share = 1) => performance.now() - started > share * limits.explainMs,
   };
   const { features } = trained.facts;
   const maxRows = Math.min(
@@ -225,6 +225,7 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
   if (importance && importance.costs.length < fields.length) {
     session.warn(
       `time limit reached: permutation importance covers ${importance.costs.length} of ${fields.length} features`,
+      'TIME_LIMIT',
     );
   }
   const rows =

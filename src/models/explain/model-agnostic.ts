@@ -67,19 +67,23 @@ export async function explainPredictions(
   const data = sampleDenseRows(session, sample, rowsCompared);
   const { unit, values } = await predictScores(context, data);
   const changes: number[] = [];
-  for (const { columns } of all.slice(0, limits.explainedColumnsMax)) {
-    if (context.isTimedOut()) break;
+  for (const { columns } of all) {
+    // The other half of the time is for the permutation importance.
+    if (context.isTimedOut(0.5)) break;
     await withShuffledColumns(session.host.arena, data, { columns, repeats: 1 }, async () => {
       const { values: others } = await predictScores(context, data);
       changes.push(Math.sqrt(computeMean(values.map((x, row) => (x - others[row]!) ** 2))));
     });
   }
   if (changes.length < all.length) {
-    session.warn(`only the first ${changes.length} of ${all.length} features were analyzed`);
+    const text = `time limit reached: only the first ${changes.length} of ${all.length} features were analyzed`;
+    session.warn(text, 'TIME_LIMIT');
   }
   const total = changes.reduce((sum, x) => sum + x, 0) || 1;
   const order = [...changes.keys()].sort((a, b) => changes[b]! - changes[a]!);
-  const fields = order.map((i): RankedField => ({ ...all[i]!, gain: changes[i]! / total }));
+  const fields = order
+    .slice(0, limits.explainedColumnsMax)
+    .map((i): RankedField => ({ ...all[i]!, gain: changes[i]! / total }));
   return {
     what: unit === 'share' || unit === 'distance' ? names[unit] : '',
     unit,

@@ -116,6 +116,39 @@ test("every form of scoring takes the model's positive class", async () => {
   }
 });
 
+test('metrics follow the columns of a model to which an update has added a class', async () => {
+  const { X, y } = draw(['b', 'a', 'c', 'd']);
+  const isOld = (_: unknown, row: number) => y[row] !== 'b';
+  const first = await bayes().fit(X.filter(isOld), y.filter(isOld));
+  const model = await bayes({ warmStart: first }).fit(X, y);
+  assert.equal(model.classes, ['a', 'c', 'd', 'b']);
+  const { logLoss } = await model.score(X, y);
+  assertNear(P.logLoss(y, await model.predictProba(X)), logLoss, 'a batch');
+  assertNear(
+    P.logLoss(
+      y,
+      X.map((row) => model.predictProbaOne(row)),
+    ),
+    logLoss,
+    'single rows',
+  );
+});
+
+test("partial dependence is that of the model's positive class", async () => {
+  const { X, y } = draw(['fraud', 'legit']);
+  for (const [positive, slope] of [
+    [undefined, -1],
+    ['legit', 1],
+  ] as const) {
+    const model = await bayes({ positive }).fit(X, y);
+    for (const responseMethod of ['predictProba', 'decisionFunction'] as const) {
+      const options = { responseMethod, customValues: { 0: [0, 1.5] } };
+      const [low, high] = (await P.partialDependence(model, X, 0, options)).average[0]!;
+      assert.is(Math.sign(high! - low!), slope, responseMethod);
+    }
+  }
+});
+
 test('evalMetric takes the positive class and the direction of a metric of the library', async () => {
   const { X, y } = draw(['fraud', 'legit']);
   const fit = async (evalMetric: unknown) => {

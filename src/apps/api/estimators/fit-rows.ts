@@ -276,8 +276,8 @@ export async function fitRows(
   const model = replay.model ?? variants?.find(({ name }) => findWarmStart(own, name)) ?? learner;
   const fit = inheritOptions(own, model, Object.keys(omitUndefined({ ...roles })));
   if (fit.baseMargin && !('baseMargin' in model.table)) refuseBaseMargin(model.name);
-  const validation =
-    given && checkTakesValidation(model, fit) ? captureInput(given, fit) : undefined;
+  if (given) checkTakesValidation(model, fit);
+  const validation = given && captureInput(given, fit);
   const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;
   const options = resolveModelOptions(model, {
     ...(!saved && isMatrix(input.X) && matrixDefaults?.(input.y, fit)),

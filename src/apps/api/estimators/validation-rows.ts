@@ -132,14 +132,14 @@ export function readValidationRows(
 export function checkTakesValidation(
   { name, table }: { readonly name: string; readonly table: OptionTable },
   params: FitOptions & { readonly validation?: unknown; readonly nIterNoChange?: unknown },
-): true {
+): void {
   if (!('validation' in table))
     throwConfigError(
       `${name} takes no validation set, which is for early stopping: evaluate the fitted model with score`,
     );
   if (params.nIterNoChange === 0)
     throw configError('validation needs early stopping: nIterNoChange must be above 0', 0);
-  if (params.validation === undefined) return true;
+  if (params.validation === undefined) return;
   throw configError('validation must be either a file in the constructor or rows in fit', 'both');
 }
 

@@ -58,6 +58,7 @@ import { declareAbortable, type AbortOptions } from '../options/abort-options.ts
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from './row-types.ts';
 import { truncateModel } from './truncate.ts';
+import { createRowMarker } from '../metrics/column-classes.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 function copyRows<T>(
@@ -94,12 +95,14 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   readonly classes: readonly L[];
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
+  readonly #markRow: (row: number[]) => number[];
   readonly #predictor: Predictor<L>;
 
   constructor(fitted: Fitted, options: FitOptions) {
     const { facts, summary } = fitted;
     const classes = readClassLabels(facts) as readonly L[];
     this.classes = classes;
+    this.#markRow = createRowMarker(classes);
     this.summary = summary;
     this.#predictor = new Predictor<L>(this, fitted, options, {
       labels: 'class',
@@ -203,7 +206,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
       copyRows(predictions, ({ probabilities }, row) => {
         const copy = new Array<number>(length);
         for (let k = 0; k < length; k++) copy[k] = convert(probabilities![row * length + k]!);
-        return copy;
+        return this.#markRow(copy);
       }),
     );
   }
@@ -260,7 +263,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     checks: PredictOneOptions = {},
   ): number[] {
     checkCalibrated(this.#predictor.fitted);
-    return this.#predictor.prepareRowModel(row, checks).predictProba(row, checks);
+    return this.#markRow(this.#predictor.prepareRowModel(row, checks).predictProba(row, checks));
   }
 
   /** @deprecated Use `predictProba`. */

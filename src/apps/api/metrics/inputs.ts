@@ -24,6 +24,7 @@ import {
   throwAmbiguous,
   type ScoredModel,
 } from './positive-label.ts';
+import { findColumnClasses } from './column-classes.ts';
 import { cellCost, forEachInSteps } from '../../../base/steps.ts';
 
 /** Options of all metric functions. */
@@ -242,10 +243,8 @@ function findScoredClass(rows: ScoredRows, rules: ScoreRules, scored: ScoredMode
 /** The true classes, and the scores as rows × classes. One value p for a row becomes 1 − p and p. */
 export function* encodeScores(actual: Labels, scores: ClassScores, given: ScoreRules) {
   const scored = findScoredModel(actual);
-  const options = {
-    ...(scored.classes && { classes: scored.classes }),
-    ...omitUndefined(given),
-  } as ScoreRules;
+  const known = findColumnClasses(scores?.[0]) ?? scored.classes;
+  const options = { ...(known && { classes: known }), ...omitUndefined(given) } as ScoreRules;
   const { findRow, weights, ...rows } = selectLabelledRows<ClassScores[number]>(
     actual,
     scores,

@@ -4,6 +4,7 @@ import { oneOf } from '../../../base/option-types.ts';
 import { toRecord } from '../../../data/cells/records.ts';
 import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
 import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
+import type { ClassLabel } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
 import { attachRowValues, type MarginOptions, type WeightOptions } from '../inputs/row-values.ts';
@@ -16,10 +17,10 @@ import {
   type OptionKeys,
 } from '../options/resolve-options.ts';
 import { createGrid, type GridOptions, type GridValue } from './dependence-grid.ts';
-import { callMethod } from './scoring.ts';
+import { callMethod, selectResponse } from './scoring.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
-import { findSavedMargin, isLibraryModel } from '../fitted/library-model.ts';
+import { findPositiveLabel, findSavedMargin, isLibraryModel } from '../fitted/library-model.ts';
 
 type Feature = string | number;
 
@@ -39,7 +40,7 @@ export type PartialDependenceOptions = WeightOptions &
 export type PartialDependence<Curve = number[], Value = GridValue> = {
   /** The grid of each feature: numbers, and for a table also strings, booleans or dates. */
   readonly gridValues: Value[][];
-  /** A curve for each class. There is one for a regressor, and for the second class of two. */
+  /** A curve for each class. There is one for a regressor, and for the positive class of two. */
   readonly average: Curve[];
   /** For each of these, a curve for each row; empty with `kind: 'average'`. */
   readonly individual: Curve[][];
@@ -91,10 +92,12 @@ function* openFeatures(X: Data, features: readonly Feature[]) {
   return { places, cells, replace };
 }
 
-/** The responses of all rows as lists, and their weighted means. Of two classes, only the second counts. */
-function* averageResponses(responses: readonly unknown[], weights: Float64Array, classes: number) {
-  const rows = yield* mapInSteps(responses.length, 4 * cellCost, (i) =>
-    ([responses[i]].flat() as number[]).slice(classes === 2 ? -1 : 0),
+/** The responses of all rows as lists, and their weighted means. */
+function* averageResponses(responses: readonly unknown[], weights: Float64Array) {
+  const rows = yield* mapInSteps(
+    responses.length,
+    4 * cellCost,
+    (i) => [responses[i]].flat() as number[],
   );
   const [sums, total] = [rows[0]!.map(() => 0), weights.reduce((sum, weight) => sum + weight, 0)];
   yield* forEachInSteps(rows.length, cellCost * sums.length, (i) => {
@@ -137,13 +140,14 @@ export function partialDependence<
       ]);
     if (gridValues.some(({ length }) => length === 0))
       throw configError('each feature must have a value', list);
-    const { classes = [] } = model as { readonly classes?: readonly unknown[] };
+    const { classes = [] } = model as { readonly classes?: readonly ClassLabel[] };
     const { responseMethod = classes.length > 0 ? 'predictProba' : 'predict', kind = 'average' } =
       options;
     const { weights = new Float64Array(cells[0]!.length).fill(1) } = await run(
       readRowValues(data, named),
     );
     const margins = findBaseMargins(data, findSavedMargin(model), named.baseMargin);
+    const positive = findPositiveLabel(model);
     const [firsts, seconds] = gridValues as [GridValue[], GridValue[]?];
     const points: { means: number[]; rows: number[][] }[] = [];
     for (const values of firsts.flatMap((a) => seconds?.map((b) => [a, b]) ?? [[a]])) {
@@ -153,7 +157,8 @@ export function partialDependence<
         X: changed,
         signal: named.signal,
       });
-      const { rows, means } = await run(averageResponses(responses, weights, classes.length));
+      const selected = selectResponse(responseMethod, responses, { classes, positive });
+      const { rows, means } = await run(averageResponses(selected, weights));
       points.push({ means, rows: kind === 'average' ? [] : rows });
     }
     const toCurve = (read: (point: (typeof points)[number]) => number) =>

@@ -122,7 +122,7 @@ function checkScorerOptions(metric: unknown, options: ScorerOptions): void {
 }
 
 /** Of two classes, a metric gets only the probability or the score of the positive one. */
-function selectResponse(
+export function selectResponse(
   method: string,
   response: readonly unknown[],
   { classes, positive }: ScoredModel,

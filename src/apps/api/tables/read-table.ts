@@ -157,7 +157,7 @@ export async function readTable<R extends object = Row>(
  * @example const customers = await readCsv('customers.csv');
  */
 export async function readCsv<R extends object = Row>(
-  source: Parameters<typeof readTable>[0],
+  source: string | URL | readonly (string | URL)[],
   options: Omit<ReadTableOptions, 'format' | 'sheet'> = {},
 ): Promise<DataTable<NoInfer<R>>> {
   requireOptionsObject('readCsv', options, rules);

@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert';
 import { mean } from '../../../../bench/quality/losses.ts';
 import { inverseLinks } from '../../../../bench/quality/routes.ts';
 import { labelColumn, type Row } from '../../../../bench/quality/table.ts';
+import { findPositiveLabel } from '../../../../src/apps/api/fitted/library-model.ts';
 import type { ShapValues } from '../../../../src/index.ts';
 import { assertSame, show } from './compare.ts';
 import { createEstimator, has, respond, toArguments, toFeatures, unlessRefused } from './job.ts';
@@ -227,7 +228,10 @@ const dependence: Law = {
       model,
       table.test.map((row) => ({ ...row, [name]: grid[at]! })),
     );
-    const [actual, expected] = [found.average.at(-1)[at], mean(responses.map((row) => row.at(-1)))];
+    // Of two classes, the positive one counts. A score is that of the second.
+    const isFirst = model.classes?.length === 2 && findPositiveLabel(model) === model.classes[0];
+    const read = (row: number[]) => (isFirst ? (probabilities ? 1 : -1) * row[0]! : row.at(-1)!);
+    const [actual, expected] = [found.average.at(-1)[at], mean(responses.map(read))];
     assert.ok(
       Math.abs(actual - expected) <= 1e-4 * Math.abs(expected) + 1e-7,
       `${show(actual)} for ${show(expected)}`,
