@@ -102,6 +102,15 @@ for (const seed of upTo(6)) {
       assert.is(within.indices[row]!.length, all.filter((x) => x <= eps).length);
       assert.equal(model.kneighborsOne(rows[row]!).indices, near.indices[row]);
     });
+    const y = upTo(X.length).map((row) => row + 0.5);
+    const regressor = await new P.KNeighborsRegressor({ ...unscaled, nNeighbors: 1 }).fit(rows, y);
+    assert.equal(await regressor.predict(rows), y);
+    const classes = upTo(X.length).map((row) => row % 3);
+    const classifier = await new P.KNeighborsClassifier({ ...unscaled, nNeighbors: 1 }).fit(
+      rows,
+      classes,
+    );
+    assert.equal(await classifier.predict(rows), classes);
   });
 }
 

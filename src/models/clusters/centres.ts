@@ -3,7 +3,7 @@ import { findIndices } from '../../base/lists.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { TrainedModel } from '../core/model.ts';
 import { constantTolerance } from '../core/parallel/moments.ts';
-import { chooseRangeFactor } from '../core/prepare/range-factor.ts';
+import { chooseCautiousFactor } from '../core/prepare/range-factor.ts';
 import { viewRecord } from '../core/solver/buffers.ts';
 import { findTensor, viewFloats } from '../core/warm-start/axes.ts';
 
@@ -26,7 +26,7 @@ export function chooseCentreFactor(arena: Arena, trained: TrainedModel, batch: B
   batch.deviations.forEach((deviation, j) => {
     size = Math.max(size, Math.abs(arena.f32[batch.means / 4 + j]!) + reach * deviation);
   });
-  return chooseRangeFactor({ spread, size });
+  return chooseCautiousFactor({ spread, size });
 }
 
 const areAlike = (a: Float32Array, b: Float32Array) =>

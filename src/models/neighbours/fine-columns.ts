@@ -13,7 +13,7 @@ import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Session, Tensor } from '../core/model.ts';
 import type { Scaling } from '../core/parallel/points.ts';
 import { findTensor } from '../core/warm-start/axes.ts';
-import type { Tensors } from '../store/tensors.ts';
+import { createTensorLookup, type Tensors } from '../store/tensors.ts';
 import type { PointModel } from './stored.ts';
 import { createSweep } from './sweep.ts';
 
@@ -25,16 +25,13 @@ const NEIGHBOUR_ERRORS = 32;
 const [SAMPLED_ROWS, CLOSE_SHARE] = [64, 1 / 8];
 
 /** The tensors of a model in the host's memory. */
-export function viewTensors(arena: Arena, model: PointModel): Pick<Tensors, 'floats' | 'integers'> {
-  const locate = (name: string) => {
-    const { at = 0, shape = [0] } = findTensor(model, name) ?? {};
-    return [at / 4, at / 4 + shape.reduce((all, size) => all * size, 1)] as const;
-  };
-  return {
-    floats: (name) => arena.f32.subarray(...locate(name)),
-    integers: (name) => arena.i32.subarray(...locate(name)),
-  };
-}
+export const viewTensors = ({ f32, i32 }: Arena, { tensors }: PointModel): Tensors =>
+  createTensorLookup(
+    tensors.map(({ name, at, shape, type }) => {
+      const cells = shape.reduce((all, size) => all * size, 1);
+      return { name, values: (type === 'I32' ? i32 : f32).subarray(at / 4, at / 4 + cells) };
+    }),
+  );
 
 function forEachExactRow(
   arena: Arena,

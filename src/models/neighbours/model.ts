@@ -13,7 +13,6 @@
 // squared error. A warm start appends the new rows to the model's rows.
 import { defineModel } from '../core/define.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
-import { readClassPredictions } from '../core/evaluate/scoring.ts';
 import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../core/model.ts';
@@ -25,13 +24,12 @@ import {
   integer,
   type OptionValues,
 } from '../core/options/options.ts';
-import type { Predictions } from '../core/predict/predictions.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import type { StateRules } from '../store/stored-rules.ts';
 import { countWeights, weightsOption } from '../core/prepare/sample-weights.ts';
 import { limitResample, resampleRows, takeUnweighted } from '../resample.ts';
 import { explainMetricOrigin, metricOption } from './metric.ts';
-import { createListReader, describeNeighbours, runSearch } from './search.ts';
+import { predict } from './predict.ts';
 import { storePoints } from './store.ts';
 import { checkPoints, collectRowNames, declarePointAxes, type NeighboursFacts } from './stored.ts';
 import {
@@ -68,9 +66,6 @@ const options = {
 
 /** The names of the weightings in saved models. */
 const storedVotes = { triangular: 'nearer', uniform: 'equal', distance: 'distance' } as const;
-
-/** The mean distance is reported over `distanceNeighbours` neighbours, and the closest `namedNeighbours` are listed. */
-const [distanceNeighbours, namedNeighbours] = [10, 5];
 
 function checkState(stored: StateRules): void {
   const rows = checkPoints(stored);
@@ -196,16 +191,5 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
     ['standardize', 'scalesJointly'],
   ],
   train: resolveThenTrain(resolveNeighbours, storeRows),
-  async predict(session, trained, data): Promise<Predictions> {
-    const { classes, votes: kind, neighbours: k } = trained.facts;
-    const run = await runSearch(session, trained, { data, choices: [k], kept: distanceNeighbours });
-    const lists = createListReader(run.buffers.near, distanceNeighbours);
-    const beside = describeNeighbours(lists, trained.facts, namedNeighbours);
-    if (classes.length === 0) {
-      const values = run.buffers.numbers;
-      const numbers = kind === 'nearer' ? Float32Array.from(values) : values;
-      return { kind: 'numbers', values: numbers, beside };
-    }
-    return { ...readClassPredictions(run, classes), beside };
-  },
+  predict,
 });

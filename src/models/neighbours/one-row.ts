@@ -132,14 +132,14 @@ const sum = (values: readonly number[]) => values.reduce((a, b) => fround(a + b)
 /** Returns a function for the nearest points of a row, with their squared distances. */
 function createSquareFinder(facts: RowFacts, tensors: Tensors, scan?: DenseScan) {
   const search = createSearch(facts, tensors, scan);
-  const sweep = facts.hasRemainders && createSweepFinder(facts, tensors);
+  let sweep: Finder | undefined;
   return (row: ArrayLike<number>, query: RowQuery): Neighbour[] => {
-    if (!sweep)
-      return search(row, query).map(({ distance, point }) => ({
-        distance: toSquare(distance, facts.metric),
-        point,
-      }));
-    const { distances, indices } = sweep(row, query);
+    const near = (facts.hasRemainders ? [] : search(row, query)).map(({ distance, point }) => ({
+      distance: toSquare(distance, facts.metric),
+      point,
+    }));
+    if (Number.isFinite(near.at(-1)?.distance)) return near;
+    const { distances, indices } = (sweep ??= createSweepFinder(facts, tensors))(row, query);
     return indices.map((point, i) => ({ distance: distances[i]! ** 2, point }));
   };
 }

@@ -66,7 +66,7 @@ export function runSearch(session: Session, model: Points, { data, ...input }: S
 export function createListReader(
   near: Float32Array,
   kept: number,
-  { rangeFactor = 1 }: Pick<PointFacts, 'rangeFactor'> = {},
+  { rangeFactor = 1 }: PointFacts,
 ): (row: number) => NearestPoints {
   const cells = new Int32Array(near.buffer, near.byteOffset, near.length);
   return (row) => {

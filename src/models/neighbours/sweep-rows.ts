@@ -27,7 +27,7 @@ const openFinder = ({ host }: Session, model: PointModel) =>
   createSweepFinder({ ...model.facts, scale: 1 }, viewTensors(host.arena, model));
 
 /** Maps the rows, with their remainders. */
-function mapExactRows<T>(session: Session, data: Samples, map: (x: Float64Array) => T) {
+export function mapExactRows<T>(session: Session, data: Samples, map: (x: Float64Array) => T) {
   const rows = iterateExactRows(session.host.arena, data);
   const steps = mapInSteps(data.rows, sweepCost, () => map(rows.next().value as Float64Array));
   return runCooperatively(steps, session.signal);

@@ -422,4 +422,12 @@ test('a query finds its neighbours however far away they are', async () => {
   }
 });
 
+test('a far query gets the votes of its neighbours, in a batch and alone', async () => {
+  const model = await new P.KNeighborsRegressor({ ...raw, nNeighbors: 1 }).fit(
+    [[0], [1], [2], [2e37]],
+    [1.5, 2.5, 3.5, 4.5],
+  );
+  assert.equal([await model.predict([[1], [3e37]]), model.predictOne([3e37])], [[2.5, 4.5], 4.5]);
+});
+
 test.run();

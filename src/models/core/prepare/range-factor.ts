@@ -2,6 +2,7 @@
 // extreme scale first multiplies them by their range factor: a power of two, which changes no digit. It divides its
 // results by it again. For data of ordinary scale the factor is 1, and nothing is multiplied.
 import { allReduceSums, collective } from '../../../base/collective.ts';
+import { SystemError } from '../../../base/errors.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -32,6 +33,12 @@ export function chooseRangeFactor({ size, spread: given }: Extent): number {
   return spread * MIN_SPREAD > 1 ? floorToFactor(2 / spread) : 1;
 }
 
+/** The rule for a spread that an outlier may have made: huge values shrink no more than they must. */
+export function chooseCautiousFactor({ spread, size }: Extent): number {
+  const largest = size > MAX_SIZE ? size / MAX_SIZE : size;
+  return chooseRangeFactor({ spread: Math.min(spread || size, largest), size });
+}
+
 /** The factor for a model whose loss is a sum of squares, so that the largest columns decide. */
 export function chooseFactorByMoments(
   { means, deviations }: Readonly<Record<'means' | 'deviations', Float64Array>>,
@@ -42,7 +49,7 @@ export function chooseFactorByMoments(
     spread = Math.max(spread, deviation);
     size = Math.max(size, deviation + Math.abs(means[j]!));
   });
-  return chooseRangeFactor({ spread, size: size * Math.sqrt(rows) });
+  return chooseCautiousFactor({ spread, size: size * Math.sqrt(rows) });
 }
 
 /** Rows from which a typical size is taken. */
@@ -91,12 +98,12 @@ export async function measureRowExtent(session: Session, data: Samples): Promise
 
 /** The exponents of float32 begin this far below 0. */
 const EXPONENT_BIAS = 150;
-/** Cells that `chooseFactorBySample` reads, unless `SAMPLED_ROWS` have more. */
+/** Cells that `sampleExtent` reads, unless `SAMPLED_ROWS` have more. */
 const SAMPLED_CELLS = 2 ** 16;
 
-/** The factor for rows that are not centred, and may be on disk or have missing values. All hosts must call this. */
-export async function chooseFactorBySample(session: Session, data: Samples): Promise<number> {
-  if (data.storage === 'u8' || data.rows === 0) return 1;
+/** The extent of rows that are not centred, and may be on disk or have missing values. All hosts must call this. */
+export async function sampleExtent(session: Session, data: Samples): Promise<Extent> {
+  if (data.storage === 'u8' || data.rows === 0) return { spread: 1, size: 1 };
   const width = data.storage === 'csr' ? data.nonzeros / data.rows : data.columns;
   const wanted = data.spill ? SAMPLED_ROWS : Math.max(SAMPLED_ROWS, SAMPLED_CELLS / (width || 1));
   // The number of rows by the exponent of their largest value.
@@ -114,7 +121,17 @@ export async function chooseFactorBySample(session: Session, data: Samples): Pro
     counts.findIndex((count) => (half -= count) < 0),
     counts.findLastIndex((count) => count > 0),
   ].map((bin) => (bin < 0 ? 0 : 2 ** (bin - EXPONENT_BIAS)));
-  return chooseRangeFactor({ spread: spread!, size: size! * Math.sqrt(data.rows) });
+  return { spread: spread!, size: size! * Math.sqrt(data.rows) };
+}
+
+/** All hosts must call this. @throws ERR_DATA if the factor that outliers need would make the other rows equal */
+export async function requireResolvedRows(session: Session, data: Samples, factor: number) {
+  if (factor >= 1) return;
+  const { spread } = await sampleExtent(session, data);
+  if (spread === 0 || factor * spread >= MIN_KEPT_SPREAD) return;
+  const rule =
+    'some values are over 1e30 times as large as most, which 32-bit floats cannot compare';
+  throw new SystemError('ERR_DATA', `${rule}: remove them; they may mark missing values`);
 }
 
 /** The address of `count` f32 times a factor: those at `at` themselves if it is 1, or if there are none. */

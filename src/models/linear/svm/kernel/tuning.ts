@@ -9,7 +9,7 @@ import type { Session, TrainRequest } from '../../../core/model.ts';
 import type { OptionValues } from '../../../core/options/options.ts';
 import { computeScales } from '../../../core/parallel/moments.ts';
 import type { Scaling } from '../../../core/parallel/points.ts';
-import { multiplyFloats } from '../../../core/prepare/range-factor.ts';
+import { multiplyFloats, requireResolvedRows } from '../../../core/prepare/range-factor.ts';
 import type { Resolver } from '../../../core/settings/resolver.ts';
 import { getReplayed } from '../../../core/settings/settings.ts';
 import { runTrial } from '../../../core/settings/trial.ts';
@@ -75,6 +75,7 @@ export async function resolveKernel(session: Session, request: Request, tuner: T
     throwConfigError(msg`--kernel rbf does not support distributed training: use one host`);
   const { arena } = session.host;
   const { scales, means, rangeFactor } = await computeScales(session, data, options.standardize);
+  await requireResolvedRows(session, data, rangeFactor);
   const inRange = multiplyFloats(arena, scales, data.columns, rangeFactor);
   const scaling = { centres: means, scales: inRange, rangeFactor };
   const fixedC = options.C ?? (options.lambda && invertPenalty(data, options.lambda));
