@@ -65,7 +65,11 @@ import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import type { Points } from '../../base/option-text.ts';
 import type { FormValues } from '../core/options/forms.ts';
-import { multiplyFloats, withProgressUnit } from '../core/prepare/range-factor.ts';
+import {
+  multiplyFloats,
+  requireResolvedRows,
+  withProgressUnit,
+} from '../core/prepare/range-factor.ts';
 import { chooseCentreFactor, dropRepeatedCentres } from './centres.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 
@@ -235,6 +239,7 @@ async function trainClusters(
   const { arena } = session.host;
   const scaling = await computeScales(session, data, values.standardize, request.from);
   const { scales, means, density, rangeFactor } = scaling;
+  await requireResolvedRows(session, data, rangeFactor);
   const reporting = withProgressUnit(session, 'inertia', rangeFactor ** -2);
   const inRange = multiplyFloats(arena, scales, data.columns, rangeFactor);
   const addresses = { scales: inRange, means, centres };

@@ -39,7 +39,7 @@ import { sumOverHosts } from '../core/parallel/host-sums.ts';
 import { computeScales, momentBytes } from '../core/parallel/moments.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import { withFeatureStats } from '../core/prepare/feature-stats.ts';
-import { multiplyFloats } from '../core/prepare/range-factor.ts';
+import { multiplyFloats, requireResolvedRows, sampleExtent } from '../core/prepare/range-factor.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import { allocateArray, f64 } from '../core/solver/buffers.ts';
@@ -123,7 +123,14 @@ async function resolveRegCovar(
 ): Promise<Scaling> {
   const scaling = await computeScales(session, data, standardize);
   const { scales, deviations, rangeFactor } = scaling;
-  const variance = deviations.reduce((max, deviation) => Math.max(max, deviation), 0) ** 2;
+  await requireResolvedRows(session, data, rangeFactor);
+  // An outlier may have made a huge variance.
+  const bound = (rangeFactor < 1 && (await sampleExtent(session, data)).spread) || Infinity;
+  const variance =
+    Math.min(
+      bound,
+      deviations.reduce((max, x) => Math.max(max, x), 0),
+    ) ** 2;
   const isUsual =
     standardize || variance === 0 || (variance >= minUsualVariance && rangeFactor === 1);
   const own = isUsual ? usualRegCovar : roundToDigits(usualRegCovar * variance, 2);

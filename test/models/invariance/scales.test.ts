@@ -259,7 +259,7 @@ async function respond({ outputs }: Subject, model: Fitted, X: unknown, s: numbe
 }
 
 /** Powers of two keep all digits. From 1e-35 to 1e35, on both sides of where squares leave float32. */
-const exponents = { tiny: [-116, -90, -70, -62, -40], huge: [116, 90, 66, 56] };
+const exponents = { tiny: [-116, -70, -36, -90, -62], huge: [116, 66, 44, 90, 56] };
 const drawScales = (turn: number) =>
   Object.values(exponents)
     .flatMap((side) => (all ? side : side[turn % 3]!))
@@ -428,6 +428,17 @@ test('a far query gets the votes of its neighbours, in a batch and alone', async
     [1.5, 2.5, 3.5, 4.5],
   );
   assert.equal([await model.predict([[1], [3e37]]), model.predictOne([3e37])], [[2.5, 4.5], 4.5]);
+});
+
+test('an outlier does not hide the clusters, or else is an error', async () => {
+  const estimators = [new P.KMeans({ nClusters: 4 }), new P.GaussianMixture({ nComponents: 4 })];
+  const addOutlier = (value: number) => [...matrix, upTo(12).map((j) => (j === 0 ? value : 0))];
+  for (const estimator of estimators) {
+    const found = await (await estimator.fit(addOutlier(1e25))).predict(matrix);
+    assert.is(P.adjustedRandScore(classes, found), 1);
+    const error = await estimator.fit(addOutlier(3e38)).catch((thrown: unknown) => thrown);
+    assert.is((error as P.SystemError).code, 'ERR_DATA');
+  }
 });
 
 test.run();

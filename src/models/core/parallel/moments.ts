@@ -10,7 +10,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { findTensor, viewFloats } from '../warm-start/axes.ts';
 import type { Session, TrainedModel } from '../model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../train/size-estimate.ts';
-import { chooseFactorByMoments } from '../prepare/range-factor.ts';
+import { chooseCautiousFactor, findMomentExtent } from '../prepare/range-factor.ts';
 import { runLocal } from '../train/run.ts';
 import { withFittingThreads } from '../train/fit-threads.ts';
 import { sumOverHosts } from './host-sums.ts';
@@ -199,7 +199,9 @@ export async function computeScales(
     means: store(means),
     density,
     deviations,
-    rangeFactor: standardize ? 1 : chooseFactorByMoments({ means, deviations }, data.rows),
+    rangeFactor: standardize
+      ? 1
+      : chooseCautiousFactor(findMomentExtent({ means, deviations }, data.rows)),
   };
 }
 

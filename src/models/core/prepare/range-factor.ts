@@ -15,6 +15,8 @@ export type Extent = Readonly<Record<'spread' | 'size', number>>;
 
 /** Squares of this size can be summed over millions of columns. */
 const MAX_SIZE = 2 ** 52;
+/** The same for the cubes that Lanczos iterations form. */
+export const MAX_CUBED_SIZE = 2 ** 36;
 /** All 24 bits of a difference of this size count in its square. */
 const MIN_SPREAD = 2 ** -36;
 /** Below this, the square itself loses bits. */
@@ -25,10 +27,10 @@ export const floorToFactor = (bound: number): number =>
   4 ** Math.max(-63, Math.min(63, Math.floor(Math.log2(bound) / 2)));
 
 /** The rule. If no factor suits both the differences and the largest values, those few values give way. */
-export function chooseRangeFactor({ size, spread: given }: Extent): number {
+export function chooseRangeFactor({ size, spread: given }: Extent, maxSize = MAX_SIZE): number {
   const spread = given || size;
-  if (!(size > MAX_SIZE || (spread > 0 && spread < MIN_SPREAD))) return 1;
-  const factor = floorToFactor(Math.min(2 / spread, MAX_SIZE / size));
+  if (!(size > maxSize || (spread > 0 && spread < MIN_SPREAD))) return 1;
+  const factor = floorToFactor(Math.min(2 / spread, maxSize / size));
   if (factor >= 1 || factor * spread >= MIN_KEPT_SPREAD) return factor;
   return spread * MIN_SPREAD > 1 ? floorToFactor(2 / spread) : 1;
 }
@@ -39,17 +41,17 @@ export function chooseCautiousFactor({ spread, size }: Extent): number {
   return chooseRangeFactor({ spread: Math.min(spread || size, largest), size });
 }
 
-/** The factor for a model whose loss is a sum of squares, so that the largest columns decide. */
-export function chooseFactorByMoments(
+/** The extent for a model whose loss is a sum of squares, so that the largest columns decide. */
+export function findMomentExtent(
   { means, deviations }: Readonly<Record<'means' | 'deviations', Float64Array>>,
   rows: number,
-): number {
+): Extent {
   let [spread, size] = [0, 0];
   deviations.forEach((deviation, j) => {
     spread = Math.max(spread, deviation);
     size = Math.max(size, deviation + Math.abs(means[j]!));
   });
-  return chooseCautiousFactor({ spread, size: size * Math.sqrt(rows) });
+  return { spread, size: size * Math.sqrt(rows) };
 }
 
 /** Rows from which a typical size is taken. */

@@ -37,7 +37,12 @@ import { asPairs, drawPairs, readPairs } from './pairs.ts';
 import { findPreconditioner, findUniformFactor, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
-import { chooseFactorByMoments, multiplyFloats } from '../../core/prepare/range-factor.ts';
+import {
+  chooseRangeFactor,
+  findMomentExtent,
+  MAX_CUBED_SIZE,
+  multiplyFloats,
+} from '../../core/prepare/range-factor.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { minPartitions } from '../../../base/world.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -156,7 +161,8 @@ async function prepareStart(
     ? tensorAddress(from, 'scales')
     : allocateFloats(columnScales(data, { deviations, standardize }));
   const means = allocateFloats(moments.means);
-  const factor = standardize ? 1 : chooseFactorByMoments({ ...moments, deviations }, data.rows);
+  const extent = findMomentExtent({ ...moments, deviations }, data.rows);
+  const factor = standardize ? 1 : chooseRangeFactor(extent, MAX_CUBED_SIZE);
   const inRange = multiplyFloats(arena, scales, data.columns, factor);
   const unitAxes = await computePrincipalAxes(session, data, { ...shape, scales: inRange, means });
   const axes = multiplyFloats(arena, unitAxes, shape.rank * data.columns, factor);

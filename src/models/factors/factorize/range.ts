@@ -3,7 +3,11 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
-import { chooseRangeFactor, sampleExtent } from '../../core/prepare/range-factor.ts';
+import {
+  chooseRangeFactor,
+  MAX_CUBED_SIZE,
+  sampleExtent,
+} from '../../core/prepare/range-factor.ts';
 import { withScaledRows } from '../../linear/shared/scaled-rows.ts';
 import type { FactorizeOptions } from './layout.ts';
 
@@ -13,7 +17,7 @@ export async function withRowsInRange<T>(
   data: Samples,
   use: (rows: Samples, factor: number) => Promise<T>,
 ): Promise<T> {
-  const factor = chooseRangeFactor(await sampleExtent(session, data));
+  const factor = chooseRangeFactor(await sampleExtent(session, data), MAX_CUBED_SIZE);
   if (factor === 1) return use(data, 1);
   const { arena } = session.host;
   const [shifts, factors, inverses] = [0, factor, 1 / factor].map((value) => {

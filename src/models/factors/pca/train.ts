@@ -8,7 +8,12 @@ import {
   computeMeanAndStdDev,
   warnIfScalesDiffer,
 } from '../../core/parallel/moments.ts';
-import { chooseFactorByMoments, withProgressUnit } from '../../core/prepare/range-factor.ts';
+import {
+  chooseRangeFactor,
+  findMomentExtent,
+  MAX_CUBED_SIZE,
+  withProgressUnit,
+} from '../../core/prepare/range-factor.ts';
 import type { Resolver } from '../../core/settings/resolver.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { convergenceFields, resolveLimits } from '../../core/train/run.ts';
@@ -65,7 +70,8 @@ async function prepareColumns(session: Session, { data, from, options }: Request
     warnIfScalesDiffer(session, data, { deviations, remedy });
   const saved = findSavedScales(arena, standardize, from);
   const stored = saved ? Float64Array.from(saved) : columnScales(data, { deviations, standardize });
-  const factor = standardize ? 1 : chooseFactorByMoments({ means, deviations }, data.rows);
+  const extent = findMomentExtent({ means, deviations }, data.rows);
+  const factor = standardize ? 1 : chooseRangeFactor(extent, MAX_CUBED_SIZE);
   const scales = factor === 1 ? stored : stored.map((scale) => factor * scale);
   const columnVariances = deviations.map((x, j) => (x * scales[j]!) ** 2);
   const total = columnVariances.reduce((sum, x) => sum + x, 0);
