@@ -39,7 +39,12 @@ import { sumOverHosts } from '../core/parallel/host-sums.ts';
 import { computeScales, momentBytes } from '../core/parallel/moments.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import { withFeatureStats } from '../core/prepare/feature-stats.ts';
-import { multiplyFloats, requireResolvedRows, sampleExtent } from '../core/prepare/range-factor.ts';
+import {
+  floorToFactor,
+  multiplyFloats,
+  requireResolvedRows,
+  sampleExtent,
+} from '../core/prepare/range-factor.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
 import { allocateArray, f64 } from '../core/solver/buffers.ts';
@@ -109,7 +114,10 @@ type Facts = ColumnFacts & MixtureFacts;
 type Values = OptionValues<typeof options>;
 type Chosen = { readonly regCovar: number };
 type Request = TrainRequest<Samples, Resolved<Values, Chosen>, Facts>;
-type Scaling = Awaited<ReturnType<typeof computeScales>>;
+/** That of k-means, and the mixture's `own` scales with the factor that they include. */
+type Scaling = Awaited<ReturnType<typeof computeScales>> & {
+  readonly own: Readonly<Record<'factor' | 'scales', number>>;
+};
 
 const usualRegCovar = 1e-6;
 /** Below this variance, `usualRegCovar` would blur the components. */
@@ -137,8 +145,10 @@ async function resolveRegCovar(
   resolver.applyRule('mixture-reg-covar', {
     regCovar: from ? (from.facts.regCovar ?? usualRegCovar) : own,
   });
-  const inRange = multiplyFloats(session.host.arena, scales, data.columns, rangeFactor);
-  return { ...scaling, scales: inRange };
+  const multiply = (by: number) => multiplyFloats(session.host.arena, scales, data.columns, by);
+  // The first assignment compares exp(−distance² / 2), which is 1 for all small distances.
+  const factor = isUsual ? 1 : floorToFactor(2 / Math.sqrt(variance));
+  return { ...scaling, scales: multiply(rangeFactor), own: { factor, scales: multiply(factor) } };
 }
 
 /** The options of k-means for each of --init-params. */
@@ -168,7 +178,7 @@ async function runOnce(
 ) {
   const { data, options: values, from } = request;
   const { nComponents: K, covarianceType } = values;
-  const regCovar = values.regCovar * scaling.rangeFactor ** 2;
+  const regCovar = values.regCovar * scaling.own.factor ** 2;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
   const common = { data, seed, partitions };
   const cluster = () => {
@@ -184,7 +194,7 @@ async function runOnce(
     : { means: (await cluster()).buffers.best.byteOffset };
   const result = await run(session, mixtureProgram, {
     ...common,
-    options: { K, covarianceType, regCovar, ...limits, scales: scaling.scales, ...start },
+    options: { K, covarianceType, regCovar, ...limits, scales: scaling.own.scales, ...start },
     stepNs: estimateStepNs(data, K, covarianceType),
   });
   const [logLikelihood = NaN, change = NaN, passes = 0, singular = 0] = result.buffers.results;

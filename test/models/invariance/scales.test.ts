@@ -207,7 +207,7 @@ const scaled = { standardize: true };
 const regressors = [
   regressor('LinearRegression'),
   regressor('Lasso', { ...scaled, alpha: 0 }),
-  regressor('LinearSVR', { ...scaled, loss: 'squared_epsilon_insensitive' }),
+  regressor('LinearSVR', { ...scaled, C: 1, loss: 'squared_epsilon_insensitive' }),
   regressor('KNeighborsRegressor', raw),
   regressor('DecisionTreeRegressor'),
   regressor('RandomForestRegressor', { nEstimators: 3 }),
