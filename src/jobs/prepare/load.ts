@@ -38,6 +38,7 @@ import {
 } from '../evaluate/holdout-evaluation.ts';
 import { countDataPartitions, measureData } from '../../models/core/parallel/partition-count.ts';
 import { createReadHooks, readUnlessAlone } from '../read/first-read.ts';
+import { checkReplayedModel } from '../resolve/replay.ts';
 import { applyReplay, flattenInput, listUserNames, readReplaySource } from './replay-job.ts';
 
 async function resolveModel(name: string): Promise<Trainable | Chooser> {
@@ -198,6 +199,7 @@ async function prepareJob(
       : await readReplaySource(continued.settings, world, hooks);
   const { model, job: located } = await collective(world, 'model', async (comm) => {
     const isReplayedAuto = source !== undefined && continued.model === 'auto';
+    if (isReplayedAuto && isProgramPath(source.model)) checkReplayedModel('auto', source.model);
     const resolved = await resolveModel(isReplayedAuto ? source.model : continued.model);
     const settled = source ? applyReplay(continued, resolved, source) : continued;
     folders.push(...(await reserveFolders(settled, world)));
