@@ -35,7 +35,7 @@ import type { SizeEstimate } from './train/size-estimate.ts';
 import type { Unused } from './options/unused.ts';
 import { addShuffling } from './prepare/shuffling.ts';
 import { noMetrics, withSharedMetrics } from './evaluate/shared-metrics.ts';
-import { withFeatureStats } from './prepare/feature-stats.ts';
+import { withFeatureRanges, withFeatureStats } from './prepare/feature-stats.ts';
 import { withSampleWeights, weightsOption, type SampleWeights } from './prepare/sample-weights.ts';
 import type { FitMetrics, FitResult, RunField } from './train/fit-result.ts';
 import { withFittingScorers, withFittingThreads } from './train/fit-threads.ts';
@@ -338,7 +338,8 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
   multiTarget = false,
   ...model
 }: Omit<ModelDefinition<Kind, O, DataOf<Kind>>, 'findSingleHostOption'>): Defined<DataOf<Kind>, O> {
-  const fit = wrapTrain(train, { state, perColumn, sampleWeights });
+  const wrapped = wrapTrain(train, { state, perColumn, sampleWeights });
+  const fit = input === 'samples' ? (withFeatureRanges(wrapped as never) as typeof train) : wrapped;
   const findRestartReason =
     refuseWarmStart && ((options: ModelOptions) => refuseWarmStart(resolveOptions(table, options)));
   const warmStartRule = findRestartReason && { refuseWarmStart: findRestartReason };

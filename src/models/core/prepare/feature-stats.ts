@@ -1,5 +1,5 @@
 // Statistics of the training data's columns. They are saved with models that can be explained by their parameters:
-// weights alone do not show which values occur, or how large a typical change is.
+// weights alone do not show which values occur, or how large a typical change is. Other models save only the ranges.
 import { concatArrays } from '../../../base/concat.ts';
 import { roundToDigits } from '../../../base/decimal.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -24,14 +24,18 @@ type Sums = Readonly<
 /** Maximum number of cells sampled for the statistics. Reading them takes a few milliseconds. */
 const cellsMax = 1_000_000;
 
-const samplingStep = ({ rows, columns }: Samples): number =>
-  Math.max(1, Math.ceil((rows * columns) / cellsMax));
+const samplingStep = (cells: number): number => Math.max(1, Math.ceil(cells / cellsMax));
 
 const roundTo7Digits = (x: number) => roundToDigits(x, 7);
 
 /** Sums the sample of this host's rows. `rows` is their number, each counted by its weight. */
-function* sumSample(host: KernelContext, data: Samples, classes: readonly string[]) {
-  const [{ arena }, { columns: d, scale }, step] = [host, data, samplingStep(data)];
+function* sumSample(
+  host: KernelContext,
+  data: Samples,
+  classes: readonly string[],
+  step = samplingStep(data.rows * data.columns),
+) {
+  const [{ arena }, { columns: d, scale }] = [host, data];
   const K = d * classes.length <= columnsMax ? classes.length : 0;
   const mark = arena.mark();
   const stats = allocateArray(host, f64((5 + K) * d + K)).fill(0);
@@ -140,5 +144,32 @@ export function withFeatureStats<Values, Facts, Saved extends AnyFacts>(
     const seen = await computeFeatureStats(session, data, eachClass ? data.classes : []);
     const fitResult = await train(session, request);
     return { ...fitResult, facts: { ...fitResult.facts, ...(seen && { seen }) } };
+  };
+}
+
+/** False for images, for tables without numbers, and for matrices so wide that the ranges would outweigh the model. */
+function needsRanges({ schema, columns, image }: Samples): boolean {
+  if (image !== undefined) return false;
+  return (
+    schema?.features.some(({ kind }) => ['number', 'date'].includes(kind)) ?? columns <= columnsMax
+  );
+}
+
+/** Wraps `train`: adds the ranges of the data's columns to a model that has no statistics. */
+export function withFeatureRanges<Values, Facts, Saved extends AnyFacts>(
+  train: Train<Values, Facts, Saved>,
+): Train<Values, Facts, Saved> {
+  return async (session, request) => {
+    const { data } = request;
+    const fitResult = await train(session, request);
+    if (fitResult.facts.seen !== undefined || !needsRanges(data)) return fitResult;
+    const step = samplingStep(data.storage === 'csr' ? data.nonzeros : data.rows * data.columns);
+    const { rows, sums } = await runCooperatively(
+      sumSample(session.host, data, [], step),
+      undefined,
+    );
+    const stats = summarizeSums(data, await reduceSums(session, rows, sums), sums);
+    const ranges = stats && { ranges: { least: stats.least, most: stats.most } };
+    return { ...fitResult, facts: { ...fitResult.facts, ...ranges } };
   };
 }

@@ -24,8 +24,8 @@ import type {
   TrainRequest,
   ColumnFacts,
   SampleFacts,
-  FeatureStats,
 } from '../model.ts';
+import type { FeatureRanges } from '../model/facts.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { averageWithSaved, calibrateAbsentClasses } from './shared-layers.ts';
 
@@ -40,10 +40,10 @@ export type WarmStart = {
 
 /** Widens the saved range of each column to that of the batch. Ranges tell `outOfRangeFeatures` what the model has seen. */
 function mergeRanges(
-  saved: FeatureStats,
-  batch: FeatureStats,
+  saved: FeatureRanges,
+  batch: FeatureRanges,
   mapping: Int32Array | undefined,
-): Pick<FeatureStats, 'least' | 'most'> {
+): FeatureRanges {
   const [min, max] = [[...batch.least], [...batch.most]];
   saved.least.forEach((low, j) => {
     const to = mapping?.[j] ?? j;
@@ -51,6 +51,24 @@ function mergeRanges(
     max[to] = Math.max(max[to]!, saved.most[j]!);
   });
   return { least: min, most: max };
+}
+
+type RangeSources = Readonly<Record<'saved' | 'fitted', TrainedModel>> & {
+  readonly mapping: Int32Array | undefined;
+};
+
+/** The facts of an update with the ranges of all its rows. Those of the batch alone would report false drift. */
+function widenRanges(
+  { ranges: _, ...facts }: TrainedModel['facts'],
+  { saved, fitted, mapping }: RangeSources,
+): TrainedModel['facts'] {
+  const [old, batch] = [saved, fitted].map(({ facts }) => facts.seen ?? facts.ranges);
+  if (old === undefined || batch === undefined) return facts;
+  const ranges = mergeRanges(old, batch, mapping);
+  return {
+    ...facts,
+    ...(fitted.facts.seen ? { seen: { ...facts.seen!, ...ranges } } : { ranges }),
+  };
 }
 
 /** Adds what the saved model knows about the batch. */
@@ -146,7 +164,7 @@ export async function createWarmStart(
 ): Promise<WarmStart> {
   const { arena } = session.host;
   const saved = request.from!;
-  const { classes, seen, labels, features } = saved.facts;
+  const { classes, labels, features } = saved.facts;
   const data = completeBatch(request.data, saved.facts);
   const reason = 'the model has no offset for it';
   for (const text of findLostDigits(arena, data, 'warm start', reason)) session.warn(text);
@@ -174,7 +192,7 @@ export async function createWarmStart(
     present.length === 1 && data.classes.length === classes.length && !axes.learnsFromOneClass;
   const absent = data.classes.filter((_, k) => rows[k] === 0);
   if (!hasNothingToLearn) warnOfAbsentClasses(session, axes, absent);
-  const { seen: _, ...withoutStats } = extended.facts;
+  const { seen: _, ranges: __, ...withoutStats } = extended.facts;
   const same = data.columns === features ? extended : { ...from, facts: withoutStats };
   return {
     request: {
@@ -192,9 +210,7 @@ export async function createWarmStart(
       const { trained, updateShare = 1 } = limited;
       if (updateShare === 1 && !request.isIncremental && !request.isTrial)
         await warnOfAbsentCategories(session, axes, data);
-      const [own, stats] = [trained.facts.seen, fitted.facts.seen];
-      const ranges = seen && stats && { seen: { ...own!, ...mergeRanges(seen, stats, mapping) } };
-      const facts = { ...carried, ...trained.facts, ...ranges };
+      const facts = { ...carried, ...widenRanges(trained.facts, { saved, fitted, mapping }) };
       return { ...limited, trained: { ...trained, facts } };
     },
   };
