@@ -1,10 +1,10 @@
 // Every way in which Perpetuum writes something that is kept: the commands, and the library's ways to save or export.
 // The tests of leaks and of outputs are generated from this list; output-routes.test.ts checks that it is complete.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as library from '../../src/index.ts';
-import { perpetuum, type ProcessResult } from './command.ts';
-import { linkPackage } from './platform.ts';
+import { packageFolder, perpetuum, type ProcessResult } from './command.ts';
+import { isWindows, linkPackage } from './platform.ts';
 
 /** The path, relative to the folder of the run, or the URL of each input. */
 export type RouteInputs = Readonly<Record<'table' | 'texts' | 'ratings' | 'vectors', string>>;
@@ -483,10 +483,12 @@ export function createRouteFiles(): Readonly<Record<string, string>> {
   };
 }
 
-/** Writes the inputs of all routes into `folder`, and links the package for the custom algorithm. */
+/** Writes the inputs of all routes into `folder`, and links the package and the compiler of kernels. */
 export function prepareRouteFolder(folder: string): void {
   mkdirSync(join(folder, 'node_modules'), { recursive: true });
   linkPackage(join(folder, 'node_modules/perpetuum'));
+  const compiler = 'node_modules/assemblyscript';
+  if (!isWindows) symlinkSync(join(packageFolder, compiler), join(folder, compiler));
   for (const [name, text] of Object.entries(createRouteFiles()))
     writeFileSync(join(folder, name), text, { mode: 0o600 });
 }

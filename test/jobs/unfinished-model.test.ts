@@ -116,25 +116,29 @@ test('a finished model in a bucket stays until another run has finished', async 
   }).finally(() => server.close());
 });
 
-test('hosts that save a sharded model together agree on its folder', () =>
-  withFolder(async (folder) => {
-    const data = join(folder, 'ratings.csv');
-    const ratings = upTo(2000).map((i) => `${1 + (i % 101)},${1 + (i % 43)},${1 + (i % 5)}\n`);
-    writeFileSync(data, `user,item,rating\n${ratings.join('')}`);
-    const mf = ['train', 'mf', data, '--solver', 'sgd', '--out', 'model', '--json'];
-    const first = await perpetuum([...mf, '--max-iter', '1'], folder);
-    assert.is(first.code, 0, first.err);
-    const before = readFiles(join(folder, 'model'));
-    const line = [...mf, '--max-iter', '100000', '--partitions', '2', '--threads', '1'];
-    const run = start(['launch', '--local', '2', '--', ...line, '--checkpoint', 'state'], folder);
-    await run.waitForText('"pass":1');
-    run.child.kill('SIGTERM');
-    const ended = await run.ended;
-    assert.is(ended.code, 143, ended.err);
-    const { out, modelHash, hosts } = lastEvent(ended);
-    assert.equal([out, hosts], [join('state', 'unfinished-model'), 2]);
-    assert.is(readCard(join(folder, String(out))).modelHash, modelHash);
-    assert.equal(readFiles(join(folder, 'model')), before);
-  }));
+for (const [options, expected] of [
+  [['--checkpoint', 'state'], join('state', 'unfinished-model')],
+  [[], 'model.unfinished'],
+] as const)
+  test(`hosts that save a sharded model together agree on the folder ${expected}`, () =>
+    withFolder(async (folder) => {
+      const data = join(folder, 'ratings.csv');
+      const ratings = upTo(2000).map((i) => `${1 + (i % 101)},${1 + (i % 43)},${1 + (i % 5)}\n`);
+      writeFileSync(data, `user,item,rating\n${ratings.join('')}`);
+      const mf = ['train', 'mf', data, '--solver', 'sgd', '--out', 'model', '--json'];
+      const first = await perpetuum([...mf, '--max-iter', '1'], folder);
+      assert.is(first.code, 0, first.err);
+      const before = readFiles(join(folder, 'model'));
+      const line = [...mf, '--max-iter', '100000', '--partitions', '2', '--threads', '1'];
+      const run = start(['launch', '--local', '2', '--', ...line, ...options], folder);
+      await run.waitForText('"pass":1');
+      run.child.kill('SIGTERM');
+      const ended = await run.ended;
+      assert.is(ended.code, 143, ended.err);
+      const { out, modelHash, hosts } = lastEvent(ended);
+      assert.equal([out, hosts], [expected, 2]);
+      assert.is(readCard(join(folder, String(out))).modelHash, modelHash);
+      assert.equal(readFiles(join(folder, 'model')), before);
+    }));
 
 test.run();
