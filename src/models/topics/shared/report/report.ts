@@ -111,7 +111,7 @@ async function addExcerpts(
   return { ...page, documents };
 }
 
-/** Writes the page. A file that cannot be written is only a warning, so that the trained model is not lost. */
+/** Writes the page. @throws ERR_CONFIG, ERR_LIMIT */
 export async function writePage(
   session: Session,
   trained: NamedTopics,
@@ -140,8 +140,7 @@ export async function writePage(
     const quoted = data.documents.filter(([, , excerpt]) => excerpt !== undefined).length;
     return { page, ...(quoted > 0 && { quoted }) };
   } catch (cause) {
-    session.warn(joinMessages(splitLines(getMessage(toWriteError(what, cause))), ': '));
-    return {};
+    throw toWriteError(what, cause);
   }
 }
 
@@ -182,5 +181,10 @@ export async function reportTopics(
   if (world.rank > 0) return undefined;
   const whole = { ...trained, data };
   const table = await buildTopicRows(host, whole, defaultTableSpec, topWords);
-  return page === undefined ? table : { ...table, ...(await writePage(session, whole, page)) };
+  if (page === undefined) return table;
+  // Only a warning, so that the trained model is not lost.
+  const written = await writePage(session, whole, page).catch((thrown: unknown) =>
+    session.warn(joinMessages(splitLines(getMessage(thrown)), ': ')),
+  );
+  return { ...table, ...written };
 }
