@@ -48,8 +48,8 @@ export async function runCommandHere(
     models: trainable,
     hostEntry: pathToFileURL(built('host-actor.cjs')),
     startHost: () =>
-      startInProcessHost(async (endpoints) =>
-        serveMonitor({ ...endpoints, folder: undefined, runJob: run }),
+      startInProcessHost((endpoints) =>
+        Promise.resolve(serveMonitor({ ...endpoints, folder: undefined, runJob: run })),
       ),
     streams: { out: collect('out'), err: collect('err'), writeError: () => undefined },
     variables: process.env,

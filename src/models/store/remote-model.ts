@@ -1,5 +1,6 @@
 // Saved models at URLs: a folder in a bucket or on a web server. Files are uploaded to a bucket in the same order as
 // saved.ts writes them, so that readers always find a complete model, old or new.
+import { randomInt } from 'node:crypto';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -194,7 +195,7 @@ async function publishModel(address: string, model: LocalModel): Promise<string>
   const { text, card, weights, modelHash } = model;
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     if (attempt > 0) {
-      await setTimeout(Math.random() * limits.lockHeartbeatMs);
+      await setTimeout(randomInt(limits.lockHeartbeatMs));
       await sendFile(address, pendingWeightsName(modelHash), weights);
     }
     await sendFile(address, cardName, card);
