@@ -80,9 +80,11 @@ test('warm start: the penalty keeps the column scales of the model', async () =>
   const options = { threads: 1, standardize: true, lambda: 1, tolerance: 1e-9 } as const;
   const rows = far.map(({ a }) => [a]);
   const first = await new Svr(options).fit(rows, scores);
-  const batch = rows.flatMap(([a = 0], i) =>
+  const central = rows.flatMap(([a = 0], i) =>
     Math.abs(a - 1000) < 0.5 ? [[a, scores[i]!] as const] : [],
   );
+  // A batch that is larger than the first rows is fitted alone.
+  const batch = [...central, ...central, ...central, ...central];
   const next = await new Svr({ ...options, warmStart: first }).fit(
     batch.map(([a]) => [a]),
     batch.map(([, y]) => y),

@@ -311,10 +311,7 @@ export type TweedieRegressor = InstanceType<typeof TweedieRegressor>;
 /** A table keeps an unregularized intercept: its columns and targets are rarely centered. */
 const liblinearDefaults = { matrixDefaults: () => ({ interceptScaling: 1 }) };
 
-/**
- * With the default C, a regularized intercept b leaves b more rows above the prediction than below. If the targets' level is
- * a tenth of their number, that begins to lose to a constant.
- */
+/** With C = 1, a regularized intercept is at most the number of rows. For targets beyond that, the fit would lose to a constant. */
 function chooseSvrDefaults(
   y: unknown,
   options: { readonly C?: unknown; readonly lambda?: unknown },
@@ -323,7 +320,7 @@ function chooseSvrDefaults(
   const count = Math.min(labels.length, 1000);
   const sum = sumBy(upTo(count), (i) => Number(labels[Math.floor((i * labels.length) / count)]));
   const isFar =
-    (options.C ?? options.lambda) === undefined && Math.abs(sum / count) > labels.length / 10;
+    (options.C ?? options.lambda) === undefined && Math.abs(sum / count) > labels.length;
   return isFar ? {} : liblinearDefaults.matrixDefaults();
 }
 
