@@ -7,7 +7,6 @@ import { createPrng } from '../../src/base/prng.ts';
 import { close, NearestNeighbors } from '../../src/index.ts';
 import { allClose } from '../helpers/lab.ts';
 import { drawRows, toSparse } from '../helpers/clustered-rows.ts';
-import { captureWarnings } from '../helpers/warnings.ts';
 import { distances as oracle } from '../oracle/neighbourhoods.ts';
 
 test.after(close);
@@ -176,11 +175,5 @@ for (const algorithm of ['exact', 'approximate'] as const) {
     assert.equal([...(await fit([[3, 4]])).kneighborsOne([0, 0], 1)], [[5], [0]]);
   });
 }
-
-test('neighbour queries: distances that overflow cause a warning', async () => {
-  const model = await new NearestNeighbors({ algorithm: 'approximate' }).fit([[0], [1], [2]]);
-  assert.equal(await captureWarnings(() => model.kneighbors([[1e18]], 2)), []);
-  assert.match(String(await captureWarnings(() => model.kneighbors([[1e20]], 2))), '32-bit floats');
-});
 
 test.run();

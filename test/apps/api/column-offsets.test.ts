@@ -95,7 +95,7 @@ test('a column keeps its offset despite outliers and absent entries', async () =
   assertNear(absent!, -BASE, 1e-3 * BASE);
 });
 
-test('DBSCAN resolves the seconds of a month, and warns if float32 cannot', async () => {
+test('DBSCAN resolves the seconds of a month, and of years', async () => {
   const listTimes = (gap: number) =>
     Array.from({ length: 480 }, (_, i) => {
       const burst = Math.floor(i / 6);
@@ -107,13 +107,12 @@ test('DBSCAN resolves the seconds of a month, and warns if float32 cannot', asyn
     times.map((at) => [at]),
     times.map((x) => ({ x })),
     times.map((x) => ({ x, one: 1 })).reverse(),
+    listTimes(3_200_003).map((at) => [at]),
   ];
   for (const rows of forms) {
     const { nClusters, labels, summary } = await dbscan.fit(rows);
     assert.equal([nClusters, labels.filter((k) => k < 0).length, summary.notes], [40, 240, []]);
   }
-  const { summary } = await dbscan.fit(listTimes(3_200_003).map((at) => [at]));
-  assert.match(summary.notes.join(), 'round column 0 to steps of about 128');
 });
 
 test('coordinates get an offset only in a model that compares close rows', () =>

@@ -239,7 +239,7 @@ test('umap: a randomState gives one embedding on any threads', async () => {
   assert.not.equal(other.embedding, one.embedding);
 });
 
-test('umap: few, equal or extreme rows give finite places or an error', async () => {
+test('umap: few or equal rows give finite places', async () => {
   const tables = [
     [[1, 2]],
     drawRows(2, 1),
@@ -268,10 +268,6 @@ test('umap: few, equal or extreme rows give finite places or an error', async ()
       );
     }
   }
-  const error = await fit(drawRows(20, 2).map((row) => row.map((x) => 1e30 * x))).catch(
-    (e: unknown) => e,
-  );
-  assert.is((error as P.SystemError).code, 'ERR_DATA');
 });
 
 test.run();
