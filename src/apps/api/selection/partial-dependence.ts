@@ -147,18 +147,15 @@ export function partialDependence<
       readRowValues(data, named),
     );
     const margins = findBaseMargins(data, findSavedMargin(model), named.baseMargin);
-    const positive = findPositiveLabel(model);
     const [firsts, seconds] = gridValues as [GridValue[], GridValue[]?];
     const points: { means: number[]; rows: number[][] }[] = [];
     for (const values of firsts.flatMap((a) => seconds?.map((b) => [a, b]) ?? [[a]])) {
       const changed = attachRowValues(await run(replace(values)), margins);
       if (isLibraryModel(model)) markCaptured(changed);
-      const responses = await callMethod(model, responseMethod, {
-        X: changed,
-        signal: named.signal,
-      });
-      const selected = selectResponse(responseMethod, responses, { classes, positive });
-      const { rows, means } = await run(averageResponses(selected, weights));
+      const all = await callMethod(model, responseMethod, { X: changed, signal: named.signal });
+      const scored = { classes, positive: findPositiveLabel(model) };
+      const responses = selectResponse(responseMethod, all, scored);
+      const { rows, means } = await run(averageResponses(responses, weights));
       points.push({ means, rows: kind === 'average' ? [] : rows });
     }
     const toCurve = (read: (point: (typeof points)[number]) => number) =>
