@@ -230,7 +230,7 @@ const dependence: Law = {
     );
     // Of two classes, the positive one counts. A score is that of the second.
     const isFirst = model.classes?.length === 2 && findPositiveLabel(model) === model.classes[0];
-    const read = (row: number[]) => (isFirst ? (probabilities ? 1 : -1) * row[0] : row.at(-1)!);
+    const read = (row: number[]) => (isFirst ? (probabilities ? 1 : -1) * row[0] : row.at(-1));
     const [actual, expected] = [found.average.at(-1)[at], mean(responses.map(read))];
     assert.ok(
       Math.abs(actual - expected) <= 1e-4 * Math.abs(expected) + 1e-7,
