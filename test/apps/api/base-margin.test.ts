@@ -186,7 +186,7 @@ test('a warm start and intervals keep the margins', async () => {
       Object.values(high!),
     );
   }
-  const without = new GradientBoostingRegressor({ ...trees, warmStart });
+  const without = new GradientBoostingRegressor({ ...trees, warmStart, baseMargin: null });
   assert.match(await captureRefusal(() => without.fit(rows, 'y')), /ERR_CONFIG.*warm start/);
 });
 

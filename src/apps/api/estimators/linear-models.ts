@@ -311,7 +311,10 @@ export type TweedieRegressor = InstanceType<typeof TweedieRegressor>;
 /** A table keeps an unregularized intercept: its columns and targets are rarely centered. */
 const liblinearDefaults = { matrixDefaults: () => ({ interceptScaling: 1 }) };
 
-/** With C = 1, a regularized intercept is at most the number of rows. For targets beyond that, the fit would lose to a constant. */
+/**
+ * With C = 1, a regularized intercept b leaves b more rows above the prediction than below. At half the number of rows, the
+ * fit is that of the lower quartile, and loses to a constant.
+ */
 function chooseSvrDefaults(
   y: unknown,
   options: { readonly C?: unknown; readonly lambda?: unknown },
@@ -320,7 +323,7 @@ function chooseSvrDefaults(
   const count = Math.min(labels.length, 1000);
   const sum = sumBy(upTo(count), (i) => Number(labels[Math.floor((i * labels.length) / count)]));
   const isFar =
-    (options.C ?? options.lambda) === undefined && Math.abs(sum / count) > labels.length;
+    (options.C ?? options.lambda) === undefined && Math.abs(sum / count) > labels.length / 2;
   return isFar ? {} : liblinearDefaults.matrixDefaults();
 }
 
