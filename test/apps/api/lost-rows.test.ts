@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, makePipeline, Ridge, train } from '../../../src/index.ts';
+import { close, makePipeline, readTable, Ridge, train } from '../../../src/index.ts';
 import { packageFolder, withFolder } from '../../helpers/command.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
 
@@ -38,6 +38,15 @@ for (const [i, [name, run]] of Object.entries(routes).entries()) {
     assert.not.match((await captureWarnings(() => run(createRows(0)))).join(), 'dropped');
   });
 }
+
+test('readTable warns of a line that it skips, without quoting it', () =>
+  withFolder(async (folder) => {
+    const path = join(folder, 'titled.csv');
+    writeFileSync(path, 'Payroll of March\n\nx,y\n1,2\n3,4\n5,6\n');
+    const warnings = await captureWarnings(() => readTable(path));
+    assert.match(warnings.join(), 'line 1 is above the table and skipped');
+    assert.not.match(warnings.join(), 'Payroll');
+  }));
 
 test('a pipeline step that drops weighted rows is an error', async () => {
   const filter = { fit: () => ({ transform: (X) => X.slice(1) }) };

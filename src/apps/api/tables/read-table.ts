@@ -7,7 +7,7 @@ import {
   requireType,
   type OptionType,
 } from '../../../base/option-types.ts';
-import { formatMessage, type Message } from '../../../base/message.ts';
+import { formatMessage, omitCells, type Message } from '../../../base/message.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import type { LoadNote } from '../../../data/tasks.ts';
 import { withLoaders } from '../../../jobs/read/input.ts';
@@ -19,7 +19,7 @@ import { runOnSharedHost } from '../estimators/estimator.ts';
 import { createLibraryWording } from '../options/option-names.ts';
 import type { DataTable } from './data-table.ts';
 import { toPath } from '../options/paths.ts';
-import { requireOptionsObject } from '../options/resolve-options.ts';
+import { requireOptionsObject, warnOnce } from '../options/resolve-options.ts';
 
 /** Options of `readTable`. By default, the format and its dialect are detected from the contents. */
 export type ReadTableOptions = {
@@ -145,9 +145,11 @@ export async function readTable<R extends object = Row>(
   ).catch((error: unknown) => {
     throw applyWording(error, wording);
   });
+  const warnings = [...notes, ...contents.warnings];
+  for (const text of warnings) warnOnce(formatMessage(omitCells(text), wording), 'DATA');
   const table = createDataTable({
     ...contents,
-    warnings: [...notes, ...contents.warnings].map((text) => formatMessage(text, wording)),
+    warnings: warnings.map((text) => formatMessage(text, wording)),
   });
   return (options.columns ? table.select(options.columns) : table) as unknown as DataTable<R>;
 }
