@@ -3,7 +3,7 @@
 //
 //   pod 0 … N − 1    one host each; RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT say which, as for torchrun
 //   Service          headless: gives pods names, by which they find rank 0
-//   Secret           not in the manifest, which may be kept or shared: the hosts' secret, and URLs with credentials
+//   Secret           the shared secret that authenticates the hosts. URLs with credentials are in a second one, which the user creates
 //   volume           data, models and checkpoints, at /data in every pod; none if all of them are in buckets
 //
 // If a host is lost, the others exit within seconds. All pods then restart, and resume from the checkpoint.
@@ -37,6 +37,7 @@ export type KubernetesOptions = {
   readonly line: readonly string[];
   /** Options of `launch` that the pods carry out, each as `--name` or `--name=VALUE`. */
   readonly podOptions?: readonly string[];
+  readonly secret: Uint8Array;
   /** Port of rank 0. */
   readonly port?: number | undefined;
   /** Counted failures of one rank that the Job survives. */
@@ -77,7 +78,9 @@ function createResources({ threads = 1, memory = hostBytes }: KubernetesOptions)
   return { requests: { cpu: `${threads}`, memory: bytes }, limits: { memory: bytes } };
 }
 
-/** The keys that the job's Secret needs for the URLs of these arguments, by URL: those with a password or a query. */
+export const nameAddressSecret = (name: string): string => `${name}-urls`;
+
+/** The keys of that Secret for the URLs of these arguments, by URL: those with a password or a query. */
 export function listSecretAddresses(line: readonly string[]): ReadonlyMap<string, string> {
   const keys = new Map<string, string>();
   for (const word of line) {
@@ -157,19 +160,19 @@ function createPodSpec(options: KubernetesOptions, master: string): Manifest {
           { name: jobUidVariable, valueFrom: { fieldRef: { fieldPath: jobUidField } } },
           ...[...listSecretAddresses(options.line).values()].map((key) => ({
             name: key,
-            valueFrom: { secretKeyRef: { name, key } },
+            valueFrom: { secretKeyRef: { name: nameAddressSecret(name), key } },
           })),
         ],
         ...(envSecret && { envFrom: [{ secretRef: { name: envSecret } }] }),
         volumeMounts: [
           ...(claim ? [{ name: 'data', mountPath: '/data' }] : []),
-          ...(hosts > 1 ? [{ name: 'secret', mountPath: secretMount, readOnly: true }] : []),
+          { name: 'secret', mountPath: secretMount, readOnly: true },
         ],
       },
     ],
     volumes: [
       ...(claim ? [{ name: 'data', persistentVolumeClaim: { claimName: claim } }] : []),
-      ...(hosts > 1 ? [{ name: 'secret', secret: { secretName: name, defaultMode: 0o400 } }] : []),
+      { name: 'secret', secret: { secretName: name, defaultMode: 0o400 } },
     ],
   };
 }
@@ -244,8 +247,18 @@ function createPlainJob(options: KubernetesOptions): readonly Manifest[] {
   ];
 }
 
-export const createManifests = (options: KubernetesOptions): readonly Manifest[] =>
-  options.isPlainJob ? createPlainJob(options) : createJobSet(options);
+export function createManifests(options: KubernetesOptions): readonly Manifest[] {
+  const { secret, isPlainJob } = options;
+  const secretManifest: Manifest = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: createMetadata(options),
+    // A second manifest of the same name must not change the secret under a running Job.
+    immutable: true,
+    data: { secret: Buffer.from(secret).toString('base64') },
+  };
+  return [secretManifest, ...(isPlainJob ? createPlainJob(options) : createJobSet(options))];
+}
 
 const isScalar = (value: Json): value is string | number | boolean => typeof value !== 'object';
 

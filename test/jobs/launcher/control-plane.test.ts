@@ -44,8 +44,6 @@ async function apply({ plane }: Cluster, line: string) {
     `launch --kubernetes 2 --plain-job ${line}`.split(' '),
   );
   assert.is(code, 0, err);
-  const [create] = /(?<=kubectl )create secret generic \S+/.exec(err)!;
-  plane.kubectl(`${create} --from-literal=secret=${'s'.repeat(32)}`);
   return plane.kubectl('apply --validate=strict -f -', out);
 }
 
@@ -89,8 +87,8 @@ const scenarios: Readonly<Record<string, (cluster: Cluster) => Promise<void>>> =
     const { log } = await awaitEnd(cluster, job, 'SuccessPolicy');
     assert.not.match(log, 'warning');
     assert.is(statSync(join(cluster.volume, 'model/model.json')).uid, 1000);
-    const { out } = cluster.plane.kubectl(`get services,jobs -o name -l ${label},on=1`);
-    assert.is(out, `service/${job}\njob.batch/${job}\n`);
+    const { out } = cluster.plane.kubectl(`get secrets,services,jobs -o name -l ${label},on=1`);
+    assert.is(out, `secret/${job}\nservice/${job}\njob.batch/${job}\n`);
   },
   async 'missing data and a broken program fail at once'(cluster) {
     const program = `import { defineSamples } from 'perpetuum';

@@ -35,6 +35,7 @@ const options = {
   envSecret: 'lake',
   serviceAccount: 'trainer',
   line: ['train', 'mlr', 'data.csv', '--json'],
+  secret: new Uint8Array(32).fill(7),
   threads: undefined,
   memory: undefined,
   joinTimeoutMs: undefined,
@@ -42,6 +43,7 @@ const options = {
 
 /** Fields of the API that manifests may have, by type: a name in brackets is a list of that type. */
 const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  Secret: { apiVersion: 'text', kind: 'text', metadata: 'Meta', immutable: 'flag', data: 'Texts' },
   Service: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'ServiceSpec' },
   Job: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'JobSpec' },
   JobSet: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'JobSetSpec' },
@@ -162,7 +164,7 @@ for (const isPlainJob of [false, true]) {
   const kinds = manifests.map(({ kind }) => kind as string);
 
   test(`kubernetes: ${kinds.join(', ')} use only valid API fields`, () => {
-    assert.equal(kinds, isPlainJob ? ['Service', 'Job'] : ['JobSet']);
+    assert.equal(kinds, isPlainJob ? ['Secret', 'Service', 'Job'] : ['Secret', 'JobSet']);
     for (const manifest of manifests) {
       assert.is(findProblem(manifest, manifest['kind'] as string, ''), undefined);
     }
@@ -192,7 +194,7 @@ test('kubernetes: command arguments are escaped to reach the pods verbatim', () 
   assert.ok(text.includes(String.raw`"a=$$(B) \"c\" $$$$5"`), text);
 });
 
-test('kubernetes: URLs with secrets reach the pods through their Secret', () => {
+test('kubernetes: URLs with secrets reach the pods through a Secret of their own', () => {
   const line = ['train', 'mlr', signed, 's3://lake/$a', '--test=https://u:p@lake/b.csv', signed];
   const { args, env } = findContainer({ ...options, line, isPlainJob: true });
   assert.equal(args.slice(2, 6), ['$(URL_1)', 's3://lake/$$a', '--test=$(URL_2)', '$(URL_1)']);
@@ -200,7 +202,7 @@ test('kubernetes: URLs with secrets reach the pods through their Secret', () => 
     env.slice(-2),
     ['URL_1', 'URL_2'].map((key) => ({
       name: key,
-      valueFrom: { secretKeyRef: { name: 'run', key } },
+      valueFrom: { secretKeyRef: { name: 'run-urls', key } },
     })),
   );
 });
@@ -264,6 +266,7 @@ test('kubernetes: pods meet the restricted level, and all objects have the label
     assert.match(text, /runAsNonRoot: true\n *runAsUser: 1000\n/);
     assert.match(text, /seccompProfile:\n *type: "RuntimeDefault"/);
     assert.match(text, /allowPrivilegeEscalation: false\n *capabilities:\n *drop: \["ALL"\]/);
+    assert.match(text, 'immutable: true');
     assert.is(text.match(/labels:\n *"7": ""\n *"on": "1"\n/g)?.length, manifests.length + 1);
   }
 });
@@ -334,7 +337,7 @@ test('kubernetes: processes with the environment of the pods train together', ()
     const line = ['train', 'mlr', exampleData('digits.csv.gz'), '--passes', '5', '--json'];
     const container = findContainer({ ...options, line, isPlainJob: true });
     const secret = join(folder, 'secret');
-    writeFileSync(secret, new Uint8Array(32).fill(7), { mode: 0o600 });
+    writeFileSync(secret, options.secret, { mode: 0o600 });
     const port = 15_000 + (process.pid % 15_000);
     // Here are neither names of pods nor mounts.
     const here: Readonly<Record<string, string>> = {

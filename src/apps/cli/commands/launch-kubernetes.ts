@@ -1,15 +1,15 @@
 // perpetuum launch --kubernetes: turns its request into a manifest.
 import { isAddress, redactAddress } from '../../../base/files/address.ts';
-import { quoteForShell } from '../../../base/format.ts';
-import { advice } from '../../../base/platform-advice.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import {
   backoffMaxMs,
   createManifests,
   formatYaml,
   listSecretAddresses,
+  nameAddressSecret,
 } from '../../../jobs/launcher/kubernetes.ts';
 import { checkName, deriveName, parseLabels } from '../../../jobs/launcher/kubernetes-names.ts';
+import { generateSecret } from '../../../jobs/launcher/secret.ts';
 import { listJobPaths } from '../../../jobs/read/job-files.ts';
 import type { DistributedRequest, Launch } from '../arguments/request.ts';
 import { looksLikePath } from '../arguments/train.ts';
@@ -39,35 +39,30 @@ function usesLocalFiles({ job, watch }: DistributedRequest, line: readonly strin
 }
 
 /** Warnings about settings that work badly in Kubernetes. */
-export function listPodWarnings({ hosts, secret }: KubernetesLaunch, { join }: DistributedRequest) {
-  if (hosts.size === 1) return [];
+export function listPodWarnings({ hosts }: KubernetesLaunch, { join }: DistributedRequest) {
+  if (hosts.size === 1 || (join?.joinTimeoutMs ?? Infinity) > backoffMaxMs) return [];
   const risk = `Kubernetes waits up to ${backoffMaxMs / 1000} s before it replaces a pod`;
-  const isHasty = (join?.joinTimeoutMs ?? Infinity) <= backoffMaxMs;
-  return [
-    ...(isHasty ? [`${risk}: with this --join-timeout, the other hosts may time out first`] : []),
-    ...(secret === undefined ? [] : ['--secret is not copied into the manifest']),
-  ];
+  return [`${risk}: with this --join-timeout, the other hosts may time out first`];
 }
 
-/** Says how to create the Secret that the pods wait for; empty if they need none. */
-function formatSecretSteps(name: string, { hosts, line, secret }: KubernetesLaunch): string {
+/** Says how to create the Secret with the URLs that the manifest omits; empty if there are none. */
+function formatSecretSteps(name: string, line: readonly string[]): string {
   const addresses = [...listSecretAddresses(line)];
-  const sources = [
-    ...(hosts.size > 1 ? [`--from-file=secret=${quoteForShell(secret ?? 'secret')}`] : []),
-    ...addresses.map(([, key]) => `--from-literal=${key}=URL`),
-  ];
-  if (sources.length === 0) return '';
+  if (addresses.length === 0) return '';
+  const sources = addresses.map(([, key]) => `--from-literal=${key}=URL`);
   const steps = [
-    ...(hosts.size > 1 && secret === undefined ? [advice.createSecret] : []),
-    `kubectl create secret generic ${name} ${sources.join(' ')}`,
+    `kubectl create secret generic ${nameAddressSecret(name)} ${sources.join(' ')}`,
     ...addresses.map(([address, key]) => `# ${key} is the whole URL of ${redactAddress(address)}`),
   ];
-  return `The pods start once you have created their Secret:\n  ${steps.join('\n  ')}\n`;
+  return `The pods start once you have created the Secret with their URLs:\n  ${steps.join('\n  ')}\n`;
 }
 
 /** The manifest, and what the user has to do besides applying it. @throws ERR_CONFIG for an invalid name or label */
-export function formatManifest(launch: KubernetesLaunch, request: DistributedRequest) {
-  const { hosts, line, port, maxRestarts } = launch;
+export function formatManifest(
+  { hosts, line, port, maxRestarts }: KubernetesLaunch,
+  request: DistributedRequest,
+  secret = generateSecret(),
+) {
   const { job, threads, join } = request;
   const settings = {
     ...hosts,
@@ -86,6 +81,6 @@ export function formatManifest(launch: KubernetesLaunch, request: DistributedReq
     hosts.name === undefined
       ? deriveName(isProgramPath(model) ? 'custom' : model, settings)
       : checkName(hosts.name);
-  const manifest = formatYaml(createManifests({ ...settings, name }));
-  return { manifest, steps: formatSecretSteps(name, launch) };
+  const manifest = formatYaml(createManifests({ ...settings, name, secret }));
+  return { manifest, steps: formatSecretSteps(name, line) };
 }

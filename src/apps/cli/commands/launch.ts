@@ -139,7 +139,7 @@ export async function runLaunch(
   if (hostSource.kind === 'kubernetes') {
     const { formatManifest, listPodWarnings } = await import('./launch-kubernetes.ts');
     const pods = { ...options, hosts: hostSource };
-    const { manifest, steps } = formatManifest(pods, wrapped);
+    const { manifest, steps } = formatManifest(pods, wrapped, secretFile?.secret);
     const unused = listWarnings(request, { size: hostSource.size, usesSsh: false });
     warn([...unused, ...listPodWarnings(pods, wrapped)]);
     streams.out.write(manifest);
