@@ -50,6 +50,9 @@ export function runNode(name, arguments_, timeoutMs, environment = {}) {
   });
 }
 
+/** Parsing a bundle's map takes seconds, and a failure has many frames. */
+const sourceMaps = new Map();
+
 /**
  * Maps locations in bundles to locations in the sources. Node could do it, but would read the source map of every file
  * that a process or thread loads: a twentieth of the total test time.
@@ -59,8 +62,9 @@ export function mapToSources(output) {
     /(?:file:\/\/)?(\/[^\s():]+\.c?js):(\d+):(\d+)/g,
     (location, file, line, column) => {
       if (!existsSync(`${file}.map`)) return location;
-      const map = new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')));
-      const { originalSource, originalLine } = map.findEntry(line - 1, column - 1);
+      if (!sourceMaps.has(file))
+        sourceMaps.set(file, new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8'))));
+      const { originalSource, originalLine } = sourceMaps.get(file).findEntry(line - 1, column - 1);
       if (originalSource === undefined) return location;
       return `${originalSource.replace(/^(\.\.\/)+/, '')}:${originalLine + 1}`;
     },

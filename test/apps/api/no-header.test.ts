@@ -43,7 +43,7 @@ for (let seed = 1; seed <= 8; seed++) {
         const keyed = Object.fromEntries(required.map((key) => [key, lines[i][key]]));
         for (const row of [keyed, lines[i], cells[i]]) {
           const error = Math.abs(model.predictOne(row) - expected[i]);
-          assert.ok(error < 1e-3, `${kinds}: ${JSON.stringify(row)} is off by ${error}`);
+          assert.ok(error < 1e-3, `${kinds.join()}: ${JSON.stringify(row)} is off by ${error}`);
         }
       }
     }));
