@@ -137,7 +137,7 @@ test('recommend finds similar items and folds in a new user', async () => {
   });
 });
 
-test('constant ratings are implicit feedback, and unknown users are reported', async () => {
+test('ratings of 1 are implicit feedback, and unknown users are reported', async () => {
   await withFolder(async (folder) => {
     const lines = Array.from({ length: 60 }, (_, k) => `${3 + (k % 7) * 2},i${k % 11},1`);
     writeFileSync(join(folder, 'likes.csv'), `user,item,rating\n${lines.join('\n')}\n`);

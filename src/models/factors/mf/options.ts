@@ -62,7 +62,7 @@ export const options = {
         'low-confidence zeros',
       false,
     ),
-    'yes for files without ratings, or with only one value',
+    'yes for files without ratings, or with only ones',
   ),
   confidence: number('implicit: a count of r has the confidence 1 + confidence·r', {
     above: 0,
@@ -147,13 +147,13 @@ function defaultPassCount(solver: Solver, { count }: Ratings): number {
   return Math.min(maxSgdPasses, Math.max(defaultPasses.sgd, passes));
 }
 
-/** Ratings that are all equal only say which pairs occur: a model of their values would predict a constant. */
+/** Ratings that are all 1 only say which pairs occur: a model of their values would predict a constant. */
 const isImplicit = ({ solver = 'als' }: MfOptionValues, data: Ratings): boolean =>
   data.areEvents === true ||
   (solver === 'als' &&
     data.count > 1 &&
-    data.minimum === data.maximum &&
-    data.minimum > 0 &&
+    data.minimum === 1 &&
+    data.maximum === 1 &&
     !data.labelOffset);
 
 /** The options, with the values of the rules where they are open. Estimates of memory need them before the training. */
