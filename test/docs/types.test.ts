@@ -68,7 +68,7 @@ function storePrograms(release: string, pages: readonly Page[]): void {
     .flatMap((page) => [...listProgramFiles(page)])
     .map(([name, code]) => {
       // The sample data that `joinProgram` adds matters only for its type.
-      const short = code.replace(/^const texts = \[".*$/m, 'declare const texts: string[];');
+      const short = code.replace(/^const texts = \[".*$/m, "const texts = [''];");
       return `## ${name.replace(/\.[jt]s$/, '')}\n\n\`\`\`ts\n${short.trimEnd()}\n\`\`\`\n`;
     });
   const title = `# Programs of ${release}\n\nFrom its manual. They compile in every later release.\n`;

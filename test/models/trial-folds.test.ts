@@ -6,7 +6,15 @@ import { chooseUpdateShare } from '../../src/models/core/warm-start/evidence.ts'
 
 const countFolds = (data, request = {}) =>
   countTrialFolds({ world: { size: 1 }, host: {} } as never, {
-    data: { kind: 'samples', storage: 'f32', labels: 'none', columns: 10, ...data },
+    data: {
+      kind: 'samples',
+      storage: 'f32',
+      labels: 'none',
+      columns: 10,
+      first: 0,
+      blocks: [],
+      ...data,
+    },
     ...request,
   });
 

@@ -85,13 +85,13 @@ const options = {
       'points',
     ),
   ),
-  init: perRun({
+  init: perRun<Option<'parallel' | 'k-means++' | 'random', FormValues['points']>>({
     ...choice(
       'initialization; parallel: k-means‖, which samples many centers at once; k-means++: one at a time; random: rows drawn by their weights alone',
       ['parallel', 'k-means++', 'random'],
     ),
     listAs: { option: 'centers', length: 'nClusters' },
-  } as Option<'parallel' | 'k-means++' | 'random', FormValues['points']>),
+  }),
   nInit: perRun(
     orAuto(
       integer('number of runs with different initial centers; the best is kept', {

@@ -31,19 +31,19 @@ function drawRow(isNew: boolean): Row {
   const odd = <T extends Cell>(cell: T, ...others: readonly Cell[]) =>
     isNew && random.uniform() < 0.3 ? pick(others) : cell;
   return {
-    age: random.uniform() < 0.1 ? '' : odd(age, 'about 40', '1,5', '-3'),
+    age: random.uniform() < 0.1 ? '' : odd(age, 'not known', '1,5', '-3'),
     city: odd(pick(['Oslo', 'Paris, "Nord"', 'Łódź', 'Oslo', '']), 'Rome', 'NA', ' Oslo '),
     joined: odd(
       `${two(1 + random.below(28))}.${two(1 + random.below(12))}.20${two(10 + random.below(12))}`,
       '4 Mar 2021',
       '2021-03-04 12:30',
-      'soon',
+      'unknown',
       '',
     ),
-    weight: odd(`${(40 + 50 * size).toFixed(1)} kg`, '55', '<60 kg', '70 lb', '1.200,5 kg'),
-    start: odd(`${two(6 + random.below(12))}:${pick(['00', '15', '30'])}`, '2:30 PM', '90 min', ''),
+    weight: odd(`${(40 + 50 * size).toFixed(1)} kg`, '55', '<60 kg', 'n.d.', '1.200,5 kg'),
+    start: odd(`${two(6 + random.below(12))}:${pick(['00', '15', '30'])}`, '2:30 PM', 'None', ''),
     share: odd((size + random.uniform()).toFixed(3).replace('.', ','), '0.5', '12%', '..'),
-    member: odd(pick(['yes', 'no']), 'No', 'true', 'maybe', ''),
+    member: odd(pick(['yes', 'no']), 'No', 'true', '?', ''),
     paid: (age * (1 + size)).toFixed(2),
     churned: age + 40 * size > 65 ? 'left' : 'stays',
   };

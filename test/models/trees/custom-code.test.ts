@@ -182,7 +182,7 @@ test('custom objective: mistakes are errors with a remedy', async () => {
     /identity or log or logit/,
   );
   await assertRejects(
-    fit({ evalMetric: makeScorer(meanAbsoluteError) }),
+    fit({ evalMetric: makeScorer((actual, predicted) => meanAbsoluteError(actual, predicted)) }),
     'ERR_CONFIG',
     /needs a direction/,
   );

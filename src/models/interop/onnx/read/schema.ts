@@ -82,6 +82,9 @@ function findMissingCodes(uses: readonly (ColumnUsage | undefined)[]): readonly 
 /** A saved model needs a feature, even if it predicts a constant. */
 const placeholder: Source = { kind: 'number', input: 0, isInteger: false, fill: 0 };
 
+const listUnused = (table: readonly TableColumn[], used: ReadonlyMap<number, unknown>) =>
+  table.flatMap(({ name }, at) => (used.has(at) ? [] : [{ name, at, why: 'asked' as const }]));
+
 /** `coded`: true to encode categories as indices, which trees need, instead of one-hot. */
 export function planColumns(
   table: readonly TableColumn[],
@@ -134,9 +137,7 @@ export function planColumns(
     fields: table.length,
     features,
     recordsStrays: true,
-    leftOut: table.flatMap(({ name }, at) =>
-      byPosition.has(at) ? [] : [{ name, at, why: 'asked' }],
-    ),
+    leftOut: listUnused(table, byPosition),
     label: null,
     ...(codes.length > 0 && { missingValues: codes }),
     decimal: '.',
