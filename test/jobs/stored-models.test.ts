@@ -45,7 +45,7 @@ test('stored models: fixtures cover every model and released format', () => {
     missing.map(({ name }) => name),
     [],
   );
-  assert.equal([...new Set(cards.map(({ format }) => format))].sort(), [1, 2, 3, 4, 5, 6, 7, 8]);
+  assert.equal([...new Set(cards.map(({ format }) => format))].sort(), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
   assert.ok(cards.some(({ facts }) => 'wanted' in facts));
 });
 
