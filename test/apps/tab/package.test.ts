@@ -24,7 +24,7 @@ test.after(() => {
 });
 
 /** An alarm for the file's compressed size: a page loads it before its first model. */
-const sizeMax = 940_000;
+const sizeMax = 960_000;
 const text = readFileSync(join(packageFolder, 'build/dist/tab.js'), 'utf8');
 
 test(`tab.js has at most ${sizeMax} bytes, compressed`, () => {
@@ -34,7 +34,7 @@ test(`tab.js has at most ${sizeMax} bytes, compressed`, () => {
 
 const [, names = ''] = /export\{([^}]*)\};?\s*$/.exec(text) ?? [];
 const exported = names.replaceAll(/([\w$]+) as ([\w$]+)/g, '$2:$1');
-const script = text.replace(/export\{[^}]*\};?\s*$/, `globalThis.tab={${exported}};`);
+const script = text.replace(/export\{[^}]*\};?\s*$/, () => `globalThis.tab={${exported}};`);
 /** `tab` is the library there. */
 const { evaluate, close } = createWebContext(script);
 

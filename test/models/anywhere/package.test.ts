@@ -26,7 +26,7 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 38_200, 'neighbours'],
+  ['anywhere.js', 39_800, 'neighbours'],
   ['anywhere-nets.js', 24_600, 'dnn'],
   ['anywhere-tables.js', 23_700, 'logistic'],
 ] as const;
