@@ -1,7 +1,9 @@
 // With its defaults, every supervised estimator converges on awkward tables, and is no worse than a constant.
+// Factorizations get the passes that they need.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { sumBy } from '../../../src/base/lists.ts';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
+import { createPrng } from '../../../src/base/prng.ts';
 import * as library from '../../../src/index.ts';
 import { awkwardKinds, drawAwkwardTable } from '../../helpers/awkward-tables.ts';
 import { all } from '../../helpers/long.ts';
@@ -50,6 +52,25 @@ for (const [index, name] of names.entries()) {
         sumBy([...y.keys()], (i) => Math.abs(y[i] - predict(i)));
       assert.ok(sumErrors((i) => predicted[i]) <= 1.02 * sumErrors(() => median), place);
     }
+  });
+}
+
+function drawUniform(rows: number, columns: number, max: number) {
+  const prng = createPrng(140);
+  return upTo(rows).map(() => upTo(columns).map(() => max * prng.uniform()));
+}
+
+for (const [name, options, X, maxIter] of [
+  ['NMF', { betaLoss: 'kullback-leibler' }, drawAwkwardTable('pure noise', 1).X, 500],
+  ['DictionaryLearning', {}, drawUniform(60, 30, 100), 50],
+] as const) {
+  test(`${name}: a slow default fit converges, and an explicit limit is reported`, async () => {
+    const rows = X.map((row) => row.map(Math.abs));
+    const fit = async (limits = {}) =>
+      (await new library[name]({ threads: 1, ...options, ...limits }).fit(rows)).summary;
+    const [whole, limited] = [await fit(), await fit({ maxIter })];
+    assert.equal([whole.converged, limited.converged], [true, false]);
+    assert.ok(whole.objective < limited.objective);
   });
 }
 

@@ -43,7 +43,7 @@ import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
 
-const defaultLimits = { passes: 50, tolerance: 1e-3 };
+const defaultLimits = { passes: 500, tolerance: 1e-3 };
 
 const options = {
   nComponents: integer('number of dictionary atoms', {

@@ -40,7 +40,7 @@ import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
-const defaultLimits = { passes: 500, tolerance: 1e-5 };
+const defaultLimits = { passes: 5000, tolerance: 1e-5 };
 
 const options = {
   nComponents: integer('number of components', { default: 10, min: 1, max: 1000 }),
