@@ -78,6 +78,16 @@ async function resolveDataDefaults<Read extends WithData>(
   return (await import('./standardize.ts')).withScaling(context, initial);
 }
 
+/** Data that is used as it is has no trials, and one rule. */
+async function resolveMatrixDefaults<Read extends WithData>(
+  context: ResolveContext<Read>,
+  initial: TrainingSetup<Read>,
+): Promise<TrainingSetup<Read>> {
+  const model: DefaultsContext<Read>['model'] = context.model;
+  if (model.scalePenalty === undefined || initial.options['standardize'] !== false) return initial;
+  return (await import('./standardize.ts')).withMatrixScaling(context, initial);
+}
+
 /** Picks the model that suits the data best, and continues as if it had been requested. */
 async function selectModel<Read extends WithData>(
   { session, request, readCoded, trialSite, openCheckpoint }: ResolveContext<Read>,
@@ -128,7 +138,9 @@ export async function resolveTraining<Read extends WithData>(
   const context = { ...outer, session: { ...outer.session, onTrial } };
   const { model, reload } = context;
   await warnOfInput(context, initial);
-  const setup = reload ? await resolveDataDefaults({ ...context, reload }, initial) : initial;
+  const setup = reload
+    ? await resolveDataDefaults({ ...context, reload }, initial)
+    : await resolveMatrixDefaults(context, initial);
   const chosen =
     'choose' in model
       ? await selectModel(context, model, setup)
