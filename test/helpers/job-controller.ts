@@ -75,7 +75,7 @@ export async function startJob({
   const secret = new Uint8Array(32).fill(7);
   const unset = { threads: undefined, memory: undefined, joinTimeoutMs: undefined };
   const names = { name: 'run', image: 'perpetuum', claim: 'data' };
-  const manifests = createManifests({ ...names, ...unset, hosts, line, isPlainJob: true });
+  const manifests = createManifests({ ...names, ...unset, hosts, line, secret, isPlainJob: true });
   const spec = manifests.at(-1)!['spec'] as unknown as JobSpec;
   const [{ args, env }] = spec.template.spec.containers;
   writeFileSync(join(folder, 'secret'), secret, { mode: 0o600 });

@@ -275,7 +275,10 @@ test('margins that do not match the classes are errors', async () => {
       [() => byList.predict(X, { baseMargin: y }), /3 classes, got 1/],
       [() => byList.decisionFunction(X, { baseMargin: wide }), /3 classes, got 4/],
       [() => byList.predictOne(X[0]!, { baseMargin: 0 }), /3 numbers/],
-      [() => byName.predict([{ ...rows[0], q: null }]), /ERR_DATA.*"p,q,r"; 1 of 1 rows/],
+      [
+        () => byName.predict([{ ...rows[0], q: null }]),
+        /ERR_DATA.*row 1 needs a number in the column "q"/,
+      ],
       [() => byName.predict(rows, { baseMargin: names.toReversed() }), /"p,q,r"/],
       [
         () => model.clone({ warmStart: byName }).fit(rows, 'y', { baseMargin: names.toReversed() }),
