@@ -74,12 +74,14 @@ import { stateAt } from './state';
 
 /**
  * Values of `gaps`, for missing cells: IMPUTE_MISSING imputes them later, SKIP_MISSING skips the row, REJECT_MISSING is an error.
- * ONLY_PLAIN also rejects all texts but plain numbers and classes, as `parse_csv` does.
+ * ONLY_PLAIN also rejects all texts but plain numbers and classes, as `parse_csv` does. SKIP_EMPTY is SKIP_MISSING, but
+ * imputes unreadable cells.
  */
 @binding export const IMPUTE_MISSING: i32 = 0;
 @binding const SKIP_MISSING: i32 = 1;
 @binding const REJECT_MISSING: i32 = 2;
 @binding export const ONLY_PLAIN: i32 = 3;
+@binding const SKIP_EMPTY: i32 = 4;
 
 /**
  * Special values of `to` for known texts in a numeric column. MISSING: the text means a missing value. UNIT: it is the

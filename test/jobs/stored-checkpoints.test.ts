@@ -59,6 +59,7 @@ const directory = join(work, 'state');
 test.before(() => {
   writeCheckpointData(work);
   cpSync(join(releases, 'd6218617/checkpoints/optimizer.mjs'), join(work, 'optimizer.mjs'));
+  cpSync(join(releases, '7ae501fc3/checkpoints/data'), work, { recursive: true });
   mkdirSync(join(work, 'node_modules'));
   linkPackage(join(work, 'node_modules/perpetuum'));
   process.chdir(work);

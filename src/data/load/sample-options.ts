@@ -79,6 +79,12 @@ export type SamplesOptions = LoadOptions &
     readonly examinesSkippedRows?: boolean | undefined;
     /** Each spelling of yes and no is a class, and no label NA is. */
     readonly keepsLabelTexts?: boolean | undefined;
+    /** A numeric column reads amounts with any currency or percent sign. */
+    readonly ignoresSigns?: boolean | undefined;
+    /** An unreadable cell is imputed, even if missing values drop their row or are an error. */
+    readonly imputesUnreadable?: boolean | undefined;
+    /** Unix times are numbers, not dates. Default: if the model compares rows, and has no labels. */
+    readonly keepsUnixTimes?: boolean | undefined;
     /** For a program's table: its source marks a missing label with null, so the string NA may be a class. */
     readonly hasNullLabels?: boolean | undefined;
     /** Rows of weight 0 stay, the weights' column stays as zeros, and the weights keep their scale. */

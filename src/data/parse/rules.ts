@@ -162,8 +162,11 @@ export type TableRules = ColumnRules &
     readonly stride: number;
     /** Rows without a label are left out. */
     readonly labelled: boolean;
-    /** Rows with missing cells are filled in later, left out, or refused. `plain` also refuses all but plain numbers. */
-    readonly gaps: 'fill' | 'drop' | 'refuse' | 'plain';
+    /**
+     * Rows with missing cells are filled in later, left out, or refused. `drop-empty` fills in unreadable cells, and `plain`
+     * also refuses all but plain numbers.
+     */
+    readonly gaps: 'fill' | 'drop' | 'drop-empty' | 'refuse' | 'plain';
     /** Text fields to segment, because their script may lack spaces: see segment-words.ts. */
     readonly cut: readonly number[];
     /** Whether a column is kept as row ids, and whether one is kept as ranking groups. */

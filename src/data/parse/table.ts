@@ -6,6 +6,7 @@ import {
   IMPUTE_MISSING,
   ONLY_PLAIN,
   REJECT_MISSING,
+  SKIP_EMPTY,
   SKIP_MISSING,
 } from '../../engine/memory/bindings/parse/plan.ts';
 import { KNOWN, KNOWN_SLOTS } from '../../engine/memory/bindings/parse/table.ts';
@@ -21,6 +22,7 @@ import { MAX_STRAYS, STRAY_LENGTH } from '../cells/unreadable.ts';
 const gapCodes = {
   fill: IMPUTE_MISSING,
   drop: SKIP_MISSING,
+  'drop-empty': SKIP_EMPTY,
   refuse: REJECT_MISSING,
   plain: ONLY_PLAIN,
 };

@@ -307,6 +307,7 @@ type InferOptions = TableOptions & {
   readonly keepsPositions?: boolean | undefined;
   readonly splitsTagsIntoWords?: boolean | undefined;
   readonly isIncremental?: boolean | undefined;
+  readonly ignoresSigns?: boolean | undefined;
   /** Unix times stay numbers, so that a radius or a distance is in their unit. */
   readonly keepsUnixTimes?: boolean;
   /** True if the column has ids, whatever its name. */

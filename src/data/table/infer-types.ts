@@ -66,7 +66,7 @@ function inferColumnTypes(
   table: TableOptions &
     Pick<
       SamplesOptions,
-      'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds' | 'isIncremental'
+      'keepsPositions' | 'splitsTagsIntoWords' | 'hasRatingIds' | 'isIncremental' | 'ignoresSigns'
     > & { readonly keepsUnixTimes: boolean },
   uses: Uses,
   allowsRowIndex = false,
@@ -191,8 +191,11 @@ export async function inferTable(
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
   const { splitsTagsIntoWords, hasRatingIds, isIncremental, distinctValuesMax } = options;
-  const keepsUnixTimes = options.comparesRows === true && options.labels === 'none';
-  const rules = { splitsTagsIntoWords, hasRatingIds, isIncremental, keepsUnixTimes };
+  const {
+    ignoresSigns,
+    keepsUnixTimes = options.comparesRows === true && options.labels === 'none',
+  } = options;
+  const rules = { splitsTagsIntoWords, hasRatingIds, isIncremental, ignoresSigns, keepsUnixTimes };
   const table = { ...options.table, ...rules, keepsPositions: session.keepsPositions };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);

@@ -177,7 +177,8 @@ async function createRowPlans(
     };
   }
   const missing = isForTraining(options) ? table.missing : undefined;
-  const gaps = missing === 'drop' ? 'drop' : missing === 'error' ? 'refuse' : 'fill';
+  const dropping = options.imputesUnreadable ? 'drop-empty' : 'drop';
+  const gaps = missing === 'drop' ? dropping : missing === 'error' ? 'refuse' : 'fill';
   const needsLabels = like === undefined || (compared && mapping.label !== undefined);
   const labelled = schema.targets === undefined && labels !== 'none' && needsLabels;
   // Tf-idf changes values in place.

@@ -308,7 +308,7 @@ function isMostlyNumeric(column: ColumnStats, cells: number, all: number): boole
 export function inferNumberType(
   column: ColumnStats,
   locale: TableLocale,
-  options: TableOptions,
+  options: TableOptions & { readonly ignoresSigns?: boolean | undefined },
   isForced = false,
 ): TypeInference | undefined {
   const markers = findMissingMarkers(column);
@@ -327,7 +327,7 @@ export function inferNumberType(
   const isOpen = form.times === undefined && options.decimal === undefined;
   const ambiguous = isOpen ? findAmbiguousCell(column, all) : undefined;
   const missing = markers.texts.length > 0 && { missing: markers.texts };
-  const sign = inferSign(column, form);
+  const sign = options.ignoresSigns ? undefined : inferSign(column, form);
   const limits = `${formatColumnName(column)}: censored values such as <0.1 are read as their limit (${column.limits} cells)`;
   return {
     type: { kind: 'number', form: { ...form, ...missing, ...(sign !== undefined && { sign }) } },

@@ -61,9 +61,10 @@ function unreadableError(feature: NumberColumn, { path, line, text }: LocatedTex
  */
 export function checkUnreadable(table: ReadTable, probes: Probes, options: SamplesOptions): void {
   const isPredicted = !isForTraining(options) && !options.compared && !options.isSplitPart;
+  const allowsNone = options.table?.missing === 'error' && !options.imputesUnreadable;
   for (const { feature, readable, texts } of listUnreadable(table, probes)) {
     const [first] = texts;
-    if (first && isForTraining(options) && options.table?.missing === 'error') {
+    if (first && isForTraining(options) && allowsNone) {
       const rule = msg`${nameColumn(feature)} must be ${describeReadable(feature)}, as --missing error allows no missing value`;
       throw positionedError(first.path, first.line, 1, rule, quoteExcerpt(first.text));
     }

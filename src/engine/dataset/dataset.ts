@@ -209,6 +209,8 @@ export type Samples = SamplesBase & {
   readonly groups?: Int32Array;
   /** Inner splits do not keep the copies of a row together. */
   readonly ignoresCopies?: true;
+  /** The bags of a forest do not keep the copies of a row together. */
+  readonly bagsIgnoreCopies?: true;
   /** Time of each of this host's rows, in any unit, for splits into past and future. */
   readonly times?: Float32Array;
   /**

@@ -34,6 +34,10 @@ const readingChanges = [
   'addedColumns',
   // Spellings of yes and no are one class, and NA may be one.
   'labelTexts',
+  // Another currency sign is unreadable, and --missing applies to unreadable cells.
+  'unreadableCells',
+  // Models that compare rows read Unix times as numbers.
+  'unixTimes',
 ] as const;
 
 export type Change = (typeof trainingChanges | typeof readingChanges)[number];
@@ -64,6 +68,8 @@ function upgradeReading(
     ...(predates('unlimitedCounts') && { distinctValuesMax: 2 ** 21 }),
     ...(predates('roundedOffsets') && { roundedRatio: Infinity }),
     ...(predates('labelTexts') && { keepsLabelTexts: true }),
+    ...(predates('unreadableCells') && { ignoresSigns: true, imputesUnreadable: true }),
+    ...(predates('unixTimes') && { keepsUnixTimes: false }),
     ...(predates('skipRules') && { examinesSkippedRows: true }),
   };
 }

@@ -108,6 +108,9 @@ export type ReadContext = Pick<
   | 'roundedRatio'
   | 'examinesSkippedRows'
   | 'keepsLabelTexts'
+  | 'ignoresSigns'
+  | 'imputesUnreadable'
+  | 'keepsUnixTimes'
   | 'several'
 > &
   Pick<RatingsOptions, 'values' | 'repeated' | 'keepsEvents' | 'everyLine'> & {

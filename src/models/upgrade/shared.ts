@@ -7,7 +7,11 @@ import type { OldCheckpoint, Upgrade } from './upgrade.ts';
 /** The rows without what the training has ignored so far. The queries of a ranking are no split. */
 export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCheckpoint): Dataset {
   if (data.kind !== 'samples') return data;
-  const byRow = old.predates('storedSettings') ? { ...data, ignoresCopies: true as const } : data;
+  const byRow: Samples = {
+    ...data,
+    ...(old.predates('storedSettings') && { ignoresCopies: true }),
+    ...(old.predates('copyBags') && { bagsIgnoreCopies: true }),
+  };
   if (!old.predates('innerSplits')) return byRow;
   const { groups, times: _, weights, ...rows } = byRow;
   const scope = old.predates('weightsAtLoad') ? 'loss' : 'training';

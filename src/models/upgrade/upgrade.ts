@@ -25,6 +25,8 @@ export const trainingChanges = [
   'boundedSteps',
   // nmf may start from columns.
   'columnStart',
+  // The bags of a forest keep the copies of a row together.
+  'copyBags',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

@@ -27,6 +27,8 @@ import type { InputData, LoadedInput } from '../inputs/input-data.ts';
 import { tableName } from '../tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
 import { isMatrix } from '../inputs/rows.ts';
+import type { ReadingRules } from '../../../jobs/job.ts';
+import { retryAsEarlierRelease } from './earlier-release.ts';
 import { fitInMemory } from './fit-in-memory.ts';
 import { declareClasses, placeClasses } from './partial-fit.ts';
 import { recordHistory } from './history.ts';
@@ -263,18 +265,19 @@ function createFitCall(fit: ClassFitOptions, options: ModelOptions) {
   return { job: 'fit', options: copyOptions(fit, { ...fit, isCustomProgram }) } as const;
 }
 
-/** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
-export async function fitRows(
+/** `earlier`: the fit continues one of an earlier release, which read rows by these rules, and inherited no options. */
+async function loadAndFit(
   learner: Learner | Chooser,
   params: ClassFitOptions,
   fitInput: FitInput,
   labels: Labelling,
+  earlier?: ReadingRules,
 ): Promise<Fitted> {
   const { variants, matrixDefaults } = learner as Partial<Learner>;
   const replay = applyReplay(params, listReplayable(learner, params), labels);
   const [own, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
   const model = replay.model ?? variants?.find(({ name }) => findWarmStart(own, name)) ?? learner;
-  const fit = inheritOptions(own, model, Object.keys(omitUndefined({ ...roles })));
+  const fit = earlier ? own : inheritOptions(own, model, Object.keys(omitUndefined({ ...roles })));
   if (fit.baseMargin && !('baseMargin' in model.table)) refuseBaseMargin(model.name);
   if (given) checkTakesValidation(model, fit);
   const validation = given && captureInput(given, fit);
@@ -300,16 +303,15 @@ export async function fitRows(
   return withCachedInput(
     createFitCall(fit, options),
     { ...source, values },
-    loadOptions,
+    { ...earlier, ...loadOptions },
     async (session, read, reload) => {
       if (saved && fit.classes) placeClasses(read.data.classes, fit.classes);
       const declared = saved ? undefined : fit.classes;
       const loaded = declared ? declareClasses(session.host.arena, read, declared) : read;
-      const { data, classes } = loaded;
-      if (!saved && !declared && !fit.replay && labels === 'class') checkTask(model, data);
+      if (!saved && !declared && !fit.replay && labels === 'class') checkTask(model, loaded.data);
       const request = createTrainRequest(session.host, fit);
       const fitted = await fitInMemory<LoadedInput>(session, {
-        ...selectVariant(model, fit, options, data),
+        ...selectVariant(model, fit, options, loaded.data),
         params: fit,
         classRules: fit,
         hasValidationRows: validation !== undefined,
@@ -328,9 +330,21 @@ export async function fitRows(
       });
       return labels === 'class' && loaded.labelsByTarget
         ? restoreLabelTypes(fitted, loaded.labelsByTarget)
-        : addLabelTypes(fitted, saved, classes);
+        : addLabelTypes(fitted, saved, loaded.classes);
     },
   ).catch((thrown: unknown) => {
     throw applyWording(explainInheritedOptions(thrown, fit.inherited), libraryWording);
   });
+}
+
+/** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
+export function fitRows(
+  learner: Learner | Chooser,
+  params: ClassFitOptions,
+  input: FitInput,
+  labels: Labelling,
+): Promise<Fitted> {
+  return retryAsEarlierRelease(params, input, (earlier) =>
+    loadAndFit(learner, params, input, labels, earlier),
+  );
 }

@@ -144,6 +144,17 @@ function mapLabels(y: Labels, names: readonly string[], toTarget = (index: numbe
   );
 }
 
+/** Like `indexLabels`, but each spelling of yes and no is a class, and all strings are in the order of their text. */
+export function indexLabelTexts(y: Labels) {
+  const distinct = listDistinct(y);
+  const labelByText = new Map(distinct.toReversed().map((label) => [String(label), label]));
+  const areNumbers = distinct.every((label) => ['number', 'bigint'].includes(typeof label));
+  const classes = mergeSpellings(distinct.map(String))
+    .map((text) => labelByText.get(text)!)
+    .sort((a, b) => ((areNumbers ? a < b : String(a) < String(b)) ? -1 : 1));
+  return { classes, targets: mapLabels(y, classes.map(String)) };
+}
+
 /** The classes of labels, and the class index of each label. */
 export function indexLabels(y: Labels) {
   const classes = listClasses(y);

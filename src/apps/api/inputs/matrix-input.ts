@@ -86,13 +86,15 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
   const { X, lists, isMultiTarget, reserved } = input;
   const kind = options.labels === 'number' ? 'number' : 'class';
   const scanned = [];
-  for (const [, list] of lists)
-    scanned.push(yield* scanLabels(list, kind, isMultiTarget ? undefined : options.like?.classes));
+  const { keepsLabelTexts } = options;
+  const known =
+    (isMultiTarget ? undefined : options.like?.classes) ?? (keepsLabelTexts ? [] : undefined);
+  for (const [, list] of lists) scanned.push(yield* scanLabels(list, kind, known));
   const { kept, warnings: dropped = [] } =
     lists.length > 0 ? yield* findLabelledRows(scanned, countMatrixRows(X)) : {};
   const selected = [];
   for (const list of scanned)
-    selected.push(yield* selectTargets(list, kept, isMultiTarget ? {} : options));
+    selected.push(yield* selectTargets(list, kept, isMultiTarget ? { keepsLabelTexts } : options));
   const all = completeClasses(selected);
   const { offsets, warnings } = yield* chooseOffsets(X, { kept, weights: input.weights }, options);
   const read = { warnings: [...dropped, ...warnings] };

@@ -10,6 +10,7 @@ import {
   checkLabel,
   encodeLabels,
   indexLabels,
+  indexLabelTexts,
   isMissing,
   restoreClassTypes,
   type ClassLabel,
@@ -126,11 +127,14 @@ export function* findLabelledRows(lists: readonly ScannedLabels[], count: number
   return { kept: rows.subarray(0, kept), warnings: [warning] };
 }
 
-type ModelOptions = Pick<SamplesOptions, 'like' | 'extend'>;
+type ModelOptions = Pick<SamplesOptions, 'like' | 'extend' | 'keepsLabelTexts'>;
 
 /** The classes, and the target of each of the distinct labels. */
-function encodeClasses(distinct: readonly ClassLabel[], { like, extend }: ModelOptions) {
-  if (like === undefined) return indexLabels(distinct);
+function encodeClasses(
+  distinct: readonly ClassLabel[],
+  { like, extend, keepsLabelTexts }: ModelOptions,
+) {
+  if (like === undefined) return (keepsLabelTexts ? indexLabelTexts : indexLabels)(distinct);
   if (extend !== true) return { ...encodeLabels(distinct, like.classes), classes: like.classes };
   const names = appendLabels(like.classes, distinct);
   return { ...encodeLabels(distinct, names), classes: restoreClassTypes(names, distinct) };

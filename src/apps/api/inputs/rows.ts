@@ -110,6 +110,7 @@ export type RowsOptions = Pick<
   | 'like'
   | 'extend'
   | 'keepsColumns'
+  | 'keepsLabelTexts'
   | 'isIncremental'
 > & {
   readonly labels: Labelling;

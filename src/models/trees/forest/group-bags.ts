@@ -30,7 +30,7 @@ async function foldGroups(session: Session, data: Samples, seed: number) {
 
 /** The folds of the rows of all hosts that have copies; −1 for the others. */
 async function foldCopies(session: Session, data: Samples, seed: number) {
-  const own = await findCopyGroups(session, data);
+  const own = data.bagsIgnoreCopies ? undefined : await findCopyGroups(session, data);
   if (own === undefined) return undefined;
   const groups = await concatHosts(session.world, own);
   const sizes = countOccurrences(groups);

@@ -30,6 +30,7 @@ export const IMPUTE_MISSING = 0;
 export const SKIP_MISSING = 1;
 export const REJECT_MISSING = 2;
 export const ONLY_PLAIN = 3;
+export const SKIP_EMPTY = 4;
 export const MISSING = -2;
 export const UNIT = -3;
 export const VALUE = -4;
