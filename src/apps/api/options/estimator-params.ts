@@ -139,7 +139,8 @@ function checkConflicts(
   const firstNames = new Map<string, string>();
   const read = (key: string) => JSON.stringify(upgradeValue(model, key, params[key]));
   for (const [other, standard] of otherNames) {
-    if ((params[other] ?? null) === null) continue;
+    // Beside `votes`, `weights` is the other name of `sampleWeight`.
+    if ((params[other] ?? null) === null || otherNames.has(standard)) continue;
     const first = firstNames.get(standard) ?? standard;
     if (params[first] !== undefined && read(first) !== read(other))
       throwConflict(name, first, other);
