@@ -20,17 +20,17 @@ const LOOSE = new RegExp(`(${STRING})|\\s+|(NaN|-?Infinity)`, 'g');
 /** The texts of the members of an object or a list, by key or index. */
 function splitMembers(text: string): ReadonlyMap<string, string> {
   const members = new Map<string, string>();
-  let [at, from, depth] = [1, 1, /^[[{]/.test(text) ? 1 : 0];
+  let [at, from, nesting] = [1, 1, /^[[{]/.test(text) ? 1 : 0];
   let key: string | undefined;
-  while (depth > 0) {
-    const marks = depth > 1 ? INNER! : OUTER!;
+  while (nesting > 0) {
+    const marks = nesting > 1 ? INNER! : OUTER!;
     marks.lastIndex = at;
     marks.test(text);
     at = marks.lastIndex;
     const mark = text[at - 1]!;
-    if (mark === '{' || mark === '[') depth++;
+    if (mark === '{' || mark === '[') nesting++;
     else if (mark === ':') [key, from] = [JSON.parse(text.slice(from, at - 1)) as string, at];
-    else if (mark === ',' || (mark !== '"' && --depth === 0)) {
+    else if (mark === ',' || (mark !== '"' && --nesting === 0)) {
       const value = text.slice(from, at - 1).trim();
       if (value !== '') members.set(key ?? String(members.size), value);
       from = at;

@@ -98,7 +98,8 @@ test('train: selects the label by name or index; a headerless model takes array 
   const model = await load(out!);
   assert.ok(Number.isFinite(model.predictOne([1, 2, 3])));
   const row = { a: 1, b: 2, c: 3 };
-  assert.throws(() => model.predictOne(row), /the row must be a list of 3 numbers/);
+  assert.throws(() => model.predictOne(row), /the row must have "1"/);
+  assert.is(model.predictOne({ 1: 1, 2: 2, 3: 3 }), model.predictOne([1, 2, 3]));
 });
 
 test('lasso: a model trained from a file can be saved, evaluated and used to predict', async () => {
