@@ -116,6 +116,7 @@ const cases: readonly Case[] = [
     model: 'sparse-coding',
     options: { 'n-components': 4, alpha: 0.1 },
     labels: 'none',
+    passes: 50,
     share: 1e-5,
   },
   {
