@@ -14,7 +14,7 @@ import {
   type RowValues,
   type WeightOptions,
 } from './row-values.ts';
-import { findColumnOf, readRowValues } from './selection.ts';
+import { findInputColumn, readRowValues } from './selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -126,7 +126,7 @@ export async function withCapturedRows<Y, T>(
     : isShort(X)
       ? runToCompletion(captureRows(X))
       : await runCooperatively(captureRows(X), signal);
-  return withRowList(rows, signal, (list) => use(list, (findColumnOf(list, y) ?? labels) as Y));
+  return withRowList(rows, signal, (list) => use(list, (findInputColumn(list, y) ?? labels) as Y));
 }
 
 /** Calls `use` with the rows to score, and with their values: those that they carry, and the weights of `options`. */

@@ -48,7 +48,7 @@ export function* readValues<T>(
   }
   if (isDataTable(X)) return yield* tableInternals.get(X)!.readColumn(source);
   if (!isRows(X)) throw configError(`${option} must have a value for each row`, source);
-  const name = findColumnOf(X, source);
+  const name = findInputColumn(X, source);
   if (name === undefined) throw configError(`${option} must name a column of the rows`, source);
   return yield* mapInSteps(n, cellCost, (row) => lookUpColumn(X[row] as Row, name));
 }
@@ -67,7 +67,7 @@ export function* readRowValues(
 }
 
 /** The column of a list of rows or a DataTable that an option names, as they spell it. */
-export function findColumnOf(X: unknown, text: unknown): string | undefined {
+export function findInputColumn(X: unknown, text: unknown): string | undefined {
   if (typeof text !== 'string') return undefined;
   if (isDataTable(X)) return findColumnName(X.columns, text);
   if (!Array.isArray(X) || !isRows(X)) return undefined;
@@ -76,7 +76,7 @@ export function findColumnOf(X: unknown, text: unknown): string | undefined {
 }
 
 export const hasColumn = (X: unknown, name: unknown): name is string =>
-  findColumnOf(X, name) !== undefined;
+  findInputColumn(X, name) !== undefined;
 
 /** Unlike `isMatrix`, this takes anything, as users' own pipeline steps may. */
 const isNumbers = (X: unknown): X is Numbers => attempt(() => isMatrix(X)) === true;
@@ -153,7 +153,7 @@ function omitColumn(row: Row, column: string): Row {
 
 /** The rows without those of `columns` that they have. */
 export function* omitColumns<T>(X: T, columns: readonly unknown[]): Steps<T> {
-  const present = columns.flatMap((name) => findColumnOf(X, name) ?? []);
+  const present = columns.flatMap((name) => findInputColumn(X, name) ?? []);
   if (present.length === 0) return X;
   if (isDataTable(X)) return keepSplitPart(X, X.drop(present) as T);
   const rows = X as Row[];
