@@ -58,7 +58,7 @@ async function measureClocks(layout: Layout): Promise<string[][]> {
 
 /** The least of several runs; the first also fills the code cache. */
 async function measureStart(layout: Layout): Promise<string[]> {
-  const args = ['kmeans', data, '--clusters', '2', '--passes', '1', '--partitions', '8'];
+  const args = ['kmeans', data, '--n-clusters', '2', '--max-iter', '1', '--partitions', '8'];
   let least = Infinity;
   for (let run = 0; run < parameter('starts', 1, 3); run++)
     least = Math.min(least, (await train(layout, args)).seconds);

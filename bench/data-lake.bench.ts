@@ -27,7 +27,7 @@ const cache = join(env['PERPETUUM_BENCH_WORK'] ?? tmpdir(), `perpetuum-lake-${pa
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-bench-'));
 
 const commands = {
-  train: `train boosting s3://lake/events/ --label clicked --out s3://lake/model --passes ${passes}`,
+  train: `train boosting s3://lake/events/ --label clicked --out s3://lake/model --max-iter ${passes}`,
   predict:
     'predict s3://lake/model s3://lake/events/ --keep event_id --out s3://lake/scores/ --as parquet',
 };

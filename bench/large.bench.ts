@@ -38,7 +38,7 @@ const largest: Readonly<Record<string, Kind>> = {
     args: (users) => [
       'mf',
       ratings(data, { count: users, users, items: 1000 }),
-      ...words('--rank 512 --passes 1'),
+      ...words('--n-components 512 --max-iter 1'),
     ],
   },
   lda: {
@@ -47,13 +47,17 @@ const largest: Readonly<Record<string, Kind>> = {
     args: (tokens) => [
       'lda',
       documents(data, { tokens, words: Math.min(tokens, 1_000_000) }),
-      ...words('--topics 1000 --passes 1 --window 100000'),
+      ...words('--n-components 1000 --max-iter 1 --window 100000'),
     ],
   },
   logistic: {
     unit: 'columns that occur',
     size: 28_700_000,
-    args: (columns) => ['logistic', longTail(data, columns), ...words('--lambda 1e-4 --passes 2')],
+    args: (columns) => [
+      'logistic',
+      longTail(data, columns),
+      ...words('--lambda 1e-4 --max-iter 2'),
+    ],
   },
   program: {
     unit: 'rows of 256 numbers in a table',
@@ -134,7 +138,7 @@ function measureTrillion(): void {
   const most = parameter('topics and words', 1000, 1_000_000);
   const tokens = parameter('tokens', 20_000, 200_000_000);
   // One window: each of them sends all words round.
-  const options = words(`--topics ${most} --passes 1 --window 100000`);
+  const options = words(`--n-components ${most} --max-iter 1 --window 100000`);
   const used = trainOn(4, ['lda', documents(data, { tokens, words: most }), ...options], folder);
   const sizes = [tokens, most * most, used.done ? savedCounts() : 0].map(count);
   const header = ['tokens', 'topics × words', 'counts that are not 0', 'MB of each', 's'];

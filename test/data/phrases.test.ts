@@ -60,18 +60,19 @@ test('phrases: lines, columns, compressed files and folders give the same object
     all.forEach((text, i) => put(`files/${100 + i}.txt`, text));
     const results = [];
     for (const data of ['lines.txt', 'packed.txt.gz', 'table.csv', 'files']) {
-      const line = `train lda ${data} --phrases --topics 2 --passes 3 --out ${data}.model --json`;
+      const line = `train lda ${data} --phrases --n-components 2 --max-iter 3 --out ${data}.model --json`;
       const done = await perpetuum(line.split(' '), folder);
       assert.is(done.code, 0, done.err);
       results.push(lastEvent(done)['objective']);
     }
     assert.is(new Set(results).size, 1, results.join());
     const hosts =
-      'launch --local 2 -- train lda lines.txt --phrases --topics 2 --passes 3 --partitions 8 --json';
+      'launch --local 2 -- train lda lines.txt --phrases --n-components 2 --max-iter 3 --partitions 8 --json';
     const launched = await perpetuum(hosts.split(' '), folder);
     assert.match(launched.err, /160 documents, 9 words/);
     put('words.txt', 'bank\nrate\ninterest\n');
-    const known = 'train lda lines.txt --phrases --vocabulary words.txt --topics 2 --passes 1';
+    const known =
+      'train lda lines.txt --phrases --vocabulary words.txt --n-components 2 --max-iter 1';
     // 80 texts have both words, which the vocabulary does not have as one, beside some 240 times "bank".
     const counted = /3 words, (\d+) tokens/.exec((await perpetuum(known.split(' '), folder)).err);
     assert.ok(Number(counted?.[1]) > 320, counted?.[0]);

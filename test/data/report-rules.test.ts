@@ -134,7 +134,7 @@ async function countRows(path: string, options: Lines = [], hosts = 1) {
     path,
     '--label',
     'fee',
-    '--lambda',
+    '--alpha',
     '1',
     '--out',
     out,

@@ -199,7 +199,7 @@ test('the default is one partition per worker, and at least 16', () => {
 
 test('distributed regression accepts more distinct targets than the class limit', async () => {
   const data = put(Array.from({ length: 5000 }, (_, i) => `${i % 7},${i * 3}\n`).join(''));
-  const job = parseTrainJob(`boosting ${data} --trees 2`);
+  const job = parseTrainJob(`boosting ${data} --n-estimators 2 --early-stopping=auto`);
   const { objective } = await trainOnSite(job, { threads: [1, 1] }, () => ({}));
   assert.ok(objective > 1e6, `${objective}`);
 });

@@ -75,7 +75,7 @@ function runsHere(command: Command): boolean {
 function adaptWords({ words }: Command, page: Page): string[] {
   const takesLong =
     !mustMatchOutput(page) && words[0] === 'train' && /^((med)?lda|dnn)$/.test(words[1] ?? '');
-  const short = takesLong && !words.includes('--passes') ? ['--passes', '2'] : [];
+  const short = takesLong && !words.includes('--max-iter') ? ['--max-iter', '2'] : [];
   return [...words.map((word) => (word === '/big/disk' ? folder : word)), ...short];
 }
 

@@ -10,7 +10,7 @@ import type { RunningProcess } from './command.ts';
 export const digits = join(packageFolder, 'examples/data/digits.csv.gz');
 
 /** A long run that reports its progress. */
-export const endless = `mlr ${digits} --solver sgd --consistency bsp --passes 1000000 --threads 1`;
+export const endless = `mlr ${digits} --solver sgd --consistency bsp --max-iter 1000000 --threads 1`;
 
 export const port = 29_511;
 

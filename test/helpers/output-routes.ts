@@ -123,12 +123,16 @@ const commandRoutes: readonly OutputRoute[] = [
   ),
   command(
     'train topics',
-    'train lda TEXTS --text text --topics 2 --max-iter 3 --threads 1 --out lda --page lda.html --json',
+    'train lda TEXTS --text text --n-components 2 --max-iter 3 --threads 1 --out lda --page lda.html --json',
     { writes: [named('lda', 'model'), named('lda.html')] },
   ),
-  command('train ratings', 'train mf RATINGS --rank 2 --max-iter 2 --threads 1 --out mf --json', {
-    writes: [named('mf', 'model')],
-  }),
+  command(
+    'train ratings',
+    'train mf RATINGS --n-components 2 --max-iter 2 --threads 1 --out mf --json',
+    {
+      writes: [named('mf', 'model')],
+    },
+  ),
   command('train a network', `train dnn ${table} --max-iter 1 --out net --json`, {
     writes: [named('net', 'model')],
     isLong: true,

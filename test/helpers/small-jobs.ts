@@ -6,8 +6,8 @@ import { createPrng } from '../../src/base/prng.ts';
 import { models } from './registry.ts';
 
 const options: Readonly<Record<string, string>> = {
-  boosting: '--trees 2',
-  'random-forest': '--trees 2',
+  boosting: '--n-estimators 2 --early-stopping=auto',
+  'random-forest': '--n-estimators 2',
   neighbours: '',
   'decision-tree': '',
   'extra-trees': '--n-estimators 2',
@@ -16,16 +16,16 @@ const options: Readonly<Record<string, string>> = {
   dbscan: '--eps 38',
   hdbscan: '--min-cluster-size 3',
   'isolation-forest': '--n-estimators 2',
-  lasso: '--lambda 0.01 --passes 1',
-  'elastic-net': '--lambda 0.01 --passes 1',
-  dnn: '--layers 8 --passes 1',
-  kmeans: '--clusters 3 --passes 1',
-  pca: '--components 2 --passes 1',
-  nmf: '--rank 2 --passes 1',
-  'sparse-coding': '--atoms 4 --passes 1',
-  dml: '--rank 2 --pairs 500 --passes 1',
-  lda: '--topics 3 --passes 1',
-  medlda: '--topics 3 --passes 1',
+  lasso: '--alpha 0.01 --max-iter 1',
+  'elastic-net': '--alpha 0.01 --max-iter 1',
+  dnn: '--hidden-layer-sizes 8 --max-iter 1',
+  kmeans: '--n-clusters 3 --max-iter 1',
+  pca: '--n-components 2 --max-iter 1',
+  nmf: '--n-components 2 --max-iter 1',
+  'sparse-coding': '--n-components 4 --max-iter 1',
+  dml: '--n-components 2 --pairs 500 --max-iter 1',
+  lda: '--n-components 3 --max-iter 1',
+  medlda: '--n-components 3 --max-iter 1',
 };
 
 /** Writes the data into `folder`, and returns the arguments of `train` by model. */
@@ -47,7 +47,7 @@ export function writeSmallJobs(folder: string): ReadonlyMap<string, string> {
   return new Map(
     models.map(({ name, input }) => [
       name,
-      `${name} ${files[input]} --test ${files[input]} ${options[name] ?? '--passes 1'}`,
+      `${name} ${files[input]} --test ${files[input]} ${options[name] ?? '--max-iter 1'}`,
     ]),
   );
 }

@@ -165,7 +165,7 @@ test('a failed upload leaves the old or the new model intact in the bucket', () 
 test('a killed run resumes from its checkpoint in a bucket', () =>
   withServer(async ({ server, folder }) => {
     const data = join(packageFolder, 'examples/data/digits.csv.gz');
-    const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '20', '--json'];
+    const line = ['train', 'kmeans', data, '--n-clusters', '30', '--n-init', '20', '--json'];
     const saved = ['--checkpoint', 's3://bucket/state', '--checkpoint-interval', '0.01s'];
     const states = () =>
       [...server.files.keys()].filter((path) => path.startsWith('/bucket/state/'));
@@ -177,7 +177,7 @@ test('a killed run resumes from its checkpoint in a bucket', () =>
     child.kill('SIGTERM');
     assert.is((await ended).code, 143);
     assert.ok(states().length <= 3, states().join());
-    const other = await perpetuum([...line, ...saved, '--seed', '7'], folder);
+    const other = await perpetuum([...line, ...saved, '--random-state', '7'], folder);
     assert.match(other.err, /bucket\/state is from a different training run: .*--random-state/);
     const [rest, whole] = await Promise.all([
       perpetuum([...line, ...saved], folder),

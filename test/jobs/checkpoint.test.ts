@@ -11,9 +11,9 @@ import { listChildProcesses } from '../../src/tools/report/run-command.ts';
 import { longTest } from '../helpers/long.ts';
 
 const data = join(packageFolder, 'examples/data/digits.csv.gz');
-const kmeans = ['train', 'kmeans', data, '--clusters', '30', '--json'];
-const line = [...kmeans, '--restarts', '16'];
-const endlessLine = [...kmeans, '--restarts', '999'];
+const kmeans = ['train', 'kmeans', data, '--n-clusters', '30', '--json'];
+const line = [...kmeans, '--n-init', '16'];
+const endlessLine = [...kmeans, '--n-init', '999'];
 const often = ['--checkpoint', 'state', '--checkpoint-interval', '0.01s'];
 
 /** Oldest first. */
@@ -57,7 +57,7 @@ test('checkpoint: a run killed twice resumes with different thread counts', () =
     await trainAndKill(folder, 1, 'SIGKILL');
     await trainAndKill(folder, 3, 'SIGKILL');
 
-    const others = ['--seed', '7', '--seeding', 'kmeans++'];
+    const others = ['--random-state', '7', '--init', 'k-means++'];
     const other = await perpetuum([...line, ...often, ...others], folder);
     assert.is(other.code, 2);
     assert.match(
@@ -86,7 +86,10 @@ test('checkpoint: the folder is locked against other runs from the start', () =>
     const first = breakpoint.start([...line, '--checkpoint', 'state']);
     const lock = join(folder, 'state', '.training.lock');
     while (!existsSync(lock)) await sleep(10);
-    const second = await perpetuum([...line, '--checkpoint', 'state', '--seed', '7'], folder);
+    const second = await perpetuum(
+      [...line, '--checkpoint', 'state', '--random-state', '7'],
+      folder,
+    );
     breakpoint.release();
     assert.is(second.code, 2);
     assert.match(second.err, /--checkpoint \S*state: another run \(process \d+ on .*/);
@@ -154,7 +157,17 @@ longTest('checkpoint: writing 100 checkpoints of 12 MB does not leak memory', ()
   withFolder(async (folder) => {
     const lines = Array.from({ length: 60_000 }, (_, user) => `${user} ${user % 499} ${user % 5}`);
     writeFileSync(join(folder, 'ratings'), lines.join('\n'));
-    const job = ['train', 'mf', 'ratings', '--rank', '48', '--passes', '100', '--threads', '2'];
+    const job = [
+      'train',
+      'mf',
+      'ratings',
+      '--n-components',
+      '48',
+      '--max-iter',
+      '100',
+      '--threads',
+      '2',
+    ];
     const measurePeak = async (more: readonly string[]) =>
       lastEvent(await perpetuum([...job, '--json', ...more], folder))['memoryBytesMax'] as number;
     const more =

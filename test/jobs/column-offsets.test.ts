@@ -74,7 +74,8 @@ for (const data of ['named.csv', 'plain.csv', 'rows.svm', 'X.npy y.npy']) {
 test(
   'distributed and out-of-core runs match the single-host model',
   withFiles(async (run, folder) => {
-    const train = 'train boosting named.csv --trees 3 --partitions 2 --threads 1 --out m --quiet';
+    const train =
+      'train boosting named.csv --n-estimators 3 --early-stopping=auto --partitions 2 --threads 1 --out m --quiet';
     const hashes = new Set<string>();
     for (const line of [train, `launch --local 2 -- ${train}`, `${train} --spill .`]) {
       await run(line);
@@ -88,7 +89,7 @@ test(
 test(
   'reconstructed rows keep their precision',
   withFiles(async (run) => {
-    await run('train pca plain.csv --components 3 --threads 1 --out m --quiet');
+    await run('train pca plain.csv --n-components 3 --threads 1 --out m --quiet');
     await run('predict m plain.csv --as csv --out codes.csv');
     const restored = outputLines(await run('predict m codes.csv --inverse --as csv')).slice(1);
     assert.equal(
@@ -101,7 +102,7 @@ test(
 test(
   'Matrix Market input gets no offsets, and warns about precision loss',
   withFiles(async (run) => {
-    const { out, err } = await run('train kmeans X.mtx --clusters 1 --threads 1');
+    const { out, err } = await run('train kmeans X.mtx --n-clusters 1 --threads 1');
     assert.match(out + err, /X\.mtx: column \d .*32-bit/);
   }),
 );

@@ -403,7 +403,7 @@ longTest('custom model: the CLI trains, predicts, evaluates and reports what is 
     assert.ok(Math.abs(Number(out.split('\n')[1]) - (2 / 7 - 1 / 5)) < 0.05, out.slice(0, 40));
     const score = await perpetuum(['evaluate', ...applied, '--json'], folder);
     assert.ok((lastEvent(score)['metrics'] as { rmse: number }).rmse < 0.05, score.err);
-    const next = await perpetuum([...train, '--warm-start', 'model', '--passes', '1'], folder);
+    const next = await perpetuum([...train, '--warm-start', 'model', '--max-iter', '1'], folder);
     assert.ok(Number(lastEvent(next)['objective']) < 3e-4, next.err);
     const help = await perpetuum(['train', './line.mjs', '--help'], folder);
     assert.match(help.out, /--rate X +size of a step.*0\.9/);

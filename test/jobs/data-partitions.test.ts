@@ -54,9 +54,9 @@ test('partitions: default counts match the manual', () => {
 });
 
 for (const [kind, model, line, loads] of [
-  ['a table', kmeans, `kmeans ${wide} --clusters 3`, 1],
-  ['sparse rows', kmeans, `kmeans ${sparse} --clusters 3 --restarts 1`, 1],
-  ['documents', lda, `lda ${texts} --topics 3`, 2],
+  ['a table', kmeans, `kmeans ${wide} --n-clusters 3`, 1],
+  ['sparse rows', kmeans, `kmeans ${sparse} --n-clusters 3 --n-init 1`, 1],
+  ['documents', lda, `lda ${texts} --n-components 3`, 2],
 ] as const) {
   test(`partitions: three hosts divide ${kind} as one host does, in ${loads} loads`, async () => {
     const original = { ...model };
@@ -68,12 +68,15 @@ for (const [kind, model, line, loads] of [
       takesManyCategories: () => ++calls < 0,
     });
     try {
-      const expected = await train(`${line} --passes 3 --partitions 32`, [1, 1]);
+      const expected = await train(`${line} --max-iter 3 --partitions 32`, [1, 1]);
       for (const threads of [[1], [1, 1, 1]]) {
         calls = 0;
-        const { done, states } = await takeAllCheckpoints(`${line} --passes 3 --consistency bsp`, {
-          threads,
-        });
+        const { done, states } = await takeAllCheckpoints(
+          `${line} --max-iter 3 --consistency bsp`,
+          {
+            threads,
+          },
+        );
         assert.is(decodeSnapshot(states[0]!.bytes).partitions, 32);
         assert.is(done.modelHash, expected);
       }
@@ -85,7 +88,7 @@ for (const [kind, model, line, loads] of [
 }
 
 test('partitions: mf resumes on the grid of its checkpoint', async () => {
-  const line = `mf ${ratings} --solver sgd --rank 4 --passes 3 --consistency bsp`;
+  const line = `mf ${ratings} --solver sgd --n-components 4 --max-iter 3 --consistency bsp`;
   const { done, states } = await takeAllCheckpoints(`${line} --blocks 5`, { threads: [1] });
   assert.is(
     (await resumeTraining(line, { threads: [1, 1] }, states[0]!)).modelHash,
@@ -95,7 +98,7 @@ test('partitions: mf resumes on the grid of its checkpoint', async () => {
 
 for (const policy of ['bsp', 'ssp', 'essp', 'async']) {
   test(`partitions: idle workers and hosts resume, pause and pass the audit (${policy})`, async () => {
-    const line = `mlr ${classes} --solver sgd --passes 4 --batch-size 8 --partitions 3 --audit --consistency ${policy}`;
+    const line = `mlr ${classes} --solver sgd --max-iter 4 --batch-size 8 --partitions 3 --audit --consistency ${policy}`;
     const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
     for (const threads of [
       [3, 3],
@@ -145,7 +148,7 @@ test('partitions: each has its own random stream, up to the maximum count', asyn
     return `${prng.uint32()} ${prng.uint32()}`;
   });
   assert.is(new Set(draws).size, draws.length);
-  const line = `kmeans ${numbers} --clusters 2 --passes 1 --partitions`;
+  const line = `kmeans ${numbers} --n-clusters 2 --max-iter 1 --partitions`;
   await train(`${line} ${limits.partitionsMax}`, [1]);
   assert.match(
     await train(`${line} ${limits.partitionsMax + 1}`, [1]).catch(String),
@@ -163,7 +166,7 @@ test("extra loader threads reduce the solver's memory only if the data is large"
 });
 
 longTest('partitions: 2,048 simulated workers train the same model as two', async () => {
-  const line = `kmeans ${numbers} --clusters 2 --passes 1 --partitions 2048`;
+  const line = `kmeans ${numbers} --n-clusters 2 --max-iter 1 --partitions 2048`;
   assert.is(
     await train(
       line,

@@ -87,7 +87,7 @@ async function checkReadTable(draw: Draw, prng: Prng) {
 async function checkTrain(draw: Draw, prng: Prng) {
   const { path, folder, hosts } = draw;
   const features = pick(prng, [[], ['--drop', 'id'], ['--columns', 'weight']]);
-  const options = ['--label', 'fee', '--lambda', '0.5', '--out', join(folder, 'model')];
+  const options = ['--label', 'fee', '--alpha', '0.5', '--out', join(folder, 'model')];
   const { done } = await runInProcess(['train', 'lasso', path, ...options, ...features], hosts);
   assert.ok(done.command === 'train');
   const used = findCells(draw, 'fee').filter((fee) => fee !== null).length;

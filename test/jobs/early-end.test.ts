@@ -11,7 +11,7 @@ import { longTest } from '../helpers/long.ts';
 import { plantedDocuments } from '../helpers/topics.ts';
 
 const a9a = 'examples/data/a9a.gz';
-const endless = ['--passes', '1000000', '--json'];
+const endless = ['--max-iter', '1000000', '--json'];
 const sgd = ['train', 'mlr', a9a, '--solver', 'sgd', ...endless];
 
 function documents(folder: string): string {
@@ -31,8 +31,8 @@ test('SIGTERM saves the model, marks it as stopped early and exits with 143', ()
   withFolder(async (folder) => {
     const data = documents(folder);
     const out = join(folder, 'model');
-    const lda = ['train', 'lda', data, '--topics', '5', '--json'];
-    const run = start([...lda, '--passes', '1000000', '--out', out]);
+    const lda = ['train', 'lda', data, '--n-components', '5', '--json'];
+    const run = start([...lda, '--max-iter', '1000000', '--out', out]);
     await run.waitForText('"pass":5');
     run.child.kill('SIGTERM');
     const ended = await run.ended;
@@ -44,14 +44,14 @@ test('SIGTERM saves the model, marks it as stopped early and exits with 143', ()
       ['SIGTERM', passes],
     );
     assert.match(ended.err, /ERR_ABORTED stopped by SIGTERM while training.* end of the last pass/);
-    const whole = await start([...lda, '--passes', String(passes)]).ended;
+    const whole = await start([...lda, '--max-iter', String(passes)]).ended;
     assert.is(lastEvent(whole)['modelHash'], modelHash, `the model of ${String(passes)} passes`);
     assert.is(lastEvent(whole)['stoppedEarly'], undefined);
   }));
 
 longTest('--deadline marks the result as stopped early and exits with 124', async () => {
   const args = ['train', 'mlr', 'examples/data/digits.csv.gz', '--solver', 'sgd'];
-  const ended = await start([...args, '--passes', '1000000', '--deadline', '10']).ended;
+  const ended = await start([...args, '--max-iter', '1000000', '--deadline', '10']).ended;
   assert.is(ended.code, 124, ended.err);
   assert.match(ended.out, /Stopped by --deadline after \d+ (epochs|iterations)/);
   assert.match(ended.err, /ERR_DEADLINE --deadline 10 s passed while training/);
@@ -82,7 +82,7 @@ longTest('SIGTERM to one of two ranks stops both', async () => {
       'mlr',
       a9a,
       '--json',
-      '--tolerance',
+      '--tol',
       '0',
       '--lambda',
       '1e-8',
@@ -133,7 +133,7 @@ test('a run that cannot stop gracefully reports it and saves nothing', () =>
 longTest('SIGTERM, Ctrl-C and SIGKILL leave no spill file', () =>
   withFolder(async (folder) => {
     const [data, spill] = [documents(folder), join(folder, 'spill')];
-    const args = ['train', 'lda', data, '--topics', '5', ...endless, '--spill', spill];
+    const args = ['train', 'lda', data, '--n-components', '5', ...endless, '--spill', spill];
     for (const how of ['twice', 'killed'] as const) {
       const run = start(args);
       await run.waitForText('"clock"');

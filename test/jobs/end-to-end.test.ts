@@ -137,7 +137,17 @@ test('ratings: train and evaluate mf from the command line', async () => {
     const [data, held, model] = ['train.txt', 'test.txt', 'm'].map((name) => join(folder, name));
     writeFileSync(data!, rows.slice(0, 2400).join(''));
     writeFileSync(held!, rows.slice(2400).join(''));
-    const words = ['--test', held!, '--out', model!, '--rank', '4', '--json', '--passes', '40'];
+    const words = [
+      '--test',
+      held!,
+      '--out',
+      model!,
+      '--n-components',
+      '4',
+      '--json',
+      '--max-iter',
+      '40',
+    ];
     const done = lastEvent(await perpetuum(['train', 'mf', data!, ...words]));
     checkDone(done);
     const { rmse } = done['metrics'] as { rmse: number };
@@ -163,7 +173,7 @@ longTest('demo prints and saves its topics, and writes an HTML page', async () =
     assert.equal(tensors.get('topic_totals')?.shape, [20]);
     const page = readFileSync(join(folder, 'topics.html'), 'utf8');
     assert.match(page, /<title>State of the Union<\/title>/);
-    const again = await perpetuum(['demo', '--out', 'm', '--passes', '1'], folder);
+    const again = await perpetuum(['demo', '--out', 'm', '--max-iter', '1'], folder);
     assert.is(again.code, 0, `it replaces its own model and page: ${again.err}`);
   });
 });
@@ -188,7 +198,7 @@ longTest('a custom program trains with a custom kernel', async () => {
 
 test('the CLI and the library give the same model on 1, 2 and 3 threads', async () => {
   for (const solver of some(['sgd', 'batch'], 1)) {
-    const words = ['--solver', solver, '--consistency', 'bsp', '--passes', '2', '--json'];
+    const words = ['--solver', solver, '--consistency', 'bsp', '--max-iter', '2', '--json'];
     const hashes = [lastEvent(await perpetuum(['train', 'mlr', digits, ...words]))['modelHash']];
     for (const threads of all ? [1, 2, 3] : [1, 3]) {
       const ask = { model: 'mlr', data: digits, passes: 2, options: { solver } } as const;

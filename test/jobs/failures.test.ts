@@ -100,7 +100,7 @@ for (const [files, command, exitCode, words] of failures) {
   });
 }
 
-const endless = ['train', 'mlr', a9a, '--solver', 'sgd', '--passes', '1000000', '--json'];
+const endless = ['train', 'mlr', a9a, '--solver', 'sgd', '--max-iter', '1000000', '--json'];
 
 longTest('--deadline ends a long run with 124, and no process is left', async () => {
   const run = start([...endless, '--deadline', '3']);

@@ -30,26 +30,26 @@ const [digits, a9a, sotu] = ['digits.csv.gz', 'a9a.gz', 'sotu.tsv.gz'].map((name
 
 /** Trainings that last some seconds. If the result depends on partitions, their number is given. */
 const lines = [
-  `boosting ${digits} --trees 30 --partitions 8`,
-  `kmeans ${digits} --clusters 30 --restarts 8`,
-  `lasso ${digits} --path 100 --tolerance 1e-9`,
-  `random-forest ${digits} --trees 500`,
-  `mf ratings.csv --rank 16 --passes 400`,
-  `nmf ${digits} --rank 10 --tolerance 0 --passes 300`,
-  `svm ${digits} --tolerance 1e-6 --partitions 8`,
-  `mlr ${digits} --solver sgd --passes 150`,
-  `lda ${sotu} --topics 20 --passes 20 --partitions 8`,
-  `medlda texts.tsv --topics 8 --passes 300 --partitions 8`,
-  `sparse-coding ${digits} --atoms 20 --tolerance 0 --passes 60`,
-  `mf ratings.csv --solver als --rank 8 --passes 150 --tolerance 0`,
-  `dml ${digits} --rank 4 --tolerance 0 --passes 300`,
-  `mlr ${digits} --lambda 1e-5 --tolerance 1e-9 --method descent --partitions 8`,
-  `logistic ${a9a} --lambda 1e-6 --tolerance 1e-12 --partitions 8`,
-  `svr ${digits} --tolerance 1e-7 --partitions 8`,
-  `pca ${digits} --components 8 --tolerance 0`,
+  `boosting ${digits} --n-estimators 30 --early-stopping=auto --partitions 8`,
+  `kmeans ${digits} --n-clusters 30 --n-init 8`,
+  `lasso ${digits} --path 100 --tol 1e-9`,
+  `random-forest ${digits} --n-estimators 500`,
+  `mf ratings.csv --n-components 16 --max-iter 400`,
+  `nmf ${digits} --n-components 10 --tol 0 --max-iter 300`,
+  `svm ${digits} --tol 1e-6 --partitions 8`,
+  `mlr ${digits} --solver sgd --max-iter 150`,
+  `lda ${sotu} --n-components 20 --max-iter 20 --partitions 8`,
+  `medlda texts.tsv --n-components 8 --max-iter 300 --partitions 8`,
+  `sparse-coding ${digits} --n-components 20 --tol 0 --max-iter 60`,
+  `mf ratings.csv --solver als --n-components 8 --max-iter 150 --tol 0`,
+  `dml ${digits} --n-components 4 --tol 0 --max-iter 300`,
+  `mlr ${digits} --lambda 1e-5 --tol 1e-9 --method descent --partitions 8`,
+  `logistic ${a9a} --lambda 1e-6 --tol 1e-12 --partitions 8`,
+  `svr ${digits} --tol 1e-7 --partitions 8`,
+  `pca ${digits} --n-components 8 --tol 0`,
 ];
 /** On another number of hosts it learns something else: it goes on with as many as before. Smaller networks train on rank 0 alone. */
-const settled = [`dnn ${digits} --layers 1100,1024 --passes 8`];
+const settled = [`dnn ${digits} --hidden-layer-sizes 1100,1024 --max-iter 8`];
 
 type ClusterShape = { readonly hosts: number; readonly threads: number };
 

@@ -14,16 +14,16 @@ const limitBytes = 4 * 2 ** 30;
 /** `error`: share by which the objectives may differ; rows that a training begins with are others. */
 type Case = { readonly options: readonly string[]; readonly error: number };
 const models: Readonly<Record<string, Case>> = {
-  kmeans: { options: ['--passes', '2'], error: 0.02 },
-  pca: { options: ['--passes', '2'], error: 0.01 },
-  nmf: { options: ['--passes', '2'], error: 0.02 },
-  'sparse-coding': { options: ['--atoms', '8', '--passes', '1'], error: 0.02 },
-  logistic: { options: ['--passes', '10', '--lambda', '1e-3'], error: 0.005 },
-  mlr: { options: ['--passes', '8', '--lambda', '1e-3'], error: 0.005 },
-  lasso: { options: ['--lambda', '1e-2'], error: 0.005 },
-  svm: { options: ['--loss', 'squared', '--lambda', '1e-3'], error: 0.005 },
+  kmeans: { options: ['--max-iter', '2'], error: 0.02 },
+  pca: { options: ['--max-iter', '2'], error: 0.01 },
+  nmf: { options: ['--max-iter', '2'], error: 0.02 },
+  'sparse-coding': { options: ['--n-components', '8', '--max-iter', '1'], error: 0.02 },
+  logistic: { options: ['--max-iter', '10', '--lambda', '1e-3'], error: 0.005 },
+  mlr: { options: ['--max-iter', '8', '--lambda', '1e-3'], error: 0.005 },
+  lasso: { options: ['--alpha', '1e-2'], error: 0.005 },
+  svm: { options: ['--loss', 'squared_hinge', '--lambda', '1e-3'], error: 0.005 },
   boosting: { options: ['--n-estimators', '2'], error: 0.001 },
-  dnn: { options: ['--layers', '4', '--passes', '1'], error: 0.05 },
+  dnn: { options: ['--hidden-layer-sizes', '4', '--max-iter', '1'], error: 0.05 },
   // With other activations the optimum that so few channels find depends on the order of the rows.
   cnn: {
     options: [
@@ -33,9 +33,9 @@ const models: Readonly<Record<string, Case>> = {
       'tanh',
       '--shift',
       '0',
-      '--lambda',
+      '--weight-decay',
       '0',
-      '--passes',
+      '--max-iter',
       '1',
     ],
     error: 0.01,
@@ -126,7 +126,7 @@ longTest('gigabytes: 2 GB of ratings train in 1 GB as accurately as a fifth of t
     if (!hasDisk(2, 'ratings')) return;
     const sides = { users: 100_000, items: 20_000 };
     const trainOn = (ratings: number, options: readonly string[]) =>
-      train('mf', writeRatings(own, { ratings, ...sides }), ['--passes', '3', ...options]);
+      train('mf', writeRatings(own, { ratings, ...sides }), ['--max-iter', '3', ...options]);
     const some = await trainOn(30_000_000, []);
     const all = await trainOn(150_000_000, ['--memory', '1G']);
     const [wanted, found] = [some, all].map(({ metrics }) => metrics.trainRmse);

@@ -96,7 +96,7 @@ test('holdout: out-of-core rows are evaluated like in-memory rows', async () => 
   for (const [line, share] of [
     ['mlr sorted.csv --lambda 1e-3 --label label --test 20%', 0.2],
     ['mlr sorted.csv --lambda 1e-3 --label label --cross-validate 3', 1],
-    ['random-forest sorted.csv --label label,side --trees 10 --test 20%', 0.2],
+    ['random-forest sorted.csv --label label,side --n-estimators 10 --test 20%', 0.2],
   ] as const) {
     const [here, filed] = [await accuracies(line), await accuracies(`${line} --spill ${folder}`)];
     filed.forEach(({ rows, accuracy }, t) => {
@@ -106,14 +106,14 @@ test('holdout: out-of-core rows are evaluated like in-memory rows', async () => 
     });
   }
   const explained = async (line: string) => (await train(line)).test!.metrics['explained']!;
-  const line = 'pca sorted.csv --label label --columns a,b,size --components 2 --test 20%';
+  const line = 'pca sorted.csv --label label --columns a,b,size --n-components 2 --test 20%';
   const error = (await explained(line)) - (await explained(`${line} --spill ${folder}`));
   assert.ok(Math.abs(error) < 0.03, `${error}`);
 });
 
 test('holdout: dated rows in any order are also evaluated on a temporal split', async () => {
   const line = (file: string) =>
-    train(`random-forest ${file}.csv --label sold --trees 10 --test 20%`);
+    train(`random-forest ${file}.csv --label sold --n-estimators 10 --test 20%`);
   const { test: holdout } = await line('series');
   const [drawn, later] = [holdout?.report, holdout?.harderSplit];
   assert.ok(later?.by === 'time');
@@ -125,7 +125,7 @@ test('holdout: dated rows in any order are also evaluated on a temporal split', 
   assert.equal([shuffled?.by, shuffled?.report.rows], ['time', 60]);
   // An asked trial is what was asked for.
   const asked = await train(
-    'random-forest series.csv --label sold --trees 10 --time date --test 20%',
+    'random-forest series.csv --label sold --n-estimators 10 --time date --test 20%',
   );
   assert.equal([asked.test?.harderSplit, asked.test?.report?.rows], [undefined, 60]);
 });
@@ -158,7 +158,7 @@ test('holdout: numeric subject IDs count as groups even if only partly predictiv
     }),
   ]);
   const { test: holdout } = await train(
-    'random-forest tests.csv --trees 20 --label speed --test 20%',
+    'random-forest tests.csv --n-estimators 20 --label speed --test 20%',
   );
   const others = holdout?.harderSplit;
   assert.ok(others?.by === 'group' && others.column === 'Subject');
@@ -176,7 +176,7 @@ test('test rows that also occur in the training set are counted', async () => {
     Array.from({ length: count }, () => prng.below(4)).map((a) => `${a},${a % 3},${a % 2}`);
   write('few.csv', ['a,b,label', ...few(100)]);
   write('others-few.csv', ['a,b,label', ...few(60)]);
-  for (const model of ['logistic --standardize', 'random-forest --trees 5']) {
+  for (const model of ['logistic --standardize', 'random-forest --n-estimators 5']) {
     const known = async (line: string) => (await train(`${model} ${line}`)).test?.overlapRows;
     assert.is(await known('own.csv --test own.csv'), 100, model);
     assert.is(await known('own.csv --test half.csv'), 60, model);
@@ -214,17 +214,17 @@ test('an explicit threshold is saved without a validation set', async () => {
 /** For each model a metric that it has on other data. */
 const lines: readonly (readonly [string, string])[] = [
   ['logistic table.csv --test 20%', 'auc'],
-  ['random-forest table.csv --trees 10 --cross-validate 3', 'balancedAccuracy'],
+  ['random-forest table.csv --n-estimators 10 --cross-validate 3', 'balancedAccuracy'],
   ['neighbours table.csv --test 20%', 'brier'],
   ['svm table.csv --test 20%', 'averagePrecision'],
-  ['dnn table.csv --passes 3 --test 20%', 'accuracy'],
+  ['dnn table.csv --max-iter 3 --test 20%', 'accuracy'],
   ['lasso numbers.csv --test 20%', 'r2'],
-  ['boosting numbers.csv --trees 10 --test 20%', 'meanAbsoluteError'],
-  ['kmeans table.csv --drop label --clusters 2 --cross-validate 3', 'inertia'],
-  ['pca table.csv --drop label --components 2 --test 20%', 'explained'],
-  ['dml table.csv --rank 2 --passes 3 --test 20%', 'accuracy'],
-  ['mf ratings.csv --solver als --rank 2 --test 20%', 'rmse'],
-  ['lda texts.txt --topics 2 --passes 5 --test 20%', 'perplexity'],
+  ['boosting numbers.csv --n-estimators 10 --early-stopping=auto --test 20%', 'meanAbsoluteError'],
+  ['kmeans table.csv --drop label --n-clusters 2 --cross-validate 3', 'inertia'],
+  ['pca table.csv --drop label --n-components 2 --test 20%', 'explained'],
+  ['dml table.csv --n-components 2 --max-iter 3 --test 20%', 'accuracy'],
+  ['mf ratings.csv --solver als --n-components 2 --test 20%', 'rmse'],
+  ['lda texts.txt --n-components 2 --max-iter 5 --test 20%', 'perplexity'],
 ];
 for (const [line, metric] of lines) {
   test(`holdout: scores a split, then fits all rows: train ${line}`, async () => {
@@ -239,7 +239,7 @@ for (const [line, metric] of lines) {
 }
 
 test('holdout: by default, ratings are held out, too', async () => {
-  const line = 'mf ratings.csv --solver als --rank 2';
+  const line = 'mf ratings.csv --solver als --n-components 2';
   const { test: holdout } = await train(line, { asked: false });
   const asked = await train(`${line} --test 20%`);
   assert.equal(holdout, asked.test);
@@ -255,13 +255,15 @@ test('holdout: by default, documents with labels are held out, too', async () =>
     (_, i) => `${createText(i)},${i % 2 === 0 ? 'sea' : 'town'}`,
   );
   write('labelled.csv', ['text,label', ...rows]);
-  const line = 'medlda labelled.csv --topics 2 --passes 5';
+  const line = 'medlda labelled.csv --n-components 2 --max-iter 5';
   const { test: holdout } = await train(line, { asked: false });
   assert.equal(holdout, (await train(`${line} --test 20%`)).test);
   const { report, metrics } = holdout!;
   assert.is(report?.rows, 12);
   assert.is(metrics['accuracy'], report?.kind === 'classes' && report.accuracy);
-  const { test: none } = await train('lda texts.txt --topics 2 --passes 5', { asked: false });
+  const { test: none } = await train('lda texts.txt --n-components 2 --max-iter 5', {
+    asked: false,
+  });
   assert.is(none, undefined, 'without labels only on request');
 });
 
@@ -283,7 +285,7 @@ test('holdout: auto evaluates a fast final model even after a long search', asyn
   let searched = 0;
   performance.now = () => now() + searched;
   try {
-    const { test: holdout } = await train('auto table.csv --folds 2', { asked: false }, (event) => {
+    const { test: holdout } = await train('auto table.csv --cv 2', { asked: false }, (event) => {
       if (event.kind === 'facts' && formatMessage(event.text).startsWith('selected: '))
         searched = 60_000;
     });

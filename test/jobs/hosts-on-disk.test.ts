@@ -15,17 +15,17 @@ const ratings = writeRatings(join(folder, 'ratings.csv'), 'names');
 
 for (const asked of some(
   [
-    `kmeans ${cells} --clusters 3 --restarts 1 --passes 3`,
-    `pca ${cells} --components 2 --passes 3`,
-    `nmf ${two} --rank 2 --passes 2`,
-    `logistic ${two} --passes 3`,
-    `mlr ${three} --passes 3`,
-    `svm ${three} --loss squared --passes 3`,
-    `svr ${two} --loss squared --passes 3`,
-    `lasso ${two} --lambda-ratio 0.1`,
-    `mf ${ratings} --passes 3 --test ${ratings}`,
-    `mf ${ratings} --solver als --rank 6 --passes 2 --test ${ratings}`,
-    `mf ${ratings} --solver ccd --rank 6 --subspace 4 --passes 2`,
+    `kmeans ${cells} --n-clusters 3 --n-init 1 --max-iter 3`,
+    `pca ${cells} --n-components 2 --max-iter 3`,
+    `nmf ${two} --n-components 2 --max-iter 2`,
+    `logistic ${two} --max-iter 3`,
+    `mlr ${three} --max-iter 3`,
+    `svm ${three} --loss squared_hinge --max-iter 3`,
+    `svr ${two} --loss squared_epsilon_insensitive --max-iter 3`,
+    `lasso ${two} --alpha-ratio 0.1`,
+    `mf ${ratings} --max-iter 3 --test ${ratings}`,
+    `mf ${ratings} --solver als --n-components 6 --max-iter 2 --test ${ratings}`,
+    `mf ${ratings} --solver ccd --n-components 6 --subspace 4 --max-iter 2`,
   ],
   6,
 )) {
@@ -39,7 +39,10 @@ for (const asked of some(
   });
 }
 
-for (const asked of [`dnn ${two} --layers 8 --passes 3`, `svm ${three} --lambda 0.01`]) {
+for (const asked of [
+  `dnn ${two} --hidden-layer-sizes 8 --max-iter 3`,
+  `svm ${three} --lambda 0.01`,
+]) {
   test(`distributed out-of-core ${asked.split(' ')[0]} is within 10% of the in-memory objective`, async () => {
     const line = `${asked} --consistency bsp`;
     const { done } = await takeAllCheckpoints(line, { threads: [1, 1] });
@@ -51,7 +54,7 @@ for (const asked of [`dnn ${two} --layers 8 --passes 3`, `svm ${three} --lambda 
 }
 
 test('distributed training fails if the spill folder cannot be created', async () => {
-  const line = `kmeans ${two} --clusters 3 --spill ${two}/none`;
+  const line = `kmeans ${two} --n-clusters 3 --spill ${two}/none`;
   const thrown = await takeAllCheckpoints(line, { threads: [1, 1] }).then(
     () => assert.unreachable('it must fail'),
     (error: Error & { readonly code: string }) => error,

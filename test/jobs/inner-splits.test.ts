@@ -1,4 +1,4 @@
-// --group, --time and --weights reach every split and score of a training, on one host and on several.
+// --group, --time and --sample-weight reach every split and score of a training, on one host and on several.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -71,37 +71,47 @@ function missRate({ test: holdout }: TrainDone) {
 /** Without `visit`, a patient's rows are copies of each other. */
 const rules = ['--group patient', '--time day --drop patient', '--drop patient,visit'];
 const splits = [
-  ['early stopping of boosting', `boosting ${noise} --trees 30 --patience 5`, logLoss, true],
   [
-    '--stop-by',
-    `boosting ${noise} --trees 30 --learning-rate 0.3 --held-out 0.3 --stop-by brier`,
+    'early stopping of boosting',
+    `boosting ${noise} --n-estimators 30 --early-stopping-rounds 5`,
     logLoss,
     true,
   ],
-  ['early stopping of a network', `dnn ${noise} --held-out 0.3 --passes 20`, logLoss, false],
+  [
+    '--eval-metric',
+    `boosting ${noise} --n-estimators 30 --early-stopping=auto --learning-rate 0.3 --validation-fraction 0.3 --eval-metric brier`,
+    logLoss,
+    true,
+  ],
+  [
+    'early stopping of a network',
+    `dnn ${noise} --validation-fraction 0.3 --max-iter 20`,
+    logLoss,
+    false,
+  ],
   [
     'early stopping on shuffled rows',
-    `dnn ${noise} --held-out 0.3 --passes 20 --partitions 2 --consistency bsp`,
+    `dnn ${noise} --validation-fraction 0.3 --max-iter 20 --partitions 2 --consistency bsp`,
     logLoss,
     false,
   ],
   [
     'target encoding',
-    `boosting ${doctors} --trees 20 --depth 2 --early-stopping no`,
+    `boosting ${doctors} --n-estimators 20 --max-depth 2 --no-early-stopping`,
     logLoss,
     true,
   ],
   // Without --C, the penalty trial repeats the calibration for each fold of each candidate.
   ['calibration', `svm ${noise} --calibration-folds 3${all ? '' : ' --C 1'}`, logLoss, true],
-  ['the choice of λ', `lasso ${noise} --folds 4 --path 5`, squaredError, true],
+  ['the choice of λ', `lasso ${noise} --cv 4 --path 5`, squaredError, true],
   [
     'the choice of λ for the Huber loss',
-    `elastic-net ${noise} --loss huber --folds 4 --path 4`,
+    `elastic-net ${noise} --loss huber --cv 4 --path 4`,
     squaredError,
     false,
   ],
   ['the choice of k', `neighbours ${noise}`, logLoss, false],
-  ['a linear prediction interval', `lasso ${noise} --lambda 0.003 --interval 80`, missRate, false],
+  ['a linear prediction interval', `lasso ${noise} --alpha 0.003 --interval 80`, missRate, false],
 ] as const;
 
 for (const [turn, [what, line, measure, isDistributed]] of splits.entries()) {
@@ -123,8 +133,8 @@ for (const [turn, [what, line, measure, isDistributed]] of splits.entries()) {
 
 test('random forest: out-of-bag scores respect groups and copies, also with sample weights', async () => {
   const rows = drawPatients(100, () => ({ visit: 0, x: prng.uniform(), w: 1 + prng.below(3) }));
-  for (const weights of ['', ' --weights w']) {
-    const line = `random-forest ${write('bags.csv', rows)} --trees 20 --partitions 4${weights}`;
+  for (const weights of ['', ' --sample-weight w']) {
+    const line = `random-forest ${write('bags.csv', rows)} --n-estimators 20 --partitions 4${weights}`;
     // Without their patients, the rows are copies.
     for (const rule of [
       '--group patient',
@@ -147,7 +157,7 @@ test('inner splits: training succeeds with few groups or missing group values', 
     );
     const warnings: string[] = [];
     const { metrics } = await runCommand(
-      `train lasso ${file} --folds 5 --path 10 --group site --test ${file}`,
+      `train lasso ${file} --cv 5 --path 10 --group site --test ${file}`,
       (event) => void (event.kind === 'warning' && warnings.push(formatMessage(event.text))),
     );
     assert.ok(metrics['r2']! > 0.99);
@@ -169,10 +179,10 @@ test('ranking: holdouts keep queries whole', async () => {
   for (const split of [
     '--test 30%',
     '--cross-validate 3',
-    '--test 30% --time day --time-gap 50 --held-out 0.2',
+    '--test 30% --time day --time-gap 50 --validation-fraction 0.2',
   ]) {
     const { test: holdout } = await runCommand(
-      `train boosting ${write('queries.csv', rows)} --task ranking --group query --trees 3 ${split}`,
+      `train boosting ${write('queries.csv', rows)} --task ranking --group query --n-estimators 3 --early-stopping=auto ${split}`,
     );
     assert.ok(
       Math.abs(holdout!.metrics['ndcg']! - 0.454) < 0.08,
@@ -196,9 +206,9 @@ test('sample weights act like repeated rows in holdouts, test files and evaluate
   );
   for (const model of [
     'logistic',
-    'boosting --depth 1 --trees 10 --held-out 0.3 --stop-by balanced-accuracy',
+    'boosting --max-depth 1 --n-estimators 10 --early-stopping=auto --validation-fraction 0.3 --eval-metric balanced-accuracy',
   ]) {
-    const line = `${model} ${file} --weights w`;
+    const line = `${model} ${file} --sample-weight w`;
     const expected = await runCommand(`train ${line} --test ${repeated} --out ${out}`);
     for (const { metrics } of [
       await runCommand(`train ${line} --test ${file}`),
@@ -207,7 +217,7 @@ test('sample weights act like repeated rows in holdouts, test files and evaluate
         `${line} --test ${file} --partitions 4`,
         [1, 1],
       ),
-      await runCommand(`evaluate ${out} ${file} --weights w`),
+      await runCommand(`evaluate ${out} ${file} --sample-weight w`),
     ]) {
       for (const name of ['accuracy', 'auc'])
         assert.ok(Math.abs(metrics[name]! - expected.metrics[name]!) < 1e-9, `${model} ${name}`);
@@ -218,7 +228,7 @@ test('sample weights act like repeated rows in holdouts, test files and evaluate
     );
   }
   assert.match(
-    await captureRefusal(() => runCommand(`evaluate ${out} ${repeated} --weights w`)),
+    await captureRefusal(() => runCommand(`evaluate ${out} ${repeated} --sample-weight w`)),
     'ERR_CONFIG --sample-weight must name a column',
   );
   const unusable = write(
@@ -226,7 +236,9 @@ test('sample weights act like repeated rows in holdouts, test files and evaluate
     rows.map((row) => ({ ...row, w: '' })),
   );
   assert.is(
-    (await runCommand(`train logistic ${file} --weights w --test ${unusable}`)).metrics['accuracy'],
+    (await runCommand(`train logistic ${file} --sample-weight w --test ${unusable}`)).metrics[
+      'accuracy'
+    ],
     0.5,
   );
 });

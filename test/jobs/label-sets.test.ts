@@ -38,7 +38,7 @@ write('fresh.svm', fresh);
 const run = async (line: string) => (await runLine(folder, line)).done;
 
 test('medlda trains on and predicts multi-label documents', async () => {
-  const options = '--topics 20 --passes 40 --test @fresh.svm --out @sets';
+  const options = '--n-components 20 --max-iter 40 --test @fresh.svm --out @sets';
   const trained = await run(`train medlda @known.svm ${options}`);
   if (trained.command !== 'train') throw new Error('no training');
   const { microF1 = 0, macroF1 = 0, guessMicroF1 = 1 } = trained.result.metrics;
@@ -89,7 +89,9 @@ for (const [name, [head, rowOf]] of Object.entries(tables)) {
     );
     writeFileSync(join(folder, name), `${[...(head ? [head] : []), ...rows].join('\n')}\n`);
     const label = head ? 'kind' : '0';
-    await run(`train medlda @${name} --label ${label} --topics 4 --passes 9 --out @${name}-model`);
+    await run(
+      `train medlda @${name} --label ${label} --n-components 4 --max-iter 9 --out @${name}-model`,
+    );
     const evaluated = await run(`evaluate @${name}-model @${name}`);
     assert.ok(evaluated.command === 'evaluate' && evaluated.metrics['accuracy']! > 0.9);
   });

@@ -17,14 +17,14 @@ const { broad, broadClasses, classes, numbers, ratings, texts, wide } = smallDat
 
 /** Trainings, and whether another number of hosts finds the same model. */
 const lines: readonly (readonly [line: string, isSame: boolean])[] = [
-  [`mf ${ratings} --rank 5 --passes 6`, true],
-  [`lda ${texts} --topics 8 --passes 5 --optimize-interval 2 --partitions 8`, true],
+  [`mf ${ratings} --n-components 5 --max-iter 6`, true],
+  [`lda ${texts} --n-components 8 --max-iter 5 --optimize-interval 2 --partitions 8`, true],
   [`logistic ${broad} --lambda 1e-4`, true],
-  [`nmf ${wide} --rank 2 --passes 6 --tolerance 0 --partitions 4`, true],
+  [`nmf ${wide} --n-components 2 --max-iter 6 --tol 0 --partitions 4`, true],
   [`lasso ${numbers} --path 9 --partitions 4`, true],
-  [`mf ${ratings} --solver als --implicit --rank 5 --passes 5 --tolerance 0`, true],
+  [`mf ${ratings} --solver als --implicit --n-components 5 --max-iter 5 --tol 0`, true],
   [`mlr ${broadClasses} --lambda 2e-3 --partitions 3`, true],
-  [`dnn ${classes} --layers 8 --passes 6 --batch-size 16`, false],
+  [`dnn ${classes} --hidden-layer-sizes 8 --max-iter 6 --batch-size 16`, false],
 ];
 
 const inFolder = (body: (folder: string) => Promise<void>) =>

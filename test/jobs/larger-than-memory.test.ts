@@ -8,22 +8,25 @@ import { longTest } from '../helpers/long.ts';
 
 /** Few passes of each. */
 const models = {
-  kmeans: ['--passes', '2'],
-  pca: ['--passes', '2'],
-  nmf: ['--passes', '2'],
-  'sparse-coding': ['--atoms', '8', '--passes', '1'],
-  logistic: ['--passes', '10'],
-  mlr: ['--passes', '8'],
+  kmeans: ['--max-iter', '2'],
+  pca: ['--max-iter', '2'],
+  nmf: ['--max-iter', '2'],
+  'sparse-coding': ['--n-components', '8', '--max-iter', '1'],
+  logistic: ['--max-iter', '10'],
+  mlr: ['--max-iter', '8'],
   lasso: [],
-  svm: ['--loss', 'squared'],
-  boosting: ['--trees', '2'],
+  svm: ['--loss', 'squared_hinge'],
+  boosting: ['--n-estimators', '2', '--early-stopping=auto'],
 };
 
 /** Megabytes: trees keep a byte for each column of each row. */
 const chooseLimit = (model: string): number => (model === 'boosting' ? 1700 : 1000);
 
 /** Models whose steps see rows in another order. */
-const stepping = { dnn: ['--layers', '8', '--passes', '1'], svm: ['--lambda', '1e-5'] };
+const stepping = {
+  dnn: ['--hidden-layer-sizes', '8', '--max-iter', '1'],
+  svm: ['--lambda', '1e-5'],
+};
 
 type Done = { readonly modelHash: string; readonly objective: number; readonly memory: number };
 
@@ -62,8 +65,8 @@ longTest(
     withFolder(async (own) => {
       const path = writeRatings(own, { ratings: 60_000_000, users: 100_000, items: 20_000 });
       for (const options of [
-        ['--passes', '2'],
-        ['--solver', 'als', '--rank', '16', '--passes', '2'],
+        ['--max-iter', '2'],
+        ['--solver', 'als', '--n-components', '16', '--max-iter', '2'],
       ]) {
         const free = await train('mf', path, options);
         const bound = await train('mf', path, [...options, '--memory', '500M']);
@@ -77,7 +80,7 @@ longTest(
 test('a memory limit does not change the model if the data fits', () =>
   withFolder(async (own) => {
     const path = writeRatings(own, { ratings: 20_000, users: 500, items: 300 });
-    const options = ['--threads', '1', '--passes', '2'];
+    const options = ['--threads', '1', '--max-iter', '2'];
     const free = await train('mf', path, options);
     assert.is(
       (await train('mf', path, [...options, '--memory', '500M'])).modelHash,

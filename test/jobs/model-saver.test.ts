@@ -38,7 +38,7 @@ async function trained(
 }
 
 const digits = exampleData('digits.csv.gz');
-const forest = ['random-forest', digits, '--trees', '200'];
+const forest = ['random-forest', digits, '--n-estimators', '200'];
 
 test('a forest stopped early is saved before evaluation, then again with metrics', () =>
   withFolder(async (folder) => {
@@ -76,7 +76,7 @@ test('saving is retried until the output path becomes writable', () =>
   withFolder(async (folder) => {
     const out = join(folder, 'model');
     const said: string[] = [];
-    const done = await trained(['mlr', digits, '--passes', '2', '--out', out], (event, ask) => {
+    const done = await trained(['mlr', digits, '--max-iter', '2', '--out', out], (event, ask) => {
       if (event.kind === 'progress' && existsSync(out)) {
         rmSync(out, { recursive: true });
         writeFileSync(out, 'in its way');
@@ -93,7 +93,7 @@ test('saving is retried until the output path becomes writable', () =>
 test('--fallback-out receives the model if --out is not writable', () =>
   withFolder(async (folder) => {
     const [out, other] = [join(folder, 'model'), join(folder, 'other')];
-    const words = ['mlr', digits, '--passes', '2', '--out', out, '--fallback-out', other];
+    const words = ['mlr', digits, '--max-iter', '2', '--out', out, '--fallback-out', other];
     const done = await trained(words, (event) => {
       if (event.kind !== 'progress' || !existsSync(out)) return;
       rmSync(out, { recursive: true });

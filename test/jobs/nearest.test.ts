@@ -38,7 +38,7 @@ async function predicted(model: string, data: string): Promise<Readonly<Record<s
   return lines.map((cells) => Object.fromEntries(names.map((name, i) => [name, cells[i]!])));
 }
 
-for (const model of ['neighbours', 'kmeans --clusters 1']) {
+for (const model of ['neighbours', 'kmeans --n-clusters 1']) {
   test(`nearest: outliers have the largest distance (${model})`, async () => {
     await run(`train ${model} @rows.csv --out @m`);
     const found = await predicted('m', 'rows.csv');
@@ -90,7 +90,7 @@ for (const [what, first] of [
       join(folder, 'votes.csv'),
       lines.map((row) => row.slice(first).join()).join('\n'),
     );
-    await run('train neighbours @votes.csv --label load --weights votes --out @some');
+    await run('train neighbours @votes.csv --label load --sample-weight votes --out @some');
     const found = await predicted('some', 'votes.csv');
     assert.equal(
       found.map(({ nearest = '' }) => nearest.split('; ')[0]).filter((_, i) => hasVote(i)),

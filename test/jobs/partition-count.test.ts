@@ -49,7 +49,7 @@ for (const line of [
 
 test('one partition: --partitions or a tight --memory forces distributed training', () =>
   withFolder(async (folder) => {
-    const line = `mlr ${broadClasses} --passes 2`;
+    const line = `mlr ${broadClasses} --max-iter 2`;
     const { bytesSent } = await train(folder, line, [1, 1, 1]);
     for (const option of ['--partitions 3', '--threads 1 --memory 124M']) {
       const all = await train(folder, `${line} ${option}`, [1, 1, 1]);
@@ -118,7 +118,7 @@ test('one partition: SIGTERM to an idle host stops rank 0 gracefully', () =>
     const rows = Array.from({ length: 20_000 }, () => `${below(10)} ${cells().join(' ')}`);
     writeFileSync(join(folder, 'rows'), rows.join('\n'));
     const master = ['--world-size', '2', '--master', `127.0.0.1:${await freePort()}`];
-    const job = ['train', 'mlr', 'rows', '--lambda', '1e-9', '--tolerance', '0', '--json'];
+    const job = ['train', 'mlr', 'rows', '--lambda', '1e-9', '--tol', '0', '--json'];
     const hosts = ['0', '1'].map((rank) => start([...job, ...master, '--host-rank', rank], folder));
     await hosts[0]!.waitForText('"pass":2');
     hosts[1]!.child.kill('SIGTERM');

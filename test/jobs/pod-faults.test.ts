@@ -17,7 +17,10 @@ import { canRunPods, startJob, type RunningJob } from '../helpers/job-controller
 import { createTestPrng } from '../helpers/lab.ts';
 import { longTest } from '../helpers/long.ts';
 
-const lines = ['mf ratings.csv --rank 8 --passes 5', 'lda texts.txt --topics 8 --passes 5'];
+const lines = [
+  'mf ratings.csv --n-components 8 --max-iter 5',
+  'lda texts.txt --n-components 8 --max-iter 5',
+];
 
 function writeData(folder: string): void {
   const prng = createTestPrng(7);

@@ -44,7 +44,14 @@ test('positive class: models store the churn class, however it is spelled', asyn
     await run(`train logistic @${name}.csv --label answer --quiet --out @${name}`);
     assert.is(readMetadata(name).wanted, left);
   }
-  for (const model of ['svm', 'mlr', 'boosting', 'random-forest', 'neighbours', 'dnn --passes 2']) {
+  for (const model of [
+    'svm',
+    'mlr',
+    'boosting',
+    'random-forest',
+    'neighbours',
+    'dnn --max-iter 2',
+  ]) {
     await run(`train ${model} @churned.csv --label answer --quiet --out @other`);
     assert.is(readMetadata('other').wanted, 'churned', model);
   }
@@ -95,7 +102,7 @@ test('positive class: --positive overrides it, also for multiclass targets', asy
 });
 
 test('positive class: each target has its own', async () => {
-  for (const model of ['mlr', 'random-forest', 'dnn --passes 2']) {
+  for (const model of ['mlr', 'random-forest', 'dnn --max-iter 2']) {
     await run(`train ${model} @churned.csv --label answer,city --quiet --out @both`);
     const own = readMetadata('both').targets?.map(({ facts }) => facts.wanted);
     assert.equal(own, ['churned', undefined], model);

@@ -25,7 +25,16 @@ test('train, predict, evaluate and recommend work with string IDs', async () => 
     const { text, rows } = books();
     writeFileSync(join(folder, 'books.csv'), text);
     const run = (line: readonly string[]) => perpetuum(line, folder);
-    const trained = await run(['train', 'mf', 'books.csv', '--rank', '4', '--out', 'm', '--json']);
+    const trained = await run([
+      'train',
+      'mf',
+      'books.csv',
+      '--n-components',
+      '4',
+      '--out',
+      'm',
+      '--json',
+    ]);
     assert.is(trained.code, 0, trained.err);
     assert.match(trained.err, /900 ratings, 25 users × 40 items \(Leser, Buch, Note\)/);
     const { trainRmse } = lastEvent(trained)['metrics'] as { trainRmse: number };
@@ -83,7 +92,7 @@ test('train, evaluate and score report the same ranking metrics', async () => {
       writeFileSync(join(folder, `${name}.csv`), `user,item,rating\n${lines.join('')}`);
     }
     const run = (line: string) => perpetuum(line.split(' '), folder);
-    const trained = await run('train mf seen.csv --test held.csv --rank 4 --out m --json');
+    const trained = await run('train mf seen.csv --test held.csv --n-components 4 --out m --json');
     const metrics = lastEvent(trained)['metrics'] as Readonly<Record<string, number>>;
     const names = Object.keys(metrics).filter((name) => name.endsWith('10'));
     assert.is(names.length, 6, trained.err);
@@ -112,7 +121,7 @@ test('recommend finds similar items and folds in a new user', async () => {
       'user,item,rating\nzoe,film 1,5\nzoe,film 3,5\nzoe,play 2,1\n',
     );
     const run = (line: readonly string[]) => perpetuum(line, folder);
-    await run(['train', 'mf', 'r.csv', '--solver', 'als', '--rank', '4', '--out', 'm']);
+    await run(['train', 'mf', 'r.csv', '--solver', 'als', '--n-components', '4', '--out', 'm']);
     const alike = await run(['recommend', 'm', '--item', 'film 5', '--top', '3']);
     assert.match(alike.out, /^like film 5\n( {2}\d {2}\d\.\d{3} {2}film \d+\n){3}$/, alike.err);
     const found = await run([

@@ -16,7 +16,7 @@ import { startLaunch } from '../helpers/launch.ts';
 import { all } from '../helpers/long.ts';
 
 const training =
-  'train mf ratings.csv --rank 8 --passes 40 --consistency bsp --partitions 2 --json';
+  'train mf ratings.csv --n-components 8 --max-iter 40 --consistency bsp --partitions 2 --json';
 const launch = 'launch --local 2 --';
 const checkpoint = '--checkpoint-interval 0.001s --checkpoint';
 

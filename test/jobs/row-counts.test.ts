@@ -78,9 +78,9 @@ test('row counts: every job reports the rows that it read, used and skipped', ()
       ['predict @m @t.csv --out @p.parquet', 1, 40, 40, {}],
       ['predict @m @t.csv --out @shares/ --as csv', 2, 40, 40, {}],
       ['predict @m @parts --out @batches/', 2, 160, 160, {}],
-      ['train mf @r.csv --passes 1 --out @mf', 2, 42, 40, { missingValue: 1, mergedPair: 1 }],
+      ['train mf @r.csv --max-iter 1 --out @mf', 2, 42, 40, { missingValue: 1, mergedPair: 1 }],
       ['recommend @mf --all-users --exclude-known @r.csv --out @lists/', 2, 42, 42, {}],
-      ['train lda @d.txt --topics 2 --passes 1 --out @lda', 1, 30, 30, {}],
+      ['train lda @d.txt --n-components 2 --max-iter 1 --out @lda', 1, 30, 30, {}],
     ] as const)
       assert.equal(await countRows(folder, line, hosts), { read, used, skipped }, line);
     for (const [line, read] of [

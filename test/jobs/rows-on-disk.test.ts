@@ -330,7 +330,7 @@ test('rows on disk: in-memory-only models report the memory needed and alternati
 });
 
 test('rows on disk: SIGTERM returns a model and leaves no file', async () => {
-  const endless = ['--clusters', '20', '--restarts', '999', '--tolerance', '0'];
+  const endless = ['--n-clusters', '20', '--n-init', '999', '--tol', '0'];
   const limits = ['--memory', '113M', '--threads', '1'];
   const { child, ended, waitForText } = start([
     'train',

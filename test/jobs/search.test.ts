@@ -23,12 +23,12 @@ writeFileSync(data, `x,z,kind\n${lines.join('\n')}\n`);
 
 const run = (line: string, onEvent: (event: JobEvent) => void = () => undefined) =>
   trainOnSite(parseTrainJob(line), { threads: [1] }, () => ({ onEvent }));
-const boosting = `boosting ${data} --trees 10 --early-stopping no`;
+const boosting = `boosting ${data} --n-estimators 10 --no-early-stopping`;
 
 test('search: a grid finds the best maxDepth, loads once and returns the best model', async () => {
   const notes: string[] = [];
   const { search, modelHash } = await run(
-    `${boosting} --search depth=1,3 --search learning-rate=0.001,0.5 --search-folds 3 --scoring log-loss`,
+    `${boosting} --search max-depth=1,3 --search learning-rate=0.001,0.5 --search-folds 3 --scoring log-loss`,
     (event) => event.kind === 'facts' && notes.push(formatMessage(event.text)),
   );
   assert.equal(search!.bestParams, { 'max-depth': 3, 'learning-rate': 0.5 });
@@ -37,7 +37,7 @@ test('search: a grid finds the best maxDepth, loads once and returns the best mo
     [3, 3, 3, 3],
   );
   assert.is(notes.filter((text) => text.includes('240 rows')).length, 1);
-  assert.is(modelHash, (await run(`${boosting} --depth 3 --learning-rate 0.5`)).modelHash);
+  assert.is(modelHash, (await run(`${boosting} --max-depth 3 --learning-rate 0.5`)).modelHash);
   assert.match(
     formatSearch(search, false),
     /^Best of 4 candidates: --max-depth 3 --learning-rate 0.5\n.*\n +\* +3 +0.5 /,
@@ -58,7 +58,7 @@ test('search: a column with many categories is left out if any candidate cannot 
 });
 
 test('search: rows held out by --test N% are excluded', async () => {
-  const job = parseTrainJob(`${boosting} --search depth=1,2 --search-folds 2`);
+  const job = parseTrainJob(`${boosting} --search max-depth=1,2 --search-folds 2`);
   const heldBack = { share: 0.25, asked: true };
   const { search } = await trainOnSite({ ...job, heldBack }, { threads: [1] }, () => ({}));
   for (const { accuracy } of search!.cvResults.flatMap(({ folds }) => folds)) {
@@ -89,7 +89,7 @@ test('search: results are the same on one thread, two threads and two hosts', as
 
 test('search: an interrupted search resumes from its checkpoint, which no other search may use', async () => {
   const state = join(folder, 'state');
-  const line = `${boosting} --search depth=1,2,3,4 --search-folds 2`;
+  const line = `${boosting} --search max-depth=1,2,3,4 --search-folds 2`;
   let runs = 0;
   const runUntil = (command: string, runsMax = Infinity) => {
     runs = 0;
@@ -133,7 +133,9 @@ test('search: interactions without ratings are compared by NDCG', async () => {
     (_, i) => `u${i % 40},i${(i % 2) + 2 * prng.below(15)}`,
   );
   writeFileSync(pairs, `user,item\n${bought.join('\n')}\n`);
-  const { search } = await run(`mf ${pairs} --passes 3 --search rank=1,2 --search-folds 2`);
+  const { search } = await run(
+    `mf ${pairs} --max-iter 3 --search n-components=1,2 --search-folds 2`,
+  );
   assert.is(
     search!.bestScore,
     Math.max(...search!.cvResults.map(({ metrics }) => metrics['ndcg10']!)),
@@ -143,15 +145,16 @@ test('search: interactions without ratings are compared by NDCG', async () => {
 test('search: invalid search spaces and option combinations are rejected', async () => {
   const cases = {
     '--search max-dept=1,2': /cannot vary "max-dept" of boosting.*depth/,
-    '--search depth=0..4': /--max-depth must be an integer from 1 to 30, got "0"/,
-    '--search depth': /must be NAME=VALUES/,
-    '--search trees=1,2': /either set or searched/,
-    '--search weights=x,z': /cannot vary "weights"/,
-    '--search depth=1..4 --search-method grid': /needs a list of values for max-depth/,
+    '--search max-depth=0..4': /--max-depth must be an integer from 1 to 30, got "0"/,
+    '--search max-depth': /must be NAME=VALUES/,
+    '--search n-estimators=1,2': /either set or searched/,
+    '--search sample-weight=x,z': /cannot vary "sample-weight"/,
+    '--search max-depth=1..4 --search-method grid': /needs a list of values for max-depth/,
     '--search-trials 3': /--search-trials needs --search/,
-    '--search depth=1,2 --scoring rmse': /--scoring must be one of accuracy/,
-    '--search loss=squared,huber': /read it differently/,
-    [`--search depth=1,2 --record ${join(folder, 'record')}`]: /cannot be combined with --record/,
+    '--search max-depth=1,2 --scoring rmse': /--scoring must be one of accuracy/,
+    '--search loss=squared_error,huber': /read it differently/,
+    [`--search max-depth=1,2 --record ${join(folder, 'record')}`]:
+      /cannot be combined with --record/,
   };
   for (const [options, message] of Object.entries(cases)) {
     const refuse = async () => run(`${boosting} ${options}`);

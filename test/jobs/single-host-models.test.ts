@@ -20,8 +20,8 @@ import { formatMessage } from '../../src/base/message.ts';
 const { classes, texts } = smallData('single-host-models');
 
 for (const line of [
-  `lda ${texts} --topics 4 --passes 3 --test 20%`,
-  `kmeans ${classes} --clusters 4 --batch-size 30 --passes 3`,
+  `lda ${texts} --n-components 4 --max-iter 3 --test 20%`,
+  `kmeans ${classes} --n-clusters 4 --batch-size 30 --max-iter 3`,
 ]) {
   test(`single host: ${line.split(' ')[0]} with small steps trains on rank 0 and matches one host`, () =>
     withFolder(async (folder) => {

@@ -187,7 +187,16 @@ function texts(parts: readonly string[]): string {
 
 test('splits: folder names label documents for topic and tabular models', async () => {
   const root = texts(['']);
-  const topics = await run('train', 'medlda', root, '--topics', '2', '--passes', '5', '--json');
+  const topics = await run(
+    'train',
+    'medlda',
+    root,
+    '--n-components',
+    '2',
+    '--max-iter',
+    '5',
+    '--json',
+  );
   assert.ok(topics.done.command === 'train' && topics.done.result.metrics['trainAccuracy']! > 0.9);
   const out = join(folder, 'texts-model');
   const { done } = await run('train', 'logistic', root, '--out', out, '--json');

@@ -40,7 +40,7 @@ async function train(line: string, warnings: string[] = []): Promise<TrainDone> 
   return done.result;
 }
 
-for (const model of ['kmeans --clusters 2', 'logistic', 'pca --components 1', 'svm', 'mlr']) {
+for (const model of ['kmeans --n-clusters 2', 'logistic', 'pca --n-components 1', 'svm', 'mlr']) {
   test(`standardize: is the default for ${model} on tables, with or without a header`, async () => {
     const label =
       model.startsWith('kmeans') || model.startsWith('pca') ? '--drop group' : '--label group';

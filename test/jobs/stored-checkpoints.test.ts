@@ -206,7 +206,7 @@ test('a two-program solver resumes from a checkpoint of either program', async (
     [below(2), ...upTo(100).map((k) => `${1 + 50 * k + below(k % 2 ? 50 : 2)}:1`)].join(' ');
   const data = join(work, 'correlated.svm');
   writeFileSync(data, upTo(2000).map(formatRow).join('\n'));
-  const line = `svm ${data} --lambda 1e-4 --calibration-folds 2 --passes 20`;
+  const line = `svm ${data} --lambda 1e-4 --calibration-folds 2 --max-iter 20`;
   const site = { line, threads: [1], program: '', objective: 0 };
   const { done, states } = await takeAllCheckpoints(line, site);
   const header = await captureHeader(site);

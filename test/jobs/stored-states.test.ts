@@ -33,109 +33,122 @@ const alsDefaults = '--lambda 0.066186';
 
 /** Trainings of 2076bdf8, by the folder of their state. Options have their values in the release, where later defaults may differ. */
 const first: Readonly<Record<string, Training>> = {
-  boosting: { line: 'boosting classes.csv --trees 8 --depth 5' },
+  boosting: { line: 'boosting classes.csv --n-estimators 8 --early-stopping=auto --max-depth 5' },
   cnn: {
-    line: 'cnn ../releases/2076bdf8/photos/photos --layers "conv 2, pool, 4" --passes 6 --consistency bsp',
+    line: 'cnn ../releases/2076bdf8/photos/photos --layers "conv 2, pool, 4" --max-iter 6 --consistency bsp',
   },
-  dml: { line: 'dml classes.csv --rank 2 --tolerance 0 --passes 12', near: 1e-6 },
-  dnn: { line: 'dnn classes.csv --layers 8 --passes 5 --batch-size 16 --consistency bsp' },
+  dml: { line: 'dml classes.csv --n-components 2 --tol 0 --max-iter 12', near: 1e-6 },
+  dnn: {
+    line: 'dnn classes.csv --hidden-layer-sizes 8 --max-iter 5 --batch-size 16 --consistency bsp',
+  },
   'elastic-net': { line: 'elastic-net numbers.csv --loss huber --path 9', isUpgraded: true },
-  kmeans: { line: 'kmeans classes.csv --clusters 5 --tolerance 0 --restarts 3' },
-  lasso: { line: 'lasso numbers.csv --path 9 --lambda-ratio 0.01' },
-  lda: { line: 'lda texts.tsv --topics 8 --passes 6' },
+  kmeans: { line: 'kmeans classes.csv --n-clusters 5 --tol 0 --n-init 3' },
+  lasso: { line: 'lasso numbers.csv --path 9 --alpha-ratio 0.01' },
+  lda: { line: 'lda texts.tsv --n-components 8 --max-iter 6' },
   logistic: { line: 'logistic classes.csv --lambda 1e-4' },
-  medlda: { line: 'medlda texts.tsv --topics 4 --passes 6' },
-  mf: { line: 'mf ratings.csv --rank 5 --passes 7' },
+  medlda: { line: 'medlda texts.tsv --n-components 4 --max-iter 6' },
+  mf: { line: 'mf ratings.csv --n-components 5 --max-iter 7' },
   'mf-als': {
-    line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0',
+    line: 'mf ratings.csv --solver als --n-components 5 --max-iter 6 --tol 0',
     near: 2e-3,
     defaults: alsDefaults,
   },
   // Its rows lie block by block.
   'mf-ccd': {
-    line: 'mf ratings.csv --solver ccd --rank 20 --passes 9 --tolerance 0',
+    line: 'mf ratings.csv --solver ccd --n-components 20 --max-iter 9 --tol 0',
     near: 2e-3,
     defaults: alsDefaults,
   },
   mlr: { line: 'mlr classes.csv --lambda 1e-4' },
   'mlr-sgd': {
-    line: 'mlr classes.csv --solver sgd --passes 5 --consistency bsp',
+    line: 'mlr classes.csv --solver sgd --max-iter 5 --consistency bsp',
     defaults: `--standardize --lambda ${0.3 / 90}`,
   },
-  nmf: { line: 'nmf wide.csv --rank 2 --passes 40 --tolerance 0', near: 1e-6 },
-  pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9', near: 1e-6 },
+  nmf: { line: 'nmf wide.csv --n-components 2 --max-iter 40 --tol 0', near: 1e-6 },
+  pca: { line: 'pca wide.csv --n-components 3 --tol 0 --max-iter 9', near: 1e-6 },
   program: {
-    line: '../releases/2076bdf8/program/line.mjs numbers.csv --passes 6 --consistency bsp',
+    line: '../releases/2076bdf8/program/line.mjs numbers.csv --max-iter 6 --consistency bsp',
   },
-  'random-forest': { line: 'random-forest classes.csv --trees 40' },
+  'random-forest': { line: 'random-forest classes.csv --n-estimators 40' },
   'sparse-coding': {
-    line: 'sparse-coding wide.csv --atoms 3 --passes 6 --tolerance 0',
+    line: 'sparse-coding wide.csv --n-components 3 --max-iter 6 --tol 0',
     near: 1e-6,
   },
-  svm: { line: 'svm classes.csv --tolerance 1e-9' },
-  svr: { line: 'svr numbers.csv --tolerance 1e-9 --partitions 2' },
+  svm: { line: 'svm classes.csv --tol 1e-9' },
+  svr: { line: 'svr numbers.csv --tol 1e-9 --partitions 2' },
   'on-hosts/lda': {
-    line: 'lda texts.tsv --topics 8 --passes 6',
+    line: 'lda texts.tsv --n-components 8 --max-iter 6',
     threads: [2, 1],
     partitions: 16,
   },
   'on-hosts/lasso': { line: 'lasso numbers.csv --path 9', threads: [2, 1] },
   'on-hosts/dnn': {
-    line: 'dnn classes.csv --layers 8 --passes 5 --batch-size 16 --consistency bsp',
+    line: 'dnn classes.csv --hidden-layer-sizes 8 --max-iter 5 --batch-size 16 --consistency bsp',
     threads: [2, 1],
     near: 0.2,
   },
   'in-files/lda': {
-    line: 'lda texts.tsv --topics 8 --passes 6',
+    line: 'lda texts.tsv --n-components 8 --max-iter 6',
     threads: [2, 1],
   },
   'in-files/mf': {
-    line: 'mf ratings.csv --rank 5 --passes 7',
+    line: 'mf ratings.csv --n-components 5 --max-iter 7',
     threads: [2, 1],
     near: 1e-6,
   },
 };
 
 const twoHosts = [2, 1];
-const net = '--passes 6 --batch-size 16 --consistency bsp';
+const net = '--max-iter 6 --batch-size 16 --consistency bsp';
 
 /** Trainings of 6108e216. */
 const second: Readonly<Record<string, Training>> = {
   'boosting-weights': {
-    line: 'boosting numbers.csv --trees 8 --depth 3 --weights b',
+    line: 'boosting numbers.csv --n-estimators 8 --early-stopping=auto --max-depth 3 --sample-weight b',
     isUpgraded: true,
   },
   'forest-weights': {
-    line: 'random-forest classes.csv --trees 40 --weights b',
+    line: 'random-forest classes.csv --n-estimators 40 --sample-weight b',
     isUpgraded: true,
   },
   huber: { line: 'elastic-net numbers.csv --loss huber --path 9', isUpgraded: true },
   'kmeans-weights': {
-    line: 'kmeans classes.csv --clusters 5 --tolerance 0 --weights b',
+    line: 'kmeans classes.csv --n-clusters 5 --tol 0 --sample-weight b',
     isUpgraded: true,
   },
   'logistic-weights': {
-    line: 'logistic classes.csv --lambda 1e-4 --weights b',
+    line: 'logistic classes.csv --lambda 1e-4 --sample-weight b',
     isUpgraded: true,
   },
   'mf-als': {
-    line: 'mf ratings.csv --solver als --rank 5 --passes 6 --tolerance 0',
+    line: 'mf ratings.csv --solver als --n-components 5 --max-iter 6 --tol 0',
     near: 2e-3,
     defaults: alsDefaults,
   },
-  pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9', near: 1e-6 },
-  'svr-hinge': { line: 'svr numbers.csv --loss hinge --tolerance 1e-9', isUpgraded: true },
-  'two-hosts-boosting': { line: 'boosting classes.csv --trees 8 --depth 5', threads: twoHosts },
-  'two-hosts-dnn': { line: `dnn classes.csv --layers 8 ${net}`, threads: twoHosts, near: 0.2 },
+  pca: { line: 'pca wide.csv --n-components 3 --tol 0 --max-iter 9', near: 1e-6 },
+  'svr-hinge': { line: 'svr numbers.csv --loss epsilon_insensitive --tol 1e-9', isUpgraded: true },
+  'two-hosts-boosting': {
+    line: 'boosting classes.csv --n-estimators 8 --early-stopping=auto --max-depth 5',
+    threads: twoHosts,
+  },
+  'two-hosts-dnn': {
+    line: `dnn classes.csv --hidden-layer-sizes 8 ${net}`,
+    threads: twoHosts,
+    near: 0.2,
+  },
   'two-hosts-kmeans': {
-    line: 'kmeans classes.csv --clusters 5 --tolerance 0 --restarts 3',
+    line: 'kmeans classes.csv --n-clusters 5 --tol 0 --n-init 3',
     threads: twoHosts,
   },
   'two-hosts-lasso': { line: 'lasso numbers.csv --path 9', threads: twoHosts },
   'two-hosts-logistic': { line: 'logistic classes.csv --lambda 1e-4', threads: twoHosts },
-  'two-hosts-mf': { line: 'mf ratings.csv --rank 5 --passes 7', threads: twoHosts, near: 1e-6 },
+  'two-hosts-mf': {
+    line: 'mf ratings.csv --n-components 5 --max-iter 7',
+    threads: twoHosts,
+    near: 1e-6,
+  },
   'two-hosts-lda-in-files': {
-    line: 'lda texts.tsv --topics 8 --passes 6',
+    line: 'lda texts.tsv --n-components 8 --max-iter 6',
     threads: twoHosts,
   },
 };

@@ -45,7 +45,7 @@ const failure = (line: string) =>
   );
 
 test('targets: rows missing a target are dropped, and each target gets a baseline', async () => {
-  for (const model of ['boosting', 'dnn --passes 20']) {
+  for (const model of ['boosting', 'dnn --max-iter 20']) {
     const out = `@${model.split(' ')[0]}`;
     const options = '--label grade,price --text text --test @fresh.csv --quiet';
     const { done, said } = await run(`train ${model} @known.csv ${options} --out ${out}`);

@@ -64,13 +64,13 @@ check(test, 'logistic --label kind --drop flag,size');
 check(test, 'logistic --label flag --drop kind,size --threshold 0.8', 'train.csv', 'tiny.csv');
 check(test, 'elastic-net --label size --loss gamma');
 check(test, 'mlr --label kind,flag');
-check(test, 'random-forest --label kind --trees 3');
-check(test, 'medlda --topics 2 --passes 3', texts, texts);
-check(longTest, 'mlr --passes 2', broad, broad);
+check(test, 'random-forest --label kind --n-estimators 3');
+check(test, 'medlda --n-components 2 --max-iter 3', texts, texts);
+check(longTest, 'mlr --max-iter 2', broad, broad);
 check(longTest, 'svm --label kind --calibration-folds 2');
-check(test, 'boosting --label size --trees 3');
+check(test, 'boosting --label size --n-estimators 3 --early-stopping=auto');
 check(test, 'neighbours --label kind');
-check(test, 'dnn --label kind,flag --passes 2');
+check(test, 'dnn --label kind,flag --max-iter 2');
 
 test('--test scores the saved network if the hosts’ copies of the best epoch differ', () =>
   withFolder(async (folder) => {

@@ -24,7 +24,15 @@ for (const [name, words, cause] of [
   ['one model', mlr, 'deadline'],
   [
     'several targets',
-    ['boosting', exampleData('customers.csv'), '--label', 'churned,plan', '--trees', '20'],
+    [
+      'boosting',
+      exampleData('customers.csv'),
+      '--label',
+      'churned,plan',
+      '--n-estimators',
+      '20',
+      '--early-stopping=auto',
+    ],
     'SIGTERM',
   ],
   ['a search', [...mlr, '--search', 'lambda=0.1,0.01'], 'deadline'],

@@ -66,10 +66,13 @@ const dropProgress = (text: string) => text.replace(/"program":"[^"]*"/, '"progr
 const second = '../releases/6108e216/checkpoints';
 
 for (const [fixture, line] of [
-  ['mlr-sgd', 'mlr classes.csv --solver sgd --passes 5 --consistency bsp'],
-  ['dnn', 'dnn classes.csv --layers 8 --passes 5 --batch-size 16 --consistency bsp'],
-  [`${second}/svr-hinge`, 'svr numbers.csv --loss hinge --tolerance 1e-9'],
-  [`${second}/boosting-weights`, 'boosting numbers.csv --trees 8 --depth 3 --weights b'],
+  ['mlr-sgd', 'mlr classes.csv --solver sgd --max-iter 5 --consistency bsp'],
+  ['dnn', 'dnn classes.csv --hidden-layer-sizes 8 --max-iter 5 --batch-size 16 --consistency bsp'],
+  [`${second}/svr-hinge`, 'svr numbers.csv --loss epsilon_insensitive --tol 1e-9'],
+  [
+    `${second}/boosting-weights`,
+    'boosting numbers.csv --n-estimators 8 --early-stopping=auto --max-depth 3 --sample-weight b',
+  ],
 ] as const) {
   test(`the states that an upgraded training writes resume too: ${fixture}`, () =>
     withFolder(async (folder) => {
@@ -97,7 +100,7 @@ test('boosting keeps the winners of the trials of 1.1.0, and ends at the model o
 
 test('a new checkpoint needs no upgrade, and keeps what rules and trials had chosen', () =>
   withFolder(async (folder) => {
-    const line = 'kmeans classes.csv --n-clusters auto --tolerance 0';
+    const line = 'kmeans classes.csv --n-clusters auto --tol 0';
     const [directory, edited] = [join(folder, 'state'), join(folder, 'edited')];
     const states = await interrupt(line, directory);
     assert.equal(listMissedChanges(states[0]!), []);
@@ -152,7 +155,7 @@ test('a training that began with all columns keeps those that occur in no row', 
     const [data, directory] = [join(folder, 'wide.svm'), join(folder, 'state')];
     const rows = upTo(60).map((i) => `${i % 2} ${1 + (i % 7)}:1 ${20_000 + (i % 5)}:1`);
     writeFileSync(data, rows.join('\n'));
-    const line = `mlr ${data} --solver sgd --lambda 0.01 --passes 3 --consistency bsp`;
+    const line = `mlr ${data} --solver sgd --lambda 0.01 --max-iter 3 --consistency bsp`;
     const measureState = async () =>
       sumBy(
         Object.values((await interrupt(line, directory))[0]!.kept.parts),

@@ -92,7 +92,7 @@ for (const version of testedNodeVersions) {
     assert.equal(await train(network, 'off'), { ...wide, hasFlag: false });
     const custom = [
       'dnn',
-      '--layers',
+      '--hidden-layer-sizes',
       '16, own slope weights 1',
       '--kernels',
       'build/wasm/slope.kernel.wasm',

@@ -203,7 +203,7 @@ test('auto: matches `train` with the selected options, given categories and miss
   writeFileSync(data, `city,size,a,b,c,price,kind\n${rows.join('\n')}\n`);
   for (const label of ['price', 'kind']) {
     const asked = `${data} --label ${label} --drop ${label === 'price' ? 'kind' : 'price'}`;
-    const { done, card } = await run(`auto ${asked} --folds 2`);
+    const { done, card } = await run(`auto ${asked} --cv 2`);
     const { model, options } = done.bestModel!;
     assert.match(model, /random-forest|boosting/);
     const given = Object.entries(options).map(([name, value]) =>
@@ -232,7 +232,7 @@ test('auto: ranks by predicted probabilities on imbalanced data, unless --scorin
   });
   const data = join(folder, 'rare.csv');
   writeFileSync(data, `risk,noise,end\n${lines.join('\n')}\n`);
-  const { done } = await run(`auto ${data} --folds 3`);
+  const { done } = await run(`auto ${data} --cv 3`);
   const { heldOutLogLoss = NaN, heldOutAuc = 0 } = done.metrics;
   const share = lines.filter((line) => line.endsWith('left')).length / lines.length;
   const guess = -share * Math.log(share) - (1 - share) * Math.log(1 - share);
@@ -241,11 +241,11 @@ test('auto: ranks by predicted probabilities on imbalanced data, unless --scorin
   const said: string[] = [];
   const onEvent = (event: JobEvent) =>
     void (event.kind === 'facts' && said.push(formatMessage(event.text)));
-  const job = parseTrainJob(`auto ${data} --folds 2 --by balanced-accuracy`);
+  const job = parseTrainJob(`auto ${data} --cv 2 --scoring balanced-accuracy`);
   await trainOnSite(job, { threads: [1] }, () => ({ onEvent }));
   assert.match(said.join('\n'), /^balanced accuracy \S+%? ?\(1 fold, /m);
   const wrong = await trainOnSite(
-    parseTrainJob(`auto ${data} --by rmse`),
+    parseTrainJob(`auto ${data} --scoring rmse`),
     { threads: [1] },
     () => ({}),
   ).then(() => 'trained', String);

@@ -13,7 +13,7 @@ const { classes, numbers, ratings, texts } = smallData('constants');
 /** Further ways that a model is trained. */
 const ways: Readonly<Record<string, readonly string[]>> = {
   mlr: ['', '--solver sgd'],
-  svm: ['', '--loss squared'],
+  svm: ['', '--loss squared_hinge'],
   mf: ['--solver sgd', '--solver als', '--solver ccd', '--solver als --implicit'],
   logistic: ['', '--l1-ratio 1 --lambda 0.01'],
 };
@@ -26,7 +26,7 @@ const chooseData = (name: string, input: string): string => {
 for (const { name, input } of models.filter((model) => model.name !== 'cnn')) {
   for (const way of ways[name] ?? ['']) {
     test(`training leaves the kernel constants intact: ${name} ${way}`, async () => {
-      const line = ['train', name, chooseData(name, input), '--passes', '3', ...way.split(' ')];
+      const line = ['train', name, chooseData(name, input), '--max-iter', '3', ...way.split(' ')];
       const request = parseCommandLine(
         line.filter((word) => word !== ''),
         models,

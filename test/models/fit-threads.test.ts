@@ -117,7 +117,7 @@ test('fewer threads: --memory limits the threads, and the rows stay in memory', 
       .join(' ')}`;
   writeFileSync(path, upTo(1000).map(createLine).join('\n'));
   const { threads, notes } = await train(
-    `kmeans ${path} --clusters 30 --passes 1 --threads 1 --memory 152M`,
+    `kmeans ${path} --n-clusters 30 --max-iter 1 --threads 1 --memory 152M`,
     {
       threads: [64],
     },

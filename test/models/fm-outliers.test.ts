@@ -32,7 +32,7 @@ test('fm: after one epoch on long-tailed columns, 4 hosts of 4 threads are withi
   });
   for (const seed of upTo(2)) {
     const measureLoss = async (threads: number[]) => {
-      const line = `fm ${trainFile} --test ${testFile} --max-iter 1 --seed ${seed} --partitions ${sumBy(threads)}`;
+      const line = `fm ${trainFile} --test ${testFile} --max-iter 1 --random-state ${seed} --partitions ${sumBy(threads)}`;
       const { metrics } = await trainOnSite(parseTrainJob(line), { threads }, () => ({}));
       return metrics['rmse']! ** 2;
     };

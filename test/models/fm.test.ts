@@ -61,7 +61,7 @@ test('fm: closes most of the gap between logistic and the true model, on one hos
   const linear = (await train('', [1], 'logistic')).metrics['logLoss']!;
   for (const { metrics } of [
     await train(''),
-    await train('--passes 10 --batch-size 400', [1, 1]),
+    await train('--max-iter 10 --batch-size 400', [1, 1]),
   ]) {
     assert.ok(
       metrics['logLoss']! - best < (linear - best) / 3,
@@ -71,16 +71,16 @@ test('fm: closes most of the gap between logistic and the true model, on one hos
 });
 
 test('fm: early stopping retrains on all rows for the best number of epochs', async () => {
-  const overfitted = await train('--lambda 0 --passes 30');
+  const overfitted = await train('--lambda 0 --max-iter 30');
   for (const option of ['', `--validation ${testFile}`]) {
     const { passes, metrics, modelHash } = await train(`--lambda 0 ${option}`);
     assert.ok(metrics['logLoss']! < overfitted.metrics['logLoss']!);
-    assert.is(modelHash, (await train(`--lambda 0 --passes ${passes}`)).modelHash);
+    assert.is(modelHash, (await train(`--lambda 0 --max-iter ${passes}`)).modelHash);
   }
 });
 
 test('fm: under bsp, threads, hosts and sharding change neither the model nor its test loss', async () => {
-  const options = `--consistency bsp --passes 3 --batch-size 1000 --validation ${testFile}`;
+  const options = `--consistency bsp --max-iter 3 --batch-size 1000 --validation ${testFile}`;
   const { modelHash, metrics } = await train(options);
   for (const other of [
     await train(options, [2, 1]),
@@ -189,7 +189,7 @@ test('fm: large data is shuffled only if it is sorted, here by a feature', async
     [random, '--no-shuffle'],
     [sorted, '--shuffle'],
   ] as const) {
-    const line = `fm ${writeClicks('many.svm', rows)} --passes 1 --batch-size 20000 --consistency bsp`;
+    const line = `fm ${writeClicks('many.svm', rows)} --max-iter 1 --batch-size 20000 --consistency bsp`;
     const hash = async (more: string, threads: number[]) =>
       (await trainOnSite(parseTrainJob(`${line} ${more}`), { threads }, () => ({}))).modelHash;
     assert.is(await hash('', [1, 1]), await hash(option, [1]));

@@ -133,7 +133,7 @@ test('label scaling: large labels keep their precision in every format, also mul
     ['lasso', '@x.mtx @y.mtx'],
     ['lasso', '@x.npy @y.npy'],
     ['lasso --label y,z', '@two.csv'],
-    ['random-forest --trees 5 --min-leaf 1 --label y,z', '@two.csv'],
+    ['random-forest --n-estimators 5 --min-samples-leaf 1 --label y,z', '@two.csv'],
   ] as const) {
     await runLine(folder, `train ${model} ${files} --out @model`);
     const rmse = await evaluateRmse(files);
@@ -158,7 +158,7 @@ test('label scaling: a model without an offset is scored with the labels as give
 
 test('label scaling: is the same on several hosts as on one, and applies to test rows', async () => {
   const file = join(folder, 'plain.csv');
-  const job = parseTrainJob(`svr ${file} --loss hinge --test ${file} --partitions 4`);
+  const job = parseTrainJob(`svr ${file} --loss epsilon_insensitive --test ${file} --partitions 4`);
   const alone = await trainOnSite(job, { threads: [1] }, () => ({}));
   const both = await trainOnSite(job, { threads: [1, 1] }, () => ({}));
   assertNear(both.objective, alone.objective, 2e-3 * alone.objective);
@@ -167,8 +167,11 @@ test('label scaling: is the same on several hosts as on one, and applies to test
 
 test('label scaling: a warm start keeps the offset', async () => {
   write('later.csv', ['a,b,y', ...X.map((row, i) => `${row.join()},${far[i]! + 70}`)]);
-  await runLine(folder, 'train boosting @plain.csv --trees 15 --out @first');
-  const more = '--trees 1 --learning-rate 1e-9 --warm-start @first';
+  await runLine(
+    folder,
+    'train boosting @plain.csv --n-estimators 15 --early-stopping=auto --out @first',
+  );
+  const more = '--n-estimators 1 --early-stopping=auto --learning-rate 1e-9 --warm-start @first';
   await runLine(folder, `train boosting @later.csv ${more} --out @model`);
   assertNear(await evaluateRmse('@plain.csv'), 0, 0.5);
 });
@@ -224,7 +227,10 @@ test('label scaling: skewed labels far from 0 get no log link, which would apply
 });
 
 test('label scaling: a log link, which allows no offset, warns of lost precision', async () => {
-  const { said } = await runLine(folder, 'train boosting @plain.csv --loss gamma --trees 1');
+  const { said } = await runLine(
+    folder,
+    'train boosting @plain.csv --loss gamma --n-estimators 1 --early-stopping=auto',
+  );
   assert.match(said, '32-bit');
 });
 
@@ -233,14 +239,14 @@ test('label scaling: mf saves an offset for ratings far from 0, and warns if the
     'user,item,rating',
     ...far.map((r, i) => `${i % 10},${Math.floor(i / 10)},${r}`),
   ]);
-  const { said } = await runLine(folder, 'train mf @ratings.csv --passes 1 --out @model');
+  const { said } = await runLine(folder, 'train mf @ratings.csv --max-iter 1 --out @model');
   assert.not.match(said, '32-bit');
   assert.is(readCard().format, 4);
   write('ratings.mtx', [
     '%%MatrixMarket matrix coordinate real general\n10 12 120',
     ...far.map((r, i) => `${1 + (i % 10)} ${1 + Math.floor(i / 10)} ${r}`),
   ]);
-  const rounded = await runLine(folder, 'train mf @ratings.mtx --passes 1 --out @mf');
+  const rounded = await runLine(folder, 'train mf @ratings.mtx --max-iter 1 --out @mf');
   assert.match(rounded.said, '32-bit');
 });
 

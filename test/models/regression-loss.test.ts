@@ -66,9 +66,9 @@ test("Huber's δ ignores rows of weight 0", async () => {
     'some.csv',
     rows.filter(({ w }) => w > 0),
   );
-  for (const model of ['elastic-net', 'boosting --trees 3']) {
+  for (const model of ['elastic-net', 'boosting --n-estimators 3 --early-stopping=auto']) {
     const trainForDelta = async (name: string) => {
-      await runLine(folder, `train ${model} @${name} --weights w --loss huber --out @model`);
+      await runLine(folder, `train ${model} @${name} --sample-weight w --loss huber --out @model`);
       const card = readFileSync(join(folder, 'model', 'model.json'), 'utf8');
       return /"delta": ?([\d.]+)/.exec(card)?.[1];
     };

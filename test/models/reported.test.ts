@@ -9,18 +9,18 @@ import { smallData } from '../helpers/small-data.ts';
 const { classes, numbers, ratings, wide } = smallData('reported');
 
 for (const line of [
-  `boosting ${classes} --trees 9`,
-  `boosting ${classes} --trees 9 --early-stopping no`,
-  `dml ${classes} --rank 2 --passes 2`,
-  `elastic-net ${numbers} --passes 2`,
-  `kmeans ${classes} --clusters 3 --passes 2`,
-  `logistic ${classes} --passes 2`,
-  `mf ${ratings} --solver als --passes 2`,
-  `mlr ${classes} --passes 2`,
-  `nmf ${wide} --rank 2 --passes 2`,
-  `sparse-coding ${wide} --atoms 3 --passes 2`,
-  `svm ${classes} --passes 2`,
-  `svr ${numbers} --passes 2`,
+  `boosting ${classes} --n-estimators 9 --early-stopping=auto`,
+  `boosting ${classes} --n-estimators 9 --no-early-stopping`,
+  `dml ${classes} --n-components 2 --max-iter 2`,
+  `elastic-net ${numbers} --max-iter 2`,
+  `kmeans ${classes} --n-clusters 3 --max-iter 2`,
+  `logistic ${classes} --max-iter 2`,
+  `mf ${ratings} --solver als --max-iter 2`,
+  `mlr ${classes} --max-iter 2`,
+  `nmf ${wide} --n-components 2 --max-iter 2`,
+  `sparse-coding ${wide} --n-components 3 --max-iter 2`,
+  `svm ${classes} --max-iter 2`,
+  `svr ${numbers} --max-iter 2`,
 ]) {
   const [model, , ...rest] = line.split(' ');
   test(`the last reported objective matches the result: ${[basename(model!), ...rest].join(' ')}`, async () => {

@@ -19,36 +19,36 @@ const others = / --l1-ratio /;
 
 /** Least number of passes that each is to have been stopped after. */
 const lines: readonly (readonly [least: number, line: string])[] = [
-  [4, `svm ${broad} --tolerance 1e-6`],
-  [5, `logistic ${broad} --lambda 1e-4 --tolerance 1e-7`],
+  [4, `svm ${broad} --tol 1e-6`],
+  [5, `logistic ${broad} --lambda 1e-4 --tol 1e-7`],
   [2, `mlr ${broadClasses} --lambda 2e-3 --class-weight balanced`],
-  [5, `svm ${broadClasses} --tolerance 1e-6 --calibration-folds 2`],
-  [3, `kmeans ${classes} --clusters 5 --tolerance 0`],
-  [4, `kmeans ${classes} --clusters 6 --batch-size 30 --restarts 4 --seed 5 --passes 9`],
+  [5, `svm ${broadClasses} --tol 1e-6 --calibration-folds 2`],
+  [3, `kmeans ${classes} --n-clusters 5 --tol 0`],
+  [4, `kmeans ${classes} --n-clusters 6 --batch-size 30 --n-init 4 --random-state 5 --max-iter 9`],
   [4, `mlr ${broadClasses} --lambda 2e-3 --partitions 4`],
-  [5, `pca ${wide} --components 3 --tolerance 0 --passes 9`],
-  [5, `nmf ${wide} --rank 2 --passes 6 --tolerance 0`],
-  [5, `sparse-coding ${wide} --atoms 3 --batch-size 30 --passes 5 --tolerance 0`],
-  [4, `dml ${classes} --rank 2 --tolerance 0 --passes 12`],
-  [6, `mf ${ratings} --rank 5 --passes 7`],
-  [8, `mf ${ratings} --solver als --rank 20 --passes 6 --tolerance 0`],
-  [5, `mf ${ratings} --solver als --implicit --rank 5 --passes 6 --tolerance 0`],
-  [6, `mf ${ratings} --solver ccd --schedule dynamic --rank 20 --passes 18 --tolerance 0`],
-  [5, `lda ${texts} --topics 8 --passes 6 --optimize-interval 2`],
-  [3, `lda ${texts} --topics 8 --passes 4 --sampler mh --window 0.001`],
-  [5, `medlda ${texts} --topics 4 --passes 6 --samples 3`],
+  [5, `pca ${wide} --n-components 3 --tol 0 --max-iter 9`],
+  [5, `nmf ${wide} --n-components 2 --max-iter 6 --tol 0`],
+  [5, `sparse-coding ${wide} --n-components 3 --batch-size 30 --max-iter 5 --tol 0`],
+  [4, `dml ${classes} --n-components 2 --tol 0 --max-iter 12`],
+  [6, `mf ${ratings} --n-components 5 --max-iter 7`],
+  [8, `mf ${ratings} --solver als --n-components 20 --max-iter 6 --tol 0`],
+  [5, `mf ${ratings} --solver als --implicit --n-components 5 --max-iter 6 --tol 0`],
+  [6, `mf ${ratings} --solver ccd --schedule dynamic --n-components 20 --max-iter 18 --tol 0`],
+  [5, `lda ${texts} --n-components 8 --max-iter 6 --optimize-interval 2`],
+  [3, `lda ${texts} --n-components 8 --max-iter 4 --sampler mh --window 0.001`],
+  [5, `medlda ${texts} --n-components 4 --max-iter 6 --samples 3`],
   [3, `mlr ${classes} --lambda 1e-4`],
-  [2, `mlr ${classes} --solver sgd --passes 5`],
+  [2, `mlr ${classes} --solver sgd --max-iter 5`],
   [3, `logistic ${classes} --lambda 1e-4`],
   [4, `logistic ${sparse} --lambda 1e-4 --l1-ratio 0.01`],
-  [4, `boosting ${classes} --trees 4`],
-  [3, `random-forest ${classes} --trees 40`],
-  [2, `svm ${classes} --tolerance 1e-9`],
-  [1, `svm ${classes} --calibration-folds 2 --tolerance 1e-9`],
-  [2, `fm ${numbers} --consistency bsp --passes 4`],
-  [2, `svr ${numbers} --loss hinge --tolerance 1e-6`],
+  [4, `boosting ${classes} --n-estimators 4 --early-stopping=auto`],
+  [3, `random-forest ${classes} --n-estimators 40`],
+  [2, `svm ${classes} --tol 1e-9`],
+  [1, `svm ${classes} --calibration-folds 2 --tol 1e-9`],
+  [2, `fm ${numbers} --consistency bsp --max-iter 4`],
+  [2, `svr ${numbers} --loss epsilon_insensitive --tol 1e-6`],
   [5, `lasso ${numbers} --path 9`],
-  [5, `elastic-net ${numbers} --folds 3 --path 9 --schedule random`],
+  [5, `elastic-net ${numbers} --cv 3 --path 9 --schedule random`],
   [2, `${far} ${numbers} --drop c`],
 ];
 
@@ -73,9 +73,9 @@ const untrained = 0.5;
 
 /** Each host has a part of the state of these, and they rest after every pass; on other hosts they find nearly the same. */
 const resting = [
-  `dnn ${classes} --layers 8 --passes 9 --batch-size 16`,
-  `dnn ${wide} --task regression --layers 64,64 --passes 9 --batch-size 8`,
-  `dnn ${numbers} --task regression --layers 8 --passes 9 --patience 0 --optimizer adarevision`,
+  `dnn ${classes} --hidden-layer-sizes 8 --max-iter 9 --batch-size 16`,
+  `dnn ${wide} --task regression --hidden-layer-sizes 64,64 --max-iter 9 --batch-size 8`,
+  `dnn ${numbers} --task regression --hidden-layer-sizes 8 --max-iter 9 --n-iter-no-change 0 --optimizer adarevision`,
 ];
 
 for (const asked of resting) {
@@ -95,7 +95,7 @@ for (const asked of resting) {
 }
 
 test('a multi-host run with staleness resumes to nearly the same model', async () => {
-  const line = `mlr ${classes} --solver sgd --passes 60 --consistency essp --staleness 2`;
+  const line = `mlr ${classes} --solver sgd --max-iter 60 --consistency essp --staleness 2`;
   const { done, states } = await takeAllCheckpoints(line, { threads: [2, 1] });
   assert.ok(states.length >= 3, `${states.length} states`);
   for (const threads of [[2, 1], [1, 1, 1], [3]]) {

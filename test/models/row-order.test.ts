@@ -57,8 +57,8 @@ test.after(() => {
 const train = (line: string, threads = [1]) =>
   trainOnSite(parseTrainJob(line), { threads }, () => ({}));
 
-const dnn = 'dnn FILE --layers 64 --passes 5 --held-out 0';
-const cnn = 'cnn FILE --image 4x4 --layers "conv 4, 16" --passes 8 --held-out 0';
+const dnn = 'dnn FILE --hidden-layer-sizes 64 --max-iter 5 --validation-fraction 0';
+const cnn = 'cnn FILE --image 4x4 --layers "conv 4, 16" --max-iter 8 --validation-fraction 0';
 
 /** The model and its file, the options that divide the work, and the threads of each host. */
 const divided = [
@@ -95,7 +95,7 @@ for (const line of [
   `${cnn} --shift 1 --flip --batch-size 16`,
 ]) {
   test(`row order: with bsp and --partitions, hosts and threads do not change the hash (${line})`, async () => {
-    const fixed = `${line.replace('FILE', 'blobs.csv').replace(/--passes \d+/, '--passes 2')} --consistency bsp --partitions 4`;
+    const fixed = `${line.replace('FILE', 'blobs.csv').replace(/--max-iter \d+/, '--max-iter 2')} --consistency bsp --partitions 4`;
     const { modelHash } = await train(fixed);
     for (const threads of some([[3], [1, 1], [1, 2, 1]], 2)) {
       assert.is((await train(fixed, threads)).modelHash, modelHash, threads.join());
@@ -129,7 +129,7 @@ test('row order: mini-batches of sparse-coding are samples of all rows', async (
     'atoms.csv',
     drawBlobs(24, 1200, 0.2).map(({ label, cells }) => `${cells.join()},c${label}`),
   );
-  const options = '--drop 16 --atoms 24 --batch-size 50 --passes 3 --partitions 1';
+  const options = '--drop 16 --n-components 24 --batch-size 50 --max-iter 3 --partitions 1';
   const sorted = await train(`sparse-coding atoms.csv ${options}`);
   const mixed = await train(`sparse-coding mixed-atoms.csv ${options}`);
   assert.ok(

@@ -53,7 +53,7 @@ const train = (line: string, ...tables: (readonly Row[])[]) =>
     const cards: Card[] = [];
     for (const table of tables) {
       writeFileSync(join(folder, 'rows.csv'), toCsv(table));
-      const weights = 'w' in table[0]! ? ' --weights w' : '';
+      const weights = 'w' in table[0]! ? ' --sample-weight w' : '';
       await runLine(
         folder,
         `train ${line.replace(/( |$)/, ' @rows.csv$1')}${weights} --threads 1 --out @model`,
@@ -65,14 +65,14 @@ const train = (line: string, ...tables: (readonly Row[])[]) =>
 
 const lines = [
   'lasso --label y --drop kind --cross-validate 2 --interval 80',
-  'elastic-net --label y --drop kind --loss huber --folds 2 --path 3 --cross-validate 2',
+  'elastic-net --label y --drop kind --loss huber --cv 2 --path 3 --cross-validate 2',
   'svm --label kind --drop y --kernel rbf --landmarks 20 --cross-validate 2',
   'logistic --label kind --drop y --cost fn=5,fp=1',
-  'random-forest --label y --drop kind --trees 5 --interval 80',
-  'boosting --label kind --drop y --trees 5',
+  'random-forest --label y --drop kind --n-estimators 5 --interval 80',
+  'boosting --label kind --drop y --n-estimators 5 --early-stopping=auto',
   'neighbours --label y --drop kind',
-  'dnn --label kind --drop y --layers 4 --passes 2',
-  'kmeans --drop y,kind --clusters 3',
+  'dnn --label kind --drop y --hidden-layer-sizes 4 --max-iter 2',
+  'kmeans --drop y,kind --n-clusters 3',
 ];
 for (const line of lines) {
   test(`sample weights: zero-weight rows and rescaling have no effect (${line})`, async () => {
@@ -90,7 +90,10 @@ for (const line of lines) {
 
 test('sample weights: all ones give the unweighted model', async () => {
   const ones = rows.map((row) => ({ ...row, w: 1 }));
-  for (const line of ['pca --drop y,kind', 'boosting --label y --drop kind --trees 3']) {
+  for (const line of [
+    'pca --drop y,kind',
+    'boosting --label y --drop kind --n-estimators 3 --early-stopping=auto',
+  ]) {
     const [weighted, plain] = await train(line, ones, omit(ones, 'w'));
     assert.is(weighted!.modelHash, plain!.modelHash, line);
   }
@@ -147,7 +150,7 @@ test('sample weights: apply to prediction intervals and out-of-bag errors', asyn
     const width = ranges.map(({ low, high }) => high - low).sort((a, b) => a - b)[150]!;
     assert.ok(width > 1 && width < 6, `${width}; it is 36 if all rows count once`);
   }
-  const [card] = await train('random-forest --label y --trees 20', table);
+  const [card] = await train('random-forest --label y --n-estimators 20', table);
   const { error } = card!.facts['outOfBag'] as { error: number };
   assert.ok(error < 40, `${error}; about 15 by the weights, and 150 if all rows count once`);
 });
@@ -172,14 +175,14 @@ test('sample weights: several hosts drop the rows of weight 0 of tables and of l
         .map(({ a, w, kind }) => `${['up', 'down', 'void'].indexOf(String(kind))} 1:${a} 2:${w}`)
         .join('\n');
     const formats = [
-      ['csv', toCsv, '--label kind --drop y --weights w'],
-      ['svm', toLibsvm, '--weights 2'],
+      ['csv', toCsv, '--label kind --drop y --sample-weight w'],
+      ['svm', toLibsvm, '--sample-weight 2'],
     ] as const;
     for (const [ending, write, options] of formats) {
       const path = join(folder, `rows.${ending}`);
       const trainForHash = async (table: readonly Row[], threads: number[]) => {
         writeFileSync(path, write(table));
-        const job = parseTrainJob(`mlr ${path} ${options} --partitions 4 --passes 5`);
+        const job = parseTrainJob(`mlr ${path} ${options} --partitions 4 --max-iter 5`);
         return (await trainOnSite(job, { threads }, () => ({}))).modelHash;
       };
       assert.is(

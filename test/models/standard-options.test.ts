@@ -141,7 +141,6 @@ test("the command line takes scikit-learn's and XGBoost's values", () => {
     ['svm', 'class-weight', 'yes=5,no=1', 'yes=5,no=1'],
   ] as const)
     assert.is(parseTrainJob(`${model} data.csv --${name} ${word}`).options[name], value);
-  assert.is(parseTrainJob('random-forest data.csv --tries 1.0').options['max-features'], 1);
 });
 
 test.run();

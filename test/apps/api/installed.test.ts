@@ -169,7 +169,7 @@ function testInstalled(): Promise<void> {
 
     const command = join(project, 'node_modules/perpetuum/build/perpetuum.mjs');
     const data = join(project, 'node_modules/perpetuum/examples/data/a9a.gz');
-    const trained = node(project, command, 'train', 'mlr', data, '--passes', '2', '--json');
+    const trained = node(project, command, 'train', 'mlr', data, '--max-iter', '2', '--json');
     assert.match(trained, '"event":"done"');
 
     const javascript = typed.replace(/, type \w+|: [\w<>]+(?= =|\))|: Promise<void>/g, '');

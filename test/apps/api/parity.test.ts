@@ -20,7 +20,7 @@ import { captureWarnings } from '../../helpers/warnings.ts';
 type Options = Partial<TrainFilesOptions>;
 
 const space = { depth: [2, 3] };
-const searched = '--search depth=2,3';
+const searched = '--search max-depth=2,3';
 
 /** For each option of `train`: the rest of a command line after it, and the same request in the library. */
 const trainCounterparts: Readonly<Record<string, readonly [string, Options]>> = {
@@ -66,7 +66,7 @@ const trainCounterparts: Readonly<Record<string, readonly [string, Options]>> = 
   threshold: ['0.3', { threshold: 0.3 }],
   cost: ['fn=5,fp=2', { costs: { falseNegative: 5, falsePositive: 2 } }],
   positive: ['1', { positive: 1 }],
-  search: ['depth=2..6:log', { search: { space: { depth: { min: 2, max: 6, log: true } } } }],
+  search: ['max-depth=2..6:log', { search: { space: { depth: { min: 2, max: 6, log: true } } } }],
   'search-method': [`halving ${searched}`, { search: { space, method: 'halving' } }],
   'search-trials': [`3 ${searched}`, { search: { space, nIter: 3 } }],
   'search-folds': [`3 ${searched}`, { search: { space, cv: 3 } }],

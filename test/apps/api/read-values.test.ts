@@ -165,7 +165,7 @@ for (const [format, encode] of Object.entries(encoders)) {
       const table = await read(data);
       assert.equal([table.columns.join(), table.length], [`x,${names},y`, rows]);
       const { done } = await runInProcess(
-        ['train', 'lasso', data, '--lambda', '0.1', '--out', model],
+        ['train', 'lasso', data, '--alpha', '0.1', '--out', model],
         i === 3 ? 2 : 1,
       );
       assert.is(done.command === 'train' && done.result.training?.rows, rows);
@@ -271,7 +271,7 @@ test('--keep copies the exact values of JSON, on one host and on two', async () 
     join(folder, 'model'),
     join(folder, 'kept/'),
   ];
-  await runInProcess(['train', 'lasso', data, '--columns', 'x', '--lambda', '0.1', '--out', model]);
+  await runInProcess(['train', 'lasso', data, '--columns', 'x', '--alpha', '0.1', '--out', model]);
   for (const hosts of [1, 2]) {
     await runInProcess(
       ['predict', model, data, '--keep', 'text,x', '--as', 'jsonl', '--out', out],
@@ -294,7 +294,7 @@ test('hosts predict JSON parts of which none has all columns', async () => {
       upTo(20).map((i) => JSON.stringify({ x: i % 3, [key]: i / 2, y: i / 4 })),
     );
   const [data, model, out] = [join(folder, 'halves'), join(folder, 'model'), join(folder, 'kept/')];
-  await runInProcess(['train', 'lasso', data, '--lambda', '0.1', '--out', model]);
+  await runInProcess(['train', 'lasso', data, '--alpha', '0.1', '--out', model]);
   const { done } = await runInProcess(['predict', model, data, '--keep', 'a', '--out', out], 2);
   assert.is(done.command === 'predict' && done.rows, 40);
 });
@@ -389,7 +389,7 @@ test('--keep finds an element of a JSON string that spells a vector, by name or 
     join(folder, 'vectors'),
     join(folder, 'elements.csv'),
   ];
-  await runInProcess(['train', 'lasso', path, '--lambda', '0.1', '--out', model]);
+  await runInProcess(['train', 'lasso', path, '--alpha', '0.1', '--out', model]);
   for (const name of ['emb.1', '1']) {
     await runInProcess(['predict', model, path, '--keep', name, '--out', out]);
     assert.match(readFileSync(out, 'utf8').split('\n')[3]!, /^2\.25,/);

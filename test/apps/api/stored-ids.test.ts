@@ -25,8 +25,8 @@ for (const release of ['eda83ea8', 'd6218617']) {
   const locate = (name: string) => join(releases, release, 'ids', name);
   const ratings = `"${locate('ratings.parquet')}"`;
   const files = {
-    mf: `${ratings} --rank 2`,
-    medlda: `"${locate('labelled.parquet')}" --label subject --topics 2`,
+    mf: `${ratings} --n-components 2`,
+    medlda: `"${locate('labelled.parquet')}" --label subject --n-components 2`,
   };
 
   for (const [model, data] of Object.entries(files)) {

@@ -17,7 +17,7 @@ test('a table is standardized on 17 threads', () =>
       'train',
       'fm',
       file,
-      ...'--threads 17 --partitions 17 --passes 1 --quiet'.split(' '),
+      ...'--threads 17 --partitions 17 --max-iter 1 --quiet'.split(' '),
     ]);
     assert.is(code, 0, err);
   }));

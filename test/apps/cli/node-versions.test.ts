@@ -46,7 +46,7 @@ function mainJobs(node: string): readonly string[] {
   const perpetuum = (...args: readonly string[]) => run(node, built('cli.js'), ...args);
   const done = (text: string) =>
     JSON.parse(text.trimEnd().split('\n').at(-1) ?? '') as Record<string, string>;
-  const train = ['train', 'mlr', data, '--passes', '2', '--threads', '2', '--json'];
+  const train = ['train', 'mlr', data, '--max-iter', '2', '--threads', '2', '--json'];
 
   perpetuum('doctor');
   const model = join(folder, 'model');

@@ -78,7 +78,7 @@ longTest('an unwritable temporary file is reported with the cause', async () => 
   await withFolder(async (folder) => {
     const data = join(folder, 'data');
     writeFileSync(data, '1 1:1 2:2 3:3 5:1 8:1\n'.repeat(5_000));
-    const quick = ['--quiet', '--threads', '1', '--passes', '1'];
+    const quick = ['--quiet', '--threads', '1', '--max-iter', '1'];
     const cases = [
       [
         'ulimit -f 20 && "$@"',
@@ -127,7 +127,7 @@ test('nmf output for a table refers to columns, not words', async () => {
       'train',
       'nmf',
       flowers,
-      '--rank',
+      '--n-components',
       '2',
       '--out',
       out,

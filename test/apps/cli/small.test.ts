@@ -71,24 +71,24 @@ test('small: fast models run in-process on larger files, unless options add work
   assert.ok(isSmall('logistic', large, '--threads', '2'), 'all defaults: at most two threads');
   for (const more of [
     ['--threads', '2', '--lambda', '0.1'],
-    ['--threads', '2', '--passes', '1000'],
+    ['--threads', '2', '--max-iter', '1000'],
     ['--path', '5'],
     ['--updates', 'independent'],
   ]) {
     assert.not(isSmall('logistic', large, ...more), more.join(' '));
   }
-  assert.ok(isSmall('kmeans', large, '--clusters', '2'));
+  assert.ok(isSmall('kmeans', large, '--n-clusters', '2'));
   assert.not(isSmall('svm', large, '--kernel', 'rbf'));
   assert.not(isSmall('boosting', large));
   rmSync(large);
 });
 
 const lines = [
-  ['lasso', '--lambda', '0.1'],
+  ['lasso', '--alpha', '0.1'],
   ['mlr', '--consistency', 'bsp'],
-  ['kmeans', '--clusters', '3'],
-  ['pca', '--components', '2'],
-  ['dml', '--passes', '20'],
+  ['kmeans', '--n-clusters', '3'],
+  ['pca', '--n-components', '2'],
+  ['dml', '--max-iter', '20'],
 ];
 for (const line of some(lines, 2)) {
   test(`small: ${line[0]} gives the same model in-process as on threads`, () => {
@@ -103,7 +103,7 @@ for (const line of some(lines, 2)) {
 }
 
 test('small: deadlines, usage errors and failures end the run as in other jobs', () => {
-  const endless = ['mlr', table, '--solver', 'sgd', '--passes', '100000000', '--quiet'];
+  const endless = ['mlr', table, '--solver', 'sgd', '--max-iter', '100000000', '--quiet'];
   // A busy machine takes more than a second to begin.
   const late = perpetuum('train', ...endless, '--deadline', '3', '--json');
   assert.is(late.status, 124, late.stderr);

@@ -10,7 +10,7 @@ import { exampleData } from '../../helpers/models.ts';
 
 type Listed = { readonly pid: number; readonly state: string; readonly model: string };
 
-const endless = ['--solver', 'sgd', '--threads', '2', '--passes', '1000000', '--quiet'];
+const endless = ['--solver', 'sgd', '--threads', '2', '--max-iter', '1000000', '--quiet'];
 
 test('status and why report a running job and a killed one', () =>
   withFolder(async (folder) => {

@@ -170,7 +170,7 @@ test('mf --audit checks every pair of blocks in a stratum and finds no conflict'
   const lines = Array.from({ length: 3000 }, (_, i) => `${i % 97} ${(i * 31) % 89} ${1 + (i % 5)}`);
   writeFileSync(data, `${lines.join('\n')}\n`);
   const { code, out, err } = await perpetuum(
-    ['train', 'mf', data, '--json', '--audit', '--passes', '2', '--blocks', '6'],
+    ['train', 'mf', data, '--json', '--audit', '--max-iter', '2', '--blocks', '6'],
     folder,
   );
   rmSync(folder, { recursive: true });

@@ -334,7 +334,7 @@ test('kubernetes: a join timeout exits with a code that counts as a failure', as
 test('kubernetes: processes with the environment of the pods train together', () =>
   withFolder(async (folder) => {
     if (process.platform === 'win32') return;
-    const line = ['train', 'mlr', exampleData('digits.csv.gz'), '--passes', '5', '--json'];
+    const line = ['train', 'mlr', exampleData('digits.csv.gz'), '--max-iter', '5', '--json'];
     const container = findContainer({ ...options, line, isPlainJob: true });
     const secret = join(folder, 'secret');
     writeFileSync(secret, options.secret, { mode: 0o600 });

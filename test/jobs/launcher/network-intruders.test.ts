@@ -76,7 +76,7 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       const third = hosts[2]!;
       const line = `mlr ${digits} --solver sgd --consistency bsp --threads 1`;
       // This program mostly sleeps, and leaves the processors to the peers with their short timeouts.
-      const long = `${built('straggling-program.js')} ${digits} --consistency bsp --threads 1 --sleep 50 --passes 1000000`;
+      const long = `${built('straggling-program.js')} ${digits} --consistency bsp --threads 1 --sleep 50 --max-iter 1000000`;
       const ranks = startRanks(two, long, `--secret ${secret}`);
       await ranks[0]!.waitForText('"clock"');
 
@@ -155,7 +155,7 @@ test('network: hosts with mismatched options exit with code 2', async () => {
     withNet(2, async (hosts) => {
       const more = `--secret ${writeSecret(folder)}`;
       const ranks = hosts.map((host, rank) => {
-        const line = `mlr ${digits} --solver sgd --threads ${1 + rank} --passes ${3 + rank}`;
+        const line = `mlr ${digits} --solver sgd --threads ${1 + rank} --max-iter ${3 + rank}`;
         return startRank(host, `${line} ${joinArguments(hosts, rank, more)}`);
       });
       for (const { code, err } of await Promise.all(ranks.map(({ ended }) => ended))) {

@@ -81,7 +81,7 @@ const readModelHash = (end: ProcessResult): unknown => {
 test('launch: two hosts train the same model whether both or only rank 0 has the data', async () => {
   if (reason !== undefined) return;
   const line = (data: string) =>
-    `mlr ${data} --solver sgd --consistency bsp --partitions 6 --threads 1 --passes 3 --json`;
+    `mlr ${data} --solver sgd --consistency bsp --partitions 6 --threads 1 --max-iter 3 --json`;
   const hash = readModelHash(await perpetuum(`train ${line(digits)}`.split(' ')));
   await withSshds(async ({ own, launch, clean }) => {
     assert.is(readModelHash(await launch(line(digits)).ended), hash);

@@ -54,7 +54,7 @@ async function runSingleHost(line: string): Promise<Result> {
 }
 
 const mlr = (consistency: string, passes: number) =>
-  `mlr ${digits} --solver sgd --C 1 --standardize --partitions 6 --threads 1 --consistency ${consistency} --passes ${passes}`;
+  `mlr ${digits} --solver sgd --C 1 --standardize --partitions 6 --threads 1 --consistency ${consistency} --max-iter ${passes}`;
 
 for (const size of some([3, 2], 1)) {
   test(`network: mlr on ${size} hosts matches one host with bsp, and nearly with essp`, async () => {
@@ -104,7 +104,7 @@ test('network: mf on 2 hosts matches the single-host model', async () => {
   await withHosts(2, async (hosts, secret, folder) => {
     const path = join(folder, 'ratings.data');
     writeFileSync(path, ratings());
-    const line = `mf ${path} --format ratings --rank 8 --passes 3 --threads 1 --blocks 4`;
+    const line = `mf ${path} --format ratings --n-components 8 --max-iter 3 --threads 1 --blocks 4`;
     const { modelHash } = await runSingleHost(line);
     assert.is((await awaitResult(startRanks(hosts, line, secret))).modelHash, modelHash);
   });

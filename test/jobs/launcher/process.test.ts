@@ -161,13 +161,13 @@ test('--local: an expired deadline exits with 124', async () => {
 });
 
 test('--dry-run prints the plan and starts nothing', async () => {
-  const line = 'launch -H a:2,b --port 4711 --dry-run -- train mlr x --passes 3';
+  const line = 'launch -H a:2,b --port 4711 --dry-run -- train mlr x --max-iter 3';
   const { code, out, err } = await startLaunch(line).ended;
   assert.equal([code, err], [0, '']);
   words(
     out,
     '2 hosts; rank 0 listens on a, port 4711\n',
-    'job: perpetuum train mlr x --passes 3\n',
+    'job: perpetuum train mlr x --max-iter 3\n',
   );
   words(
     out,

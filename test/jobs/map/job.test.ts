@@ -147,7 +147,7 @@ longTest('map: every option of UMAP and HDBSCAN changes the result, and is a set
     const { settings } = await map(`@a.npy --out @o.csv ${options}`);
     return { settings, rows: read('o.csv') };
   };
-  const base = await summarize('--seed 1');
+  const base = await summarize('--random-state 1');
   assert.is(base.settings['minClusterSize']!.source, 'rule');
   for (const [flag, value] of Object.entries({
     'n-neighbors': 4,
@@ -162,7 +162,7 @@ longTest('map: every option of UMAP and HDBSCAN changes the result, and is a set
     assert.equal(changed.settings[name], { value, source: 'user' });
     assert.is.not(changed.rows, base.rows, flag);
   }
-  assert.is.not((await summarize('--seed 2')).rows, base.rows);
+  assert.is.not((await summarize('--random-state 2')).rows, base.rows);
 });
 
 test('map: a cluster with most of the rows is split, unless a size is given', async () => {

@@ -29,11 +29,11 @@ const labelled = 'events.csv --label clicked';
 const scoring = (data: string) => [`predict m ${data}`, `evaluate m ${data}`];
 
 const cases = [
-  [test, `boosting ${labelled} --trees 10`, scoring('events.csv')],
-  [test, 'mf ratings.csv --passes 3', ['recommend m --all-users --exclude-known ratings.csv']],
+  [test, `boosting ${labelled} --n-estimators 10 --early-stopping=auto`, scoring('events.csv')],
+  [test, 'mf ratings.csv --max-iter 3', ['recommend m --all-users --exclude-known ratings.csv']],
   [
     longTest,
-    'mf ratings.csv --passes 3',
+    'mf ratings.csv --max-iter 3',
     [...scoring('ratings.csv'), 'evaluate m ratings.csv --exclude-known ratings.csv'],
   ],
   [
@@ -42,9 +42,9 @@ const cases = [
     [...scoring('one.csv'), 'evaluate m events.csv --page p.html'],
   ],
   [longTest, `neighbours ${labelled}`, scoring('events.csv')],
-  [longTest, `kmeans ${labelled} --clusters 3`, scoring('events.csv')],
-  [longTest, `dnn ${labelled} --passes 2`, scoring('events.csv')],
-  [longTest, 'lda texts.txt --topics 2 --passes 5', scoring('texts.txt')],
+  [longTest, `kmeans ${labelled} --n-clusters 3`, scoring('events.csv')],
+  [longTest, `dnn ${labelled} --max-iter 2`, scoring('events.csv')],
+  [longTest, 'lda texts.txt --n-components 2 --max-iter 5', scoring('texts.txt')],
 ] as const;
 
 /** One host is launched, too: a small job without `launch` has no fused multiply-add, and rounds differently. */
@@ -74,7 +74,10 @@ for (const [define, training, lines] of cases) {
 test('a host whose parts all lack a column of the model reads it as missing', () =>
   withFolder(async (folder) => {
     writeFileSync(join(folder, 'events.csv'), events);
-    await runOnHosts(folder, `train boosting ${labelled} --trees 10 --out m --quiet`);
+    await runOnHosts(
+      folder,
+      `train boosting ${labelled} --n-estimators 10 --early-stopping=auto --out m --quiet`,
+    );
     mkdirSync(join(folder, 'in'));
     for (const part of upTo(20)) {
       const rows = upTo(3).map((i) => ({

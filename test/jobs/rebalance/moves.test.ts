@@ -77,24 +77,24 @@ function train(line: string, policy = moveTwice, onMove?: (host: Host) => void) 
 }
 
 const exact = '--consistency bsp --partitions 16';
-const boosting = `boosting ${classes} --trees 12 --depth 2 ${exact}`;
+const boosting = `boosting ${classes} --n-estimators 12 --early-stopping=auto --max-depth 2 ${exact}`;
 
 const lines = [
-  `boosting ${classes} --trees 12 --depth 2 --validation ${classes} --test ${classes}`,
-  `kmeans ${wide} --clusters 6 --restarts 4 --standardize`,
-  `fm ${numbers} --passes 12`,
-  `svm ${broad} --tolerance 1e-6`,
-  `mlr ${classes} --solver sgd --passes 40`,
+  `boosting ${classes} --n-estimators 12 --early-stopping=auto --max-depth 2 --validation ${classes} --test ${classes}`,
+  `kmeans ${wide} --n-clusters 6 --n-init 4 --standardize`,
+  `fm ${numbers} --max-iter 12`,
+  `svm ${broad} --tol 1e-6`,
+  `mlr ${classes} --solver sgd --max-iter 40`,
   `logistic ${broad} --lambda 1e-4`,
   `mlr ${broadClasses} --lambda 2e-3 --class-weight balanced`,
-  `svr ${numbers} --loss hinge --tolerance 1e-6`,
-  `lda ${texts} --topics 8 --passes 12`,
-  `medlda ${texts} --topics 4 --passes 8 --samples 3`,
-  `pca ${files.sparse} --components 3 --tolerance 0 --passes 20`,
-  `sparse-coding ${wide} --atoms 3 --batch-size 30 --passes 15 --tolerance 0`,
-  `dml ${classes} --rank 2 --tolerance 0 --passes 8`,
+  `svr ${numbers} --loss epsilon_insensitive --tol 1e-6`,
+  `lda ${texts} --n-components 8 --max-iter 12`,
+  `medlda ${texts} --n-components 4 --max-iter 8 --samples 3`,
+  `pca ${files.sparse} --n-components 3 --tol 0 --max-iter 20`,
+  `sparse-coding ${wide} --n-components 3 --batch-size 30 --max-iter 15 --tol 0`,
+  `dml ${classes} --n-components 2 --tol 0 --max-iter 8`,
 ];
-const quickLines = [`nmf ${wide} --rank 2 --passes 12 --tolerance 0`];
+const quickLines = [`nmf ${wide} --n-components 2 --max-iter 12 --tol 0`];
 
 for (const line of [...some(lines, 3), ...quickLines]) {
   test(`rebalancing does not change the model: ${line.replace(/\/\S*\//g, '')}`, async () => {
@@ -129,7 +129,7 @@ test('rebalancing repeats no epoch or message, even with checkpoints', async () 
 test('models that are not bit-identical end with nearly the same objective', async () => {
   for (const line of [
     `lasso ${wide} --path 9`,
-    `mlr ${classes} --solver sgd --passes 60 --staleness 2`,
+    `mlr ${classes} --solver sgd --max-iter 60 --staleness 2`,
   ]) {
     const still = await train(`${line} --partitions 16 --no-rebalance`);
     const moved = await train(`${line} --partitions 16 --rebalance`);
@@ -139,7 +139,7 @@ test('models that are not bit-identical end with nearly the same objective', asy
 });
 
 test('fm, which has a partition for each worker, splits them to move rows', async () => {
-  const line = `fm ${classes} --passes 16 --batch-size 45`;
+  const line = `fm ${classes} --max-iter 16 --batch-size 45`;
   const still = await train(`${line} --no-rebalance`);
   const moved = await train(`${line} --rebalance`);
   assert.equal(moved.moves[0]?.before, [8 / 24, 16 / 24]);
@@ -209,7 +209,7 @@ test('a host that loads slowly loses rows before the training begins', async () 
 // lda has no preliminary run that the move could fall into.
 test('a stop request during rebalancing still produces a model', async () => {
   const { moves, passes, stoppedEarly } = await train(
-    `lda ${texts} --topics 8 --passes 60 ${exact} --rebalance`,
+    `lda ${texts} --n-components 8 --max-iter 60 ${exact} --rebalance`,
     moveTwice,
     (host) => host.endEarly('SIGTERM'),
   );

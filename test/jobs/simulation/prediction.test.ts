@@ -227,7 +227,7 @@ test('hosts count as oversubscribed if they have more threads than cores', () =>
 });
 
 longTest('the CLI prints the scaling prediction and the time breakdown of a real run', async () => {
-  const train = ['train', 'kmeans', fewRows, '--clusters', '4', '--partitions', '64'];
+  const train = ['train', 'kmeans', fewRows, '--n-clusters', '4', '--partitions', '64'];
   const [simulated, launched] = await Promise.all([
     perpetuum(['simulate', '--predict', '--', ...train]),
     perpetuum(['launch', '--local', '2', '--', ...train, '--threads', '1', '--json']),

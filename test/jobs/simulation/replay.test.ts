@@ -75,7 +75,7 @@ const trainLine = (folder: string, ...more: readonly string[]) => [
   'sgd',
   '--batch-size',
   '128',
-  '--passes',
+  '--max-iter',
   '1',
   '--threads',
   '2',
@@ -109,7 +109,15 @@ test('replay: reproduces two-host launches for every policy and send mode', asyn
 
 test('replay: reproduces a neural network with local steps and mid-clock barriers', async () => {
   await withFolder(async (folder) => {
-    const train = ['train', 'dnn', exampleData('digits.csv.gz'), '--layers', '8', '--passes', '2'];
+    const train = [
+      'train',
+      'dnn',
+      exampleData('digits.csv.gz'),
+      '--hidden-layer-sizes',
+      '8',
+      '--max-iter',
+      '2',
+    ];
     const line = [...train, '--threads', '2', '--record', folder, '--json'];
     const launched = await perpetuum(['launch', '--local', '2', '--', ...line]);
     assert.is(launched.code, 0, launched.err);

@@ -187,7 +187,7 @@ test('simulate: a failing host stops all hosts with its error', async () => {
 
 longTest('simulate: the command prints a table, or a line of JSON for each policy', async () => {
   const options = ['--hosts', '2', '--only', 'essp:2', '--push', '1ms'];
-  const job = ['train', 'mlr', fewRows, '--solver', 'sgd', '--passes', '1'];
+  const job = ['train', 'mlr', fewRows, '--solver', 'sgd', '--max-iter', '1'];
   const batch = ['--batch-size', '512'];
   const line = ['simulate', ...options, '--', ...job, ...batch];
   const [text, json] = await Promise.all([

@@ -72,7 +72,7 @@ test('writer: a batch is written at once, in pieces of at most rowGroupCells', a
 test('recommend: gzipped CSV and Parquet have the rows of --json, and only CSV escapes formulas', async () => {
   const ratings = upTo(300).map((i) => `=u${i % 20},00${(7 * i) % 23},${1 + (i % 5)}\n`);
   writeFileSync(join(folder, 'ratings.csv'), `user,item,rating\n${ratings.join('')}`);
-  await run('train mf ratings.csv --rank 2 --passes 2 --out mf');
+  await run('train mf ratings.csv --n-components 2 --max-iter 2 --out mf');
   const command = 'recommend mf --all-users --top 2';
   const events = (await run(`${command} --json`)).trimEnd().split('\n').slice(0, -1);
   const expected = events.map((line) =>

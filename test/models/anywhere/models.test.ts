@@ -144,9 +144,9 @@ const classes = [
   'logistic people.csv',
   'logistic people.csv --cost fn=5,fp=1',
   'mlr people.csv',
-  'svm people.csv --calibration-folds 2 --passes 3',
-  'random-forest people.csv --trees 9',
-  'boosting people.csv --trees 9',
+  'svm people.csv --calibration-folds 2 --max-iter 3',
+  'random-forest people.csv --n-estimators 9',
+  'boosting people.csv --n-estimators 9 --early-stopping=auto',
   'neighbours people.csv',
   'neighbours people.csv --metric manhattan',
   'neighbours people.csv --metric cosine',
@@ -154,7 +154,7 @@ const classes = [
   'naive-bayes people.csv',
   'naive-bayes people.csv --distribution bernoulli',
   'naive-bayes reviews.csv --text review',
-  'dnn people.csv --layers 4 --passes 5',
+  'dnn people.csv --hidden-layer-sizes 4 --max-iter 5',
   'logistic reviews.csv --text review',
   'mlr reviews.csv --text review --tf-idf',
   'logistic reviews.csv --text review --phrases',
@@ -170,26 +170,26 @@ for (const words of classes) {
 
 const numbers = [
   'lasso --label paid --cross-validate 2',
-  'svr --label paid --passes 3',
-  'fm --label paid --passes 3',
-  'random-forest --label paid --task regression --trees 9',
-  'boosting --label paid --task regression --trees 9',
+  'svr --label paid --max-iter 3',
+  'fm --label paid --max-iter 3',
+  'random-forest --label paid --task regression --n-estimators 9',
+  'boosting --label paid --task regression --n-estimators 9 --early-stopping=auto',
   'neighbours --label paid --task regression',
-  'dnn --label paid --task regression --layers 4 --passes 5',
+  'dnn --label paid --task regression --hidden-layer-sizes 4 --max-iter 5',
   'lasso --label joined --cross-validate 2',
-  'boosting --label joined --trees 9',
-  'kmeans --clusters 4',
+  'boosting --label joined --n-estimators 9 --early-stopping=auto',
+  'kmeans --n-clusters 4',
   'isolation-forest --n-estimators 9 --contamination 0.2',
-  'pca --components 3',
+  'pca --n-components 3',
   'truncated-svd --n-components 3',
   'extra-trees --label paid --task regression --n-estimators 9',
   'gaussian-mixture --n-components 3',
   'dbscan --eps 1 --standardize',
   'dbscan --eps 2.5 --standardize',
   'hdbscan --min-samples 2',
-  'pca --components 90% --whiten',
-  'dml --rank 2 --pairs 100 --passes 3',
-  'dnn --task autoencoder --layers 6,2,6 --passes 5',
+  'pca --n-components 90% --whiten',
+  'dml --n-components 2 --pairs 100 --max-iter 3',
+  'dnn --task autoencoder --hidden-layer-sizes 6,2,6 --max-iter 5',
 ];
 for (const words of numbers) {
   test(`single-row regression matches the CLI: ${words}`, async () =>
@@ -197,13 +197,13 @@ for (const words of numbers) {
 }
 
 const codes = [
-  'nmf --rank 2 --lambda 0.1 --l1-ratio 0.5',
-  'nmf --rank 2 --loss kullback-leibler',
-  'sparse-coding --atoms 8',
-  'sparse-coding --atoms 40 --lambda 0.5',
-  'sparse-coding --atoms 8 --non-negative',
-  'sparse-coding --atoms 8 --transform omp --nonzeros 3',
-  'sparse-coding --atoms 8 --transform threshold',
+  'nmf --n-components 2 --lambda 0.1 --l1-ratio 0.5',
+  'nmf --n-components 2 --beta-loss kullback-leibler',
+  'sparse-coding --n-components 8',
+  'sparse-coding --n-components 40 --alpha 0.5',
+  'sparse-coding --n-components 8 --non-negative',
+  'sparse-coding --n-components 8 --transform-algorithm omp --transform-n-nonzero-coefs 3',
+  'sparse-coding --n-components 8 --transform-algorithm threshold',
 ];
 for (const words of codes) {
   test(`single-row transform matches the CLI: ${words}`, async () => {
@@ -212,7 +212,7 @@ for (const words of codes) {
   });
 }
 
-for (const words of ['nmf --rank 2', 'nmf --rank 2 --loss kullback-leibler']) {
+for (const words of ['nmf --n-components 2', 'nmf --n-components 2 --beta-loss kullback-leibler']) {
   test(`single-row transform with missing values matches the CLI: ${words}`, async () => {
     const model = await trained(`${words} gaps.csv`);
     for (const row of holes) {
@@ -225,7 +225,7 @@ for (const words of ['nmf --rank 2', 'nmf --rank 2 --loss kullback-leibler']) {
 test('a text has the same topics alone as in a file', async () => {
   const texts = news.map(({ review }) => String(review));
   writeFileSync('texts.txt', `${texts.join('\n')}\n`);
-  const model = await trained('lda texts.txt --documents lines --topics 3 --passes 10');
+  const model = await trained('lda texts.txt --documents lines --n-components 3 --max-iter 10');
   for (const text of [...texts.slice(0, 5), 'Late, LATE parcel: don’t!']) {
     writeFileSync('text.txt', `${text}\n`);
     const said = await answerTo(
@@ -239,7 +239,9 @@ test('a text has the same topics alone as in a file', async () => {
 });
 
 test('single-text classification by topics matches the CLI', async () => {
-  const model = await trained('medlda reviews.csv --label verdict --text-column review --topics 3');
+  const model = await trained(
+    'medlda reviews.csv --label verdict --text-column review --n-components 3',
+  );
   for (const row of news.slice(0, 8)) {
     write('one.csv', [row]);
     const words = 'predict model one.csv --label verdict --text-column review';

@@ -25,7 +25,7 @@ test('als recommends for every group of users', async () => {
   const [data, testData] = [join(folder, 'train.txt'), join(folder, 'test.txt')];
   writeFileSync(data, training.join('\n'));
   writeFileSync(testData, heldOut.join('\n'));
-  const job = parseTrainJob(`mf ${data} --test ${testData} --solver als --passes 1`);
+  const job = parseTrainJob(`mf ${data} --test ${testData} --solver als --max-iter 1`);
   const { metrics } = await trainOnSite(job, { threads: [1] }, () => ({}));
   assert.ok(metrics['recall10']! > 0.9, `recall ${metrics['recall10']}`);
 });

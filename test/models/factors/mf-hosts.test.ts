@@ -90,7 +90,7 @@ for (const options of [
 }
 
 test('shards: a first-pass checkpoint from one host resumes on two hosts that spill', async () => {
-  const line = `mf ${names} --solver als --no-continuation --rank 4 --passes 3 --test ${held} --consistency bsp`;
+  const line = `mf ${names} --solver als --no-continuation --n-components 4 --max-iter 3 --test ${held} --consistency bsp`;
   const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
   const resumed = await resumeTraining(`${line} --spill ${disk}`, { threads: [1, 1] }, states[0]!);
   assert.is(resumed.modelHash, done.modelHash);
@@ -99,7 +99,7 @@ test('shards: a first-pass checkpoint from one host resumes on two hosts that sp
 test('shards: a warm start gives the model and the metrics of one host', async () => {
   const train = (line: string, threads: readonly number[]) =>
     trainOnSite(
-      parseTrainJob(`mf ${line} --rank 4 --passes 2 --consistency bsp`),
+      parseTrainJob(`mf ${line} --n-components 4 --max-iter 2 --consistency bsp`),
       { threads },
       () => ({}),
     );

@@ -183,7 +183,7 @@ test('NMF saves and loads, describes components by column, and rejects negative 
 test('topics warns that NMF can rank words only by weight', async () => {
   const lines = drawRows(40, 4, 2).map((row) => `${row.join()}\n`);
   writeFileSync(join(folder, 'counts.csv'), `river,boat,tax,law\n${lines.join('')}`);
-  await runLine(folder, 'train nmf @counts.csv --rank 2 --out @parts');
+  await runLine(folder, 'train nmf @counts.csv --n-components 2 --out @parts');
   for (const [order, isTold] of [
     ['', false],
     [' --by weight', false],

@@ -94,7 +94,7 @@ test('predict --inverse reads what predict has written', async () => {
     const lines = X.map((row) => row.join(','));
     writeFileSync(join(folder, 'x.csv'), `a,b,c,d\n${lines.join('\n')}\n`);
     const run = (line: string) => perpetuum(line.split(' '), folder);
-    const trained = await run('train pca x.csv --components 99.9% --whiten --out m --json');
+    const trained = await run('train pca x.csv --n-components 99.9% --whiten --out m --json');
     const { factors = [] } = lastEvent(trained) as { factors?: { share: number }[] };
     const shares = factors.reduce((sum, { share }) => sum + share, 0);
     assert.ok(factors.length === 2 && Math.abs(shares - 1) < 1e-4, trained.err);
@@ -108,12 +108,12 @@ test('predict --inverse reads what predict has written', async () => {
       2e-3,
     );
     assert.match((await run('explain m')).out, /component +share +cumulative +top loadings/);
-    const wrong = await run('train pca x.csv --components 100%');
+    const wrong = await run('train pca x.csv --n-components 100%');
     assert.match(
       wrong.err,
       /--n-components must be an integer .* or a share such as 95%, got "100%"/,
     );
-    await run('train kmeans x.csv --clusters 2 --out k');
+    await run('train kmeans x.csv --n-clusters 2 --out k');
     assert.match(
       (await run('predict k z.csv --inverse')).err,
       /--inverse is for models that encode/,

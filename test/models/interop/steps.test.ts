@@ -198,9 +198,9 @@ test('export steps: a file without a header has the same steps in ONNX, and afte
   };
   for (const [model, columns, options] of [
     ['lasso', 'a,b', ''],
-    ['boosting', 'a,b', '--trees 4'],
+    ['boosting', 'a,b', '--n-estimators 4 --early-stopping=auto'],
     ['lasso', 'a,plan,b', ''],
-    ['dnn', 'a,weight', '--sample-weight 1 --no-standardize --passes 1 --layers 4'],
+    ['dnn', 'a,weight', '--sample-weight 1 --no-standardize --max-iter 1 --hidden-layer-sizes 4'],
   ] as const) {
     const rows = table.map((row): Row => ({ ...(pick(row, columns).map(([, x]) => x) as object) }));
     const lines = rows.map((row, i) => [...Object.values(row), table[i]!.number].join());

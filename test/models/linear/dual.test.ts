@@ -70,7 +70,7 @@ function readStep({ bytes }: { readonly bytes: Uint8Array }): number {
 const optima = new Map<string, TrainDone>();
 
 async function checkOptimum(line: string, { objective, gap, converged }: TrainDone) {
-  const best = optima.get(line) ?? (await train(`${line} --tolerance 1e-6`, [1]));
+  const best = optima.get(line) ?? (await train(`${line} --tol 1e-6`, [1]));
   optima.set(line, best);
   const above = 1 - best.objective / objective;
   assert.ok(converged, `gap ${gap}`);
@@ -81,10 +81,10 @@ const svm = `svm ${two} --lambda 0.005`;
 const mlr = `mlr ${three} --lambda 0.005`;
 const lines = [
   svm,
-  `svm ${two} --lambda 0.005 --no-intercept --class-weight balanced`,
-  `svr ${numbers} --lambda 0.005 --loss squared --epsilon 100`,
+  `svm ${two} --lambda 0.005 --no-fit-intercept --class-weight balanced`,
+  `svr ${numbers} --lambda 0.005 --loss squared_epsilon_insensitive --epsilon 100`,
   `svm ${three} --lambda 0.005 --multi-class one-vs-rest`,
-  `mlr ${three} --lambda 0.005 --no-intercept`,
+  `mlr ${three} --lambda 0.005 --no-fit-intercept`,
   `mlr ${two} --lambda 0.005 --method ascent`,
   mlr,
 ];
@@ -106,7 +106,7 @@ const serialLines = [
   `svm ${three} --lambda 0.005 --multi-class one-vs-rest --loss hinge`,
   `svm ${three} --lambda 0.005 --multi-class crammer-singer`,
   `logistic ${two} --lambda 0.005`,
-  `svr ${numbers} --lambda 0.00001 --loss hinge --epsilon 100`,
+  `svr ${numbers} --lambda 0.00001 --loss epsilon_insensitive --epsilon 100`,
   ...lines,
 ];
 
@@ -127,7 +127,7 @@ for (const line of some(serialLines, 4)) {
 const oneVsRest = `svm ${three} --lambda 0.05 --multi-class one-vs-rest --class-weight balanced`;
 
 test('dual: replicas resume within and between one-vs-rest classes', async () => {
-  const line = `${oneVsRest} --passes 2`;
+  const line = `${oneVsRest} --max-iter 2`;
   const { done, states, programs } = await traceSolvers(line, [1, 1]);
   assert.equal([programs, done.passes, done.converged], [['dual-ascent'], 2, false]);
   for (const [i, threads] of [[2], [1, 2, 1], [1, 1]].entries()) {
@@ -150,7 +150,7 @@ test('dual: the last progress report has the objective of all classes', async ()
 test('dual: a warm start from the solution ends within two passes', async () => {
   for (const [i, line] of [svm, mlr].entries()) {
     const out = join(folder, `warm-${i}`);
-    const cold = await train(`${line} --tolerance 1e-5 --out ${out}`, [1]);
+    const cold = await train(`${line} --tol 1e-5 --out ${out}`, [1]);
     for (const threads of [[1], [1, 1]]) {
       const warm = await train(`${line} --warm-start ${out}`, threads);
       assert.ok(
@@ -178,7 +178,7 @@ test('dual: mlr intercepts do not stall the duality gap under strong regularizat
 
 test('dual: the replicas of mlr adapt their steps under a weak penalty, and find the optimum', async () => {
   const line = `mlr ${three} --lambda 0.001`;
-  const { done, states } = await traceSolvers(`${line} --tolerance 1e-5 --method ascent`, [1, 1]);
+  const { done, states } = await traceSolvers(`${line} --tol 1e-5 --method ascent`, [1, 1]);
   await checkOptimum(line, done);
   assert.ok(readStep(states[0]!) < readStep(states.at(-1)));
 });
@@ -199,7 +199,7 @@ const trend = writeRows('trend.svm', (score, row) => score + row / 500);
 
 for (const [model, file] of Object.entries({ svm: sorted, svr: trend })) {
   test(`dual: several hosts shuffle the sorted rows of ${model}, and resume in that order`, async () => {
-    const line = `${model} ${file} --lambda 0.005${model === 'svr' ? ' --loss squared --epsilon 0.01' : ''}`;
+    const line = `${model} ${file} --lambda 0.005${model === 'svr' ? ' --loss squared_epsilon_insensitive --epsilon 0.01' : ''}`;
     const { done, states, programs } = await traceSolvers(line, [1, 1]);
     assert.equal(programs, ['dual-ascent']);
     await checkOptimum(line, done);
@@ -227,7 +227,7 @@ test('dual: sorted rows on disk need about as many passes as in memory', async (
   // Each of the four partitions has several blocks.
   const file = writeRows('disk.svm', toThree, { isSorted: true, length: 5 * rows });
   for (const model of ['svm', 'mlr']) {
-    const line = `${model} ${file} --lambda 0.002 --partitions 4 --passes 60`;
+    const line = `${model} ${file} --lambda 0.002 --partitions 4 --max-iter 60`;
     const [memory, disk] = [
       await train(line, [1, 1]),
       await train(`${line} --spill ${folder}`, [1, 1]),
@@ -262,7 +262,7 @@ test('dual: near-duplicate rows with few positives have no slow tail under the h
   });
   const path = join(folder, 'patterns.svm');
   writeFileSync(path, lines.join('\n'));
-  const done = await train(`svm ${path} --loss hinge --no-intercept --tolerance 1e-4`, [1]);
+  const done = await train(`svm ${path} --loss hinge --no-fit-intercept --tol 1e-4`, [1]);
   // It takes 486 if shrunk rows return only when the passes have tripled.
   assert.ok(done.converged && done.passes < 400, `${done.passes} passes`);
 });
@@ -270,8 +270,8 @@ test('dual: near-duplicate rows with few positives have no slow tail under the h
 test('dual: another solver takes over when the gap stalls', async () => {
   // Each partition has labels of its own, so the replicas disagree. The zigzag hides that from the test for sorted rows.
   const zigzag = writeRows('zigzag.svm', (_, row) => row + (row % 2) * 0.55 * rows);
-  const line = `svr ${zigzag} --lambda 0.005 --loss squared --epsilon 1`;
-  const { done, programs } = await traceSolvers(`${line} --tolerance 1e-5`, [1, 1]);
+  const line = `svr ${zigzag} --lambda 0.005 --loss squared_epsilon_insensitive --epsilon 1`;
+  const { done, programs } = await traceSolvers(`${line} --tol 1e-5`, [1, 1]);
   assert.equal(programs, ['dual-ascent', 'newton-cg']);
   await checkOptimum(line, done);
 });

@@ -17,24 +17,24 @@ const train = (line: string, threads: readonly number[]) =>
 // The last training keeps more columns than a block has room for.
 const lines = [
   `logistic ${broad} --l1-ratio 1 --lambda-ratio 0.1`,
-  `logistic ${broad} --l1-ratio 0.5 --path 3 --no-intercept`,
-  `lasso ${broad} --lambda-ratio 0.05`,
-  `lasso ${broad} --path 3 --no-intercept`,
-  `elastic-net ${broad} --loss huber --delta 0.2 --l1-ratio 0.9 --lambda-ratio 0.1`,
+  `logistic ${broad} --l1-ratio 0.5 --path 3 --no-fit-intercept`,
+  `lasso ${broad} --alpha-ratio 0.05`,
+  `lasso ${broad} --path 3 --no-fit-intercept`,
+  `elastic-net ${broad} --loss huber --delta 0.2 --l1-ratio 0.9 --alpha-ratio 0.1`,
   `logistic ${broad} --l1-ratio 0.01 --lambda 1e-3`,
 ];
 
 for (const line of lines) {
   const [model, , ...options] = line.split(' ');
   test(`${model} ${options.join(' ')} reaches the optimum bit-identically with sharded vectors`, async () => {
-    const best = await train(`${line} --tolerance 1e-8`, [1]);
-    const found = await train(`${line} --tolerance 1e-5`, [1, 1]);
+    const best = await train(`${line} --tol 1e-8`, [1]);
+    const found = await train(`${line} --tol 1e-5`, [1, 1]);
     assert.ok(found.converged, `gap ${found.gap}`);
     const above = found.objective - best.objective;
     const most = 1e-5 * (found.gapScale ?? found.objective);
     assert.ok(above > -1e-8, `${above} below the optimum`);
     assert.ok(above <= most + 1e-8, `${above} above the optimum, may be ${most}`);
-    const others = await train(`${line} --tolerance 1e-5`, [2, 1, 1]);
+    const others = await train(`${line} --tol 1e-5`, [2, 1, 1]);
     assert.is(others.modelHash, found.modelHash);
   });
 }

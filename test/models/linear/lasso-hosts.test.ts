@@ -37,11 +37,11 @@ const data = writeRows('rows.svm', 4000);
 const train = (line: string, threads: readonly number[]) =>
   trainOnSite(parseTrainJob(line), { threads }, () => ({}));
 
-for (const options of ['lasso', 'elastic-net --standardize', 'lasso --no-intercept']) {
+for (const options of ['lasso', 'elastic-net --standardize', 'lasso --no-fit-intercept']) {
   test(`${options}: several hosts reach the Gram solver's optimum in as many passes as one`, async () => {
     const [model, ...rest] = options.split(' ');
-    const line = `${model} ${data} ${rest.join(' ')} --lambda-ratio 0.05`;
-    const best = await train(`${line} --tolerance 1e-9`, [1]);
+    const line = `${model} ${data} ${rest.join(' ')} --alpha-ratio 0.05`;
+    const best = await train(`${line} --tol 1e-9`, [1]);
     assert.ok(best.metrics['nonzeros']! > 150);
     const alone = await train(`${line} --working-set 16`, [1]);
     for (const threads of [
@@ -58,7 +58,7 @@ for (const options of ['lasso', 'elastic-net --standardize', 'lasso --no-interce
 
 test('lasso: a large support is forecast, before the working set is full', async () => {
   const { passes, metrics } = await train(
-    `lasso ${writeRows('tall.svm', 12_000)} --lambda-ratio 0.006 --working-set 300`,
+    `lasso ${writeRows('tall.svm', 12_000)} --alpha-ratio 0.006 --working-set 300`,
     [1, 1],
   );
   assert.ok(metrics['nonzeros']! > 150);
@@ -67,7 +67,7 @@ test('lasso: a large support is forecast, before the working set is full', async
 
 test('lasso: a host sends one sum, however many partitions it has', async () => {
   const simulate = async (partitions: number) => {
-    const line = `lasso ${data} --lambda-ratio 0.05 --working-set 16 --partitions ${partitions}`;
+    const line = `lasso ${data} --alpha-ratio 0.05 --working-set 16 --partitions ${partitions}`;
     const { done, runs } = await trainSimulated(parseTrainJob(line), [1, 1, 1, 1], noFaults);
     return { ...done, bytes: runs.reduce((all, { bytesSent }) => all + bytesSent, 0) };
   };

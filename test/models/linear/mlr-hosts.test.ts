@@ -9,12 +9,15 @@ const { broadClasses } = smallData('mlr-hosts');
 const train = (options: string, threads: readonly number[]) =>
   trainOnSite(parseTrainJob(`mlr ${broadClasses} ${options}`), { threads }, () => ({}));
 
-for (const options of ['--lambda 2e-3', '--lambda 1e-2 --class-weight balanced --no-intercept']) {
+for (const options of [
+  '--lambda 2e-3',
+  '--lambda 1e-2 --class-weight balanced --no-fit-intercept',
+]) {
   test(`mlr ${options} is bit-identical with sharded vectors, and has a valid duality gap`, async () => {
-    const best = await train(`${options} --method descent --tolerance 1e-9`, [1]);
+    const best = await train(`${options} --method descent --tol 1e-9`, [1]);
     const hashes: string[] = [];
     for (const tolerance of [0.3, 1e-2, 1e-6]) {
-      const line = `${options} --tolerance ${tolerance}`;
+      const line = `${options} --tol ${tolerance}`;
       const { objective, gap, converged, modelHash } = await train(line, [1, 1]);
       assert.ok(converged, `${tolerance}: gap ${gap}`);
       const above = objective / best.objective - 1;
@@ -22,7 +25,7 @@ for (const options of ['--lambda 2e-3', '--lambda 1e-2 --class-weight balanced -
       assert.ok(above <= gap! + 1e-8, `${tolerance}: ${above} above the optimum, gap ${gap}`);
       hashes.push(modelHash);
     }
-    const others = await train(`${options} --tolerance 1e-6`, [2, 1, 1, 1]);
+    const others = await train(`${options} --tol 1e-6`, [2, 1, 1, 1]);
     assert.is(others.modelHash, hashes.at(-1));
   });
 }

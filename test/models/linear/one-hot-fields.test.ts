@@ -47,7 +47,7 @@ const withTrainer = (
 test('one-hot fields reach the same optimum in far fewer clocks, bit-identically on 3 hosts', () =>
   withTrainer(false, (trainFields) =>
     withTrainer(true, async (trainScattered) => {
-      const options = '--tolerance 1e-7 --partitions 7';
+      const options = '--tol 1e-7 --partitions 7';
       const [fields, scattered] = [
         await trainFields(options, [1]),
         await trainScattered(options, [1]),

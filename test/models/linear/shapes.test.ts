@@ -183,7 +183,7 @@ for (const [model, rows, columns] of [
       model,
       rows,
       columns,
-      '--lambda 1e-6 --tolerance 1e-8',
+      '--lambda 1e-6 --tol 1e-8',
     );
     const factored = states.filter((_, i) => {
       const { preconditioner, anchorSpacing = 0 } = trace[i]!.progress;

@@ -21,7 +21,7 @@ const train = (line: string, threads: readonly number[]) =>
 
 const lines = [
   `logistic ${broad} --lambda 1e-3`,
-  `lasso ${broad} --lambda-ratio 0.05`,
+  `lasso ${broad} --alpha-ratio 0.05`,
   `mlr ${broadClasses} --lambda 2e-3`,
   `svm ${broadClasses} --calibration-folds 0`,
 ].map((line) => `${line} --partitions 4`);
@@ -31,8 +31,8 @@ for (const line of some(lines, 3)) {
   test(`sharded vectors: ${model} warm-starts from a saved model`, () =>
     withFolder(async (folder) => {
       const out = join(folder, 'model');
-      const first = await train(`${line} --tolerance 1e-8 --out ${out}`, [1, 1]);
-      const again = await train(`${line} --tolerance 1e-3 --warm-start ${out}`, [2, 1, 1]);
+      const first = await train(`${line} --tol 1e-8 --out ${out}`, [1, 1]);
+      const again = await train(`${line} --tol 1e-3 --warm-start ${out}`, [2, 1, 1]);
       assert.ok(Math.abs(again.objective / first.objective - 1) < 1e-7, `${again.objective}`);
       assert.ok(
         again.passes < first.passes / 2,
@@ -41,7 +41,7 @@ for (const line of some(lines, 3)) {
     }));
 
   test(`sharded vectors: ${model} resumed twice on one host matches the multi-host model`, async () => {
-    const fine = `${line} --tolerance 1e-8`;
+    const fine = `${line} --tol 1e-8`;
     const { done, states } = await takeAllCheckpoints(fine, { threads: [1, 1] });
     const later = await takeAllCheckpoints(fine, { threads: [1] }, states[0]);
     assert.ok(later.states.length > 0, 'it was saved again');
@@ -62,10 +62,13 @@ test('sharded vectors: the duality gap of a margin loss is a valid, tight bound'
     );
     const data = join(folder, 'rows.svm');
     writeFileSync(data, rows.join('\n'));
-    for (const line of [`svm ${data} --calibration-folds 0`, `svr ${data} --loss squared`]) {
+    for (const line of [
+      `svm ${data} --calibration-folds 0`,
+      `svr ${data} --loss squared_epsilon_insensitive`,
+    ]) {
       const at = (more: string) => train(`${line} --lambda 0.01 --partitions 4 ${more}`, [1, 1]);
-      const { objective: best } = await at('--tolerance 1e-9');
-      const { objective, gap } = await at('--tolerance 0.01');
+      const { objective: best } = await at('--tol 1e-9');
+      const { objective, gap } = await at('--tol 0.01');
       const distance = 1 - best / objective;
       assert.ok(
         distance <= gap! && gap! < 2 * distance,
@@ -82,7 +85,7 @@ test('logistic is bit-identical on one host and on several by default, with any 
 });
 
 test('logistic takes two partitions for small wide data, on three hosts too', async () => {
-  const line = `logistic ${broad} --tolerance 1e-3`;
+  const line = `logistic ${broad} --tol 1e-3`;
   const { objective } = await train(line, [1, 1, 1]);
   assert.is((await train(`${line} --partitions 2`, [1])).objective, objective);
   assert.is.not((await train(`${line} --partitions 16`, [1])).objective, objective);

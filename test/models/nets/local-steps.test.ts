@@ -41,7 +41,7 @@ async function train(options: string, threads: readonly number[], faults: FaultP
       if (typeof stage === 'number' && stage > 0 && stage % 2 === 0) steps[rank]! += 1;
     },
   });
-  const job = parseTrainJob(`dnn ${sorted} --layers 32 ${options}`);
+  const job = parseTrainJob(`dnn ${sorted} --hidden-layer-sizes 32 ${options}`);
   const { done, runs } = await trainSimulated(job, threads, faults, countSteps);
   return { ...done, steps, bytes: runs.reduce((sum, run) => sum + run.bytesSent, 0) };
 }
@@ -69,7 +69,7 @@ test('local steps: each phase runs once per pass, and a merge follows a send by 
 });
 
 test('local steps: 2 and 8 hosts split the steps on a sorted file, and send once per round', async () => {
-  const options = '--batch-size 4 --passes 12 --patience 0 --learning-rate 0.002';
+  const options = '--batch-size 4 --max-iter 12 --n-iter-no-change 0 --learning-rate 0.002';
   const one = await train(options, [1]);
   const tableBytes = 4 * (65 * 32 + 33 * 12);
   for (const hosts of [2, 8]) {
@@ -92,7 +92,7 @@ test('local steps: any staleness and a faulty network give nearly the same loss'
     resets: [20, 90].map((atMs) => ({ a: 0, b: 1, atMs })),
   };
   for (const policy of ['bsp', 'essp --staleness 4', 'ssp --audit', 'async', 'auto']) {
-    const options = `--batch-norm --passes 8 --consistency ${policy}`;
+    const options = `--batch-norm --max-iter 8 --consistency ${policy}`;
     const { objective } = await train(options, [2, 1, 1], faults);
     // It is 2.3 before the first step.
     assert.ok(objective < 0.3, `${policy}: ${objective}`);
@@ -101,7 +101,8 @@ test('local steps: any staleness and a faulty network give nearly the same loss'
 
 test('local steps: early stopping on several hosts gives the same model on any threads', async () => {
   // At this rate the loss of the held-out rows soon rises.
-  const options = '--learning-rate 0.1 --held-out 0.9 --patience 2 --passes 60 --consistency bsp';
+  const options =
+    '--learning-rate 0.1 --validation-fraction 0.9 --n-iter-no-change 2 --max-iter 60 --consistency bsp';
   const hashes = [];
   for (const threads of [1, 2]) {
     const { passes, metrics, modelHash } = await train(options, repeat(3, threads));
@@ -112,7 +113,7 @@ test('local steps: early stopping on several hosts gives the same model on any t
 });
 
 test('local steps: checkpoints include momentum, and obsolete state is ignored', async () => {
-  const line = `dnn ${sorted} --layers 8 --passes 4 --batch-size 4 --consistency bsp`;
+  const line = `dnn ${sorted} --hidden-layer-sizes 8 --max-iter 4 --batch-size 4 --consistency bsp`;
   const site = { threads: [1, 1, 1] };
   const { done, states } = await takeAllCheckpoints(line, site);
   const snapshot = decodeSnapshot(states[1]!.bytes);

@@ -83,10 +83,10 @@ test('rows of weight 0 do not affect the early stopping metric', async () => {
   };
   write('right.csv', ({ isHigh }) => isHigh);
   write('wrong.csv', ({ isHigh, weight }) => (weight === 0 ? !isHigh : isHigh));
-  const by = '--weights weight --held-out 0.4 --stop-by accuracy';
+  const by = '--sample-weight weight --validation-fraction 0.4 --eval-metric accuracy';
   for (const how of [
-    'dnn --layers 8 --learning-rate 0.01 --passes 40',
-    'boosting --trees 60 --patience 60',
+    'dnn --hidden-layer-sizes 8 --learning-rate 0.01 --max-iter 40',
+    'boosting --n-estimators 60 --early-stopping-rounds 60',
   ]) {
     const passesOn = async (name: string) => {
       const { done } = await runLine(folder, `train ${how} @${name} ${by}`);

@@ -42,7 +42,7 @@ export const otherThresholds: readonly Threshold[] = [
     name: 'kmeans, byte columns of which 8 are nonzero: the dense or the sparse kernel',
     limit: (8 * (16 + sparseBytes.overhead)) / sparseBytes.limit,
     measure: (columns) =>
-      measureLoss('kmeans --clusters 16 --no-standardize', 'inertia', drawBytes(columns)),
+      measureLoss('kmeans --n-clusters 16 --no-standardize', 'inertia', drawBytes(columns)),
   },
   {
     name: 'dnn, units: dense products or skipped zeros',
@@ -50,7 +50,7 @@ export const otherThresholds: readonly Threshold[] = [
     seeds: 3,
     measure: (units, seed) =>
       measureLoss(
-        `dnn --layers 32,${units} --passes 10 --seed ${seed}`,
+        `dnn --hidden-layer-sizes 32,${units} --max-iter 10 --random-state ${seed}`,
         'rmse',
         drawDense({ rows: 2000, classes: 0 }),
       ),
@@ -59,7 +59,7 @@ export const otherThresholds: readonly Threshold[] = [
     name: 'kmeans, sparse columns: one run or several',
     limit: minTextColumns,
     measure: (columns) =>
-      measureLoss('kmeans --clusters 4', 'inertia', drawSparse({ columns, classes: 4 })),
+      measureLoss('kmeans --n-clusters 4', 'inertia', drawSparse({ columns, classes: 4 })),
   },
   {
     name: 'kmeans on two hosts, columns: all hosts or rank 0',
@@ -71,7 +71,7 @@ export const otherThresholds: readonly Threshold[] = [
       ),
     )!,
     measure: (columns) =>
-      measureLoss('kmeans --clusters 4', 'inertia', drawSparse({ columns, classes: 4 }), 2),
+      measureLoss('kmeans --n-clusters 4', 'inertia', drawSparse({ columns, classes: 4 }), 2),
   },
   {
     name: 'neighbours, columns: a k-d tree or quantized products',
@@ -87,14 +87,14 @@ export const otherThresholds: readonly Threshold[] = [
     name: 'pca, rows: Lanczos or the covariance matrix',
     limit: minRows,
     measure: (rows) =>
-      measureLoss('pca --components 3', 'explained', drawDense({ rows, classes: 4 })),
+      measureLoss('pca --n-components 3', 'explained', drawDense({ rows, classes: 4 })),
   },
   {
     name: 'pca, columns: the covariance matrix or Lanczos',
     limit: maxColumnsPerDirection * minDirections,
     measure: (columns) =>
       measureLoss(
-        'pca --components 3',
+        'pca --n-components 3',
         'explained',
         drawDense({ rows: minRows, columns, classes: 4 }),
       ),
@@ -105,7 +105,7 @@ export const otherThresholds: readonly Threshold[] = [
     limit: maxFloatColumns,
     measure: (columns) =>
       measureLoss(
-        'pca --components 3',
+        'pca --n-components 3',
         'explained',
         drawDense({ rows: minRows, columns, classes: 4 }),
       ),
@@ -116,7 +116,7 @@ export const otherThresholds: readonly Threshold[] = [
     limit: 400 / refinedColumnsPerDirection,
     measure: (components) =>
       measureLoss(
-        `pca --label y --components ${components}`,
+        `pca --label y --n-components ${components}`,
         'explained',
         drawDense({ rows: minRows, columns: 400, classes: 4 }),
       ),
@@ -128,7 +128,7 @@ export const otherThresholds: readonly Threshold[] = [
     step: copyShare / 2,
     measure: (tolerance) =>
       measureLoss(
-        `pca --components 30 --tol ${tolerance}`,
+        `pca --n-components 30 --tol ${tolerance}`,
         'distance',
         drawDense({ columns: 200, classes: 4 }),
       ),
@@ -146,18 +146,26 @@ export const otherThresholds: readonly Threshold[] = [
     name: 'pca, columns: Lanczos on the columns or on the rows',
     limit: 100 * minColumnsPerRow,
     measure: (columns) =>
-      measureLoss('pca --components 3', 'distance', drawDense({ rows: 100, columns, classes: 4 })),
+      measureLoss(
+        'pca --n-components 3',
+        'distance',
+        drawDense({ rows: 100, columns, classes: 4 }),
+      ),
   },
   {
     name: 'pca, rows of wide data: with or without a Gram matrix',
     limit: maxGramRowsPerDirection * minDirections,
     measure: (rows) =>
-      measureLoss('pca --components 3', 'distance', drawDense({ rows, columns: 400, classes: 4 })),
+      measureLoss(
+        'pca --n-components 3',
+        'distance',
+        drawDense({ rows, columns: 400, classes: 4 }),
+      ),
   },
   {
     name: 'mf with ALS, ratings: without or with a pilot run',
     limit: minPilotRatings,
-    measure: (rows) => measureLoss('mf --solver als --rank 4', 'rmse', drawRatings(rows)),
+    measure: (rows) => measureLoss('mf --solver als --n-components 4', 'rmse', drawRatings(rows)),
   },
   {
     name: 'mf, ratings: a grid of 8 or of 16 blocks a side',
@@ -188,7 +196,7 @@ export const otherThresholds: readonly Threshold[] = [
     knownJump: 'without a trial run, nothing stops overfitting',
     seeds: 5,
     measure: (rows, seed) =>
-      measureLoss(`dnn --seed ${seed}`, 'rmse', drawDense({ rows, classes: 0 })),
+      measureLoss(`dnn --random-state ${seed}`, 'rmse', drawDense({ rows, classes: 0 })),
   },
   {
     name: 'dnn, rows: a trial run or early stopping',
@@ -197,7 +205,7 @@ export const otherThresholds: readonly Threshold[] = [
     tolerance: 0.05,
     seeds: 5,
     measure: (rows, seed) =>
-      measureLoss(`dnn --seed ${seed}`, 'rmse', drawDense({ rows, classes: 0 })),
+      measureLoss(`dnn --random-state ${seed}`, 'rmse', drawDense({ rows, classes: 0 })),
   },
   {
     name: 'dnn, sparse columns: a dense or a sparse first layer',
@@ -207,7 +215,7 @@ export const otherThresholds: readonly Threshold[] = [
     seeds: 5,
     measure: (columns, seed) =>
       measureLoss(
-        `dnn --layers 16 --seed ${seed}`,
+        `dnn --hidden-layer-sizes 16 --random-state ${seed}`,
         'rmse',
         drawSparse({ rows: 1200, columns, classes: 0 }),
       ),

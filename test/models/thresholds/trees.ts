@@ -26,12 +26,19 @@ const classifyStores =
     `k${(noise < 1 ? store : Math.floor(1e6 * noise)) % classes}`;
 
 const [boosting, forest] = [
-  'boosting --depth 5 --trees 60 --learning-rate 0.3 --early-stopping no',
-  'random-forest --trees 20',
+  'boosting --max-depth 5 --n-estimators 60 --learning-rate 0.3 --no-early-stopping',
+  'random-forest --n-estimators 20',
 ];
 
 const measureManyTrees = (rows: number) =>
-  measureLoss('boosting --trees 300', 'logLoss', drawDense({ rows, testRows: 4000 }));
+  measureLoss(
+    'boosting --n-estimators 300 --early-stopping=auto',
+    'logLoss',
+    drawDense({ rows, testRows: 4000 }),
+  );
+
+const withTrees = (model: string | undefined, trees: number) =>
+  `${model} --n-estimators ${trees}${model === 'boosting' ? ' --early-stopping=auto' : ''}`;
 
 const listCategoryThresholds = (
   command: string,
@@ -53,14 +60,14 @@ const listCategoryThresholds = (
     name: `${model}, categories that decide six classes: codes or clusters`,
     limit: MAX_CODES,
     measure: (stores) =>
-      measureLoss(`${model} --trees 20`, 'accuracy', drawStores({ stores }, classifyStores(6))),
+      measureLoss(withTrees(model, 20), 'accuracy', drawStores({ stores }, classifyStores(6))),
   },
   {
     name: `${model}, classes of 600 categories: the fewest target statistics or more`,
     limit: dimensionLimits.min,
     measure: (classes) =>
       measureLoss(
-        `${model} --trees 10`,
+        withTrees(model, 10),
         'accuracy',
         drawStores({ stores: 600, rowsEach: 15 }, classifyStores(classes)),
       ),
@@ -92,12 +99,12 @@ export const treeThresholds: readonly Threshold[] = [
     measure: (rows: number) => measureLoss('boosting', 'rmse', drawNumbers(rows)),
   })),
   {
-    name: 'boosting, rows of two classes: the trials of --trees get cheaper',
+    name: 'boosting, rows of two classes: the trials of --n-estimators get cheaper',
     limit: smallRows,
     measure: measureManyTrees,
   },
   {
-    name: 'boosting, rows of two classes: --trees is a maximum, or exact',
+    name: 'boosting, rows of two classes: --n-estimators with --early-stopping=auto is a maximum, or exact',
     limit: exactRoundsRows,
     isLong: true,
     knownJump: 'too many rounds overfit, but released programs rely on getting all of them',
@@ -115,12 +122,12 @@ export const treeThresholds: readonly Threshold[] = [
     limit: defaultMinLeaf.classes,
     measure: (classes) =>
       measureLoss(
-        'boosting --trees 20 --task classification',
+        'boosting --n-estimators 20 --early-stopping=auto --task classification',
         'logLoss',
         drawDense({ rows: 2000, testRows: 2000, classes: 8, rareClasses: classes - 8 }),
       ),
   },
-  ...['boosting --trees 20', forest].map((command) => ({
+  ...['boosting --n-estimators 20 --early-stopping=auto', forest].map((command) => ({
     name: `${command.split(' ')[0]}, columns of 300 rows: 255 bins or 63`,
     limit: 300,
     isLong: true,
@@ -129,7 +136,8 @@ export const treeThresholds: readonly Threshold[] = [
   {
     name: 'random-forest, trees: the default shape or trials',
     limit: tuningMinTrees,
-    measure: (trees) => measureLoss(`random-forest --trees ${trees}`, 'rmse', drawNumbers(1000)),
+    measure: (trees) =>
+      measureLoss(`random-forest --n-estimators ${trees}`, 'rmse', drawNumbers(1000)),
   },
   {
     name: 'random-forest, trees with one dominant feature: the default shape or trials',
@@ -138,7 +146,7 @@ export const treeThresholds: readonly Threshold[] = [
       'the trials find that splits should try all features; a forest smaller than they are skips them',
     measure: (trees) =>
       measureLoss(
-        `random-forest --trees ${trees}`,
+        `random-forest --n-estimators ${trees}`,
         'rmse',
         drawStores({ stores: 250, rowsEach: 6 }, ({ x, noise }) => 10 * x + noise),
       ),
@@ -147,6 +155,6 @@ export const treeThresholds: readonly Threshold[] = [
     name: 'random-forest, rows: trials on all rows or on a sample',
     limit: maxTrialRows,
     isLong: true,
-    measure: (rows) => measureLoss('random-forest --trees 40', 'rmse', drawNumbers(rows)),
+    measure: (rows) => measureLoss('random-forest --n-estimators 40', 'rmse', drawNumbers(rows)),
   },
 ];

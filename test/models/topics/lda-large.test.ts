@@ -24,7 +24,7 @@ const writeDocument = (d: number) =>
     .join(' ')}`;
 const file = join(folder, 'corpus.svm');
 writeFileSync(file, upTo(3000).map(writeDocument).join('\n'));
-const line = `lda ${file} --topics 5 --passes 16`;
+const line = `lda ${file} --n-components 5 --max-iter 16`;
 
 test('lda: later passes take one clock on several hosts, and the model is bit-identical to one host’s', async () => {
   const train = (threads: readonly number[]) =>
@@ -41,7 +41,11 @@ test('lda: later passes take one clock on several hosts, and the model is bit-id
 
 test('lda: the totals are merged after every stratum while they still drift', async () => {
   const train = (threads: readonly number[]) =>
-    trainOnSite(parseTrainJob(`lda ${file} --topics 5 --passes 2`), { threads }, () => ({}));
+    trainOnSite(
+      parseTrainJob(`lda ${file} --n-components 5 --max-iter 2`),
+      { threads },
+      () => ({}),
+    );
   assert.ok((await train([1, 1])).clocks >= (await train([1])).clocks);
 });
 

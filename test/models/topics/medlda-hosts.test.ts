@@ -156,7 +156,17 @@ longTest('medlda: simulated and replayed runs are bit-identical to a single host
       [{ modelHash: real.modelHash, objective: real.objective }],
       'a program with a schedule is simulated once',
     );
-    const line = ['train', 'medlda', data, '--topics', '6', '--samples', '2', '--passes', '4'];
+    const line = [
+      'train',
+      'medlda',
+      data,
+      '--n-components',
+      '6',
+      '--samples',
+      '2',
+      '--max-iter',
+      '4',
+    ];
     const more = ['--threads', '1', '--json', '--record', records];
     const launched = await perpetuum(['launch', '--local', '2', '--', ...line, ...more]);
     assert.is(launched.code, 0, launched.err);

@@ -71,21 +71,27 @@ function onTable(label: string, options = '', path = table): string {
   return `${path} --label ${label} --drop ${[...labels, 'query', 'mixed'].filter(isUnused).join()} ${options}`;
 }
 
-const boost = (data: string) => `boosting ${data} --trees 4 --depth 4`;
-const grow = (data: string) => `random-forest ${data} --trees 7`;
+const boost = (data: string) =>
+  `boosting ${data} --n-estimators 4 --early-stopping=auto --max-depth 4`;
+const grow = (data: string) => `random-forest ${data} --n-estimators 7`;
 
 const cases = [
-  boost(onTable('kind', '--class-weight balanced --sample 0.7 --column-sample 0.4')),
-  boost(onTable('price', '--quantile 0.8 --weights w --leaves 6')),
-  boost(onTable('rent', '--monotone age:- --interactions area,city;rooms,age,twin')),
-  boost(onTable('kind', `--validation ${other} --stop-by auc --weights w`)),
-  boost(onTable('price', '--interval 80 --held-out 0.3 --stop-by rmse')),
-  boost(onTable('grade', `--task ranking --group query --held-out 0.2 --test ${other}`)),
+  boost(onTable('kind', '--class-weight balanced --subsample 0.7 --colsample-bytree 0.4')),
+  boost(onTable('price', '--quantile 0.8 --sample-weight w --max-leaves 6')),
+  boost(
+    onTable(
+      'rent',
+      '--monotone-constraints age:- --interaction-constraints area,city;rooms,age,twin',
+    ),
+  ),
+  boost(onTable('kind', `--validation ${other} --eval-metric auc --sample-weight w`)),
+  boost(onTable('price', '--interval 80 --validation-fraction 0.3 --eval-metric rmse')),
+  boost(onTable('grade', `--task ranking --group query --validation-fraction 0.2 --test ${other}`)),
   boost(`${sparse} --task ranking --validation ${sparse}`),
   grow(onTable('kind', '--class-weight balanced')),
-  grow(onTable('price,rent', '--weights w --interval 80')),
+  grow(onTable('price,rent', '--sample-weight w --interval 80')),
   grow(sparse),
-  `decision-tree ${onTable('price', '--weights w')}`,
+  `decision-tree ${onTable('price', '--sample-weight w')}`,
 ];
 
 const longCases = [
@@ -93,12 +99,12 @@ const longCases = [
   boost(onTable('price', `--loss poisson --exposure w --validation ${other}`)),
   boost(onTable('price', `--base-margin w --validation ${other}`)),
   boost(onTable('grade', '--task ranking --group mixed --base-margin w')),
-  boost(onTable('grade', '--task ranking --group mixed --weights w')),
+  boost(onTable('grade', '--task ranking --group mixed --sample-weight w')),
   boost(onTable('kind', `--spill ${folder}`)),
   boost(sparse),
-  `boosting ${onTable('kind', '--trees 30 --patience 3')}`,
+  `boosting ${onTable('kind', '--n-estimators 30 --early-stopping-rounds 3')}`,
   grow(onTable('price', `--spill ${folder}`)),
-  `random-forest ${onTable('price', '--trees 31')}`,
+  `random-forest ${onTable('price', '--n-estimators 31')}`,
 ];
 
 async function train(line: string, threads: readonly number[]) {
@@ -141,7 +147,7 @@ test('trees: a warm start gives the same model on two hosts as on one', async ()
   for (const line of [boost(onTable('price')), grow(onTable('kind'))]) {
     const out = join(folder, line.split(' ')[0]!);
     await train(`${line} --out ${out}`, [1]);
-    const more = `${line.replace('--trees 7', '--trees 12')} --warm-start ${out}`;
+    const more = `${line.replace('--n-estimators 7', '--n-estimators 12')} --warm-start ${out}`;
     assert.equal(await train(more, [1, 2]), await train(more, [1]));
   }
 });
@@ -156,7 +162,7 @@ test('boosting: checkpointed scores are redistributed to different hosts', async
 
 longTest('boosting: each host writes its scores to the files of a large checkpoint', () =>
   withLargeStates(async () => {
-    const line = `boosting ${onTable('price', '--trees 20 --early-stopping no --partitions 4')}`;
+    const line = `boosting ${onTable('price', '--n-estimators 20 --no-early-stopping --partitions 4')}`;
     const { done, copies } = await trainCopying(join(folder, 'large'), line, [1, 1]);
     const said: string[] = [];
     const resumed = await trainWithCheckpoints(copies[0]!, line, [1, 1, 1], (event) => {
@@ -205,7 +211,7 @@ const writeNumbers = (rows: number) =>
 
 test('boosting: four hosts hold four times the rows, and traffic does not grow with rows', async () => {
   const lines = [10_000, 30_000].map(
-    (rows) => `boosting ${writeNumbers(rows)} --trees 3 --depth 3`,
+    (rows) => `boosting ${writeNumbers(rows)} --n-estimators 3 --early-stopping=auto --max-depth 3`,
   );
   const [few, many] = [await measure(lines[0]!, 4), await measure(lines[1]!, 4)];
   assert.equal(
@@ -223,15 +229,22 @@ test('boosting: four hosts hold four times the rows, and traffic does not grow w
 test('boosting: histograms travel in fewer than 8 bytes per cell', async () => {
   const line = () => Array.from({ length: 9 }, () => prng.uniform().toFixed(4)).join();
   const file = write('uniform.csv', 4000, ['a,b,c,d,e,f,g,h,y'], line);
-  const { run } = await measure(`boosting ${file} --trees 3 --depth 1 --early-stopping no`, 2);
-  const more = await measure(`boosting ${file} --trees 13 --depth 1 --early-stopping no`, 2);
+  const { run } = await measure(
+    `boosting ${file} --n-estimators 3 --max-depth 1 --no-early-stopping`,
+    2,
+  );
+  const more = await measure(
+    `boosting ${file} --n-estimators 13 --max-depth 1 --no-early-stopping`,
+    2,
+  );
   // For each stump, a host sends the 256 cells of the other host's four columns.
   const bytes = (more.run.bytesSent - run.bytesSent) / 10;
   assert.ok(bytes < 4 * 256 * 8, `${bytes} bytes`);
 });
 
 test('boosting: traffic for --eval-metric does not grow with the number of rows', async () => {
-  const options = '--trees 3 --depth 3 --held-out 0.5 --stop-by';
+  const options =
+    '--n-estimators 3 --early-stopping=auto --max-depth 3 --validation-fraction 0.5 --eval-metric';
   const files = [10_000, 30_000].map(writeNumbers);
   for (const metric of ['accuracy', 'auc']) {
     const countBytes = async (file: string) =>
@@ -243,7 +256,7 @@ test('boosting: traffic for --eval-metric does not grow with the number of rows'
 
 longTest('boosting: a column-major copy of the bins does not change the trees', async () => {
   // One host has 2 MiB of bins, from which on it copies them; two hosts have less each.
-  const line = `boosting ${writeNumbers(530_000)} --trees 2 --depth 3`;
+  const line = `boosting ${writeNumbers(530_000)} --n-estimators 2 --early-stopping=auto --max-depth 3`;
   assert.equal(await train(line, [1, 1]), await train(line, [1]));
 });
 

@@ -30,11 +30,11 @@ function file(label: 'price' | 'kind'): string {
 const cases = {
   price: [
     {},
-    { leaves: 9, depth: 12 },
-    { monotone: 'area:+,age:-', 'min-leaf': 4 },
-    { loss: 'gamma', sample: 0.7, 'column-sample': 0.6 },
+    { 'max-leaves': 9, 'max-depth': 12 },
+    { 'monotone-constraints': 'area:+,age:-', 'min-child-weight': 4 },
+    { loss: 'gamma', subsample: 0.7, 'colsample-bytree': 0.6 },
   ],
-  kind: [{}, { leaves: 6, 'held-out': 0.2 }],
+  kind: [{}, { 'max-leaves': 6, 'validation-fraction': 0.2, 'early-stopping-rounds': 20 }],
 };
 
 for (const label of ['price', 'kind'] as const) {
@@ -42,15 +42,15 @@ for (const label of ['price', 'kind'] as const) {
   for (const more of cases[label]) {
     test(`boosting: one worker grows the same trees as many (${label}, ${JSON.stringify(more)})`, async () => {
       const grow = async (options: Readonly<Record<string, string | number>>, threads = [1]) => {
-        const own = { trees: 8, 'early-stopping': 'no', ...more, ...options };
+        const own = { 'n-estimators': 8, ...more, ...options };
         const flags = Object.entries(own).map(([name, value]) => `--${name} ${value}`);
-        const job = parseTrainJob(`boosting ${data} ${flags.join(' ')}`);
+        const job = parseTrainJob(`boosting ${data} --no-early-stopping ${flags.join(' ')}`);
         return (await trainOnSite(job, { threads }, () => ({}))).modelHash;
       };
       assert.is(await grow({}), await grow({}, [2, 1]));
       // A group of all columns forbids no interaction.
-      assert.is(await grow({}), await grow({ interactions: columns.join() }));
-      assert.is.not(await grow({}), await grow({ lambda: 2 }));
+      assert.is(await grow({}), await grow({ 'interaction-constraints': columns.join() }));
+      assert.is.not(await grow({}), await grow({ 'reg-lambda': 2 }));
     });
   }
 }

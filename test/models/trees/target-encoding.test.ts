@@ -100,7 +100,7 @@ test('quantizer: bins ascend in one dimension, and separate clusters in two', ()
 
 for (const model of ['boosting', 'random-forest']) {
   test(`${model}: learns binary, multiclass and numeric targets from 1,100 categories`, async () => {
-    const options = `--trees 20 --test ${other}${model === 'boosting' ? ' --learning-rate 0.3' : ''}`;
+    const options = `--n-estimators 20 --test ${other}${model === 'boosting' ? ' --early-stopping=auto --learning-rate 0.3' : ''}`;
     // Without the column, accuracy is at most 2/3 and R² is 0.01. It is missing in 2% of the rows.
     for (const label of ['large', 'kind', 'amount']) {
       const { accuracy, r2 } = (await train(toLine(model, label, options))).metrics;
@@ -111,8 +111,10 @@ for (const model of ['boosting', 'random-forest']) {
 
 // With about six rows per category, a leak would lower each of these errors by a tenth or more.
 test('boosting: random labels do not leak into training rows, held-out rows or trials', async () => {
-  for (const options of ['--held-out 0.3', '', `--validation ${other}`]) {
-    const { objective } = await train(toLine('boosting', 'coin', `--trees 25 ${options}`));
+  for (const options of ['--validation-fraction 0.3', '', `--validation ${other}`]) {
+    const { objective } = await train(
+      toLine('boosting', 'coin', `--n-estimators 25 --early-stopping=auto ${options}`),
+    );
     assert.ok(objective > 0.68, `${options}: ${objective}`);
   }
   // Categories of two rows are in no block, so only their statistics could lower the training loss.
@@ -120,7 +122,7 @@ test('boosting: random labels do not leak into training rows, held-out rows or t
     'pairs.csv',
     rows.map((row, i) => ({ ...row, item: spell(i >> 1) })),
   );
-  const options = '--trees 25 --early-stopping no --depth 2 --categorical item';
+  const options = '--n-estimators 25 --no-early-stopping --max-depth 2 --categorical item';
   assert.ok((await train(toLine('boosting', 'coin', options, pairs))).objective > 0.68);
 });
 
@@ -133,37 +135,39 @@ test('boosting: the rows of a group do not leak into each other', async () => {
   const line = toLine(
     'boosting',
     'grade',
-    '--task ranking --group query --trees 10 --depth 2 --categorical item',
+    '--task ranking --group query --n-estimators 10 --early-stopping=auto --max-depth 2 --categorical item',
     write('groups.csv', byQuery),
   );
   // An item occurs in two rows of one group, and determines the grade. With a leak, 1 − NDCG would be 0.
-  for (const options of ['', ' --held-out 0.3'])
+  for (const options of ['', ' --validation-fraction 0.3'])
     assert.ok((await train(line + options)).objective > 0.15);
 });
 
 test('random-forest: random labels do not leak into out-of-bag estimates', async () => {
-  for (const options of ['', '--weights even']) {
-    const { objective } = await train(toLine('random-forest', 'noise', `--trees 15 ${options}`));
+  for (const options of ['', '--sample-weight even']) {
+    const { objective } = await train(
+      toLine('random-forest', 'noise', `--n-estimators 15 ${options}`),
+    );
     // The labels have variance 1. With weights, the rows are resampled.
     assert.ok(objective > 1, `${options}: ${objective}`);
   }
-  assert.ok((await train(toLine('random-forest', 'coin', '--trees 15'))).objective > 0.48);
+  assert.ok((await train(toLine('random-forest', 'coin', '--n-estimators 15'))).objective > 0.48);
 });
 
 const boost = (label: string, options = '') =>
-  toLine('boosting', label, `--trees 3 --depth 3 ${options}`);
+  toLine('boosting', label, `--n-estimators 3 --early-stopping=auto --max-depth 3 ${options}`);
 const grow = (label: string, options = '') =>
-  toLine('random-forest', label, `--trees 3 ${options}`);
+  toLine('random-forest', label, `--n-estimators 3 ${options}`);
 const cases = [
   // Two workers fit two columns at once.
   boost('amount', '--categorical query'),
-  boost('kind', `--weights w --validation ${other}`),
-  grow('amount,noise', '--weights w --interval 80'),
+  boost('kind', `--sample-weight w --validation ${other}`),
+  grow('amount,noise', '--sample-weight w --interval 80'),
 ];
 const longCases = [
   boost('amount', '--interval 80 --loss huber'),
   boost('amount', '--loss poisson --exposure w'),
-  boost('grade', '--task ranking --group query --held-out 0.2'),
+  boost('grade', '--task ranking --group query --validation-fraction 0.2'),
   boost('amount,noise', '--text note'),
   grow('kind,large', '--text note'),
 ];
@@ -178,7 +182,7 @@ for (const line of [...cases, ...longCases]) {
 }
 
 test('target encoding: spilled rows and checkpoints give the same model', async () => {
-  const line = boost('amount', '--held-out 0.2');
+  const line = boost('amount', '--validation-fraction 0.2');
   const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
   assert.is(
     (await resumeTraining(line, { threads: [1, 1] }, states[1]!)).modelHash,
@@ -191,7 +195,7 @@ test('target encoding: sparse rows are learnt and predicted', async () => {
   const line = toLine(
     'boosting',
     'large',
-    `--trees 8 --learning-rate 0.5 --text note --test ${other}`,
+    `--n-estimators 8 --early-stopping=auto --learning-rate 0.5 --text note --test ${other}`,
   );
   assert.ok((await train(line)).metrics['accuracy']! > 0.93);
 });
@@ -289,14 +293,18 @@ test('target encoding: a warm start keeps the old trees, and learns new categori
 const frequentRows = makeRows(9000, 400);
 const frequent = write('frequent.csv', frequentRows);
 
-for (const options of ['', '--text note', '--interactions item,x --held-out 0.2']) {
+for (const options of [
+  '',
+  '--text note',
+  '--interaction-constraints item,x --validation-fraction 0.2',
+]) {
   (options === '' ? test : longTest)(
     `category blocks: threads, hosts and checkpoints give the same model (${options})`,
     async () => {
       const line = toLine(
         'boosting',
         'crossed',
-        `--trees 8 --depth 4 --learning-rate 0.5 --partitions 4 ${options}`,
+        `--n-estimators 8 --early-stopping=auto --max-depth 4 --learning-rate 0.5 --partitions 4 ${options}`,
         frequent,
       );
       const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
@@ -315,7 +323,7 @@ test('category blocks: interaction constraints hold', async () => {
   const line = toLine(
     'boosting',
     'crossed',
-    '--trees 8 --learning-rate 0.5 --interactions x',
+    '--n-estimators 8 --early-stopping=auto --learning-rate 0.5 --interaction-constraints x',
     frequent,
   );
   assert.ok((await train(line)).objective > 1);

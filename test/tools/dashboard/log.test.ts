@@ -17,7 +17,7 @@ const readLogLines = (log: string): LogLine[] =>
 test('--log records a two-host run from start to result', () =>
   withFolder(async (folder) => {
     const log = join(folder, 'runs/a');
-    const line = ['train', 'mlr', digits, '--solver', 'sgd', '--passes', '4', '--log', log];
+    const line = ['train', 'mlr', digits, '--solver', 'sgd', '--max-iter', '4', '--log', log];
     const { code, out, err } = await perpetuum(['launch', '--local', '2', '--', ...line, '--json']);
     assert.is(code, 0, err);
     const lines = readLogLines(log);

@@ -31,7 +31,7 @@ async function watched(
   body: (tab: Tab, run: Launch, address: string) => Promise<void>,
 ): Promise<void> {
   const words = ['launch', '--local', '2', '--dashboard', '--', 'train', ...program];
-  const run = startLaunch([...words, '--passes', String(passes)], {}, built('cli.js'));
+  const run = startLaunch([...words, '--max-iter', String(passes)], {}, built('cli.js'));
   try {
     const address = /dashboard: (\S+)\n/.exec(await run.waitForText('\n'))![1]!;
     await withBrowser(browser!, async (tab) => {
@@ -84,7 +84,7 @@ inBrowser('the page is accessible at any width, light or dark, for one or severa
       '--',
       'train',
       ...program,
-      '--passes',
+      '--max-iter',
       '8',
       '--log',
       log,

@@ -10,7 +10,7 @@ import { listChildProcesses } from '../../../src/tools/report/run-command.ts';
 import { longTest } from '../../helpers/long.ts';
 
 const digits = 'examples/data/digits.csv.gz';
-const mlr = ['train', 'mlr', digits, '--solver', 'sgd', '--passes', '3', '--threads', '2'];
+const mlr = ['train', 'mlr', digits, '--solver', 'sgd', '--max-iter', '3', '--threads', '2'];
 
 type Diff = Readonly<Record<'asked' | 'found', readonly { name: string; values: string[] }[]>>;
 
@@ -77,7 +77,7 @@ test('diff reports that a run was killed, and after how long', () =>
     const hasTrained = () =>
       existsSync(events) && readFileSync(events, 'utf8').includes('"progress"');
     while (!hasTrained()) await new Promise((resolve) => setTimeout(resolve, 50));
-    const running = await perpetuum([...slow, '--passes', '1', '--log', whole]);
+    const running = await perpetuum([...slow, '--max-iter', '1', '--log', whole]);
     assert.is(running.code, 0, running.err);
     const meanwhile = await runDiff(log, whole);
     assert.match(meanwhile('end')?.[0] ?? '', /^still running after \d+\.\d\u00a0s$/);

@@ -27,7 +27,7 @@ async function watch(hosts: number, train: readonly string[]): Promise<Watched> 
 const digits = 'examples/data/digits.csv.gz';
 const straggler = built('straggling-program.js');
 /** 180 clocks of 20 ms give some 14 reports. On a busy machine many of them find worker 0 not yet waiting. */
-const manyReports = ['--passes', '12'];
+const manyReports = ['--max-iter', '12'];
 const findLastStatus = ({ statuses }: Watched, rank: number) =>
   statuses.findLast((status) => status.rank === rank)!;
 const sum = (values: readonly number[] = []) => values.reduce((all, value) => all + value, 0);
@@ -84,7 +84,7 @@ test('status: threads of one host wait for the slow one, and clocks never go bac
 });
 
 test('status: a scheduled program on two hosts has a scheduler, on rank 0 alone', async () => {
-  const run = await watch(2, ['logistic', 'examples/data/a9a.gz', '--tolerance', '1e-9']);
+  const run = await watch(2, ['logistic', 'examples/data/a9a.gz', '--tol', '1e-9']);
   const [first, second] = [findLastStatus(run, 0), findLastStatus(run, 1)];
   assert.ok(run.statuses.some(({ scheduler }) => scheduler !== undefined));
   assert.ok(run.statuses.every(({ rank, scheduler }) => rank === 0 || scheduler === undefined));

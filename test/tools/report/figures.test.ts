@@ -143,10 +143,10 @@ test('report: axes use round limits, and curves show the median over seeds', () 
 longTest('report: an in-process run matches the equivalent command', async () => {
   const digits = findExampleData('digits.csv.gz');
   // A program has options of its own.
-  const options = ['--drop', '64', '--rank', '3', '--consistency', 'bsp'];
+  const options = ['--drop', '64', '--n-components', '3', '--consistency', 'bsp'];
   const program = [findExampleProgram('10-factorization.js'), digits, ...options];
   for (const named of [['mlr', digits], program]) {
-    const job = ['train', ...named, '--passes', '5'];
+    const job = ['train', ...named, '--max-iter', '5'];
     const run = { args: [...job, '--threads', '2', '--partitions', '3'], label: '', cost: 1 };
     const { signal } = new AbortController();
     const typed = { ...run, timed: 'alone' } as const;
@@ -171,7 +171,7 @@ for (const { name, job } of listTrainings(extent)) {
 
 test('report: a fault-injection run resolves relative paths and leaves no checkpoint', async () => {
   const data = relative(process.cwd(), findExampleData('digits.csv.gz'));
-  const args = ['train', 'mlr', data, '--passes', '3', '--checkpoint', 'state-of-report'];
+  const args = ['train', 'mlr', data, '--max-iter', '3', '--checkpoint', 'state-of-report'];
   const run = { args, label: '', cost: 1, kills: [] };
   const { signal } = new AbortController();
   const results = await executeRuns([run], { concurrency: 1, signal, onRun: () => undefined });
