@@ -12,8 +12,6 @@ jobs:
     timeout-minutes: 150
     steps:
       - uses: actions/checkout@v6
-        with:
-          fetch-depth: 0 # the frozen kernels are compiled from the release commits
       - uses: actions/setup-node@v6
         with:
           node-version: 24

@@ -15,7 +15,7 @@ const drawPairs = ({ options: { vectors }, prng, rows }: Push) =>
 
 export const program = defineSamples({
   name: 'large-table',
-  passes: 2,
+  maxIter: 2,
   options: { vectors: { default: 4096, type: 'integer', minimum: 1, help: 'rows of the table' } },
   tables: ({ options: { vectors: rows } }) => [
     { name: 'vectors', rows, columns, access: 'rows', cacheRows: 50_000, initial: () => first },

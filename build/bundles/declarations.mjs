@@ -124,10 +124,7 @@ function declareGlobals() {
 function hideInternalKernels(text) {
   const internal = "{ Kernels } from '../memory/signatures.ts'";
   if (!text.includes(internal)) throw new Error(`program.d.ts must import ${internal}`);
-  return text.replace(
-    internal,
-    "{ PublicKernels as Kernels } from '../memory/public-signatures.ts'",
-  );
+  return text.replace(internal, "{ StableKernels as Kernels } from '../memory/stable-kernels.ts'");
 }
 
 /** The `imports` of package.json point to sources, which are not published. */

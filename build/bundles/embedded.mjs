@@ -7,7 +7,7 @@ import { build } from 'esbuild';
 import { root } from '../setup.mjs';
 import { asCommonJs, embedded } from './node-options.mjs';
 
-const kernels = ['kernels.release', 'kernels.relaxed', 'kernels.debug', 'frozen.release'];
+const kernels = ['kernels.release', 'kernels.relaxed', 'kernels.debug'];
 
 /** Higher qualities take many times longer. */
 const params = { [constants.BROTLI_PARAM_QUALITY]: 5 };

@@ -103,14 +103,6 @@ export async function formatDeprecatedNames(exports) {
       'result or parent field',
       shapes.flatMap(([name, shape]) => listFields(shape, name)),
     ),
-    '## Custom programs',
-    formatTable('in', [
-      ...listRenames(tables.programAliases, 'programs'),
-      ...listRenames(tables.contextAliases, 'contexts'),
-      ...listRenames(tables.scheduleAliases, 'schedules'),
-    ]),
-    '## Kernels',
-    'The members of `ctx.kernels` outside the [stable set](../kernels/writing.md#built-in-kernels) are deprecated. They work as in version 1.0.0 with `PERPETUUM_KERNELS=release`: without fused multiply-add or assertions. The [changelog](../../CHANGELOG.md#upgrade-steps) lists those that differ from 0.1.0.',
   ];
   return `${blocks.join('\n\n')}\n`;
 }

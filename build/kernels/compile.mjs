@@ -35,8 +35,7 @@ export const variants = {
 /** The release variant without optimization: larger, with the same results, and compiled in a fraction of the time. */
 export const unoptimized = [...common, '--noAssert', '-O0', '--uncheckedBehavior', 'always'];
 
-/** The package's kernels have their constants below 16 KiB, frozen kernels below 32 KiB, and users' kernels above. */
-export const frozenFlags = [...variants.release, '--memoryBase', String(16 * 1024)];
+/** The package's kernels have their constants below 32 KiB, and users' kernels above. */
 const userMemoryBase = ['--memoryBase', String(32 * 1024)];
 export const userVariants = {
   release: [...variants.release, ...userMemoryBase],

@@ -1,6 +1,6 @@
 // Builds the kernel modules of the package and of the examples into build/wasm. A module is compiled only if the cache
 // has none for its sources and flags.
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { basename, join } from 'node:path';
 import { collectImports } from '../imports.mjs';
@@ -90,8 +90,6 @@ export async function buildKernels({ optimize = true } = {}) {
   writeKernelArguments();
   await writeBindings();
   mkdirSync(out, { recursive: true });
-  const frozen = readFileSync(join(root, 'build/kernels/frozen.wasm'));
-  writeIfChanged(join(out, 'frozen.release.wasm'), frozen);
   const modules = listModules().map((module) =>
     optimize || module.source !== mainSource || readCached(module.key) !== undefined
       ? module

@@ -15,7 +15,6 @@ const unitSeconds = 1.5;
 const essential = Object.values({
   'the rules of the source tree': ['tidy', 'tidy-buffers', 'tidy-groups', 'tidy-kernels'],
   'compatibility with releases': [
-    'kernels-released',
     'jobs-stored-',
     'apps-api-stored-',
     'models-anywhere-recorded',

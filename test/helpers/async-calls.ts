@@ -306,7 +306,7 @@ async function listSubjectCalls(subject: Subject, context: Context, called: Set<
 
 const program = `import { defineSamples } from '${pathToFileURL(join(packageFolder, 'build/dist/index.js')).href}';
 export const program = defineSamples({
-  passes: 1,
+  maxIter: 1,
   tables: () => [{ name: 'w', rows: 1, columns: 1 }],
   push: () => undefined,
   probabilities: true,

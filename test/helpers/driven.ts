@@ -101,7 +101,6 @@ export function drive(
     resume: () => undefined,
     saving: false,
     scatter: () => [],
-    sendHome: () => [],
     collect: () => [],
     passed: () => undefined,
     began({ number, picked }: BegunPhase) {
@@ -141,7 +140,6 @@ export function drive(
       worker,
       state: states[worker]!,
       local: {},
-      own: {},
       createTable: () => undefined,
       end: () => undefined,
     };

@@ -191,14 +191,14 @@ test('a killed run resumes from its checkpoint in a bucket', () =>
 
 /** Counts the rows. */
 const counted = defineSamples({
-  passes: 1,
+  maxIter: 1,
   tables: () => [{ name: 'seen', rows: 1, columns: 1 }],
   push: (ctx) => ctx.sum({ rows: ctx.rows().count }),
 });
 /** Counts the characters of its file's name. */
 const reader = `import { defineRows } from 'perpetuum';
 export const program = defineRows({
-  passes: 1,
+  maxIter: 1,
   load: (path, { part }) => (part === 0 ? [path] : []),
   tables: () => [{ name: 'seen', rows: 1, columns: 1 }],
   push(ctx) {

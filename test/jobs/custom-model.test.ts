@@ -48,7 +48,7 @@ export const program = defineProgram({
   name: 'newton',
   sharded: true,
   labels: 'number',
-  passes: 2,
+  maxIter: 2,
   options: { ridge: { default: 0, help: 'weight of the penalty' } },
   tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
   start: () => undefined,
@@ -78,7 +78,7 @@ export const program = defineProgram({
 /** Means of the ratings of each item. */
 const means = `import { defineRatings } from 'perpetuum';
 export const program = defineRatings({
-  passes: 1,
+  maxIter: 1,
   tables: ({ data }) => [{ name: 'items', rows: data.items, columns: 2 }],
   push(ctx) {
     for (const { item, rating } of ctx.ratings()) ctx.table('items').inc(item, [rating, 1]);
@@ -90,7 +90,7 @@ const rated = lines(120, (i) => `u${i % 9} item${i % 4} ${1 + (i % 4)}`);
 /** Words of each class; a document is of the class that has most of its words. */
 const votes = `import { defineDocuments } from 'perpetuum';
 export const program = defineDocuments({
-  passes: 1,
+  maxIter: 1,
   tables: ({ data }) => [{ name: 'words', rows: data.words, columns: data.classes.length, type: 'i32' }],
   push(ctx) {
     for (const { words, counts, y } of ctx.documents()) {
@@ -109,7 +109,7 @@ const written = lines(
 const lengths = `import { readFileSync } from 'node:fs';
 import { defineRows } from 'perpetuum';
 export const program = defineRows({
-  passes: 2,
+  maxIter: 2,
   load: (path, { part, parts }) =>
     readFileSync(path, 'utf8').trimEnd().split('\\n').filter((_, i) => i % parts === part),
   tables: () => [{ name: 'lengths', rows: 1, columns: 50, type: 'i32' }],
@@ -126,7 +126,7 @@ export const program = defineRows({
 const shared = `import { appendFileSync, readFileSync } from 'node:fs';
 import { defineRows } from 'perpetuum';
 export const program = defineRows({
-  passes: 2,
+  maxIter: 2,
   *load(path) {
     appendFileSync(path + '.reads', '1');
     for (const line of readFileSync(path, 'utf8').trimEnd().split('\\n')) {
@@ -149,7 +149,7 @@ export const program = defineRows({
 const counted = (fields: string, table: string) => `import { defineSamples } from 'perpetuum';
 export const program = defineSamples({
   labels: 'number',
-  passes: 6,
+  maxIter: 6,
   ${fields}
   tables: () => [{ name: 'n', rows: 1, columns: 1, type: 'i32', ${table} }],
   push(ctx, { clock }) {
@@ -164,7 +164,7 @@ export const program = defineSamples({
 const replaced = `import { defineSamples } from 'perpetuum';
 export const program = defineSamples({
   labels: 'number',
-  passes: 5,
+  maxIter: 5,
   tables: () => [{ name: 'n', rows: 2, columns: 1, type: 'i32', reducer: 'replace', initial: () => [7] }],
   push(ctx, { clock }) {
     const rows = [0, 1].map((row) => ctx.table('n').get(row)[0]);
@@ -177,7 +177,7 @@ export const program = defineSamples({
 const named = `import { defineRows } from 'perpetuum';
 import { readFileSync } from 'node:fs';
 export const program = defineRows({
-  passes: 3,
+  maxIter: 3,
   load: (path) => readFileSync(path, 'utf8').trimEnd().split('\\n'),
   tables: () => [{ name: 'n', rows: 5000, columns: 3, access: 'rows', cacheRows: 40 }],
   reads: (ctx) => ({ n: Array.from(ctx.rows(), ({ length }) => 617 * length) }),
@@ -324,7 +324,7 @@ test("custom model: TypeScript runs on any Node.js through the project's esbuild
 import { half } from './half.ts';
 export const program = defineSamples({
   labels: 'number',
-  passes: 2,
+  maxIter: 2,
   tables: () => [{ name: 'w', rows: 1, columns: 1 }],
   push(ctx) {
     let sum: number = 0;
@@ -423,7 +423,7 @@ test('custom model: a program that declares passes runs one clock per pass', () 
   const options = { passes: 3 };
   const program = defineProgram({
     name: 'short',
-    passes: 10,
+    maxIter: 10,
     tables: () => [],
     start: () => undefined,
     push: () => undefined,

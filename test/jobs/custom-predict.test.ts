@@ -10,7 +10,7 @@ import { linkPackage } from '../helpers/platform.ts';
 
 test.after(close);
 
-const untrained = { passes: 1, tables: () => [], push: () => undefined };
+const untrained = { maxIter: 1, tables: () => [], push: () => undefined };
 const [data, target] = [
   [[0.25], [0.75], [0.625], [0.5]],
   ['no', 'yes', 'no', 'yes'],

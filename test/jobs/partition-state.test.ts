@@ -3,7 +3,6 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { contextAliases, programAliases } from '../../src/base/compat/programs.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
 import { resumeTraining, takeAllCheckpoints } from '../helpers/resumed.ts';
 
@@ -87,17 +86,6 @@ for (const [name, code] of Object.entries(programs)) {
           }
         }
       }
-      const released = Object.entries({ ...programAliases, ...contextAliases }).reduce(
-        (text, [old, standard]) => text.replaceAll(standard, old),
-        code,
-      );
-      writeFileSync(join(folder, 'released.mjs'), released);
-      const { done, states } = await takeAllCheckpoints(
-        line.replace('momentum.mjs', 'released.mjs'),
-        sites[1]!,
-      );
-      assert.ok(states.length >= 2, 'a program with the released names saves checkpoints');
-      hashes.push(done.modelHash);
       assert.equal(new Set(hashes).size, 1, hashes.join(' '));
     }));
 }

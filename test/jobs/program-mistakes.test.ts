@@ -80,6 +80,29 @@ function short(fields: Readonly<Record<string, string | undefined>>): string {
 }
 
 const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegExp)[]])[] = [
+  // Former names.
+  ...Object.entries({
+    own: 'local',
+    spread: 'sharded',
+    keeps: 'checkpoint',
+    passes: 'maxIter',
+    inStep: 'hostLockstep',
+    anyPartitions: 'canRepartition',
+    endsEarly: 'canStopEarly',
+  }).map(
+    ([old, name]) =>
+      [old, source({ [old]: '() => ({})' }), 'ERR_CONFIG', `${old}: write ${name}`] as const,
+  ),
+  ['passes for clocks', source({ clocks: undefined, passes: '3' }), 'ERR_CONFIG', 'write maxIter'],
+  ['passes in the short form', short({ passes: '3' }), 'ERR_CONFIG', 'passes: write maxIter'],
+  ['own in the short form', short({ own: '() => ({})' }), 'ERR_CONFIG', 'own: write local'],
+  ['ctx.own', short({ push: '(ctx) => ctx.own' }), 'ERR_PROGRAM', 'own: write local'],
+  [
+    'ctx.sendHome',
+    scheduled({ schedule: '(ctx) => ctx.sendHome()' }),
+    'ERR_PROGRAM',
+    'write scatter',
+  ],
   // In the short form.
   [
     'an async push',

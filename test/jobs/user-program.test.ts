@@ -167,25 +167,25 @@ test('messages larger than the ring buffer arrive intact across threads and host
     }
   }));
 
-/** `f64_add_listed` exists only in the frozen module. */
-const callsFrozenKernel = `
+const callsKernel = `
   export const program = {
-    name: 'frozen',
+    name: 'axpy',
     tables: () => [{ name: 'w', rows: 1, columns: 1 }],
     clocks: () => 2,
     start: () => undefined,
     push(ctx, { partition }) {
-      const [rows, x, y] = [ctx.array('i32', 1), ctx.array('f64', 1).fill(7), ctx.array('f64', 1)];
-      ctx.kernels.f64_add_listed(1, 1, 3, rows.byteOffset, x.byteOffset, y.byteOffset);
+      const [x, y] = [ctx.array('f64', 1).fill(7), ctx.array('f64', 1)];
+      ctx.kernels.f64_axpy(1, 3, x.byteOffset, y.byteOffset);
+      if (Object.keys(ctx.kernels).length !== 18) throw new Error('it sees internal kernels');
       if (partition === 0) ctx.report({ objective: 0, mean: ctx.table('w').get(0)[0] / ctx.partitions });
       ctx.table('w').inc(0, [y[0]]);
     },
   };`;
 
-test('a program calls a frozen kernel on simulated hosts, under --check and in a profile', () =>
+test('a program calls a stable kernel on simulated hosts, under --check and in a profile', () =>
   withFolder(async (folder) => {
-    const [model, file] = [join(folder, 'frozen.mjs'), join(folder, 'data.txt')];
-    writeFileSync(model, callsFrozenKernel);
+    const [model, file] = [join(folder, 'axpy.mjs'), join(folder, 'data.txt')];
+    writeFileSync(model, callsKernel);
     writeFileSync(file, data.samples);
     const job = a9aJob({ model, data: [file], options: {}, threads: 2, ...createPolicy('bsp') });
     assert.is((await trainSimulated(job, [1, 2], noFaults)).done.metrics['mean'], 21);
@@ -200,7 +200,7 @@ test('a program calls a frozen kernel on simulated hosts, under --check and in a
       },
     );
     assert.is(metrics['mean'], 21);
-    assert.ok(profiled.includes('f64_add_listed_6'));
+    assert.ok(profiled.includes('f64_axpy'));
   }));
 
 test.run();

@@ -157,7 +157,7 @@ test('row order: a program that asks for a shuffle gets batches of all classes, 
     'classes.mjs',
     `import { defineSamples } from '${library}';
     export const program = defineSamples({
-      shuffle: true, batch: 100, passes: 1,
+      shuffle: true, batch: 100, maxIter: 1,
       tables: () => [{ name: 'unused', rows: 1, columns: 1 }],
       push(ctx) {
         const labels = Array.from(ctx.rows(), ({ y }) => y);

@@ -3,7 +3,7 @@ import { defineSamples } from '../../src/models/custom/define.ts';
 
 export const program = defineSamples({
   labels: 'number',
-  passes: 1,
+  maxIter: 1,
   options: { fails: { default: false, help: 'throw in push' } },
   tables() {
     let calls = 0;

@@ -1,4 +1,5 @@
 // Test program: worker 1 fails at clock 2, in the way that the options name.
+import { getInternalKernels } from '../../src/engine/program/internals.ts';
 import { defineProgram, type PartitionWork } from '../../src/engine/program/program.ts';
 import type { PushContext } from '../../src/engine/program/program.ts';
 
@@ -20,11 +21,12 @@ const ways: Readonly<Record<string, (ctx: Push) => unknown>> = {
   },
   exit: () => process.exit(3),
   loop: forever,
-  gather({ kernels, arena, scratch }) {
+  gather(ctx) {
+    const { arena, scratch } = ctx;
     arena.i32[scratch.at / 4] = 0;
-    return kernels.rows_gather(1, 2 ** 30, scratch.at, 2 ** 32 - 65536, scratch.at);
+    return getInternalKernels(ctx).rows_gather(1, 2 ** 30, scratch.at, 2 ** 32 - 65536, scratch.at);
   },
-  repack: ({ kernels }) => kernels.rows_repack(3, 2 ** 31 - 1, 0, 0, 2 ** 32 - 16, 2 ** 31),
+  repack: (ctx) => getInternalKernels(ctx).rows_repack(3, 2 ** 31 - 1, 0, 0, 2 ** 32 - 16, 2 ** 31),
   tableName: (ctx) => ctx.table('wieghts'),
   bufferName: (ctx) => ctx.buffer('lost'),
   getRow: (ctx) => ctx.table('dense').get(5),

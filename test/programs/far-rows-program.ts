@@ -7,7 +7,7 @@ const findGroup = (y: number) => Math.floor(1000 * Math.abs(y)) % groups;
 export const program = defineSamples({
   name: 'far-rows',
   labels: 'number',
-  passes: 6,
+  maxIter: 6,
   tables: () => [{ name: 'means', rows: groups, columns: 2, access: 'rows', cacheRows: 64 }],
   reads: (ctx) => ({ means: Array.from(ctx.rows(), ({ y }) => findGroup(y)) }),
   push(ctx) {

@@ -6,7 +6,7 @@ const asleep = new Int32Array(new SharedArrayBuffer(4));
 export const program = defineSamples({
   name: 'straggling',
   options: { sleep: { default: 20, help: 'ms that worker 1 sleeps in every push' } },
-  passes: 40,
+  maxIter: 40,
   batch: 60,
   tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
   push(ctx) {

@@ -6,7 +6,6 @@
 import { isUint8Array, isUrl } from '../../base/built-ins.ts';
 import { withCallerStack } from './caller-stack.ts';
 import { collectWarnings } from '../../engine/program/module.ts';
-import { upgradeProgram } from '../../base/compat/programs.ts';
 import { fileURLToPath } from 'node:url';
 import { renamedInputOptions } from '../../base/compat/flags.ts';
 import { SystemError, throwConfigError } from '../../base/errors.ts';
@@ -100,8 +99,7 @@ async function createRunnable(program: ProgramOrModule): Promise<Runnable> {
   }
   const origin = { source: { url: '' }, userKernels: undefined, path: '', hash: '' };
   const input = isShortForm(program) ? program.model.input : 'samples';
-  const upgraded = upgradeProgram(program);
-  const opened = { program: upgraded, warnings: collectWarnings(upgraded), origin, input };
+  const opened = { program, warnings: collectWarnings(program), origin, input };
   return { model: createProgramModel(opened) as Model<never>, here: true };
 }
 

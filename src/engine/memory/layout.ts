@@ -3,7 +3,7 @@
 // the same kernels over it.
 //
 //   0        ┌─────────────────────────┐
-//            │ constants of kernels    │  the word of wide-tiles.ts; our data below 16 KiB, frozen below 32, a user's below 64
+//            │ constants of kernels    │  the word of wide-tiles.ts; our data below 32 KiB, a user's below 64
 //   64 KiB   ├─────────────────────────┤
 //            │ control lines           │  one 64-byte line per word: no two writers share a line
 //   96 KiB   ├─────────────────────────┤

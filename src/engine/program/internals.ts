@@ -8,8 +8,8 @@ const kernelsKey = Symbol.for('perpetuum.kernels');
 
 export const withInternalKernels = (kernels: Kernels): object => ({ [kernelsKey]: kernels });
 
-/** All kernels. In a custom program, `ctx.kernels` has only the released ones. */
-export const getInternalKernels = (ctx: Context<unknown>): Kernels =>
+/** All kernels. In a custom program, `ctx.kernels` has only the stable ones. */
+export const getInternalKernels = (ctx: Pick<Context<unknown>, 'kernels'>): Kernels =>
   Reflect.get(ctx, kernelsKey) as Kernels;
 
 const skipClockKey = Symbol.for('perpetuum.skipClock');

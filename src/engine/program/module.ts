@@ -1,6 +1,6 @@
 // Checks a user's module when it is loaded, before any data is read: its exports, and mistakes that would otherwise
 // show late or never.
-import { programAliases, upgradeProgram } from '../../base/compat/programs.ts';
+import { listRenamedFields } from '../../base/renamed-fields.ts';
 import { SystemError } from '../../base/errors.ts';
 import { findNearestWord } from '../../base/suggest.ts';
 import type { AnyProgram, Setup } from './program.ts';
@@ -45,7 +45,6 @@ const knownKeys = [
   'recommender',
   'reader',
   'model',
-  ...Object.keys(programAliases),
 ];
 const inputs = ['samples', 'ratings', 'corpus'];
 
@@ -115,7 +114,9 @@ function programProblem(program: Exports): string | undefined {
   }
   const problem = functions.map((each) => functionProblem(program, each)).find(Boolean);
   if (problem !== undefined) return problem;
-  if (program['schedule'] !== undefined || program['clocks'] !== undefined) return undefined;
+  // A training refuses `passes` by name, and a saved model still opens with its program.
+  if ((program['schedule'] ?? program['clocks'] ?? program['passes']) !== undefined)
+    return undefined;
   const rule = `needs the function clocks${hintAtTypo(program, 'clocks')}: how often to push`;
   return `${rule}\nwrite clocks: ({ options }) => options.passes ?? 10, or a schedule`;
 }
@@ -154,7 +155,7 @@ export function collectWarnings(program: Exports): string[] {
     const remedy = 'write export const program = defineProgram({ … })';
     warnings.push(`the program's ${unusedKey} has no effect: ${remedy}`);
   }
-  return warnings;
+  return [...listRenamedFields('the program', program, knownKeys), ...warnings];
 }
 
 type CheckedModule = {
@@ -177,13 +178,12 @@ export function parseProgramModule(loaded: object, path: string): CheckedModule 
     const remedy = 'write export const program = defineProgram({ name, tables, … })';
     throw fail(`: \`program\` must be an object, got ${actual}\n${remedy}`);
   }
-  const upgraded = upgradeProgram(program);
-  const problem = programProblem(upgraded);
+  const problem = programProblem(program);
   if (problem !== undefined) throw fail(`: the program ${problem}`);
   if (input !== undefined && !inputs.some((each) => each === input)) {
     throw fail(`: \`input\` must be one of ${inputs.join(', ')}, got ${JSON.stringify(input)}`);
   }
-  return { program: upgraded as AnyProgram, warnings: collectWarnings(upgraded) };
+  return { program: program as AnyProgram, warnings: collectWarnings(program) };
 }
 
 /**

@@ -3,6 +3,7 @@ import { workerPartitions } from '../../base/assignment.ts';
 import type { Range } from '../../base/ranges.ts';
 import { elementBytes, type PartialSum, type Reduction } from '../collectives/operations.ts';
 import { foldTree, selectAddKernel } from '../collectives/reduction-tree.ts';
+import { getInternalKernels } from './internals.ts';
 import type { PushContext } from './program.ts';
 
 type SumContext = Pick<
@@ -27,7 +28,7 @@ export function sumPartitions(
   const { type, length, leaves = ctx.partitions } = vector;
   const bytes = length * elementBytes[type];
   const { allocate = () => ctx.array('u8', bytes).byteOffset } = vector;
-  const add = selectAddKernel(ctx.kernels, type);
+  const add = selectAddKernel(getInternalKernels(ctx) ?? ctx.kernels, type);
   const free: number[] = [];
   return foldTree(leaves, vector.range ?? workerPartitions(ctx.hosts, leaves, ctx.worker), {
     find({ first, last }) {

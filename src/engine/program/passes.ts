@@ -1,7 +1,7 @@
 // Schedules that run in passes and can be checkpointed. Between two passes, a run's whole state is `State` (plain
 // data) plus a prefix of some buffers. It can be saved after any pass. The run can then resume in another process,
 // with another number of threads, and still produce the same model.
-import { upgradeProgram } from '../../base/compat/programs.ts';
+import { refuseRenamedFields } from '../../base/renamed-fields.ts';
 import type { PrngState } from '../../base/prng.ts';
 import type { ScheduleContext } from './program.ts';
 import type { StepState } from './steps.ts';
@@ -62,10 +62,6 @@ export type Passes<Work, Answer, State> = {
    * `sharded`, this advances the clock. Use it only in schedules whose random numbers do not depend on the clock.
    */
   gather?(state: State): PassSteps<Work, Answer, unknown>;
-  /** @deprecated Use `checkpoint`. */
-  keeps?(state: State): Parts | undefined;
-  /** @deprecated Use `sharded`. */
-  readonly spread?: ShardedState | ((state: State) => ShardedState | undefined);
 };
 
 /**
@@ -82,7 +78,11 @@ export function* walkPasses<Options, Work, Answer, State extends Plain>(
   ctx: ScheduleContext<Options, StepState<Work, Answer>>,
   passes: Passes<Work, Answer, State>,
 ): PassSteps<Work, Answer, State> {
-  const { begin, restored, pass, checkpoint, gather, sharded: declared } = upgradeProgram(passes);
+  refuseRenamedFields('walkPasses', passes, {
+    fields: ['checkpoint', 'sharded'],
+    code: 'ERR_PROGRAM',
+  });
+  const { begin, restored, pass, checkpoint, gather, sharded: declared } = passes;
   const resolveSharded = (state: State) =>
     typeof declared === 'function' ? declared(state) : declared;
   const resumed = ctx.resume((state) => resolveSharded(state as State)?.sizes) as State | undefined;

@@ -62,7 +62,7 @@ export type BufferSpec = {
 export type Context<Options> = Setup<Options> & {
   /** The shared WebAssembly memory of this host. */
   readonly arena: Arena;
-  /** The built-in WebAssembly kernels. The manual lists the stable ones; the others are deprecated. */
+  /** The built-in WebAssembly kernels, which the manual lists. */
   readonly kernels: Kernels;
   /** Exports of the user's own kernel module, over the same memory; empty without one. */
   readonly userKernels: Readonly<Record<string, (...args: number[]) => number>>;
@@ -136,8 +136,6 @@ export type LocalState = Readonly<Record<string, SharedArray>>;
 type PartitionLocal = {
   /** The partition's state. */
   readonly local: LocalState;
-  /** @deprecated Use `local`. */
-  readonly own: LocalState;
 };
 
 /** Rows that can also be read by partition. Sums taken in partition order do not depend on the number of workers. */
@@ -178,8 +176,6 @@ export type PushContext<Options, State> = Context<Options> &
     flush(): void;
     /** This partition's state, initialised by the program's `local`. With a schedule: `rows().partitions[i].local`. */
     readonly local: LocalState;
-    /** @deprecated Use `local`. */
-    readonly own: LocalState;
     /** Index of this worker. */
     readonly worker: number;
     /** Number of iterations that this worker has finished. */
@@ -215,8 +211,6 @@ export type BegunPhase = {
   readonly priorities?: ArrayLike<number>;
   readonly rejected?: ScheduleEvent['rejected'];
   readonly rejectedCount?: number;
-  /** @deprecated Use `rejectedCount`. */
-  readonly turnedDown?: number;
 };
 
 /** The context of `schedule` and `pull`. */
@@ -249,8 +243,6 @@ export type ScheduleContext<Options, State> = Context<Options> &
     resume(sizePieces?: PieceSizer): Plain;
     /** Call after `resume` to bring the pieces to their hosts. Schedule the work that it returns, if any. */
     scatter(sharded: ShardedState): readonly never[];
-    /** @deprecated Use `scatter`. */
-    sendHome(sharded: ShardedState): readonly never[];
     /** Call before `passed`: copies the pieces here, or has their hosts save them. Schedule the returned work. */
     collect(sharded: ShardedState): readonly never[];
     /** True if the state after this pass will be saved; once it has been read, it stays the same until `passed`. */
@@ -411,21 +403,6 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
    * Decide this from the data, not from the schedule's own records.
    */
   conflict?(ctx: ScheduleContext<Options, ScheduleState>, a: number, b: number): string | undefined;
-  /** @deprecated Use `sharded`. */
-  readonly spread?: boolean;
-  /** @deprecated Use `local`. */
-  own?(
-    setup: Setup<Options>,
-    part: { readonly partition: number; readonly rows: number },
-  ): LocalState;
-  /** @deprecated Use `checkpoint`. */
-  keeps?(setup: Setup<Options>): Parts | undefined;
-  /** @deprecated Use `hostLockstep`. */
-  inStep?(setup: Setup<Options>): boolean;
-  /** @deprecated Use `canRepartition`. */
-  anyPartitions?(setup: Setup<Options>): boolean;
-  /** @deprecated Use `canStopEarly`. */
-  readonly endsEarly?: boolean;
 };
 
 /** A program of any types, as the runtime holds it. */

@@ -4,7 +4,6 @@ import { assert } from '../../base/assert.ts';
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { openArena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
-import { instantiatePublicKernels } from '../memory/public-kernels.ts';
 import { instantiateUserKernels } from '../memory/user-kernels.ts';
 import { ringAddress, type Layout } from '../memory/layout.ts';
 import { createSender, type Event } from './messages.ts';
@@ -51,12 +50,7 @@ export type Outcome<T> =
   | { readonly ok: false; readonly fault: Fault };
 
 export type Actor<Summary> = {
-  /** `frozenModule`: the frozen kernels, if the program is a custom one. */
-  run(
-    plan: RunPlan,
-    userModule: WebAssembly.Module | undefined,
-    frozenModule?: WebAssembly.Module,
-  ): Promise<Outcome<Summary>>;
+  run(plan: RunPlan, userModule: WebAssembly.Module | undefined): Promise<Outcome<Summary>>;
 };
 /** Lets a worker carry out tasks between runs. A task is opaque to the runtime. */
 export type TaskRunner = {
@@ -108,7 +102,7 @@ export function createActor<Summary, Program>(
   const events = createSender<Event>(openRingWriter(arena, ring));
   const output = redirectOutput({ arena, ring }, events);
   return {
-    async run(plan, userModule, frozenModule) {
+    async run(plan, userModule) {
       const baseControl = openControl(arena, plan.workers);
       const { control, ...hooks } = meter?.follow(baseControl, plan, thread) ?? {
         control: baseControl,
@@ -129,13 +123,6 @@ export function createActor<Summary, Program>(
         const gauge = plan.gauges !== undefined && openGauge(arena, plan.gauges, thread);
         const resources = { thread, arena, kernels, userKernels, control, lock, events, nowMs };
         const optional = {
-          ...(frozenModule && {
-            publicKernels: instantiatePublicKernels(
-              frozenModule,
-              { kernels, memory },
-              meter?.kernels,
-            ),
-          }),
           ...(replayLog && { replayLog }),
           ...(gauge && { gauge }),
           ...(keep && { keep }),

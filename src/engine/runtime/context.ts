@@ -3,8 +3,8 @@ import { SystemError } from '../../base/errors.ts';
 import type { LocalChannel, Event, Sender } from './messages.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
-import type { PublicKernels } from '../memory/public-signatures.ts';
 import type { Kernels } from '../memory/signatures.ts';
+import { stableKernelNames } from '../memory/stable-kernels.ts';
 import type { Gauge } from './gauge.ts';
 import type { WorkerReplayLog } from './record/worker-log.ts';
 import type { Control } from '../parameter-server/control.ts';
@@ -34,8 +34,6 @@ export type ActorContext = {
   readonly thread: number;
   readonly arena: Arena;
   readonly kernels: Kernels;
-  /** What a custom program gets in place of `kernels`. */
-  readonly publicKernels?: PublicKernels;
   readonly userKernels: Context<unknown>['userKernels'];
   readonly control: Control;
   readonly lock: TableLock;
@@ -112,6 +110,10 @@ export function createSetup(plan: RunPlan) {
   return { options, data, partitions, seed, workers, hosts: listHostWorkers(plan) };
 }
 
+/** A custom program gets no other kernels, so that those are free to change. */
+const selectStableKernels = (kernels: Kernels) =>
+  Object.fromEntries(stableKernelNames.map((name) => [name, kernels[name]])) as unknown as Kernels;
+
 /** Builds the part of the context that all functions of a program share. */
 export function createContext(
   actor: ProgramActorContext,
@@ -124,7 +126,7 @@ export function createContext(
     ...withInternalKernels(kernels),
     ...withSupervisorCall(actor.callSupervisor),
     arena,
-    kernels: (actor.publicKernels as Kernels | undefined) ?? kernels,
+    kernels: 'builtIn' in plan.program ? kernels : selectStableKernels(kernels),
     userKernels,
     scratch: programScratch(actor),
     array: arrays.make,

@@ -1,6 +1,6 @@
 // Selects the data rows of a push: the current clock's slice of its partition. In a scheduled program a push has no
 // partition of its own, and gets the rows of all partitions of its worker.
-import { addContextAliases } from '../../base/compat/programs.ts';
+import { trapOwn } from '../../base/renamed-fields.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Dataset } from '../dataset/dataset.ts';
@@ -29,7 +29,7 @@ export function createRowAccessors(
         return Array.from({ length: selected.last - selected.first }, (_, i) => {
           const partition = selected.first + i;
           const rows = readRange({ first: partition, last: partition + 1 });
-          return Object.assign(rows, addContextAliases({ local: getState(partition) }));
+          return trapOwn(Object.assign(rows, { local: getState(partition) }));
         });
       },
     };

@@ -134,7 +134,7 @@ function planBuffers(
     programArena,
   }: { setup: Setup<unknown>; call: ProgramCaller; programArena: Arena },
 ): Pick<RunPlan, 'buffers' | 'bufferBytes' | 'ownBuffers' | 'ownState'> {
-  const states = call('own', () => createInitialStates(program, setup));
+  const states = call('local', () => createInitialStates(program, setup));
   const ownState = states && planStates(states);
   const stateSpec: BufferSpec[] = [];
   if (ownState) stateSpec.push({ name: partitionStateBuffer, bytes: stateBytes(ownState) });

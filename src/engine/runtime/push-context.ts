@@ -1,6 +1,6 @@
 // The context of a worker's pushes: the program's functions receive the same object at every clock. Its getters
 // return the clock, rows, state and random numbers of the current push.
-import { addContextAliases } from '../../base/compat/programs.ts';
+import { trapOwn } from '../../base/renamed-fields.ts';
 import type { Collectives } from '../collectives/operations.ts';
 import { requireSync } from '../program/module.ts';
 import type { PushContext, Signals } from '../program/program.ts';
@@ -58,7 +58,7 @@ export function createPushContext(
   );
   const parts = program.schedule === undefined ? (program.passClocks?.(common) ?? 1) : 1;
   const hasReplicatedTables = plan.tables.some(({ isInPlace }) => isInPlace);
-  const ctx = addContextAliases<Omit<PushContext<unknown, unknown>, 'own'>>({
+  const ctx = trapOwn<PushContext<unknown, unknown>>({
     ...common,
     state,
     get local() {

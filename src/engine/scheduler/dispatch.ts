@@ -7,7 +7,7 @@
 //
 // The dispatcher tracks which variables are in flight. It takes candidates from a source: local pickers (schedule.ts),
 // or pickers on other threads and hosts (shards.ts).
-import { addContextAliases } from '../../base/compat/programs.ts';
+import { trapTurnedDown } from '../../base/renamed-fields.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Prng } from '../../base/prng.ts';
 import type { Correlations } from './correlations.ts';
@@ -97,8 +97,6 @@ export type Phase = {
   /** The first rejected candidates; `rejectedCount` counts all. */
   readonly rejected: readonly Rejection[];
   readonly rejectedCount: number;
-  /** @deprecated Use `rejectedCount`. */
-  readonly turnedDown: number;
 };
 
 type ActivePhase = { readonly picker: number; readonly picked: Int32Array };
@@ -194,7 +192,7 @@ export function createDispatcher(source: CandidateSource, options: DispatchOptio
     const priorities = Float64Array.from(accepted, (variable) => source.priority(picker, variable));
     source.putBack(picker, left);
     if (accepted.length === 0) return undefined;
-    const phase = addContextAliases({ number, picked: accepted, priorities, ...rejections });
+    const phase = trapTurnedDown({ number, picked: accepted, priorities, ...rejections });
     phases.begin(number, { picker, picked: accepted });
     number += 1;
     return phase;

@@ -14,7 +14,7 @@
 //
 // If correlations are given, correlated variables are rejected and proposed again soon.
 import { assert } from '../../base/assert.ts';
-import { upgradeSchedule } from '../../base/compat/programs.ts';
+import { refuseRenamedFields } from '../../base/renamed-fields.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Prng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
@@ -79,11 +79,6 @@ export type ScheduleOptions = {
   readonly schedulers?: number;
 };
 
-export type ReleasedScheduleOptions = Omit<ScheduleOptions, 'phaseSize'> & {
-  /** @deprecated Use `phaseSize`. */
-  readonly want: number;
-};
-
 /** The picker of a range of the variables. */
 export function createPicker(
   options: Pick<ScheduleOptions, 'kind' | 'phaseSize' | 'select' | 'squared' | 'floor' | 'costs'>,
@@ -105,6 +100,7 @@ export function createPicker(
 }
 
 export function checkOptions(options: ScheduleOptions): void {
+  refuseRenamedFields('a schedule', options, { fields: ['phaseSize'], code: 'ERR_CONFIG' });
   const {
     variables,
     phaseSize,
@@ -146,8 +142,7 @@ export function toDispatchOptions(options: ScheduleOptions): DispatchOptions {
 }
 
 /** Creates a priority schedule that updates only weakly correlated variables at the same time. */
-export function createSchedule(given: ScheduleOptions | ReleasedScheduleOptions): Schedule {
-  const options = upgradeSchedule(given);
+export function createSchedule(options: ScheduleOptions): Schedule {
   checkOptions(options);
   const { variables, schedulers = 1 } = options;
   const ranges = Array.from({ length: schedulers }, (_, s) => splitRange(variables, schedulers, s));

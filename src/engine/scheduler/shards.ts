@@ -10,7 +10,6 @@
 // Proposals are made while earlier phases are being updated, so they take no extra time. The picks do not depend on
 // which worker makes them: the program sets the number of shards, not the number of workers, and each order has a
 // seed for the draws.
-import { upgradeSchedule } from '../../base/compat/programs.ts';
 import { SystemError } from '../../base/errors.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
@@ -20,7 +19,6 @@ import {
   createPicker,
   toDispatchOptions,
   type Schedule,
-  type ReleasedScheduleOptions,
   type ScheduleOptions,
 } from './schedule.ts';
 
@@ -53,11 +51,7 @@ export type Shard = {
 };
 
 /** Creates one shard of a sharded schedule. It proposes variables from its range by their priorities. */
-export function createShard(
-  given: ScheduleOptions | ReleasedScheduleOptions,
-  shard: number,
-): Shard {
-  const options = upgradeSchedule(given);
+export function createShard(options: ScheduleOptions, shard: number): Shard {
   const { variables, schedulers = 1 } = options;
   const range = splitRange(variables, schedulers, shard);
   const picker = createPicker(options, range);
@@ -91,8 +85,7 @@ type ShardState = {
 };
 
 /** Creates the coordinator of a sharded schedule, which merges the proposals of the shards. */
-export function createCoordinator(given: ScheduleOptions | ReleasedScheduleOptions): Coordinator {
-  const options = upgradeSchedule(given);
+export function createCoordinator(options: ScheduleOptions): Coordinator {
   checkOptions(options);
   const { variables, schedulers = 1 } = options;
   const states = Array.from({ length: schedulers }, (_, s): ShardState => {

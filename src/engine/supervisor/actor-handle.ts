@@ -4,7 +4,6 @@ import type { Worker as Thread } from 'node:worker_threads';
 import { wrap } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
 import type { Fault } from '../../base/errors.ts';
-import { compileFrozenKernels } from '#node/engine/memory/public-kernels';
 import type { Actor, Outcome } from '../runtime/actor.ts';
 import type { RunPlan } from '../runtime/plan.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
@@ -73,8 +72,7 @@ export class ActorHandle<Summary, A extends Actor<Summary> = Actor<Summary>> {
 
   /** Runs `plan` on the actor. Never rejects. One run at a time. */
   run(plan: RunPlan, userModule: WebAssembly.Module | undefined): Promise<Outcome<Summary>> {
-    const frozenModule = 'builtIn' in plan.program ? undefined : compileFrozenKernels();
-    return this.call((actor) => actor.run(plan, userModule, frozenModule));
+    return this.call((actor) => actor.run(plan, userModule));
   }
 
   /** Runs a task on a worker. Never rejects. One task at a time. */

@@ -4,7 +4,6 @@ import { assert } from '../../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
 import { resetRings } from '../memory/ring.ts';
-import { compileFrozenKernels, instantiatePublicKernels } from '#node/engine/memory/public-kernels';
 import { instantiateUserKernels } from '../memory/user-kernels.ts';
 import type { Snapshot } from '../program/passes.ts';
 import type { AnyProgram } from '../program/program.ts';
@@ -47,7 +46,6 @@ export function createInlineContext(
   const { program, module, userModule, onEvent, keep, onCall } = options;
   const { memory } = arena;
   const kernels = instantiateKernels(module, memory);
-  const isCustom = !('builtIn' in host.plan.program);
   const userKernels = instantiateUserKernels(userModule, memory);
   const offer = (event: Event) => {
     onEvent?.(event, thread);
@@ -62,9 +60,6 @@ export function createInlineContext(
     callSupervisor: (request) => runToCompletion(onCall!(request)),
     ...(keep && { keep: keep.bind(undefined) }),
     kernels,
-    ...(isCustom && {
-      publicKernels: instantiatePublicKernels(compileFrozenKernels(), { kernels, memory }),
-    }),
     lock: createLock(arena, control, { thread }),
   };
 }

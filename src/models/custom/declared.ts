@@ -1,6 +1,5 @@
 // Turns a program with its own clocks or schedule into a complete model. The program declares labels, options and
 // predictions as short-form programs do (define.ts).
-import { upgradeProgram } from '../../base/compat/programs.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
 import type { DocumentRow } from '../../engine/dataset/rows/documents.ts';
 import type { RatingRow } from '../../engine/dataset/rows/ratings.ts';
@@ -26,8 +25,6 @@ type DeclarationFields<Options> = Scoring<Options, AnyRow> & {
   readonly labels?: Labelling;
   /** Default number of passes, in `ctx.options.passes`. */
   readonly maxIter?: number;
-  /** @deprecated Use `maxIter`. */
-  readonly passes?: number;
 };
 
 const defaultDeclaration: ModelDeclaration = {
@@ -66,7 +63,7 @@ export function defineProgram<O, W, S, R = unknown, P = unknown>(
 export function defineProgram(
   program: AnyProgram & DeclarationFields<never> & { readonly options?: Declarations },
 ): AnyProgram {
-  const { labels, options, maxIter: passes, predict } = upgradeProgram(program);
+  const { labels, options, maxIter: passes, predict } = program;
   if ((labels ?? options ?? passes ?? predict) === undefined) return program;
   const model: ModelDeclaration = { labels, options, passes };
   const clocks =

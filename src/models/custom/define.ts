@@ -3,9 +3,9 @@
 //
 //   pass k   push ── ctx.rows(), ctx.sum() ──▶ … all partitions, `batch` rows of each a clock
 //            all have finished ── totals ──▶ reported, and passed to stop(now, before)
-import { upgradeProgram } from '../../base/compat/programs.ts';
 import { assert } from '../../base/assert.ts';
 import { splitRange } from '../../base/ranges.ts';
+import { trapOwn } from '../../base/renamed-fields.ts';
 import { countRecords, type Dataset, type Labelling } from '../../engine/dataset/dataset.ts';
 import type { Corpus, Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import type { DocumentRow } from '../../engine/dataset/rows/documents.ts';
@@ -47,7 +47,7 @@ type BatchBound = {
 /** Context of a push in the short form: rows (`ctx.rows()`, `ctx.ratings()` or `ctx.documents()`), tables, and sums. */
 export type LearningContext<Options, State, Data, Local = LocalState, Values = TableRow> = Omit<
   PushContext<Options, State>,
-  'data' | 'local' | 'own' | 'table'
+  'data' | 'local' | 'table'
 > &
   BatchBound & {
     /** Returns a parameter table by name. */
@@ -56,8 +56,6 @@ export type LearningContext<Options, State, Data, Local = LocalState, Values = T
     readonly data: Data;
     /** State of this push's partition, which the program's `local` has created and earlier pushes have changed. */
     readonly local: Local;
-    /** @deprecated Use `local`. */
-    readonly own: Local;
     /**
      * Adds to the sums of the pass, over all partitions and hosts. They are reported and returned, and passed to
      * `stop`. The objective is `loss` / `rows`.
@@ -89,8 +87,6 @@ export type Learning<
   readonly options?: O;
   /** Default of `--max-iter`, the largest number of passes over the data: 10, or 100 with `stop`. */
   readonly maxIter?: number;
-  /** @deprecated Use `maxIter`. */
-  readonly passes?: number;
   /**
    * Rows that a push visits; default: all rows of its partition. After each push, others see its changes. With a replicated
    * table, the batches of the first pass grow from nothing to 1.5 times this.
@@ -105,11 +101,6 @@ export type Learning<
    *     local: ({ data }) => ({ u: new Float64Array(data.columns) }),
    */
   local?(
-    setup: TypedSetup<ProgramOptions<O>, Data>,
-    part: { readonly partition: number; readonly rows: number },
-  ): Local;
-  /** @deprecated Use `local`. */
-  own?(
     setup: TypedSetup<ProgramOptions<O>, Data>,
     part: { readonly partition: number; readonly rows: number },
   ): Local;
@@ -247,7 +238,7 @@ function createUserContext(
 ): LearningContext<PassOptions, unknown, Dataset> {
   const { user, sums, increments, tables, maxBatchRows } = ctx.state;
   const { partition } = work;
-  return {
+  return trapOwn<LearningContext<PassOptions, unknown, Dataset>>({
     ...ctx,
     state: user,
     maxBatchRows,
@@ -272,7 +263,7 @@ function createUserContext(
     ...(load !== undefined && {
       rows: () => loadPushRows(load, ctx, work, countSteps(ctx)) as never,
     }),
-  };
+  });
 }
 
 /** Converts the program's `reads`, which returns row numbers by table, to the form that the runtime calls. */
@@ -392,7 +383,7 @@ function createState(
 const isReplicated = ({ access }: TableSpec) => access === 'replicated';
 
 const define = (form: ShortForm, kind: Omit<Kind, 'warnings'>, program: object) =>
-  buildProgram({ ...kind, warnings: listUnusedFields(form, program) }, upgradeProgram(program));
+  buildProgram({ ...kind, warnings: listUnusedFields(form, program) }, program);
 
 function buildProgram(kind: Kind, program: object): CustomProgram {
   const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'prepare', 'local'];

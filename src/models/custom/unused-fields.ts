@@ -1,5 +1,5 @@
 // Names the fields of a custom algorithm that have no effect. A training refuses them; a saved model still opens with its program.
-import { programAliases } from '../../base/compat/programs.ts';
+import { listRenamedFields } from '../../base/renamed-fields.ts';
 import { throwConfigError } from '../../base/errors.ts';
 import { findNearestWord } from '../../base/suggest.ts';
 import type { AnyProgram, TableSpec } from '../../engine/program/program.ts';
@@ -60,12 +60,9 @@ function listUnused(owner: string, object: object, fields: readonly string[]): r
   });
 }
 
-/** `program` may have released names beside the standard ones. */
 export function listUnusedFields(form: ShortForm, program: object): readonly string[] {
   const fields: readonly string[] = shortFormFields[form];
-  const isAlias = (name: string) => fields.includes(Reflect.get(programAliases, name) as string);
-  const standard = Object.entries(program).filter(([name]) => !isAlias(name));
-  return listUnused(form, Object.fromEntries(standard), fields);
+  return [...listRenamedFields(form, program, fields), ...listUnused(form, program, fields)];
 }
 
 /** The program, whose `tables` now throws ERR_CONFIG for an unknown field. */

@@ -8,7 +8,7 @@ import { defineSamples, run } from '../../../src/index.ts';
 /** Computes Xᵀy in the second column; the first has the row's number. */
 const product = defineSamples({
   labels: 'number',
-  passes: 2,
+  maxIter: 2,
   batch: 3,
   reads: 'features',
   tables: ({ data }) => [

@@ -121,7 +121,7 @@ test("a network's validation loss is the weighted mean", async () => {
 test('a custom algorithm is refused for a field that has no effect', async () => {
   const train = (fields, table) => {
     const program = library.defineSamples({
-      passes: 1,
+      maxIter: 1,
       tables: () => [{ name: 'w', rows: 1, columns: 1, ...table }],
       push: (ctx) => ctx.table('w').inc(0, [1]),
       sigmoid: (z) => 1 / (1 + Math.exp(-z)),

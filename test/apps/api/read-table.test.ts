@@ -249,7 +249,7 @@ test('a table serves as ratings, as texts, and as the data of a custom program',
   }).fit(table.select('city'));
   assert.is((await topics.transform(table.column('city'))).length, 300);
   const program = library.defineSamples({
-    passes: 1,
+    maxIter: 1,
     tables: () => [{ name: 'w', rows: 1, columns: 1 }],
     push: (ctx) => ctx.sum({ rows: ctx.rows().count }),
   });

@@ -39,7 +39,7 @@ async function createCalls(): Promise<
   ];
   const program = defineSamples({
     labels: 'number',
-    passes: 1,
+    maxIter: 1,
     tables: () => [{ name: 'w', rows: 1, columns: 1 }],
     push(ctx) {
       for (const row of ctx.rows()) ctx.sum({ total: row.y });

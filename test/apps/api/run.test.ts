@@ -16,7 +16,7 @@ const table = X.map(([a = 0, b = 0], i) => ({ a, b, price: y[i] ?? 0 }));
 const line = defineSamples({
   labels: 'number',
   options: { rate: { default: 0.5, help: 'size of a step' } },
-  passes: 300,
+  maxIter: 300,
   tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
   push(ctx) {
     const weights = ctx.table('w').get(0);
@@ -71,7 +71,7 @@ test('run: an increasing loss is not reported as convergence', async () => {
 
 test('run: predicted labels keep their original type', async () => {
   const nearest = defineSamples({
-    passes: 1,
+    maxIter: 1,
     tables: ({ data }) => [{ name: 'sums', rows: data.classes.length, columns: data.columns + 1 }],
     push(ctx) {
       for (const { x, y: label } of ctx.rows()) ctx.table('sums').inc(label, [...x, 1]);
@@ -90,7 +90,7 @@ test('run: predicted labels keep their original type', async () => {
 test('run: an unsupervised program predicts numbers and has no metrics', async () => {
   const halves = defineSamples({
     labels: 'none',
-    passes: 1,
+    maxIter: 1,
     tables: () => [{ name: 'factor', rows: 1, columns: 1, initial: () => [0.5] }],
     push: (ctx) => ctx.sum({ rows: ctx.rows().count }),
     predict: ({ factor }, row) => row.dot(factor![0]!),
@@ -102,7 +102,7 @@ test('run: an unsupervised program predicts numbers and has no metrics', async (
 
 test('run: rejects a non-numeric score instead of predicting the first class', async () => {
   const roots = defineSamples({
-    passes: 1,
+    maxIter: 1,
     tables: () => [{ name: 'unused', rows: 1, columns: 1 }],
     push: (ctx) => ctx.sum({ rows: ctx.rows().count }),
     predict: (_, { x: [a = 0] }) => [1, Math.sqrt(a)],
@@ -116,7 +116,7 @@ test('run: rejects a non-numeric score instead of predicting the first class', a
 
 test('run: trains on ratings with string IDs, and predicts user-item pairs', async () => {
   const means = defineRatings({
-    passes: 1,
+    maxIter: 1,
     tables: ({ data }) => [{ name: 'items', rows: data.items, columns: 2 }],
     push(ctx) {
       for (const { item, rating } of ctx.ratings()) ctx.table('items').inc(item, [rating, 1]);
@@ -156,7 +156,7 @@ test('run: a push may call inc once per row', async () => {
   const ones = new Float32Array(1000).fill(1);
   const counts = defineSamples({
     labels: 'none',
-    passes: 2,
+    maxIter: 2,
     tables: () => [
       { name: 'wide', rows: 2, columns: 1000 },
       { name: 'narrow', rows: 2, columns: 2, type: 'i32' },
@@ -186,7 +186,7 @@ test('run: a module is loaded by all threads, with the same result', () =>
       path,
       `import { defineSamples } from 'perpetuum';
       export const program = defineSamples({
-        labels: 'number', passes: 3,
+        labels: 'number', maxIter: 3,
         tables: () => [{ name: 'w', rows: 1, columns: 1 }],
         push(ctx) { for (const { x, y } of ctx.rows()) ctx.table('w').inc(0, [0.1 * x[0] * y]); },
         predict: ({ w }, row) => w[0][0],

@@ -17,7 +17,7 @@ const X = Array.from({ length: 60 }, (_, i) => [i % 7, i % 4]);
 const y = X.map(([a = 0]) => Number(a > 3));
 const program = library.defineSamples({
   labels: 'number',
-  passes: 1,
+  maxIter: 1,
   tables: ({ data }) => [{ name: 'w', rows: 1, columns: data.columns }],
   push: () => undefined,
   predict: () => 1,

@@ -3,7 +3,6 @@
 import { assertProperty, fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { scheduleAliases } from '../../../src/base/compat/programs.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { createCorrelations } from '../../../src/engine/scheduler/correlations.ts';
 import { computeBalancedBounds } from '../../../src/engine/scheduler/picker.ts';
@@ -367,10 +366,11 @@ test('dynamic: priority sampling works with ten million variables', () => {
   assert.ok(hits > 0.05 * 64 * 2000, String(hits));
 });
 
-test('a schedule takes and returns the released names', () => {
-  assert.equal(Object.keys(scheduleAliases), ['want']);
-  const phase = createSchedule({ kind: 'cyclic', variables: 9, want: 2 }).next(createPrng(1));
-  assert.equal([phase?.picked.length, phase?.turnedDown], [2, 0]);
+test('a schedule refuses former names, and gives their replacements', () => {
+  const options = { kind: 'cyclic', variables: 9 } as const;
+  assert.throws(() => createSchedule({ ...options, want: 2 }), /want: write phaseSize/);
+  const phase = createSchedule({ ...options, phaseSize: 2 }).next(createPrng(1));
+  assert.throws(() => phase?.turnedDown, /turnedDown: write rejectedCount/);
 });
 
 test.run();

@@ -27,8 +27,6 @@ export const { arrangeColumns, listStoredNeeds } =
   stubModule<typeof import('../../../data/parse/part-fields.ts')>();
 export const { markUnusedColumns } =
   stubModule<typeof import('../../../data/table/unused-columns.ts')>();
-export const { compileFrozenKernels, instantiatePublicKernels } =
-  stubModule<typeof import('../../../engine/memory/public-kernels.ts')>();
 export const { openSearchCheckpoint } =
   stubModule<typeof import('../../../jobs/search/checkpoint.ts')>();
 export const { startLaneHost } = stubModule<typeof import('../../../jobs/search/lane-host.ts')>();

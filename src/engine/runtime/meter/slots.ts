@@ -3,13 +3,10 @@
 import { limits } from '../../../base/limits.ts';
 import { kernelArguments } from '../../memory/kernel-arguments.ts';
 
-/** Kernels that only the frozen module has share the first slot. */
-const builtInSlots = new Map(
-  ['deprecated', ...Object.keys(kernelArguments)].map((name, slot) => [name, slot]),
-);
+const builtInSlots = new Map(Object.keys(kernelArguments).map((name, slot) => [name, slot]));
 
 export function findKernelSlot(name: string, customIndex: number | undefined): number {
-  if (customIndex === undefined) return builtInSlots.get(name) ?? 0;
+  if (customIndex === undefined) return builtInSlots.get(name)!;
   return builtInSlots.size + Math.min(customIndex, limits.customKernelSlots - 1);
 }
 

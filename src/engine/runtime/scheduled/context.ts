@@ -1,6 +1,6 @@
 // The context that `startSchedule`, `schedule` and `pull` receive. One object serves the whole run; its `clock` is the
 // clock that is being scheduled or pulled.
-import { addContextAliases } from '../../../base/compat/programs.ts';
+import { trapSendHome } from '../../../base/renamed-fields.ts';
 import { resumePrng, type Prng } from '../../../base/prng.ts';
 import { createPushPrng } from '../../../base/push-prng.ts';
 import { withSkipClock } from '../../program/internals.ts';
@@ -105,8 +105,6 @@ function createPassTracker(
 
 const getPartial = ({ partial }: PushResult) => partial;
 
-type StandardContext = Omit<ScheduleContext<unknown, unknown>, 'sendHome'>;
-
 /** Creates the context, and the private state of the program's schedule. */
 export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks) {
   const { arena, plan, program } = actor;
@@ -127,7 +125,7 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
   const state = bounds.runChecked('starting', () =>
     requireSync(program.startSchedule?.(context) as unknown, 'startSchedule'),
   );
-  const ctx: ScheduleContext<unknown, unknown> = addContextAliases<StandardContext>({
+  const ctx: ScheduleContext<unknown, unknown> = trapSendHome<ScheduleContext<unknown, unknown>>({
     ...context,
     ...withSkipClock(() => skipClock(clocks, random)),
     state,

@@ -1,6 +1,6 @@
 // Observes a schedule: emits phase events for watchers, and runs the auditor under --audit. The program reports the
 // beginning and end of phases; nothing here affects the run.
-import { contextAliases, upgradeProgram } from '../../../base/compat/programs.ts';
+import { refuseRenamedFields } from '../../../base/renamed-fields.ts';
 import { limits } from '../../../base/limits.ts';
 import { createScheduleAuditor } from '../../scheduler/auditor.ts';
 import type { ProgramActorContext } from '../context.ts';
@@ -27,13 +27,8 @@ export function createScheduleObserver(
   let lastEmitMs = -Infinity;
   let skipped = 0;
   const emitPhase = (phase: BegunPhase) => {
-    const {
-      number,
-      picked,
-      priorities,
-      rejected = [],
-      rejectedCount,
-    } = upgradeProgram(phase, contextAliases);
+    refuseRenamedFields('a phase', phase, { fields: ['rejectedCount'], code: 'ERR_PROGRAM' });
+    const { number, picked, priorities, rejected = [], rejectedCount } = phase;
     const now = nowMs();
     if (now - lastEmitMs < limits.scheduleEventMs) {
       skipped += 1;

@@ -1,8 +1,8 @@
-// The type of `ctx.kernels` in the published declarations, where build/bundles/declarations.mjs puts it in place of `Kernels`.
-import type { releasedArities } from './released-kernels.ts';
+// `ctx.kernels` of custom programs. In the published declarations, build/bundles/declarations.mjs puts this type in place
+// of `Kernels`. Their names and arguments never change.
 
 /** The documented kernels. `n` counts elements, `a` is a scalar, and `x`, `y` and `out` are byte offsets. */
-type StableKernels = {
+export type StableKernels = {
   /** y ← y + x */
   readonly f32_add: (n: number, x: number, y: number) => number;
   /** y ← y + a·x */
@@ -41,19 +41,23 @@ type StableKernels = {
   readonly i32_add: (n: number, x: number, y: number) => number;
 };
 
-type Arities = typeof releasedArities;
-
-type Numbers<Length, Tuple extends number[] = []> = Length extends Tuple['length']
-  ? Tuple
-  : Numbers<Length, [...Tuple, number]>;
-
-type Overloads<Lengths> = Lengths extends readonly [infer First, ...infer Rest]
-  ? ((...args: Numbers<First>) => number) & Overloads<Rest>
-  : unknown;
-
-/** Internal kernels that earlier releases exposed. They remain for existing programs. */
-type DeprecatedKernels = {
-  readonly [Name in Exclude<keyof Arities, keyof StableKernels>]: Overloads<Arities[Name]>;
-};
-
-export type PublicKernels = StableKernels & DeprecatedKernels;
+export const stableKernelNames: readonly (keyof StableKernels)[] = [
+  'f32_add',
+  'f32_axpy',
+  'f32_scale',
+  'f32_dot',
+  'f32_dot_wide',
+  'f32_sum_squares',
+  'f32_finite',
+  'f32_widen',
+  'f64_add',
+  'f64_axpy',
+  'f64_xpay',
+  'f64_shift',
+  'f64_divide',
+  'f64_dot',
+  'f64_sum',
+  'f64_sum_abs',
+  'f64_max_abs',
+  'i32_add',
+];
