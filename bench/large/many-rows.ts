@@ -41,7 +41,7 @@ function measureFit({ command, rows, hosts }: Job, folder: string, test: string)
   const cells = [
     rows.toLocaleString('en-US'),
     String(hosts),
-    String(done.passes),
+    String(done.nIter),
     digits(seconds),
     bytes.map((own) => (own / 1e6).toFixed(0)).join(', '),
   ];

@@ -38,11 +38,11 @@ export function findModelOption(modelName, name) {
 
 /** Names of the options that belong on a model's page. */
 export function listModelOptionNames(modelName) {
-  const { options, tolerance, everyday } = findModel(modelName);
-  const hasIterations = tolerance !== undefined || everyday?.includes('max-iter');
+  const { options, tol, everyday } = findModel(modelName);
+  const hasIterations = tol !== undefined || everyday?.includes('max-iter');
   return [
     ...options.map(({ name }) => name),
     ...(hasIterations ? ['max-iter'] : []),
-    ...(tolerance ? ['tol'] : []),
+    ...(tol ? ['tol'] : []),
   ];
 }

@@ -107,9 +107,9 @@ export type TrainJob = {
   readonly consistency: Consistency;
   readonly staleness: number;
   readonly partitions: number | undefined;
-  readonly passes: number | undefined;
-  readonly tolerance: number | undefined;
-  readonly seed: number;
+  readonly maxIter: number | undefined;
+  readonly tol: number | undefined;
+  readonly randomState: number;
   readonly audit: boolean;
   /** Whether partitions move away from slow hosts. Default: if that keeps the model's bits. */
   readonly rebalance?: boolean | undefined;
@@ -295,7 +295,7 @@ export type MapJob = {
   readonly roles: RoleOptions;
   /** The options of UMAP and HDBSCAN that the user set. */
   readonly settings: MapSettings;
-  readonly seed: number;
+  readonly randomState: number;
   /** Number of clusters to print. */
   readonly show: number;
   /** HTML file to write, and the command line that it shows. */
@@ -443,7 +443,7 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   /** The staleness bound that was used. */
   readonly staleness: number;
   /** The random seed. */
-  readonly seed: number;
+  readonly randomState: number;
   /** Wall time of loading, of training, and in total. */
   readonly seconds: { readonly load: number; readonly train: number; readonly total: number };
   /** On several hosts: where the time went. */
@@ -586,7 +586,7 @@ export type Trained = {
   readonly session: Session;
   readonly data: Dataset;
   readonly outcome: TrainOutcome;
-  readonly end: Pick<TrainDone, 'passes' | 'stoppedEarly'>;
+  readonly end: Pick<TrainDone, 'nIter' | 'stoppedEarly'>;
   readonly test: HoldoutEvaluation | undefined;
 };
 

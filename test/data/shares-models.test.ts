@@ -136,7 +136,7 @@ for (const [kind, textOf] of [
           'mlr',
           data,
           { solver: 'sgd' },
-          { audit: false, passes: 2 },
+          { audit: false, maxIter: 2 },
         );
         const { trained } = await mlr.train(session, request);
         const copy = runToCompletion(copyModelFromHost(host, trained));

@@ -111,7 +111,7 @@ for (const storage of ['f32', 'csr'] as const) {
         const arena = createArena(world.rank);
         const range = { first: ends[world.rank - 1] ?? 0, last: ends[world.rank]! };
         const data = placeSamples(arena, { rows, storage }, range);
-        await withShuffledRows({ arena, world, data, seed }, (shuffled) =>
+        await withShuffledRows({ arena, world, data, randomState: seed }, (shuffled) =>
           Promise.resolve(assertRows(arena, shuffled, range, findSource)),
         );
         assertRows(arena, data, range, (row) => row);
@@ -125,7 +125,7 @@ for (const storage of ['f32', 'csr'] as const) {
   test(`shuffle: a single host restores the row order after training fails (${storage})`, async () => {
     const [arena, range] = [createArena(0), { first: 0, last: 50 }];
     const data = placeSamples(arena, { rows: 50, storage }, range);
-    const shuffle = { arena, world: fakeWorlds(1)[0]!, data, seed };
+    const shuffle = { arena, world: fakeWorlds(1)[0]!, data, randomState: seed };
     const failed = withShuffledRows(shuffle, () => Promise.reject(new Error('diverged')));
     assert.match(await failed.catch(String), 'diverged');
     assertRows(arena, data, range, (row) => row);
@@ -209,7 +209,7 @@ async function shuffleSparseRows(shape: SparseRows, ends: readonly number[], kee
     const range = { first: ends[world.rank - 1] ?? 0, last: ends[world.rank]! };
     const data = placeSparseRows(arena, shape, range);
     const mark = arena.mark();
-    await withShuffledRows({ arena, world, data, seed, keepsBlocks }, (shuffled) => {
+    await withShuffledRows({ arena, world, data, randomState: seed, keepsBlocks }, (shuffled) => {
       assert.is(assertSparseRows(arena, shuffled, shape, findSource), range.last);
       const listRows = ({ blocks }: Samples) => blocks.map(({ rows }) => rows);
       if (keepsBlocks) assert.equal(listRows(shuffled), listRows(data));
@@ -262,7 +262,7 @@ test('shuffle: messages stay within the limit of a round', async () => {
     const [arena, first] = [createArena(plain.rank), 500 * plain.rank];
     const data = placeSamples(arena, { rows: 1000, storage: 'f32' }, { first, last: first + 500 });
     const world = { ...plain, allGather };
-    return withShuffledRows({ arena, world, data, seed }, () => Promise.resolve());
+    return withShuffledRows({ arena, world, data, randomState: seed }, () => Promise.resolve());
   });
   await Promise.all(hosts).finally(() => Object.assign(limits, { shuffleRoundBytes }));
   assert.ok(longest > 0 && longest <= 1024, `${longest} bytes`);

@@ -120,11 +120,11 @@ export type PhasesTestOptions = Partial<PhaseSchedule> & {
   readonly storage?: 'f32' | 'csr';
   readonly partitions?: number;
   readonly pipeline?: number;
-  readonly tolerance?: number;
-  readonly passes?: number;
+  readonly tol?: number;
+  readonly maxIter?: number;
   readonly certifyEvery?: number;
   readonly damping?: boolean;
-  readonly seed?: number;
+  readonly randomState?: number;
   readonly audit?: boolean;
 };
 
@@ -147,7 +147,7 @@ export function placeDesign(arena: Arena, design: Design, storage: 'f32' | 'csr'
 function createOptions(design: Design, ask: PhasesTestOptions): PhasesOptions {
   const { kind = 'dynamic', phaseSize = 8, threshold = 0.5, squared = false } = ask;
   const { floor = 0.01, refresh = false, schedulers = 1 } = ask;
-  const { pipeline = 0, tolerance = 1e-6, passes = 2000, certifyEvery = 1, damping = false } = ask;
+  const { pipeline = 0, tol = 1e-6, maxIter = 2000, certifyEvery = 1, damping = false } = ask;
   const { loss, l1, l2, intercept, standardize } = design;
   return {
     loss,
@@ -160,8 +160,8 @@ function createOptions(design: Design, ask: PhasesTestOptions): PhasesOptions {
     intercept,
     standardize,
     pipeline,
-    tolerance,
-    passes,
+    tol,
+    maxIter,
     certifyEvery,
     damping,
     audit: ask.audit ?? false,
@@ -171,7 +171,7 @@ function createOptions(design: Design, ask: PhasesTestOptions): PhasesOptions {
 }
 
 export function phasesRequest(data: Samples, design: Design, ask: PhasesTestOptions): RunRequest {
-  const { partitions = 3, seed = 1, audit = false } = ask;
+  const { partitions = 3, randomState = 1, audit = false } = ask;
   return {
     program: { builtIn: 'linear-phases' },
     userKernels: undefined,
@@ -179,7 +179,7 @@ export function phasesRequest(data: Samples, design: Design, ask: PhasesTestOpti
     data,
     options: createOptions(design, ask),
     partitions,
-    seed,
+    seed: randomState,
     audit,
     policy: { consistency: 'bsp', staleness: 0 },
   };

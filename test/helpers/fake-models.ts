@@ -5,7 +5,7 @@ export const fakeModels: readonly ModelInfo[] = [
   {
     name: 'mf',
     summary: 'matrix factorization',
-    defaultPasses: 20,
+    defaultMaxIter: 20,
     options: [
       {
         name: 'n-components',
@@ -22,7 +22,7 @@ export const fakeModels: readonly ModelInfo[] = [
     name: 'mlr',
     otherNames: ['softmax'],
     summary: 'multinomial logistic regression',
-    defaultPasses: 10,
+    defaultMaxIter: 10,
     options: [
       { name: 'lambda', type: 'number', default: 1e-4, minimum: 0, help: 'L2 penalty' },
       {

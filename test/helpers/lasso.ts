@@ -81,7 +81,7 @@ export async function fit(
   const mark = host.arena.mark();
   const placed = placeRegression(host.arena, data);
   const found = findModel(model) as Model<Samples>;
-  const asked = createTrainRequest(model, placed, options, { tolerance: 1e-9, ...request });
+  const asked = createTrainRequest(model, placed, options, { tol: 1e-9, ...request });
   const warnings: string[] = [];
   const session = {
     ...createTestSession(host),

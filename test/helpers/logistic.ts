@@ -39,8 +39,8 @@ type SolveOptions = {
   lambda: number;
   ratio?: number;
   intercept?: boolean;
-  tolerance?: number;
-  passes?: number;
+  tol?: number;
+  maxIter?: number;
   balanced?: boolean;
   positive?: number;
   path?: number;
@@ -48,7 +48,7 @@ type SolveOptions = {
 };
 
 export async function solve(host: Host, samples: PlainSamples, ask: SolveOptions) {
-  const { lambda, ratio = 0, intercept = true, tolerance = 1e-6, balanced, positive = 1 } = ask;
+  const { lambda, ratio = 0, intercept = true, tol = 1e-6, balanced, positive = 1 } = ask;
   const { path = 0, schedule = 'dynamic' } = ask;
   const mark = host.arena.mark();
   const data = placeSamples(host.arena, samples);
@@ -60,7 +60,7 @@ export async function solve(host: Host, samples: PlainSamples, ask: SolveOptions
     schedule,
     'class-weight': balanced === true ? 'balanced' : 'none',
   };
-  const request = createTrainRequest('logistic', data, options, { tolerance, passes: ask.passes });
+  const request = createTrainRequest('logistic', data, options, { tol, maxIter: ask.maxIter });
   const outcome = await logistic.train(createTestSession(host), request);
   const weights = [
     ...readTensor(host, outcome, 'weights'),

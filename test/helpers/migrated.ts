@@ -31,7 +31,7 @@ export function checkMigration(
   const limit = found.at(-1)?.objective ?? (maxStartRatio * objective) / problems;
   assert.ok(start <= limit, `starts at the objective ${start}, above ${limit}`);
   // Weights are rounded to f32.
-  const tolerance = Math.max(done.tolerance!, 2 ** -23);
+  const tolerance = Math.max(done.tol!, 2 ** -23);
   const error = Math.abs(done.objective / objective - 1);
   assert.ok(error <= tolerance, `objective ${done.objective}; uninterrupted ${objective}`);
 }
@@ -39,7 +39,7 @@ export function checkMigration(
 /** SGD has no tolerance, so the result is compared with today's uninterrupted one. The stored runs have 6 epochs. */
 export function checkFmMigration({ done, events }: Resumed, { objective }: TrainDone): void {
   const passes = events.flatMap((event) => (event.kind === 'progress' ? [event.values.pass!] : []));
-  assert.ok(done.clocks > 0 && done.passes === 6, `${done.passes} epochs`);
+  assert.ok(done.clocks > 0 && done.nIter === 6, `${done.nIter} epochs`);
   assert.ok(passes.length < 6, `reported the epochs ${passes.join()}`);
   const error = Math.abs(done.objective / objective - 1);
   assert.ok(error <= 0.03, `objective ${done.objective}; uninterrupted ${objective}`);

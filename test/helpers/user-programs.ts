@@ -27,6 +27,6 @@ export const trainProgramText = (code: string, { files, threads, job, change }: 
       join(folder, 'program.mjs'),
       Object.keys(files).map((name) => join(folder, name)),
     ];
-    const train = a9aJob({ model, data, options: {}, passes: undefined, ...job?.(folder) });
+    const train = a9aJob({ model, data, options: {}, maxIter: undefined, ...job?.(folder) });
     return (await trainSimulated(train, threads, noFaults, change)).done;
   });

@@ -7,7 +7,7 @@ import { exampleData } from '../helpers/models.ts';
 import { a9aJob } from '../helpers/simulate.ts';
 
 const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
-const digits = { data: [exampleData('digits.csv.gz')], passes: 2 };
+const digits = { data: [exampleData('digits.csv.gz')], maxIter: 2 };
 
 for (const [model, options] of [
   ['mlr', { solver: 'batch' }],

@@ -104,7 +104,7 @@ for (const [storage, x, name, format] of [
       },
     });
     const options = { standardize: false, task: 'regression' };
-    const job = (spill: string) => ({ model: 'fm', options, passes: 1, partitions: 2, spill });
+    const job = (spill: string) => ({ model: 'fm', options, maxIter: 1, partitions: 2, spill });
     await trainProgramText('', { files: { [name]: format(x) }, threads: [1, 1], job, change });
     const describeRow = (row: readonly number[], i: number) =>
       [getLabel(i), ...row.flatMap((cell, j) => (cell ? [`${j}:${cell}`] : []))].join(' ');

@@ -231,7 +231,7 @@ function withPrograms(body: (folder: string) => Promise<void>): Promise<void> {
 
 const createJob = (folder: string, name: string, job: Partial<TrainJob> = {}) => {
   const [model, file] = [join(folder, `${name}.mjs`), join(folder, `${name}.txt`)];
-  return a9aJob({ model, data: [file], test: [file], options: {}, passes: undefined, ...job });
+  return a9aJob({ model, data: [file], test: [file], options: {}, maxIter: undefined, ...job });
 };
 
 const casts = some([[2], [1, 1], [1, 2, 1]], 2);
@@ -254,7 +254,7 @@ for (const [name, { metrics, end }] of Object.entries({
           );
         }
         assert.is(done.converged, end);
-        found.push([done.modelHash, done.objective, done.passes]);
+        found.push([done.modelHash, done.objective, done.nIter]);
       }
       assert.equal(found, Array(casts.length).fill(found[0]));
     }));
@@ -383,8 +383,8 @@ test('custom model: training ends soon after `stop` returns true, at any stalene
   withPrograms(async (folder) => {
     for (const policy of [createPolicy('bsp'), createPolicy('essp', 2), createPolicy('async')]) {
       const { done } = await trainSimulated(createJob(folder, 'line', policy), [1, 2], noFaults);
-      assert.ok(done.converged === true && done.passes < 100, `${done.passes} passes`);
-      assert.ok(done.clocks <= 3 * done.passes + 9, `${done.clocks} clocks`);
+      assert.ok(done.converged === true && done.nIter < 100, `${done.nIter} passes`);
+      assert.ok(done.clocks <= 3 * done.nIter + 9, `${done.clocks} clocks`);
       assert.is(done.metrics['rows'], 200);
     }
   }));

@@ -105,7 +105,7 @@ for (const policy of ['bsp', 'ssp', 'essp', 'async']) {
       [1, 3, 3],
     ]) {
       const resumed = await takeAllCheckpoints(line, { threads }, states[0]);
-      assert.is(resumed.done.passes, 4);
+      assert.is(resumed.done.nIter, 4);
       if (policy === 'bsp') assert.is(resumed.done.modelHash, done.modelHash);
     }
   });

@@ -201,7 +201,7 @@ test('the CLI and the library give the same model on 1, 2 and 3 threads', async 
     const words = ['--solver', solver, '--consistency', 'bsp', '--max-iter', '2', '--json'];
     const hashes = [lastEvent(await perpetuum(['train', 'mlr', digits, ...words]))['modelHash']];
     for (const threads of all ? [1, 2, 3] : [1, 3]) {
-      const ask = { model: 'mlr', data: digits, passes: 2, options: { solver } } as const;
+      const ask = { model: 'mlr', data: digits, maxIter: 2, options: { solver } } as const;
       hashes.push((await train({ ...ask, threads, consistency: 'bsp' })).modelHash);
     }
     assert.is(new Set(hashes).size, 1, `${solver}: ${hashes.join(' ')}`);
@@ -219,7 +219,7 @@ async function captureErrorCode(work: Promise<unknown>): Promise<string> {
 
 test('train(): an AbortSignal rejects ERR_ABORTED before, while loading and while training', async () => {
   const options = { solver: 'sgd' };
-  const ask = { model: 'mlr', data: a9a, passes: 1_000_000, options };
+  const ask = { model: 'mlr', data: a9a, maxIter: 1_000_000, options };
   assert.is(await captureErrorCode(train({ ...ask, signal: AbortSignal.abort() })), 'ERR_ABORTED');
   for (const kind of ['load', 'progress']) {
     const controller = new AbortController();

@@ -159,7 +159,7 @@ const validPrograms = [
 ] as const;
 for (const [name, job] of some(validPrograms, 4)) {
   test(`bounds: ${name} passes the check with an unchanged model`, async () => {
-    const run = { ...job, consistency: 'bsp' as const, staleness: 0, passes: 2 };
+    const run = { ...job, consistency: 'bsp' as const, staleness: 0, maxIter: 2 };
     const [checked, free] = [await train(run), await train({ ...run, check: false })];
     assert.is(checked.modelHash, free.modelHash);
   });

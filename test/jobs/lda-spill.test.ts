@@ -37,7 +37,7 @@ async function refused(job: () => Promise<unknown>, code: string, words: RegExp)
 }
 
 test('train lda --spill matches in-memory training and uses an unlinked file', async () => {
-  const memory = await trainOn('lda', { data, passes: 5, options });
+  const memory = await trainOn('lda', { data, maxIter: 5, options });
   const seen: string[][] = [];
   const said: string[] = [];
   const onEvent = (event: JobEvent) => {
@@ -45,7 +45,7 @@ test('train lda --spill matches in-memory training and uses an unlinked file', a
     if (event.kind === 'facts') said.push(formatMessage(event.text));
   };
   const out = join(folder, 'model');
-  const filed = await trainOn('lda', { data, passes: 5, options, spill, onEvent, out });
+  const filed = await trainOn('lda', { data, maxIter: 5, options, spill, onEvent, out });
   assert.is(filed.objective, memory.objective);
   assert.equal(filed.topics?.rows, memory.topics?.rows);
   assert.ok(said.some((text) => text.endsWith('kept on disk')));
@@ -56,7 +56,7 @@ test('train lda --spill matches in-memory training and uses an unlinked file', a
 });
 
 test('train --spill is rejected for models without out-of-core support', async () => {
-  const train = (model: string, job: object) => trainOn(model, { data, spill, passes: 2, ...job });
+  const train = (model: string, job: object) => trainOn(model, { data, spill, maxIter: 2, ...job });
   await refused(() => train('medlda', {}), 'ERR_CONFIG', /--spill is for .*lda.*; medlda keeps/);
   await refused(() => train('neighbours', {}), 'ERR_CONFIG', /neighbours keeps its data in memory/);
 });
@@ -64,11 +64,11 @@ test('train --spill is rejected for models without out-of-core support', async (
 test('train lda --spill leaves no file after a failure', async () => {
   const test = join(folder, 'broken.svm');
   writeFileSync(test, '0 1:2\n0 1:x\n');
-  const job = { data, spill, options, passes: 2 };
+  const job = { data, spill, options, maxIter: 2 };
   await refused(() => trainOn('lda', { ...job, test }), 'ERR_DATA', /broken\.svm:2:/);
   const stop = new AbortController();
   const onEvent = ({ kind }: JobEvent) => kind === 'progress' && stop.abort();
-  const endless = { ...job, passes: 100_000, onEvent, signal: stop.signal };
+  const endless = { ...job, maxIter: 100_000, onEvent, signal: stop.signal };
   await refused(() => trainOn('lda', endless), 'ERR_ABORTED', /./);
 });
 

@@ -95,7 +95,7 @@ test('the memory estimate for mf is close to actual use', () =>
       const sketch = estimateRatings(count, sides);
       const options = withDefaults(specsFor('mf'), given);
       const { inMemory, onDisk } = estimateMemory(resolved('mf'), options, sketch, { threads });
-      const taken = await measureUsedBytes('mf', { data, passes: 1, options: given });
+      const taken = await measureUsedBytes('mf', { data, maxIter: 1, options: given });
       const found = `${JSON.stringify(given)}: ${taken} bytes were taken, ${inMemory} told`;
       assert.ok(taken <= 1.1 * inMemory + others && inMemory <= 1.25 * taken, found);
       assert.ok(taken <= most, `${found}, at most ${most}`);
@@ -106,7 +106,7 @@ test('the memory estimate for mf is close to actual use', () =>
 longTest('mf keeps one copy of the item factors during holdout evaluation', () =>
   withFolder(async (folder) => {
     const data = writeRatings(folder, { ratings: 20_000, users: 2000, items: 400_000 });
-    const job = { data, passes: 1, options: { 'n-components': 64 } };
+    const job = { data, maxIter: 1, options: { 'n-components': 64 } };
     const more =
       (await measureUsedBytes('mf', { ...job, test: data })) - (await measureUsedBytes('mf', job));
     // To read another file takes 40 MB; a copy would take 109 MB.
@@ -125,7 +125,7 @@ for (const model of models) {
       const { inMemory, onDisk, numbers } = estimateMemory(resolved(model), options, sketch, {
         threads,
       });
-      const taken = await measureUsedBytes(model, { data, passes: 1 });
+      const taken = await measureUsedBytes(model, { data, maxIter: 1 });
       const found = `${taken} bytes were taken, ${inMemory} told`;
       assert.ok(taken <= 1.1 * inMemory + others && inMemory <= 1.25 * taken, found);
       if (residentModels.includes(model)) return;

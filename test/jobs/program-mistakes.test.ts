@@ -59,7 +59,7 @@ async function run(
     onEvent: (event: JobEvent) => void events.push(event),
     signal: new AbortController().signal,
   };
-  const job = { ...a9aJob(), model: path, data: [file], options, passes: undefined, out, ...more };
+  const job = { ...a9aJob(), model: path, data: [file], options, maxIter: undefined, out, ...more };
   return { done: await trainJob(job, hooks), events };
 }
 

@@ -27,7 +27,7 @@ for (const [data, options] of [
   [numbers, { solver: 'ccd', subspace: 4, 'n-components': 6 }],
 ] as const) {
   test(`ratings on disk: ${JSON.stringify(options)} matches the in-memory model and leaves no file`, async () => {
-    const job = { data, test: data, passes: 9, options };
+    const job = { data, test: data, maxIter: 9, options };
     const { modelHash, metrics } = await trainOn('mf', job);
     const filed = await trainFromFile('mf', job);
     assert.is(filed.modelHash, modelHash);
@@ -39,7 +39,7 @@ test('ratings on disk: a memory limit triggers spilling, but per-user data must 
   const told: string[] = [];
   const onEvent = (event: JobEvent) =>
     event.kind === 'facts' && told.push(formatMessage(event.text));
-  const job = { data: numbers, passes: 2, onEvent, options: { 'n-components': 1 } };
+  const job = { data: numbers, maxIter: 2, onEvent, options: { 'n-components': 1 } };
   const { modelHash } = await trainOn('mf', { ...job, memory: 1e9 });
   assert.not.match(told.join(), /are kept in/);
   const filed = await trainOn('mf', { ...job, memory: 150_000 });
@@ -55,7 +55,7 @@ test('ratings on disk: a memory limit triggers spilling, but per-user data must 
 });
 
 test('ratings on disk: a spilled test set gives the in-memory metrics', async () => {
-  const job = { data: numbers, test: numbers, passes: 2, options: { 'n-components': 1 } };
+  const job = { data: numbers, test: numbers, maxIter: 2, options: { 'n-components': 1 } };
   const { metrics } = await trainOn('mf', job);
   let files = 0;
   const onEvent = ({ kind }: JobEvent) => {
@@ -75,7 +75,7 @@ test('ratings on disk: predict and evaluate match their in-memory results', () =
     const filed = { spillPolicy: { minBytes: 0, choose } };
     for (const path of [numbers, names]) {
       const out = join(folder, `${basename(path)}-model`);
-      await trainOn('mf', { data: path, passes: 2, out });
+      await trainOn('mf', { data: path, maxIter: 2, out });
       const { trained, model } = await openModel(out, { arena: host.arena, onEvent() {} });
       const session = createTestSession(host);
       const evaluateWith = async (housing: Pick<ReadContext, 'spillPolicy'>) => {
@@ -109,7 +109,7 @@ test('ratings on disk: predict and evaluate match their in-memory results', () =
 
 test('ratings on disk: recommendations leave out the same items, and no file is left', async () => {
   const out = join(folder, 'recommender');
-  await trainOn('mf', { data: names, passes: 2, out });
+  await trainOn('mf', { data: names, maxIter: 2, out });
   const runWithMemory = async (memory: number) => {
     let [files, text] = [0, ''];
     const onEvent = (event: JobEvent) => {

@@ -69,7 +69,7 @@ const cases = [
 for (const [model, data, options] of cases) {
   const name = `${model}, ${basename(data)}`;
   test(`rows on disk: ${name} matches the in-memory model and leaves no file`, async () => {
-    const job = { data, passes: 4, partitions: 1, options };
+    const job = { data, maxIter: 4, partitions: 1, options };
     const { modelHash } = await trainOn(model, job);
     const filed = await trainFromFile(model, job);
     assert.is(filed.modelHash, modelHash);
@@ -97,7 +97,7 @@ for (const [model, data, label, options] of [
 ] as const) {
   test(`rows on disk: multi-target ${model} matches the in-memory model`, async () => {
     const input = { format: undefined, label, delimiter: undefined, header: undefined };
-    const job = { data, passes: 3, partitions: 1, options, input };
+    const job = { data, maxIter: 3, partitions: 1, options, input };
     const { modelHash } = await trainOn(model, job);
     assert.is((await trainFromFile(model, job)).modelHash, modelHash);
   });
@@ -116,7 +116,7 @@ test('rows on disk: numeric labels keep their 64 bits', async () => {
     ['boosting', { ...weights, 'n-estimators': 3 }],
     ['svr', { loss: 'squared_epsilon_insensitive' }],
   ] as const) {
-    const job = { data, test: data, passes: 3, partitions: 1, options };
+    const job = { data, test: data, maxIter: 3, partitions: 1, options };
     const [inMemory, spilled] = [await trainOn(model, job), await trainFromFile(model, job)];
     assert.equal([spilled.modelHash, spilled.metrics], [inMemory.modelHash, inMemory.metrics]);
   }
@@ -146,7 +146,7 @@ test('rows on disk: a spilled test set gives the in-memory metrics', async () =>
     ['logistic', two, {}],
     ['kmeans', cells, { 'n-clusters': 3 }],
   ] as const) {
-    const job = { data, test: data, passes: 2, partitions: 1, options };
+    const job = { data, test: data, maxIter: 2, partitions: 1, options };
     const { metrics } = await trainOn(model, job);
     let files = 0;
     const onEvent = ({ kind }: JobEvent) => {
@@ -192,7 +192,7 @@ longTest('rows on disk: predictions and metrics match their in-memory results', 
     const kept = { minBytes: 0, choose: () => Promise.resolve({ directory: disk, kept: 0.5 }) };
     for (const [name, path, options] of scored) {
       const out = join(folder, `scored-${name}`);
-      await trainOn(name, { data: path, passes: 2, options, out });
+      await trainOn(name, { data: path, maxIter: 2, options, out });
       const { trained, model } = await openModel(out, { arena: host.arena, onEvent() {} });
       const predict = async (housing: Pick<ReadContext, 'spillPolicy'>) => {
         const data = await withLoaders(host, (pool) => {
@@ -264,7 +264,7 @@ test('rows on disk: evaluating distances or rankings requires all rows in memory
     ['boosting', groups, { task: 'ranking', 'n-estimators': 2 }],
   ] as const) {
     const out = join(folder, `whole-${model}`);
-    await trainOn(model, { data: path, passes: 2, options, out });
+    await trainOn(model, { data: path, maxIter: 2, options, out });
     const asked = { modelDirectory: out, data: [path], threads: 1, input, memory: 10_000 } as const;
     const evaluate = () => evaluateJob({ ...asked, command: 'evaluate' }, hooks);
     await refused(evaluate, 'ERR_CONFIG', /--memory .* all data has to be in memory/);
@@ -274,7 +274,7 @@ test('rows on disk: evaluating distances or rankings requires all rows in memory
 
 test('rows on disk: evaluate skips AUC if memory is short, and fails if labels do not fit', async () => {
   const out = join(folder, 'compared');
-  await trainOn('mlr', { data: three, passes: 2, out });
+  await trainOn('mlr', { data: three, maxIter: 2, out });
   const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
   const texts: string[] = [];
   const onEvent = (event: JobEvent) =>
@@ -301,11 +301,11 @@ test('rows on disk: evaluate skips AUC if memory is short, and fails if labels d
 test('rows on disk: an error or an abort leaves no file', async () => {
   const broken = join(folder, 'broken.libsvm');
   writeFileSync(broken, '0 1:2\n0 1:x\n');
-  const job = { data: two, memory, passes: 3, options: { 'n-clusters': 3 } };
+  const job = { data: two, memory, maxIter: 3, options: { 'n-clusters': 3 } };
   await refused(() => trainOn('kmeans', { ...job, test: broken }), 'ERR_DATA', /broken\.libsvm:2:/);
   const stop = new AbortController();
   const onEvent = ({ kind }: JobEvent) => kind === 'progress' && stop.abort();
-  const endless = { ...job, passes: 100_000, tolerance: 0, onEvent, signal: stop.signal };
+  const endless = { ...job, maxIter: 100_000, tol: 0, onEvent, signal: stop.signal };
   await refused(() => trainOn('kmeans', endless), 'ERR_ABORTED', /./);
 });
 

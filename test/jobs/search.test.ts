@@ -175,7 +175,7 @@ test('hosts: train reports the fault of a host, and ends when its signal fires',
     assert.is(process.listenerCount('SIGINT'), listeners);
     stop.abort();
   };
-  const endless = { ...hosts, model: 'dnn', data, passes: 9999, options: { patience: 0 } };
+  const endless = { ...hosts, model: 'dnn', data, maxIter: 9999, options: { patience: 0 } };
   assert.is(await codeOf(train({ ...endless, signal: stop.signal, onEvent })), 'ERR_ABORTED');
 });
 

@@ -30,7 +30,7 @@ const cases = [
 for (const [model, data, options] of cases) {
   test(`steps on disk: ${model}, ${basename(data)}: as good as from memory, on any number of threads`, async () => {
     const isMachine = /^sv[mr]$/.test(model);
-    const job = { data, options, ...(isMachine ? { tolerance: 0.02 } : { passes: 3 }) };
+    const job = { data, options, ...(isMachine ? { tol: 0.02 } : { maxIter: 3 }) };
     const { objective } = await trainOn(model, job);
     const filed = await trainFromFile(model, job);
     const ratio = filed.objective / objective;
@@ -45,7 +45,7 @@ test('steps on disk: dnn learns a class and a number together, as well as from m
   const job = {
     data: cells,
     test: cells,
-    passes: 4,
+    maxIter: 4,
     input,
     options: { 'hidden-layer-sizes': '16' },
   };

@@ -155,9 +155,9 @@ async function lifeOn(
     consistency: 'bsp',
     staleness: 0,
     partitions,
-    passes: 4,
-    tolerance: undefined,
-    seed: 1,
+    maxIter: 4,
+    tol: undefined,
+    randomState: 1,
     audit: true,
     pushTimeoutMs: 60_000,
   });

@@ -118,11 +118,11 @@ const cases = models.map((model) => {
   const options = small[model.name] ?? {};
   const passes = kind === 'corpus' || /nn$/.test(model.name) ? 5 : undefined;
   const data = put(createText(kind, 60));
-  const job = { data, options, ...(passes !== undefined && { passes }) };
-  return { model, kind, options, passes, data, job };
+  const job = { data, options, ...(passes !== undefined && { maxIter: passes }) };
+  return { model, kind, options, maxIter: passes, data, job };
 });
 
-for (const { model, kind, options, passes, data, job } of cases) {
+for (const { model, kind, options, maxIter, data, job } of cases) {
   test(`${model.name}: the same seed gives the same model on any number of threads`, async () => {
     const hashes = [];
     for (const threads of some([1, 2, 3], 2)) {
@@ -136,7 +136,7 @@ for (const { model, kind, options, passes, data, job } of cases) {
   test(`${model.name}: two hosts train the same model despite connection resets`, async () => {
     const lockStep = { consistency: 'bsp', staleness: 0 } as const;
     const asked = { ...a9aJob({ model: model.name, options }), ...lockStep };
-    const own = { ...asked, data: [data], partitions: 4, passes };
+    const own = { ...asked, data: [data], partitions: 4, maxIter };
     const hashes = [];
     for (const [threads, faults] of [
       [[1], noFaults],
@@ -167,7 +167,7 @@ for (const { model, kind, options, passes, data, job } of cases) {
     for (const [name, text] of some(odd[kind], 3)) {
       try {
         const done = await trainThreadless(model.name, {
-          passes: 60,
+          maxIter: 60,
           ...job,
           threads: 1,
           data: put(text),
@@ -192,8 +192,8 @@ for (const { model, kind, options, passes, data, job } of cases) {
       );
       return assert.match((refusal as Error).message, /^warm start: /);
     }
-    const warm = await trainThreadless(model.name, { ...job, warmStart, passes: 1 });
-    assert.ok(warm.passes <= cold.passes, `${warm.passes} passes, ${cold.passes} before`);
+    const warm = await trainThreadless(model.name, { ...job, warmStart, maxIter: 1 });
+    assert.ok(warm.nIter <= cold.passes, `${warm.nIter} passes, ${cold.passes} before`);
     // Topics are drawn, steps of SGD are as long as at first, and numbers were saved as float32.
     const sign = kind === 'corpus' ? -1 : 1;
     const usual = { class: 1e-5, number: 1e-5, ratings: 0.01, corpus: 0.05 }[kind];

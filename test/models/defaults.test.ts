@@ -127,7 +127,7 @@ type Case = {
   readonly stated: number | string | boolean;
   readonly other: number | string | boolean;
   readonly beside?: ModelOptions;
-  readonly passes?: number;
+  readonly maxIter?: number;
 };
 
 const [fewTrees, shallow] = [{ 'n-estimators': 5 }, { 'max-depth': 2 }];
@@ -270,9 +270,9 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   ],
   // With --cache-rows, the number of partitions does not depend on whether a batch size is given.
   'fm batch-size': [
-    { file: 'class', stated: 32, other: 8, passes: 2, beside: { 'cache-rows': 9 } },
+    { file: 'class', stated: 32, other: 8, maxIter: 2, beside: { 'cache-rows': 9 } },
   ],
-  'fm shuffle': [{ file: 'class', stated: true, other: false, passes: 2 }],
+  'fm shuffle': [{ file: 'class', stated: true, other: false, maxIter: 2 }],
   'fm validation-fraction': [{ file: 'noise', stated: 0, other: 0.3 }],
   'svr lambda': [
     {
@@ -297,34 +297,34 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'number', stated: 0, other: 0.5, beside: { loss: 'squared_epsilon_insensitive' } },
   ],
   'dnn hidden-layer-sizes': [
-    { file: 'class', stated: '128,64', other: '64', passes: 2 },
-    { file: 'class', stated: '64,8,64', other: '8', passes: 2, beside: { task: 'autoencoder' } },
+    { file: 'class', stated: '128,64', other: '64', maxIter: 2 },
+    { file: 'class', stated: '64,8,64', other: '8', maxIter: 2, beside: { task: 'autoencoder' } },
   ],
   'dnn learning-rate': [
-    { file: 'class', stated: 0.005, other: 0.05, passes: 2, beside: net },
+    { file: 'class', stated: 0.005, other: 0.05, maxIter: 2, beside: net },
     {
       file: 'class',
       stated: 0.05,
       other: 0.005,
-      passes: 2,
+      maxIter: 2,
       beside: { ...net, optimizer: 'momentum' },
     },
   ],
   'dnn batch-size': [
-    { file: 'class', stated: 16, other: 32, passes: 2, beside: net },
-    { file: 'many', stated: 64, other: 128, passes: 2, beside: net },
+    { file: 'class', stated: 16, other: 32, maxIter: 2, beside: net },
+    { file: 'many', stated: 64, other: 128, maxIter: 2, beside: net },
   ],
   'dnn validation-fraction': [
-    { file: 'class', stated: 0, other: 0.1, passes: 2, beside: net },
-    { file: 'many', stated: 0.1, other: 0, passes: 2, beside: net },
+    { file: 'class', stated: 0, other: 0.1, maxIter: 2, beside: net },
+    { file: 'many', stated: 0.1, other: 0, maxIter: 2, beside: net },
   ],
-  'cnn learning-rate': [{ file: 'class', stated: 0.005, other: 0.05, passes: 2, beside: images }],
-  'cnn batch-size': [{ file: 'class', stated: 16, other: 32, passes: 2, beside: images }],
-  'cnn validation-fraction': [{ file: 'class', stated: 0, other: 0.1, passes: 2, beside: images }],
+  'cnn learning-rate': [{ file: 'class', stated: 0.005, other: 0.05, maxIter: 2, beside: images }],
+  'cnn batch-size': [{ file: 'class', stated: 16, other: 32, maxIter: 2, beside: images }],
+  'cnn validation-fraction': [{ file: 'class', stated: 0, other: 0.1, maxIter: 2, beside: images }],
   'cnn image': [
-    { file: 'class', stated: '3x3x1', other: '9x1x1', passes: 2, beside: { layers: 'conv 2' } },
+    { file: 'class', stated: '3x3x1', other: '9x1x1', maxIter: 2, beside: { layers: 'conv 2' } },
   ],
-  'cnn shift': [{ file: 'pixels', stated: 2, other: 1, passes: 2, beside: images }],
+  'cnn shift': [{ file: 'pixels', stated: 2, other: 1, maxIter: 2, beside: images }],
   'kmeans n-init': [
     { file: 'class', stated: 1, other: 15, beside: { 'n-clusters': 12 } },
     { file: 'words', stated: 5, other: 1 },
@@ -340,7 +340,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
       stated: 'columns',
       other: 'nndsvd',
       beside: { 'n-components': 3 },
-      passes: 1,
+      maxIter: 1,
     },
   ],
   'pca n-components': [
@@ -349,10 +349,10 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   ],
   'dml n-components': [{ file: 'class', stated: 9, other: 2, beside: { pairs: 200 } }],
   'mf n-components': [
-    { file: 'ratings', stated: 32, other: 3, passes: 3 },
+    { file: 'ratings', stated: 32, other: 3, maxIter: 3 },
     { file: 'ratings', stated: 4, other: 2, beside: { implicit: true } },
   ],
-  'mf solver': [{ file: 'ratings', stated: 'sgd', other: 'als', passes: 3 }],
+  'mf solver': [{ file: 'ratings', stated: 'sgd', other: 'als', maxIter: 3 }],
   'mf lambda': [
     {
       file: 'ratings',
@@ -360,7 +360,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
       other: 0.5,
       beside: { solver: 'als', continuation: false },
     },
-    { file: 'ratings', stated: 0.02 * deviation(opinions), other: 0.5, passes: 3 },
+    { file: 'ratings', stated: 0.02 * deviation(opinions), other: 0.5, maxIter: 3 },
   ],
   'mf confidence': [
     {
@@ -370,15 +370,15 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
       beside: { solver: 'als', implicit: true },
     },
   ],
-  'mf learning-rate': [{ file: 'ratings', stated: 0.12, other: 0.01, passes: 3 }],
+  'mf learning-rate': [{ file: 'ratings', stated: 0.12, other: 0.01, maxIter: 3 }],
   'lda doc-topic-prior': [
-    { file: 'texts', stated: 5, other: 0.1, passes: 5, beside: { 'n-components': 2 } },
+    { file: 'texts', stated: 5, other: 0.1, maxIter: 5, beside: { 'n-components': 2 } },
   ],
   'lda topic-word-prior': [
-    { file: 'texts', stated: 0.01, other: 0.5, passes: 5, beside: { 'n-components': 2 } },
+    { file: 'texts', stated: 0.01, other: 0.5, maxIter: 5, beside: { 'n-components': 2 } },
   ],
   'medlda doc-topic-prior': [
-    { file: 'texts', stated: 3.2, other: 0.1, passes: 5, beside: { 'n-components': 2 } },
+    { file: 'texts', stated: 3.2, other: 0.1, maxIter: 5, beside: { 'n-components': 2 } },
   ],
 };
 
@@ -432,11 +432,11 @@ for (const [title, cases] of Object.entries(stated)) {
     .find(({ name }) => name === model)
     ?.options.find(({ name }) => name === option)?.defaultText;
   test(`${model} --${option}: ${words}`, async () => {
-    for (const { file, stated: value, other, beside, passes } of cases) {
+    for (const { file, stated: value, other, beside, maxIter } of cases) {
       const objective = async (given: ModelOptions) => {
         const options = { ...beside, ...given };
         const asked = { data: files[file], options, audit: false, threads: 1 };
-        return (await trainThreadless(model, { ...asked, ...(passes && { passes }) })).objective;
+        return (await trainThreadless(model, { ...asked, ...(maxIter && { maxIter }) })).objective;
       };
       const [usual, same, different] = [
         await objective({}),

@@ -45,7 +45,7 @@ test('mlr: ssp on many hosts resumes at a clock within its staleness bound', () 
     const line = `${writeIndicators(folder)} --batch-size 2048 --max-iter 4`;
     const { states } = await takeAllCheckpoints(`${line} --consistency bsp`, { threads: [1] });
     const done = await resumeTraining(`${line} --consistency ssp --staleness 4`, site, states[0]!);
-    assert.is(done.passes, 4);
+    assert.is(done.nIter, 4);
   }));
 
 test.run();

@@ -73,9 +73,9 @@ test('fm: closes most of the gap between logistic and the true model, on one hos
 test('fm: early stopping retrains on all rows for the best number of epochs', async () => {
   const overfitted = await train('--lambda 0 --max-iter 30');
   for (const option of ['', `--validation ${testFile}`]) {
-    const { passes, metrics, modelHash } = await train(`--lambda 0 ${option}`);
+    const { nIter, metrics, modelHash } = await train(`--lambda 0 ${option}`);
     assert.ok(metrics['logLoss']! < overfitted.metrics['logLoss']!);
-    assert.is(modelHash, (await train(`--lambda 0 --max-iter ${passes}`)).modelHash);
+    assert.is(modelHash, (await train(`--lambda 0 --max-iter ${nIter}`)).modelHash);
   }
 });
 
@@ -116,7 +116,7 @@ test('fm: a checkpoint resumes on any number of workers, also with a sharded tab
   ]) {
     const { done, states } = await takeAllCheckpoints(line, { threads: before! });
     const resumed = await resumeTraining(line, { threads: after! }, states.at(-2));
-    assert.equal([resumed.passes, resumed.hosts], [5, after!.length]);
+    assert.equal([resumed.nIter, resumed.hosts], [5, after!.length]);
     assert.ok(resumed.stalenessHistogram.reduce((a, b) => a + b) < 3 * 10 * 16);
     assert.ok(Math.abs(resumed.objective / done.objective - 1) < 0.03);
   }

@@ -71,7 +71,7 @@ for (const model of models.filter(
           const before = hashMemory(arena, from, to);
           const options = { ...(scales && { standardize: true }), ...way };
           const request = createTrainRequest(model.name, data, options, {
-            passes: 3,
+            maxIter: 3,
             audit: false,
           });
           await model.train(createTestSession(host), request);
@@ -105,7 +105,7 @@ for (const model of models.filter(({ input }) => input === 'corpus') as readonly
         model.name,
         data,
         { 'n-components': 2 },
-        { passes: 3, audit: false },
+        { maxIter: 3, audit: false },
       );
       await model.train(createTestSession(host), request);
       assert.is(hashMemory(arena, from, to), before);

@@ -42,7 +42,7 @@ for (const algorithm of ['exact', 'approximate'] as const) {
         for (const distinct of [drawRows(3), drawRows(90)]) {
           const rows =
             distinct.length < 6 ? distinct : [...distinct, ...upTo(9).map(() => distinct[0]!)];
-          const options = { k: 6, metric, algorithm, seed: 1, standardize: false };
+          const options = { k: 6, metric, algorithm, randomState: 1, standardize: false };
           const graph = await buildNeighbourGraph(session, placeRows(arena, rows), options);
           const check = (lists: NeighbourLists, row: number[], i: number) => {
             const { found, indices } = readList(arena, lists, i);

@@ -67,7 +67,7 @@ for (const [name, options] of models) {
       };
       const fit = async (data: Samples, from?: TrainedModel) => {
         const request = createTrainRequest(name, data, options as never, {
-          passes: 20,
+          maxIter: 20,
           // By default their number follows the columns.
           partitions: 16,
           ...(from && { from }),
@@ -109,7 +109,7 @@ test('empty columns: an SGD warm start continues from their weights', async () =
       tensors: [{ name: 'weights', shape: [columns, 2], at }],
     };
     const options = { solver: 'sgd', 'fit-intercept': false, lambda: 1e-4 };
-    const request = createTrainRequest('mlr', data, options, { from, passes: 2 });
+    const request = createTrainRequest('mlr', data, options, { from, maxIter: 2 });
     const outcome = await model.train(createTestSession(host), { ...request, audit: false });
     const weights = readTensor(host, outcome, 'weights');
     assert.ok(weights[10]! > 0.9, 'a column of earlier rows keeps its weight');

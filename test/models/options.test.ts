@@ -68,7 +68,7 @@ for (const model of models) {
         const label = `${model.name} --${option.name} ${value}`;
         assert.ok(isInRange(option, value), label);
         const options = { ...beside[`${model.name} --${option.name}`], [option.name]: value };
-        const job = { data, format: formats[model.input], threads: 1, passes: 2, options };
+        const job = { data, format: formats[model.input], threads: 1, maxIter: 2, options };
         const end = await trainThreadless(model.name, job).catch((error: unknown) => error);
         if (end instanceof Error) {
           const { code } = end as { code?: string };

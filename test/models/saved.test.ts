@@ -58,7 +58,7 @@ function placeModel(arena: Arena, shift = 0): TrainedModel {
   };
 }
 
-const card = { version: '1.2.3', options: { lambda: 1e-4 }, training: { seed: 7 } };
+const card = { version: '1.2.3', options: { lambda: 1e-4 }, training: { randomState: 7 } };
 
 /** A folder of its own, gone afterwards. */
 async function failure(work: Promise<unknown>): Promise<SystemError> {

@@ -112,7 +112,7 @@ for (const model of ['pca', 'sparse-coding']) {
       const found: string[] = [];
       const onEvent = (event: JobEvent) =>
         event.kind === 'warning' && found.push(formatMessage(event.text));
-      await trainOn(model, { data, passes: 2, options, onEvent });
+      await trainOn(model, { data, maxIter: 2, options, onEvent });
       return found.filter((text) => text.includes('times the scale of'));
     };
     const own = { 'n-components': model === 'pca' ? 1 : 2 };

@@ -7,7 +7,7 @@ import { tune, type SearchState, type Tuning } from '../../src/models/search/tun
 const draw = (space: Space, trials: number, seed = 1) =>
   listSearchCandidates(
     resolveSpace(space, (name) => ({ type: name === 'depth' ? 'integer' : 'number' })),
-    { method: 'random', trials, seed },
+    { method: 'random', trials, randomState: seed },
   );
 
 test('search space: ranges are uniform on their scale, and include integer bounds', () => {

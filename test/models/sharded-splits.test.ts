@@ -104,13 +104,13 @@ const markSplits = (create: (attributes: RowAttributes) => Steps<readonly Split[
   };
 
 const splitters: readonly ((attributes: RowAttributes) => Steps<Int32Array>)[] = [
-  (rows) => assignFolds(rows, { folds: 3, seed: 1 }),
-  (rows) => markHoldout(rows, { share: 0.3, seed: 2 }),
+  (rows) => assignFolds(rows, { folds: 3, randomState: 1 }),
+  (rows) => markHoldout(rows, { share: 0.3, randomState: 2 }),
   // No group is small enough.
-  (rows) => markHoldout(rows, { share: 1e-4, seed: 3 }),
-  markSplits((rows) => createHoldoutSplit(rows, { share: 0.2, seed: 4, gap: 9 })),
-  markSplits((rows) => createCrossValidationSplits(rows, { folds: 3, seed: 5 })),
-  markSplits((rows) => createFeasibleSplits(rows, { folds: 5, seed: 6 })),
+  (rows) => markHoldout(rows, { share: 1e-4, randomState: 3 }),
+  markSplits((rows) => createHoldoutSplit(rows, { share: 0.2, randomState: 4, gap: 9 })),
+  markSplits((rows) => createCrossValidationSplits(rows, { folds: 3, randomState: 5 })),
+  markSplits((rows) => createFeasibleSplits(rows, { folds: 5, randomState: 6 })),
 ];
 
 for (const [name, drawLabels] of Object.entries(labellings)) {

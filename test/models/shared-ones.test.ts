@@ -96,7 +96,7 @@ const train = (name: string, data: Samples, options = {}, session: Partial<Sessi
   (findModel(name) as Model<Samples>).train(
     { ...createTestSession(host), ...session },
     createTrainRequest(name, data, options, {
-      passes: 2,
+      maxIter: 2,
       ...(data.columns > 1000 && { partitions: 4 }),
     }),
   );

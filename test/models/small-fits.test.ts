@@ -76,7 +76,7 @@ test('small fits: a long plain call that makes progress does not time out', () =
     const rows = Array.from({ length: 100 }, () => [0, 1, 2].map(() => prng.uniform()));
     writeFileSync(data, rows.join('\n'));
     // No fold reaches this tolerance, so only the signal ends their task.
-    const endless = { tolerance: 1e-15, passes: 1e6, options: { path: 20, cv: 5 } };
+    const endless = { tol: 1e-15, maxIter: 1e6, options: { path: 20, cv: 5 } };
     const job = { data, ...endless, threads: 1, signal: AbortSignal.timeout(4000) };
     const create = () =>
       new Host({ threads: 1, loaders: 1, variant: 'release', pushTimeoutMs: 1500 });

@@ -58,8 +58,10 @@ function check({ rows, groups, times, seed }: GeneratedRows, { train, holdout }:
 test('splits: training and test sets do not overlap in rows, groups or time', () => {
   for (const made of tables()) {
     const { seed } = made;
-    check(made, runToCompletion(createHoldoutSplit(made, { share: 0.2, seed })));
-    const splits = runToCompletion(createCrossValidationSplits(made, { folds: 4, seed }));
+    check(made, runToCompletion(createHoldoutSplit(made, { share: 0.2, randomState: seed })));
+    const splits = runToCompletion(
+      createCrossValidationSplits(made, { folds: 4, randomState: seed }),
+    );
     for (const split of splits) check(made, split);
     if (made.times !== undefined) continue;
     const all = splits.flatMap(({ holdout }) => [...holdout]).sort((a, b) => a - b);
@@ -74,7 +76,7 @@ test('splits: training and test sets do not overlap in rows, groups or time', ()
 test('splits: every fold is stratified by class', () => {
   const labels = Int32Array.from({ length: 1000 }, (_, row) => (row < 100 ? 1 : 0));
   const { holdout } = runToCompletion(
-    createHoldoutSplit({ rows: 1000, labels }, { share: 0.2, seed: 1 }),
+    createHoldoutSplit({ rows: 1000, labels }, { share: 0.2, randomState: 1 }),
   );
   assert.equal([holdout.length, holdout.filter((row) => row < 100).length], [200, 20]);
 });
@@ -87,7 +89,9 @@ test('splits: the test fraction is accurate to one row, or to one group', () => 
   for (let percent = 1; percent < 100; percent++) {
     const share = percent / 100;
     for (const [facts, off] of [[{ rows }, 1] as const, [{ rows, groups }, largest] as const]) {
-      const { train, holdout } = runToCompletion(createHoldoutSplit(facts, { share, seed: 1 }));
+      const { train, holdout } = runToCompletion(
+        createHoldoutSplit(facts, { share, randomState: 1 }),
+      );
       assert.is(train.length + holdout.length, rows);
       assert.ok(
         Math.abs(holdout.length - share * rows) <= off,
@@ -101,9 +105,9 @@ test('splits: a holdout of 1/k of independent rows equals the first of k folds',
   for (const made of tables()) {
     if ((made.times ?? made.groups) !== undefined) continue;
     for (const folds of [2, 4, 5, 10]) {
-      const [first] = runToCompletion(createCrossValidationSplits(made, { folds, seed: 1 }));
+      const [first] = runToCompletion(createCrossValidationSplits(made, { folds, randomState: 1 }));
       assert.equal(
-        runToCompletion(createHoldoutSplit(made, { share: 1 / folds, seed: 1 })),
+        runToCompletion(createHoldoutSplit(made, { share: 1 / folds, randomState: 1 })),
         first,
         `1 of ${folds}`,
       );
@@ -114,7 +118,7 @@ test('splits: a holdout of 1/k of independent rows equals the first of k folds',
 test('splits: a small test fraction of few groups holds out one group', () => {
   const groups = Int32Array.from({ length: 40 }, (_, row) => row % 4);
   const { holdout } = runToCompletion(
-    createHoldoutSplit({ rows: 40, groups }, { share: 0.1, seed: 1 }),
+    createHoldoutSplit({ rows: 40, groups }, { share: 0.1, randomState: 1 }),
   );
   assert.is(new Set(Array.from(holdout, (row) => groups[row])).size, 1);
 });
@@ -124,7 +128,7 @@ test('splits: groups after the cutoff are test data, and those before it trainin
   const times = Float64Array.from({ length: rows }, (_, row) => row);
   const groups = Int32Array.from(times, (time) => Math.floor(time / 5));
   const { train, holdout } = runToCompletion(
-    createHoldoutSplit({ rows, groups, times }, { share: 0.2, seed: 1 }),
+    createHoldoutSplit({ rows, groups, times }, { share: 0.2, randomState: 1 }),
   );
   assert.equal([train.length, holdout.length], [80, 20]);
 });
@@ -132,16 +136,16 @@ test('splits: groups after the cutoff are test data, and those before it trainin
 test('splits: impossible splits are refused', () => {
   const one = { rows: 9, groups: new Int32Array(9) };
   assert.throws(
-    () => runToCompletion(createCrossValidationSplits(one, { folds: 3, seed: 1 })),
+    () => runToCompletion(createCrossValidationSplits(one, { folds: 3, randomState: 1 })),
     /from 2 to 1, the number of groups/,
   );
   assert.throws(
-    () => runToCompletion(createHoldoutSplit(one, { share: 0.1, seed: 1 })),
+    () => runToCompletion(createHoldoutSplit(one, { share: 0.1, randomState: 1 })),
     /two groups.*, got 1/,
   );
   const same = { rows: 9, times: new Float32Array(9) };
   assert.throws(
-    () => runToCompletion(createHoldoutSplit(same, { share: 0.2, seed: 1 })),
+    () => runToCompletion(createHoldoutSplit(same, { share: 0.2, randomState: 1 })),
     /at least 2 distinct times, got 1/,
   );
 });
@@ -154,14 +158,16 @@ test('splits: groups of any size are drawn by seed, but oversized ones stay in t
   const attributes = { rows: groups.length, groups };
   const tested = new Set<number>();
   for (let seed = 1; seed <= 30; seed++) {
-    const { holdout } = runToCompletion(createHoldoutSplit(attributes, { share: 0.1, seed }));
+    const { holdout } = runToCompletion(
+      createHoldoutSplit(attributes, { share: 0.1, randomState: seed }),
+    );
     assert.ok(Math.abs(holdout.length - 298) <= 22, `${holdout.length} rows`);
     for (const row of holdout) tested.add(groups[row]!);
   }
   assert.equal([tested.size, tested.has(0)], [40, false]);
   assert.not.equal(
-    runToCompletion(assignFolds(attributes, { folds: 3, seed: 1 })),
-    runToCompletion(assignFolds(attributes, { folds: 3, seed: 2 })),
+    runToCompletion(assignFolds(attributes, { folds: 3, randomState: 1 })),
+    runToCompletion(assignFolds(attributes, { folds: 3, randomState: 2 })),
   );
 });
 
@@ -170,8 +176,8 @@ test('splits: group folds and holdouts stratify the groups of a rare class', () 
   const attributes = { rows: 400, groups, labels: groups.map((id) => Number(id < 5)) };
   for (let seed = 1; seed <= 30; seed++) {
     const splits = [
-      ...runToCompletion(createCrossValidationSplits(attributes, { folds: 5, seed })),
-      runToCompletion(createHoldoutSplit(attributes, { share: 0.2, seed })),
+      ...runToCompletion(createCrossValidationSplits(attributes, { folds: 5, randomState: seed })),
+      runToCompletion(createHoldoutSplit(attributes, { share: 0.2, randomState: seed })),
     ];
     for (const { holdout } of splits)
       assert.equal([holdout.length, holdout.filter((row) => row < 20).length], [80, 4]);
@@ -182,7 +188,7 @@ test('splits: group and time splits do not depend on row order', () => {
   for (const made of tables()) {
     if ((made.times ?? made.groups) === undefined) continue;
     const reversed = selectAttributes(made, Int32Array.from(upTo(made.rows)).reverse());
-    const options = { folds: 4, share: 0.3, seed: made.seed };
+    const options = { folds: 4, share: 0.3, randomState: made.seed };
     for (const assign of [assignFolds, markHoldout])
       assert.equal(
         runToCompletion(assign(reversed, options)).reverse(),
@@ -198,13 +204,17 @@ test('splits: k time folds need only k + 1 distinct times, however uneven', () =
     [1, 90, 1, 1],
   ]) {
     const attributes = { rows: 93, times: repeatIds(sizes) };
-    const splits = runToCompletion(createCrossValidationSplits(attributes, { folds: 3, seed: 1 }));
+    const splits = runToCompletion(
+      createCrossValidationSplits(attributes, { folds: 3, randomState: 1 }),
+    );
     assert.equal(
       splits.map(({ holdout }) => holdout.length),
       sizes.slice(1),
     );
     assert.ok(
-      runToCompletion(createHoldoutSplit(attributes, { share: 0.2, seed: 1 })).holdout.includes(92),
+      runToCompletion(
+        createHoldoutSplit(attributes, { share: 0.2, randomState: 1 }),
+      ).holdout.includes(92),
     );
   }
 });
@@ -212,7 +222,7 @@ test('splits: k time folds need only k + 1 distinct times, however uneven', () =
 test('splits: a gap leaves out the last training rows, with all rows of their time', () => {
   const split = (times: ArrayLike<number>, gap: number) =>
     runToCompletion(
-      createCrossValidationSplits({ rows: 12, times }, { folds: 2, gap, seed: 1 }),
+      createCrossValidationSplits({ rows: 12, times }, { folds: 2, gap, randomState: 1 }),
     ).map(({ train, holdout }) => [train.at(-1), holdout[0]]);
   assert.equal(split(upTo(12), 1), [
     [2, 4],
@@ -228,7 +238,7 @@ test('splits: a gap leaves out the last training rows, with all rows of their ti
 test('splits: without a shuffle, a fold is consecutive rows of each class', () => {
   const attributes = { rows: 9, labels: [0, 0, 1, 0, 0, 1, 0, 0, 1] };
   assert.equal(
-    [...runToCompletion(assignFolds(attributes, { folds: 3, seed: 1, shuffle: false }))],
+    [...runToCompletion(assignFolds(attributes, { folds: 3, randomState: 1, shuffle: false }))],
     [0, 0, 0, 1, 1, 1, 2, 2, 2],
   );
 });
@@ -236,7 +246,8 @@ test('splits: without a shuffle, a fold is consecutive rows of each class', () =
 test('splits: model selection adapts to few groups or distinct times', () => {
   const [single, three] = [new Int32Array(30), repeatIds([10, 10, 10])];
   const countFolds = (rules: object) =>
-    runToCompletion(createFeasibleSplits({ rows: 30, ...rules }, { folds: 5, seed: 1 })).length;
+    runToCompletion(createFeasibleSplits({ rows: 30, ...rules }, { folds: 5, randomState: 1 }))
+      .length;
   const rules = [
     { groups: three },
     { times: three },

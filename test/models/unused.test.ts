@@ -100,15 +100,15 @@ for (const model of models) {
         data: files[kind]!,
         threads: 1,
         audit: false,
-        ...(passes !== undefined && { passes }),
+        ...(passes !== undefined && { maxIter: passes }),
       };
       const plain = await trainOn(model.name, { ...job, options, typed: [], onEvent });
       assert.not.match(told.join('\n'), / ignores /);
       const more = await trainOn(model.name, {
         ...job,
         options: { ...options, ...others },
-        ...(ignored.includes('tol') && { tolerance: 0.5 }),
-        ...(ignored.includes('max-iter') && { passes: 7 }),
+        ...(ignored.includes('tol') && { tol: 0.5 }),
+        ...(ignored.includes('max-iter') && { maxIter: 7 }),
         typed: [...ignored, 'random-state'],
         onEvent,
       });
@@ -131,7 +131,7 @@ test('boosting: warns once per reason, and only about options that were passed',
   const onEvent = (event: JobEvent) =>
     event.kind === 'warning' && told.push(formatMessage(event.text));
   const typed = ['consistency', 'staleness', 'tol', 'n-estimators', 'drop', 'user', 'vocabulary'];
-  const policy = { consistency: 'ssp', staleness: 3, tolerance: 0.1 } as const;
+  const policy = { consistency: 'ssp', staleness: 3, tol: 0.1 } as const;
   const options = { 'n-estimators': 2 };
   await trainOn('boosting', { data: files['class']!, options, ...policy, typed, onEvent });
   assert.equal(
@@ -155,7 +155,7 @@ test('data-dependent options are reported when they have no effect', async () =>
     const told: string[] = [];
     const onEvent = (event: JobEvent) =>
       event.kind === 'warning' && told.push(formatMessage(event.text));
-    await trainOn(model, { data, passes: 2, options: {}, typed, onEvent });
+    await trainOn(model, { data, maxIter: 2, options: {}, typed, onEvent });
     return told.filter((text) => / ignores /.test(text));
   };
   const ratings = Array.from({ length: 60 }, (_, i) => lines.ratings(i));

@@ -61,10 +61,10 @@ for (const [model, data, options, passes, slack] of some(cases, 4)) {
   const title = `warm start: ${[model, ...named].join(', ')}`;
   test(`${title}: a warm start continues from the model, and matches one long run`, async () => {
     const [cut, solved] = [join(folder, 'cut-off'), join(folder, 'solved')];
-    await trainOn(model, { data, options, passes, out: cut });
+    await trainOn(model, { data, options, maxIter: passes, out: cut });
     const { objective } = await trainOn(model, { data, options, out: solved });
     const further = await trainOn(model, { data, options, warmStart: cut });
-    const again = await trainOn(model, { data, options, warmStart: solved, passes: 1 });
+    const again = await trainOn(model, { data, options, warmStart: solved, maxIter: 1 });
     const [of, one] = [further, again].map((done) => done.objective / objective - 1);
     assert.ok(of! <= slack, `${of} above the long run's ${objective}`);
     assert.ok(one! <= slack, `one pass from the solution: ${one} above ${objective}`);
@@ -80,9 +80,9 @@ test('warm start: matches users and items by ID, and initializes new ones as usu
   const first = put('first.csv', 600, rated(20));
   const more = put('more.csv', 700, rated(25));
   const job = { options: { 'n-components': 8, solver: 'als', lambda: 0.01 } };
-  await trainOn('mf', { ...job, data: first, passes: 30, out: warmStart });
-  const cold = await trainOn('mf', { ...job, data: more, passes: 1 });
-  const warm = await trainOn('mf', { ...job, data: more, passes: 1, warmStart });
+  await trainOn('mf', { ...job, data: first, maxIter: 30, out: warmStart });
+  const cold = await trainOn('mf', { ...job, data: more, maxIter: 1 });
+  const warm = await trainOn('mf', { ...job, data: more, maxIter: 1, warmStart });
   assert.ok(warm.objective < cold.objective, `${warm.objective}, without it ${cold.objective}`);
 });
 
@@ -125,7 +125,7 @@ test('warm start: medlda appends new words and classes, and still knows the abse
     });
   const job = {
     options: { 'n-components': 6, 'doc-topic-prior': 0.1 },
-    passes: 30,
+    maxIter: 30,
     out: warmStart,
   };
   const first = texts('subjects.csv', ['money', 'river']);
@@ -162,15 +162,15 @@ test('warm start: incompatible models are rejected with advice', async () => {
   await trainOn('dnn', {
     data: classes,
     options: { activation: 'tanh' },
-    passes: 1,
+    maxIter: 1,
     out: warmStart,
   });
-  const net = { data: classes, passes: 1, warmStart };
+  const net = { data: classes, maxIter: 1, warmStart };
   const bent = await refused('dnn', net);
   assert.match(bent, /^ERR_CONFIG .*the model has --activation tanh, but this run has relu\n/);
   const loss = await refused('dnn', { ...net, options: { activation: 'tanh', loss: 'logistic' } });
   assert.match(loss, /^ERR_CONFIG .*the model has --loss softmax, but this run has logistic\n/);
-  await trainOn('cnn', { data: classes, options: { image: '4x3' }, passes: 1, out: warmStart });
+  await trainOn('cnn', { data: classes, options: { image: '4x3' }, maxIter: 1, out: warmStart });
   const turned = await refused('cnn', { ...net, options: { image: '3x4' } });
   assert.match(turned, /^ERR_CONFIG .*the model has --image 4x3x1, but this run has 3x4x1\n/);
   const others = put('others.csv', 40, () => row((sum) => (sum > 0 ? 'yes' : 'maybe')));

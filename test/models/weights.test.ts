@@ -24,7 +24,7 @@ type Case = {
   readonly classes?: number;
   /** A class whose rows all weigh 0. */
   readonly without?: number;
-  readonly passes?: number;
+  readonly maxIter?: number;
   /** Sparse rows change the columns that their partition has: it must be the same. */
   readonly partitions?: number;
   /** Largest difference of a value, as a share of it. */
@@ -56,7 +56,7 @@ const cases: readonly Case[] = [
     options: { solver: 'sgd', 'batch-size': 1000, lambda: 0 },
     labels: 'class',
     classes: 3,
-    passes: 6,
+    maxIter: 6,
     partitions: 2,
     share: 1e-5,
   },
@@ -65,7 +65,7 @@ const cases: readonly Case[] = [
     options: { solver: 'sgd', 'batch-size': 1000, lambda: 0, 'class-weight': 'balanced' },
     labels: 'class',
     classes: 3,
-    passes: 6,
+    maxIter: 6,
     partitions: 2,
     share: 1e-5,
   },
@@ -77,7 +77,7 @@ const cases: readonly Case[] = [
     options: { 'multi-class': 'crammer-singer', standardize: true },
     labels: 'class',
     classes: 3,
-    passes: 50_000,
+    maxIter: 50_000,
   },
   { model: 'svr', options: {}, labels: 'number' },
   {
@@ -97,33 +97,33 @@ const cases: readonly Case[] = [
   },
   { model: 'pca', options: { 'n-components': 2, standardize: true }, labels: 'none' },
   // Steps end early: rounding of the weights adds up over the passes.
-  { model: 'nmf', options: { 'n-components': 2 }, labels: 'none', passes: 20, share: 1e-5 },
+  { model: 'nmf', options: { 'n-components': 2 }, labels: 'none', maxIter: 20, share: 1e-5 },
   {
     model: 'nmf',
     options: { 'n-components': 3, lambda: 0.1, 'l1-ratio': 0.5, solver: 'multiplicative' },
     labels: 'none',
-    passes: 20,
+    maxIter: 20,
     share: 1e-5,
   },
   {
     model: 'nmf',
     options: { 'n-components': 2, 'beta-loss': 'kullback-leibler', init: 'random' },
     labels: 'none',
-    passes: 20,
+    maxIter: 20,
     share: 1e-5,
   },
   {
     model: 'sparse-coding',
     options: { 'n-components': 4, alpha: 0.1 },
     labels: 'none',
-    passes: 50,
+    maxIter: 50,
     share: 1e-5,
   },
   {
     model: 'dnn',
     options: { ...fullBatch, 'hidden-layer-sizes': '8' },
     labels: 'number',
-    passes: 4,
+    maxIter: 4,
     share: 1e-5,
   },
   {
@@ -131,7 +131,7 @@ const cases: readonly Case[] = [
     options: { ...fullBatch, 'hidden-layer-sizes': '8', 'class-weight': 'balanced' },
     labels: 'class',
     classes: 3,
-    passes: 4,
+    maxIter: 4,
     share: 1e-5,
   },
   {
@@ -140,7 +140,7 @@ const cases: readonly Case[] = [
     labels: 'class',
     classes: 3,
     without: 2,
-    passes: 4,
+    maxIter: 4,
     share: 1e-5,
   },
 ];
@@ -198,7 +198,7 @@ async function trainForObjective(
   samples: PlainSamples,
   more: ModelOptions,
 ) {
-  const { model, options, labels, passes, partitions } = given;
+  const { model, options, labels, maxIter, partitions } = given;
   // Loading also drops rows of weight 0. Here they stay, because the solvers must ignore them, too.
   const data = await takeRowColumns(
     { arena: host.arena, gather: (local) => Promise.resolve([local]) },
@@ -209,12 +209,12 @@ async function trainForObjective(
     model,
     data,
     { ...options, ...more },
-    { tolerance: 1e-9, passes, partitions },
+    { tol: 1e-9, maxIter, partitions },
   );
   const {
     objective,
     metrics,
-    passes: used,
+    nIter: used,
   } = await findModel(model)!.train(createTestSession(host), request as never);
   // The tolerance may be out of reach, which a solver must notice.
   if (model === 'svm') assert.ok(used < 500, `${used} iterations`);

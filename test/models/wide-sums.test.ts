@@ -66,14 +66,14 @@ test('kmeans: 4 hosts match one, each sending under twice the sums and centers p
       'kmeans',
       data,
       { 'n-clusters': clusters, 'n-init': 1 },
-      { passes: 1, audit: false },
+      { maxIter: 1, audit: false },
     );
     const { trained: from } = await kmeans.train(session, start);
-    const request = { ...start, from, passes, tolerance: 0 };
+    const request = { ...start, from, maxIter: passes, tol: 0 };
     const { result, sent } = await measureTraffic(session.host, () =>
       kmeans.train(session, request),
     );
-    return { hash: hashTensors(session.host, result), passes: result.passes, sent };
+    return { hash: hashTensors(session.host, result), nIter: result.nIter, sent };
   };
   const [[alone], hosts] = [await runOnHosts(1, train), await runOnHosts(4, train)];
   const centreBytes = clusters * columns * 4;
@@ -81,7 +81,7 @@ test('kmeans: 4 hosts match one, each sending under twice the sums and centers p
     assert.is(result.hash, alone!.result.hash);
     // Sums are f64, and rank 0 sends the final centres to three hosts.
     const passBytes = 1.5 * (2 * centreBytes + centreBytes);
-    const bound = result.passes * passBytes + 2 * momentBytes + (rank === 0 ? 3 * centreBytes : 0);
+    const bound = result.nIter * passBytes + 2 * momentBytes + (rank === 0 ? 3 * centreBytes : 0);
     assert.ok(result.sent < bound, `rank ${rank}: ${result.sent} of ${bound}`);
   }
 });

@@ -9,7 +9,7 @@ import { fakeModels } from '../helpers/fake-models.ts';
 const lda: ModelInfo = {
   name: 'lda',
   summary: 'topics of documents',
-  defaultPasses: 100,
+  defaultMaxIter: 100,
   options: [
     { name: 'n-components', type: 'integer', default: 100, minimum: 2, help: 'topics' },
     { name: 'optimize-interval', type: 'integer', default: 0, minimum: 0, help: 'passes' },

@@ -54,21 +54,21 @@ async function meet(place: ClusterConfig, hooks: JobHooks): Promise<readonly Soc
 
 function trained(job: Job): JobDone {
   if (job.command !== 'train') throw new Error('only train is launched');
-  const { threads, consistency, staleness, seed, model } = job;
+  const { threads, consistency, staleness, randomState, model } = job;
   const result: TrainDone = {
     model,
     objective: 0.5,
     metrics: {},
     converged: true,
     gap: 0,
-    tolerance: 0.1,
+    tol: 0.1,
     clocks: 4,
-    passes: 2,
+    nIter: 2,
     threads,
     hosts: job.cluster?.size ?? 1,
     consistency,
     staleness,
-    seed,
+    randomState,
     seconds: { load: 0, train: 0, total: 0 },
     memoryBytesMax: 1,
     bytesSent: 0,

@@ -12,13 +12,13 @@ const entries = Object.entries(optionTexts).flatMap(([owners, options]) =>
 );
 
 /** `maxIter` and `tol` are common to all classes, but each model has its own meaning and default. */
-function specializeRunOption(option, { defaultPasses, tolerance }) {
+function specializeRunOption(option, { defaultMaxIter, tol }) {
   if (option.name === 'tol') {
     const ignored = 'this model has no convergence test';
-    return tolerance ? [{ name: option.name, ...tolerance }] : [option, { ignored }];
+    return tol ? [{ name: option.name, ...tol }] : [option, { ignored }];
   }
-  if (defaultPasses === 1) return [option, { ignored: 'this model does not iterate' }];
-  return [{ ...option, defaultText: defaultPasses.toLocaleString('en-US') }];
+  if (defaultMaxIter === 1) return [option, { ignored: 'this model does not iterate' }];
+  return [{ ...option, defaultText: defaultMaxIter.toLocaleString('en-US') }];
 }
 
 export async function readModelOptionDocs() {

@@ -249,7 +249,7 @@ type TestResult = Retype<
 
 /** The result of `train`. It has the fields of the last line that the command prints with `--json-version 2`. */
 export type TrainResult = Retype<
-  Omit<jobs.TrainDone, 'passes' | 'tolerance' | 'seed'>,
+  Omit<jobs.TrainDone, 'nIter' | 'tol' | 'randomState'>,
   {
     training: Retype<DataSummary, { label: Target; targets: readonly Target[] }>;
     test: TestResult;

@@ -33,9 +33,15 @@ export const renamedTrainOptions = {
 
 /** Fields of a stored train job. */
 export const renamedJobFields = {
+  passes: 'maxIter',
+  tolerance: 'tol',
+  seed: 'randomState',
   ...saving,
   input: { table, corpus: renamedTextOptions },
 } as const;
+
+/** Fields of the results of trials, in checkpoints of earlier releases. */
+export const renamedTrialFields = { passes: 'nIter' } as const;
 
 /** `minDocuments` is always a count and `maxShare` a fraction, whereas `minDf` and `maxDf` can be either. */
 function upgradeTextValue(name: string, value: unknown): unknown {

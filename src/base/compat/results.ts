@@ -90,7 +90,7 @@ const holdout = {
 
 const target = { shape: { index: internal('at'), positiveClass: 'wanted' } } as const;
 const cluster = { center: { released: 'centre', shape: { zScore: 'apart' } } } as const;
-const summary = { nIter: internal('passes'), tol: internal('tolerance'), metrics } as const;
+const summary = { nIter: 'passes', tol: 'tolerance', metrics } as const;
 const pathPoint = { alpha } as const;
 
 const search = {
@@ -103,7 +103,7 @@ const search = {
 
 const training = {
   ...summary,
-  randomState,
+  randomState: 'seed',
   training: { released: 'learnt', shape: { label: target, targets: target } },
   test: { released: 'unseen', shape: holdout },
   bestModel: { released: 'chosen', shape: { options } },
@@ -165,7 +165,22 @@ export const resultShapes = {
 } as const;
 
 /** The lines of a run's log. */
-export const logLineShape = { ...event, done: { shape: training } } as const;
+export const logLineShape = {
+  ...event,
+  maxIter: 'passes',
+  tol: 'tolerance',
+  randomState: 'seed',
+  done: { shape: training },
+} as const;
+
+/** The field `training` of a model's card. */
+export const cardTrainingShape: Shape = {
+  ...summary,
+  randomState: 'seed',
+  get members() {
+    return { shape: { training: { shape: cardTrainingShape } } };
+  },
+};
 
 const inspectedColumn: Shape = {
   index: 'at',

@@ -24,17 +24,20 @@ type Shuffle = {
   /** The hosts that share the rows. */
   readonly world: World;
   readonly data: Samples;
-  readonly seed: number;
+  readonly randomState: number;
   /** Each block must keep its number of rows, so sparse rows are copied. */
   readonly keepsBlocks?: boolean;
 };
 
 const countLocalRows = ({ blocks }: Samples): number => sumBy(blocks, ({ rows }) => rows);
 
-function transferRows({ arena, world, data, seed }: Shuffle, transfers: readonly Transfer[]) {
+function transferRows(
+  { arena, world, data, randomState }: Shuffle,
+  transfers: readonly Transfer[],
+) {
   return collective(world, 'shuffle', async (comm) => {
     const rowEnds = await comm.allGather(data.first + countLocalRows(data));
-    const permutation = createRowPermutation(data.rows, seed);
+    const permutation = createRowPermutation(data.rows, randomState);
     const sizes = { rowEnds, rowBytes: rowBytes(data), spill: data.spill };
     await moveRows({ arena, comm, rank: world.rank, permutation, ...sizes }, transfers);
   });
@@ -83,7 +86,7 @@ async function shuffleRowValues(shuffle: Shuffle, others: readonly Transfer[]): 
   const { weights, offsets, targets } = data;
   const shuffled: Samples = {
     ...rest,
-    shuffleSeed: shuffle.seed,
+    shuffleSeed: shuffle.randomState,
     blocks: withLabelsAt(data.blocks, addCopy(labels, 4), copyExact(data)),
     ...(weights && { weights: { ...weights, at: copyFlat(weights.at, 8) } }),
     ...(offsets !== undefined && { offsets: copyFlat(offsets, 8 * (data.offsetWidth ?? 1)) }),

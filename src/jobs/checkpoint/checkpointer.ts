@@ -1,5 +1,6 @@
 // Gives each run of a job the state that it resumes from, and takes its new ones. Runs are told apart by their numbers.
 import { forgetStoredCode } from '../../base/program-path.ts';
+import { renamedTrialFields, upgradeKeys } from '../../base/compat/flags.ts';
 import { createValueDecoder, createValueEncoder } from '../../base/message-pack.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
@@ -39,8 +40,12 @@ type Series = { readonly trial?: string; readonly firstRun: number };
 
 const encodeResult = (result: unknown) =>
   Buffer.from(createValueEncoder().encode({ result })).toString('base64');
-const decodeResult = (text: string) =>
-  (createValueDecoder().decode(Buffer.from(text, 'base64')) as { result?: unknown }).result;
+function decodeResult(text: string): unknown {
+  const { result } = createValueDecoder().decode(Buffer.from(text, 'base64')) as {
+    result?: unknown;
+  };
+  return upgradeKeys(result, renamedTrialFields);
+}
 
 type Job = {
   readonly states: readonly SharedState[];

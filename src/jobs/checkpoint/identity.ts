@@ -222,12 +222,8 @@ function normalizeJob({ job }: Identity, isHashed: (option: string) => boolean):
       ? redactStrings(job['options'] ?? {})
       : job['options']) as ModelOptions),
   };
-  const { passes: maxIter, tolerance: tol, seed: randomState, ...fields } = job;
   const normalized = {
-    ...fields,
-    maxIter,
-    tol,
-    randomState,
+    ...job,
     // Earlier releases recorded `alike`, whose effect, `standardize`, is in `options`.
     alike: undefined,
     // Earlier releases recorded --memory.

@@ -67,9 +67,9 @@ type Fit = {
 };
 
 async function identify(session: Session, { model, request, typed }: Fit): Promise<Identity> {
-  const { data, validation, from, options, passes, tolerance, seed, policy } = request;
+  const { data, validation, from, options, maxIter, tol, randomState, policy } = request;
   const { host } = session;
-  const job = { model, options, passes, tolerance, seed, ...policy, typed };
+  const job = { model, options, maxIter, tol, randomState, ...policy, typed };
   const warmStart = from && { bytes: 0, blockHash: await hashModel(host.arena, from) };
   return {
     ...describeSettings(job, host.variant ?? 'release'),

@@ -81,7 +81,7 @@ function resolveOptions({ program }: ProgramWithOrigin, values: ModelOptions): M
   return options === undefined ? values : readOptions(options, values as ScalarOptions);
 }
 
-type RunOutcome = Pick<TrainOutcome, 'objective' | 'converged' | 'passes' | 'metrics' | 'stalled'>;
+type RunOutcome = Pick<TrainOutcome, 'objective' | 'converged' | 'nIter' | 'metrics' | 'stalled'>;
 
 /** True if the program reads the files itself. */
 const readsOwnFiles = (data: Dataset): data is Samples =>
@@ -94,8 +94,8 @@ async function runProgram(
   { request, options }: { readonly request: TrainRequest<Dataset>; readonly options: ModelOptions },
 ): Promise<RunOutcome & { readonly run: RunResult }> {
   const { program, origin } = custom;
-  const { policy, seed, audit, tolerance } = request;
-  const { passes = getDeclaration(program).passes } = request;
+  const { policy, randomState, audit, tol } = request;
+  const { maxIter = getDeclaration(program).maxIter } = request;
   const checkpointing = await createCheckpointHooks(session, program);
   const partitions = request.partitions ?? defaultPartitionCount(session.world);
   const data = readsOwnFiles(request.data)
@@ -106,7 +106,9 @@ async function runProgram(
       })
     : request.data;
   checkMetadata(data, request.from);
-  const setup = { data, seed, partitions, options: { ...options, passes, tolerance } };
+  // Programs know the run's options by these names.
+  const limits = { passes: maxIter, tolerance: tol };
+  const setup = { data, seed: randomState, partitions, options: { ...options, ...limits } };
   const counted = await addFeatureUses(session, program, setup);
   let last: Readonly<Record<string, number>> = {};
   const run = await withDivergenceHint(request.options, () =>
@@ -140,7 +142,7 @@ async function runProgram(
   reportAudit(session, run);
   if (isShortForm(program)) return { ...summarizeRun(session, program, run), run };
   const { objective = NaN, ...metrics } = last;
-  return { objective, metrics, converged: null, passes: passes ?? 0, run };
+  return { objective, metrics, converged: null, nIter: maxIter ?? 0, run };
 }
 
 /** The reason why --test cannot be scored; undefined if it can. */
@@ -207,7 +209,7 @@ async function train(
     trained,
     ...end,
     gap: null,
-    tolerance: null,
+    tol: null,
     metrics: { ...metrics, ...auditMetrics(run), ...tested },
     clocks: run.clocks,
     stalenessHistogram: run.stalenessHistogram,
@@ -250,7 +252,7 @@ function hasCachedTable(custom: ProgramWithOrigin, data: Dataset, values: ModelO
 
 export function createProgramModel({ warnings, input, ...custom }: LoadedProgram): Model<Dataset> {
   const { program } = custom;
-  const { labels, options, passes } = getDeclaration(program);
+  const { labels, options, maxIter } = getDeclaration(program);
   if (hasProbabilities(program) && (labels ?? 'class') !== 'class') {
     const rule = `probabilities: true needs labels: 'class', got '${labels}'`;
     throw new SystemError('ERR_PROGRAM', `${rule}\nremove probabilities`);
@@ -269,7 +271,7 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     readsFiles: isShortForm(program) && program.model.loads,
     ...(isShortForm(program) && program.model.shuffle === true && { shuffles: () => true }),
     options: toOptionSpecs(toOptionTable(options ?? {})),
-    defaultPasses: passes ?? 1,
+    defaultMaxIter: maxIter ?? 1,
     ...(!hasProbabilities(program) && {
       noProbabilities: 'its program does not declare probabilities: true',
     }),

@@ -210,7 +210,7 @@ export async function predictWithProgram(
   return { ...predictions, probabilities };
 }
 
-type RunSummary = Pick<TrainOutcome, 'objective' | 'converged' | 'passes' | 'metrics' | 'stalled'>;
+type RunSummary = Pick<TrainOutcome, 'objective' | 'converged' | 'nIter' | 'metrics' | 'stalled'>;
 
 /** If the loss grows by more than this factor in a pass, the cause is not rounding or batch noise. */
 const growth = 1.01;
@@ -222,8 +222,8 @@ export function summarizeRun(
   done: RunResult,
 ): RunSummary {
   const read = createTableReader(session, done);
-  const passes = readPassCount(read);
-  const [now = {}, before] = [0, 1].map((back) => sumsOf(read, passes - back));
+  const nIter = readPassCount(read);
+  const [now = {}, before] = [0, 1].map((back) => sumsOf(read, nIter - back));
   const objective = computeMeanLoss(now) ?? NaN;
   if (now['loss'] === 0 && now['rows'] === 0) {
     const problem = 'the objective is loss / rows, but ctx.sum counted no rows in the last pass';
@@ -236,7 +236,7 @@ export function summarizeRun(
       `${rule}: decrease the learning rate, or scale the data`,
     );
   }
-  const end = { passes, objective, metrics: now };
+  const end = { nIter, objective, metrics: now };
   if (model.stop === undefined || before === undefined) return { ...end, converged: null };
   const isEnough = model.stop(now, before);
   // A `stop` rule like `before - now < little` also holds if the loss grows.

@@ -76,9 +76,9 @@ function* chooseSplitSize(
 function* createSplits(
   attributes: RowAttributes,
   spec: HoldoutSpec,
-  seed: number,
+  randomState: number,
 ): Steps<readonly Split[]> {
-  const options = { ...(yield* chooseSplitSize(attributes, spec)), gap: spec.gap, seed };
+  const options = { ...(yield* chooseSplitSize(attributes, spec)), gap: spec.gap, randomState };
   if (spec.isTuning) return yield* createFeasibleSplits(attributes, options);
   return 'folds' in options
     ? yield* createCrossValidationSplits(attributes, options)
@@ -118,11 +118,13 @@ export async function measureHoldout<Data extends Dataset>(
 ): Promise<{ readonly metrics: Metrics; readonly folds: number; readonly report?: Report }> {
   const { arena } = session.host;
   const { model, request, how } = trial;
-  const { seed } = request;
+  const { randomState } = request;
   const { split: divide, take } = await openDivision(session, trial, (data) =>
     createDivision(arena, data),
   );
-  const splits = await divide((rows) => createSplits(rows, { share: defaultShare, ...how }, seed));
+  const splits = await divide((rows) =>
+    createSplits(rows, { share: defaultShare, ...how }, randomState),
+  );
   const scoring = { ...withGivenPartitions(session, request), checkpointer: undefined };
   const scores: Metrics[] = [];
   let report: Report | undefined;
@@ -218,12 +220,14 @@ export async function predictsLabels(
  */
 export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, 'wish'>) {
   const { model, request, grouping, how } = trial;
-  const { data, seed } = request;
+  const { data, randomState } = request;
   const quiet = muteSession(session);
   const { isCoarse, split: divide, take } = await divideRows(session, trial);
   // Spilled data gets a single split by default. It is split by pieces, so it looks small, but it has many rows.
   const spec = isCoarse ? { share: defaultShare, ...how } : how;
-  const splits = await divide((rows) => createSplits({ ...rows, ...trial.attributes }, spec, seed));
+  const splits = await divide((rows) =>
+    createSplits({ ...rows, ...trial.attributes }, spec, randomState),
+  );
   const sharded =
     session.world.size > 1 && (await import('#node-lazy/jobs/evaluate/sharded-folds'));
   const folds: (readonly FoldPredictions[])[] = [];

@@ -21,7 +21,7 @@ function listSharedSettings(job: DistributedJob): Readonly<Record<string, unknow
     const shared = Object.entries(rest).filter(([name]) => !own.includes(name));
     return { ...Object.fromEntries(shared), files: data.length, ...input };
   }
-  const { consistency, staleness, partitions, passes, tolerance, seed, audit } = job;
+  const { consistency, staleness, partitions, maxIter, tol, randomState, audit } = job;
   const { sending = defaultSendOptions } = job;
   const { input, options } = mapJobPaths(job, (path) => basename(path));
   return {
@@ -31,9 +31,9 @@ function listSharedSettings(job: DistributedJob): Readonly<Record<string, unknow
     consistency,
     staleness,
     partitions,
-    passes,
-    tolerance,
-    seed,
+    maxIter,
+    tol,
+    randomState,
     audit,
     search: job.search,
     rebalance: job.rebalance,

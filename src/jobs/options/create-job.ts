@@ -137,9 +137,9 @@ export function createTrainJob(values: TrainValues, request: TrainRequest): Trai
     // A recorded run uses all its threads, since a replay needs the same number.
     ...(record === undefined && { byWork: values.threads === undefined || isThreadLimit }),
     ...createPolicy(values.consistency, staleness),
-    passes: values.maxIter,
-    tolerance: values.tol,
-    seed: values.randomState ?? randomState.default,
+    maxIter: values.maxIter,
+    tol: values.tol,
+    randomState: values.randomState ?? randomState.default,
     audit: values.audit ?? false,
     ...(values.check === true && { check: true }),
     pushTimeoutMs: (values.pushTimeout ?? pushTimeout.default) * 1000,

@@ -99,9 +99,9 @@ export function applyReplay(job: TrainJob, model: LooseModel, source: ReplaySour
     ...job,
     model: source.model,
     options: Object.fromEntries(options) as TrainJob['options'],
-    passes: job.passes ?? (maxIter as number | undefined),
-    tolerance: job.tolerance ?? (tol as number | undefined),
-    seed: (randomState as number | undefined) ?? job.seed,
+    maxIter: job.maxIter ?? (maxIter as number | undefined),
+    tol: job.tol ?? (tol as number | undefined),
+    randomState: (randomState as number | undefined) ?? job.randomState,
     input: {
       ...input,
       label: String(label),

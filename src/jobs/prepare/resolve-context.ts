@@ -23,14 +23,14 @@ export function createTrainingRequest(
   },
   { from, ...datasets }: Pick<LoadedTraining, 'data' | 'test' | 'validation' | 'from'>,
 ): TrainRequest<never> {
-  const { consistency, staleness, partitions, passes, tolerance, seed, audit, options } = job;
+  const { consistency, staleness, partitions, maxIter, tol, randomState, audit, options } = job;
   const requested = { consistency, staleness };
   const isLoose = job.byHosts === true && world.size > 1;
   const loose = adaptPolicyToHosts(requested, world.size);
   const capped = Math.min(loose.staleness, model.defaultStalenessMax ?? Infinity);
   const policy = isLoose ? { ...loose, staleness: capped } : requested;
   const { stalenessCap } = job;
-  const run = { options, policy, stalenessCap, partitions, passes, tolerance, seed, audit };
+  const run = { options, policy, stalenessCap, partitions, maxIter, tol, randomState, audit };
   const replayed = job.replay?.settings;
   return { ...datasets, ...run, replayed, ...(from && { from }) } as unknown as TrainRequest<never>;
 }

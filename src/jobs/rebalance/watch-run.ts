@@ -48,7 +48,7 @@ export async function watchRun(
   const watchingHooks: RunHooks = {
     ...hooks,
     onEvent(event, thread) {
-      const { pass, passes = job.passes } = event.kind === 'progress' ? event.values : {};
+      const { pass, passes = job.maxIter } = event.kind === 'progress' ? event.values : {};
       if (pass !== undefined && passes !== undefined)
         meter.add({ done: pass, total: passes, atMs: performance.now() });
       hooks.onEvent?.(event, thread);

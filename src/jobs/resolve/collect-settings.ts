@@ -150,13 +150,13 @@ function describeInput(data: Dataset, sources: SettingSources, replayed: Setting
 }
 
 export function collectSettings(
-  { options, passes, tolerance, seed, replayed, data }: TrainRequest<Dataset>,
+  { options, maxIter, tol, randomState, replayed, data }: TrainRequest<Dataset>,
   { settings: chosen, trained: { facts } }: TrainOutcome,
   sources: SettingSources,
 ): Settings {
   // Ridge's alpha keeps the unit of its class.
   const alpha = options['ridge-alpha'] ?? options['alpha'];
-  const values = { ...options, alpha, maxIter: passes, tol: tolerance, randomState: seed };
+  const values = { ...options, alpha, maxIter, tol, randomState };
   // A custom algorithm's options may be URLs that it opens itself.
   const given = describeValues(values, sources, () => ({ source: 'default' }));
   const isOption = (name: string) => name !== 'tfIdf' && !columnLists.includes(name as never);

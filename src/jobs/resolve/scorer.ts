@@ -30,7 +30,7 @@ const minRows = 20;
 /** A table that is too large for folds has this share held out. */
 const share = 0.2;
 /** Loose stopping rules: predictions settle long before the objective converges. */
-const quickTraining = { tolerance: 1e-3, passes: undefined, isTrial: true } as const;
+const quickTraining = { tol: 1e-3, maxIter: undefined, isTrial: true } as const;
 
 /** True for a new training on a labelled table in memory, unless it replays settings. */
 export const suitsTrial = (

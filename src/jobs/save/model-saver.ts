@@ -38,7 +38,7 @@ export type ModelSaver = {
 
 /** Metadata about the training, for the model card. */
 export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
-  const { objective, metrics, converged, gap, tolerance, clocks, passes, policy } = scored;
+  const { objective, metrics, converged, gap, tol, clocks, nIter, policy } = scored;
   const { stoppedEarly, test, settings } = scored;
   return {
     data: job.data,
@@ -46,10 +46,10 @@ export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
     metrics,
     converged,
     gap,
-    tolerance,
+    tol,
     clocks,
-    passes,
-    seed: job.seed,
+    nIter,
+    randomState: job.randomState,
     threads: scored.workers,
     ...policy,
     settings,
@@ -173,9 +173,9 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
   const { write, writeScored, writeWithFallback, tryInShares } = createWriter(job, context, warn);
   const saveUnscored = async () => {
     if (unscored === undefined || out === undefined || !isMain) return;
-    const { data, seed, threads } = job;
+    const { data, randomState, threads } = job;
     try {
-      const training = { data, seed, threads, stoppedEarly: by! };
+      const training = { data, randomState, threads, stoppedEarly: by! };
       const saved = await write(out, unscored, { training });
       onEvent({ kind: 'saved', out: saved.out });
       onEvent({ kind: 'facts', text: `model saved to ${saved.out}; evaluating it now` });

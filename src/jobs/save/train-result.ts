@@ -137,7 +137,7 @@ async function summarizeResult(
     threads,
     hosts: world.size,
     ...policy,
-    seed: job.seed,
+    randomState: job.randomState,
   };
 }
 

@@ -60,10 +60,10 @@ function applyCandidate(
   model: Pick<Model<never>, 'options'>,
   candidate: ScalarOptions,
 ): TrainJob {
-  const [options, limits] = [{ ...job.options }, { passes: job.passes, tolerance: job.tolerance }];
+  const [options, limits] = [{ ...job.options }, { maxIter: job.maxIter, tol: job.tol }];
   for (const [name, value] of Object.entries(candidate)) {
     if (model.options.some((option) => option.name === name)) options[name] = value;
-    else limits[upgradeRunName(name) === 'tol' ? 'tolerance' : 'passes'] = Number(value);
+    else limits[upgradeRunName(name) === 'tol' ? 'tol' : 'maxIter'] = Number(value);
   }
   return { ...job, ...limits, options };
 }
@@ -97,13 +97,13 @@ const divideData = (arena: Arena, data: Dataset) =>
 /** The folds of the search. They leave out the rows of `--test N%`, so that its evaluation is not biased. */
 function createFolds({ host, data, job }: LoadedTraining, folds: number): readonly Split[] {
   const facts = runToCompletion(groupCopies(divideData(host.arena, data).facts));
-  const { seed, heldBack } = job;
+  const { randomState, heldBack } = job;
   const { share, gap } = heldBack ?? {};
   if (share === undefined)
-    return runToCompletion(createCrossValidationSplits(facts, { folds, gap, seed }));
-  const { train: rows } = runToCompletion(createHoldoutSplit(facts, { share, gap, seed }));
+    return runToCompletion(createCrossValidationSplits(facts, { folds, gap, randomState }));
+  const { train: rows } = runToCompletion(createHoldoutSplit(facts, { share, gap, randomState }));
   const splits = runToCompletion(
-    createCrossValidationSplits(selectAttributes(facts, rows), { folds, gap, seed }),
+    createCrossValidationSplits(selectAttributes(facts, rows), { folds, gap, randomState }),
   );
   return splits.map(({ train, holdout }) => {
     return { train: train.map((i) => rows[i]!), holdout: holdout.map((i) => rows[i]!) };
@@ -181,7 +181,7 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
   const { checkpoint: _checkpoint, ...job } = context.job;
   const candidates = listSearchCandidates(job.search.space, {
     ...job.search,
-    seed: job.seed,
+    randomState: job.randomState,
     // A seed draws the candidates that it drew before options were renamed.
     toStreamName: (name) => downgradeName(job.model, name),
   });

@@ -18,7 +18,7 @@ import {
 } from '../../models/search/space.ts';
 import { searchOptions } from '../options/train-options.ts';
 
-export type SearchSpec = Omit<Sampling, 'seed'> & {
+export type SearchSpec = Omit<Sampling, 'randomState'> & {
   /** Keyed by the options' command-line names. */
   readonly space: Space<ScalarOptions[string]>;
   readonly folds: number;

@@ -42,8 +42,8 @@ const lagTickMs = 25;
 /** The number of passes done, and who stopped the training if it ended early. */
 function describeEnd(outcome: TrainOutcome, host: JobHost, reported: number) {
   const by = host.endedBy;
-  if (by === undefined) return { passes: outcome.passes };
-  return { passes: Math.min(outcome.passes, reported || Infinity), stoppedEarly: by };
+  if (by === undefined) return { nIter: outcome.nIter };
+  return { nIter: Math.min(outcome.nIter, reported || Infinity), stoppedEarly: by };
 }
 
 /** Opens the checkpoint, which saves the states of the job. @throws ERR_CONFIG */

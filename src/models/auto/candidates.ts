@@ -24,7 +24,7 @@ export type Candidate = {
   readonly model: Defined<Samples, OptionTable>;
   readonly options: ScalarOptions;
   /** Replaces the model's default of --max-iter. */
-  readonly passes?: number;
+  readonly maxIter?: number;
   /** An ensemble trains it with so many seeds, which share its weight. Default 1. */
   readonly seeds?: number;
 };
@@ -112,7 +112,7 @@ export function listMembers(data: Samples, taskOptions: ScalarOptions): readonly
   return [
     { ...linear, options: { ...linear.options, ...penalty } },
     add(boosting, shallow),
-    { ...add(dnn, { ...network, 'validation-fraction': 0 }), passes: 30, seeds: 2 },
+    { ...add(dnn, { ...network, 'validation-fraction': 0 }), maxIter: 30, seeds: 2 },
     ...(isTextData(data) ? [] : deepTrees),
   ];
 }
@@ -137,7 +137,7 @@ export const applyCandidate = (
 ): TrainRequest<Samples> => ({
   ...request,
   options: capFolds(candidate, rows),
-  passes: request.passes ?? candidate.passes,
+  maxIter: request.maxIter ?? candidate.maxIter,
 });
 
 /** The candidate as a command line, such as `logistic --lambda 0.01 --standardize`. */

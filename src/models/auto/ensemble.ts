@@ -102,13 +102,17 @@ async function trainEnsemble(
   const memberSession = { ...session, arrived: undefined, warn: () => undefined };
   const [members, outcomes]: [Member[], TrainOutcome[]] = [[], []];
   const trainings = planned.flatMap(({ weight, seeds = 1, ...candidate }) =>
-    upTo(seeds).map((i) => ({ candidate, weight: weight / seeds, seed: (request.seed + i) >>> 0 })),
+    upTo(seeds).map((i) => ({
+      candidate,
+      weight: weight / seeds,
+      randomState: (request.randomState + i) >>> 0,
+    })),
   );
-  for (const { candidate, weight, seed } of trainings) {
+  for (const { candidate, weight, randomState } of trainings) {
     const { model } = candidate;
     const mark = arena.mark();
     const rows = await encodeRows(session, data, { model, encoded });
-    const own = applyCandidate(candidate, { ...request, data: rows, seed }, rows.rows);
+    const own = applyCandidate(candidate, { ...request, data: rows, randomState }, rows.rows);
     const outcome = await model.train(memberSession, own);
     const tensors = keepOnly(arena, mark, outcome.trained.tensors);
     const earlier = members.filter(({ trained }) => trained.model === model.name).length;
@@ -132,11 +136,11 @@ async function trainEnsemble(
     metrics: {},
     converged: null,
     gap: null,
-    tolerance: null,
+    tol: null,
     stalenessHistogram,
     policy,
     workers,
-    passes: sumBy(outcomes, ({ passes }) => passes),
+    nIter: sumBy(outcomes, ({ nIter }) => nIter),
     clocks: sumBy(outcomes, ({ clocks }) => clocks),
   };
 }

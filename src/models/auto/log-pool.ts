@@ -14,7 +14,7 @@ import type { HeldOutRows } from './runner.ts';
 const penalty = 8;
 const [iterationsMax, halvingsMax, sweeps] = [20, 10, 200];
 /** The fit ends when a step lowers the objective by less than this share. */
-const tolerance = 1e-6;
+const tol = 1e-6;
 
 /** `logs`: of each member, rows × classes. */
 type Problem = Omit<HeldOutRows, 'values'> & {
@@ -110,7 +110,7 @@ export function* fitLogPool(problem: Problem): Steps<readonly number[]> {
       if (next.loss <= loss) current = next;
       target = target.map((weight, m) => (weight + w[m]!) / 2);
     }
-    if (loss - current.loss <= tolerance * loss) break;
+    if (loss - current.loss <= tol * loss) break;
   }
   return current.w;
 }

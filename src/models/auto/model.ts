@@ -141,9 +141,9 @@ async function chooseEnsemble(
     // The columns of all members derive from those of the trees.
     data: await takeFinalRows(session, request, { model: boosting, options: {} }, rows),
     metrics,
-    members: members.map(({ model, options, weight, passes }) => ({
+    members: members.map(({ model, options, weight, maxIter }) => ({
       model: model.name,
-      options: { ...options, ...(passes && { 'max-iter': request.passes ?? passes }) },
+      options: { ...options, ...(maxIter && { 'max-iter': request.maxIter ?? maxIter }) },
       weight,
     })),
   };
@@ -201,7 +201,7 @@ export const auto: Chooser = {
   options: toOptionSpecs(table),
   weightRules: {},
   columnJudge: 'linear',
-  defaultPasses: 'depends on the model',
+  defaultMaxIter: 'depends on the model',
   refuseWarmStart: () =>
     "auto does not support warm start: name the saved model's type instead of auto",
   // Boosting takes most of the time of the trials.

@@ -36,10 +36,10 @@ export type TrialPlan = Trials & {
 
 /** Two nested samples, with the same held-out rows. */
 async function splitSamples(session: Session, request: CandidateRequest) {
-  const { data, seed } = request;
+  const { data, randomState } = request;
   const { sample, facts } = await drawSample(session, request, sampleRows);
   const { train, holdout } = (
-    await runCooperatively(createFeasibleSplits(facts, { share: 0.2, seed }), undefined)
+    await runCooperatively(createFeasibleSplits(facts, { share: 0.2, randomState }), undefined)
   )[0]!;
   const [large, test] = [train, holdout].map((indices) => indices.map((i) => sample[i]!)) as [
     Int32Array,
@@ -61,7 +61,7 @@ async function splitFolds(session: Session, request: CandidateRequest, requested
   const folds = Math.min(requested, request.data.rows);
   if (folds <= 1) return [];
   const { split } = await divideRows(session, { model: {}, request });
-  return split((rows) => createFeasibleSplits(rows, { folds, seed: request.seed }));
+  return split((rows) => createFeasibleSplits(rows, { folds, randomState: request.randomState }));
 }
 
 type PlanOptions = Pick<TrialPlan, 'candidates' | 'folds'> & { readonly keepsPredictions: boolean };

@@ -57,7 +57,7 @@ export async function drawSample(
   size: number,
 ): Promise<{ readonly sample: Int32Array; readonly facts: RowAttributes }> {
   const { host, world } = session;
-  const { data, seed } = request;
+  const { data, randomState } = request;
   const { rows, times } = data;
   let { groups } = data;
   const folds = Math.floor(rows / size);
@@ -69,7 +69,7 @@ export async function drawSample(
     const { first, last } = findShard(units).own;
     groups ??= (yield* groupCopies(units)).groups;
     const parts =
-      folds > 1 ? yield* assignFolds(units, { folds, seed }) : new Int32Array(last - first);
+      folds > 1 ? yield* assignFolds(units, { folds, randomState }) : new Int32Array(last - first);
     return [splitAt(parts, 0)];
   })) as [Split];
   const sample = await gatherRowNumbers(session, data, own);

@@ -224,7 +224,7 @@ async function train(session: Session, request: Request): Promise<FitResult<Baye
         ? [{ name: 'rangeFactors', shape: [data.columns], at: storeFloats(arena, factors) }]
         : []),
     ],
-    passes: 1,
+    nIter: 1,
     objective: computeObjective(facts, stats, cells),
   };
 }
@@ -243,7 +243,7 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
   everyday: ['distribution', 'alpha', 'sampleWeight'],
   input: 'samples',
   options,
-  defaultPasses: 1,
+  defaultMaxIter: 1,
   needsOrigin: ({ distribution = 'gaussian' }) =>
     distribution === 'gaussian' ? undefined : 'counts are not shift-invariant',
   takesManyCategories: () => true,

@@ -47,8 +47,8 @@ const baseRequest = {
   test: undefined,
   policy: { consistency: 'bsp', staleness: 0 },
   partitions: undefined,
-  passes: undefined,
-  tolerance: undefined,
+  maxIter: undefined,
+  tol: undefined,
   audit: false,
 } as const;
 
@@ -76,7 +76,7 @@ async function runHdbscan(session: Session, data: Samples, values: object): Prom
   const { arena } = session.host;
   const mark = arena.mark();
   const options = toModelOptions(hdbscan.table, { ...values, standardize: false });
-  const request = { ...baseRequest, data, options, seed: 0 };
+  const request = { ...baseRequest, data, options, randomState: 0 };
   const { trained } = await hdbscan.train(muteSession(session), request);
   const labels = arena.i32.slice(...locateTensor(trained, 'labels', data.rows));
   const strengths = arena.f32.slice(...locateTensor(trained, 'strengths', data.rows));
@@ -134,7 +134,7 @@ function listSettings(given: MapSettings, chosen: SettingMap): SettingMap {
   return { ...(Object.fromEntries(constant) as SettingMap), ...chosen };
 }
 
-type MapRequest = { readonly settings: MapSettings; readonly seed: number };
+type MapRequest = { readonly settings: MapSettings; readonly randomState: number };
 
 /** The rows that are not all 0. */
 function listDirectedRows(arena: Arena, data: Samples): number[] {
@@ -194,7 +194,7 @@ export async function clusterVectors(
 async function mapRows(
   session: Session,
   data: Samples,
-  { settings: given, seed }: MapRequest,
+  { settings: given, randomState }: MapRequest,
 ): Promise<ClusteredMap> {
   const { arena } = session.host;
   const options = {
@@ -204,8 +204,12 @@ async function mapRows(
   };
   session.say?.('finding the nearest neighbours', { transient: true });
   const k = options.nNeighbors;
-  const graph = await buildNeighbourGraph(session, data, { ...options, k, seed });
-  const { tensors } = await trainUmap(session, { ...baseRequest, data, options, seed }, graph);
+  const graph = await buildNeighbourGraph(session, data, { ...options, k, randomState });
+  const { tensors } = await trainUmap(
+    session,
+    { ...baseRequest, data, options, randomState },
+    graph,
+  );
   assert(Array.isArray(tensors), 'UMAP lists its tensors');
   const positions = arena.f32.slice(...locateTensor({ tensors }, 'embedding', 2 * data.rows));
   session.say?.('clustering', { transient: true });

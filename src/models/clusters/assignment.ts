@@ -21,11 +21,11 @@ import { rowWorkBytes } from '../../engine/memory/bindings/data.ts';
 export type LloydOptions = {
   readonly init: 'parallel' | 'k-means++' | 'random';
   readonly restarts: number;
-  readonly tolerance: number;
+  readonly tol: number;
   readonly clusters: number;
   readonly batchSize: number;
   /** The most moves of the centres. With 0, the rows are only assigned. */
-  readonly passes: number;
+  readonly maxIter: number;
   /** True if a centre without rows stays, because its rows may be those of an earlier batch. */
   readonly keepsEmpty: boolean;
   /** Share of the data's values that are not 0. */
@@ -56,11 +56,11 @@ const maxBoundBytes = 2 ** 28;
 
 function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
   const { rows, columns, storage, spill } = data;
-  const { clusters, density, passes, batchSize } = options;
+  const { clusters, density, maxIter, batchSize } = options;
   const isBlank =
     storage === 'u8' && density * (clusters + sparseBytes.overhead) < sparseBytes.limit;
   const isDense = storage !== 'csr' && !isBlank;
-  if (!isDense || spill !== undefined || passes === 0 || batchSize > 0) {
+  if (!isDense || spill !== undefined || maxIter === 0 || batchSize > 0) {
     return { columns, isDense, groups: 1 };
   }
   const rowBytes = columns * (storage === 'u8' ? 1 : 4);
@@ -89,14 +89,14 @@ const countGroups = ({ groups }: AssignmentShape, { first }: AssignArgs) =>
 export const seedingRounds = 5;
 
 function computeShape({ data, options }: Setup<LloydOptions> & { readonly data: Samples }) {
-  const { clusters, init, addresses, passes } = options;
+  const { clusters, init, addresses, maxIter } = options;
   const plan = planAssignment(data, options);
   const draws = init === 'parallel' ? seedingRounds * Math.ceil(clusters / 2) : 2 * clusters;
   return {
     ...plan,
     clusters,
     /** Number of rows that are drawn as candidates for the centres, or as replacements for empty ones. */
-    drawn: addresses.centres === 0 ? draws : passes === 0 ? 0 : Math.ceil(clusters / 2),
+    drawn: addresses.centres === 0 ? draws : maxIter === 0 ? 0 : Math.ceil(clusters / 2),
     /** Length of the sums of a pass: the inertia, then each centre's sum and row count. */
     cells: 1 + clusters * (data.columns + 1),
     workBytes: unpackBytes(data, assignmentWorkBytes(plan, clusters)),

@@ -73,7 +73,7 @@ import {
 import { chooseCentreFactor, dropRepeatedCentres } from './centres.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 
-const defaultLimits = { passes: 300, tolerance: 1e-5 };
+const defaultLimits = { maxIter: 300, tol: 1e-5 };
 /** Word counts with at least `minTextColumns` columns get `textRestarts` runs by default. */
 export const [minTextColumns, textRestarts] = [1000, 5];
 
@@ -147,7 +147,7 @@ async function findNearestCentres(
     means,
     centres: tensorAddress(trained, 'centres'),
   };
-  const singlePass = { restarts: 1, passes: 0, tolerance: 0, keepsEmpty: true };
+  const singlePass = { restarts: 1, maxIter: 0, tol: 0, keepsEmpty: true };
   const lloydOptions = {
     ...resolveOptions(options, {}),
     ...singlePass,
@@ -229,7 +229,7 @@ async function trainClusters(
   request: ResolvedRequest,
   searched: Pick<FitResult, 'optionSearch'> = {},
 ): Promise<FitResult<FittedFacts<ClusterFacts>> & { readonly objective: number }> {
-  const { data, options: values, seed } = request;
+  const { data, options: values, randomState } = request;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
   const { clusters, centres } = await loadInitialCentres(session, request);
   if (clusters > data.rows && request.from === undefined) {
@@ -247,7 +247,7 @@ async function trainClusters(
   const keepsEmpty = request.from !== undefined;
   const lloydOptions = { ...values, clusters, restarts, keepsEmpty, ...limits, density, addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
-  const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
+  const runRequest = { data, randomState, partitions, options: lloydOptions, stepNs };
   let runResult = await run(reporting, kmeansProgram, runRequest);
   const triesAfresh =
     request.from && changesInitialization(request.from, { 'n-init': restarts, init: values.init });
@@ -265,7 +265,7 @@ async function trainClusters(
     }
   }
   const { results, best } = runResult.buffers;
-  const [inertia = NaN, passes = 0, improvement = 0] = results;
+  const [inertia = NaN, nIter = 0, improvement = 0] = results;
   const found = Array.from(results.subarray(3, 3 + clusters));
   // Given centres keep their numbers, and later batches may fill the clusters.
   const sizes = centres > 0 || request.isIncremental ? found : dropRepeatedCentres(best, found);
@@ -284,7 +284,7 @@ async function trainClusters(
     },
     tensors: { centres: best.byteOffset, scales },
     objective: inertia / rangeFactor ** 2,
-    passes,
+    nIter,
     ...convergenceFields(improvement, limits),
     ...searched,
   };
@@ -311,8 +311,8 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     noProbabilities: 'each row is assigned to exactly one cluster',
   } as const),
   options,
-  defaultPasses: defaultLimits.passes,
-  tolerance: improvementTolerance(defaultLimits.tolerance),
+  defaultMaxIter: defaultLimits.maxIter,
+  tol: improvementTolerance(defaultLimits.tol),
   unused: ({ centers }) => {
     const reason = centers !== undefined && msg`with --centers`;
     return { ...lockStepUnusedOptions, nClusters: reason, init: reason, nInit: reason };

@@ -110,7 +110,7 @@ function* moveEmptyClusters(ctx: Driver, state: RunState, sums: Float64Array): S
 
 /** Runs all restarts, each until it converges. */
 export const kmeansProgram = solver.program(['best', 'results'], function* (ctx) {
-  const { passes, tolerance, restarts, batchSize, addresses } = ctx.options;
+  const { maxIter, tol, restarts, batchSize, addresses } = ctx.options;
   const { centres, next, best, sums, counted, results } = ctx.buffers;
   const parts = Math.ceil(ctx.data.rows / (batchSize || ctx.data.rows));
   const random = ctx.prng.state();
@@ -127,12 +127,12 @@ export const kmeansProgram = solver.program(['best', 'results'], function* (ctx)
       if (pass > 1)
         state.fall = Math.max(0, previous - inertia) / Math.max(previous, Number.MIN_VALUE);
       state.inertia = inertia;
-      if (pass <= passes) ctx.report({ pass, inertia });
+      if (pass <= maxIter) ctx.report({ pass, inertia });
       // After the last move, one more pass assigns the rows.
-      const canMove = pass < passes + Number(parts === 1) && !ctx.ending;
+      const canMove = pass < maxIter + Number(parts === 1) && !ctx.ending;
       const isReseeded =
         canMove && (yield* moveEmptyClusters(ctx, state, parts > 1 ? counted : sums));
-      if (isReseeded || (canMove && state.fall > tolerance)) {
+      if (isReseeded || (canMove && state.fall > tol)) {
         moveCentres(ctx);
         moved = parts === 1 && !isReseeded ? next[centres.length]! : Infinity;
         state.pass += 1;
@@ -141,7 +141,7 @@ export const kmeansProgram = solver.program(['best', 'results'], function* (ctx)
       // Mini-batches have moved the centres during the pass.
       if (parts > 1) inertia = yield* runPass(ctx, 1, Infinity);
       if (inertia < state.found[0]!)
-        state.found = [inertia, Math.min(pass, passes), state.fall, ...saveBest(ctx)];
+        state.found = [inertia, Math.min(pass, maxIter), state.fall, ...saveBest(ctx)];
       state.restart += 1;
       if (state.restart >= restarts || addresses.centres > 0 || ctx.ending) return true;
       moved = Infinity;

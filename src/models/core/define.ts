@@ -151,7 +151,7 @@ export function columnMetadata(data: Samples) {
 }
 
 /** Outcome of a training that has no tolerance. */
-const noTolerance = { converged: null, gap: null, tolerance: null } as const;
+const noTolerance = { converged: null, gap: null, tol: null } as const;
 
 function summarizeRun({
   clocks,

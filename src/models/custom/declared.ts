@@ -14,7 +14,7 @@ export type ModelDeclaration = {
   /** Undefined: options are given as `--set NAME=VALUE`, and are not checked. */
   readonly options: Declarations | undefined;
   /** Default number of passes; undefined: the program decides. */
-  readonly passes: number | undefined;
+  readonly maxIter: number | undefined;
 };
 
 /** A row of the program's data, of whichever kind. */
@@ -30,7 +30,7 @@ type DeclarationFields<Options> = Scoring<Options, AnyRow> & {
 const defaultDeclaration: ModelDeclaration = {
   labels: undefined,
   options: undefined,
-  passes: undefined,
+  maxIter: undefined,
 };
 
 /** The declarations of `program`, or their defaults. */
@@ -63,11 +63,11 @@ export function defineProgram<O, W, S, R = unknown, P = unknown>(
 export function defineProgram(
   program: AnyProgram & DeclarationFields<never> & { readonly options?: Declarations },
 ): AnyProgram {
-  const { labels, options, maxIter: passes, predict } = program;
-  if ((labels ?? options ?? passes ?? predict) === undefined) return program;
-  const model: ModelDeclaration = { labels, options, passes };
+  const { labels, options, maxIter, predict } = program;
+  if ((labels ?? options ?? maxIter ?? predict) === undefined) return program;
+  const model: ModelDeclaration = { labels, options, maxIter };
   const clocks =
-    program.clocks ?? (passes === undefined || program.schedule ? undefined : clocksFromPasses);
+    program.clocks ?? (maxIter === undefined || program.schedule ? undefined : clocksFromPasses);
   const complete: AnyProgram & { readonly model: ModelDeclaration } = {
     ...program,
     model,

@@ -148,7 +148,7 @@ export type CustomModel = {
   /** About fields of the definition that have no effect. */
   readonly warnings: readonly string[];
   readonly options: Declarations;
-  readonly passes: number;
+  readonly maxIter: number;
   /** True if the program reads its files itself. */
   readonly loads: boolean;
   /** True for `reads: 'features'`. */
@@ -395,7 +395,7 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
   const definition = program as AnyLearning;
   checkLoading(definition);
   const { name = defaultProgramName, options = {}, batch, stop, predict, load } = definition;
-  const { maxIter: passes = stop === undefined ? 10 : 100 } = definition;
+  const { maxIter = stop === undefined ? 10 : 100 } = definition;
   const countSteps = (setup: Setup<PassOptions>): number => {
     const rows = typeof batch === 'function' ? batch(setup) : batch;
     if (rows === undefined) return 1;
@@ -403,7 +403,7 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
       throw new SystemError('ERR_PROGRAM', `batch must be a number of rows above 0, got ${rows}`);
     return Math.max(1, Math.ceil(countRecords(setup.data) / setup.partitions / rows));
   };
-  const countPasses = ({ options: { passes: requested = passes } }: Setup<PassOptions>) =>
+  const countPasses = ({ options: { passes: requested = maxIter } }: Setup<PassOptions>) =>
     requested;
 
   const allTables = (setup: Setup<PassOptions>) =>
@@ -411,7 +411,15 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
 
   const once = () =>
     buildProgram(kind, { ...program, batch: undefined, stop: undefined, maxIter: 1 });
-  const model = { ...kind, options, passes, stop, loads: load !== undefined, readsFeatures, once };
+  const model = {
+    ...kind,
+    options,
+    maxIter,
+    stop,
+    loads: load !== undefined,
+    readsFeatures,
+    once,
+  };
   return {
     name,
     sharded: true,

@@ -224,7 +224,7 @@ async function train(
     ([name, cells]) => toIntegerTensor(name, allocateIntegers(arena, cells), cells.length),
   );
   const metrics = { clusters: facts.clusters, trainNoiseRate: noiseRate };
-  return { run, facts, tensors: [...tensors, ...extra], passes: 1, objective: noiseRate, metrics };
+  return { run, facts, tensors: [...tensors, ...extra], nIter: 1, objective: noiseRate, metrics };
 }
 
 /** Bytes for a row beside its copies: its mark, parent, index and label. */
@@ -242,7 +242,7 @@ export const dbscan = defineModel<'samples', typeof options, DbscanFacts>({
   whole: true,
   noProbabilities: 'each row is noise, or in exactly one cluster',
   options,
-  defaultPasses: 1,
+  defaultMaxIter: 1,
   needsOrigin: explainMetricOrigin,
   comparesRows: true,
   unused: () => singlePassOptions('because it does not iterate'),

@@ -11,7 +11,7 @@ export const createEnsembleModel = (findModel: EnsembleContext['findModel']): Mo
     name: ensembleName,
     summary: 'several models that predict as one',
     purpose: 'column',
-    defaultPasses: 1,
+    defaultMaxIter: 1,
     options: [],
     input: 'samples',
     coded: true,

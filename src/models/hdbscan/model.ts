@@ -129,7 +129,7 @@ async function clusterGraph(
   const noiseRate = countNoise(labels) / data.rows;
   const facts = { ...graph.facts, minSamples, alpha, clusters };
   const metrics = { clusters, trainNoiseRate: noiseRate };
-  return { run, facts, tensors, passes: 1, objective: noiseRate, metrics };
+  return { run, facts, tensors, nIter: 1, objective: noiseRate, metrics };
 }
 
 async function placeRows(session: Session, model: TrainedModel<HdbscanFacts>, data: Samples) {
@@ -160,7 +160,7 @@ export const hdbscan = defineModel<'samples', typeof options, HdbscanFacts>({
   whole: true,
   noProbabilities: 'each row is noise, or in one cluster, with a strength of membership',
   options,
-  defaultPasses: 1,
+  defaultMaxIter: 1,
   needsOrigin: explainMetricOrigin,
   comparesRows: true,
   unused: ({ clusterSelectionMethod }) => ({
@@ -191,13 +191,13 @@ export const hdbscan = defineModel<'samples', typeof options, HdbscanFacts>({
       if (stored.length(name) > 0) stored.floats(name, [clusters, stored.count('features', 1)]);
   },
   async train(session, request) {
-    const { data, options: values, seed } = request;
+    const { data, options: values, randomState } = request;
     requireEnoughRows(data, values);
     const k = resolveMinSamples(values) + extraNeighbours;
     return clusterGraph(
       session,
       request,
-      await buildNeighbourGraph(session, data, { ...values, k, seed }),
+      await buildNeighbourGraph(session, data, { ...values, k, randomState }),
     );
   },
   async predict(session, trained, data) {

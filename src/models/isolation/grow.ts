@@ -115,7 +115,7 @@ const rowNs = 300;
 /** Returns the trees on every host. A run whose buffers were too short is repeated with longer ones. */
 export async function growIsolationForest(
   session: Session,
-  request: { readonly data: Samples; readonly seed: number; readonly partitions: number },
+  request: { readonly data: Samples; readonly randomState: number; readonly partitions: number },
   plan: ForestPlan,
 ) {
   const { arena } = session.host;

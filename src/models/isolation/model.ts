@@ -126,7 +126,7 @@ async function trainForest(
   session: Session,
   request: TrainRequest<Samples, ForestOptions, IsolationFacts>,
 ): Promise<FitResult<FittedFacts<IsolationFacts>>> {
-  const { data, options: values, seed, from } = request;
+  const { data, options: values, randomState, from } = request;
   const { partitions = defaultPartitionCount(session.world) } = request;
   const { contamination, maxFeatures } = values;
   if (maxFeatures !== 'all' && maxFeatures > data.columns) {
@@ -140,7 +140,11 @@ async function trainForest(
     const what = `the model already has ${trees} trees, so none are added for these rows`;
     session.warn(msg`${what}: use --n-estimators ${2 * trees} to add as many`);
   }
-  const { run, tensors } = await growIsolationForest(session, { data, seed, partitions }, plan);
+  const { run, tensors } = await growIsolationForest(
+    session,
+    { data, randomState, partitions },
+    plan,
+  );
   const treeRows = added === 0 ? from!.facts.treeRows : plan.samples;
   const facts = { trees, treeRows, outputs: 1, link: 'votes', offset: 0 } as const;
   const trained = {
@@ -155,7 +159,7 @@ async function trainForest(
     run,
     tensors,
     facts: { ...facts, scoreThreshold: limitThreshold(request, scored.threshold) },
-    passes: added,
+    nIter: added,
     objective: meanScore,
     metrics: { trainAnomalyRate: anomalyRate },
   };
@@ -188,7 +192,7 @@ export const isolationForest = defineModel<'samples', typeof options, IsolationF
   // A split has a bit for each of 256 categories, and there is no label by which to encode more.
   takesManyCategories: () => false,
   options,
-  defaultPasses: 'same as --n-estimators',
+  defaultMaxIter: 'same as --n-estimators',
   unused() {
     const reason = msg`because it grows --n-estimators trees`;
     return { ...lockStepUnusedOptions, tol: reason, maxIter: reason };

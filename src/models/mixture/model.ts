@@ -80,7 +80,7 @@ export {
 } from './components.ts';
 export { createMixtureScorer } from './one-row.ts';
 
-const defaultLimits = { passes: 100, tolerance: 1e-3 };
+const defaultLimits = { maxIter: 100, tol: 1e-3 };
 
 const options = {
   nComponents: integer('number of components', { default: 1, min: 1, max: 10_000 }),
@@ -153,16 +153,16 @@ async function resolveRegCovar(
 
 /** The options of k-means for each of --init-params. */
 const initializations = {
-  kmeans: { init: 'parallel', passes: 300 },
-  'k-means++': { init: 'k-means++', passes: 0 },
-  random_from_data: { init: 'random', passes: 0 },
+  kmeans: { init: 'parallel', maxIter: 300 },
+  'k-means++': { init: 'k-means++', maxIter: 0 },
+  random_from_data: { init: 'random', maxIter: 0 },
 } as const;
 
 function toLloydOptions(
   { nComponents: clusters, initParams }: Values,
   { scales, means, density }: Pick<Scaling, 'scales' | 'means' | 'density'>,
 ) {
-  const run = { restarts: 1, tolerance: 1e-4, batchSize: 0, keepsEmpty: false };
+  const run = { restarts: 1, tol: 1e-4, batchSize: 0, keepsEmpty: false };
   const addresses = { scales, means, centres: 0 };
   return { ...initializations[initParams], ...run, clusters, density, addresses };
 }
@@ -174,13 +174,13 @@ const estimateStepNs = ({ rows, columns }: Samples, K: number, type: CovarianceT
 async function runOnce(
   session: Session,
   request: Request,
-  { seed, scaling }: { readonly seed: number; readonly scaling: Scaling },
+  { randomState, scaling }: { readonly randomState: number; readonly scaling: Scaling },
 ) {
   const { data, options: values, from } = request;
   const { nComponents: K, covarianceType } = values;
   const regCovar = values.regCovar * scaling.own.factor ** 2;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
-  const common = { data, seed, partitions };
+  const common = { data, randomState, partitions };
   const cluster = () => {
     const stepNs = estimateStepNs(data, K, 'diag') / 8;
     const lloyd = { ...common, options: toLloydOptions(values, scaling), stepNs, onEvent() {} };
@@ -197,9 +197,9 @@ async function runOnce(
     options: { K, covarianceType, regCovar, ...limits, scales: scaling.own.scales, ...start },
     stepNs: estimateStepNs(data, K, covarianceType),
   });
-  const [logLikelihood = NaN, change = NaN, passes = 0, singular = 0] = result.buffers.results;
+  const [logLikelihood = NaN, change = NaN, nIter = 0, singular = 0] = result.buffers.results;
   if (singular === 0)
-    return { run: result, objective: -logLikelihood, passes, ...convergenceFields(change, limits) };
+    return { run: result, objective: -logLikelihood, nIter, ...convergenceFields(change, limits) };
   const column = data.columnNames[singular - 1] ?? singular - 1 + data.base;
   const what = `a component has no variance left in column ${column}`;
   throw new SystemError('ERR_DATA', msg`${what}: raise --reg-covar, or lower --n-components`);
@@ -210,7 +210,7 @@ async function train(
   request: Request,
   scaling: Scaling,
 ): Promise<FitResult<FittedFacts<Facts>>> {
-  const { data, options: values, seed, from } = request;
+  const { data, options: values, randomState, from } = request;
   const { nComponents, covarianceType, nInit } = values;
   if (from !== undefined) {
     const saved = { ...from.facts, components: from.facts.mixingWeights.length };
@@ -220,19 +220,20 @@ async function train(
     const rule = msg`--n-components must be at most the number of rows, ${data.rows}`;
     throwConfigError(msg`${rule}, got ${nComponents}`);
   }
-  let best = await runOnce(session, request, { seed, scaling });
+  let best = await runOnce(session, request, { randomState, scaling });
   const [first, { from: _, ...fresh }] = [best, request];
   const initial = { 'n-init': nInit, 'init-params': values.initParams };
   const triesAfresh = !from || (nComponents <= data.rows && changesInitialization(from, initial));
   for (let i = 1; i < nInit && triesAfresh && !(await hasEndedEarly(session)); i++) {
     const mark = session.host.arena.mark();
-    const other = await runOnce(session, fresh, { seed: mix(seed, i), scaling }).catch(
-      (thrown: unknown) => {
-        // A batch may be too small for new components, but not for the saved ones.
-        if (from && thrown instanceof SystemError && thrown.code === 'ERR_DATA') return undefined;
-        throw thrown;
-      },
-    );
+    const other = await runOnce(session, fresh, {
+      randomState: mix(randomState, i),
+      scaling,
+    }).catch((thrown: unknown) => {
+      // A batch may be too small for new components, but not for the saved ones.
+      if (from && thrown instanceof SystemError && thrown.code === 'ERR_DATA') return undefined;
+      throw thrown;
+    });
     // The objective is a logarithm, so a difference is a share of the likelihood.
     const margin = from && best === first ? minRestartGain : 0;
     if (other && other.objective < best.objective - margin) best = other;
@@ -295,9 +296,9 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
   input: 'samples',
   labels: 'none',
   options,
-  defaultPasses: defaultLimits.passes,
-  tolerance: number('stop when an iteration changes the mean log-likelihood by at most this', {
-    default: defaultLimits.tolerance,
+  defaultMaxIter: defaultLimits.maxIter,
+  tol: number('stop when an iteration changes the mean log-likelihood by at most this', {
+    default: defaultLimits.tol,
     min: 0,
   }),
   unused: () => lockStepUnusedOptions,

@@ -13,8 +13,8 @@ export type MixtureOptions = {
   readonly K: number;
   readonly covarianceType: CovarianceType;
   readonly regCovar: number;
-  readonly passes: number;
-  readonly tolerance: number;
+  readonly maxIter: number;
+  readonly tol: number;
   /** Addresses of the column scales and the initial means (f32). */
   readonly scales: number;
   readonly means: number;
@@ -64,7 +64,7 @@ const sumMoments = solver.task(
   { reads: ['means', 'factors', 'constants'], sums: 'moments' },
   (ctx, { scan, term }, summation: Summation) => {
     const { means, factors, constants } = ctx.buffers;
-    const usesFloats = ctx.options.tolerance >= minFloatTolerance;
+    const usesFloats = ctx.options.tol >= minFloatTolerance;
     const isHard = summation === 'hard';
     const common = { ...getScratch(ctx), means, factors, constants, moments: term };
     const operands = { ...common, usesFloats: summation === 'f32' };
@@ -190,7 +190,7 @@ function* iterate(ctx: Driver, state: State) {
 export const mixtureProgram = solver.program(
   ['means', 'factors', 'weights', 'results'],
   function* (ctx) {
-    const { passes, tolerance, regCovar } = ctx.options;
+    const { maxIter, tol, regCovar } = ctx.options;
     const { means, factors, constants, weights, ridge, results } = ctx.buffers;
     ridge.set(readScales(ctx).map((scale) => regCovar / scale ** 2));
     const last = yield* walkPasses<MixtureOptions, TaskCall, unknown, State>(ctx, {
@@ -198,7 +198,7 @@ export const mixtureProgram = solver.program(
         const singular = yield* initialize(ctx);
         const hasFloatMoments =
           ctx.shape.isFull === 1 &&
-          tolerance >= minFloatTolerance &&
+          tol >= minFloatTolerance &&
           (ctx.options.saved !== undefined || isWellConditioned(ctx));
         return { pass: 0, logLikelihood: -Number.MAX_VALUE, change: 0, singular, hasFloatMoments };
       },
@@ -208,7 +208,7 @@ export const mixtureProgram = solver.program(
         const change = Math.abs(logLikelihood - state.logLikelihood);
         Object.assign(state, { pass: state.pass + 1, logLikelihood, change, singular });
         ctx.report({ pass: state.pass, objective: -logLikelihood });
-        return singular > 0 || change <= tolerance || state.pass >= passes || ctx.ending;
+        return singular > 0 || change <= tol || state.pass >= maxIter || ctx.ending;
       },
       checkpoint: () => ({
         means: means.byteLength,

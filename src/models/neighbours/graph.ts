@@ -34,7 +34,7 @@ export type GraphOptions = ScalingOptions & {
   /** Entries of a list, the row itself included. */
   readonly k: number;
   readonly algorithm: 'exact' | 'approximate';
-  readonly seed: number;
+  readonly randomState: number;
 };
 
 type Query = { readonly data: Samples; readonly k: number };
@@ -136,8 +136,8 @@ const graphIndex = { m: 16, efConstruction: 48, efSearch: 32 };
  * `tensors`, and checks them with `checkPoints`. All hosts must call this.
  */
 export async function buildNeighbourGraph(session: Session, data: Samples, options: GraphOptions) {
-  const { k, algorithm, seed } = options;
-  const index = algorithm === 'approximate' ? { ...graphIndex, seed } : undefined;
+  const { k, algorithm, randomState } = options;
+  const index = algorithm === 'approximate' ? { ...graphIndex, randomState } : undefined;
   const stored = await storeSearchPoints(session, data, { ...options, index });
   const { arena } = session.host;
   const lists = allocateLists(arena, stored, { data, k });

@@ -160,7 +160,7 @@ async function storeRows(
       votes: storedVotes[values.weights],
       ...collectRowNames(data, repeated, from),
     },
-    passes: 1,
+    nIter: 1,
     objective: error,
   };
 }
@@ -177,7 +177,7 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
   ...({ input: 'samples', whole: true, ids: true } as const),
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options,
-  defaultPasses: 1,
+  defaultMaxIter: 1,
   needsOrigin: explainMetricOrigin,
   comparesRows: true,
   unused: () => singlePassOptions('because it only stores the training rows'),

@@ -84,7 +84,7 @@ export async function evaluateChoices(
     return scoreChoices(session, data, points, { ...options, areStored: true });
   const { arena } = session.host;
   const mark = arena.mark();
-  const { train, holdout } = createInnerSplits(arena, data, { share: 0.2, seed: 1 })[0]!;
+  const { train, holdout } = createInnerSplits(arena, data, { share: 0.2, randomState: 1 })[0]!;
   const others = await storePoints(session, takeSamples(arena, data, train), options);
   const metrics = await scoreChoices(session, takeSamples(arena, data, holdout), others, {
     ...options,

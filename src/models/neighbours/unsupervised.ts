@@ -99,7 +99,7 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   ids: true,
   noProbabilities: 'it finds the nearest rows',
   options,
-  defaultPasses: 1,
+  defaultMaxIter: 1,
   needsOrigin: explainMetricOrigin,
   comparesRows: true,
   unused({ algorithm }) {
@@ -120,9 +120,9 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   },
   keptOptions: () => ({ standardize: 'because the saved rows are stored with their scaling' }),
   axes: declarePointAxes,
-  async train(session, { data, options: values, from, seed }) {
+  async train(session, { data, options: values, from, randomState }) {
     const chosen = resolveIndex(values, from?.facts.hnsw);
-    const index = chosen && { ...chosen, seed };
+    const index = chosen && { ...chosen, randomState };
     const { run, facts, tensors } = await storeSearchPoints(session, data, {
       ...values,
       from,
@@ -132,7 +132,7 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
       run,
       tensors,
       facts: { ...facts, neighbours: values.nNeighbors, ...collectRowNames(data, undefined, from) },
-      passes: 1,
+      nIter: 1,
       objective: 0,
     };
   },

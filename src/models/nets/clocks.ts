@@ -94,7 +94,7 @@ function trackBestPass({ ctx, workerGroup, partition }: WorkerContext, pass: num
     // The training loss is the mean over this worker's part of the mini-batches.
     const curves = options.held > 0 &&
       seen.rows > 0 && { trainLoss: seen.loss / seen.rows, heldOutLoss: loss };
-    ctx.report({ pass, passes: options.passes, loss, ...curves });
+    ctx.report({ pass, maxIter: options.maxIter, loss, ...curves });
     if (pass >= (state.idle ?? Infinity) + cooldownPasses(options)) ctx.end();
   }
   const isFirst = partition === findHostPartitions(ctx, partition).first;
@@ -146,7 +146,7 @@ function restoreBestWeights(worker: WorkerContext): void {
 /** The first phase of a pass. */
 export function beginPass(worker: WorkerContext, pass: number): void {
   const { ctx, workerGroup } = worker;
-  const { patience, inPlace, passes } = ctx.options;
+  const { patience, inPlace, maxIter } = ctx.options;
   const { seen } = ctx.state;
   if (pass > 0 && patience > 0) {
     trackBestPass(worker, pass);
@@ -154,7 +154,7 @@ export function beginPass(worker: WorkerContext, pass: number): void {
     if (ctx.state.idle === pass && ctx.options.optimizer !== 'adarevision')
       restoreBestWeights(worker);
   } else if (pass > 0 && seen.rows > 0 && worker.partition === 0) {
-    ctx.report({ pass, passes, loss: seen.loss / seen.rows });
+    ctx.report({ pass, maxIter, loss: seen.loss / seen.rows });
   }
   [seen.loss, seen.rows] = [0, 0];
   if (workerGroup.member === 0) shuffleRows(worker, pass);

@@ -120,7 +120,7 @@ export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
   sampleWeights: { byClass: true },
   linkedSettings,
   train: resolveThenTrain(resolveCnn, trainNet),
-  defaultPasses: `${minPasses}; more with few images`,
+  defaultMaxIter: `${minPasses}; more with few images`,
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   evaluate: async (session, trained, data) => (await evaluateNet(session, trained, data)).metrics,
   predict: predictNet,

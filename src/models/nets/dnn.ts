@@ -119,7 +119,7 @@ export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   sampleWeights: { byClass: true },
   linkedSettings: [...linkedSettings, ['alpha', 'weightDecay', 'alphaBatchSize']],
   train: resolveThenTrain(resolveDnn, trainNet),
-  defaultPasses: `${minPasses.others}; ${minPasses.codes} for an autoencoder; more with few rows`,
+  defaultMaxIter: `${minPasses.others}; ${minPasses.codes} for an autoencoder; more with few rows`,
   labelsBy: ({ task = 'auto' }) =>
     task === 'autoencoder' ? 'none' : labellingForTask(String(task)),
   noProbabilities: ({ task }) =>

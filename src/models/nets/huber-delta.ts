@@ -23,7 +23,7 @@ export async function chooseRelativeDelta(
   return searchDelta(1, async (relativeDelta) => {
     const mark = arena.mark();
     const planned = await trainer.plan({ ...settings, relativeDelta });
-    const options = { ...planned, passes: Math.ceil(epochShare * planned.passes) };
+    const options = { ...planned, maxIter: Math.ceil(epochShare * planned.maxIter) };
     const trained = await exportNet(muted, trainer, await trainer.start(muted, options), options);
     const nets = multiTargets
       ? separateNets(arena, trained, { targets, multiTargets })

@@ -103,7 +103,7 @@ function runPhase(worker: WorkerContext, pass: number, phase: number): void {
   if (phase === 0) return beginPass(worker, pass);
   const evaluationPhase = 1 + 2 * countSlots(ctx);
   // Evaluation only serves to compare passes.
-  if (phase >= evaluationPhase && ctx.options.passes === 1) return;
+  if (phase >= evaluationPhase && ctx.options.maxIter === 1) return;
   if (phase === evaluationPhase) return evaluatePass(worker, pass);
   if (phase > evaluationPhase) return recordStopMetric(worker, pass);
   const slot = resolveSlot(ctx.data as Samples, ctx.state.steps, Math.floor((phase - 1) / 2));
@@ -119,7 +119,7 @@ export const netTrain = defineTypedProgram<NetOptions, NetBuffers, PartitionWork
   name: 'net-train',
 
   tables({ options }) {
-    const { net, localSteps, patience, passes, baseline } = options;
+    const { net, localSteps, patience, maxIter, baseline } = options;
     const reducer = getReducer(options);
     const layers = net.layers.flatMap((layer, l): TableSpec[] => {
       const spec: TableSpec = {
@@ -136,7 +136,7 @@ export const netTrain = defineTypedProgram<NetOptions, NetBuffers, PartitionWork
       };
       return spec.rows === 0 ? [] : [spec];
     });
-    return patience > 0 ? [...layers, lossTableSpec(passes)] : layers;
+    return patience > 0 ? [...layers, lossTableSpec(maxIter)] : layers;
   },
 
   buffers: netBuffers,
@@ -146,7 +146,7 @@ export const netTrain = defineTypedProgram<NetOptions, NetBuffers, PartitionWork
     return copies * tableBytes(options.net) + 2 ** 20;
   },
 
-  clocks: (setup) => setup.options.passes * passClocks(setup),
+  clocks: (setup) => setup.options.maxIter * passClocks(setup),
   passClocks,
   canRepartition: ({ options }) => options.together,
   checkpoint({ options, partitions }) {
@@ -184,7 +184,7 @@ export const netTrain = defineTypedProgram<NetOptions, NetBuffers, PartitionWork
     if (typeof stage === 'number') runPhase(worker, pass, stage);
     else if (stage === 'merge') mergeReplica(worker);
     else if (stage === 'send')
-      sendChanges(worker, at === count - 2, clock / (count * ctx.options.passes));
+      sendChanges(worker, at === count - 2, clock / (count * ctx.options.maxIter));
     // When a later pass begins, the replica is up to date, and the tables may have a faster host's next round.
     else if (at > 0 || !ctx.state.hasReplica) loadReplica(worker);
   },

@@ -40,7 +40,7 @@ async function validateUpdate(
   const folds: Validation[] = [];
   for (const [fold, { options, loss: after, rows }] of validated.entries()) {
     // A single pass would not be evaluated.
-    const frozen = { ...options, learningRate: 0, passes: 2 };
+    const frozen = { ...options, learningRate: 0, maxIter: 2 };
     const before = await runMutedTrial(session, `saved model ${fold}`, async (own) => {
       if (rows === 0) return NaN;
       const mark = arena.mark();
@@ -72,11 +72,11 @@ export async function resolveNet(
   request: NetRequest,
   { resolver, design }: { readonly resolver: Resolver<NetSettings>; readonly design: NetDesign },
 ) {
-  const { data, options, passes, from } = request;
+  const { data, options, maxIter, from } = request;
   const { fixed } = resolver;
   const stopsEarly = options.nIterNoChange > 0;
   const isLengthOpen =
-    (passes ?? fixed.epochs) === undefined && stopsEarly && options.task !== 'autoencoder';
+    (maxIter ?? fixed.epochs) === undefined && stopsEarly && options.task !== 'autoencoder';
   const hasTrial = isLengthOpen && needsTrial(request, fixed);
   const { validationFraction: heldOut } = resolver.applyRule('network-holdout', {
     validationFraction:
@@ -88,7 +88,7 @@ export async function resolveNet(
   const settings: NetSettings = {
     validationFraction: heldOut,
     ...resolver.applyRule('network-steps', { batchSize }),
-    epochs: passes ?? resolver.applyRule('network-steps', { epochs }).epochs,
+    epochs: maxIter ?? resolver.applyRule('network-steps', { epochs }).epochs,
     ...resolver.applyRule('network-rate', { learningRate }),
     ...resolver.applyRule('network-holdout', { keepsBestEpoch: stopsEarly }),
     ...resolver.applyRule('network-start', {
@@ -104,8 +104,8 @@ export async function resolveNet(
   if (trial) {
     const { matchesSchedule = options.optimizer !== 'adarevision' } = fixed;
     const { epochs, rateFactor } = matchesSchedule
-      ? matchSchedule(planned, data, trial.passes)
-      : { epochs: trial.passes, rateFactor: 1 };
+      ? matchSchedule(planned, data, trial.nIter)
+      : { epochs: trial.nIter, rateFactor: 1 };
     const rate = fixed.learningRate === undefined && {
       learningRate: rateFactor * settings.learningRate,
     };

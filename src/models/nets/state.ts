@@ -48,7 +48,7 @@ export type NetOptions = OptimizerOptions &
     readonly scales: number;
     /** Rows of a step, over all worker groups. */
     readonly batchSize: number;
-    readonly passes: number;
+    readonly maxIter: number;
     /** Passes without an improvement before training stops; 0: passes are not evaluated. */
     readonly patience: number;
     /** True for a trial run that only finds the best number of passes. It ends as soon as patience runs out. */
@@ -258,7 +258,7 @@ export function getStepSchedule({ options, state }: WorkerContext['ctx']): StepS
   const { steps, idle } = state;
   const count = cooldownPasses(options) * steps;
   const cooldown = idle === undefined || count === 0 ? undefined : { from: idle * steps, count };
-  return { steps: options.passes * steps, cooldown };
+  return { steps: options.maxIter * steps, cooldown };
 }
 
 export type WorkerContext = ReturnType<typeof createWorkerContext>;

@@ -232,7 +232,7 @@ const createNet = (facts: NetFacts, { batchNorm, dropout }: NetOptionValues) =>
   withWinograd(netFromFacts(facts, { normed: batchNorm, keep: 1 - dropout }));
 
 type RunSettings = Omit<NetSettings, 'validationFraction' | 'initialOutputs'>;
-type ProgramInput = Pick<NetRequest, 'options' | 'partitions' | 'passes'> &
+type ProgramInput = Pick<NetRequest, 'options' | 'partitions' | 'maxIter'> &
   Split & { readonly hosts: number; readonly several?: MultiTargets | undefined };
 
 function createProgramOptions(
@@ -240,9 +240,9 @@ function createProgramOptions(
   settings: RunSettings,
   { facts, motion }: Pick<NetDesign, 'motion'> & { readonly facts: NetFacts },
 ) {
-  const { data, options, partitions, passes = settings.epochs, hosts, held, heldFrom } = input;
-  if (passes > maxPasses)
-    throwConfigError(msg`--max-iter must be at most ${maxPasses}, got ${passes}`);
+  const { data, options, partitions, maxIter = settings.epochs, hosts, held, heldFrom } = input;
+  if (maxIter > maxPasses)
+    throwConfigError(msg`--max-iter must be at most ${maxPasses}, got ${maxIter}`);
   const { optimizer, momentum, schedule, warmUp, weightDecay: lambda } = options;
   const net = createNet(facts, options);
   const batchSize = Math.min(heldFrom ?? data.rows, settings.batchSize);
@@ -262,7 +262,7 @@ function createProgramOptions(
     schedule,
     warmUp,
     learningRate: settings.learningRate,
-    passes,
+    maxIter,
     ...(motion && { motion }),
     together: isHostWide,
     turns: planDutyCycle(net, batchSize, partitions ?? hosts),
@@ -279,14 +279,14 @@ function addLocalSteps(
   { data, policy }: Pick<NetRequest, 'data' | 'policy'>,
   options: NetOptions,
 ): NetOptions {
-  const { net, together, optimizer, passes } = options;
+  const { net, together, optimizer, maxIter } = options;
   if (hosts === 1 || !together || optimizer === 'adarevision') return options;
   const { batchSize, localSteps, rateFactor } = planLocalSteps({
     net,
     hosts,
     policy,
     batchSize: options.batchSize,
-    totalSteps: passes * countSteps(data.rows, options),
+    totalSteps: maxIter * countSteps(data.rows, options),
   });
   return {
     ...options,
@@ -338,7 +338,7 @@ export function estimateNetMemory(
   const facts = { ...deriveShapeFacts(data, options, design.shape), mean: 0, deviation: 1 };
   const { nIterNoChange, validationFraction = chooseHoldoutShare(data) } = options;
   const split = { data, held: nIterNoChange === 0 ? 0 : validationFraction, heldFrom: undefined };
-  const input = { ...split, options, partitions: undefined, passes: undefined, hosts: 1 };
+  const input = { ...split, options, partitions: undefined, maxIter: undefined, hosts: 1 };
   const network = { ...design, facts };
   const settings = { ...chooseRunDefaults(split, options, network), keepsBestEpoch: true };
   const plainOptions = { ...createProgramOptions(input, settings, network), means: 0, scales: 0 };
@@ -355,10 +355,10 @@ export function estimateNetMemory(
 
 /** Estimates the work: the number of phases (two per step), and a phase's time on one thread in nanoseconds. */
 function estimateWork(options: NetOptions, rows: number) {
-  const { net, batchSize, passes } = options;
+  const { net, batchSize, maxIter } = options;
   const stepNs = estimateStepNs(net, batchSize) / 2;
   return {
-    steps: 2 * passes * countSteps(rows, options),
+    steps: 2 * maxIter * countSteps(rows, options),
     stepNs,
     groups: countRowGroups(net, batchSize),
   };
@@ -397,10 +397,10 @@ function selectHoldout({ host, world }: Session, request: NetRequest, heldOut: n
 /** Chooses the rows that a run holds out. */
 async function addHoldout(
   session: Session,
-  { data, seed }: NetRequest,
+  { data, randomState }: NetRequest,
   options: NetOptions,
 ): Promise<NetOptions> {
-  const { heldMask } = await planHoldout(session, data, { ...options, seed });
+  const { heldMask } = await planHoldout(session, data, { ...options, randomState });
   if (heldMask === undefined) return options;
   if (data.spill === undefined) return { ...options, heldMask };
   session.warn(
@@ -470,7 +470,7 @@ export async function createTrainer(
   request: NetRequest,
   { heldOut, ...design }: TrainerOptions,
 ) {
-  const { data, options: modelOptions, seed, audit, policy, from } = request;
+  const { data, options: modelOptions, randomState, audit, policy, from } = request;
   const { host, world } = session;
   checkData(design.name, data, modelOptions);
   const facts = await createFacts(session, request, design);
@@ -498,7 +498,7 @@ export async function createTrainer(
     const workers = countLocalMembers(session, estimateWork(options, split.data.rows));
     return run(dropObsoleteParts(own), program, {
       data: multiTargets ? labelWithRowIndices(host.arena, data) : split.data,
-      seed,
+      randomState,
       audit,
       options: await addHoldout(session, request, options),
       partitions: request.partitions ?? (world.size === 1 ? workers : sumBy(world.threads)),
@@ -546,7 +546,7 @@ export async function trainNet(
   const options = await trainer.plan(request.options);
   const runResult = finalRun ?? (await trainer.start(session, options));
   const trained = await exportNet(session, { ...trainer, facts }, runResult, options);
-  const summary = { run: runResult, passes: countPasses(runResult, options) };
+  const summary = { run: runResult, nIter: countPasses(runResult, options) };
   const { lambda } = options;
   if (multiTargets)
     return {

@@ -29,17 +29,17 @@ async function validate(session: Session, { start }: Trainer, options: NetOption
   const read = createLossReader(session, runResult)!;
   const all = countPasses(runResult, options);
   // Checkpoints of earlier releases may have more passes, whose learning rate was falling to 0.
-  const passes = findPlateauPass(read, all, options.patience) ?? all;
-  const losses = [NaN, ...upTo(passes).map((pass) => meanLoss(read, pass))];
-  const steps = findBestPass(read, passes, options) + 1;
+  const nIter = findPlateauPass(read, all, options.patience) ?? all;
+  const losses = [NaN, ...upTo(nIter).map((pass) => meanLoss(read, pass))];
+  const steps = findBestPass(read, nIter, options) + 1;
   return { steps, loss: losses[steps]!, curves: [{ losses, rows: read(0)[2]! }] };
 }
 
 /** The mean learning rate in the first `passes` passes of a run. */
-function averageRate(options: NetOptions, { rows }: Samples, passes: number): number {
+function averageRate(options: NetOptions, { rows }: Samples, nIter: number): number {
   const steps = countSteps(rows, options);
-  const schedule = { steps: options.passes * steps };
-  const rates = upTo(passes * steps).map((step) => learningRateAt(options, step, schedule));
+  const schedule = { steps: options.maxIter * steps };
+  const rates = upTo(nIter * steps).map((step) => learningRateAt(options, step, schedule));
   return sumBy(rates) / rates.length;
 }
 
@@ -47,13 +47,13 @@ function averageRate(options: NetOptions, { rows }: Samples, passes: number): nu
  * A trial stops early in a long schedule, often during its warm-up, and the final training has a whole short one. It gets a
  * lower rate or more passes, so that each row moves the weights as far as in the trial.
  */
-export function matchSchedule(options: NetOptions, data: Samples, passes: number) {
+export function matchSchedule(options: NetOptions, data: Samples, maxIter: number) {
   const trial = { ...options, held: trialShare };
   const ratio =
-    averageRate(trial, data, passes) / averageRate({ ...options, passes }, data, passes);
+    averageRate(trial, data, maxIter) / averageRate({ ...options, maxIter }, data, maxIter);
   return ratio < 1
-    ? { epochs: passes, rateFactor: ratio }
-    : { epochs: Math.min(options.passes, Math.round(ratio * passes)), rateFactor: 1 };
+    ? { epochs: maxIter, rateFactor: ratio }
+    : { epochs: Math.min(options.maxIter, Math.round(ratio * maxIter)), rateFactor: 1 };
 }
 
 /** The best number of passes, and each fold's options, loss and number of validation rows. */
@@ -81,9 +81,9 @@ export async function findBestPassCount(
     },
     checkpointKey: (_, fold) => ({ name: `epochs ${fold}`, isInSeries: true }),
   });
-  const { steps: passes, curves } = best!.score;
+  const { steps: nIter, curves } = best!.score;
   const validated = curves.map((curve, fold) => {
-    return { options: foldOptions[fold]!, loss: readLoss(curve, passes), rows: curve.rows };
+    return { options: foldOptions[fold]!, loss: readLoss(curve, nIter), rows: curve.rows };
   });
-  return { passes, validated };
+  return { nIter, validated };
 }

@@ -35,7 +35,7 @@ export type Sampling = {
   /** Number of candidates to draw. */
   readonly trials?: number | undefined;
   readonly budgetSeconds?: number | undefined;
-  readonly seed: number;
+  readonly randomState: number;
   /** The name that selects an option's random stream. Default: its own. */
   readonly toStreamName?: (option: string) => string;
 };
@@ -134,11 +134,11 @@ function drawFromRange({ min, max, log, integer }: SearchRange, prng: Prng): num
 function drawCandidates<Value>(
   space: Space<Value>,
   count: number,
-  { seed, toStreamName = String }: Sampling,
+  { randomState, toStreamName = String }: Sampling,
 ) {
   const names = Object.keys(space);
   const sorted = names.map(toStreamName).sort();
-  const streams = names.map((name) => createPrng(seed, sorted.indexOf(toStreamName(name))));
+  const streams = names.map((name) => createPrng(randomState, sorted.indexOf(toStreamName(name))));
   const distinct = new Map<string, Candidate<Value>>();
   for (let draw = 0; distinct.size < count && draw < drawsMax * count; draw++) {
     const numbers = names.map((name, i) => {

@@ -91,12 +91,12 @@ const draw = (seed: number, { id }: Pick<Group, 'id'>) => mix(seed, id) / 2 ** 3
  */
 export function* balanceGroups(
   { peers, owned, classRows, ids }: GroupTotals,
-  { folds, seed }: Readonly<Record<'folds' | 'seed', number>>,
+  { folds, randomState }: Readonly<Record<'folds' | 'randomState', number>>,
 ): Steps<Int32Array> {
   const total = sumBy(classRows);
   const order = yield* sortOverHosts(peers, owned, [
-    (group) => -group.rows * (1 + draw(seed, group)),
-    (group) => draw(seed, group),
+    (group) => -group.rows * (1 + draw(randomState, group)),
+    (group) => draw(randomState, group),
   ]);
   const foldById = new Map<number, number>();
   const empty = [new Float64Array(folds), new Float64Array(classRows.length * folds)] as const;
@@ -156,10 +156,10 @@ function* interleaveClasses({ peers, owned, classRows }: GroupTotals, seed: numb
  */
 export function* drawGroups(
   totals: GroupTotals,
-  { share, seed }: Readonly<Record<'share' | 'seed', number>>,
+  { share, randomState }: Readonly<Record<'share' | 'randomState', number>>,
 ): Steps<Int32Array> {
   const { peers, count, classRows, ids } = totals;
-  const order = yield* sortOverHosts(peers, yield* interleaveClasses(totals, seed), [
+  const order = yield* sortOverHosts(peers, yield* interleaveClasses(totals, randomState), [
     ({ start }) => -start,
     ({ position }) => position,
     ({ lead }) => lead,

@@ -13,7 +13,7 @@ import { findPositions } from './row-order.ts';
 import { countDistinctTimes, cutPeriods, splitByTime } from './times.ts';
 
 type SplitOptions = {
-  readonly seed: number;
+  readonly randomState: number;
   /** With times: the number of rows before each test period that are not trained on. */
   readonly gap?: number | undefined;
   /** `false` cuts rows without groups or times into consecutive ranges. */
@@ -64,18 +64,18 @@ export function* countUnits(attributes: RowAttributes): Steps<number> {
 /** The fold of each row. A fold is a set of groups, else a period. @throws ERR_CONFIG for more folds than units */
 export function* assignFolds(
   attributes: RowAttributes,
-  { folds, seed, shuffle }: FoldOptions,
+  { folds, randomState, shuffle }: FoldOptions,
 ): Steps<Int32Array> {
   const { rows, groups, times } = attributes;
   if (groups !== undefined) {
     const totals = yield* sumGroups(attributes);
     checkFolds(folds, totals.count, 'groups');
-    return yield* balanceGroups(totals, { folds, seed });
+    return yield* balanceGroups(totals, { folds, randomState });
   }
   checkFolds(folds, rows, 'rows');
   if (times !== undefined) return yield* assignPeriods(attributes, listLevels(folds));
   if (shuffle === false) return yield* cutStrata(attributes, folds);
-  const parts = yield* findPositions(attributes, seed);
+  const parts = yield* findPositions(attributes, randomState);
   for (let row = 0; row < parts.length; row++) parts[row]! %= folds;
   return parts;
 }
@@ -83,7 +83,7 @@ export function* assignFolds(
 /** 1 for about `share` of the rows, and 0 for the others. @throws ERR_CONFIG for fewer than two units */
 export function* markHoldout(
   attributes: RowAttributes,
-  { share, seed, shuffle }: HoldoutOptions,
+  { share, randomState, shuffle }: HoldoutOptions,
 ): Steps<Int32Array> {
   const { rows, groups, times } = attributes;
   if (groups !== undefined) {
@@ -92,7 +92,7 @@ export function* markHoldout(
       const rule = 'a group split needs at least two groups';
       throw new SystemError('ERR_CONFIG', `${rule}, got ${totals.count}`);
     }
-    return yield* drawGroups(totals, { share, seed });
+    return yield* drawGroups(totals, { share, randomState });
   }
   checkFolds(2, rows, 'rows');
   if (times !== undefined) return yield* assignPeriods(attributes, [1 - share]);
@@ -100,7 +100,7 @@ export function* markHoldout(
     // The tolerance keeps a share of k / rows at exactly k rows.
     return new Int32Array(rows).fill(1, Math.max(1, rows - Math.ceil(share * rows * (1 - 1e-12))));
   }
-  return markEvery(yield* findPositions(attributes, seed), 1 / share);
+  return markEvery(yield* findPositions(attributes, randomState), 1 / share);
 }
 
 /** Replaces each position by 1 if it is the first from a multiple of `step` on, and else by 0. */
@@ -130,13 +130,13 @@ export function splitAt(parts: Int32Array, held: number): Split {
 function* splitForward(
   attributes: RowAttributes,
   levels: readonly number[],
-  { seed, gap = 0 }: SplitOptions,
+  { randomState, gap = 0 }: SplitOptions,
 ): Steps<Split[]> {
   const ends = yield* cutPeriods(attributes, levels);
   const splits: Split[] = [];
   for (const [part, trainEnd] of ends.entries()) {
     const testEnd = ends[part + 1] ?? Infinity;
-    splits.push(yield* splitByTime(attributes, { trainEnd, testEnd, gap, part, seed }));
+    splits.push(yield* splitByTime(attributes, { trainEnd, testEnd, gap, part, randomState }));
   }
   return splits;
 }

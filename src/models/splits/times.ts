@@ -130,7 +130,7 @@ type Periods = Readonly<Record<'isPast' | 'isNext', (row: number) => boolean>>;
 function* divideSpanningGroups(
   attributes: RowAttributes,
   { isPast, isNext }: Periods,
-  { part, seed }: Readonly<Record<'part' | 'seed', number>>,
+  { part, randomState }: Readonly<Record<'part' | 'randomState', number>>,
 ) {
   const [{ peers, own }, groups] = [findShard(attributes), attributes.groups!];
   const spans = new Map<number, GroupSpan>();
@@ -154,7 +154,7 @@ function* divideSpanningGroups(
   );
   const byRow = yield* sortOverHosts(peers, both, [({ row }) => row]);
   const { first } = yield* numberItems(peers, byRow.length);
-  const keys = drawKeys(seed, { first, last: first + byRow.length });
+  const keys = drawKeys(randomState, { first, last: first + byRow.length });
   byRow.forEach((group, i) => (group.key = keys[i]!));
   const order = yield* sortOverHosts(peers, byRow, [({ key }) => key, ({ row }) => row]);
   const { first: before, total } = yield* numberItems(peers, order.length);
@@ -168,7 +168,7 @@ function* divideSpanningGroups(
 /** Trains on the rows up to time `trainEnd` without the last `gap`, and tests on the later rows up to `testEnd`. */
 export function* splitByTime(
   attributes: RowAttributes,
-  cut: Readonly<Record<'trainEnd' | 'testEnd' | 'gap' | 'part' | 'seed', number>>,
+  cut: Readonly<Record<'trainEnd' | 'testEnd' | 'gap' | 'part' | 'randomState', number>>,
 ): Steps<Split> {
   const [{ times = [], groups }, { trainEnd, testEnd }] = [attributes, cut];
   const { peers, own } = findShard(attributes);

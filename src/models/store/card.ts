@@ -2,6 +2,7 @@
 // `modelHash` covers the weights. Cards saved by older versions have no checksum.
 import { createHash } from 'node:crypto';
 import { toStoredOptions, upgradeOptions } from '../../base/compat/options.ts';
+import { cardTrainingShape, translateResult } from '../../base/compat/results.ts';
 import { redactStrings } from '../../base/files/address.ts';
 import { forgetStoredCode } from '../../base/program-path.ts';
 import { attempt } from '../../base/attempt.ts';
@@ -118,7 +119,17 @@ function redactProgramCard({ options, training, facts }: Omit<ModelCard, 'format
   return { ...redacted, facts: { ...facts, ...(own && { options: redactStrings(own) }) } };
 }
 
-export function serializeCard(card: Omit<ModelCard, 'format'>): string {
+/** Files have the names that the fields of `training` had in the first release. */
+function translateTraining<Card extends Omit<ModelCard, 'format'>>(
+  card: Card,
+  to: 'released' | 'internal',
+): Card {
+  const model = 'program' in card.facts ? undefined : card.model;
+  return { ...card, training: translateResult(card.training, cardTrainingShape, { to, model }) };
+}
+
+export function serializeCard(standard: Omit<ModelCard, 'format'>): string {
+  const card = translateTraining(standard, 'released');
   const stored =
     'program' in card.facts
       ? redactProgramCard(card)
@@ -183,5 +194,8 @@ export function parseCard(
     refuse('was changed after it was saved: its checksum differs', `restore it, or ${remedy}`);
   }
   const named = 'program' in facts! ? card : forgetStoredCode(card);
-  return { card: named as ModelCard, sealed: checksum !== undefined };
+  return {
+    card: translateTraining(named as ModelCard, 'internal'),
+    sealed: checksum !== undefined,
+  };
 }

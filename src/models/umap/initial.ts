@@ -115,7 +115,7 @@ export async function initializeEmbedding(
 ): Promise<Float32Array> {
   const [{ host, signal }, { nComponents, init }] = [session, request.options];
   const embedding = allocateArray(host, f32(graph.rows * nComponents));
-  const target = { embedding, prng: createPrng(request.seed) };
+  const target = { embedding, prng: createPrng(request.randomState) };
   const box = { corner: upTo(nComponents).map(() => 0), sides: upTo(nComponents).map(() => side) };
   const mark = host.arena.mark();
   if (init === 'spectral') await fillSpectrally(session, request, { graph, box, target });

@@ -26,7 +26,7 @@ export type LayoutOptions = FuzzyGraph &
   Pick<UmapOptions, 'nComponents' | 'learningRate' | 'negativeSampleRate' | 'repulsionStrength'> & {
     /** Address of the initial embedding, without padding. */
     readonly initial: number;
-    readonly passes: number;
+    readonly maxIter: number;
     readonly isSynchronous: boolean;
   };
 
@@ -92,12 +92,12 @@ function moveBlock(ctx: LayoutContext, block: number, epoch: number): void {
   if (count === 0) return;
   locateSteps(ctx, list, padSteps(count));
   const { nComponents: dimensions, repulsionStrength: repulsion } = options;
-  const rate = options.learningRate * (1 - epoch / options.passes);
+  const rate = options.learningRate * (1 - epoch / options.maxIter);
   umap_step(kernels, { count, dimensions, negatives, a, b, repulsion, rate, list });
 }
 
 function push(ctx: LayoutContext, { partition, clock }: PartitionWork): void {
-  const { rows, passes } = ctx.options;
+  const { rows, maxIter } = ctx.options;
   const [epoch, turn] = [Math.floor(clock / epochClocks), clock % epochClocks];
   const blocks = Math.ceil((Math.ceil(rows / blockRows) - turn) / epochClocks);
   const { first, last } = splitRange(Math.max(0, blocks), ctx.partitions, partition);
@@ -105,13 +105,13 @@ function push(ctx: LayoutContext, { partition, clock }: PartitionWork): void {
     moveBlock(ctx, i * epochClocks + turn, epoch);
     ctx.poll();
   }
-  if (partition === 0 && turn === epochClocks - 1) ctx.report({ pass: epoch + 1, passes });
+  if (partition === 0 && turn === epochClocks - 1) ctx.report({ pass: epoch + 1, maxIter });
 }
 
 export const umapLayout = defineProgram({
   name: 'umap-layout',
   tables: (setup: Setup<LayoutOptions>) => [declareTable(setup)],
-  clocks: ({ options }) => options.passes * epochClocks,
+  clocks: ({ options }) => options.maxIter * epochClocks,
   passClocks: () => epochClocks,
   checkpoint: () => ({}),
   canRepartition: () => true,

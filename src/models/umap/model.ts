@@ -36,10 +36,10 @@ const estimateBytes = (
 
 function resolveEpochs(
   _: unknown,
-  { data, passes }: TrainRequest<Samples, UmapOptions, UmapFacts>,
+  { data, maxIter }: TrainRequest<Samples, UmapOptions, UmapFacts>,
   resolver: Resolver<{ readonly epochs: number }>,
 ): void {
-  if (passes === undefined) resolver.applyRule('umap-epochs', { epochs: chooseEpochs(data.rows) });
+  if (maxIter === undefined) resolver.applyRule('umap-epochs', { epochs: chooseEpochs(data.rows) });
 }
 
 export const umap = defineModel<'samples', typeof options, UmapFacts>({
@@ -55,7 +55,7 @@ export const umap = defineModel<'samples', typeof options, UmapFacts>({
   whole: true,
   noProbabilities: 'it places rows on a map',
   options,
-  defaultPasses: '500 up to 10,000 rows, falling to 200 at 25,000',
+  defaultMaxIter: '500 up to 10,000 rows, falling to 200 at 25,000',
   defaultStalenessMax: 1,
   needsOrigin: explainMetricOrigin,
   comparesRows: true,

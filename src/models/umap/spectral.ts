@@ -22,7 +22,7 @@ const [maxRounds, maxDegree] = [20, 50];
 /** A round magnifies no vector more than this, so that the others survive in f32. */
 const maxGain = 300;
 /** The iteration ends when no wanted eigenvalue of the Laplacian, 1 − θ, changes by more than this share. */
-const tolerance = 0.01;
+const tol = 0.01;
 /** Rounding errors of θ. */
 const valueError = 1e-6;
 
@@ -166,7 +166,7 @@ export function* embedSpectrally(
     values = yield* extractRitzPairs(search);
     hasSettled = values
       .slice(0, dimensions + 1)
-      .every((value, j) => Math.abs(value - before[j]!) <= tolerance * (1 - value) + valueError);
+      .every((value, j) => Math.abs(value - before[j]!) <= tol * (1 - value) + valueError);
   }
   return (row, axis) => cells[blocks[0] / 4 + row * width + 1 + axis]!;
 }

@@ -29,14 +29,14 @@ const estimateClockNs = (rows: number, { nNeighbors, negativeSampleRate }: UmapO
   (forceNs * rows * 2 * Math.log2(nNeighbors) * (1 + negativeSampleRate)) / epochClocks;
 
 function runLayout(session: Session, request: Request, options: LayoutOptions) {
-  const { data, seed, audit, policy, stalenessCap } = request;
+  const { data, randomState, audit, policy, stalenessCap } = request;
   const { partitions = sumBy(session.world.threads) } = request;
   const stepNs = estimateClockNs(data.rows, request.options);
   return run(session, umapLayout, {
     data,
     options,
     partitions,
-    seed,
+    randomState,
     audit,
     policy,
     stalenessCap,
@@ -70,11 +70,11 @@ export async function trainUmap(
   request: Request,
   given?: NeighbourGraph,
 ): Promise<FitResult<UmapFacts>> {
-  const [{ host, signal }, { data, options, seed }] = [session, request];
+  const [{ host, signal }, { data, options, randomState }] = [session, request];
   const { nNeighbors, nComponents, learningRate, negativeSampleRate, repulsionStrength } = options;
-  const [curve, epochs] = [fitCurve(options), request.passes ?? options.epochs];
+  const [curve, epochs] = [fitCurve(options), request.maxIter ?? options.epochs];
   const { lists, ...points } =
-    given ?? (await buildNeighbourGraph(session, data, { ...options, k: nNeighbors, seed }));
+    given ?? (await buildNeighbourGraph(session, data, { ...options, k: nNeighbors, randomState }));
   await runCooperatively(checkDistances(host.arena, lists), signal);
   const graph = await runCooperatively(
     buildFuzzyGraph(host, lists, { ...options, epochs }),
@@ -89,7 +89,7 @@ export async function trainUmap(
     negativeSampleRate,
     repulsionStrength,
     initial: initial.byteOffset,
-    passes: epochs,
+    maxIter: epochs,
     isSynchronous: request.policy.staleness === 0,
   });
   const embedding = await runCooperatively(denseTensor(session, result.plan.tables[0]!), undefined);
@@ -104,7 +104,7 @@ export async function trainUmap(
       connectivity: options.localConnectivity,
     },
     tensors: [...points.tensors, embedding],
-    passes: result.clocks / epochClocks,
+    nIter: result.clocks / epochClocks,
     objective: 0,
   };
 }

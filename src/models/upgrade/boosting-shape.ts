@@ -16,7 +16,7 @@ import type { OldCheckpoint, Upgrader } from './upgrade.ts';
 export type Request = Parameters<Upgrader<Samples, Options>>[1];
 type Shape = ReturnType<typeof chooseUsualShape> & { readonly minChildWeight?: number };
 type Fold = {
-  readonly passes: number;
+  readonly nIter: number;
   readonly objective: number;
   readonly curve: ValidationCurve;
 };
@@ -47,7 +47,7 @@ export function chooseUsualShape({ data, options }: Request) {
 }
 
 function planTrial(request: Request, usual: Shape, folds: number) {
-  const { data, options, passes = Infinity } = request;
+  const { data, options, maxIter = Infinity } = request;
   const { evalMetric, nEstimators, earlyStopping, learningRate } = options;
   const rows = countEffectiveRows(data);
   const size = evalMetric === 'loss' ? ramp(rows, 10_000) : 0;
@@ -72,7 +72,7 @@ function planTrial(request: Request, usual: Shape, folds: number) {
       ...(!hasLogLink(options.loss) && { minChildWeight: leafRows }),
     };
   const most = nEstimators ?? Math.round(interpolate(500, 200, size));
-  const turns = Math.min(most, passes);
+  const turns = Math.min(most, maxIter);
   const speedup = interpolate(1, Math.max(1, Math.min(3, 0.3 / learningRate)), size);
   const countRounds = (steps: number) =>
     Math.round(interpolate(Math.min(turns, steps * speedup), turns, fade));
@@ -97,7 +97,7 @@ export async function readTrialWinner(session: Session, request: Request, old: O
     const { steps, loss } =
       folds > 1
         ? findBestStep(results.map(({ curve }) => curve))
-        : { steps: results[0]!.passes, loss: results[0]!.objective };
+        : { steps: results[0]!.nIter, loss: results[0]!.objective };
     return { shape, loss, rounds: countRounds(steps) };
   };
   const first = score(0, usual);

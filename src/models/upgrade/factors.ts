@@ -6,8 +6,8 @@ export const upgradeDml: Upgrader<unknown, object> = (_, __, old) =>
 
 /** Without --tol, the squared error also stopped at a gain that was small beside the data's sum of squares. */
 export const upgradeNmf: Upgrader<unknown, { readonly betaLoss: string }> = (_, request, old) => {
-  const { tolerance, options } = request;
-  const hadMinGain = tolerance === undefined && options.betaLoss === 'frobenius';
+  const { tol, options } = request;
+  const hadMinGain = tol === undefined && options.betaLoss === 'frobenius';
   const init = old.predates('columnStart') ? 'nndsvd' : undefined;
   if (!hadMinGain || !old.predates('storedSettings')) return { init };
   return { init, minGain: old.predates('occurring') ? 1e-7 : 1e-8 };

@@ -74,11 +74,13 @@ function timeRow(runs: readonly LoggedRun[]): readonly ComparisonRow[] {
 function listResults({ run: { end, at } }: LoggedRun): ReadonlyMap<string, string> {
   const { done } = end ?? {};
   if (done === undefined) return new Map();
-  const { objective, metrics, passes, clocks, seconds, bytesSent, modelHash } = done;
+  const { objective, metrics, nIter, clocks, seconds, bytesSent, modelHash } = done;
   const numbers = Object.entries({ objective, ...metrics });
   return new Map([
     ...numbers.map(([name, value]) => [name, formatMetric(name, value)] as const),
-    ...Object.entries({ passes, clocks }).map(([name, value]) => [name, `${value}`] as const),
+    ...Object.entries({ passes: nIter, clocks }).map(
+      ([name, value]) => [name, `${value}`] as const,
+    ),
     ['time', formatTimeSpan(at)],
     ['data loading', formatTimeSpan(seconds.load)],
     ...(bytesSent > 0 ? [['sent', formatBytes(bytesSent)] as const] : []),

@@ -57,7 +57,7 @@ function isSameRun(before: Partial<RunStartLine>, facts: RunInfo): boolean {
   const now = JSON.parse(JSON.stringify(createRunStartLine(facts))) as RunStartLine;
   const areEqual = (...fields: readonly (keyof RunStartLine)[]) =>
     fields.every((field) => isDeepStrictEqual(before[field], now[field]));
-  const isSameTraining = areEqual('model', 'data', 'options', 'seed', 'passes', 'tolerance');
+  const isSameTraining = areEqual('model', 'data', 'options', 'randomState', 'maxIter', 'tol');
   return isSameTraining && (facts.job.checkpoint !== undefined || areEqual('command'));
 }
 

@@ -24,9 +24,9 @@ export type RunStartLine = Timestamp & {
   readonly data: readonly string[];
   /** Options of the model that were given; others have their defaults. */
   readonly options: TrainJob['options'];
-  readonly passes: number | null;
-  readonly tolerance: number | null;
-  readonly seed: number;
+  readonly maxIter: number | null;
+  readonly tol: number | null;
+  readonly randomState: number;
   /** Threads of each host. */
   readonly threads: number;
   /** Hosts that report to this log: all hosts of a `launch`, or only this one if another launcher started the run. */

@@ -32,8 +32,8 @@ const metrics: readonly Metric[] = [
     help: 'Run metadata; the value is always 1',
     collect({ begin }) {
       if (begin === undefined) return [];
-      const { model, version, consistency, seed } = begin;
-      return [[{ model, version, consistency, seed }, 1]];
+      const { model, version, consistency, randomState } = begin;
+      return [[{ model, version, consistency, seed: randomState }, 1]];
     },
   },
   {

@@ -63,7 +63,8 @@ export function createRunCard({ job, ...info }: RunInfo): RunCard {
 }
 
 export function createRunStartLine({ job, hosts, startedAt, command }: RunInfo): RunStartLine {
-  const { model, data, options, seed, threads, consistency, staleness } = downgradeJob(job);
+  const { model, data, randomState, threads, consistency, staleness } = job;
+  const { options } = downgradeJob(job);
   return redactStrings({
     at: 0,
     kind: 'begin',
@@ -71,12 +72,12 @@ export function createRunStartLine({ job, hosts, startedAt, command }: RunInfo):
     model,
     data,
     options,
-    seed,
+    randomState,
     threads,
     hosts,
     startedAt,
-    passes: job.passes ?? null,
-    tolerance: job.tolerance ?? null,
+    maxIter: job.maxIter ?? null,
+    tol: job.tol ?? null,
     consistency,
     staleness,
     ...(command && { command }),

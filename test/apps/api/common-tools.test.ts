@@ -401,7 +401,7 @@ test('KFold: unshuffled folds are those of the splitter, also as cv', () => {
     [23, 5],
   ] as const) {
     const X = Array.from({ length: rows }, () => [0]);
-    const splits = createCrossValidationSplits({ rows }, { folds, shuffle: false, seed: 1 });
+    const splits = createCrossValidationSplits({ rows }, { folds, shuffle: false, randomState: 1 });
     const expected = runToCompletion(splits);
     assert.equal(runToCompletion(readSplits(new P.KFold(folds), X, { rows })), expected);
     assert.equal(

@@ -106,7 +106,9 @@ test('tables without copies are split row by row, even if the features decide th
       const prng = createPrng(rows);
       const X = upTo(rows).map(() => draw(prng));
       const labels = X.map((row) => Buffer.from(JSON.stringify(row)).reduce((a, b) => a + b) % 2);
-      const plain = runToCompletion(createHoldoutSplit({ rows, labels }, { share: 0.2, seed: 1 }));
+      const plain = runToCompletion(
+        createHoldoutSplit({ rows, labels }, { share: 0.2, randomState: 1 }),
+      );
       assert.equal(splitRows(X, labels).held, [...plain.holdout], `${kind}, ${rows} rows`);
     }
   }

@@ -114,9 +114,9 @@ test('lasso: a model trained from a file can be saved, evaluated and used to pre
     {
       ...job,
       ...rest,
-      passes: undefined,
-      tolerance: 1e-8,
-      seed: 1,
+      maxIter: undefined,
+      tol: 1e-8,
+      randomState: 1,
       audit: false,
       pushTimeoutMs: 20_000,
       input,

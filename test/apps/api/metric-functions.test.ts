@@ -97,7 +97,7 @@ test('split: takes the options of scikit-learn', () => {
   assert.equal(trainTestSplit(rows, { shuffle: false, testSize: 0.1 }).test, rows.slice(27));
   assert.equal(
     trainTestSplit(rows, { trainSize: 0.7, randomState: 4 }),
-    trainTestSplit(rows, { testSize: 0.3, seed: 4 }),
+    trainTestSplit(rows, { testSize: 0.3, randomState: 4 }),
   );
   assert.equal(trainTestSplit(rows, { time: 'id', gap: 4 }), {
     train: rows.slice(0, 20),
@@ -164,7 +164,7 @@ const rows = Array.from({ length: 100 }, (_, id) => {
 });
 
 test('split: is seeded and stratified, and puts each row in exactly one set', () => {
-  const split = (seed: number) => trainTestSplit(rows, { stratify: 'sick', seed });
+  const split = (seed: number) => trainTestSplit(rows, { stratify: 'sick', randomState: seed });
   for (const seed of [1, 2, 3, 4]) {
     const { train, test } = split(seed);
     assert.equal([test.length, test.filter(({ sick }) => sick).length], [20, 2]);

@@ -147,7 +147,7 @@ test('every model gives the same result in reused and in fresh memory', async ()
   await sharing(2, async (hosts) => {
     for (const model of some(models, 6)) {
       const format = { samples: 'csv', ratings: 'ratings', corpus: 'libsvm' } as const;
-      const job = { data: dataFor(model), format: format[model.input], passes: 3, audit: false };
+      const job = { data: dataFor(model), format: format[model.input], maxIter: 3, audit: false };
       const hashes = [0, 0x3f, 0xff].map((rubbish) =>
         hosts.use({ ...hostSpec, threads: 2 }, never, async (host) => {
           const { arena } = host;

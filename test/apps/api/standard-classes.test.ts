@@ -79,10 +79,10 @@ test('a grid replaces an option that a released class got under its other name',
     const standard = new RandomForestClassifier({ ...few, randomState: 3 });
     const [expected, ...others] = [
       await gridSearch(standard, { maxDepth: [1, 6] }, X, y, { cv: 2, randomState: 2 }),
-      await gridSearch(released, { maxDepth: [1, 6] }, X, y, { folds: 2, seed: 2 }),
+      await gridSearch(released, { maxDepth: [1, 6] }, X, y, { folds: 2, randomState: 2 }),
       await gridSearch(released.clone({ maxDepth: 3 }), { depth: [1, 6] }, X, y, {
         cv: 2,
-        seed: 2,
+        randomState: 2,
       }),
     ].map(({ results }) => results.map(({ metrics }) => metrics['accuracy']!));
     assert.ok(expected![0]! < expected![1]!);

@@ -104,7 +104,7 @@ test('a custom algorithm keeps options that are named like newer flags', () =>
     };
     const released = '--passes 3 --tolerance 0.5';
     const plain = await parseProgram(released);
-    assert.equal([plain.passes, plain.tolerance], [3, 0.5]);
+    assert.equal([plain.maxIter, plain.tol], [3, 0.5]);
     for (const name of names.map(kebabCase)) {
       const { typed: _, ...job } = await parseProgram(`--${name} 7 ${released}`);
       assert.equal(job, { ...plain, options: { [name]: 7 } }, name);

@@ -72,7 +72,7 @@ test('logs and saved models keep the released names under version 2', async () =
   assert.not.match(log, /"(activity|baseline|nIter|max-depth)":/);
   assert.match(readFileSync(join(folder, 'forest/model.json'), 'utf8'), '"unseen":');
   const end = (await readLog(join(folder, 'log'))).at(-1);
-  assert.ok(end?.kind === 'end' && end.done?.test?.report?.baseline && end.done.passes === 2);
+  assert.ok(end?.kind === 'end' && end.done?.test?.report?.baseline && end.done.nIter === 2);
 });
 
 test('an unknown version is reported as a JSON error', async () => {
@@ -89,7 +89,7 @@ test('every command with --json has --json-version', () => {
 
 test("a custom program's own --json-version takes precedence", () => {
   const options = [{ name: 'json-version', type: 'text', default: undefined, help: '' } as const];
-  const program = { name: './own.js', summary: '', defaultPasses: 1, options };
+  const program = { name: './own.js', summary: '', defaultMaxIter: 1, options };
   const request = parseCommandLine(['train', './own.js', 'a', '--json-version', '2'], [program]);
   assert.ok(request.kind === 'job');
   assert.equal([request.view.json, request.view.jsonVersion], [false, undefined]);

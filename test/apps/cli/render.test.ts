@@ -69,14 +69,14 @@ const result: TrainDone = {
   metrics: { testAccuracy: 0.84931, testLoss: 0.33 },
   converged: true,
   gap: 9e-4,
-  tolerance: 1e-3,
+  tol: 1e-3,
   clocks: 80,
-  passes: 10,
+  nIter: 10,
   threads: 2,
   hosts: 1,
   consistency: 'essp',
   staleness: 1,
-  seed: 1,
+  randomState: 1,
   bytesSent: 0,
   links: [],
   memoryBytesMax: 123456789,
@@ -285,7 +285,7 @@ test('the training summary explains a relative tolerance, and marks the selected
     read({ gapScale: 12.5 }),
     'converged     yes: gap 0.0009 <= tolerance 0.001 × 12.5\n',
   );
-  assert.match(read({ passes: 50.2105263 }), '80 (50.2105 epochs)');
+  assert.match(read({ nIter: 50.2105263 }), '80 (50.2105 epochs)');
   const long = read({ path: { values, bestIndex: 31 } });
   const head = 'Regularization path: 50 values, 19 shown; * marks the selected one';
   assert.match(long, `\n${head}\n     lambda  objective  gap  nonzeros`);

@@ -102,7 +102,7 @@ for (const line of [...some(lines, 3), ...quickLines]) {
     const moved = await train(`${line} ${exact} --rebalance`);
     assert.equal(still.moves, []);
     assert.equal(moved.moves[0]?.shares, [1 / 16, 15 / 16]);
-    assert.equal([moved.modelHash, moved.passes], [still.modelHash, still.passes]);
+    assert.equal([moved.modelHash, moved.nIter], [still.modelHash, still.nIter]);
   });
 }
 
@@ -208,13 +208,13 @@ test('a host that loads slowly loses rows before the training begins', async () 
 
 // lda has no preliminary run that the move could fall into.
 test('a stop request during rebalancing still produces a model', async () => {
-  const { moves, passes, stoppedEarly } = await train(
+  const { moves, nIter, stoppedEarly } = await train(
     `lda ${texts} --n-components 8 --max-iter 60 ${exact} --rebalance`,
     moveTwice,
     (host) => host.endEarly('SIGTERM'),
   );
   assert.equal([moves.length, stoppedEarly], [1, 'SIGTERM']);
-  assert.ok(passes <= moves[0]!.pass + 1, `${passes} passes`);
+  assert.ok(nIter <= moves[0]!.pass + 1, `${nIter} passes`);
 });
 
 test.run();

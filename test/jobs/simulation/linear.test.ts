@@ -80,7 +80,7 @@ const cases: readonly (readonly [string, string, string, ModelOptions])[] = [
 
 for (const [model, what, path, options] of cases) {
   test(`${model} on simulated hosts: late and lost partials change nothing (${what})`, async () => {
-    const job = a9aJob({ model, data: [path], options, passes: undefined });
+    const job = a9aJob({ model, data: [path], options, maxIter: undefined });
     const alone = await trainSimulated(job, [2], noFaults);
     assert.is(alone.done.converged, true, `gap ${alone.done.gap}`);
     for (const threads of [

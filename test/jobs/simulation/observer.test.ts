@@ -56,7 +56,7 @@ test('observer: keeps a bounded number of evenly spaced snapshots', () => {
 });
 
 longTest('observer: a run has the same trace whether it is observed or not', async () => {
-  const train = a9aJob({ passes: 1, ...createPolicy('essp', 2) });
+  const train = a9aJob({ maxIter: 1, ...createPolicy('essp', 2) });
   const { runs, done } = await trainSimulated(train, [1, 1, 1], noFaults);
   const only = { train, hosts: 3, push: '1ms', policies: policies('essp:2'), objective: 0.4 };
   const [row] = (await simulate(only)).policies;
@@ -107,7 +107,7 @@ test('simulate: the objective of a custom program is its loss at the global mode
     const rows = Array.from({ length: 320 }, (_, i) => `${i % 7} 1:${(i % 7) / 7} 2:${i % 3}\n`);
     writeFileSync(data, rows.join(''));
     const run = async (passes: number) => {
-      const train = { ...a9aJob({ passes }), model, data: [data], options: {} };
+      const train = { ...a9aJob({ maxIter: passes }), model, data: [data], options: {} };
       const { policies: all } = await simulate({ train, hosts: 2, policies: policies('bsp') });
       return all[0]!;
     };

@@ -162,7 +162,7 @@ test('hosts take turns, and a phase lasts as long as its slowest host', async ()
 
 const createJob = (passes: number): SimulateJob => ({
   command: 'simulate',
-  train: a9aJob({ passes, partitions: 8, options: { solver: 'sgd', 'batch-size': 2048 } }),
+  train: a9aJob({ maxIter: passes, partitions: 8, options: { solver: 'sgd', 'batch-size': 2048 } }),
   hosts: 2,
   threads: 1,
   network: { bandwidth: '8kbit' },

@@ -58,7 +58,7 @@ longTest(
   async () => {
     for (const policy of policies('bsp ssp:1 async auto')) {
       await withFolder(async (folder) => {
-        const done = await record(folder, { ...policy, threads: 3, audit: true, passes: 1 });
+        const done = await record(folder, { ...policy, threads: 3, audit: true, maxIter: 1 });
         const again = await replay(folder);
         assert.is(again.modelHash, done.modelHash, policy.consistency);
         assert.is(again.runs.replayed, policy.consistency === 'bsp' ? 0 : 1);
@@ -129,7 +129,7 @@ test('replay: reproduces a neural network with local steps and mid-clock barrier
 
 test('replay: a scheduled program is run again', async () => {
   await withFolder(async (folder) => {
-    const done = await record(folder, { options: { solver: 'batch' }, passes: 3 });
+    const done = await record(folder, { options: { solver: 'batch' }, maxIter: 3 });
     assert.is((await replay(folder)).modelHash, done.modelHash);
   });
 });
@@ -149,7 +149,7 @@ longTest('replay: a scheduled program of two hosts is run again in one process',
 
 test('replay: a modified recording is rejected or diverges at the modification', async () => {
   await withFolder(async (folder) => {
-    await record(folder, { consistency: 'essp', staleness: 2, passes: 1 });
+    await record(folder, { consistency: 'essp', staleness: 2, maxIter: 1 });
     const bin = join(folder, 'host-0', 'record.bin');
     const bytes = readFileSync(bin);
     writeFileSync(

@@ -62,7 +62,7 @@ async function rotated(partitions: number) {
       model: 'lda',
       options: { 'n-components': 6 },
       data: [data],
-      passes: 8,
+      maxIter: 8,
       partitions,
     };
     await trainSimulated(a9aJob(job), [1, 2, 1], noFaults, change, (event) => {

@@ -16,7 +16,7 @@ const fewerRows = `${fewRows}-1024`;
 writeFileSync(fewerRows, readFileSync(fewRows, 'utf8').split('\n', 1024).join('\n'));
 const inClocks = (clocks: number) => ({
   data: [fewerRows],
-  passes: 1,
+  maxIter: 1,
   options: { ...shortSgd, 'batch-size': 1024 / clocks },
 });
 
@@ -49,7 +49,7 @@ longTest('simulate: bsp matches a real single-host model on any number of hosts'
   const real = await trainOn('mlr', {
     data: fewRows,
     options: shortSgd,
-    passes: 2,
+    maxIter: 2,
     threads: 2,
     audit: false,
   });
@@ -67,7 +67,7 @@ longTest('simulate: bsp matches a real single-host model on any number of hosts'
 test('simulate: with transient stragglers essp s=4 needs at most 0.7 of the time of bsp', async () => {
   const network = { straggler: 'transient:4clocks:50%', latency: '100us', bandwidth: '1gbit' };
   for (const seed of some([1, 2], 1)) {
-    const done = await simulate({ network, seed, train: a9aJob({ passes: 3 }) });
+    const done = await simulate({ network, seed, train: a9aJob({ maxIter: 3 }) });
     const bsp = rowNamed(done, 'bsp', 0).secondsToObjective;
     const essp = rowNamed(done, 'essp', 4).secondsToObjective;
     assert.ok(bsp !== null && essp !== null, 'both reach the objective');
@@ -133,7 +133,7 @@ longTest(
     const data = exampleData('digits.csv.gz');
     const options = { solver: 'batch', lambda: 0.01, method: 'descent' };
     // With a given method, one host and several have different default partitions.
-    const common = { options, passes: 10, partitions: 16 };
+    const common = { options, maxIter: 10, partitions: 16 };
     const train = a9aJob({ data: [data], ...common });
     const real = await trainOn('mlr', { data, ...common, threads: 2, audit: false });
     const times: number[] = [];
@@ -165,7 +165,7 @@ test('simulate: matrix factorization is bit-identical on 2 and 3 hosts', async (
     const path = join(folder, 'ratings');
     const line = (i: number) => `${(i * 37) % 61} ${(i * i) % 23} ${1 + ((i * 7) % 5)}\n`;
     writeFileSync(path, Array.from({ length: 900 }, (_, i) => line(i)).join(''));
-    const train = a9aJob({ model: 'mf', data: [path], options: { 'n-components': 4 }, passes: 2 });
+    const train = a9aJob({ model: 'mf', data: [path], options: { 'n-components': 4 }, maxIter: 2 });
     const hashes = new Set<string>();
     for (const hosts of [2, 3]) {
       const { policies: rows } = await simulate({ train, hosts, network: { latency: '1ms' } });

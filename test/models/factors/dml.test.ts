@@ -116,7 +116,7 @@ test('sampling dissimilar pairs stays fast on highly imbalanced classes', () =>
     const plain = { storage: 'f32', values, targets, columns: 0, classes: 2, scale: 1 } as const;
     const data = placeSamples(host.arena, plain);
     const { far } = runToCompletion(
-      drawPairs(createTestSession(host), data, { count: 5000, seed: 1 }),
+      drawPairs(createTestSession(host), data, { count: 5000, randomState: 1 }),
     );
     const drawn = host.arena.i32.subarray(far.at / 4, far.at / 4 + far.count * (1 + far.choices));
     for (let at = 0; at < drawn.length; at += 1 + far.choices) {

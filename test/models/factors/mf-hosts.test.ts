@@ -61,7 +61,7 @@ function fit(threads: readonly number[], options: ModelOptions, { isSpilled, ...
         const request = createTrainRequest('mf', data, options, {
           audit: true,
           test: testData,
-          passes: 2,
+          maxIter: 2,
         });
         const outcome = await mf.train({ ...createTestSession(host), world }, request);
         for (const set of [data, testData]) await removeSpill(set, assert.unreachable);

@@ -28,8 +28,8 @@ for (const solver of some(solvers, 1)) {
           const label = `bias ${bias} rank ${rank} subspace ${subspace}`;
           const options = { solver, 'n-components': rank, subspace, bias, lambda: 0.05 };
           const { outcome, factors, objectives } = await fit(host, ratings, options, {
-            passes: 12,
-            tolerance: 0,
+            maxIter: 12,
+            tol: 0,
           });
           const { metrics } = outcome;
           close(outcome.objective, objective(factors, ratings.train, 0.05), 1e-6, label);
@@ -57,7 +57,7 @@ for (const solver of some(solvers, 1)) {
     for (const threads of [1, 2, 3, 2]) {
       await withHost(threads, async (host) => {
         const options = { solver, 'n-components': 9, subspace: 4, schedule: 'random' };
-        hashes.add((await fit(host, ratings, options, { passes: 4 })).hash);
+        hashes.add((await fit(host, ratings, options, { maxIter: 4 })).hash);
       });
     }
     assert.is(hashes.size, 1);
@@ -68,7 +68,7 @@ for (const solver of some(solvers, 1)) {
       const ratings = plant({ users: 70, items: 40, share: 0.5 }, 7);
       for (const bias of [true, false]) {
         const options = { solver, 'n-components': 10, bias, lambda: 0.02, 'non-negative': true };
-        const ask = { passes: 15, tolerance: 0 };
+        const ask = { maxIter: 15, tol: 0 };
         const { factors, outcome, objectives } = await fit(host, ratings, options, ask);
         for (const rows of [factors.users, factors.items]) {
           assert.ok(
@@ -93,7 +93,7 @@ for (const solver of some(solvers, 1)) {
         bias: false,
         continuation: false,
       };
-      const ask = { passes: 3, tolerance: 0 };
+      const ask = { maxIter: 3, tol: 0 };
       const { outcome, factors, objectives } = await fit(host, ratings, options, ask);
       close(outcome.objective, objective(factors, ratings.train, 0.01), 1e-6, 'objective');
       assertNonIncreasing(objectives, 'rank 1000');
@@ -163,7 +163,7 @@ for (const solver of solvers) {
         const ratings = { train: noisy(train), held: noisy(held), known };
         const options = { solver, 'n-components': 24, lambda: 0.02, bias: false };
         const after = async (passes: number, continuation: boolean) =>
-          (await fit(host, ratings, { ...options, continuation }, { passes, tolerance: 0 }))
+          (await fit(host, ratings, { ...options, continuation }, { maxIter: passes, tol: 0 }))
             .outcome;
         const without: number[] = [];
         for (let pass = 1; pass <= 6; pass++) {
@@ -200,7 +200,7 @@ test('mf: rank 1 with one item matches the closed-form ridge solution', async ()
     const lambda = 0.5;
     for (const solver of solvers) {
       const options = { solver, 'n-components': 1, lambda, bias: false };
-      const ask = { passes: 200, tolerance: 0 };
+      const ask = { maxIter: 200, tol: 0 };
       const { factors } = await fit(host, { train }, options, ask);
       const q = factors.items[0]!;
       for (const [user, , rating] of train) {
@@ -241,7 +241,7 @@ longTest('mf ccd: every schedule ends near the same objective', async () => {
         schedule,
         bias: false,
       };
-      const ask = { passes: 300, tolerance: 1e-8, audit: true };
+      const ask = { maxIter: 300, tol: 1e-8, audit: true };
       const { outcome, objectives } = await fit(host, ratings, options, ask);
       assertNonIncreasing(objectives, schedule);
       assert.ok((outcome.metrics['auditedPairs'] ?? 0) > 0, 'phases were audited');
@@ -257,7 +257,7 @@ longTest('mf: results stay correct with a pilot run and recomputed residuals', a
     assert.ok(ratings.train.length > 200_000, 'enough for a pilot');
     for (const solver of solvers) {
       const options = { solver, 'n-components': 8, subspace: 4, lambda: 0.05 };
-      const ask = { passes: 10, tolerance: 0 };
+      const ask = { maxIter: 10, tol: 0 };
       const { outcome, factors, objectives } = await fit(host, ratings, options, ask);
       close(outcome.objective, objective(factors, ratings.train, 0.05), 1e-6, solver);
       close(objectives.at(-1), outcome.objective, 1e-5, `${solver}: the last pass`);

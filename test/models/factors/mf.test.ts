@@ -42,7 +42,7 @@ async function fit(
   host: Host,
   ratings: Parameters<typeof fitMf>[1],
   options: ModelOptions,
-  ask: { passes?: number; seed?: number } = {},
+  ask: { maxIter?: number; randomState?: number } = {},
 ) {
   const { judged, ...fitted } = await fitMf(
     host,
@@ -111,7 +111,7 @@ test('mf: recovers planted factors, with a test error near the noise level', asy
     const ratings = plant({ users: 300, items: 120, rank: 4, noise, share: 0.4 }, 1);
     for (const bias of [true, false]) {
       const options = { 'n-components': bias ? 4 : 5, lambda: 0.002, shrinkage: 0, bias };
-      const { outcome } = await fit(host, ratings, options, { passes: 80 });
+      const { outcome } = await fit(host, ratings, options, { maxIter: 80 });
       const { rmse = NaN } = outcome.metrics;
       assert.ok(rmse < 1.3 * noise, `bias ${bias}: ${rmse}, noise ${noise}`);
       assert.ok(rmse > 0.95 * noise, `bias ${bias}: ${rmse} is below the noise`);
@@ -131,7 +131,12 @@ test('mf: is bit-identical on 1, 2 and 4 threads, and differs by seed', async ()
       [2, 7],
     ] as const) {
       await withHost(threads, async (host) => {
-        const { hash } = await fit(host, ratings, { 'n-components': 6, bias }, { seed, passes: 4 });
+        const { hash } = await fit(
+          host,
+          ratings,
+          { 'n-components': 6, bias },
+          { randomState: seed, maxIter: 4 },
+        );
         hashes.push(hash);
       });
     }
@@ -303,7 +308,7 @@ test('mf: 130,000 rare items keep their ratings next to one very popular item', 
   });
   await withHost(1, async (host) => {
     const options = { 'n-components': 1, blocks: 4 };
-    const { factors } = await fitMf(host, { train }, options, { passes: 1 });
+    const { factors } = await fitMf(host, { train }, options, { maxIter: 1 });
     const wrong = factors.itemBias.filter((bias, item) => item > 0 && bias > 0 !== item % 2 > 0);
     assert.is(wrong.length, 0);
   });

@@ -60,8 +60,8 @@ export const readCard = (directory: string) =>
 /** The tolerance of solvers with a duality gap, at most: their distance from the optimum is about its square root. */
 const gapMax = 1e-5;
 
-export function findGapTolerance({ model: { tolerance } }: Variant): number | undefined {
-  return tolerance?.help.includes('gap') ? Math.min(gapMax, tolerance.default) : undefined;
+export function findGapTolerance({ model: { tol } }: Variant): number | undefined {
+  return tol?.help.includes('gap') ? Math.min(gapMax, tol.default) : undefined;
 }
 
 /** The arguments of `perpetuum train`, without `--out`. */

@@ -129,7 +129,7 @@ const oneVsRest = `svm ${three} --lambda 0.05 --multi-class one-vs-rest --class-
 test('dual: replicas resume within and between one-vs-rest classes', async () => {
   const line = `${oneVsRest} --max-iter 2`;
   const { done, states, programs } = await traceSolvers(line, [1, 1]);
-  assert.equal([programs, done.passes, done.converged], [['dual-ascent'], 2, false]);
+  assert.equal([programs, done.nIter, done.converged], [['dual-ascent'], 2, false]);
   for (const [i, threads] of [[2], [1, 2, 1], [1, 1]].entries()) {
     const resumed = await resumeTraining(line, { threads }, states[i]!);
     assert.equal([resumed.modelHash, resumed.objective], [done.modelHash, done.objective]);
@@ -154,8 +154,8 @@ test('dual: a warm start from the solution ends within two passes', async () => 
     for (const threads of [[1], [1, 1]]) {
       const warm = await train(`${line} --warm-start ${out}`, threads);
       assert.ok(
-        warm.converged && warm.passes <= 2,
-        `${warm.passes} passes of ${line} on ${threads.length}`,
+        warm.converged && warm.nIter <= 2,
+        `${warm.nIter} passes of ${line} on ${threads.length}`,
       );
       assert.ok(warm.objective <= cold.objective * (1 + 1e-12));
     }
@@ -164,16 +164,16 @@ test('dual: a warm start from the solution ends within two passes', async () => 
 
 test('dual: four hosts need only slightly more passes than one, with two all-reduces each', async () => {
   const [one, several] = [await train(svm, [1]), await train(svm, [1, 1, 1, 1])];
-  assert.ok(several.passes <= 1.5 * one.passes, `${several.passes} passes for ${one.passes}`);
+  assert.ok(several.nIter <= 1.5 * one.nIter, `${several.nIter} passes for ${one.nIter}`);
   // Two rounds a pass, of one clock each; a measurement in some passes.
-  assert.ok(several.clocks <= 3 * several.passes + 3, `${several.clocks} clocks`);
+  assert.ok(several.clocks <= 3 * several.nIter + 3, `${several.clocks} clocks`);
 });
 
 test('dual: mlr intercepts do not stall the duality gap under strong regularization', async () => {
   const line = `mlr ${three} --lambda 0.1`;
   const done = await train(line, [1, 1]);
   await checkOptimum(line, done);
-  assert.ok(done.passes <= 10, `${done.passes} passes`);
+  assert.ok(done.nIter <= 10, `${done.nIter} passes`);
 });
 
 test('dual: the replicas of mlr adapt their steps under a weak penalty, and find the optimum', async () => {
@@ -233,8 +233,8 @@ test('dual: sorted rows on disk need about as many passes as in memory', async (
       await train(`${line} --spill ${folder}`, [1, 1]),
     ];
     assert.ok(
-      disk.converged && disk.passes <= 1.3 * memory.passes,
-      `${model}: ${disk.passes} for ${memory.passes}`,
+      disk.converged && disk.nIter <= 1.3 * memory.nIter,
+      `${model}: ${disk.nIter} for ${memory.nIter}`,
     );
     assert.ok(Math.abs(disk.objective / memory.objective - 1) <= disk.gap! + memory.gap!);
   }
@@ -264,7 +264,7 @@ test('dual: near-duplicate rows with few positives have no slow tail under the h
   writeFileSync(path, lines.join('\n'));
   const done = await train(`svm ${path} --loss hinge --no-fit-intercept --tol 1e-4`, [1]);
   // It takes 486 if shrunk rows return only when the passes have tripled.
-  assert.ok(done.converged && done.passes < 400, `${done.passes} passes`);
+  assert.ok(done.converged && done.nIter < 400, `${done.nIter} passes`);
 });
 
 test('dual: another solver takes over when the gap stalls', async () => {
@@ -285,7 +285,7 @@ test('dual: one host trains a large sorted file on several threads, bit-identica
     assert.equal([programs, decodeSnapshot(states[0]!.bytes).partitions], [['dual-ascent'], 4]);
     await checkOptimum(line, done);
     assert.is((await resumeTraining(line, { threads: [5] }, states[0]!)).modelHash, done.modelHash);
-    assert.ok(done.passes <= 1.5 * (await train(svm, [1])).passes);
+    assert.ok(done.nIter <= 1.5 * (await train(svm, [1])).nIter);
   } finally {
     Object.assign(replicaLimits, limits);
   }
@@ -351,7 +351,7 @@ test('dual ascent: 64 replicas of a softmax need no more passes than 16', async 
   const few = await train(`${line} 16`, [1]);
   const { done, programs } = await traceSolvers(`${line} 64`, [1]);
   assert.equal(programs, ['dual-ascent']);
-  assert.ok(done.converged && done.passes <= few.passes, `${done.passes}, ${few.passes} with 16`);
+  assert.ok(done.converged && done.nIter <= few.nIter, `${done.nIter}, ${few.nIter} with 16`);
 });
 
 test.run();

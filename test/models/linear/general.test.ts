@@ -94,7 +94,7 @@ for (const { y, options, objective, coefficients } of cases) {
           placed,
           selectRowColumns(elasticNet, options),
         );
-        const request = createTrainRequest('elastic-net', data, options, { tolerance: 1e-9 });
+        const request = createTrainRequest('elastic-net', data, options, { tol: 1e-9 });
         const outcome = await elasticNet.train(createTestSession(host), request);
         const off = outcome.objective / objective - 1;
         assert.ok(Math.abs(off) <= 1e-6, `${storage}: ${outcome.objective}, not ${objective}`);

@@ -51,18 +51,18 @@ for (const options of ['lasso', 'elastic-net --standardize', 'lasso --no-fit-int
       const found = await train(`${line} --working-set 16`, threads);
       assert.ok(found.converged);
       close(found.objective, best.objective, 1e-6 * best.gapScale!, `${threads.length} hosts`);
-      assert.is(found.passes, alone.passes);
+      assert.is(found.nIter, alone.nIter);
     }
   });
 }
 
 test('lasso: a large support is forecast, before the working set is full', async () => {
-  const { passes, metrics } = await train(
+  const { nIter, metrics } = await train(
     `lasso ${writeRows('tall.svm', 12_000)} --alpha-ratio 0.006 --working-set 300`,
     [1, 1],
   );
   assert.ok(metrics['nonzeros']! > 150);
-  assert.ok(passes <= 3, `${passes} passes`);
+  assert.ok(nIter <= 3, `${nIter} passes`);
 });
 
 test('lasso: a host sends one sum, however many partitions it has', async () => {

@@ -298,7 +298,7 @@ test('elastic-net: folds solved by the same worker reuse their memory', async ()
   await withHost(1, async (host) => {
     const measureBytes = async (folds: number) => {
       const own = { model: 'elastic-net', ...options, cv: folds } as const;
-      return (await fit(host, data, own, { tolerance: 1e-6 })).bytes;
+      return (await fit(host, data, own, { tol: 1e-6 })).bytes;
     };
     const more = (await measureBytes(6)) - (await measureBytes(2));
     assert.ok(more < 1e5, `${more} bytes for 4 more folds`);
@@ -312,7 +312,7 @@ test('lasso: folds that did not converge are reported', async () => {
       host,
       data,
       { cv: 3, path: 5 },
-      { passes: 1, tolerance: 1e-3 },
+      { maxIter: 1, tol: 1e-3 },
     );
     assert.is(outcome.converged, false);
     assert.ok(
@@ -398,7 +398,7 @@ for (const seed of some([1, 2, 3, 4, 5, 6], 2)) {
       for (const options of [{}, { 'non-negative': true }, { 'fit-intercept': false }]) {
         let previous = Infinity;
         for (const lambda of [1e-4, 1e-6, 1e-9]) {
-          const solved = await fit(host, data, { ...options, alpha: lambda }, { passes: 40 });
+          const solved = await fit(host, data, { ...options, alpha: lambda }, { maxIter: 40 });
           const intercept = options['fit-intercept'] ?? true;
           const kind = { alpha: 1, lambda, intercept, standardize: false };
           const objective = lassoObjective(createLassoProblem(data, kind), solved);
@@ -437,7 +437,7 @@ test('lasso: handles degenerate data', async () => {
           host,
           { ...data, storage },
           { 'alpha-ratio': 0.1 },
-          { tolerance: 1e-7 },
+          { tol: 1e-7 },
         );
         const problem = createLassoProblem(data, { lambda: facts.lambda });
         const best = lassoObjective(problem, solveLasso(problem));
@@ -482,7 +482,7 @@ test('lasso: several hosts reach the same objective, also with cross-validation'
         hosts.map(async (host) => {
           const session = { ...createTestSession(host), world: host.world };
           const options = { cv: 3, path: 4, 'path-ratio': 0.05 };
-          const asked = { audit: false, partitions: 16, tolerance: 1e-9 };
+          const asked = { audit: false, partitions: 16, tol: 1e-9 };
           const samples = await loadOn(host, path);
           const request = createTrainRequest('lasso', samples, options, asked);
           const outcome = await lasso.train(session, request);
@@ -504,7 +504,7 @@ test('lasso: several hosts reach the same objective, also with cross-validation'
         hosts.map(async (host) => {
           const session = { ...createTestSession(host), world: host.world };
           const options = { 'alpha-ratio': 0.01, 'working-set': 8 };
-          const asked = { audit: false, partitions: 16, tolerance: 1e-6 };
+          const asked = { audit: false, partitions: 16, tol: 1e-6 };
           const samples = await loadOn(host, path);
           return lasso.train(session, createTrainRequest('lasso', samples, options, asked));
         }),

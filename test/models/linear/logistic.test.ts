@@ -52,7 +52,7 @@ for (const storage of ['u8', 'f32', 'csr'] as const) {
 test('logistic: the final duality gap can be verified from the weights alone (L2)', async () => {
   await withHost(1, async (host) => {
     const samples = randomSamples({ storage: 'csr', columns: 30, rows: 300, seed: 4 });
-    const ask = { lambda: 1e-3, tolerance: 1e-8 };
+    const ask = { lambda: 1e-3, tol: 1e-8 };
     const { weights, outcome } = await solve(host, samples, ask);
     const gap = computeGap(createLogisticProblem(samples, ask), weights) / outcome.objective;
     assert.ok(outcome.converged && gap <= 2e-8, `${outcome.gap}, of the weights ${gap}`);
@@ -77,8 +77,8 @@ test('logistic: columns with a constant sum do not slow convergence (L2)', async
       classes: 2,
       scale: 1,
     } as const;
-    const { outcome } = await solve(host, samples, { lambda: 1 / 60, tolerance: 1e-5 });
-    assert.ok(outcome.converged && outcome.passes < 150, `${outcome.passes} passes`);
+    const { outcome } = await solve(host, samples, { lambda: 1 / 60, tol: 1e-5 });
+    assert.ok(outcome.converged && outcome.nIter < 150, `${outcome.nIter} passes`);
   });
 });
 
@@ -91,8 +91,8 @@ test('logistic: large column means do not slow convergence (L2)', async () => {
     );
     const targets = values.map(([a = 0, b = 0]) => (a + b + uniform() > 2.5 ? 1 : 0));
     const samples = { storage: 'f32', values, targets, columns, classes: 2, scale: 1 } as const;
-    const { outcome } = await solve(host, samples, { lambda: 1e-2, tolerance: 1e-5 });
-    assert.ok(outcome.converged && outcome.passes < 50, `${outcome.passes} passes`);
+    const { outcome } = await solve(host, samples, { lambda: 1e-2, tol: 1e-5 });
+    assert.ok(outcome.converged && outcome.nIter < 50, `${outcome.nIter} passes`);
   });
 });
 
@@ -106,7 +106,7 @@ longTest('logistic: the dual solver reaches the optimum on wide sparse data (L2)
       { lambda: 1e-2, intercept: true, positive: 3 },
     ]) {
       const problem = createLogisticProblem(samples, ask);
-      const solved = await solve(host, samples, { ...ask, tolerance: 1e-7 });
+      const solved = await solve(host, samples, { ...ask, tol: 1e-7 });
       const { value } = optimum(problem);
       checkCertificate(problem, solved, value, JSON.stringify(ask));
       assert.ok(solved.outcome.converged, `${JSON.stringify(ask)}: gap ${solved.outcome.gap}`);
@@ -119,7 +119,7 @@ longTest('logistic: converges in few iterations with a very large active set', a
   await withHost(2, async (host) => {
     const samples = randomSamples({ storage: 'csr', columns: 2400, rows: 240, seed: 31 });
     for (const intercept of [true, false]) {
-      const ask = { lambda: 1e-3, ratio: 0.01, intercept, tolerance: 1e-6 };
+      const ask = { lambda: 1e-3, ratio: 0.01, intercept, tol: 1e-6 };
       const { outcome, weights } = await solve(host, samples, ask);
       const problem = createLogisticProblem(samples, ask);
       assert.ok((outcome.metrics['nonzeros'] ?? 0) > 1600, 'so many are in use');
@@ -142,7 +142,7 @@ test('logistic: a regularization path is optimal at each λ, starting from λmax
       ['f32', 9],
     ] as const) {
       const samples = randomSamples({ storage, columns, rows: 90, seed: columns });
-      const asked = { lambda: 0.02, ratio: 0.8, path: 5, tolerance: 1e-7 };
+      const asked = { lambda: 0.02, ratio: 0.8, path: 5, tol: 1e-7 };
       const { outcome } = await solve(host, samples, asked);
       const { values = [], bestIndex } = outcome.path ?? {};
       assert.ok(
@@ -167,10 +167,10 @@ longTest('logistic: every block schedule reaches the same optimum', async () => 
     const samples = randomSamples({ storage: 'csr', columns: 2600, rows: 90, seed: 12 });
     const passes = new Map<string, number>();
     for (const schedule of ['dynamic', 'static', 'random', 'cyclic']) {
-      const ask = { lambda: 4e-3, ratio: 1, tolerance: 1e-6, schedule };
+      const ask = { lambda: 4e-3, ratio: 1, tol: 1e-6, schedule };
       const solved = await solve(host, samples, ask);
       assert.ok(solved.outcome.converged, `${schedule}: gap ${solved.outcome.gap}`);
-      passes.set(schedule, solved.outcome.passes);
+      passes.set(schedule, solved.outcome.nIter);
       const problem = createLogisticProblem(samples, ask);
       const at = objective(problem, solved.weights);
       assert.ok(Math.abs(solved.outcome.objective / at - 1) <= 1e-10, schedule);
@@ -227,7 +227,7 @@ test('logistic: independent and joint updates give the same path', async () => {
     for (const updates of ['joint', 'independent']) {
       const phases = { damping: true, 'dependency-threshold': 1, 'phase-size': 1, schedulers: 1 };
       const options = { ...base, ...phases, pipeline: 0, path: 4, 'path-ratio': 0.05, updates };
-      const request = createTrainRequest('logistic', data, options, { tolerance: 1e-7 });
+      const request = createTrainRequest('logistic', data, options, { tol: 1e-7 });
       const { path, converged, metrics } = await logistic.train(createTestSession(host), request);
       assert.is(converged, true, updates);
       assert.is(metrics['lambda'], path?.values[3]?.lambda, updates);
@@ -268,10 +268,10 @@ test('logistic: class weights are equivalent to repeated rows', async () => {
     };
     for (const ratio of [0, 1]) {
       const lambda = 2e-3;
-      const weighted = await solve(host, samples, { lambda, ratio, positive: 3, tolerance: 1e-7 });
+      const weighted = await solve(host, samples, { lambda, ratio, positive: 3, tol: 1e-7 });
       // The mean is over other rows: λ stands against as many as there are.
       const scaled = (lambda * 80) / order.length;
-      const doubled = await solve(host, repeated, { lambda: scaled, ratio, tolerance: 1e-7 });
+      const doubled = await solve(host, repeated, { lambda: scaled, ratio, tol: 1e-7 });
       const other = (doubled.outcome.objective * order.length) / 80;
       assert.ok(Math.abs(weighted.outcome.objective / other - 1) <= 3e-7, `l1-ratio ${ratio}`);
     }
@@ -287,7 +287,7 @@ test('logistic: handles constant, empty, duplicate and huge columns', async () =
     const values = plain.values.map((row) => [...row, 1, 0, row[0]!, row[1]! * 2 ** 20]);
     const samples = { ...plain, values, columns: 7 };
     for (const ratio of [0, 0.5, 1]) {
-      const ask = { lambda: 1e-2, ratio, tolerance: 1e-5 };
+      const ask = { lambda: 1e-2, ratio, tol: 1e-5 };
       const problem = createLogisticProblem(samples, ask);
       const solved = await solve(host, samples, ask);
       checkCertificate(problem, solved, optimum(problem).value, `l1-ratio ${ratio}`);
@@ -335,7 +335,7 @@ test('logistic on a9a: matches the optima of an independent solver', async () =>
     [1, a9a.lasso],
   ] as const) {
     const options = { lambda: 1 / a9a.rows, 'l1-ratio': ratio, 'fit-intercept': false };
-    const done = await trainOn('logistic', { data: exampleData('a9a.gz'), options, passes: 30 });
+    const done = await trainOn('logistic', { data: exampleData('a9a.gz'), options, maxIter: 30 });
     const { objective: found, gap, converged, metrics } = done;
     assert.ok(converged && gap !== null && gap <= 1e-5, `gap ${gap}`);
     assert.ok(Math.abs((found * a9a.rows) / value - 1) <= 1e-5, `objective ${found * a9a.rows}`);
@@ -396,14 +396,14 @@ test('logistic: λ defaults to 1 / rows, and a stall due to rounding is reported
       'logistic',
       placeSamples(host.arena, samples),
       {},
-      { tolerance: 1e-6 },
+      { tol: 1e-6 },
     );
     close((await logistic.train(createTestSession(host), request)).objective, objective, 1e-9, 'λ');
     // Weights in f32 are too coarse for columns this far from 0, which are not yet centred.
     const far = { ...samples, values: samples.values.map((row) => row.map((x) => x + 100)) };
-    const stalled = await solve(host, far, { lambda: 1e-2, tolerance: 1e-14 });
+    const stalled = await solve(host, far, { lambda: 1e-2, tol: 1e-14 });
     assert.equal([stalled.outcome.converged, stalled.outcome.stalled], [false, 'rounding']);
-    const short = await solve(host, samples, { lambda: 1e-2, tolerance: 1e-12, passes: 2 });
+    const short = await solve(host, samples, { lambda: 1e-2, tol: 1e-12, maxIter: 2 });
     assert.equal([short.outcome.converged, short.outcome.stalled], [false, undefined]);
   });
 });

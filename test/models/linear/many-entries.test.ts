@@ -47,7 +47,10 @@ for (const [name, options] of [
       const fit = (nonzeros: number) =>
         model.train(
           createTestSession(host),
-          createTrainRequest(name, { ...data, nonzeros }, options, { partitions: 4, tolerance }),
+          createTrainRequest(name, { ...data, nonzeros }, options, {
+            partitions: 4,
+            tol: tolerance,
+          }),
         );
       const expected = (await fit(data.nonzeros)).objective;
       // As an i32, these are negative, 0 and small.

@@ -56,19 +56,19 @@ type SolveOptions = {
   lambda: number;
   intercept: boolean;
   method?: Method;
-  passes?: number;
-  tolerance?: number;
+  maxIter?: number;
+  tol?: number;
 };
 
 async function solve(host: Host, samples: PlainSamples, ask: SolveOptions) {
-  const { lambda, intercept, method = 'auto', passes = 5000, tolerance = 1e-6 } = ask;
+  const { lambda, intercept, method = 'auto', maxIter = 5000, tol = 1e-6 } = ask;
   const mark = host.arena.mark();
   const data = placeSamples(host.arena, samples);
   const request = createTrainRequest(
     'mlr',
     data,
     { lambda, 'fit-intercept': intercept, method },
-    { passes, tolerance },
+    { maxIter, tol },
   );
   const outcome = await mlr.train(createTestSession(host), request);
   const weights = [
@@ -101,7 +101,7 @@ const ways = [
 test('dual ascent converges when its steps are below the precision of the intercept', () =>
   withHost(1, async (host) => {
     const samples = randomSamples({ storage: 'f32', classes: 2, columns: 3, rows: 43, seed: 5 });
-    const ask = { lambda: 0.1, intercept: true, method: 'ascent', passes: 100 } as const;
+    const ask = { lambda: 0.1, intercept: true, method: 'ascent', maxIter: 100 } as const;
     const { outcome } = await solve(host, samples, ask);
     assert.ok(outcome.converged, `gap ${outcome.gap}`);
   }));
@@ -147,7 +147,7 @@ longTest('batch on a9a: the duality gap is valid at tol 1e-4 and 1e-6', async ()
     [1e-6, 2e-6, 'descent'],
   ] as const) {
     const data = exampleData('a9a.gz');
-    const done = await trainOn('mlr', { data, tolerance, options: { lambda: 1e-4, method } });
+    const done = await trainOn('mlr', { data, tol: tolerance, options: { lambda: 1e-4, method } });
     const { objective, gap, converged } = done;
     assert.ok(converged && gap !== null && gap <= tolerance, `gap ${gap}`);
     assert.ok(Math.abs(objective / a9aOptimum - 1) <= above, `objective ${objective}`);
@@ -158,7 +158,7 @@ longTest('batch on a9a: the duality gap is valid at tol 1e-4 and 1e-6', async ()
 
 longTest('batch: extra passes do not diverge on raw pixels with weak regularization', async () => {
   const data = exampleData('digits.csv.gz');
-  const up = { data, passes: 600, options: { lambda: 1e-4, method: 'ascent' } };
+  const up = { data, maxIter: 600, options: { lambda: 1e-4, method: 'ascent' } };
   const { objective, gap } = await trainOn('mlr', up);
   assert.ok(gap !== null && gap < 0.05, `objective ${objective}, gap ${gap}`);
   const down = await trainOn('mlr', { data, options: { lambda: 1e-4 } });
@@ -188,14 +188,14 @@ longTest(
       for (const [consistency, staleness] of all ? [...usual, ...others] : usual) {
         const policy = { consistency, staleness };
         const options = { lambda: 1e-4, solver: 'sgd' };
-        const request = createTrainRequest('mlr', data, options, { policy, passes: 10 });
+        const request = createTrainRequest('mlr', data, options, { policy, maxIter: 10 });
         const { objective, ...outcome } = await mlr.train(createTestSession(host), request);
         host.arena.release(loaded);
         const label = `${consistency} s=${staleness}: ${objective}`;
         assert.ok(objective <= a9aOptimum * 1.03, label);
         assert.ok(objective >= a9aOptimum * (1 - 1e-9), label);
         assert.is(outcome.gap, null, 'sgd has no certificate');
-        assert.equal([outcome.passes, outcome.policy], [10, policy], label);
+        assert.equal([outcome.nIter, outcome.policy], [10, policy], label);
       }
     });
   },
@@ -203,19 +203,19 @@ longTest(
 
 /** The hash of the weights of a model trained on `samples`, by a new host of its own. */
 function hashWith(threads: number, samples: PlainSamples, ask: HashOptions): Promise<string> {
-  const { solver, method = 'auto', seed = 1, consistency = 'bsp' } = ask;
+  const { solver, method = 'auto', randomState = 1, consistency = 'bsp' } = ask;
   const policy = { consistency, staleness: consistency === 'bsp' ? 0 : 2 };
   return withHost(threads, async (host) => {
     const data = placeSamples(host.arena, samples);
     const options = { solver, method, lambda: 1e-3, 'batch-size': 32 };
-    const request = createTrainRequest('mlr', data, options, { policy, seed, passes: 3 });
+    const request = createTrainRequest('mlr', data, options, { policy, randomState, maxIter: 3 });
     return hashTensors(host, await mlr.train(createTestSession(host), request));
   });
 }
 type HashOptions = {
   solver: 'batch' | 'sgd';
   method?: Method;
-  seed?: number;
+  randomState?: number;
   consistency?: Policy['consistency'];
 };
 
@@ -232,7 +232,7 @@ for (const [solver, method] of [
         hashes.push(await hashWith(threads, samples, { solver, method }));
       }
       assert.is(new Set(hashes).size, 1, hashes.join(' '));
-      const other = await hashWith(2, samples, { solver, method, seed: 2 });
+      const other = await hashWith(2, samples, { solver, method, randomState: 2 });
       // A descent draws no random numbers.
       assert.is(other === hashes[0], method === 'descent');
     });
@@ -321,10 +321,10 @@ test('batch: distinguishes a stall due to rounding from the iteration limit', as
   const samples = randomSamples({ storage: 'f32', classes: 3, columns: 3, rows: 60, seed: 6 });
   await withHost(1, async (host) => {
     const ask = { lambda: 1e-2, intercept: true, method: 'descent' as const };
-    const { outcome } = await solve(host, samples, { ...ask, tolerance: 1e-17 });
+    const { outcome } = await solve(host, samples, { ...ask, tol: 1e-17 });
     assert.equal([outcome.converged, outcome.stalled], [false, 'rounding']);
-    const short = (await solve(host, samples, { ...ask, passes: 1 })).outcome;
-    assert.equal([short.converged, short.stalled, short.passes], [false, undefined, 1]);
+    const short = (await solve(host, samples, { ...ask, maxIter: 1 })).outcome;
+    assert.equal([short.converged, short.stalled, short.nIter], [false, undefined, 1]);
   });
 });
 
@@ -334,7 +334,7 @@ test('batch: reaches the optimum with only two rows', async () => {
       [1, -2],
       [3, 0.5],
     ];
-    const ask = { lambda: 1e-2, intercept, tolerance: 1e-5 };
+    const ask = { lambda: 1e-2, intercept, tol: 1e-5 };
     await reaches(plain(rows, [0, 1]), ask, `intercept ${intercept}`);
   }
 });
@@ -354,7 +354,7 @@ test('batch: columns of any scale take about as many passes as scaled ones', asy
     const shape = { storage: 'f32' as const, classes, columns: 4, rows: 120, seed: 13 };
     const samples = randomSamples(shape);
     const ask = { lambda: 1e-4, intercept: true };
-    const { passes } = await reaches(samples, ask, 'scaled');
+    const { nIter } = await reaches(samples, ask, 'scaled');
     for (const change of [
       [
         [1, 0],
@@ -372,8 +372,8 @@ test('batch: columns of any scale take about as many passes as scaled ones', asy
       const label = `K=${classes} ${change.join(' ')}`;
       const wide = await reaches(moved(samples, change), ask, label);
       // The solver of two classes also counts products with the curvature as passes.
-      const most = (classes === 2 ? 2 : 1.5) * passes + 5;
-      assert.ok(wide.passes <= most, `${label}: ${wide.passes}, scaled ${passes}`);
+      const most = (classes === 2 ? 2 : 1.5) * nIter + 5;
+      assert.ok(wide.nIter <= most, `${label}: ${wide.nIter}, scaled ${nIter}`);
     }
   }
 });
@@ -412,7 +412,7 @@ longTest('sgd: columns of any scale are learned as well as scaled ones', async (
     const least = optimum(createProblem(data, ask)).value;
     await withHost(2, async (host) => {
       const request = createTrainRequest('mlr', placeSamples(host.arena, data), options, {
-        passes: 20,
+        maxIter: 20,
       });
       const { objective } = await mlr.train(createTestSession(host), request);
       assert.ok(objective <= 1.03 * least, `${change.join(' ')}: ${objective}, best ${least}`);
@@ -471,7 +471,7 @@ test('mlr warns of a continuous target and logistic rejects it; both suggest oth
       const warnings: string[] = [];
       await trainOn('mlr', {
         data,
-        passes: 1,
+        maxIter: 1,
         onEvent: (event) => event.kind === 'warning' && warnings.push(formatMessage(event.text)),
       });
       assert.match(

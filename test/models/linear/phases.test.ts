@@ -90,7 +90,13 @@ for (const loss of ['square', 'logistic'] as const) {
           const { value } = optimum(design, 1e-9);
           const storage = i % 2 === 0 ? 'csr' : 'f32';
           const plan = { damping: true, refresh: true, partitions: 2 };
-          const ask: PhasesTestOptions = { kind, storage, tolerance, passes: 20_000, ...plan };
+          const ask: PhasesTestOptions = {
+            kind,
+            storage,
+            tol: tolerance,
+            maxIter: 20_000,
+            ...plan,
+          };
           checkOptimal(design, drive(host, design, ask), value, `${kind} ${storage}`);
         }
       });
@@ -105,8 +111,8 @@ test('phases: a diverging run reports both its latest and its best objective', a
       kind: 'random',
       phaseSize: 32,
       threshold: 1,
-      passes: 50,
-      tolerance: 0,
+      maxIter: 50,
+      tol: 0,
     };
     const told: Readonly<Record<string, number>>[] = [];
     await host.run(
@@ -128,7 +134,7 @@ test('phases: an unconverged run also reports a valid duality gap', async () => 
     for (const loss of ['square', 'logistic'] as const) {
       const design = createDesign(shapes.ar, 5, { loss, intercept: true });
       const { value } = optimum(design, 1e-9);
-      const solved = drive(host, design, { passes: 2, tolerance: 0 });
+      const solved = drive(host, design, { maxIter: 2, tol: 0 });
       checkEnd(design, solved, value, loss);
       assert.ok(solved.gap > 0 && solved.diverged === 0);
       assert.ok(solved.updates >= 64 && solved.updates < 80, `${solved.updates} updates`);
@@ -150,7 +156,13 @@ for (const pipeline of [1, 2, 3]) {
             refresh: true,
             partitions: 2,
           };
-          const ask: PhasesTestOptions = { kind, pipeline, tolerance, passes: 20_000, ...plan };
+          const ask: PhasesTestOptions = {
+            kind,
+            pipeline,
+            tol: tolerance,
+            maxIter: 20_000,
+            ...plan,
+          };
           // Some reports come as late as the pipeline lets them, some at once.
           const solved = drive(host, design, { ...ask, late: pipeline });
           checkOptimal(design, solved, value, `${loss} ${kind}`);
@@ -174,7 +186,7 @@ test('phases: results are bit-identical for 1, 2 and 3 threads', async () => {
       for (const loss of losses) {
         const design = createDesign(shapes.blocks, 7, { loss, intercept: true });
         for (const ask of some(asks, 2)) {
-          const own: PhasesTestOptions = { partitions: 5, passes: 6, ...ask };
+          const own: PhasesTestOptions = { partitions: 5, maxIter: 6, ...ask };
           const { v, b, updates, trace } = await solveDesign(host, design, own);
           const what = `${loss} ${JSON.stringify(ask)}`;
           const found = ends.get(what) ?? new Set();
@@ -195,7 +207,7 @@ longTest('phases: results are bit-identical on 1, 2 and 4 hosts', async () => {
         const solved = await Promise.all(
           hosts.map(async (host) => {
             const data = placeDesign(host.arena, design);
-            const plan = { pipeline: 1, passes: 1, partitions: 5, tolerance: 0, audit: true };
+            const plan = { pipeline: 1, maxIter: 1, partitions: 5, tol: 0, audit: true };
             const ask: PhasesTestOptions = { ...plan, damping: true };
             const run = await host.run(scheduledCdProgram, phasesRequest(data, design, ask));
             return { ...readSolution(host, run), audited: run.auditedPairs };
@@ -221,7 +233,7 @@ for (const threads of [[2], [1, 2]]) {
             pipeline: 1,
             phaseSize: 4,
             threshold: 0.5,
-            passes: 3,
+            maxIter: 3,
             audit: true,
           };
           const url = new URL('./strict-phases.js', import.meta.url).href;
@@ -248,7 +260,7 @@ longTest('phases: each λ of a path matches a separate run', async () => {
     const data = placeDesign(host.arena, design);
     const solve = async (options: ModelOptions, passes?: number) => {
       const own = { updates: 'independent', 'phase-size': 4, 'dependency-threshold': 0.3 };
-      const asked = { tolerance: 1e-6, ...(passes !== undefined && { passes }) };
+      const asked = { tol: 1e-6, ...(passes !== undefined && { maxIter: passes }) };
       const request = createTrainRequest('lasso', data, { ...own, ...options }, asked);
       return lasso.train(createTestSession(host), request);
     };
@@ -287,7 +299,7 @@ longTest('phases: class weights give the same result as with joint updates', asy
       const objectives: number[] = [];
       for (const updates of ['joint', 'independent']) {
         const options = { lambda: 0.02, 'l1-ratio': ratio, ...weights, updates };
-        const request = createTrainRequest('logistic', data, options, { tolerance: 1e-6 });
+        const request = createTrainRequest('logistic', data, options, { tol: 1e-6 });
         const { converged, objective } = await logistic.train(createTestSession(host), request);
         assert.is(converged, true, `${updates} ${JSON.stringify(weights)}`);
         objectives.push(objective);
@@ -323,7 +335,7 @@ test('phases: handle constant, duplicate, empty, huge and tiny columns, and a si
         // Only plain columns, because the huge one would dominate the target.
         const y = made.y.map((_, i) => (loss === 'square' ? values[i]![7]! - 2 : i % 2 ? 1 : -1));
         const design = { ...made, y, l1: 0.02, l2: 0.01 };
-        const plan = { damping: true, refresh: true, passes: 2000, tolerance, storage };
+        const plan = { damping: true, refresh: true, maxIter: 2000, tol: tolerance, storage };
         const ask: PhasesTestOptions = { ...plan, threshold: 0.3, phaseSize: 4, partitions: 3 };
         const solved = drive(host, design, ask);
         const label = `${rows} rows, ${loss}, ${storage}`;
@@ -352,7 +364,7 @@ longTest('phases: --updates independent reaches the same optimum as joint update
       for (const updates of ['joint', 'independent']) {
         const options = { ...least, updates, 'phase-size': 4, 'dependency-threshold': 0.3 };
         const request = createTrainRequest(model.name, data, options, {
-          tolerance: 1e-8,
+          tol: 1e-8,
           audit: true,
         });
         const { converged, objective } = await model.train(createTestSession(host), request);

@@ -34,10 +34,7 @@ for (const line of some(lines, 3)) {
       const first = await train(`${line} --tol 1e-8 --out ${out}`, [1, 1]);
       const again = await train(`${line} --tol 1e-3 --warm-start ${out}`, [2, 1, 1]);
       assert.ok(Math.abs(again.objective / first.objective - 1) < 1e-7, `${again.objective}`);
-      assert.ok(
-        again.passes < first.passes / 2,
-        `${again.passes} passes, at first ${first.passes}`,
-      );
+      assert.ok(again.nIter < first.nIter / 2, `${again.nIter} passes, at first ${first.nIter}`);
     }));
 
   test(`sharded vectors: ${model} resumed twice on one host matches the multi-host model`, async () => {

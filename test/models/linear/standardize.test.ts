@@ -66,7 +66,7 @@ for (const storage of storages) {
         const options = { lambda: 1e-2, standardize: true };
         const data = placeSamples(host.arena, samples);
         const test = placeSamples(host.arena, samples);
-        const request = createTrainRequest('mlr', data, options, { test, tolerance: 1e-7 });
+        const request = createTrainRequest('mlr', data, options, { test, tol: 1e-7 });
         const outcome = await mlr.train(createTestSession(host), request);
         const label = `K=${classes}: ${outcome.objective}, best ${least}`;
         assert.ok(Math.abs(outcome.objective / least - 1) < 1e-6, label);
@@ -101,7 +101,7 @@ longTest(
           const request = createTrainRequest('logistic', placeSamples(host.arena, own), options);
           const outcome = await logistic.train(createTestSession(host), {
             ...request,
-            tolerance: 1e-7,
+            tol: 1e-7,
           });
           return { objective: outcome.objective, weights: readTensor(host, outcome, 'weights') };
         };
@@ -145,7 +145,7 @@ test('logistic --standardize: matches scikit-learn with missing values and categ
     const data = join(folder, 'people.csv');
     writeFileSync(data, tableText());
     const options = { standardize: true };
-    const done = await trainOn('logistic', { data, test: data, options, tolerance: 1e-8 });
+    const done = await trainOn('logistic', { data, test: data, options, tol: 1e-8 });
     const off = Math.abs(done.objective / reference.objective - 1);
     assert.ok(off < 1e-6, `${done.objective}, scikit-learn ${reference.objective}`);
     assert.ok(Math.abs(done.metrics['trainAccuracy']! - reference.accuracy) < 0.002);

@@ -36,13 +36,13 @@ async function solve(
   host: Host,
   samples: PlainSamples,
   ask: SolveOptions,
-  request: { tolerance?: number; partitions?: number } = {},
+  request: { tol?: number; partitions?: number } = {},
   checkpointer?: Checkpointer,
 ) {
   const mark = host.arena.mark();
   const data = placeSamples(host.arena, samples);
   const asked = createTrainRequest('svm', data, ask as ModelOptions, {
-    tolerance: 1e-6,
+    tol: 1e-6,
     ...request,
   });
   const outcome = await svm.train({ ...createTestSession(host), checkpointer }, asked);
@@ -86,12 +86,12 @@ longTest('svm: many columns with large means need only a few Newton steps', asyn
     await withHost(threads, async (host) => {
       for (const intercept of threads === 1 ? [true, false] : [true]) {
         const ask = { lambda: 1e-3, 'fit-intercept': intercept };
-        const request = { tolerance: 1e-4, partitions: 2 };
+        const request = { tol: 1e-4, partitions: 2 };
         const { outcome, weights, hash, ...solved } = await solve(host, samples, ask, request);
         if (intercept) hashes.add(hash);
         const at = objective(createProblem(samples, ask), [...weights, ...solved.intercept]);
         assert.ok(Math.abs(at / outcome.objective - 1) < 1e-5, `${at}, said ${outcome.objective}`);
-        assert.ok(outcome.converged && outcome.passes < 300, `${outcome.passes} passes`);
+        assert.ok(outcome.converged && outcome.nIter < 300, `${outcome.nIter} passes`);
       }
     });
   }
@@ -106,10 +106,10 @@ test('svm: many rows of few columns reach a tight tolerance in a few iterations'
   const targets = values.map(([a = 0, b = 0]) => (a + b + uniform() > 1.5 ? 1 : 0));
   const samples = { storage: 'f32', values, targets, columns: 10, classes: 2, scale: 1 } as const;
   await withHost(1, async (host) => {
-    const { outcome } = await solve(host, samples, { lambda: 1 / 20_000 }, { tolerance: 1e-7 });
+    const { outcome } = await solve(host, samples, { lambda: 1 / 20_000 }, { tol: 1e-7 });
     assert.ok(
-      outcome.gap! < 1e-7 && outcome.passes < 8,
-      `gap ${outcome.gap} after ${outcome.passes} iterations`,
+      outcome.gap! < 1e-7 && outcome.nIter < 8,
+      `gap ${outcome.gap} after ${outcome.nIter} iterations`,
     );
   });
 });
@@ -239,7 +239,7 @@ test('svm: minimizes the Crammer-Singer objective', async () => {
       const samples = threeClasses(storage, 60, 6);
       for (const intercept of [false, true]) {
         const ask = { lambda: 1e-2, 'multi-class': 'crammer-singer', 'fit-intercept': intercept };
-        const solved = await solve(host, samples, ask, { tolerance: 1e-4, partitions: 2 });
+        const solved = await solve(host, samples, ask, { tol: 1e-4, partitions: 2 });
         const { outcome } = solved;
         const rows = toPairs(samples);
         const evaluateObjective = (weights: ArrayLike<number>, b: ArrayLike<number>) => {
@@ -282,7 +282,7 @@ test('svm: results are bit-identical for any number of threads', async () => {
     for (const threads of some([1, 2, 3], 2)) {
       await withHost(threads, async (host) => {
         const own = { lambda: 3e-3, ...ask };
-        const { hash, outcome } = await solve(host, samples, own, { tolerance: 1e-4 });
+        const { hash, outcome } = await solve(host, samples, own, { tol: 1e-4 });
         assert.ok(outcome.converged, `${JSON.stringify(ask)}: gap ${outcome.gap}`);
         hashes.add(hash);
       });
@@ -298,11 +298,11 @@ test('svm: reaches the optimum with columns of any scale', async () => {
     const samples = { ...plain, values, columns: 5 };
     for (const loss of ['hinge', 'squared_hinge']) {
       const ask = { lambda: 1e-3, loss };
-      const { outcome, weights, intercept } = await solve(host, samples, ask, { tolerance: 1e-4 });
+      const { outcome, weights, intercept } = await solve(host, samples, ask, { tol: 1e-4 });
       const at = objective(createProblem(samples, ask), [...weights, ...intercept]);
       assert.ok(Math.abs(outcome.objective - at) <= 1e-9 * at, `${outcome.objective}, is ${at}`);
       assert.ok(outcome.converged, `${loss}: gap ${outcome.gap}`);
-      assert.ok(outcome.passes < 400, `${loss}: ${outcome.passes} passes`);
+      assert.ok(outcome.nIter < 400, `${loss}: ${outcome.nIter} passes`);
       assert.is(weights[4], 0, 'an empty column has weight 0');
     }
     const three = threeClasses('f32', 90, 3);
@@ -310,8 +310,8 @@ test('svm: reaches the optimum with columns of any scale', async () => {
     for (const intercept of [true, false]) {
       const ask = { lambda: 1e-3, 'multi-class': 'crammer-singer', 'fit-intercept': intercept };
       const own = { ...three, values: apart };
-      const { outcome } = await solve(host, own, ask, { tolerance: 1e-5 });
-      assert.ok(outcome.converged, `one margin: gap ${outcome.gap} in ${outcome.passes} passes`);
+      const { outcome } = await solve(host, own, ask, { tol: 1e-5 });
+      assert.ok(outcome.converged, `one margin: gap ${outcome.gap} in ${outcome.nIter} passes`);
     }
   });
 });
@@ -323,7 +323,7 @@ test('svr: reaches the reference optimum', async () => {
   for (const loss of ['hinge', 'squared'] as const) {
     for (const intercept of [true, false]) {
       for (const epsilon of [0, 0.2]) {
-        const options = { lambda: 1e-2, loss, intercept, epsilon, tolerance: 1e-6 };
+        const options = { lambda: 1e-2, loss, intercept, epsilon, tol: 1e-6 };
         const model = await new Svr(options).fit(X, y);
         const problem: MarginProblem = {
           rows: X.map((row) => row.map((x, j) => [j, Math.fround(x)] as const)),

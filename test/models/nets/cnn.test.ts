@@ -73,7 +73,7 @@ test('cnn: is bit-identical on 1 to 3 threads with augmentation, dropout and bat
   for (const options of ways) {
     const hashes = [];
     for (const threads of [1, 2, 3]) {
-      hashes.push((await trainOn('cnn', { data: table, threads, options, passes: 2 })).modelHash);
+      hashes.push((await trainOn('cnn', { data: table, threads, options, maxIter: 2 })).modelHash);
     }
     assert.is(new Set(hashes).size, 1, `${JSON.stringify(options)} ${hashes.join(' ')}`);
   }
@@ -123,7 +123,7 @@ test('the default batch size shrinks so that large images fit in memory', () => 
 
 test('cnn: refuses images of another size', async () => {
   const options = { image: '9x8' };
-  const message = await trainOn('cnn', { data: table, options, passes: 1 }).then(
+  const message = await trainOn('cnn', { data: table, options, maxIter: 1 }).then(
     () => 'trained',
     (error: Error) => error.message,
   );

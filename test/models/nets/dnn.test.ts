@@ -146,7 +146,7 @@ test('dnn: is bit-identical on 1 to 3 threads, including random draws and reduct
   for (const [data, options] of some(ways, 2)) {
     const hashes = [];
     for (const threads of some([1, 2, 3], 2)) {
-      const done = await trainOn('dnn', { data, threads, options, passes: 3 });
+      const done = await trainOn('dnn', { data, threads, options, maxIter: 3 });
       hashes.push(done.modelHash);
     }
     assert.is(new Set(hashes).size, 1, `${JSON.stringify(options)} ${hashes.join(' ')}`);
@@ -154,7 +154,7 @@ test('dnn: is bit-identical on 1 to 3 threads, including random draws and reduct
   const { metrics } = await trainOn('dnn', {
     data: wide,
     options: { 'hidden-layer-sizes': '16' },
-    passes: 20,
+    maxIter: 20,
   });
   assert.is(metrics['trainAccuracy'], 1, 'columns of sparse rows are learnt');
 });
@@ -162,7 +162,7 @@ test('dnn: is bit-identical on 1 to 3 threads, including random draws and reduct
 test('dnn: supports custom layers', async () => {
   const kernels = join(packageFolder, 'build/wasm/slope.kernel.wasm');
   const options = { kernels, 'hidden-layer-sizes': '16 none, own slope weights 1, 8' };
-  const { metrics } = await trainOn('dnn', { data: corner, threads: 1, options, passes: 30 });
+  const { metrics } = await trainOn('dnn', { data: corner, threads: 1, options, maxIter: 30 });
   assert.ok(metrics['trainAccuracy']! > 0.97, `${metrics['trainAccuracy']}`);
 });
 
@@ -192,7 +192,7 @@ test('dnn: two hosts reach a similar loss at any staleness, despite connection r
   for (const staleness of all ? [0, 1, 2, 4, 8] : [0, 8]) {
     const policy = createPolicy(staleness === 0 ? 'bsp' : 'essp', staleness);
     const faults = { ...noFaults, resets: [5, 40].map((atMs) => ({ a: 0, b: 1, atMs })) };
-    const { done } = await trainSimulated({ ...job, ...policy, passes: 8 }, [2, 1], faults);
+    const { done } = await trainSimulated({ ...job, ...policy, maxIter: 8 }, [2, 1], faults);
     assert.is(done.staleness, staleness);
     found.push(done.objective);
   }
@@ -226,13 +226,13 @@ test('dnn: stops early when the validation score stops improving', async () => {
     Array.from({ length: 400 }, () => `${prng.uniform()},${prng.below(2) ? 'a' : 'b'}\n`).join(''),
   );
   const options = { 'validation-fraction': 0.5, 'n-iter-no-change': 3, 'learning-rate': 0.05 };
-  const { passes } = await trainOn('dnn', { data: noise, options, passes: 400 });
-  assert.ok(passes < 100, `${passes} passes`);
+  const { nIter } = await trainOn('dnn', { data: noise, options, maxIter: 400 });
+  assert.ok(nIter < 100, `${nIter} passes`);
 });
 
 test('dnn: rejects invalid training input with a remedy', async () => {
   const refused = async (options: ModelOptions, data = spirals) =>
-    trainOn('dnn', { data, options, passes: 1 }).then(
+    trainOn('dnn', { data, options, maxIter: 1 }).then(
       () => 'trained',
       ({ message }: Error) => message,
     );

@@ -105,8 +105,8 @@ test('local steps: early stopping on several hosts gives the same model on any t
     '--learning-rate 0.1 --validation-fraction 0.9 --n-iter-no-change 2 --max-iter 60 --consistency bsp';
   const hashes = [];
   for (const threads of [1, 2]) {
-    const { passes, metrics, modelHash } = await train(options, repeat(3, threads));
-    assert.ok(passes < 60 && metrics['trainAccuracy']! > 0.8, `${passes} passes`);
+    const { nIter, metrics, modelHash } = await train(options, repeat(3, threads));
+    assert.ok(nIter < 60 && metrics['trainAccuracy']! > 0.8, `${nIter} passes`);
     hashes.push(modelHash);
   }
   assert.is(hashes[0], hashes[1]);

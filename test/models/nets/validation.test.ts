@@ -32,7 +32,7 @@ for (const model of ['dnn', 'cnn']) {
     const trainBy = (validation: string, passes: number) =>
       trainOn(model, {
         data,
-        passes,
+        maxIter: passes,
         options: { validation, 'learning-rate': 0.01, ...own },
       });
     // The loss falls in the first passes, by whatever rows: the last one is the best.
@@ -53,7 +53,7 @@ test('dnn: evalMetric selects the best epoch', async () => {
       'learning-rate': 0.01,
       'eval-metric': stopBy,
     };
-    const done = await trainOn('dnn', { data, test: other, passes: 40, options });
+    const done = await trainOn('dnn', { data, test: other, maxIter: 40, options });
     return done.metrics[metric]!;
   };
   // Other labels than those that are learnt: later passes are worse, and each metric falls at its own time.
@@ -90,7 +90,7 @@ test('rows of weight 0 do not affect the early stopping metric', async () => {
   ]) {
     const passesOn = async (name: string) => {
       const { done } = await runLine(folder, `train ${how} @${name} ${by}`);
-      return done.command === 'train' && [done.result.passes, done.result.modelHash];
+      return done.command === 'train' && [done.result.nIter, done.result.modelHash];
     };
     assert.equal(await passesOn('wrong.csv'), await passesOn('right.csv'), how);
   }

@@ -278,7 +278,7 @@ oracleTest('mf --implicit: the objective and optimum match a dense float64 refer
         subspace,
       };
       const shape = { ...known, rank, lambda, confidence };
-      const ask = { passes: 800, tolerance: 1e-8, partitions: 2 };
+      const ask = { maxIter: 800, tol: 1e-8, partitions: 2 };
       const fitted = await fitRatings(host, { train, known }, options, ask);
       const { outcome, factors, objectives } = fitted;
       assert.is(factors.userBias.length, 0, 'no biases');
@@ -301,7 +301,7 @@ for (const solver of ['als', 'ccd']) {
       ] as const) {
         const { train, known } = plant({ users: 50, items: 30, share: 0.6 }, seed);
         const options = { solver, 'n-components': rank, lambda, subspace, bias: false };
-        const ask = { passes: 600, tolerance: 1e-8, partitions: 2 };
+        const ask = { maxIter: 600, tol: 1e-8, partitions: 2 };
         const { outcome } = await fitRatings(host, { train, known }, options, ask);
         const best = alternatingLeastSquares(
           train,
@@ -311,8 +311,8 @@ for (const solver of ['als', 'ccd']) {
         const above = outcome.objective / best - 1;
         assert.ok(above <= 1e-3, `rank ${rank}: ${above} above ${best}`);
         assert.is(outcome.converged, true);
-        assert.is(outcome.tolerance, 1e-8);
-        assert.ok(outcome.passes < 600);
+        assert.is(outcome.tol, 1e-8);
+        assert.ok(outcome.nIter < 600);
       }
     });
   });
@@ -332,7 +332,7 @@ oracleTest('mf sgd: the objective is within 1% of the ALS optimum', async () => 
         host,
         { train: ratings.train, known: ratings.known },
         options,
-        { passes: 400, audit: false },
+        { maxIter: 400, audit: false },
       );
       // Without biases sgd factorizes the difference to the mean.
       const mean = sumBy(ratings.train, ([, , rating]) => rating) / ratings.train.length;
@@ -357,7 +357,7 @@ for (const solver of ['sgd', 'als', 'ccd']) {
         host,
         { train, held: train, known },
         options,
-        { passes: 200, tolerance: 1e-8, test: undefined },
+        { maxIter: 200, tol: 1e-8, test: undefined },
         async (session, trained, held) =>
           copyNumbers(await mf.predict(session, trained, held(), { probabilities: false })),
       );

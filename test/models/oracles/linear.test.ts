@@ -167,7 +167,7 @@ oracleTest('svm --kernel rbf: reaches the optimum of SVC(C=1.25, gamma=4)', asyn
       const given = { storage, values: X, targets, columns: 3, classes: 2, scale: 1 };
       const data = placeSamples(host.arena, given);
       const options = { kernel: 'rbf', gamma: 4, lambda: 0.01, landmarks: rows };
-      const request = createTrainRequest('svm', data, options, { tolerance: 1e-5 });
+      const request = createTrainRequest('svm', data, options, { tol: 1e-5 });
       const { objective, trained } = await svm.train(createTestSession(host), request);
       const off = objective / 0.5430722461209682 - 1;
       // A ten-thousandth is added to the kernel of each row with itself.

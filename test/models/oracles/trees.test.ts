@@ -131,7 +131,7 @@ oracleTest('boosting: early stopping keeps the round with the least validation l
     `boosting ${common} --n-estimators 20 --min-child-weight 1.5 ${stopping}`,
     numbers,
   );
-  assert.is(model.passes, best + 1);
+  assert.is(model.nIter, best + 1);
   close(model.objective, losses[best]!, 1e-5, 'objective');
   allClose((await model.predict()).flat(), rounds[best]!.flat(), 1e-4, 'predictions');
 });

@@ -27,7 +27,7 @@ function reached({ trace, start }: Solution, least: number, share: number) {
   return row ?? { updates: Infinity, phases: Infinity, objective: NaN, gap: NaN };
 }
 
-const fine = { certifyEvery: 0.1, tolerance: 1e-9 } as const;
+const fine = { certifyEvery: 0.1, tol: 1e-9 } as const;
 
 test('T8: priorities |δβ| + η and (δβ)² converge faster than uniform sampling', async () => {
   await withDrivenHost((host) => {
@@ -36,7 +36,13 @@ test('T8: priorities |δβ| + η and (δβ)² converge faster than uniform sampl
       const rows = autoregressive({ rows: 200, columns: J, seed }, 0.8);
       const design = createDesign(rows, seed, { truth: 8 });
       const { value } = optimum(design, 1e-8);
-      const ask: PhasesTestOptions = { ...fine, phaseSize: 1, threshold: 1, passes: 2, seed };
+      const ask: PhasesTestOptions = {
+        ...fine,
+        phaseSize: 1,
+        threshold: 1,
+        maxIter: 2,
+        randomState: seed,
+      };
       const far = (own: PhasesTestOptions) =>
         above(drive(host, design, { ...ask, ...own }), 2 * J, value);
       const uniform = far({ kind: 'random' });
@@ -66,14 +72,16 @@ longTest(
         const phases = (phaseSize: number) => {
           const ask: PhasesTestOptions = {
             kind: 'random',
-            passes: 50,
+            maxIter: 50,
             ...fine,
             threshold,
             phaseSize,
           };
           const seeds = some([1, 2, 3, 4, 5, 6], 3);
           return seeds.reduce((sum, seed) => {
-            return sum + reached(drive(host, design, { ...ask, seed }), value, 1e-3).phases;
+            return (
+              sum + reached(drive(host, design, { ...ask, randomState: seed }), value, 1e-3).phases
+            );
           }, 0);
         };
         const alone = phases(1);
@@ -88,7 +96,7 @@ longTest(
       }
       const ask: PhasesTestOptions = {
         kind: 'random',
-        passes: 200,
+        maxIter: 200,
         ...fine,
         threshold: 1,
         phaseSize: 64,
@@ -110,9 +118,9 @@ test('T10: filtered parallel updates end near the sequential result', async () =
           kind: 'random',
           phaseSize: 8,
           threshold,
-          passes: 1,
-          tolerance: 0,
-          seed,
+          maxIter: 1,
+          tol: 0,
+          randomState: seed,
         };
         const { dispatched, v } = drive(host, design, ask);
         const ideal = oneByOne(
@@ -142,7 +150,7 @@ test('T11: all pairs of dispatched or in-flight variables have |corr| < ρ', asy
         const design = createDesign(rows, 6, { intercept });
         const correlations = computeCorrelations(design);
         const threshold = storage === 'csr' ? 0.15 : 0.3;
-        const plan = { phaseSize: 6, passes: 10, tolerance: 0 };
+        const plan = { phaseSize: 6, maxIter: 10, tol: 0 };
         const ask: PhasesTestOptions = { kind, pipeline, threshold, storage, ...plan };
         const { dispatched, turnedDown, updates } = drive(host, design, ask);
         let pairs = 0;
@@ -172,7 +180,7 @@ test('T12: more than J/ρ(XᵀX) + 1 parallel updates diverge unless they are sc
     });
     const { value } = optimum(design, 1e-10);
     const limit = J / spectralRadius(computeCorrelations(design)) + 1;
-    const ask: PhasesTestOptions = { kind: 'random', passes: 300, tolerance: 1e-6 };
+    const ask: PhasesTestOptions = { kind: 'random', maxIter: 300, tol: 1e-6 };
     const run = (own: PhasesTestOptions) => drive(host, design, { ...ask, ...own });
     const above = (solved: Solution) => (solved.objective - value) / solved.start;
     const below = run({ threshold: 1, phaseSize: Math.floor(limit) });
@@ -198,9 +206,9 @@ longTest(
         const ask: PhasesTestOptions = {
           phaseSize: 8,
           threshold: 0.3,
-          tolerance: 1e-4,
-          passes: 200,
-          seed,
+          tol: 1e-4,
+          maxIter: 200,
+          randomState: seed,
         };
         const { updates: random } = drive(host, design, { ...ask, kind: 'random', ...often });
         const own = { certifyEvery: 0.5, refresh: true } as const;
@@ -226,8 +234,8 @@ test('results are bit-identical however late the workers report', async () => {
         const ask: PhasesTestOptions = {
           pipeline,
           phaseSize: 3,
-          passes: 8,
-          tolerance: 0,
+          maxIter: 8,
+          tol: 0,
           partitions: 4,
         };
         const ends = [undefined, 1, 2, 3].map((late) => {

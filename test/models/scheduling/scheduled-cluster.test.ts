@@ -157,7 +157,7 @@ async function fitMf(
             ? undefined
             : await loadRatings([paths.test], { like: data }, place);
         const session = { ...createTestSession(host), world };
-        const asked = { audit: false, test: held, passes: 4 };
+        const asked = { audit: false, test: held, maxIter: 4 };
         return {
           host,
           outcome: await mf.train(session, createTrainRequest('mf', data, options, asked)),

@@ -45,7 +45,7 @@ test('train lda: outputs a topic table, a page and both perplexity estimates', a
     trainOn('lda', {
       data,
       test: holdoutFile,
-      passes: 200,
+      maxIter: 200,
       out,
       options: { ...options, particles, ...(particles > 0 && { page }) },
     });
@@ -79,7 +79,7 @@ test('train lda: outputs a topic table, a page and both perplexity estimates', a
 
 test('predict: loads only the words that it needs from a large model', async () => {
   const out = join(folder, 'large');
-  await trainOn('lda', { data, passes: 20, out, options: { ...options, particles: 0 } });
+  await trainOn('lda', { data, maxIter: 20, out, options: { ...options, particles: 0 } });
   const { residentBytes } = limits;
   await withHost(1, async (host) => {
     const { arena } = host;
@@ -106,7 +106,7 @@ for (const model of ['lda', 'medlda']) {
     const labelled = writeDocuments('labelled.svm', 120, 3, 2);
     await trainOn(model, {
       data: labelled,
-      passes: 12,
+      maxIter: 12,
       out: modelDirectory,
       options: { 'n-components': topics },
     });
@@ -136,7 +136,7 @@ for (const model of ['lda', 'medlda']) {
 
 test('topics: scores match the saved counts', async () => {
   const out = join(folder, 'shown');
-  await trainOn('lda', { data, passes: 60, out, options: { ...options, particles: 0 } });
+  await trainOn('lda', { data, maxIter: 60, out, options: { ...options, particles: 0 } });
   const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
   const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
   const base = { command: 'topics', modelDirectory: out, threads: 1, input } as const;
@@ -222,7 +222,7 @@ test('topics: per-topic and overall coherence match evaluate', async () => {
   const modelDirectory = join(folder, 'judged');
   await trainOn('lda', {
     data,
-    passes: 40,
+    maxIter: 40,
     out: modelDirectory,
     options: { 'n-components': 'auto' },
   });
@@ -257,7 +257,7 @@ test('topics: prints document names and dates, as text and as JSON', async () =>
   });
   writeFileSync(named, ['text,name,year', ...rows, ''].join('\n'));
   const out = join(folder, 'named');
-  await trainOn('lda', { data: named, passes: 30, out, options });
+  await trainOn('lda', { data: named, maxIter: 30, out, options });
   const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
   const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
   const ask = { by: 'weight', show: 3, words: 4, topic: undefined } as const;
@@ -307,7 +307,7 @@ test('the topics page has document excerpts, also when training with a holdout',
   const heldBack = { share: 0.2, asked: true };
   const done = await trainOn('lda', {
     data: texts,
-    passes: 5,
+    maxIter: 5,
     out,
     options: { ...options, page },
     heldBack,
@@ -329,7 +329,7 @@ test('train lda: an unwritable page causes a warning, and the model is still sav
   const out = join(folder, 'second');
   const done = await trainOn('lda', {
     data,
-    passes: 2,
+    maxIter: 2,
     out,
     options: { ...options, particles: 0, page: folder },
     onEvent: (event) => events.push(event),

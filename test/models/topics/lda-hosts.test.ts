@@ -27,7 +27,7 @@ import { some } from '../../helpers/long.ts';
 
 const partitions = 8;
 const shared = { 'n-components': 9, 'optimize-interval': 2, 'evaluate-interval': 2 };
-const runOptions = { passes: 5, audit: false };
+const runOptions = { maxIter: 5, audit: false };
 const documentYear = (d: number) => (d % 7 === 0 ? NaN : 1900 + (d % 40));
 
 /** Documents [first, last) of all, as a loader would place them on their host. */
@@ -171,7 +171,7 @@ test('lda: each host holds and saves its own shard of words and documents', asyn
 /** Trains on hosts of a thread each, with a part each, or with all parts on one host. */
 const trainParts = (
   known: TestCorpus,
-  { hosts, parts, passes }: Readonly<Record<'hosts' | 'parts' | 'passes', number>>,
+  { hosts, parts, maxIter }: Readonly<Record<'hosts' | 'parts' | 'maxIter', number>>,
   options: ModelOptions,
 ) =>
   withCluster(Array<number>(hosts).fill(1), async (cluster) => {
@@ -180,7 +180,7 @@ const trainParts = (
         const { world, arena } = host;
         const range = splitRange(known.documents.length, hosts, world.rank);
         const data = placePart(arena, { ...known, isDated: false }, range);
-        const asked = { passes, partitions: parts, audit: false };
+        const asked = { maxIter, partitions: parts, audit: false };
         const request = createTrainRequest('lda', data, options, asked);
         const train = () => lda.train({ ...createTestSession(host), world }, request);
         const { result: outcome, sent } = await measureTraffic(host, train);
@@ -199,7 +199,7 @@ test('lda: blocks sent in chunks arrive intact, at about 2 bytes per count', asy
     Array.from({ length: 300 }, (_, i) => (i < 30 ? 0 : prng.below(words))),
   );
   const train = (hosts: number) =>
-    trainParts({ documents, words }, { hosts, parts: 3, passes }, { 'n-components': 20 });
+    trainParts({ documents, words }, { hosts, parts: 3, maxIter: passes }, { 'n-components': 20 });
   const [alone, three] = [await train(1), await train(3)];
   assert.is(three.hash, alone.hash);
   // Three clocks prepare, one enters the window, and four measure and export. A pass has three strata, and measures its drift.
@@ -213,7 +213,7 @@ test('lda: blocks sent in chunks arrive intact, at about 2 bytes per count', asy
 test('lda: distributed topic coherence matches that of a single host', async () => {
   const known = plantTopics(createTestPrng(3), { topics: 5, documents: 30, length: 18 });
   const train = (hosts: number) =>
-    trainParts(known, { hosts, parts: 3, passes: 6 }, { 'n-components': 'auto' });
+    trainParts(known, { hosts, parts: 3, maxIter: 6 }, { 'n-components': 'auto' });
   const [alone, three] = [await train(1), await train(3)];
   assert.is(alone.outcome.optionSearch?.values.length, 2);
   assert.equal(three.outcome.optionSearch, alone.outcome.optionSearch);

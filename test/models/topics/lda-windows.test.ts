@@ -33,7 +33,7 @@ test('lda: the window count changes the sampling order, but keeps counts consist
         host,
         known,
         { ...options, ...windowOption(windows) },
-        { passes: 5 },
+        { maxIter: 5 },
       );
       const want = computeLdaObjective(fitted, known);
       const { objective } = fitted.outcome;
@@ -56,7 +56,7 @@ longTest('lda: reaches the same likelihood with and without windows', async () =
           'topic-word-prior': 0.2,
           'evaluate-interval': 4,
         };
-        const ask = { passes: 64, seed };
+        const ask = { maxIter: 64, randomState: seed };
         const { progress } = await fitLda(host, known, { ...fixed, ...windowOption(windows) }, ask);
         const told = progress.flatMap((values) => values['logLikelihood'] ?? []).slice(-8);
         found.push(told.reduce((sum, value) => sum + value, 0) / told.length);
@@ -70,7 +70,7 @@ longTest('lda: reaches the same likelihood with and without windows', async () =
 
 test('lda: a tiny window size is clamped to the smallest useful one', async () => {
   await withHost(2, async (host) => {
-    const of = (window: number) => fitLda(host, known, { ...options, window }, { passes: 3 });
+    const of = (window: number) => fitLda(host, known, { ...options, window }, { maxIter: 3 });
     // 8 parts have 20 documents each; a part's window has 4 bytes for each of 30 words.
     const least = 2 * 8 * 4 * (known.words + 1);
     const [smallest, tiny] = [await of(least / 2 ** 20), await of(1e-9)];
@@ -87,7 +87,7 @@ test('lda: works at addresses above 2 GiB', async () => {
         if (above) host.arena.allocate(2 ** 31);
         const keep = (data: Corpus) => (filed ? spillCorpus(host.arena, data, folder) : data);
         const asked = { ...options, ...windowOption(3) };
-        const { outcome, progress } = await fitLda(host, known, asked, { passes: 3 }, { keep });
+        const { outcome, progress } = await fitLda(host, known, asked, { maxIter: 3 }, { keep });
         return [outcome.objective, progress];
       }),
     );
@@ -108,7 +108,7 @@ test('lda: α is fitted to the documents of all windows', async () => {
       'optimize-interval': 1,
       window: windows,
     };
-    const ask = { passes: 30, partitions: 1 };
+    const ask = { maxIter: 30, partitions: 1 };
     const { outcome, arrays } = await fitLda(host, { documents, words: 12 }, asked, ask);
     assert.equal([...arrays.get('topic_totals')!].sort(), [250, 750]);
     const { alpha } = outcome.trained.facts as { alpha: number[] };
@@ -124,12 +124,12 @@ test('lda: spilling to disk is bit-identical for any windows and threads', async
     [12, 'exact'],
   ] as const) {
     const asked = { ...options, ...windowOption(windows), sampler };
-    const memory = await withHost(2, (host) => fitLda(host, known, asked, { passes: 5 }));
+    const memory = await withHost(2, (host) => fitLda(host, known, asked, { maxIter: 5 }));
     for (const threads of some([3, 1], 1)) {
       await withFolder((folder) =>
         withHost(threads, async (host) => {
           const spill = (data: Corpus) => spillCorpus(host.arena, data, folder);
-          const filed = await fitLda(host, known, asked, { passes: 5 }, { keep: spill });
+          const filed = await fitLda(host, known, asked, { maxIter: 5 }, { keep: spill });
           assert.is(filed.outcome.objective, memory.outcome.objective);
           assert.equal(filed.progress, memory.progress);
           assert.equal(filed.outcome.trained.facts, memory.outcome.trained.facts);
@@ -146,7 +146,7 @@ test('lda: spilling to disk is bit-identical for any windows and threads', async
 
 longTest('lda: spilling to disk is bit-identical on several hosts', async () => {
   const partitions = 8;
-  const ask = { partitions, passes: 4, audit: false };
+  const ask = { partitions, maxIter: 4, audit: false };
   const asked = { ...options, ...windowOption(5) };
   const train = (threads: readonly number[], filed: boolean) =>
     withCluster(threads, (hosts) =>
@@ -185,7 +185,7 @@ test('lda: reports a spill file that is truncated or deleted during training', a
           return spilled;
         };
         try {
-          await fitLda(host, known, options, { passes: 2 }, { keep: spill });
+          await fitLda(host, known, options, { maxIter: 2 }, { keep: spill });
           assert.unreachable();
         } catch (thrown) {
           const { code, message } = thrown as { code?: string; message: string };

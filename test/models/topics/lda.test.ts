@@ -23,7 +23,7 @@ test('lda: the reported likelihood matches the saved counts, and no count is los
       const known = plantTopics(createTestPrng(topics), { topics: 4, documents: 120, length: 15 });
       const intervals = { 'optimize-interval': optimize, 'evaluate-interval': 2 };
       const options = { 'n-components': topics, sampler, ...intervals };
-      const fitted = await fitLda(host, known, options, { passes: 8, partitions });
+      const fitted = await fitLda(host, known, options, { maxIter: 8, partitions });
       const label = `${sampler} K=${topics} G=${partitions}`;
       const want = computeLdaObjective(fitted, known);
       const { objective } = fitted.outcome;
@@ -61,7 +61,10 @@ for (const sampler of some(samplers, 1)) {
       const runs: Fitted[] = [];
       for (const seed of [1, 2, 3]) {
         runs.push(
-          await fitLda(host, known, options, { passes: sampler === 'mh' ? 120 : 60, seed }),
+          await fitLda(host, known, options, {
+            maxIter: sampler === 'mh' ? 120 : 60,
+            randomState: seed,
+          }),
         );
       }
       const [{ arrays }] = runs.sort((a, b) => b.outcome.objective - a.outcome.objective) as [
@@ -97,13 +100,13 @@ for (const sampler of samplers) {
     const options = { 'n-components': 10, 'optimize-interval': 2, sampler };
     for (const threads of [1, 2, 3, 2]) {
       await withHost(threads, async (host) => {
-        hashes.add((await fitLda(host, known, options, { passes: 5 })).hash);
+        hashes.add((await fitLda(host, known, options, { maxIter: 5 })).hash);
       });
     }
     assert.is(hashes.size, 1);
     await withHost(2, async (host) => {
-      hashes.add((await fitLda(host, known, options, { passes: 5, seed: 2 })).hash);
-      hashes.add((await fitLda(host, known, options, { passes: 5, partitions: 3 })).hash);
+      hashes.add((await fitLda(host, known, options, { maxIter: 5, randomState: 2 })).hash);
+      hashes.add((await fitLda(host, known, options, { maxIter: 5, partitions: 3 })).hash);
     });
     assert.is(hashes.size, 3);
   });
@@ -113,12 +116,12 @@ test('lda: fitting the priors raises the likelihood, and gives rare topics a sma
   await withHost(2, async (host) => {
     const known = plantTopics(createTestPrng(7), { topics: 3, documents: 300, length: 25 });
     const options = { 'n-components': 6, 'doc-topic-prior': 2, 'topic-word-prior': 0.5 };
-    const fixed = await fitLda(host, known, options, { passes: 40 });
+    const fixed = await fitLda(host, known, options, { maxIter: 40 });
     const fitted = await fitLda(
       host,
       known,
       { ...options, 'optimize-interval': 2 },
-      { passes: 40 },
+      { maxIter: 40 },
     );
     assert.ok(fitted.outcome.objective > fixed.outcome.objective + 0.05);
     const { alpha, beta } = fitted.outcome.trained.facts as { alpha: number[]; beta: number };
@@ -145,7 +148,7 @@ test('lda: auto uses Metropolis-Hastings only for long documents with many topic
           host,
           known,
           { 'n-components': topics, 'doc-topic-prior': alpha, sampler: name },
-          { passes: 3 },
+          { maxIter: 3 },
         );
         hashes.set(name, hash);
       }
@@ -178,7 +181,11 @@ for (const sampler of samplers) {
       const test = placeCorpus(host.arena, held.documents, { words: held.words });
       for (const seed of [1, 2]) {
         const options = { 'n-components': topics, sampler, 'doc-topic-prior': 0.1 };
-        const { outcome } = await fitLda(host, known, options, { passes: 40, seed, test });
+        const { outcome } = await fitLda(host, known, options, {
+          maxIter: 40,
+          randomState: seed,
+          test,
+        });
         const { perplexity } = outcome.metrics;
         // Around 40; where words begin in one topic each, it stays at 48 and more.
         assert.ok(perplexity! < 44, `seed ${seed}: perplexity ${perplexity}`);
@@ -208,7 +215,7 @@ test('lda: computes test perplexity, and outputs one topic mixture per line', as
       host,
       known,
       { 'n-components': 4, 'doc-topic-prior': 0.1 },
-      { passes: 50, test },
+      { maxIter: 50, test },
     );
     const { perplexity } = outcome.metrics;
     // A document has words of two topics at most, nearly: 12 of the 24.
@@ -223,7 +230,7 @@ test('lda: a partition indexes only its own words', () =>
     const before = host.arena.mark();
     let taken = 0;
     const onProgress = () => (taken = (host.arena.mark() - before) / words);
-    await fitLda(host, { ...known, words }, { 'n-components': 5 }, { passes: 1 }, { onProgress });
+    await fitLda(host, { ...known, words }, { 'n-components': 5 }, { maxIter: 1 }, { onProgress });
     // 8 parts would have 4 bytes for each word.
     assert.ok(taken > 0 && taken < 50, `${taken} bytes for each word`);
   }));

@@ -32,7 +32,7 @@ type Known = ReturnType<typeof plantClasses>;
 type Fit = {
   readonly options: ModelOptions;
   readonly partitions: number;
-  readonly passes: number;
+  readonly maxIter: number;
   readonly onProgress?: () => void;
 };
 const classes = 3;
@@ -51,12 +51,12 @@ function placeShare({ arena, world }: Host, all: Known, partitions: number) {
   return { ...placeClasses(arena, mine, classes), first, documents: length, tokens };
 }
 
-async function fit(host: Host, { options, partitions, passes, onProgress }: Fit) {
+async function fit(host: Host, { options, partitions, maxIter, onProgress }: Fit) {
   const { world } = host;
   const onEvent = ({ kind }: { kind: string }) => void (kind === 'progress' && onProgress?.());
   const session = { ...createTestSession(host), world, onEvent };
   const test = placeShare(host, holdout, partitions);
-  const ask = { partitions, passes, test, audit: false };
+  const ask = { partitions, maxIter, test, audit: false };
   const data = placeShare(host, known, partitions);
   const outcome = await medlda.train(session, createTrainRequest('medlda', data, options, ask));
   const { objective, metrics, trained, topics } = outcome;
@@ -101,7 +101,7 @@ test('medlda: results are bit-identical on one host and on several', async () =>
     [2, 9, [[4, 1]]],
   ] as const;
   for (const [partitions, topics, casts] of some(ways, 1)) {
-    const job = { partitions, passes: 4, options: { 'n-components': topics, samples: 2 } };
+    const job = { partitions, maxIter: 4, options: { 'n-components': topics, samples: 2 } };
     const [alone] = await withCluster([2], (hosts) => Promise.all(hosts.map((h) => fit(h, job))));
     for (const threads of some<readonly number[]>(casts, 1)) {
       const label = `hosts of ${threads.join(', ')} threads`;
@@ -127,7 +127,7 @@ test('medlda: losing a host fails all hosts with the usual error', async () => {
     return open.proxy.port;
   };
   const onProgress = () => open.proxy?.block(true);
-  const job = { partitions: 8, passes: 100_000, options: { 'n-components': 6 }, onProgress };
+  const job = { partitions: 8, maxIter: 100_000, options: { 'n-components': 6 }, onProgress };
   const failures = await withNewCluster(
     [1, 1],
     (hosts) => Promise.all(hosts.map((host) => fit(host, job).catch((error: unknown) => error))),
@@ -146,7 +146,7 @@ longTest('medlda: simulated and replayed runs are bit-identical to a single host
     const records = join(folder, 'records');
     writeFileSync(data, formatLibsvm(known.documents, known.targets));
     const options = { 'n-components': 6, samples: 2 };
-    const job = { data, options, passes: 4, partitions: undefined, audit: false };
+    const job = { data, options, maxIter: 4, partitions: undefined, audit: false };
     const real = await trainOn('medlda', job);
     const train = { ...a9aJob({ ...job, model: 'medlda', data: [data] }), partitions: undefined };
     const network = { latency: '1ms', jitter: '2ms', loss: '1%', straggler: '3x' };

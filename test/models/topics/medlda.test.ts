@@ -125,7 +125,7 @@ test('medlda: the reported objective matches the saved model, and no count is lo
     ] as const) {
       const known = plantClasses(createTestPrng(topics), sizes);
       const options = { 'n-components': topics, cost, margin, samples: 2 };
-      const fitted = await fit(host, known, options, { passes: 6, partitions });
+      const fitted = await fit(host, known, options, { maxIter: 6, partitions });
       const want = computeObjective(fitted, known, [cost, margin]);
       const { objective } = fitted.outcome;
       const label = `K=${topics}: ${objective} ${want}`;
@@ -195,13 +195,15 @@ test('medlda: a seed gives bit-identical results on 1, 2 and 3 threads', async (
   const hashes = new Set<string>();
   for (const threads of [1, 2, 3, 2]) {
     await withHost(threads, async (host) => {
-      hashes.add((await fit(host, known, { 'n-components': 5 }, { passes: 5 })).hash);
+      hashes.add((await fit(host, known, { 'n-components': 5 }, { maxIter: 5 })).hash);
     });
   }
   assert.is(hashes.size, 1);
   await withHost(2, async (host) => {
-    hashes.add((await fit(host, known, { 'n-components': 5 }, { passes: 5, seed: 2 })).hash);
-    hashes.add((await fit(host, known, { 'n-components': 5 }, { passes: 5, partitions: 3 })).hash);
+    hashes.add(
+      (await fit(host, known, { 'n-components': 5 }, { maxIter: 5, randomState: 2 })).hash,
+    );
+    hashes.add((await fit(host, known, { 'n-components': 5 }, { maxIter: 5, partitions: 3 })).hash);
   });
   assert.is(hashes.size, 3);
 });

@@ -182,7 +182,7 @@ test('a warm start keeps the trees and adds to them', async () => {
     warmStart: first,
     options: { 'n-estimators': 40 },
   });
-  assert.equal([few.passes, more.passes], [8, 32]);
+  assert.equal([few.nIter, more.nIter], [8, 32]);
   assert.ok(more.objective < few.objective, `${more.objective}, ${few.objective} with fewer trees`);
   assert.ok(more.objective < 0.06, `${more.objective} of the digits are wrong`);
 });

@@ -108,12 +108,12 @@ const longCases = [
 ];
 
 async function train(line: string, threads: readonly number[]) {
-  const { modelHash, objective, metrics, passes } = await trainOnSite(
+  const { modelHash, objective, metrics, nIter } = await trainOnSite(
     parseTrainJob(line),
     { threads },
     () => ({}),
   );
-  return { modelHash, objective, metrics, passes };
+  return { modelHash, objective, metrics, nIter };
 }
 
 for (const line of [...cases, ...longCases]) {

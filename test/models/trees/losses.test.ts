@@ -233,8 +233,8 @@ test('boosting: a warm start keeps the automatically selected loss', async () =>
     const first = await trainOn('boosting', { data: data!, out, options: { 'n-estimators': 5 } });
     for (const next of [data!, again!]) {
       const options = { 'n-estimators': 10 };
-      const { passes } = await trainOn('boosting', { data: next, warmStart: out, options });
-      assert.equal([first.passes, passes], [5, 10]);
+      const { nIter } = await trainOn('boosting', { data: next, warmStart: out, options });
+      assert.equal([first.nIter, nIter], [5, 10]);
     }
   }
 });

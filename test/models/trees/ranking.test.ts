@@ -109,7 +109,7 @@ test('the model is the same on 1, 2 and 3 threads, on two hosts, and for scatter
     hashes.push((await trainOn('boosting', job)).modelHash);
   }
   const own = a9aJob({ model: 'boosting', options: ranking, data: [table], partitions: 8 });
-  const { done } = await trainSimulated({ ...own, passes: undefined }, [2, 1], noFaults);
+  const { done } = await trainSimulated({ ...own, maxIter: undefined }, [2, 1], noFaults);
   hashes.push(done.modelHash);
   // By turns a row of each query, the queries in their order.
   const rank = new Map<SearchResult, number>();
@@ -141,7 +141,7 @@ test('a validation file has groups of its own, and none of its rows is trained o
   const done = await trainOn('boosting', { data, options: { ...options, validation } });
   const plain = await trainOn('boosting', {
     data,
-    options: { ...options, 'n-estimators': done.passes },
+    options: { ...options, 'n-estimators': done.nIter },
   });
   assert.is(done.modelHash, plain.modelHash);
   const { summary } = await new BoostingRanker({

@@ -46,7 +46,7 @@ test('boosting: a validation file drives early stopping, and is never trained on
       if (event.kind === 'progress') objectives.push(event.values['objective']!);
     },
   });
-  const trees = done.passes;
+  const trees = done.nIter;
   assert.ok(trees > 5 && trees < 100, `${trees} trees`);
   assert.is(done.objective, Math.min(...objectives.slice(1)));
   // As many trees of the known rows alone are the same model.

@@ -53,7 +53,7 @@ export type { FitSummary };
 
 type StoredSummary = Pick<
   TrainOutcome,
-  'objective' | 'metrics' | 'converged' | 'gap' | 'tolerance' | 'passes' | 'clocks' | 'settings'
+  'objective' | 'metrics' | 'converged' | 'gap' | 'tol' | 'nIter' | 'clocks' | 'settings'
 >;
 
 /** Undefined for a custom program, whose name may be that of a built-in model. */
@@ -61,7 +61,7 @@ const findBuiltInName = ({ model, facts }: Pick<Fitted, 'model' | 'facts'>): str
   'program' in facts ? undefined : model;
 
 export const createSummary = (
-  { objective, metrics, converged, gap, tolerance, passes, clocks, settings }: StoredSummary,
+  { objective, metrics, converged, gap, tol, nIter, clocks, settings }: StoredSummary,
   notes: readonly string[],
   trained: Pick<Fitted, 'model' | 'facts'>,
 ): FitSummary =>
@@ -72,8 +72,8 @@ export const createSummary = (
       metrics,
       converged,
       gap,
-      tolerance,
-      passes,
+      tol,
+      nIter,
       clocks,
       notes,
       ...(settings && { settings }),
@@ -149,7 +149,7 @@ export async function extractFitted(
     summary: createSummary(outcome, notes, outcome.trained),
     trials: outcome.trials?.map(({ name }) => name),
     training: {
-      seed: fit.randomState ?? 1,
+      randomState: fit.randomState ?? 1,
       threads: host.threads,
       ...outcome.policy,
       ...(fit.className && { estimator: fit.className }),
@@ -315,22 +315,16 @@ export function createTrainRequest(
   host: JobHost,
   options: FitOptions & Pick<TrainJob, 'replay'>,
 ): Omit<TrainRequest<never>, 'data' | 'options'> {
-  const {
-    randomState: seed = 1,
-    maxIter: passes,
-    tol: tolerance,
-    consistency,
-    staleness,
-  } = options;
+  const { randomState = 1, maxIter, tol, consistency, staleness } = options;
   checkOptions(runOptions, options);
   return {
     test: undefined,
     policy: createPolicy(consistency, staleness),
     partitions: undefined,
     audit: false,
-    seed,
-    passes,
-    tolerance,
+    randomState,
+    maxIter,
+    tol,
     replayed: options.replay?.settings,
     ...copyWarmStart(host, options),
   };
@@ -353,7 +347,7 @@ export const createModelCard = ({ model, facts, options, summary, training }: Fi
   training: {
     data: [],
     ...(translateResult(summary, resultShapes.summary, {
-      to: 'released',
+      to: 'internal',
       model: findBuiltInName({ model, facts }),
     }) as object),
     ...training,

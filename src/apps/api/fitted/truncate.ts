@@ -12,24 +12,24 @@ type TreeModel = Parameters<typeof truncateTrees>[0];
 
 function truncateHistory(
   { rounds, training, validation, validationScores }: TrainingHistory,
-  passes: number,
+  nIter: number,
 ): TrainingHistory {
-  const length = rounds.filter((round) => round <= passes).length;
+  const length = rounds.filter((round) => round <= nIter).length;
   return {
     rounds: rounds.slice(0, length),
     training: training.slice(0, length),
     validation: validation.slice(0, length),
-    ...(validationScores && { validationScores: validationScores.slice(0, passes) }),
+    ...(validationScores && { validationScores: validationScores.slice(0, nIter) }),
   };
 }
 
 /** A replay of these settings trains the truncated model. */
-function truncateSettings({ options, targets, ...others }: Settings, passes: number): Settings {
-  const setting = { value: passes, source: 'user' } as const;
+function truncateSettings({ options, targets, ...others }: Settings, nIter: number): Settings {
+  const setting = { value: nIter, source: 'user' } as const;
   const limit = (own: SettingMap): SettingMap => ({
     ...own,
     nEstimators: setting,
-    ...(Number(own['rounds']?.value) > passes && { rounds: setting }),
+    ...(Number(own['rounds']?.value) > nIter && { rounds: setting }),
   });
   const byLevel = Object.entries(targets ?? {}).map(([name, own]) => [name, limit(own)] as const);
   return {
@@ -55,14 +55,14 @@ export function truncateModel<Model extends object>(
   const cut = truncateTrees(trees, rounds);
   const { summary } = fitted;
   // After a warm start, the summary and the history describe only the added rounds.
-  const passes = Math.max(
+  const nIter = Math.max(
     0,
-    summary.passes - (trees.facts.trees - cut.facts.trees) / cut.facts.outputs,
+    summary.nIter - (trees.facts.trees - cut.facts.trees) / cut.facts.outputs,
   );
-  const history = fitted.history && truncateHistory(fitted.history, passes);
+  const history = fitted.history && truncateHistory(fitted.history, nIter);
   const objective = history?.validation.at(-1) ?? history?.training.at(-1) ?? NaN;
   const settings = summary.settings && { settings: truncateSettings(summary.settings, rounds) };
-  const changes = { passes, objective, metrics: {}, ...settings };
+  const changes = { nIter, objective, metrics: {}, ...settings };
   const estimator = hasEstimator(model)
     ? getEstimator(model).clone({ nEstimators: rounds })
     : undefined;

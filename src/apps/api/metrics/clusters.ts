@@ -31,12 +31,12 @@ export type SilhouetteOptions = {
 function readClusters(
   caller: string,
   [X, labels]: readonly [Data, LabelList],
-  { sampleSize, randomState: seed = 1, metric }: SilhouetteOptions = {},
+  { sampleSize, randomState = 1, metric }: SilhouetteOptions = {},
 ): Clusters {
   const dense = runToCompletion(openDenseRows(caller, X));
   const names = runToCompletion(readValues<unknown>(X, labels ?? [], 'labels'));
   const [order] = sampleSize
-    ? drawShuffles(dense.rows, { seed, column: 0, repeats: 1 })
+    ? drawShuffles(dense.rows, { seed: randomState, column: 0, repeats: 1 })
     : [upTo(dense.rows)];
   const rows = Array.from(order!).slice(0, sampleSize ?? Infinity);
   const members = [...groupBy(rows, (row) => String(names[row])).values()];

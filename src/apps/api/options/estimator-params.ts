@@ -90,7 +90,7 @@ function readSavedParams(
   { options, training, facts }: Fitted,
   { counterparts }: ClassSpec,
 ): Params {
-  const { seed } = training;
+  const { randomState } = training;
   const point = facts.operatingPoint;
   const settings = (training['settings'] as Settings | undefined)?.options ?? {};
   // Only the settings have the options of the run.
@@ -100,7 +100,7 @@ function readSavedParams(
   return {
     ...toParams(options),
     ...Object.fromEntries(limits.map((name) => [name, settings[name]!.value])),
-    ...(seed !== undefined && { randomState: seed }),
+    ...(randomState !== undefined && { randomState }),
     ...(point && { positive: point.label, threshold: point.threshold }),
   };
 }

@@ -121,7 +121,7 @@ export async function permutationImportance<Fitted extends Evaluated>(
   rejectUnknownOptions('permutationImportance', options, keys);
   const {
     nRepeats: repeats = 5,
-    randomState: seed = 1,
+    randomState = 1,
     sampleWeight,
     baseMargin,
     signal,
@@ -155,7 +155,7 @@ export async function permutationImportance<Fitted extends Evaluated>(
     );
     const importances = features.map((): number[] => []);
     for (const [column, feature] of features.entries()) {
-      for (const order of drawShuffles(countRows(rows), { seed, column, repeats })) {
+      for (const order of drawShuffles(countRows(rows), { seed: randomState, column, repeats })) {
         const shuffled = await runCooperatively(feature.reorder(order), signal);
         if (isLibraryModel(model) && typeof scoring !== 'function') markCaptured(shuffled);
         importances[column]!.push(

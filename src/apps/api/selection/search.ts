@@ -199,10 +199,15 @@ async function searchRows<Params, Fitted>(
   const { nIter: trials } = options;
   const scores = listScores(options.scoring);
   const decisive = chooseDecisiveScore(scores, call.refit);
-  const seed = options.randomState ?? 1;
+  const randomState = options.randomState ?? 1;
   // The released option is a key of the metrics as it stands, which a user's estimator may spell in any way.
   const by = given.by ?? decisive?.key;
-  const sampling = { method, trials, seed, budgetSeconds: parseBudget('budget', options.budget) };
+  const sampling = {
+    method,
+    trials,
+    randomState,
+    budgetSeconds: parseBudget('budget', options.budget),
+  };
   const { candidates, space } = listUnionCandidates(readSpaces(model, call.space), sampling);
   const trialsByCandidate = new Map(candidates.map((params) => [params, [] as FoldResult[]]));
   const folds = await readInSlices(X, createFolds(model, { X, y }, options), options.signal);

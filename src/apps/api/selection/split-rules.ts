@@ -30,7 +30,7 @@ export const findsCopies = ({ shuffle }: SplitRules, { groups, times }: RowValue
 /** The options of the splitter. */
 export function toSplitterOptions({ gap, shuffle, randomState }: SplitRules, { times }: RowValues) {
   if (gap && times === undefined) throwConfigError('gap needs the option time');
-  return { gap, shuffle, seed: randomState ?? 1 };
+  return { gap, shuffle, randomState: randomState ?? 1 };
 }
 
 /** @throws ERR_CONFIG unless it is a fraction or a number of rows */

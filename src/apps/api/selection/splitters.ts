@@ -197,7 +197,7 @@ const defineKFold = (name: string, { isStratified = false, isGrouped = false } =
       const labels = isStratified ? yield* readClasses(name, input) : undefined;
       return yield* createCrossValidationSplits(
         { rows, groups: input.groups, labels },
-        { folds: input.folds, shuffle, seed: randomState ?? 1 },
+        { folds: input.folds, shuffle, randomState: randomState ?? 1 },
       );
     },
   );
@@ -317,14 +317,17 @@ const defineShuffleSplit = (name: string, { isStratified = false } = {}) =>
       const kept = Math.round((1e9 * (trainShare ?? 1 - share)) / (1 - share)) / 1e9;
       if (kept > 1)
         throw configError('testSize and trainSize must not exceed all rows', [testSize, trainSize]);
-      function* drawSplit(seed: number): Steps<Split> {
-        const { train, holdout } = yield* createHoldoutSplit({ rows, labels }, { share, seed });
+      function* drawSplit(randomState: number): Steps<Split> {
+        const { train, holdout } = yield* createHoldoutSplit(
+          { rows, labels },
+          { share, randomState },
+        );
         if (kept === 1) return { train, holdout };
         const rest = {
           rows: train.length,
           labels: labels && (yield* mapInSteps(train.length, 4, (i) => labels[train[i]!]!)),
         };
-        const sample = (yield* createHoldoutSplit(rest, { share: kept, seed })).holdout;
+        const sample = (yield* createHoldoutSplit(rest, { share: kept, randomState })).holdout;
         return { train: sample.map((i) => train[i]!), holdout };
       }
       const splits: Split[] = [];

@@ -61,10 +61,10 @@ export function formatDefault(option: CommandOption): string | undefined {
 
 /** Adapts a common training option (--max-iter, --tol) to a model's own help text and default. */
 export function specializeOption(model: ModelInfo, option: CommandOption): CommandOption {
-  const { defaultPasses, tolerance } = model;
-  if (option.name === 'max-iter') return { ...option, defaultText: String(defaultPasses) };
-  if (option.name !== 'tol' || tolerance === undefined) return option;
-  return { name: option.name, ...tolerance };
+  const { defaultMaxIter, tol } = model;
+  if (option.name === 'max-iter') return { ...option, defaultText: String(defaultMaxIter) };
+  if (option.name !== 'tol' || tol === undefined) return option;
+  return { name: option.name, ...tol };
 }
 
 /** The other names of an option, as a note. */

@@ -108,7 +108,7 @@ export const map = defineCommand({
       input: parseInputOptions(reading),
       roles: pickExplicit(roleOptions, given),
       settings: pickExplicit(mapOptions, given),
-      seed: options.randomState,
+      randomState: options.randomState,
       show: options.show,
       page: { file, title, command, isDefault: given['page'] === undefined },
       rows: parseRowOptions(options),

@@ -10,18 +10,11 @@ import type { JsonVersion } from '../../../base/compat/results.ts';
 import type { OptionValues } from './option.ts';
 
 /** The properties of a model that the command line uses. */
-export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'defaultPasses'> &
+export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'defaultMaxIter'> &
   Partial<
     Pick<
       Model<Dataset>,
-      | 'formula'
-      | 'purpose'
-      | 'everyday'
-      | 'input'
-      | 'labels'
-      | 'tolerance'
-      | 'otherNames'
-      | 'noWeights'
+      'formula' | 'purpose' | 'everyday' | 'input' | 'labels' | 'tol' | 'otherNames' | 'noWeights'
     >
   >;
 

@@ -40,8 +40,8 @@ import type { HoldoutEvaluation } from '../../../jobs/evaluate/holdout-types.ts'
 import { formatSettings } from './settings.ts';
 
 /** `37 rounds`, in the unit of the model that was trained. */
-const formatSteps = ({ model, bestModel, passes }: TrainDone) =>
-  formatStepCount(bestModel?.model ?? model, passes);
+const formatSteps = ({ model, bestModel, nIter }: TrainDone) =>
+  formatStepCount(bestModel?.model ?? model, nIter);
 
 /** Separates the non-empty blocks by blank lines. */
 const joinBlocks = (blocks: readonly string[]) => blocks.filter((block) => block !== '').join('\n');
@@ -55,9 +55,9 @@ function formatEarlyStop(done: TrainDone): string {
 
 /** Says whether the training has converged; if not, also why, and what to do. */
 function formatConvergence(done: TrainDone): string {
-  const { converged, gap, gapScale, tolerance, stoppedEarly } = done;
+  const { converged, gap, gapScale, tol, stoppedEarly } = done;
   const of = gapScale === undefined ? '' : ` × ${formatNumber(gapScale)}`;
-  const limit = tolerance === null ? '' : ` ${formatNumber(tolerance)}${of}`;
+  const limit = tol === null ? '' : ` ${formatNumber(tol)}${of}`;
   if (converged === null) return 'not checked: this solver has no convergence test';
   if (converged) {
     if (gap === null) return 'yes';
@@ -123,7 +123,7 @@ function formatDetails(done: TrainDone): string {
   rows.push(['model hash', done.modelHash.slice(0, 12)]);
   const policy = `${consistency}, staleness ${staleness}`;
   const where = `${done.hosts > 1 ? `${done.hosts} hosts × ` : ''}${threads} ${plural}`;
-  return `${done.model} on ${where}, ${policy}, seed ${done.seed}\n${formatPairs(rows)}`;
+  return `${done.model} on ${where}, ${policy}, seed ${done.randomState}\n${formatPairs(rows)}`;
 }
 
 /** Describes the rows that a model was tested on. */

@@ -69,7 +69,10 @@ const readClasses = (arena: Arena, data: Samples) =>
 export function createInnerSplits(
   arena: Arena,
   data: Samples,
-  options: { readonly seed: number } & ({ readonly folds: number } | { readonly share: number }),
+  options: { readonly randomState: number } & (
+    | { readonly folds: number }
+    | { readonly share: number }
+  ),
 ): readonly Split[] {
   const attributes = {
     rows: data.rows,
@@ -107,13 +110,13 @@ export type Folds = {
 export async function planFolds(
   session: Session,
   data: Samples,
-  { count, seed }: Readonly<Record<'count' | 'seed', number>>,
+  { count, randomState }: Readonly<Record<'count' | 'randomState', number>>,
 ): Promise<Folds> {
   if (count <= 0) return { count };
   const { arena } = session.host;
   const planned = await splitDependentRows(session, data, function* (attributes) {
     const folds = Math.min(count, attributes.units);
-    const parts = yield* assignFolds(attributes, { folds, seed });
+    const parts = yield* assignFolds(attributes, { folds, randomState });
     const at = arena.allocate(4 * countLocalRows(data));
     arena.i32.set(parts, at / 4);
     return { count: folds, table: at - 4 * data.first };
@@ -142,10 +145,10 @@ const foldStream = 0x7e57;
 /** The fold of a row of the data set, for cross-fitting. */
 export const findFold = (
   { i32 }: Arena,
-  { count, table, seed }: Folds & { readonly seed: number },
+  { count, table, randomState }: Folds & { readonly randomState: number },
   row: number,
 ): number =>
-  table === undefined ? mix(mix(seed, foldStream), row) % count : i32[table / 4 + row]!;
+  table === undefined ? mix(mix(randomState, foldStream), row) % count : i32[table / 4 + row]!;
 
 export type Holdout = {
   /** Held-out share of all rows. */
@@ -162,7 +165,7 @@ export type Holdout = {
 export async function planHoldout(
   session: Session,
   data: Samples,
-  { held, heldFrom, fold, seed }: Holdout & { readonly seed: number },
+  { held, heldFrom, fold, randomState }: Holdout & { readonly randomState: number },
 ): Promise<Holdout> {
   const { arena } = session.host;
   const withMask = (marks: Int32Array) => {
@@ -175,14 +178,19 @@ export async function planHoldout(
       const shard = { peers, own: { first: data.first, last: data.first + countLocalRows(data) } };
       const attributes = { rows: data.rows, shard, ...(yield* readDependence(peers, arena, data)) };
       const labels = readClasses(arena, data);
-      return yield* assignFolds({ ...attributes, labels }, { folds: Math.round(1 / held), seed });
+      return yield* assignFolds(
+        { ...attributes, labels },
+        { folds: Math.round(1 / held), randomState },
+      );
     });
     return withMask(folds.map((index) => Number(index === fold)));
   }
   const marks =
     held > 0 &&
     heldFrom === undefined &&
-    (await splitDependentRows(session, data, (rows) => markHoldout(rows, { share: held, seed })));
+    (await splitDependentRows(session, data, (rows) =>
+      markHoldout(rows, { share: held, randomState }),
+    ));
   return marks ? withMask(marks) : { held, heldFrom };
 }
 

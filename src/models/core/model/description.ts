@@ -19,9 +19,9 @@ export type Description = {
   /** The most common options, in order; help shows the others only with --help all. */
   readonly everyday?: readonly string[];
   /** Default number of passes in help: a number, or a text with the number for each solver. */
-  readonly defaultPasses: number | string;
+  readonly defaultMaxIter: number | string;
   /** Meaning of --tol, and its default; absent if the model ignores the option. */
-  readonly tolerance?: Option<number>;
+  readonly tol?: Option<number>;
   readonly traits?: Traits;
   /** Its names in other libraries, for the advice on an unknown model. */
   readonly otherNames?: readonly string[];

@@ -114,9 +114,9 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   /** See `RunPlan`. */
   readonly stalenessCap?: number | undefined;
   readonly partitions: number | undefined;
-  readonly passes: number | undefined;
-  readonly tolerance: number | undefined;
-  readonly seed: number;
+  readonly maxIter: number | undefined;
+  readonly tol: number | undefined;
+  readonly randomState: number;
   readonly audit: boolean;
   /** For a custom metric: the classes, with the types that the caller's labels have. */
   readonly classLabels?: readonly unknown[];
@@ -149,7 +149,7 @@ export type TrainOutcome = {
   /** The final value of the stopping criterion, such as the duality gap. */
   readonly gap: number | null;
   /** The tolerance that `gap` was compared with. */
-  readonly tolerance: number | null;
+  readonly tol: number | null;
   /** The gap is compared with `tolerance` × `gapScale`. Default 1. */
   readonly gapScale?: number;
   /** The reason why more passes would not help, if the solver has not converged. */
@@ -167,7 +167,7 @@ export type TrainOutcome = {
   /** Number of iterations of the parameter server. */
   readonly clocks: number;
   /** Number of epochs, iterations or boosting rounds. With early stopping, boosting gives its best round. */
-  readonly passes: number;
+  readonly nIter: number;
   /** Number of reads for each staleness, in clocks. */
   readonly stalenessHistogram: readonly number[];
   /** The actual policy of the run, and its workers on this host. */

@@ -20,7 +20,7 @@ const maxRoundingGap = 0.01;
 export function acceptRounding<Outcome extends Unconverged>(outcome: Outcome) {
   const { stalled, ...others } = outcome;
   if (stalled !== 'rounding' || !(outcome.gap! <= maxRoundingGap)) return outcome;
-  return { ...others, converged: true, tolerance: maxRoundingGap };
+  return { ...others, converged: true, tol: maxRoundingGap };
 }
 
 export function formatConvergenceRemedy({ gap, stalled }: Unconverged): Message {

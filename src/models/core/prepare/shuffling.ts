@@ -46,7 +46,7 @@ export function addShuffling<Data extends Dataset>(
       estimateCopies(data, options, hosts).disk + (writes?.(data, options) ?? 0),
     async train(session, request) {
       const { host, world } = session;
-      const { options, partitions, policy, seed } = request;
+      const { options, partitions, policy, randomState } = request;
       const data: Dataset = request.data;
       const execution = { hosts: world.size, partitions, policy };
       if (
@@ -57,11 +57,14 @@ export function addShuffling<Data extends Dataset>(
         return model.train(session, request);
       }
       if (data.kind === 'ratings') {
-        const rows = await runCooperatively(shuffleRatings(host.arena, data, seed), session.signal);
+        const rows = await runCooperatively(
+          shuffleRatings(host.arena, data, randomState),
+          session.signal,
+        );
         return model.train(session, { ...request, data: rows as Data });
       }
       const holders = model.whole === true ? singleHostWorld(host.threads) : world;
-      const shuffle = { arena: host.arena, world: holders, data, seed, keepsBlocks };
+      const shuffle = { arena: host.arena, world: holders, data, randomState, keepsBlocks };
       return withShuffledRows(shuffle, (rows: Samples) =>
         model.train(session, { ...request, data: rows as Data }),
       );

@@ -5,9 +5,9 @@ export function describeEarlyStop(
   name: string,
   { training }: { readonly training?: Readonly<Record<string, unknown>> | undefined },
 ): string | undefined {
-  const { stoppedEarly, passes } = training ?? {};
+  const { stoppedEarly, nIter } = training ?? {};
   if (typeof stoppedEarly !== 'string') return undefined;
   const cause = stoppedEarly === 'deadline' ? 'its deadline' : stoppedEarly;
-  const when = typeof passes === 'number' ? `, after iteration ${passes}` : '';
+  const when = typeof nIter === 'number' ? `, after iteration ${nIter}` : '';
   return `${name} is unfinished: its training was stopped early by ${cause}${when}`;
 }

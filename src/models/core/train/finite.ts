@@ -29,7 +29,7 @@ export async function trainFinite(
   // A user's program may lack an objective.
   const isCustom = 'program' in outcome.trained.facts;
   // So does a warm start that leaves its model as it is.
-  const isUnchanged = outcome.clocks === 0 && outcome.passes === 0;
+  const isUnchanged = outcome.clocks === 0 && outcome.nIter === 0;
   if (Number.isFinite(outcome.objective) || isCustom || isUnchanged) return outcome;
   const rule = `the objective must be a finite number, got ${outcome.objective}`;
   throw new SystemError('ERR_NOT_FINITE', msg`${rule}: ${cause}`);

@@ -13,7 +13,7 @@ import type { StateRules } from '../../store/stored-rules.ts';
 import { mergeTargets, type TargetModel } from '../save/targets.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 
-type TargetResult = Pick<FitResult, 'run' | 'passes' | 'converged' | 'settings'> & {
+type TargetResult = Pick<FitResult, 'run' | 'nIter' | 'converged' | 'settings'> & {
   readonly model: TargetModel<Tensor>;
   readonly objective: number;
   readonly metrics: Metrics;
@@ -66,7 +66,7 @@ function mergeResults(data: Samples, all: readonly TargetResult[]): FitResult {
       data,
       all.map(({ model }) => model),
     ),
-    passes: total((result) => result.passes),
+    nIter: total((result) => result.nIter),
     converged: convergence.includes(null) ? null : convergence.every(Boolean),
     objective: total((result) => result.objective),
     metrics: averageMetrics(all.map(({ metrics }) => metrics)),

@@ -20,7 +20,7 @@ export type FitMetrics = Pick<TrainOutcome, 'objective'> &
 export type RunField = 'clocks' | 'stalenessHistogram' | 'policy' | 'workers';
 
 /** Result of a training without its metrics. */
-type FitOutput<Facts> = Pick<TrainOutcome, 'passes'> &
+type FitOutput<Facts> = Pick<TrainOutcome, 'nIter'> &
   Partial<Omit<TrainOutcome, 'trained' | 'objective' | 'metrics' | 'topics' | RunField>> & {
     readonly run: RunResult;
     /** Metadata that predictions need besides tensors. `defineModel` adds the metadata of the columns of samples. */

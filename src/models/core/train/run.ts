@@ -32,7 +32,7 @@ export type RunOptions = {
   /** Workers on this host; default: by `stepNs`. */
   readonly workers?: number;
   /** Seed of the run; default 1. */
-  readonly seed?: number;
+  readonly randomState?: number;
   readonly audit?: boolean;
   /** Policy of the run; default `lockStep`. */
   readonly policy?: Policy;
@@ -64,21 +64,21 @@ export const hasEndedEarly = ({ host, world }: Session): Promise<boolean> =>
 export const resolveLimits = (
   { world }: Session,
   {
-    passes,
-    tolerance,
+    maxIter,
+    tol,
     partitions = defaultPartitionCount(world),
-  }: Pick<TrainRequest<never>, 'passes' | 'tolerance' | 'partitions'>,
-  defaults: Readonly<Record<'passes' | 'tolerance', number>>,
+  }: Pick<TrainRequest<never>, 'maxIter' | 'tol' | 'partitions'>,
+  defaults: Readonly<Record<'maxIter' | 'tol', number>>,
 ) => ({
-  passes: passes ?? defaults.passes,
-  tolerance: tolerance ?? defaults.tolerance,
+  maxIter: maxIter ?? defaults.maxIter,
+  tol: tol ?? defaults.tol,
   partitions,
 });
 
 /** The convergence fields of an outcome, for a solver that stops when `gap` ≤ `tolerance`. */
-export const convergenceFields = (gap: number, { tolerance }: { readonly tolerance: number }) => ({
-  tolerance,
-  converged: gap <= tolerance,
+export const convergenceFields = (gap: number, { tol }: { readonly tol: number }) => ({
+  tol,
+  converged: gap <= tol,
   gap,
 });
 
@@ -124,7 +124,7 @@ async function start<L extends Layout>(
   request: RunOptions,
   local: boolean,
 ): Promise<TypedRun<L>> {
-  const { data, options, partitions, seed = 1, audit = false, policy = lockStep } = request;
+  const { data, options, partitions, randomState = 1, audit = false, policy = lockStep } = request;
   const { onEvent = session.onEvent.bind(session), objective } = request;
   const { stepNs = entryNs * countEntries(data) } = request;
   const checkpoint = await createCheckpointHooks(
@@ -145,7 +145,7 @@ async function start<L extends Layout>(
       data: stripForWorkers(data),
       options,
       partitions,
-      seed,
+      seed: randomState,
       audit,
       policy,
       stalenessCap: request.stalenessCap,

@@ -130,7 +130,9 @@ async function validate(
   const { split, take } = await openDivision(session, trial, (data) =>
     createSplitUnits(session.host.arena, data),
   );
-  const splits = await split((rows) => createFeasibleSplits(rows, { ...size, seed: request.seed }));
+  const splits = await split((rows) =>
+    createFeasibleSplits(rows, { ...size, randomState: request.randomState }),
+  );
   const score = async (fitted: TrainedModel, rows: Samples): Promise<FoldLosses> => {
     const losses = new Map<number, number>();
     for (const share of shares) {

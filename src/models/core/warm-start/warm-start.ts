@@ -100,8 +100,8 @@ function leaveUnchanged(
 ): TrainOutcome {
   const rule = `warm start: all rows have the class "${label}"`;
   warn(`${rule}, so the model is unchanged; add these rows to a later batch`);
-  const limits = { converged: null, gap: null, tolerance: null };
-  const run = { clocks: 0, passes: 0, stalenessHistogram: [], policy, workers: 1 };
+  const limits = { converged: null, gap: null, tol: null };
+  const run = { clocks: 0, nIter: 0, stalenessHistogram: [], policy, workers: 1 };
   return { trained, objective: NaN, metrics: {}, ...limits, ...run };
 }
 

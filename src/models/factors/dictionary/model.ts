@@ -43,7 +43,7 @@ import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
 
-const defaultLimits = { passes: 500, tolerance: 1e-3 };
+const defaultLimits = { maxIter: 500, tol: 1e-3 };
 
 const options = {
   nComponents: integer('number of dictionary atoms', {
@@ -140,7 +140,7 @@ async function trainRows(
   session: Session,
   request: Request,
 ): Promise<FitResult<FittedFacts<SparseCodingFacts>>> {
-  const { data, options: modelOptions, seed, from } = request;
+  const { data, options: modelOptions, randomState, from } = request;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
   const {
     nComponents: atoms,
@@ -161,14 +161,14 @@ async function trainRows(
   } as const;
   const result = await withRowsInRange(session, data, (rows, factor) =>
     factorize(session, rows, {
-      seed,
+      randomState,
       partitions,
       factor,
       stepNs: countEntries(data) * atoms,
       options: { ...toFactorizeOptions(facts), ...trainOptions, ...limits, leastGain: 0 },
     }),
   );
-  const { done: runResult, objective, passes, left, squares } = result;
+  const { done: runResult, objective, nIter, left, squares } = result;
   if (squares > 0 && lambda > 0 && relativeError(left, squares) >= 1 - 1e-6)
     session.warn(msg`all codes are 0, because --alpha ${lambda} is too large for these rows`);
   return {
@@ -176,7 +176,7 @@ async function trainRows(
     facts,
     tensors: { dictionary: runResult.buffers.parts.byteOffset },
     objective,
-    passes,
+    nIter,
     metrics: computeMetrics([objective, left, squares], data.weights?.total ?? data.rows),
     ...(await checkConvergence(session, data, { ...result, ...limits, isDivergence: false })),
   };
@@ -208,8 +208,8 @@ export const sparseCoding = defineModel<'samples', typeof options, SparseCodingF
   everyday: ['nComponents', 'alpha', 'nonNegative', 'sampleWeight'],
   ...({ input: 'samples', labels: 'none' } as const),
   options,
-  defaultPasses: defaultLimits.passes,
-  tolerance: improvementTolerance(defaultLimits.tolerance),
+  defaultMaxIter: defaultLimits.maxIter,
+  tol: improvementTolerance(defaultLimits.tol),
   unused: ({ transformAlgorithm }) => ({
     ...lockStepUnusedOptions,
     transformNNonzeroCoefs: transformAlgorithm !== 'omp' && msg`without --transform-algorithm omp`,

@@ -48,7 +48,7 @@ import { minPartitions } from '../../../base/world.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachInSteps, cellCost } from '../../../base/steps.ts';
 
-const defaultLimits = { passes: 100, tolerance: 1e-3 };
+const defaultLimits = { maxIter: 100, tol: 1e-3 };
 
 /** `rank`: the number of rows of the learned matrix. */
 type DmlFacts = { readonly rank: number };
@@ -104,8 +104,8 @@ async function computePrincipalAxes(
   const pcaOptions = {
     components: rank,
     initialVectors: 0,
-    passes: 2,
-    tolerance: 0.1,
+    maxIter: 2,
+    tol: 0.1,
     scales,
     means,
     origin: 0,
@@ -123,7 +123,7 @@ async function preparePairs(
     dissimilar,
     ...draws
   }: Readonly<
-    Record<'similar' | 'dissimilar', string | undefined> & Record<'count' | 'seed', number>
+    Record<'similar' | 'dissimilar', string | undefined> & Record<'count' | 'randomState', number>
   >,
 ) {
   if (similar === undefined && dissimilar === undefined)
@@ -256,11 +256,11 @@ type Request<Options = Values> = TrainRequest<Samples, Options, DmlFacts>;
 /** Learns L. `blend` mixes it with the principal components, and returns the address of the result. */
 async function learnMap(session: Session, request: Request, settings: MapSettings) {
   const { rank } = settings;
-  const { data, seed, from } = request;
+  const { data, randomState, from } = request;
   const { arena, kernels } = session.host;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
   const { similar, dissimilar, lambda, margin, pairs: count } = request.options;
-  const pairs = await preparePairs(session, data, { similar, dissimilar, count, seed });
+  const pairs = await preparePairs(session, data, { similar, dissimilar, count, randomState });
   const start = await prepareStart(session, request, { ...settings, partitions });
   const { scales, axes } = start;
   const common = {
@@ -273,7 +273,7 @@ async function learnMap(session: Session, request: Request, settings: MapSetting
     isScaled: from !== undefined,
   };
   const fit = (changes: Partial<typeof common>) =>
-    run(session, dmlProgram, { data, seed, partitions, options: { ...common, ...changes } });
+    run(session, dmlProgram, { data, randomState, partitions, options: { ...common, ...changes } });
   const learned = await fit({});
   const [matrix, length] = [learned.buffers.matrix.byteOffset, rank * data.columns];
   const norm = (at: number) => Math.sqrt(kernels.f32_sum_squares(length, at));
@@ -326,20 +326,20 @@ async function blendMap(
   { data, options: { blendWeight } }: Request<Resolved<Values, Chosen>>,
   { limits, learned, fit, blend, toModel }: Awaited<ReturnType<typeof learnMap>>,
 ): Promise<FitResult<DmlFacts>> {
-  const [, passes = 0, improvement = 0] = learned.buffers.results;
+  const [, nIter = 0, improvement = 0] = learned.buffers.results;
   // A single pass evaluates the objective of the blend, on the same pairs.
   const pairs = { near: asPairs(learned.buffers.near), far: asPairs(learned.buffers.far) };
   const runResult =
     blendWeight === 1
       ? learned
-      : await fit({ ...pairs, initialMap: blend(blendWeight), isScaled: true, passes: 1 });
+      : await fit({ ...pairs, initialMap: blend(blendWeight), isScaled: true, maxIter: 1 });
   const trained = toModel(runResult.buffers.matrix.byteOffset);
   return {
     run: runResult,
     facts: trained.facts,
     tensors: trained.tensors,
     objective: runResult.buffers.results[0]!,
-    passes,
+    nIter,
     metrics: await compareAccuracy(session, trained, data),
     ...convergenceFields(improvement, limits),
   };
@@ -363,8 +363,8 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
   ...({ input: 'samples', whole: true } as const),
   countPartitions: () => minPartitions,
   options,
-  defaultPasses: defaultLimits.passes,
-  tolerance: improvementTolerance(defaultLimits.tolerance),
+  defaultMaxIter: defaultLimits.maxIter,
+  tol: improvementTolerance(defaultLimits.tol),
   unused: () => lockStepUnusedOptions,
   state(stored) {
     const [rank, features] = [stored.count('rank', 1), stored.count('features', 1)];

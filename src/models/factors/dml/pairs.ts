@@ -50,7 +50,7 @@ const maxClassShare = 0.99;
 export function* drawPairs(
   session: Session,
   data: Samples,
-  { count, seed }: { readonly count: number; readonly seed: number },
+  { count, randomState }: { readonly count: number; readonly randomState: number },
 ): Steps<{ readonly near: Pairs; readonly far: Pairs }> {
   const groups = groupRowsByLabel(session, data);
   yield;
@@ -59,7 +59,7 @@ export function* drawPairs(
     const rule = 'dml needs pairs of rows from the same class and from different classes';
     throw new SystemError('ERR_DATA', `${rule}: the labels have ${groups.length} with rows`);
   }
-  const prng = createPrng(seed, 31);
+  const prng = createPrng(randomState, 31);
   const [rows, repeated] = [
     ([] as number[]).concat(...groups),
     ([] as number[]).concat(...multiRowGroups),

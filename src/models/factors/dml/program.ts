@@ -48,8 +48,8 @@ export type DmlOptions = {
   readonly isScaled: boolean;
   /** Address of p, d f32, if the solver's variables are L / p, column by column. */
   readonly preconditioner?: number;
-  readonly passes: number;
-  readonly tolerance: number;
+  readonly maxIter: number;
+  readonly tol: number;
 };
 
 type State = LbfgsHistory & { value: number; pass: number; fall: number };
@@ -232,10 +232,7 @@ export const dmlProgram = solver.program(['matrix', 'results'], function* (ctx) 
   const map = createLinearMap(ctx, vectors);
   // If all pairs are separable, the objective tends to 0 and the relative improvement never gets small. So the
   // improvement is divided by at least this floor: `tolerance` times the objective at L = 0.
-  const objectiveFloor = Math.max(
-    options.tolerance * options.lambda * options.margin,
-    Number.MIN_VALUE,
-  );
+  const objectiveFloor = Math.max(options.tol * options.lambda * options.margin, Number.MIN_VALUE);
   const selectsPairs = options.near.choices > 1 || options.far.choices > 1;
   if (selectsPairs) {
     map.setMatrix(options.axes);
@@ -245,7 +242,7 @@ export const dmlProgram = solver.program(['matrix', 'results'], function* (ctx) 
   /** Backtracking line search from `start` along `direction`. Returns the objective at the last point tried. */
   function* lineSearch(state: State, slope: number) {
     let objective = Infinity;
-    for (let stepSize = 1; state.pass < options.passes; stepSize /= 2) {
+    for (let stepSize = 1; state.pass < options.maxIter; stepSize /= 2) {
       copy(ctx, start, point);
       axpy(ctx, stepSize, direction, point);
       objective = yield* map.evaluate();
@@ -264,7 +261,7 @@ export const dmlProgram = solver.program(['matrix', 'results'], function* (ctx) 
       return { value: yield* map.evaluate(), pass: 1, fall: 1, next: 0, steps: [] };
     },
     *pass(state) {
-      if (state.pass >= options.passes || state.fall <= options.tolerance || ctx.ending) {
+      if (state.pass >= options.maxIter || state.fall <= options.tol || ctx.ending) {
         return true;
       }
       const slope = findDescentDirection(ctx, vectors, state);

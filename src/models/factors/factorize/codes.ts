@@ -50,7 +50,7 @@ const maxPenalty = 1e18;
 /** Factorizes the rows. With 0 passes it only computes their codes. Results are in the units of the data. @throws ERR_DATA */
 export async function factorize(session: Session, data: Samples, request: FactorizeRequest) {
   const [{ arena, kernels }, { factor }] = [session.host, request];
-  const { rank, fresh, first, l1, l2, passes: maxPasses } = request.options;
+  const { rank, fresh, first, l1, l2, maxIter } = request.options;
   const by = splitFactor(request.options, factor);
   const inRange = {
     ...request.options,
@@ -58,8 +58,7 @@ export async function factorize(session: Session, data: Samples, request: Factor
     l1: Math.min(maxPenalty, (l1 * by.loss) / by.codes),
     l2: Math.min(maxPenalty, (l2 * by.loss) / by.codes ** 2),
   };
-  const options =
-    fresh || maxPasses === 0 ? inRange : await prepareWarmStart(session, data, inRange);
+  const options = fresh || maxIter === 0 ? inRange : await prepareWarmStart(session, data, inRange);
   const reporting = withProgressUnit(session, 'objective', 1 / by.loss);
   const runResult = await run(reporting, factorizeRows, { ...request, options, data });
   const { results, w, parts } = runResult.buffers;
@@ -67,12 +66,12 @@ export async function factorize(session: Session, data: Samples, request: Factor
     kernels.f32_scale(w.length, 1 / by.codes, w.byteOffset);
     kernels.f32_scale(parts.length, 1 / by.vectors, parts.byteOffset);
   }
-  const [objective = NaN, passes = 0, improvement = 0, loss = NaN, squares = NaN] = results;
+  const [objective = NaN, nIter = 0, improvement = 0, loss = NaN, squares = NaN] = results;
   checkObjective(session, data, objective);
   return {
     done: runResult,
     objective: objective / by.loss,
-    passes,
+    nIter,
     fall: improvement,
     /** `lossValue`: ½ ‖X − W H‖² or the divergence. `sumSquares`: ‖X‖². */
     left: loss / by.loss,
@@ -84,7 +83,7 @@ export async function factorize(session: Session, data: Samples, request: Factor
 }
 
 /** Options of a run that only computes codes. */
-const codesOnly = { fresh: false, batchSize: 0, passes: 0, tolerance: 0, leastGain: 0 } as const;
+const codesOnly = { fresh: false, batchSize: 0, maxIter: 0, tol: 0, leastGain: 0 } as const;
 
 /** Computes the codes of rows for given vectors. */
 export const encodeRows = (

@@ -20,14 +20,14 @@ type Result = Pick<
 export async function checkConvergence(
   session: Session,
   data: Samples,
-  result: Result & { readonly tolerance: number; readonly isDivergence: boolean },
-): Promise<Pick<FitResult, 'converged' | 'gap' | 'tolerance' | 'stalled'>> {
-  const { objective, left, squares, fall, converged, tolerance, isDivergence } = result;
-  const reported = { converged, gap: fall, tolerance };
+  result: Result & { readonly tol: number; readonly isDivergence: boolean },
+): Promise<Pick<FitResult, 'converged' | 'gap' | 'tol' | 'stalled'>> {
+  const { objective, left, squares, fall, converged, tol, isDivergence } = result;
+  const reported = { converged, gap: fall, tol };
   // The divergence grows with Σ x, the squared loss with Σ x².
   const lossScale = (sum: number) => (isDivergence ? Math.sqrt(sum * data.rows) : sum / 2);
   const noise = roundingError * lossScale(squares);
-  if (!converged || !(Math.min(noise, left) > Math.max(negligible, tolerance) * objective))
+  if (!converged || !(Math.min(noise, left) > Math.max(negligible, tol) * objective))
     return reported;
   const moments = await computeMoments(session, data);
   let [min, max] = [Infinity, 0];
@@ -43,5 +43,5 @@ export async function checkConvergence(
       `one feature is ${ratio} times as large as another, whose fit is lost to rounding: ` +
         'rescale them in the data',
     );
-  return { converged: false, gap: Math.min(1, noise / objective), tolerance, stalled: 'rounding' };
+  return { converged: false, gap: Math.min(1, noise / objective), tol, stalled: 'rounding' };
 }

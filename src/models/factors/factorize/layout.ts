@@ -34,8 +34,8 @@ export type FactorizeOptions = {
   /** Replaces the zeros of the initial H by the mean of the data. */
   readonly fillsZeros?: boolean;
   /** Maximum number of passes. 0: H stays fixed, and only the codes of the rows are computed. */
-  readonly passes: number;
-  readonly tolerance: number;
+  readonly maxIter: number;
+  readonly tol: number;
   /** Training also ends after a pass that lowers the objective by at most this share of Σ x²/2. */
   readonly leastGain: number;
 };
@@ -54,7 +54,7 @@ export const solverLimits = {
  * Limits for iterating on the codes with H fixed. `steps`: multiplicative steps per pass, for the divergence. After
  * training they stop at its tolerance, up to `trainedTolerance`.
  */
-export const encodingLimits = { passes: 300, steps: 20, tolerance: 1e-7, trainedTolerance: 1e-5 };
+export const encodingLimits = { maxIter: 300, steps: 20, tol: 1e-7, trainedTolerance: 1e-5 };
 
 export function computeFactorizeShape({ data, options }: Setup<FactorizeOptions>) {
   const { columns: d, rows: n, storage } = data as Samples;
@@ -71,7 +71,7 @@ export function computeFactorizeShape({ data, options }: Setup<FactorizeOptions>
     Math.max(scaling, pursuit, newton, descentWorkBytes(width), moments, gathered),
     64,
   );
-  const hasMomentum = !atoms && options.passes !== 0;
+  const hasMomentum = !atoms && options.maxIter !== 0;
   const isDrawn = atoms && first === 0;
   return {
     d,

@@ -244,7 +244,7 @@ function solveIteratively(factors: Factors, coding: CodingOptions, x: Vector): V
   const expectedSum = (sum / Math.max(1, known.length)) * x.length;
   const w = new Float64Array(factors.k).fill(expectedSum / Math.max(total, MIN_DIVISOR));
   let previousLoss = Infinity;
-  for (let iteration = 0; iteration < encodingLimits.passes; iteration++) {
+  for (let iteration = 0; iteration < encodingLimits.maxIter; iteration++) {
     let row = x;
     if (coding.loss === 'frobenius') {
       row = x.map((value, j) => (value === value ? value : reconstructColumn(factors, w, j)));
@@ -253,8 +253,7 @@ function solveIteratively(factors: Factors, coding: CodingOptions, x: Vector): V
       for (let step = 0; step < encodingLimits.steps; step++)
         takeMultiplicativeStep(factors, coding, x, w);
     const loss = computeLoss(factors, coding, row, w);
-    if (iteration > 0 && previousLoss - loss <= encodingLimits.tolerance * Math.abs(previousLoss))
-      break;
+    if (iteration > 0 && previousLoss - loss <= encodingLimits.tol * Math.abs(previousLoss)) break;
     previousLoss = loss;
   }
   return w;

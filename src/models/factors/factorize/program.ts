@@ -33,8 +33,8 @@ type State = {
 };
 
 /** True if the training should end: the last pass has hardly lowered the objective. */
-const hasConverged = ({ fall, isSmall = false }: Omit<State, 'value'>, tolerance: number) =>
-  fall <= tolerance || isSmall;
+const hasConverged = ({ fall, isSmall = false }: Omit<State, 'value'>, tol: number) =>
+  fall <= tol || isSmall;
 
 /** Records a finished pass in the state. `objective`: the new objective. */
 function recordPass(
@@ -106,10 +106,10 @@ function* computeFinalCodes(
   const { k, isDivergence, data } = ctx.shape;
   const { cost, gaps: hasMissing, squares } = args;
   let { begin } = args;
-  const maxIterations = isDivergence || hasMissing ? encodingLimits.passes : 1;
-  const tolerance = Math.max(
-    encodingLimits.tolerance,
-    Math.min(ctx.options.tolerance, encodingLimits.trainedTolerance),
+  const maxIterations = isDivergence || hasMissing ? encodingLimits.maxIter : 1;
+  const tol = Math.max(
+    encodingLimits.tol,
+    Math.min(ctx.options.tol, encodingLimits.trainedTolerance),
   );
   let [previousObjective, objective] = [Infinity, 0];
   for (let iteration = 0; iteration < maxIterations; iteration++) {
@@ -125,8 +125,7 @@ function* computeFinalCodes(
         : value;
     objective = loss + penalty + cost;
     results.set([loss, squares, ...weights], 3);
-    if (iteration > 0 && previousObjective - objective <= tolerance * Math.abs(previousObjective))
-      break;
+    if (iteration > 0 && previousObjective - objective <= tol * Math.abs(previousObjective)) break;
     previousObjective = objective;
   }
   ctx.report({ pass: args.pass, objective });
@@ -202,7 +201,7 @@ function* updateWithMomentum(
   let objective = yield* encode(computeMomentum(streak));
   const trial = { ...state };
   recordPass(trial, objective, { parts: 1, squares, leastGain: ctx.options.leastGain });
-  if (streak > 0 && hasConverged(trial, ctx.options.tolerance))
+  if (streak > 0 && hasConverged(trial, ctx.options.tol))
     [objective, streak] = [yield* encode('undo'), 0];
   // The first pass leaves arbitrary initial codes, which is no direction to follow.
   state.streak = state.pass > 0 ? streak + 1 : 0;
@@ -216,14 +215,14 @@ function writeResults(ctx: Driver, objective: number, state: Omit<State, 'value'
   const { V, parts, results } = ctx.buffers;
   ctx.kernels.factor_rows(k, d, width, V.byteOffset, parts.byteOffset);
   results.set([objective, state.pass, state.fall]);
-  results[k + 5] = hasConverged(state, ctx.options.tolerance) ? 1 : 0;
+  results[k + 5] = hasConverged(state, ctx.options.tol) ? 1 : 0;
 }
 
 export const factorizeRows = solver.program(['parts', 'results'], function* (ctx) {
   const { options, data } = ctx;
   const { d, n, isDivergence, hasMomentum } = ctx.shape;
   const { V, previousV, kept, sums, origin } = ctx.buffers;
-  const { passes, signed, tolerance, leastGain } = options;
+  const { maxIter, signed, tol, leastGain } = options;
   clear(ctx, origin);
   yield* measureData(ctx);
   const [squares = 0, sum = 0, negativeCount = 0, missing = 0, absent = 0] = sums;
@@ -252,7 +251,7 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
     },
     *pass(state) {
       const { pass } = state;
-      if (pass >= passes || hasConverged(state, tolerance) || ctx.ending) return true;
+      if (pass >= maxIter || hasConverged(state, tol) || ctx.ending) return true;
       const update = {
         H,
         constant,

@@ -24,7 +24,7 @@ import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import type { Resolved } from '../../core/settings/resolver.ts';
 import { countOutputs, type FmFacts } from './stored.ts';
 
-export const [defaultPasses, defaultLambda] = [30, 1];
+export const [defaultMaxIter, defaultLambda] = [30, 1];
 /** With fewer rows, the validation loss is too noisy to choose the number of epochs. */
 export const minFmHoldoutRows = 2000;
 /** A larger table is sharded over the hosts. */
@@ -145,7 +145,7 @@ export const countBatchEntries = (data: Samples, options: FmOptions): number =>
 export function countUsefulWorkers(data: Samples, options: FmOptions, threads: number): number {
   const rows = chooseBatchSize(data, options);
   const rowNs = 100 + (countEntries(data) * countRowBytes(data, options)) / data.rows / 2;
-  const steps = (defaultPasses * data.rows) / rows;
+  const steps = (defaultMaxIter * data.rows) / rows;
   return chooseWorkersForShortSteps({ steps, stepNs: rows * rowNs }, threads);
 }
 

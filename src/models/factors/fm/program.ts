@@ -19,7 +19,7 @@ import {
 
 export type FmSettings = TableSettings &
   Pick<FmFacts, 'mean' | 'deviation'> & {
-    readonly passes: number;
+    readonly maxIter: number;
     /** The rows of a clock, over all partitions. */
     readonly batchSize: number;
     readonly interceptRate: number;
@@ -98,10 +98,10 @@ function locateEntries(ctx: FmContext, block: CsrBlock) {
  * would depend on which of them come last. Other data learns more at the full rate.
  */
 function computeCooldown(ctx: FmContext): number {
-  const { passes, outlierSquare } = getSettings(ctx);
+  const { maxIter, outlierSquare } = getSettings(ctx);
   if (outlierSquare === 0) return 1;
   const passClocks = Math.ceil(ctx.data.rows / ctx.partitions / countPushRows(ctx));
-  return Math.min(1, (2 * (passes * passClocks - ctx.clock) - 1) / passClocks);
+  return Math.min(1, (2 * (maxIter * passClocks - ctx.clock) - 1) / passClocks);
 }
 
 function push(ctx: FmContext): void {

@@ -20,7 +20,7 @@ import { migrateFmCheckpoint } from '#node/models/factors/fm/migrate';
 import {
   chooseBatchSize,
   countRowsInFlight,
-  defaultPasses,
+  defaultMaxIter,
   minFmHoldoutRows,
   type FmChoices,
   type FmRequest,
@@ -60,7 +60,7 @@ async function planTraining(
     ...source,
     layout,
     rank,
-    passes: request.passes ?? defaultPasses,
+    maxIter: request.maxIter ?? defaultMaxIter,
     batchSize: chooseBatchSize(data, options, {
       copiesRows: isSharded || policy.staleness === 0,
       hosts: session.world.size,
@@ -95,19 +95,18 @@ function averageLosses(
 }
 
 async function runEpochs(session: Session, request: FmRequest, data: Samples, options: FmSettings) {
-  const { seed, audit, policy, stalenessCap } = request;
+  const { randomState, audit, policy, stalenessCap } = request;
   const onEvent: Session['onEvent'] = (event, thread) => {
     if (event.kind !== 'progress') return session.onEvent(event, thread);
     const { pass = 0, passes = 0 } = event.values;
     session.onProgress(event.clock, { pass, passes, ...averageLosses(event.values, options) });
   };
   const parallelism = await chooseParallelism(session, request);
-  const runOptions = { data, options, seed, audit, policy, stalenessCap, onEvent, ...parallelism };
-  const result = await run(
-    await migrateFmCheckpoint(session, data, options),
-    fmProgram,
-    runOptions,
-  );
+  const runOptions = { data, randomState, audit, policy, stalenessCap, onEvent, ...parallelism };
+  const result = await run(await migrateFmCheckpoint(session, data, options), fmProgram, {
+    ...runOptions,
+    options: { ...options, passes: options.maxIter },
+  });
   const read = createTableReader(session, result);
   const passes = readPassCount(read);
   const [last = {}, before] = [passes, passes - 1].map((pass) => readPassTotals(read, pass));
@@ -116,7 +115,7 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
   const objective = averageLosses(last, options).loss;
   return {
     run: result,
-    passes,
+    nIter: passes,
     objective,
     bestPasses: isPastBest ? passes - 1 : passes,
     heldOutLoss,
@@ -135,7 +134,7 @@ const fit = (
 
 /** Finds the best number of epochs on validation rows. `stopped`: the trial's model, if the job was asked to end. */
 async function chooseEpochs(session: Session, request: ResolvedFmRequest, plan: Plan) {
-  const { data, validation, seed, options } = request;
+  const { data, validation, randomState, options } = request;
   const mark = session.host.arena.mark();
   const { partitions } = await chooseParallelism(session, request);
   const joined = await arrangeRows(session, data, {
@@ -144,7 +143,7 @@ async function chooseEpochs(session: Session, request: ResolvedFmRequest, plan: 
     heldOut: options.validationFraction,
     top: undefined,
   });
-  const holdout = await planHoldout(session, joined.data, { ...joined.holdout, seed });
+  const holdout = await planHoldout(session, joined.data, { ...joined.holdout, randomState });
   let stopped: Awaited<ReturnType<typeof fit>> | undefined;
   const { best } = await runTrial(session, {
     name: 'fm-epochs',
@@ -162,14 +161,14 @@ async function chooseEpochs(session: Session, request: ResolvedFmRequest, plan: 
 }
 
 async function resolveFm(session: Session, request: FmRequest, resolver: Resolver<FmChoices>) {
-  const { data, options, passes, validation } = request;
+  const { data, options, maxIter, validation } = request;
   const task = resolveTask(data, options.task);
   if (task === 'classification') requireClasses('fm', data);
   const { scaling, ...counts } = await prepareFeatures(session, request);
   const minFactorCount =
     options.minFactorCount ??
     (await runCooperatively(chooseMinCount(session, data.columns, counts.counts), session.signal));
-  const holdsOut = (passes ?? validation) === undefined && data.rows >= minFmHoldoutRows;
+  const holdsOut = (maxIter ?? validation) === undefined && data.rows >= minFmHoldoutRows;
   const chosen = {
     ...resolver.applyRule('fm-scaling', { standardize: scaling.length > 0 }),
     ...resolver.applyRule('fm-factors', { minFactorCount }),
@@ -189,9 +188,9 @@ async function trainResolved(
   request: ResolvedFmRequest,
   { task, counts, scaling, settings, trial }: Awaited<ReturnType<typeof resolveFm>>,
 ): Promise<FitResult<FittedFacts<FmFacts>>> {
-  const { epochs: passes = settings.passes } = request.options;
+  const { epochs: passes = settings.maxIter } = request.options;
   const train = async (changes: Partial<FmSettings>) => {
-    const plan = { scaling, settings: { ...settings, passes, ...changes } };
+    const plan = { scaling, settings: { ...settings, maxIter: passes, ...changes } };
     const fitted = trial?.stopped ?? (await fit(session, request, plan));
     return { ...fitted, tables: await expandTables(session, request, settings.layout, fitted.run) };
   };

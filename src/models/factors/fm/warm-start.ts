@@ -24,7 +24,7 @@ export function findSavedRows({ from }: FmRequest): SavedRows {
 
 /** 1 if the user has set the epochs, or validation rows decide. */
 function getBatchShare(request: FmRequest): number {
-  const isOpen = (request.passes ?? request.validation) === undefined;
+  const isOpen = (request.maxIter ?? request.validation) === undefined;
   return isOpen && !request.options.validationFraction ? 1 / (1 + getEarlierShare(request)) : 1;
 }
 

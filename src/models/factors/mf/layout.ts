@@ -42,7 +42,7 @@ export type MfOptions = {
   readonly learningRate: number;
   /** Number of times that a diverging learning rate is halved before training fails. */
   readonly maxHalvings: number;
-  readonly passes: number;
+  readonly maxIter: number;
   /** Grid size G; 0 chooses it from the data. */
   readonly blocks: number;
   readonly test: Ratings | undefined;

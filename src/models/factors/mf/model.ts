@@ -29,8 +29,8 @@ import type { FitResult } from '../../core/train/fit-result.ts';
 import { createFactorTensors } from './factor-tensors.ts';
 import { chooseMfPartitions, estimateMfMemory, estimateMfDiskBytes } from './size-estimate.ts';
 import {
-  defaultPasses,
-  defaultTolerance,
+  defaultMaxIter,
+  defaultTol,
   linkedSettings,
   options,
   resolveMf,
@@ -120,7 +120,7 @@ function createBaseFacts(
 }
 
 async function trainBatch(session: Session, request: MfRequest) {
-  const { data, test, seed, audit, from } = request;
+  const { data, test, randomState, audit, from } = request;
   const blocks =
     request.options.blocks ||
     (await findSavedGrid(session, data.count)) ||
@@ -137,7 +137,7 @@ async function trainBatch(session: Session, request: MfRequest) {
   const program = solver === 'sgd' ? mfSgd : mfRows;
   const runResult = await run<MfBuffers>(session, program, {
     data,
-    seed,
+    randomState,
     audit,
     partitions,
     options,
@@ -160,16 +160,16 @@ async function trainBatch(session: Session, request: MfRequest) {
     listDeclaredTensors(mfState, facts, {}),
   );
   // By default als and ccd stop before convergence on purpose, to avoid overfitting. That is not a failure.
-  const convergedFallback = request.passes === undefined ? null : false;
+  const convergedFallback = request.maxIter === undefined ? null : false;
   const convergence =
-    'tolerance' in options
+    'tol' in options
       ? {
           converged: readCell('converged') === 1 || convergedFallback,
-          tolerance: options.tolerance,
-          passes: readCell('passes'),
+          tol: options.tol,
+          nIter: readCell('passes'),
         }
       : // SGD has no stopping criterion: its step size decays to 0, and its distance from the optimum is unknown.
-        { converged: null, tolerance: null, passes: options.passes };
+        { converged: null, tol: null, nIter: options.maxIter };
   return {
     run: runResult,
     facts: {
@@ -288,8 +288,8 @@ export const mf = defineModel<'ratings', typeof options, MfFacts>({
   everyday: ['nComponents', 'lambda', 'implicit', 'maxIter'],
   input: 'ratings',
   takesPairs: ({ implicit }) => implicit,
-  defaultPasses: `${defaultPasses.sgd} (sgd; up to 40 with few ratings), ${defaultPasses.als} (als, ccd)`,
-  tolerance: improvementTolerance(defaultTolerance),
+  defaultMaxIter: `${defaultMaxIter.sgd} (sgd; up to 40 with few ratings), ${defaultMaxIter.als} (als, ccd)`,
+  tol: improvementTolerance(defaultTol),
   options,
   unused: listUnusedOptions,
   mustNotSpill: () => undefined,

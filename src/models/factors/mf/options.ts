@@ -18,10 +18,10 @@ import { getFitSettings, getMfFacts, type MfFacts } from './packed.ts';
 import type { RowsOptions } from './rows/layout.ts';
 import { lockStepOnly, type Unused } from '../../core/options/unused.ts';
 
-export const defaultPasses = { sgd: 8, als: 10, ccd: 10 } as const;
+export const defaultMaxIter = { sgd: 8, als: 10, ccd: 10 } as const;
 /** With few ratings sgd takes more passes, until there are `minUpdates` updates, but at most `maxSgdPasses` passes. */
 const [minUpdates, maxSgdPasses] = [200_000, 40];
-export const defaultTolerance = 1e-4;
+export const defaultTol = 1e-4;
 const defaultShrinkage = 5;
 /**
  * Default λ, as a multiple of the ratings' standard deviation (absolute for implicit counts). λ must follow the rating
@@ -98,7 +98,7 @@ export const options = {
 };
 
 export type MfOptionValues = OptionValues<typeof options>;
-type Solver = keyof typeof defaultPasses;
+type Solver = keyof typeof defaultMaxIter;
 
 /** The solver adapts `relativeLambda` and `maxShrinkage` to the noise. --lambda and --shrinkage replace them. */
 type Chosen = { readonly implicit: boolean; readonly solver: Solver } & Readonly<
@@ -142,9 +142,9 @@ const defaultRank = ({ items }: Ratings, implicit: boolean): number =>
   implicit ? Math.min(32, Math.max(4, 4 * Math.round(0.1 * Math.sqrt(items)))) : 32;
 
 function defaultPassCount(solver: Solver, { count }: Ratings): number {
-  if (solver !== 'sgd') return defaultPasses[solver];
+  if (solver !== 'sgd') return defaultMaxIter[solver];
   const passes = Math.ceil(minUpdates / count);
-  return Math.min(maxSgdPasses, Math.max(defaultPasses.sgd, passes));
+  return Math.min(maxSgdPasses, Math.max(defaultMaxIter.sgd, passes));
 }
 
 /** Ratings that are all 1 only say which pairs occur: a model of their values would predict a constant. */
@@ -178,7 +178,7 @@ export function addDefaults(values: MfOptionValues, data: Ratings): MfRequest['o
 /** Chooses the settings that the solver reads. */
 export function resolveMf(
   _: Session,
-  { data, options: values, from, passes }: TrainRequest<Ratings, MfOptionValues, MfFacts>,
+  { data, options: values, from, maxIter }: TrainRequest<Ratings, MfOptionValues, MfFacts>,
   resolver: Resolver<Chosen>,
 ): void {
   const saved = from && !data.areEvents ? getFitSettings(from).confidence > 0 : undefined;
@@ -188,7 +188,7 @@ export function resolveMf(
   resolver.applyRule('mf-rank', {
     nComponents: from ? getMfFacts(from).rank : defaults.nComponents,
   });
-  if (passes === undefined) resolver.applyRule('mf-steps', { epochs });
+  if (maxIter === undefined) resolver.applyRule('mf-steps', { epochs });
   if (lambda === undefined) resolver.applyRule('mf-penalty', { relativeLambda });
   else resolver.applyRule('mf-penalty', { lambda });
   if (implicit) resolver.applyRule('mf-feedback', { confidence });
@@ -199,7 +199,7 @@ export function resolveMf(
 }
 
 /** Options that all solvers share. */
-function createCommonOptions({ options: values, passes, test }: MfRequest): MfOptions {
+function createCommonOptions({ options: values, maxIter, test }: MfRequest): MfOptions {
   const { lambda, shrinkage, implicit } = values;
   return {
     rank: values.nComponents,
@@ -210,7 +210,7 @@ function createCommonOptions({ options: values, passes, test }: MfRequest): MfOp
     learningRate: values.learningRate,
     maxHalvings: values.maxHalvings,
     blocks: values.blocks,
-    passes: passes ?? values.epochs,
+    maxIter: maxIter ?? values.epochs,
     test,
     implicit,
   };
@@ -247,7 +247,7 @@ export function resolveSolverConfig(request: MfRequest) {
     confidence: values.implicit ? values.confidence : 0,
     nonNegative: values.nonNegative,
     subspace: values.subspace,
-    tolerance: request.tolerance ?? defaultTolerance,
+    tol: request.tol ?? defaultTol,
     schedule: values.schedule,
     continuation: values.continuation && !values.implicit,
     rowCacheBytes: limits.remoteRowCacheBytes,

@@ -149,7 +149,7 @@ function processBlock(
   const [users, items] = [getPartRows(ctx, 'user', row), getPartRows(ctx, 'item', column)];
   const code = dequantizerAddress(ctx);
   const train = ({ tried, pass, weight }: State) => {
-    const progress = (pass + findStratum(block, grid) / grid) / options.passes;
+    const progress = (pass + findStratum(block, grid) / grid) / options.maxIter;
     const eta = currentLearningRate(options, { tried }) * (1 - progress);
     const { decay: userDecay, prior: userPrior } = locateRates(ctx, 'user', row, users.count);
     return callKernel(ctx, 'mf_block', {
@@ -255,7 +255,7 @@ function* trainPasses(ctx: SgdScheduler, costs: Costs): PhaseSteps<void> {
     },
     *pass(state: State) {
       const loss = yield* runStrata(ctx, costs, state);
-      const isLast = state.pass + 1 === options.passes || ctx.ending;
+      const isLast = state.pass + 1 === options.maxIter || ctx.ending;
       if (!Number.isFinite(loss)) {
         yield* restartWithLowerRate(ctx, state);
         return false;
@@ -263,7 +263,7 @@ function* trainPasses(ctx: SgdScheduler, costs: Costs): PhaseSteps<void> {
       if (options.relative.shrinkage) state.weight = Math.min(1, (2 * loss) / count);
       state.pass += 1;
       const trainRmse = readResult(ctx, 'scale') * Math.sqrt(loss / count);
-      const progress = { pass: state.pass, passes: options.passes, trainRmse };
+      const progress = { pass: state.pass, maxIter: options.maxIter, trainRmse };
       if (options.test === undefined) ctx.report(progress);
       else ctx.report({ ...progress, rmse: yield* computeTestError(ctx, shape.grid) });
       return isLast;

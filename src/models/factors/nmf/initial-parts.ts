@@ -17,9 +17,13 @@ import { lanczosProgram } from '../pca/lanczos/program.ts';
 export async function initializeNndsvd(
   session: Session,
   data: Samples,
-  { rank, seed, partitions }: Readonly<Record<'rank' | 'seed' | 'partitions', number>>,
+  {
+    rank,
+    randomState,
+    partitions,
+  }: Readonly<Record<'rank' | 'randomState' | 'partitions', number>>,
 ): Promise<number> {
-  const prng = createPrng(seed);
+  const prng = createPrng(randomState);
   const { arena } = session.host;
   const { columns: d } = data;
   const components = Math.min(d, Math.floor(rank / 2) + 1);
@@ -38,8 +42,8 @@ export async function initializeNndsvd(
       means: zeros,
       origin: zeros,
       initialVectors: 0,
-      passes: 6,
-      tolerance: 0.1,
+      maxIter: 6,
+      tol: 0.1,
       gaps: data.storage === 'f32',
     },
   });

@@ -40,7 +40,7 @@ import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
-const defaultLimits = { passes: 5000, tolerance: 1e-5 };
+const defaultLimits = { maxIter: 5000, tol: 1e-5 };
 
 const options = {
   nComponents: integer('number of components', { default: 10, min: 1, max: 1000 }),
@@ -126,7 +126,7 @@ async function resolveInit(
 
 /** `factor`: what the rows of the request have been multiplied by. */
 async function factorizeInRange(session: Session, request: Request, factor: number) {
-  const { data, options: modelOptions, seed, from } = request;
+  const { data, options: modelOptions, randomState, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
   const { nComponents: rank, betaLoss: loss, solver } = modelOptions;
@@ -137,12 +137,12 @@ async function factorizeInRange(session: Session, request: Request, factor: numb
     first = await (modelOptions.init === 'columns' ? initializeFromColumns : initializeNndsvd)(
       session,
       data,
-      { rank, seed, partitions },
+      { rank, randomState, partitions },
     );
   const leastGain = Number(getReplayed(request, 'minGain') ?? 0);
   const solverOptions = { rank, loss, solver, first, fresh, batchSize: 0, ...limits, leastGain };
   const result = await factorize(session, data, {
-    seed,
+    randomState,
     partitions,
     factor,
     stepNs: countEntries(data) * rank,
@@ -153,7 +153,7 @@ async function factorizeInRange(session: Session, request: Request, factor: numb
       ...(fresh && modelOptions.init === 'nndsvda' && { fillsZeros: true }),
     },
   });
-  return { ...result, tolerance: limits.tolerance };
+  return { ...result, tol: limits.tol };
 }
 
 async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
@@ -162,7 +162,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult<
   const result = await withRowsInRange(session, data, (rows, factor) =>
     factorizeInRange(session, { ...request, data: rows }, factor),
   );
-  const { done: runResult, objective, passes, left, squares, weights } = result;
+  const { done: runResult, objective, nIter, left, squares, weights } = result;
   const isDivergence = loss === 'kullback-leibler';
   const parts = runResult.buffers.parts.byteOffset;
   const shares = computePartShares(session.host.arena, { parts, weights, columns: data.columns });
@@ -171,7 +171,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult<
     facts: { rank, loss, lambda, l1Ratio, shares },
     tensors: { parts },
     objective,
-    passes,
+    nIter,
     metrics: computeErrorMetric(loss, left, squares),
     topics: summarizeParts(session.host.arena, { ...data, shares, parts }),
     ...(await checkConvergence(session, data, { ...result, isDivergence })),
@@ -195,8 +195,8 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
   everyday: ['nComponents', 'lambda', 'sampleWeight'],
   ...({ input: 'samples', labels: 'none', coded: 'numbers' } as const),
   options,
-  defaultPasses: defaultLimits.passes,
-  tolerance: improvementTolerance(defaultLimits.tolerance),
+  defaultMaxIter: defaultLimits.maxIter,
+  tol: improvementTolerance(defaultLimits.tol),
   unused: ({ lambda, betaLoss }) => ({
     ...lockStepUnusedOptions,
     l1Ratio: lambda === 0 && msg`without --lambda`,

@@ -48,10 +48,10 @@ const minGap = 1e-7;
 /** True if the covariance matrix is the faster way to `components` directions. */
 export const suitsCovariance = (
   { storage, rows, columns }: Samples,
-  { components, tolerance }: Readonly<Record<'components' | 'tolerance', number>>,
+  { components, tol }: Readonly<Record<'components' | 'tol', number>>,
 ): boolean =>
   storage !== 'csr' &&
-  tolerance >= minGap &&
+  tol >= minGap &&
   rows >= Math.max(minRows, minRowsPerColumn * columns) &&
   columns <= Math.min(maxColumns, maxColumnsPerDirection * Math.max(minDirections, components));
 
@@ -72,10 +72,10 @@ const estimateIntegerError = (data: Samples) =>
 /** True if f32 products are the faster way. The last of many directions varies about as much as one column. */
 export function suitsFloats(
   data: Samples,
-  { components, tolerance }: Readonly<Record<'components' | 'tolerance', number>>,
+  { components, tol }: Readonly<Record<'components' | 'tol', number>>,
 ): boolean {
   const { columns } = data;
-  const needsRefinement = 2 * estimateIntegerError(data) * Math.sqrt(columns) > tolerance;
+  const needsRefinement = 2 * estimateIntegerError(data) * Math.sqrt(columns) > tol;
   return (
     !hasExactProducts(data) &&
     (columns <= maxFloatColumns ||

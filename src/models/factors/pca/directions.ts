@@ -24,7 +24,7 @@ export const [defaultComponents, maxComponents] = [10, 10_000];
 export const assumedComponents = 100;
 
 type SearchOptions = Omit<LanczosOptions, 'components'> & {
-  readonly seed: number;
+  readonly randomState: number;
   readonly partitions: number;
 };
 
@@ -32,13 +32,18 @@ type SearchOptions = Omit<LanczosOptions, 'components'> & {
 async function runLanczos(
   session: Session,
   data: Samples,
-  { components, seed, partitions, ...options }: SearchOptions & { readonly components: number },
+  {
+    components,
+    randomState,
+    partitions,
+    ...options
+  }: SearchOptions & { readonly components: number },
 ) {
   const migrated = await migratePcaCheckpoint(session, { columns: data.columns, components });
   const programOptions = { ...options, ...migrated, components };
   const runResult = await run(session, lanczosProgram, {
     data,
-    seed,
+    randomState,
     partitions,
     options: programOptions,
   });
@@ -94,7 +99,7 @@ async function runCovariance(
   data: Samples,
   request: DirectionRequest & { readonly usesFloats: boolean },
 ) {
-  const { components, stats, seed, partitions, usesFloats } = request;
+  const { components, stats, randomState, partitions, usesFloats } = request;
   const { arena } = session.host;
   const { origin, factors, scales, means } = computeCovarianceVectors(data, stats);
   const options = {
@@ -106,7 +111,13 @@ async function runCovariance(
     means: allocateDoubles(arena, means),
   };
   const stepNs = (data.rows * data.columns * (data.columns + 64)) / 64;
-  const done = await run(session, covarianceProgram, { data, seed, partitions, options, stepNs });
+  const done = await run(session, covarianceProgram, {
+    data,
+    randomState,
+    partitions,
+    options,
+    stepNs,
+  });
   const cells = done.buffers.values;
   const [gap = NaN, found = 0] = cells;
   return { done, gap, count: 1, variances: Array.from(cells.subarray(2, 2 + found)) };
@@ -115,15 +126,15 @@ async function runCovariance(
 /** Returns the run that has the directions, their variances, the gap, and the number of passes, `count`. */
 export async function findDirections(session: Session, data: Samples, request: DirectionRequest) {
   const { components, total, stats: _, usesCovariance = true, ...search } = request;
-  const { tolerance, passes } = search;
+  const { tol, maxIter } = search;
   const isShare = components < 1;
-  const task = { components: isShare ? assumedComponents : components, tolerance };
+  const task = { components: isShare ? assumedComponents : components, tol };
   if (usesCovariance && suitsCovariance(data, task)) {
     const usesFloats = suitsFloats(data, task);
     const direct = await runCovariance(session, data, { ...request, usesFloats });
     const found = direct.variances.length;
     if (found > 0) {
-      if (direct.gap <= tolerance || passes === 1) return direct;
+      if (direct.gap <= tol || maxIter === 1) return direct;
       const start = { initialVectors: direct.done.buffers.vectors.byteOffset, initialPasses: 1 };
       return runLanczos(session, data, { ...search, ...start, components: found });
     }
@@ -139,7 +150,7 @@ export function directionBytes(
   { components, partitions }: Readonly<Record<'components' | 'partitions', number>>,
 ): number {
   const lanczos = lanczosBytes(estimate, { components, partitions });
-  if (!suitsCovariance(estimate.data, { components, tolerance: 1 })) return lanczos;
+  if (!suitsCovariance(estimate.data, { components, tol: 1 })) return lanczos;
   const options = { components };
   return lanczos + estimateBufferBytes(covarianceProgram, estimate, { options, partitions });
 }

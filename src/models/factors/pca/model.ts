@@ -82,9 +82,9 @@ const common = {
   purpose: 'patterns',
   input: 'samples',
   labels: 'none',
-  defaultPasses: defaultLimits.passes,
-  tolerance: number('stop when ‖C v − θ v‖ ≤ tolerance · θ for each direction v of variance θ', {
-    default: defaultLimits.tolerance,
+  defaultMaxIter: defaultLimits.maxIter,
+  tol: number('stop when ‖C v − θ v‖ ≤ tolerance · θ for each direction v of variance θ', {
+    default: defaultLimits.tol,
     min: 0,
   }),
   unused: () => lockStepUnusedOptions,

@@ -28,7 +28,7 @@ import {
 import { describeUncentred } from './uncentred.ts';
 import { createWhitenFacts, type WhitenFacts } from './whiten.ts';
 
-export const defaultLimits = { passes: 100, tolerance: 1e-3 };
+export const defaultLimits = { maxIter: 100, tol: 1e-3 };
 
 export type PcaFacts = ColumnFacts &
   WhitenFacts & {
@@ -129,7 +129,7 @@ export async function trainComponents(
   session: Session,
   request: Request,
 ): Promise<FitResult<FittedFacts<PcaFacts>>> {
-  const { data, options: modelOptions, seed, from } = request;
+  const { data, options: modelOptions, randomState, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
   const { nComponents } = modelOptions;
@@ -137,7 +137,7 @@ export async function trainComponents(
   const prepared = await prepareColumns(session, request);
   const { total, columnVariances, addresses, stats, moments, unit } = prepared;
   const initialVectors = from === undefined ? 0 : tensorAddress(from, 'components');
-  const search = { initialVectors, ...limits, seed, partitions, ...addresses };
+  const search = { initialVectors, ...limits, randomState, partitions, ...addresses };
   const biasFactor = (data.rows - 1) / data.rows;
   // The variances of the search are divided by rows − 1, but whole weights count rows too.
   const effectiveRows = data.weights?.areWhole === true ? data.weights.sum : data.rows;
@@ -181,7 +181,7 @@ export async function trainComponents(
     tensors,
     metrics: { explained: total > 0 ? Math.min(1, explained / total) : 1 },
     objective: unit * rest,
-    passes: count,
+    nIter: count,
     ...convergenceFields(gap, limits),
   };
 }

@@ -58,10 +58,10 @@ export async function crossValidate(
     train,
   }: { readonly loss: RegressionLoss; readonly train: Train<Values, RegressionFacts> },
 ) {
-  const { data, options, seed } = request;
+  const { data, options, randomState } = request;
   const { cv: folds, oneStandardError } = options;
   checkCanSplit(session, data, msg`--cv with --loss ${options.loss}`);
-  const splits = createInnerSplits(session.host.arena, data, { folds, seed });
+  const splits = createInnerSplits(session.host.arena, data, { folds, randomState });
   const weights = countWeights(session.host.arena, data);
   const { best, scored } = await runTrial(session, {
     name: 'lambda-path',

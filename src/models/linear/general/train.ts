@@ -42,9 +42,9 @@ import { getReplayed } from '../../core/settings/settings.ts';
 type Values = OptionValues<typeof elasticNetOptions> & LambdaSettings;
 type Request = TrainRequest<Samples, Values>;
 
-const defaultTolerance = 1e-6;
+const defaultTol = 1e-6;
 const preliminaryTolerance = 1e-4;
-const defaultPasses = 10_000;
+const defaultMaxIter = 10_000;
 
 /** @throws ERR_CONFIG for options that only the squared loss has */
 function checkOptions({ loss, cv, updates, alpha, l1Ratio, path, nonNegative }: Values): void {
@@ -75,7 +75,7 @@ async function solve(
   session: Session,
   request: Request,
 ): Promise<FitResult<UnsavedRegressionFacts>> {
-  const { data, options, from, tolerance = defaultTolerance, passes = defaultPasses } = request;
+  const { data, options, from, tol = defaultTol, maxIter = defaultMaxIter } = request;
   const { l1Ratio, alphaRatio = 0, fitIntercept: intercept } = options;
   const loss = resolveLoss(request);
   // With a log link, the coefficients do not grow with the labels.
@@ -92,8 +92,8 @@ async function solve(
     alpha,
     lambdaRatio: alphaRatio,
     intercept,
-    tolerance: tolerance * gapScale,
-    passes,
+    tol: tol * gapScale,
+    maxIter,
     ...(from && { from: loadWarmStartWeights(session, from) }),
   });
   const { at, values, wrong: _, ...solution } = solved;
@@ -101,7 +101,7 @@ async function solve(
   const { nonzeros } = chosen;
   return {
     ...solution,
-    tolerance,
+    tol,
     ...(gapScale < 1 && { gapScale }),
     facts: { intercept, lambda: chosen.lambda, alpha, nonzeros, path: values, loss },
     tensors: splitWeights(at, data),
@@ -121,8 +121,8 @@ function chooseDelta(session: Session, request: Request): Promise<number> {
   return searchDelta(data.labelScale!, async (delta) => {
     const mark = arena.mark();
     const single = { ...options, delta, alphaRatio, path: 0 };
-    const tolerance = preliminaryTolerance;
-    const { facts, tensors } = await trainOnce(muted, { ...request, options: single, tolerance });
+    const tol = preliminaryTolerance;
+    const { facts, tensors } = await trainOnce(muted, { ...request, options: single, tol });
     const { weights = 0 } = tensors as Readonly<Record<string, number>>;
     const trained = {
       model: '',

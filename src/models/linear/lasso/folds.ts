@@ -23,7 +23,7 @@ const viewFoldRecord = ({ buffers, shape }: Driver, fold: number, index: number)
 /** Solves a fold's path from λ index `from` on, and writes the errors. */
 function* solveFoldPath(ctx: Driver, fold: number, from: number): Steps<void> {
   const solver = yield* startSolver(ctx, fold);
-  const target = ctx.options.tolerance * solver.scale;
+  const target = ctx.options.tol * solver.scale;
   for (let index = from; index < ctx.buffers.results[result.count]!; index++) {
     const lambda = viewLambdaRecord(ctx, index)[lambdaCell.lambda]!;
     const { held, gap } = yield* solveLambda(solver, lambda, target);

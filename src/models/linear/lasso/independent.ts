@@ -16,7 +16,7 @@ export type LassoSolution = {
   readonly values: readonly PathPoint[];
   readonly chosen: PathPoint;
   readonly intercept: number;
-  readonly passes: number;
+  readonly nIter: number;
   /** True if the solver converged at every λ. */
   readonly converged: boolean;
   /** The tolerance on the gap is relative to this value. */
@@ -32,12 +32,12 @@ export async function solveScheduled(
   request: TrainRequest<Samples, LassoValues>,
   options: LassoOptions,
 ): Promise<LassoSolution> {
-  const { alpha, lambda, lambdaRatio, path: values, pathRatio, folds, tolerance } = options;
+  const { alpha, lambda, lambdaRatio, path: values, pathRatio, folds, tol } = options;
   if (folds > 0 || options.pathLength !== undefined) {
     const rule = msg`--updates independent does not support cross-validation, because all folds would share one schedule`;
     throw new SystemError('ERR_CONFIG', msg`${rule}: remove --cv, or use --updates joint`);
   }
-  const problem = { loss: 'square', alpha, lambda, lambdaRatio, tolerance } as const;
+  const problem = { loss: 'square', alpha, lambda, lambdaRatio, tol } as const;
   const solved = await solveIndependent(session, request, {
     ...(options.from !== undefined && { from: { weights: options.from, intercept: 0 } }),
     ...problem,
@@ -46,7 +46,7 @@ export async function solveScheduled(
     classWeights: [1, 1],
     relativeTo: 'start',
   });
-  const { run, found, path, metrics, intercept, passes, converged, coefficients: at } = solved;
+  const { run, found, path, metrics, intercept, nIter, converged, coefficients: at } = solved;
   const chosen = path.at(-1);
   assert(chosen !== undefined, 'there is a λ');
   return {
@@ -54,7 +54,7 @@ export async function solveScheduled(
     values: path,
     chosen,
     intercept,
-    passes,
+    nIter,
     converged,
     at,
     metrics,

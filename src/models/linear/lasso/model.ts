@@ -70,9 +70,9 @@ import { estimateLinearBytes } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import type { RegressionFacts } from '../shared/facts.ts';
 
-const defaultTolerance = 1e-6;
+const defaultTol = 1e-6;
 /** Maximum number of block solves per λ. */
-const defaultPasses = 1000;
+const defaultMaxIter = 1000;
 
 /** Number of partitions for the solver. On several hosts, partitions are distributed to the workers. */
 function choosePartitionCount(world: World, { data, partitions }: Request): number {
@@ -176,7 +176,7 @@ async function solveJointly(
   request: Request,
   options: LassoOptions,
 ): Promise<LassoSolution> {
-  const { data, seed, audit } = request;
+  const { data, randomState, audit } = request;
   const { checkpointer, world } = session;
   const resumesNewton =
     checkpointer?.next !== undefined && checkpointer.next.program !== workingSetProgram.name;
@@ -186,7 +186,7 @@ async function solveJointly(
   const partitions = choosePartitionCount(session.world, request);
   const runResult = await run(session, workingSetProgram, {
     data,
-    seed,
+    randomState,
     audit,
     options,
     partitions,
@@ -199,7 +199,7 @@ async function solveJointly(
   const { nonzeros } = chosen;
   if (nonzeros < readCell(result.columns) && !options.nonNegative)
     warnAboutUnits(session, runResult.buffers.scales, { ...request, nonzeros });
-  const maxGap = options.tolerance * readCell(result.scale);
+  const maxGap = options.tol * readCell(result.scale);
   // Without --cv the user has not asked for a path, so the warning would not help.
   if (request.options.cv > 0 && options.folds > 0) warnIfBestIsLast(session, values, options);
   const hasUnconvergedFold = options.folds > 0 && readCell(result.foldGap) > 1;
@@ -210,7 +210,7 @@ async function solveJointly(
     chosen,
     intercept: readCell(result.intercept),
     metrics: {},
-    passes: readCell(result.passes),
+    nIter: readCell(result.passes),
     at: runResult.buffers.out.byteOffset,
     gapScale: readCell(result.scale),
     converged:
@@ -263,10 +263,10 @@ async function solveScaledLasso(session: Session, request: Request): Promise<Sol
 }
 
 async function prepareSolver(session: Session, request: Request, values: LassoValues) {
-  const { data, from, seed, tolerance = defaultTolerance, passes = defaultPasses } = request;
-  const options = toLassoSolverOptions(values, { tolerance, passes });
+  const { data, from, randomState, tol = defaultTol, maxIter = defaultMaxIter } = request;
+  const options = toLassoSolverOptions(values, { tol, maxIter });
   checkOptions(options, request);
-  const folds = await planFolds(session, data, { count: options.folds, seed });
+  const folds = await planFolds(session, data, { count: options.folds, randomState });
   if (from !== undefined && asksForPath(request)) session.warn(pathIgnoresWarmStart);
   return {
     ...options,
@@ -330,14 +330,14 @@ async function train(
     shared ??
     (await solve(session, request, await prepareSolver(session, request, request.options)));
   const { lambda, objective, gap, nonzeros } = chosen;
-  const { intercept, converged, gapScale, stalled, passes } = solved;
+  const { intercept, converged, gapScale, stalled, nIter } = solved;
   const { rmse = 0 } = await evaluateRegression(session, { weights: at, intercept }, data);
   return {
     run: solved.run,
-    passes,
+    nIter,
     objective,
     gap,
-    tolerance: options.tolerance,
+    tol: options.tol,
     converged,
     gapScale,
     facts: { intercept, lambda, alpha: options.alpha, nonzeros, path: values },
@@ -358,7 +358,7 @@ function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: st
   const { data, threads, hosts = 1 } = estimate;
   const { loss = 'squared_error', updates } = values;
   if (updates === 'independent') return 0;
-  const limits = { tolerance: defaultTolerance, passes: defaultPasses };
+  const limits = { tol: defaultTol, maxIter: defaultMaxIter };
   const options = toLassoSolverOptions(applyDefaultFolds(values, data), limits);
   // Huber's loss takes the memory of a deviance.
   if (loss !== 'squared_error' || usesNewton(data, options, hosts))
@@ -441,9 +441,9 @@ const commonDefinition = {
     '1/(2n) ‖y − Xβ − b‖² + λ (ρ ‖β‖₁ + (1 − ρ)/2 ‖β‖²)',
     'λ: --alpha; ρ: the L1 ratio, 1 for lasso; b is not regularized',
   ].join('\n'),
-  defaultPasses,
-  tolerance: number('stop when, for every λ, the gap is at most this times ‖y − ȳ‖² / 2n', {
-    default: defaultTolerance,
+  defaultMaxIter,
+  tol: number('stop when, for every λ, the gap is at most this times ‖y − ȳ‖² / 2n', {
+    default: defaultTol,
     min: 0,
   }),
   unused: listUnusedLassoOptions,

@@ -26,10 +26,10 @@ export async function solveByNewton(
         loss: { kind: 'squared' },
         scale,
       });
-      const { intercept, tolerance } = options;
+      const { intercept, tol } = options;
       return {
         ...solved,
-        tolerance,
+        tol,
         facts: { intercept },
         tensors: splitWeights(solved.at, scaled.data),
         metrics: {},

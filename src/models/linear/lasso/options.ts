@@ -135,7 +135,7 @@ const defaultCvPathLength = 100;
 /** Translates the options of the model into the solver's. */
 export function toLassoSolverOptions(
   options: LassoValues,
-  { tolerance, passes }: { tolerance: number; passes: number },
+  { tol, maxIter }: { tol: number; maxIter: number },
 ): LassoOptions {
   const { alpha, l1Ratio = 1, bestAlphaRatio: best, path, pathRatio, cv } = options;
   const { alphaRatio = defaultLambdaRatio } = options;
@@ -155,8 +155,8 @@ export function toLassoSolverOptions(
     folds: best ? 0 : cv,
     intercept: options.fitIntercept,
     slots: options.workingSet,
-    tolerance,
-    passes,
+    tol,
+    maxIter,
   };
 }
 

@@ -43,9 +43,9 @@ import type { ClassifierFacts } from '../shared/facts.ts';
 type Values = OptionValues<typeof logisticOptions>;
 type Request = TrainRequest<Samples, Values>;
 
-const defaultTolerance = 1e-5;
+const defaultTol = 1e-5;
 /** Maximum iterations for one λ. */
-const defaultPasses = 10_000;
+const defaultMaxIter = 10_000;
 /** The requested λ: a path, a fraction of λmax, or one value. */
 const describeLambdas = ({ lambda, lambdaRatio = 0, path, pathRatio }: Values) => ({
   lambda,
@@ -86,8 +86,8 @@ async function solve(session: Session, request: Request): Promise<LinearSolution
       ...describeLambdas(options),
       schedule: options.schedule,
       intercept: options.fitIntercept,
-      tolerance: request.tolerance ?? defaultTolerance,
-      passes: request.passes ?? defaultPasses,
+      tol: request.tol ?? defaultTol,
+      maxIter: request.maxIter ?? defaultMaxIter,
       ...warmStartOptions(request),
     },
   );
@@ -106,12 +106,12 @@ async function trainScheduled(
   session: Session,
   request: Request,
 ): Promise<FitResult<ClassifierFacts>> {
-  const { data, options, tolerance = defaultTolerance } = request;
+  const { data, options, tol = defaultTol } = request;
   const penalty = { alpha: options.l1Ratio, ...describeLambdas(options) };
   const lossOptions = {
     loss: 'logistic',
     classWeights: resolveClassWeights(options, data),
-    tolerance,
+    tol,
   } as const;
   const problem = {
     ...penalty,
@@ -120,7 +120,7 @@ async function trainScheduled(
     ...({ relativeTo: 'objective' } as const),
   };
   const solved = await solveIndependent(session, request, problem);
-  const { found, coefficients, metrics, passes, converged, path: values } = solved;
+  const { found, coefficients, metrics, nIter, converged, path: values } = solved;
   const { objective, gap, diverged, nonzeros } = found;
   const facts = { intercept: options.fitIntercept };
   const tensors = splitWeights(coefficients, data);
@@ -133,10 +133,10 @@ async function trainScheduled(
     run: solved.run,
     facts,
     tensors,
-    passes,
+    nIter,
     objective,
     gap: gap / objective,
-    tolerance,
+    tol,
     converged,
     ...(diverged === 1 && { stalled: 'divergence' }),
     ...(values.length > 1 && { path: { values, bestIndex: values.length - 1 } }),
@@ -166,7 +166,7 @@ async function train(session: Session, request: Request): Promise<FitResult<Clas
   return {
     ...solution,
     tensors,
-    tolerance: request.tolerance ?? defaultTolerance,
+    tol: request.tol ?? defaultTol,
     facts: { intercept: options.fitIntercept, ...(path > 1 && { path: values }) },
     ...(path > 1 && { path: { values, bestIndex } }),
     metrics: {
@@ -199,8 +199,8 @@ export const logistic = defineModel<
   weighsWords: true,
   columnJudge: 'self',
   scalePenalty: createPenaltyScaler('C', getDefaultC),
-  defaultPasses,
-  tolerance: dualityGapTolerance(defaultTolerance),
+  defaultMaxIter,
+  tol: dualityGapTolerance(defaultTol),
   options: logisticOptions,
   linkedSettings: [penaltyNames],
   unused: ({ updates, path }) => ({

@@ -85,7 +85,7 @@ const describeObjective = (
 });
 
 async function trainBatch(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
-  const { data, from, tolerance = defaultTolerance, passes = batchPasses } = request;
+  const { data, from, tol = defaultTol, maxIter = batchPasses } = request;
   const { lambda, fitIntercept: intercept, method } = request.options;
   if (!(lambda > 0)) {
     const rule = msg`--solver batch needs --lambda > 0`;
@@ -105,8 +105,8 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
     loss,
     alpha,
     intercept,
-    tolerance,
-    passes,
+    tol,
+    maxIter,
     lambda: isBinary ? lambda / 2 : lambda,
     method: methods[method],
     ...(from && { from: isBinary ? toBinaryWeights(session, from, data) : locateWeights(from) }),
@@ -117,7 +117,7 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
   const trainAccuracy = await (data.offsets === undefined
     ? computeLinearAccuracy(session, data, model, wrong)
     : computeAccuracyWithOffsets(session, data, model));
-  return { ...fit, tolerance, facts: { intercept }, tensors, metrics: { trainAccuracy } };
+  return { ...fit, tol, facts: { intercept }, tensors, metrics: { trainAccuracy } };
 }
 
 /** Adds up the reports of the partitions on this host; reports the mean loss once all their rows are counted. */
@@ -172,20 +172,20 @@ async function trainSgd(
   request: TrainRequest<Samples, Resolved<Values, StepSettings>>,
   columns: ColumnNorms,
 ): Promise<FitResult<ClassifierFacts>> {
-  const { data, seed, audit, policy, passes = sgdPasses, from } = request;
+  const { data, randomState, audit, policy, maxIter = sgdPasses, from } = request;
   const { lambda, fitIntercept: intercept } = request.options;
   const batchSize = Math.min(request.options.batchSize, data.rows);
   const isDelayed = hasDelayedSteps({ hosts: session.world.size, policy });
   const stepOptions = { ...request.options, ...columns, intercept, batchSize, isDelayed };
   const steps = await planSteps(session, data, stepOptions);
-  const options: MlrSgdOptions = { lambda, intercept, batchSize, passes, ...steps };
+  const options: MlrSgdOptions = { lambda, intercept, batchSize, maxIter, ...steps };
   const partitions = request.partitions ?? defaultPartitionCount(session.world);
-  const onEvent = createProgressAggregator(session, countLocalRows(data), passes);
+  const onEvent = createProgressAggregator(session, countLocalRows(data), maxIter);
   const objective = async (tables: RunResult['plan']['tables']) => {
     const softmax = { weights: tables[0]?.at ?? 0, intercept, classes: data.classes };
     return (await computeObjective(session, data, softmax, lambda)).objective;
   };
-  const runRequest = { data, seed, audit, policy, options, partitions, onEvent, objective };
+  const runRequest = { data, randomState, audit, policy, options, partitions, onEvent, objective };
   const program =
     from === undefined ? mlrSgd : withInitialRows(mlrSgd, createInitialRows(session, from, data));
   const runResult = await run(session, program, runRequest);
@@ -198,19 +198,19 @@ async function trainSgd(
   );
   return {
     run: runResult,
-    passes,
+    nIter: maxIter,
     facts: { intercept },
     tensors: packWeights(session, data, weights, intercept),
     objective: measured.objective,
     // SGD has no certificate: it ends after its passes.
     gap: null,
-    tolerance: null,
+    tol: null,
     converged: null,
     metrics: { trainAccuracy: (data.rows - measured.wrong) / data.rows },
   };
 }
 
-const defaultTolerance = 1e-4;
+const defaultTol = 1e-4;
 const batchPasses = 500;
 const sgdPasses = 10;
 
@@ -291,8 +291,8 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
   weighsWords: true,
   columnJudge: 'self',
   scalePenalty: createPenaltyScaler('C', getDefaultC),
-  defaultPasses: `batch ${batchPasses}, sgd ${sgdPasses}`,
-  tolerance: dualityGapTolerance(defaultTolerance),
+  defaultMaxIter: `batch ${batchPasses}, sgd ${sgdPasses}`,
+  tol: dualityGapTolerance(defaultTol),
   options: mlrOptions,
   linkedSettings: [
     [...penaltyNames, 'centersIntercepts'],

@@ -79,7 +79,7 @@ function layOutWorkspace({ work, count }: Block) {
 }
 
 /** Solves until no violation is above `tolerance`, or a limit is reached. */
-export function solveBlock(ctx: KernelContext, block: Block, tolerance: number): BlockResult {
+export function solveBlock(ctx: KernelContext, block: Block, tol: number): BlockResult {
   const { kernels } = ctx;
   const { count, stride, G, l1, l2, g, u, units = 0 } = block;
   const nonNegative = Number(block.nonNegative ?? false);
@@ -90,8 +90,7 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
   for (let round = 0; round < maxRounds; round++) {
     const violation = kernels.block_violation(count, nonNegative, g, u, l1, units);
     // A full round without progress: the tolerance lies below the precision of G. The caller has exact gradients.
-    if (violation <= tolerance || violation >= stalledAt)
-      return { violation, updates, diverged: false };
+    if (violation <= tol || violation >= stalledAt) return { violation, updates, diverged: false };
     ctx.poll();
     const active = kernels.block_active(count, nonNegative, g, u, l1, workspace.list);
     const width = padded(active);
@@ -110,7 +109,7 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
     const solved = solveActive(
       ctx,
       { ...workspace, ...part, ...(units === 0 && { units }) },
-      tolerance / 2,
+      tol / 2,
     );
     updates += solved.updates;
     maxDecrease -= solved.decrease;
@@ -135,7 +134,7 @@ type ActiveBlock = ReturnType<typeof layOutWorkspace> & {
 };
 
 /** Solves the block for its active variables alone. */
-function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number) {
+function solveActive(ctx: KernelContext, active: ActiveBlock, tol: number) {
   const { kernels } = ctx;
   const { count, stride, nonNegative, G, l1, l2, g, u, units, direction, vectors } = active;
   let updates = 0;
@@ -148,9 +147,9 @@ function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number)
     ctx.poll();
     for (let sweep = 0; sweep < sweepsPerCycle; sweep++) {
       updates += count;
-      if (sweepOnce() <= tolerance) break;
+      if (sweepOnce() <= tol) break;
     }
-    if (kernels.block_violation(count, nonNegative, g, u, l1, units) <= tolerance) break;
+    if (kernels.block_violation(count, nonNegative, g, u, l1, units) <= tol) break;
     const matrix = { G, l1, l2, g, u, d: direction, work: vectors };
     updates +=
       count *
@@ -158,7 +157,7 @@ function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number)
     // If many signs change, the set of nonzero variables has not settled yet, so a few steps are enough.
     const moved = callKernel(ctx, 'block_line', { ...matrix, count, stride });
     limit = moved === 1 ? Math.min(2 * limit, cgSteps.max) : cgSteps.first;
-    if (kernels.block_violation(count, nonNegative, g, u, l1, units) <= tolerance) break;
+    if (kernels.block_violation(count, nonNegative, g, u, l1, units) <= tol) break;
   }
   return { updates, decrease: computeDecrease(), stalled: cycle === maxCycles };
 }

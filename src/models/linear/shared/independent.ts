@@ -75,7 +75,7 @@ export const unusedIfJoint = {
   damping: reason,
 };
 
-const defaultPasses = 1000;
+const defaultMaxIter = 1000;
 /** Few partitions: each has a sum for every variable, and for every pair of candidates. */
 const defaultPartitions = 4;
 
@@ -84,7 +84,7 @@ type IndependentProblem = Pick<
   PhasesOptions,
   'loss' | 'classWeights' | 'relativeTo' | 'from' | PenaltyKey
 > & {
-  readonly tolerance: number;
+  readonly tol: number;
 };
 
 /** The model's options that this solver reads. */
@@ -98,13 +98,13 @@ type Request = TrainRequest<Samples, Values>;
 function toSolverOptions(
   { options, audit }: Pick<Request, 'options' | 'audit'>,
   problem: IndependentProblem,
-  passes: number,
+  maxIter: number,
 ): PhasesOptions {
   return {
     ...problem,
     intercept: options.fitIntercept,
     standardize: options.standardize,
-    passes,
+    maxIter,
     certifyEvery: 0.5,
     damping: options.damping,
     audit,
@@ -128,7 +128,7 @@ export type IndependentSolution = {
   /** Byte offset of the coefficients: f32, one for each column, and the intercept. */
   readonly coefficients: number;
   readonly intercept: number;
-  readonly passes: number;
+  readonly nIter: number;
   /** True if every λ converged. */
   readonly converged: boolean;
   readonly path: readonly PathPoint[];
@@ -147,7 +147,7 @@ export async function solveIndependent(
   request: Request,
   problem: IndependentProblem,
 ): Promise<IndependentSolution> {
-  const { data, seed, audit, options, passes = defaultPasses } = request;
+  const { data, randomState, audit, options, maxIter = defaultMaxIter } = request;
   if (options.schedulers > data.columns) {
     const rule = msg`--schedulers must be at most the number of columns, ${data.columns}`;
     throw new SystemError('ERR_CONFIG', msg`${rule}; got ${options.schedulers}`);
@@ -156,10 +156,10 @@ export async function solveIndependent(
   const preferred = world.size > 1 ? defaultPartitionCount(world) : defaultPartitions;
   const runResult = await run(session, scheduledCdProgram, {
     data,
-    seed,
+    randomState,
     audit,
     partitions: request.partitions ?? Math.min(preferred, data.rows),
-    options: toSolverOptions(request, problem, passes),
+    options: toSolverOptions(request, problem, maxIter),
   });
   const summary = results.read(runResult);
   const { updates, phases, certificates, diverged } = summary;
@@ -169,7 +169,7 @@ export async function solveIndependent(
   }
   const values = Array.from({ length: summary.values }, (_, row) => path.read(runResult, row));
   const isSolved = ({ gap, objective }: PathPoint) =>
-    gap <= problem.tolerance * (problem.relativeTo === 'start' ? summary.start : objective);
+    gap <= problem.tol * (problem.relativeTo === 'start' ? summary.start : objective);
   return {
     run: runResult,
     found: summary,
@@ -182,7 +182,7 @@ export async function solveIndependent(
       certificates,
       ...auditMetrics(runResult),
     },
-    passes: updates / data.columns,
+    nIter: updates / data.columns,
     converged:
       diverged === 0 && values.length === Math.max(1, problem.path) && values.every(isSolved),
     path: values,

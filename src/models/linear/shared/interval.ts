@@ -30,11 +30,11 @@ export async function trainWithInterval<Options extends { readonly exposure?: st
   request: TrainRequest<Samples, Options>,
   { train, percent }: { readonly train: Train<Options, RegressionFacts>; readonly percent: number },
 ): Promise<FitResult<RegressionFacts>> {
-  const { data, options, seed } = request;
+  const { data, options, randomState } = request;
   checkInterval({ ...options, interval: percent, task: 'regression' });
   checkCanSplit(session, data, msg`--interval`);
   const size = data.rows >= minHoldoutRows ? { share: 0.2 } : { folds: Math.min(5, data.rows) };
-  const splits = createInnerSplits(session.host.arena, data, { ...size, seed });
+  const splits = createInnerSplits(session.host.arena, data, { ...size, randomState });
   const errors: number[] = [];
   const counts = countWeights(session.host.arena, data);
   const use = ({ truth, predictions: { values, loss } }: SplitResult) =>

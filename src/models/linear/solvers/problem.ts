@@ -30,18 +30,21 @@ export type Problem = {
   readonly lambda: number;
   readonly intercept: boolean;
   /** A solver has converged when its duality gap is at most this fraction of the objective. */
-  readonly tolerance: number;
+  readonly tol: number;
   /** Maximum number of iterations, including `passesDone`. */
-  readonly passes: number;
+  readonly maxIter: number;
   /** Iterations that an earlier method has used. */
   readonly passesDone?: number;
   /** Initial weights, f32, laid out as in `Solution`. The address of the intercepts is 0 if there are none. */
   readonly from?: InitialWeights;
 };
 
-export type SolverRequest = Pick<TrainRequest<Samples>, 'data' | 'seed' | 'audit' | 'partitions'>;
+export type SolverRequest = Pick<
+  TrainRequest<Samples>,
+  'data' | 'randomState' | 'audit' | 'partitions'
+>;
 
-export type Solution = Pick<FitResult, 'run' | 'passes' | 'stalled'> & {
+export type Solution = Pick<FitResult, 'run' | 'nIter' | 'stalled'> & {
   /** Address of the f32 weights, on every host: a row of `outputs` for each column, then a row of intercepts. */
   readonly at: number;
   /** The objective at those weights, summed over the one-vs-rest classes. */

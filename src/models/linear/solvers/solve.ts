@@ -72,14 +72,14 @@ export async function solveLinear(
     solved: _,
     ...ascent
   } = await solveDual(session, request, { ...problem, lambda, budget });
-  const { at, passes, objective, gap } = ascent;
-  if (ascent.converged || passes >= problem.passes || (await hasEndedEarly(session))) {
+  const { at, nIter, objective, gap } = ascent;
+  if (ascent.converged || nIter >= problem.maxIter || (await hasEndedEarly(session))) {
     const weights = session.host.arena.f32.subarray(at / 4, at / 4 + data.columns);
     const nonzeros = weights.reduce((count, weight) => count + Number(weight !== 0), 0);
     return { ...ascent, values: [{ lambda, objective, gap: gap * objective, nonzeros }] };
   }
   const from = splitWeights(at, data, countOutputs(data, loss).outputs);
-  return solvePrimal(session, request, { ...problem, from, bounds, passesDone: passes });
+  return solvePrimal(session, request, { ...problem, from, bounds, passesDone: nIter });
 }
 
 /** Bytes that `solveLinear` allocates on one host, with the standardization around it. */

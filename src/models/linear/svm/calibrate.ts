@@ -86,8 +86,8 @@ export async function fitScoreMap(
     ...common,
     partitions: request.partitions ?? (hasMovedToOneHost ? countPrimalPartitions(data) : undefined),
     test: undefined,
-    passes: undefined,
-    tolerance: undefined,
+    maxIter: undefined,
+    tol: undefined,
     data: scoresAsSamples(data, scores, weights),
     options: { lambda },
     replayed: undefined,
@@ -109,18 +109,18 @@ export async function calibrate(
   { problem, classWeights, width }: Machine,
 ): Promise<number> {
   const { arena, kernels } = session.host;
-  const { data, options, seed } = request;
+  const { data, options, randomState } = request;
   const cells = data.rows * scoreStride(width);
   const scores = arena.allocate(cells * 4);
   arena.wipe(scores, cells * 4);
-  const folds = await planFolds(session, data, { count: options.calibrationFolds, seed });
+  const folds = await planFolds(session, data, { count: options.calibrationFolds, randomState });
   const [rows, rowBytes] = [countLocalRows(data), scoreStride(width) * 4];
   const mask = arena.allocate(rows * 8);
   for (let index = 0; index < folds.count; index++) {
     const mark = arena.mark();
     const training = await computeRowCosts(session, data, classWeights);
     writeFoldMask(
-      { arena, kernels, seed },
+      { arena, kernels, seed: randomState },
       { ...folds, index },
       { first: data.first, last: data.first + rows, mask },
     );

@@ -30,7 +30,7 @@ import { resolveKernel } from './kernel/tuning.ts';
 import type { Scaling } from '../../core/parallel/points.ts';
 import { type WeightAddresses, computeLinearAccuracy, locateWeights } from '../shared/predict.ts';
 import { explainSvm, predictSvm } from './predict.ts';
-import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
+import { defaultMaxIter, defaultTol, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
 import type { Objective } from '../solvers/choose.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
@@ -172,10 +172,10 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
   everyday: ['kernel', 'standardize', 'classWeight', 'sampleWeight', 'C', 'calibrationFolds'],
   input: 'samples',
   rebalancing: 'exact',
-  defaultPasses,
-  tolerance: {
-    ...dualityGapTolerance(defaultTolerance),
-    defaultText: `${defaultTolerance}; with --kernel rbf ${kernelTolerance}`,
+  defaultMaxIter,
+  tol: {
+    ...dualityGapTolerance(defaultTol),
+    defaultText: `${defaultTol}; with --kernel rbf ${kernelTolerance}`,
   },
   options: svmOptions,
   unused: ({ kernel }) => {

@@ -6,10 +6,10 @@ import { solveLinear, splitWeights } from '../solvers/solve.ts';
 import { solveWithInterceptColumn } from './intercept-column.ts';
 
 /** A tighter tolerance changes held-out scores by only about 0.1 %, measured on a9a and on generated data. */
-export const defaultTolerance = 1e-3;
-export const defaultPasses = 1000;
+export const defaultTol = 1e-3;
+export const defaultMaxIter = 1000;
 
-export type MarginProblem = Omit<Problem, 'tolerance' | 'passes'> & {
+export type MarginProblem = Omit<Problem, 'tol' | 'maxIter'> & {
   /** The fraction of L1 in the penalty. */
   readonly alpha?: number;
   readonly interceptScaling?: number | undefined;
@@ -17,11 +17,11 @@ export type MarginProblem = Omit<Problem, 'tolerance' | 'passes'> & {
 
 export async function solveMargin(
   session: Session,
-  request: SolverRequest & Pick<TrainRequest<Samples>, 'passes' | 'tolerance'>,
+  request: SolverRequest & Pick<TrainRequest<Samples>, 'maxIter' | 'tol'>,
   { interceptScaling: scaling, ...margin }: MarginProblem,
 ) {
-  const { data, tolerance = defaultTolerance, passes = defaultPasses } = request;
-  const problem = { ...margin, tolerance, passes };
+  const { data, tol = defaultTol, maxIter = defaultMaxIter } = request;
+  const problem = { ...margin, tol, maxIter };
   const solve = (rows: Samples, posed: Problem) =>
     solveLinear(session, { ...request, data: rows }, posed);
   const {
@@ -33,7 +33,7 @@ export async function solveMargin(
     ? solveWithInterceptColumn(session.host.arena, { data, problem, scaling }, solve)
     : solve(data, problem));
   return {
-    fit: { ...fit, tolerance },
+    fit: { ...fit, tol },
     wrong,
     tensors: splitWeights(at, data, countOutputs(data, problem.loss).outputs),
   };

@@ -24,7 +24,7 @@ import {
 } from '../shared/regression.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { svrOptions } from './options.ts';
-import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
+import { defaultMaxIter, defaultTol, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
 import { estimateDeviation } from '../../core/prepare/label-deviation.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
@@ -75,11 +75,11 @@ async function solve(
 ): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from } = request;
   const { lambda, epsilon = 0 } = options;
-  const { tolerance = defaultTolerance } = request;
+  const { tol = defaultTol } = request;
   const gapScale = isSquared(options) ? 1 : await computeInlierFraction(session, data);
   const { fit: found, tensors } = await solveMargin(
     session,
-    { ...request, tolerance: tolerance * gapScale },
+    { ...request, tol: tol * gapScale },
     {
       loss: describeLoss(options),
       lambda,
@@ -94,7 +94,7 @@ async function solve(
   const { rmse = 0 } = await evaluateRegression(session, { ...tensors, intercept }, data);
   const metrics = { trainRmse: rmse };
   const facts = { intercept: options.fitIntercept, lambda, epsilon, path: [] };
-  return { ...found, tolerance, ...(gapScale < 1 && { gapScale }), facts, tensors, metrics };
+  return { ...found, tol, ...(gapScale < 1 && { gapScale }), facts, tensors, metrics };
 }
 
 const standardized = storeInterceptAsMetadata(addStandardization(solve, () => 1));
@@ -116,8 +116,8 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
   ].join('\n'),
   purpose: 'column',
   everyday: ['standardize', 'sampleWeight', 'interval', 'C', 'epsilon'],
-  defaultPasses,
-  tolerance: dualityGapTolerance(defaultTolerance),
+  defaultMaxIter,
+  tol: dualityGapTolerance(defaultTol),
   options: svrOptions,
   unused: () => lockStepOnly,
   countPartitions: countRowPartitions,

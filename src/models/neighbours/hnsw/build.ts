@@ -22,12 +22,12 @@ import { hnswOrder } from './order.ts';
 import { describeSpace } from './searcher.ts';
 import { countLists, type HnswOptions } from './stored.ts';
 
-type Growth = Readonly<Record<'rows' | 'm' | 'lists' | 'seed', number>> & {
+type Growth = Readonly<Record<'rows' | 'm' | 'lists' | 'randomState', number>> & {
   readonly from: PointModel | undefined;
 };
 
 /** The tensors of a graph with room for all rows. The new rows have their layers, and no links. */
-function* growGraph(arena: Arena, { rows, m, lists, seed, from }: Growth): Steps<Tensor[]> {
+function* growGraph(arena: Arena, { rows, m, lists, randomState, from }: Growth): Steps<Tensor[]> {
   const cells = arena.i32;
   function* grow(name: string, length: number): Steps<Tensor> {
     const [at, saved] = [arena.allocate(4 * length), from && findTensor(from, name)];
@@ -40,7 +40,10 @@ function* growGraph(arena: Arena, { rows, m, lists, seed, from }: Growth): Steps
   }
   const before = from?.facts.rows ?? 0;
   const upperStarts = yield* grow('upperStarts', rows + 1);
-  const [starts, prng] = [cells.subarray(upperStarts.at / 4), createPrng(seed, 2 * before + 1)];
+  const [starts, prng] = [
+    cells.subarray(upperStarts.at / 4),
+    createPrng(randomState, 2 * before + 1),
+  ];
   starts[0] = 0;
   yield* forEachInSteps(rows - before, 8, (i) => {
     let top = 0;
@@ -57,7 +60,7 @@ function* growGraph(arena: Arena, { rows, m, lists, seed, from }: Growth): Steps
 }
 
 export type IndexOptions = HnswOptions & {
-  readonly seed: number;
+  readonly randomState: number;
   /** The model whose points come first. If it has a graph, that has the same `m`, and is extended. */
   readonly from?: PointModel | undefined;
 };
@@ -66,14 +69,14 @@ export type IndexOptions = HnswOptions & {
 export async function indexPoints(
   session: Session,
   { data, points }: { readonly data: Samples; readonly points: PointModel },
-  { m, efConstruction, efSearch, seed, ...options }: IndexOptions,
+  { m, efConstruction, efSearch, randomState, ...options }: IndexOptions,
 ) {
   const { arena, threads } = session.host;
   const from = options.from?.facts.hnsw && options.from;
   const [{ rows, features }, before] = [points.facts, from?.facts.rows ?? 0];
   const lists = countLists(points.facts.metric);
   const tensors = await runCooperatively(
-    growGraph(arena, { rows, m, lists, seed, from }),
+    growGraph(arena, { rows, m, lists, randomState, from }),
     session.signal,
   );
   const hnsw = { entry: -1, nodes: 0, ...from?.facts.hnsw, m, efConstruction, efSearch };
@@ -82,7 +85,7 @@ export async function indexPoints(
   const [ef, mark] = [Math.max(m, Math.ceil(efConstruction / lists)), arena.mark()];
   const { buffers } = await runLocal(session, hnswOrder, {
     data,
-    seed,
+    randomState,
     partitions: threads,
     stepNs: rows * features,
     options: { space, before },

@@ -37,7 +37,7 @@ export type LdaOptions = {
   /** α of every topic at the start of training. */
   readonly alpha: number;
   readonly beta: number;
-  readonly passes: number;
+  readonly maxIter: number;
   /** Number of passes between two measurements of the log-likelihood. */
   readonly evaluateInterval: number;
   /** Number of passes between two updates of α and β; 0: they are constant. */

@@ -42,7 +42,7 @@ import {
   computeMinWindow,
   defaultAlphaSum,
   defaultBeta,
-  defaultPasses,
+  defaultMaxIter,
   options,
   resolveLdaOptions,
   type UnresolvedLdaRequest,
@@ -67,15 +67,15 @@ const trialPassShare = 0.5;
 async function chooseTopicCount(
   session: Session,
   withTopics: (topics: number) => LdaRequest,
-  tolerance = 0,
+  tol = 0,
 ): Promise<OptionSearch> {
-  const { data, passes = defaultPasses } = withTopics(minTopics);
+  const { data, maxIter = defaultMaxIter } = withTopics(minTopics);
   const limit = Math.max(minTopics, Math.floor(data.documents / minDocumentsPerTopic));
   const { best, scored } = await runTrial<number, Score>(session, {
     name: 'topic-count',
     candidates: () => new Set(candidateTopicCounts.map((topics) => Math.min(topics, limit))),
     async score(own, topics) {
-      const trial = { ...withTopics(topics), passes: Math.ceil(trialPassShare * passes) };
+      const trial = { ...withTopics(topics), maxIter: Math.ceil(trialPassShare * maxIter) };
       const trained = { model: 'lda', ...(await trainTopics(own, trial)) };
       const { meanNpmi } = await computeCoherence(await prepareInference(own, trained, data));
       // Coherence is NaN if the topics have no word pairs to score: treat that as the worst value.
@@ -84,9 +84,7 @@ async function chooseTopicCount(
     checkpointKey: (index) => ({ name: `topics ${index}`, isInSeries: true }),
   });
   const values = scored.map(({ candidate, score }) => ({ value: candidate, score: -score.loss }));
-  const bestValue = scored.find(
-    ({ score }) => score.loss <= best!.score.loss + tolerance,
-  )!.candidate;
+  const bestValue = scored.find(({ score }) => score.loss <= best!.score.loss + tol)!.candidate;
   return { option: 'n-components', metric: 'coherence (NPMI)', values, bestValue };
 }
 
@@ -147,7 +145,7 @@ async function trainTopics(
 ): Promise<TopicsFit> {
   checkHasTokens(request);
   checkTopicSize(request.data, request.options.nComponents);
-  const { data, seed, audit } = request;
+  const { data, randomState, audit } = request;
   const { from, partitions = defaultPartitionCount(session.world) } = request;
   const baseOptions = resolveLdaOptions(request, partitions);
   const warmStart =
@@ -155,7 +153,7 @@ async function trainTopics(
   const ldaOptions = { ...baseOptions, ...(warmStart && { from: warmStart }) };
   // Estimated single-thread time of a stratum, at 65 ns per token.
   const stepNs = (65 * data.tokens) / partitions;
-  const runRequest = { data, seed, audit, partitions, options: ldaOptions, stepNs };
+  const runRequest = { data, randomState, audit, partitions, options: ldaOptions, stepNs };
   const runResult = await run(session, ldaRotation, runRequest);
   const { results, alpha } = runResult.buffers;
   const [likelihood, drift] = [results[resultFields.likelihood]!, results[resultFields.drift]!];
@@ -177,7 +175,7 @@ async function trainTopics(
     run: runResult,
     facts: trained.facts,
     tensors: trained.tensors,
-    passes: ldaOptions.passes,
+    nIter: ldaOptions.maxIter,
     ...searched,
     evaluate: () =>
       withArenaScope(session.host, async () => {
@@ -266,7 +264,7 @@ export const lda = defineModel<'corpus', typeof options, LdaFacts>({
   spreads: () => true,
   mustNotSpill: ({ nComponents }) =>
     nComponents === 'auto' ? msg`--n-components auto keeps documents` : undefined,
-  defaultPasses,
+  defaultMaxIter,
   refuseWarmStart: ({ nComponents }) =>
     nComponents === 'auto' ? 'the number of topics depends on the data' : undefined,
   options,

@@ -14,7 +14,7 @@ import { pageOptions } from '../shared/report/report.ts';
 import type { LdaOptions, SamplerName } from './layout.ts';
 import type { LdaFacts } from './saved.ts';
 
-export const defaultPasses = 100;
+export const defaultMaxIter = 100;
 export const defaultBeta = 0.01;
 /** Σ α without --doc-topic-prior. */
 export const defaultAlphaSum = 10;
@@ -136,7 +136,7 @@ function chooseWindowCount({ data, options: values }: LdaRequest, partitions: nu
 }
 
 export function resolveLdaOptions(request: LdaRequest, partitions: number): LdaOptions {
-  const { data, passes = defaultPasses } = request;
+  const { data, maxIter = defaultMaxIter } = request;
   const {
     nComponents: topics,
     docTopicPrior: alpha,
@@ -147,7 +147,7 @@ export function resolveLdaOptions(request: LdaRequest, partitions: number): LdaO
     topics,
     alpha,
     beta,
-    passes,
+    maxIter,
     evaluateInterval: values.evaluateInterval,
     optimizeInterval: values.optimizeInterval,
     windows: chooseWindowCount(request, partitions),

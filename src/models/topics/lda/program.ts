@@ -310,18 +310,18 @@ type State = { pass: number; isStable?: true };
 
 /** Samples all tokens once, with the measurements and updates due in this pass; returns true after the last pass. */
 function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
-  const { passes, evaluateInterval, optimizeInterval } = ctx.options;
+  const { maxIter, evaluateInterval, optimizeInterval } = ctx.options;
   const { results } = ctx.buffers;
   const pass = state.pass++;
-  const isMeasured = pass % evaluateInterval === 0 || pass === passes;
-  const fitsPriors = optimizeInterval > 0 && pass % optimizeInterval === 0 && pass < passes;
+  const isMeasured = pass % evaluateInterval === 0 || pass === maxIter;
+  const fitsPriors = optimizeInterval > 0 && pass % optimizeInterval === 0 && pass < maxIter;
   const drift = yield* sweep(ctx, { ...state, pass }, [
     ...(isMeasured ? (['documents'] as const) : []),
     ...(fitsPriors ? (['documentSlopes'] as const) : []),
   ]);
   results[resultFields.drift] = drift;
   if (hasStableTotals(ctx, drift)) state.isStable = true;
-  const endsEarly = pass < passes && ctx.ending;
+  const endsEarly = pass < maxIter && ctx.ending;
   if (endsEarly && !isMeasured) yield* measureAll(ctx);
   if (isMeasured || endsEarly || fitsPriors) yield* receiveBlocks(ctx, pass);
   if (isMeasured || endsEarly) yield* runOnParts(ctx, 'words');
@@ -331,9 +331,9 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
     updatePriors(ctx);
     sharePriors(ctx);
   }
-  const progress = { pass, passes, drift };
+  const progress = { pass, maxIter, drift };
   ctx.report({ ...progress, ...(logLikelihood !== undefined && { logLikelihood }) });
-  return endsEarly || pass === passes;
+  return endsEarly || pass === maxIter;
 }
 
 /** Buffers that the next pass needs. */

@@ -49,7 +49,7 @@ export type MedldaOptions = {
   readonly cost: number;
   /** The margin ℓ. */
   readonly margin: number;
-  readonly passes: number;
+  readonly maxIter: number;
   /** Number of passes at the end whose weights and word counts are averaged. */
   readonly samples: number;
   /** Address of the label sets (assembly/medlda/plan.ts), or 0 if each document has a single label. */

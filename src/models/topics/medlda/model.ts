@@ -43,7 +43,7 @@ import { classMetadata, defineModel } from '../../core/define.ts';
 import { chooseCorpusPartitions } from '../../core/parallel/single-host.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import {
-  defaultPasses,
+  defaultMaxIter,
   options,
   resolveMedldaOptions,
   resolvePrior,
@@ -87,7 +87,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
   const { request, sets } = expandLabelSets(session, original);
   checkCorpus(request);
   checkTopicSize(request.data, request.options.nComponents);
-  const { data, seed, audit } = request;
+  const { data, randomState, audit } = request;
   const { from } = request;
   const baseOptions = resolveMedldaOptions(request);
   const warmStart =
@@ -96,7 +96,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
   const { partitions = defaultPartitionCount(world) } = request;
   const runResult = await run(session, medldaRotation, {
     data,
-    seed,
+    randomState,
     audit,
     partitions,
     stepNs: (150 * data.tokens) / partitions,
@@ -128,7 +128,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
     run: runResult,
     facts: trained.facts,
     tensors: trained.tensors,
-    passes: program.passes,
+    nIter: program.maxIter,
     async evaluate() {
       const page = toPageRequest(request.options);
       const reported = await reportTrainedTopics(session, trained, { data, page });
@@ -317,7 +317,7 @@ export const medlda = defineModel<'corpus', typeof options, MedldaFacts>({
   rebalancing: 'exact',
   labels: 'class',
   noProbabilities: 'its class scores are not probabilities',
-  defaultPasses,
+  defaultMaxIter,
   options,
   unused: ({ page }) => ({
     ...lockStepOnly,

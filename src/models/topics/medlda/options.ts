@@ -8,7 +8,7 @@ import { pageOptions } from '../shared/report/report.ts';
 import type { MedldaOptions } from './layout.ts';
 import type { TopicFacts } from '../lda/saved.ts';
 
-export const defaultPasses = 40;
+export const defaultMaxIter = 40;
 /** Σ α if --doc-topic-prior is not given. */
 const defaultAlphaSum = 6.4;
 /** Limited because the time per token grows with the number of topics. */
@@ -63,7 +63,7 @@ export const resolvePrior = (
   });
 
 export function resolveMedldaOptions(request: MedldaRequest): Omit<MedldaOptions, 'sets'> {
-  const { passes = defaultPasses } = request;
+  const { maxIter = defaultMaxIter } = request;
   const {
     nComponents: topics,
     docTopicPrior: alpha,
@@ -72,5 +72,5 @@ export function resolveMedldaOptions(request: MedldaRequest): Omit<MedldaOptions
     margin,
     samples,
   } = request.options;
-  return { topics, alpha, beta, cost, margin, passes, samples: Math.min(passes, samples) };
+  return { topics, alpha, beta, cost, margin, maxIter, samples: Math.min(maxIter, samples) };
 }

@@ -126,14 +126,14 @@ type State = { pass: number };
 /** Draws topics, λ and η once; returns true after the last pass. */
 function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   const { kernels } = ctx;
-  const { passes, samples, topics } = ctx.options;
+  const { maxIter, samples, topics } = ctx.options;
   const { results, totals, meanTotals } = ctx.buffers;
   const pass = state.pass++;
   const drift = yield* sweep(ctx, pass);
   results[resultFields.drift] = drift;
   const round = firstRound(ctx, pass) + ctx.partitions;
-  const isLast = pass === passes || ctx.ending;
-  const addsToMean = isLast || pass > passes - samples;
+  const isLast = pass === maxIter || ctx.ending;
+  const addsToMean = isLast || pass > maxIter - samples;
   if (addsToMean) results[resultFields.summed]! += 1;
   yield* drawAllLambdas(ctx, round, addsToMean);
   if (addsToMean) kernels.i32_add(topics, totals.byteOffset, meanTotals.byteOffset);
@@ -143,7 +143,7 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
     loss: sumField(ctx, sumFields.hinge) / labelled,
     accuracy: sumField(ctx, sumFields.correct) / labelled,
   };
-  ctx.report({ pass, passes, drift, ...(pass > 1 && fit) });
+  ctx.report({ pass, maxIter, drift, ...(pass > 1 && fit) });
   yield* drawAllWeights(ctx, { round: round + 1, addsToMean });
   return isLast;
 }
@@ -151,7 +151,7 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
 /** Writes the result. Every host gets the counts of all words, which inference needs. */
 function* finish(ctx: Scheduler): Walk<void> {
   const { options, kernels } = ctx;
-  const { passes, cost } = options;
+  const { maxIter, cost } = options;
   const { tokens } = asCorpus(ctx.data);
   const { eta, etaSums, weights, meanTotals, sums, results } = ctx.buffers;
   const { plan } = writePlan(ctx);
@@ -159,7 +159,7 @@ function* finish(ctx: Scheduler): Walk<void> {
   const squares = kernels.medlda_mean(summed, etaSums.byteOffset, weights.byteOffset, plan);
   ctx.shareArray(eta);
   ctx.shareArray(weights);
-  yield* drawAllLambdas(ctx, firstRound(ctx, passes + 1), false);
+  yield* drawAllLambdas(ctx, firstRound(ctx, maxIter + 1), false);
   yield* run('countEntries', onParts(ctx, ctx.partitions));
   ctx.shareArray(sums);
   const documentLikelihood = total(yield* run('exportDocuments', onParts(ctx, ctx.partitions)));

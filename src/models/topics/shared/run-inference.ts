@@ -24,7 +24,12 @@ export type InferenceInput = {
 /** Runs topics-read on this host, over its own documents. */
 export function runInference({ session, data, seed }: InferenceInput, options: InferenceTask) {
   // Estimated at 1000 ns per token, because each token's topic is drawn many times.
-  return runLocal(session, inferenceProgram, { data, options, seed, stepNs: 1000 * data.tokens });
+  return runLocal(session, inferenceProgram, {
+    data,
+    options,
+    randomState: seed,
+    stepNs: 1000 * data.tokens,
+  });
 }
 
 function createDocumentTask({ session, placed, data }: InferenceInput, sweeps: Sweeps) {

@@ -33,7 +33,7 @@ type BoundsRequest = {
   readonly data: Samples;
   readonly options: BoostOptions;
   readonly percent: number;
-  readonly seed: number;
+  readonly randomState: number;
   /** `loss`: name of the objective in reports. */
   grow(options: BoostOptions, loss: string): Promise<BoundModel>;
   /** Wraps the trees of one bound as a separate model. */
@@ -97,9 +97,9 @@ export async function trainIntervalBounds(
     const loss = await quantileLoss(labels, quantile);
     bounds.push(await grow({ ...boundOptions, loss }, `${sides[i]!}EndLoss`));
   }
-  const { data, seed } = request;
-  const holdout = await planHoldout(session, data, { ...boundOptions, seed });
-  const rule = encodeHoldout(holdout, seed, data.first);
+  const { data, randomState } = request;
+  const holdout = await planHoldout(session, data, { ...boundOptions, randomState });
+  const rule = encodeHoldout(holdout, randomState, data.first);
   const width = await conformalWidth(session, request, { bounds, rule });
   const [low, high] = bounds.map(({ facts: { trees, offset } }, i) => {
     return { trees, offset: offset + (i === 0 ? -width : width) };

@@ -72,7 +72,7 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
     ['loss', 'hessianUnit', 'quantile', 'power', 'delta'],
     ['maxDepth', 'maxLeaves'],
   ],
-  defaultPasses: 'same as --n-estimators',
+  defaultMaxIter: 'same as --n-estimators',
   unused: (userOptions, data) => {
     const { task, validationFraction, validation, loss, interval } = userOptions;
     const hasHoldout = validationFraction > 0 || validation !== undefined;

@@ -69,7 +69,7 @@ export async function prepareBoosting(
   request: BoostRequest,
   given: Options & Pick<BoostSettings, 'nEstimators' | 'maxDepth' | 'targetBins'>,
 ) {
-  const { from, passes = Infinity, partitions = defaultPartitionCount(session.world) } = request;
+  const { from, maxIter = Infinity, partitions = defaultPartitionCount(session.world) } = request;
   const { task } = given;
   const code = await openUserCode(session, request, given);
   const { data, holdout, groups, bounds } = await arrangeRows(session, request.data, {
@@ -81,7 +81,7 @@ export async function prepareBoosting(
   const width = chooseGroupWidth(data.columns);
   const stopBy =
     typeof given.evalMetric === 'object' ? code!.stopBy : stopMetric(given.evalMetric, task);
-  const turns = Math.min(given.nEstimators, passes);
+  const turns = Math.min(given.nEstimators, maxIter);
   const { binned, columns } = await buildBinnedTable(session, data, {
     ...given,
     ...holdout,
@@ -92,7 +92,15 @@ export async function prepareBoosting(
   const { arena } = session.host;
   const exposures = hasLogLink(given.loss) ? readExposures(arena, data) : undefined;
   const isRobust = ['huber', 'quantile'].includes(resolveLossName(given));
-  const encoding = { binned, width, seed: request.seed, from, groups, exposures, isRobust };
+  const encoding = {
+    binned,
+    width,
+    randomState: request.randomState,
+    from,
+    groups,
+    exposures,
+    isRobust,
+  };
   const encoder = createTargetEncoder(session, data, {
     ...encoding,
     style: given.targetBins ?? 'blocks',

@@ -43,7 +43,7 @@ export function usesEarlyStopping(options: Options, data: Samples, hasHoldout: b
 
 /** Returns the settings, and whether a trial chooses the number of rounds. */
 function resolveRounds(request: BoostRequest, options: Options, resolver: BoostResolver) {
-  const { data, validation, passes = Infinity } = request;
+  const { data, validation, maxIter = Infinity } = request;
   const hasHoldout = options.validationFraction > 0 || validation !== undefined;
   const stops = usesEarlyStopping(options, data, hasHoldout);
   const tunes = stops && !hasHoldout;
@@ -56,7 +56,7 @@ function resolveRounds(request: BoostRequest, options: Options, resolver: BoostR
   const { nEstimators } = resolver.applyRule('boosting-rounds', {
     nEstimators: tunes && isTunedThoroughly(options, data) ? rounds.found : rounds.usual,
   });
-  const canStop = Math.min(nEstimators, passes) > earlyStoppingRounds;
+  const canStop = Math.min(nEstimators, maxIter) > earlyStoppingRounds;
   const hasTrial = tunes && canStop && resolver.fixed.rounds === undefined;
   return { hasTrial, nEstimators, earlyStoppingRounds };
 }

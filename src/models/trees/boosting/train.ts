@@ -27,12 +27,12 @@ export async function trainBoosting(
   request: BoostRequest & { readonly options: BoostSettings },
   shared: { readonly table: BoostTable; readonly loss: Loss; readonly objective?: number },
 ) {
-  const [{ options, seed }, { table, loss }] = [request, shared];
+  const [{ options, randomState }, { table, loss }] = [request, shared];
   const { data, task } = table;
   const trees = configureTrees(table, loss, { ...options, task });
   const grow = createTrainer(session, { ...request, data }, table);
   const patience = trees.held > 0 || options.earlyStopping ? trees.patience : 0;
-  const { run, passes, ...fitted } = await grow(
+  const { run, nIter, ...fitted } = await grow(
     { ...trees, ...limitRounds(trees, options), patience },
     shared.objective === undefined ? undefined : 'trainLoss',
   );
@@ -50,20 +50,20 @@ export async function trainBoosting(
   };
   // On a validation set, the training is its own trial of the number of rounds.
   const isOwnTrial = trees.held > 0 && patience > 0 && options.rounds === undefined;
-  const rounds = { value: passes, source: 'trial', by: 'boosting-trees' } as const;
+  const rounds = { value: nIter, source: 'trial', by: 'boosting-trees' } as const;
   const objective = shared.objective ?? fitted.objective;
   // Only the objective itself can say whether a custom one has beaten the constant.
   const beatsConstant =
     loss.kind === 'custom' || (!trees.first && fitted.validation.after <= fitted.validation.before);
   const settings = { options: isOwnTrial ? { rounds } : {} };
-  const summary = { run, objective, passes, beatsConstant, settings };
+  const summary = { run, objective, nIter, beatsConstant, settings };
   const { interval: percent } = options;
   if (percent === undefined) return { ...summary, facts, tensors: fitted.tensors };
   const { interval, tensors } = await trainIntervalBounds(session, {
     data,
     options: trees,
     percent,
-    seed,
+    randomState,
     grow,
     toModel: (end) => ({
       model: 'boosting',

@@ -62,16 +62,16 @@ export const createTrainer =
     session: Session,
     {
       data,
-      seed,
+      randomState,
       partitions = defaultPartitionCount(session.world),
-    }: Pick<TrainRequest<Samples>, 'data' | 'seed' | 'partitions'>,
+    }: Pick<TrainRequest<Samples>, 'data' | 'randomState' | 'partitions'>,
     { encoder, code }: Pick<BoostTable, 'encoder' | 'code'>,
   ) =>
   async (unscaled: BoostOptions, loss?: string) => {
     // `minLeaf` and `lambda` are given in rows; the kernels expect them in units of the hessian.
     const { curvature = 1 } = unscaled.loss;
     const { minLeaf, lambda } = unscaled;
-    const holdout = await planHoldout(session, data, { ...unscaled, seed });
+    const holdout = await planHoldout(session, data, { ...unscaled, randomState });
     const options = {
       ...unscaled,
       ...holdout,
@@ -87,10 +87,10 @@ export const createTrainer =
     const extended = encoded?.blocks
       ? addBlockOptions(session.host.arena, options, encoded.blocks)
       : options;
-    const runOptions = { data, seed, partitions, options: extended, stepNs, onEvent };
+    const runOptions = { data, randomState, partitions, options: extended, stepNs, onEvent };
     const result = await runWithCode(session, runOptions, code);
     const { results, curve } = result.buffers;
-    const [trees = 0, nodes = 0, words = 0, passes = 0, offset = 0, objective = 0] = results;
+    const [trees = 0, nodes = 0, words = 0, nIter = 0, offset = 0, objective = 0] = results;
     const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
     const encodings = encoded?.redirectSplits(tensors) ?? [];
     const facts = { trees, offset, ...encoded?.facts };
@@ -105,7 +105,7 @@ export const createTrainer =
         losses: Array.from(curve.subarray(0, curve.findLastIndex(Number.isFinite) + 1)),
         rows: validation.rows,
       },
-      passes,
+      nIter,
       tensors: [...tensors, ...encodings],
     };
   };

@@ -28,7 +28,7 @@ type Shape = Partial<Pick<TreeOptions, 'maxDepth' | 'colsampleBytree' | 'minChil
 
 /** The best number of rounds, and their validation loss. */
 type Outcome = {
-  readonly passes: number;
+  readonly nIter: number;
   readonly loss: number;
   readonly validations: readonly Validation[];
 };
@@ -67,7 +67,7 @@ function averageCurves(folds: readonly FoldOutcome[]): Outcome {
   const validations = folds.map(({ curve }) => {
     return { before: readLoss(curve, 0), after: readLoss(curve, steps), rows: curve.rows };
   });
-  return { passes: steps, loss, validations };
+  return { nIter: steps, loss, validations };
 }
 
 /** Returns the settings that win, and their validation loss. */
@@ -86,7 +86,7 @@ export async function tuneTrees(session: Session, request: BoostRequest, tuning:
     rate: rate * speedup,
     held: trialShare,
   };
-  const countRounds = ({ passes }: Outcome) => Math.round(Math.min(turns, passes * speedup));
+  const countRounds = ({ nIter }: Outcome) => Math.round(Math.min(turns, nIter * speedup));
   const { best } = await runTrial<Shape, FoldOutcome, Outcome>(session, {
     name: 'boosting-trees',
     *candidates(standings) {
@@ -100,8 +100,8 @@ export async function tuneTrees(session: Session, request: BoostRequest, tuning:
       const trees = { ...configureTrees(table, loss, { ...usual, ...shape }), ...limits };
       const grow = createTrainer(own, { ...request, data: table.data }, table);
       const fitted = await grow({ ...trees, fold: folds > 1 ? fold : undefined }, 'heldOutLoss');
-      const { passes, objective, validation, curve } = fitted;
-      return { passes, loss: objective, validations: [validation], curve };
+      const { nIter, objective, validation, curve } = fitted;
+      return { nIter, loss: objective, validations: [validation], curve };
     },
     combine: averageCurves,
     checkpointKey: (index, fold) => ({

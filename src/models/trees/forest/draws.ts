@@ -94,9 +94,17 @@ export function drawSample(
 export function hashSampling(
   { u32 }: Arena,
   { rows, columns }: Samples,
-  { labels, bins, sparse, bootstrap, draws, groupBags, seed }: Sampling & { readonly seed: number },
+  {
+    labels,
+    bins,
+    sparse,
+    bootstrap,
+    draws,
+    groupBags,
+    randomState,
+  }: Sampling & { readonly randomState: number },
 ): number {
-  let hash = mix(seed, rows);
+  let hash = mix(randomState, rows);
   const add = (at: number, words: number) => {
     const step = Math.ceil(words / rows);
     for (let i = 0; i < words; i += step) hash = mix(hash, u32[at / 4 + i]!);
@@ -114,7 +122,7 @@ export function hashSampling(
 export async function hashShardedSampling(
   { host: { arena }, world }: Session,
   data: Samples,
-  { labels, bins, bootstrap, draws, seed }: Sampling & { readonly seed: number },
+  { labels, bins, bootstrap, draws, randomState }: Sampling & { readonly randomState: number },
 ): Promise<number> {
   const [{ u8, u32 }, rows] = [arena, countLocalRows(data)];
   let sum = 0;
@@ -123,7 +131,7 @@ export async function hashShardedSampling(
     sum = (sum + (bootstrap ? mix(hash, u32[bootstrap.ends / 4 + 2 * row + 1]!) : hash)) | 0;
   }
   const sums = await collective(world, 'sampling', (comm) => comm.allGather(sum));
-  return mix(mix(seed, draws), sumBy(sums) >>> 0);
+  return mix(mix(randomState, draws), sumBy(sums) >>> 0);
 }
 
 /** True if trees draw fewer rows than there are, and depend on no others. */

@@ -21,7 +21,7 @@ type Table = Pick<TreeSample, 'rows' | 'bins' | 'labels' | 'weights'>;
 
 /** `local`: this host's rows. `bounds`: the first row of each host, then the end. */
 type Exchange = Pick<Session, 'host'> &
-  Readonly<Record<'rank' | 'seed' | 'bags', number>> & {
+  Readonly<Record<'rank' | 'randomState' | 'bags', number>> & {
     readonly comm: Communicator;
     readonly data: Samples;
     readonly options: GrowOptions;
@@ -40,10 +40,13 @@ function assignHosts(threads: readonly number[], trees: number): readonly number
 }
 
 /** The distinct rows of a tree in ascending order, and how often each is drawn. */
-function drawRows({ host: { arena, kernels }, data, options, seed }: Exchange, tree: number) {
+function drawRows(
+  { host: { arena, kernels }, data, options, randomState }: Exchange,
+  tree: number,
+) {
   const [{ draws, bootstrap }, mark] = [options, arena.mark()];
   const [random, at] = [arena.allocate(8), arena.allocate(4 * draws)];
-  seedTree(arena, { seed, tree, random });
+  seedTree(arena, { seed: randomState, tree, random });
   kernels.forest_list_draws(data.rows, draws, random, bootstrap?.ends ?? 0, at);
   const [rows, counts] = [arena.i32.slice(at / 4, at / 4 + draws).sort(), new Int32Array(draws)];
   const state = { randomLow: arena.u32[random / 4]!, randomHigh: arena.u32[random / 4 + 1]! };
@@ -161,7 +164,7 @@ function markEarlierBags(exchange: Exchange, trees: number): void {
 export function gatherSamples(
   { host, world, checkpointer }: Session,
   data: Samples,
-  { options, seed }: { readonly options: GrowOptions; readonly seed: number },
+  { options, randomState }: { readonly options: GrowOptions; readonly randomState: number },
 ): Promise<GatheredSamples> {
   const [{ rank, threads }, before] = [world, options.first?.trees ?? 0];
   const owners = [
@@ -175,7 +178,7 @@ export function gatherSamples(
     const sizes = await comm.allGather(local.rows);
     const bounds = upTo(world.size + 1).map((end) => sumBy(sizes.slice(0, end)));
     const bags = allocateCleared(host.arena, options.trees * bagBytes(local.rows) + 16);
-    const exchange = { host, comm, rank, data, options, seed, local, bounds, bags };
+    const exchange = { host, comm, rank, data, options, randomState, local, bounds, bags };
     markEarlierBags(exchange, before);
     const samples: Record<number, TreeSample> = {};
     while (queues.some(({ length }) => length > 0)) {

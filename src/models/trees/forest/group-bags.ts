@@ -14,10 +14,10 @@ import { planBootstrap, type GroupBags } from './draws.ts';
 const foldCount = 5;
 
 /** The folds of the rows of all hosts. With fewer groups than folds, a tree would miss too much of the data. */
-async function foldGroups(session: Session, data: Samples, seed: number) {
+async function foldGroups(session: Session, data: Samples, randomState: number) {
   const { arena } = session.host;
   const mark = arena.mark();
-  const { count, table } = await planFolds(session, data, { count: foldCount, seed });
+  const { count, table } = await planFolds(session, data, { count: foldCount, randomState });
   const first = (table ?? 0) / 4 + data.first;
   const own =
     table !== undefined &&
@@ -41,10 +41,13 @@ async function foldCopies(session: Session, data: Samples, seed: number) {
 export async function planGroupBags(
   session: Session,
   data: Samples,
-  { weights, seed }: { readonly weights: Float32Array | undefined; readonly seed: number },
+  {
+    weights,
+    randomState,
+  }: { readonly weights: Float32Array | undefined; readonly randomState: number },
 ): Promise<GroupBags | undefined> {
   const { arena } = session.host;
-  const folds = await (data.groups ? foldGroups : foldCopies)(session, data, seed);
+  const folds = await (data.groups ? foldGroups : foldCopies)(session, data, randomState);
   if (folds === undefined) return undefined;
   const table = allocateIntegers(arena, folds);
   // A row that every tree may draw must not be drawn more often than the others.

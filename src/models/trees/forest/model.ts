@@ -83,7 +83,7 @@ const common = {
   ...({ purpose: 'column', input: 'samples', coded: true, multiTarget: true } as const),
   labelsBy: ({ task = 'auto' }: Readonly<Record<string, unknown>>) =>
     labellingForTask(String(task)),
-  defaultPasses: 'same as --n-estimators',
+  defaultMaxIter: 'same as --n-estimators',
   unused: listUnusedForestOptions,
   refuseWarmStart: ({ interval }: Partial<ForestOptions>) =>
     interval === undefined ? undefined : msg`--interval does not support warm start`,
@@ -147,7 +147,7 @@ export const decisionTree = defineModel<'samples', typeof decisionTreeOptions, F
   otherNames: ['cart'],
   everyday: ['maxDepth', 'maxLeafNodes', 'task', 'classWeight', 'sampleWeight'],
   options: decisionTreeOptions,
-  defaultPasses: 1,
+  defaultMaxIter: 1,
   needs: (estimate, options) =>
     estimateForestBytes(estimate, { ...options, model: 'decision-tree' }),
   unused: (options, data) => ({

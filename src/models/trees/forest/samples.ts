@@ -140,11 +140,11 @@ export async function addIntervals(
   session: Session,
   trained: TrainedModel<TreesMetadata>,
   {
-    seed,
+    randomState,
     nodes,
     percent,
     ...forest
-  }: Forest & Readonly<Record<'seed' | 'nodes' | 'percent', number>>,
+  }: Forest & Readonly<Record<'randomState' | 'nodes' | 'percent', number>>,
 ): Promise<TrainedModel<TreesMetadata>> {
   const { arena } = session.host;
   const samples = new Float32Array(nodes).fill(noSample);
@@ -153,7 +153,7 @@ export async function addIntervals(
   const scanRows = await createRowScanner(session, trained, forest);
   await scanRows(({ row, label, unit, leaves }) => {
     for (const { tree, node } of leaves) {
-      const hash = mix(mix(seed, tree), row);
+      const hash = mix(mix(randomState, tree), row);
       if (hash < hashes[node]!) [hashes[node], samples[node], units[node]] = [hash, label, unit];
     }
   });

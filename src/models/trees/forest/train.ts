@@ -84,13 +84,21 @@ async function growForest(
   request: ForestRequest & ForestTable,
   options: GrowOptions,
 ) {
-  const { data, seed, facts, encoded, isSharded } = request;
+  const { data, randomState, facts, encoded, isSharded } = request;
   const { partitions = defaultPartitionCount(session.world) } = request;
   const treeNs = 10 * options.tries * data.rows * Math.log2(data.rows + 1);
   const stepNs = (treeNs * options.trees) / partitions;
-  const gathered = isSharded ? await gatherSamples(session, data, { options, seed }) : undefined;
+  const gathered = isSharded
+    ? await gatherSamples(session, data, { options, randomState })
+    : undefined;
   const own = { ...options, gathered };
-  const result = await run(session, forestGrow, { data, seed, partitions, options: own, stepNs });
+  const result = await run(session, forestGrow, {
+    data,
+    randomState,
+    partitions,
+    options: own,
+    stepNs,
+  });
   const [trees = 0, nodes = 0, words = 0] = result.buffers.results;
   const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
   const encodings = encoded?.redirectSplits(tensors) ?? [];
@@ -115,9 +123,9 @@ async function growForest(
 /** The number of trees after the training. `--n-estimators` includes those of a warm start's model, `before`. */
 function countTrees(
   session: Session,
-  { before, trees, passes }: Readonly<Record<'before' | 'trees' | 'passes', number>>,
+  { before, trees, maxIter }: Readonly<Record<'before' | 'trees' | 'maxIter', number>>,
 ): number {
-  if (before < trees) return Math.min(trees, before + passes);
+  if (before < trees) return Math.min(trees, before + maxIter);
   const what = `the model already has ${before} trees, so none are added for these rows`;
   session.warn(msg`${what}: use --n-estimators ${2 * before} to add as many`);
   return before;
@@ -154,7 +162,10 @@ function describeSplits(options: ForestOptions, rows: number, isNumber: boolean)
 }
 
 /** Bins this host's rows. `draws`: how rows with weights or groups are drawn. */
-async function buildForestTable(session: Session, { data, options, seed, from }: ForestRequest) {
+async function buildForestTable(
+  session: Session,
+  { data, options, randomState, from }: ForestRequest,
+) {
   const { arena } = session.host;
   const isDrawn = isBootstrapped(options);
   const counts = isDrawn ? countWeights(arena, data) : undefined;
@@ -163,7 +174,7 @@ async function buildForestTable(session: Session, { data, options, seed, from }:
   const draws = {
     bootstrap,
     draws: countDraws(options, bootstrap?.count ?? data.rows),
-    groupBags: isDrawn ? await planGroupBags(session, data, { weights, seed }) : undefined,
+    groupBags: isDrawn ? await planGroupBags(session, data, { weights, randomState }) : undefined,
   };
   const { binned, columns } = await buildBinnedTable(session, data, {
     classWeight: options.classWeight,
@@ -174,7 +185,13 @@ async function buildForestTable(session: Session, { data, options, seed, from }:
     ...(isDrawn && { weigh: (local) => local.map((weight) => Number(weight > 0)) }),
   });
   const style = options.targetBins ?? 'alone';
-  const encoder = createTargetEncoder(session, data, { binned, width: 1, seed, from, style });
+  const encoder = createTargetEncoder(session, data, {
+    binned,
+    width: 1,
+    randomState,
+    from,
+    style,
+  });
   const encoded = await encoder?.encode({ held: 0, heldFrom: undefined });
   return { local: { ...binned, ...draws }, columns, encoded };
 }
@@ -182,16 +199,16 @@ async function buildForestTable(session: Session, { data, options, seed, from }:
 /** Gathers the rows of all hosts, unless they stay sharded, and compares them with those of a warm start's model. */
 async function shareRows(
   session: Session,
-  { data, options, seed, from }: ForestRequest,
+  { data, options, randomState, from }: ForestRequest,
   { local, isSharded }: { readonly local: Sampling; readonly isSharded: boolean },
 ) {
   const rows = isSharded ? local : { ...local, ...(await replicateBins(session, data, local)) };
   // An earlier model may have either hash.
   const hashes = [
     ...(isSubsampled(data, options) && local.groupBags === undefined
-      ? [await hashShardedSampling(session, data, { ...local, seed })]
+      ? [await hashShardedSampling(session, data, { ...local, randomState })]
       : []),
-    ...(isSharded ? [] : [hashSampling(session.host.arena, data, { ...rows, seed })]),
+    ...(isSharded ? [] : [hashSampling(session.host.arena, data, { ...rows, randomState })]),
   ];
   const hasSameRows = from === undefined || hashes.includes(from.facts.samplingHash ?? -1);
   return { binned: rows, samplingHash: hashes[0]!, hasSameRows };
@@ -199,7 +216,7 @@ async function shareRows(
 
 /** Checks the request and bins its rows. Returns the options that all shapes share, and a function that grows a forest. */
 export async function prepareForest(session: Session, request: ForestRequest) {
-  const { data, options: userOptions, from, passes = Infinity } = request;
+  const { data, options: userOptions, from, maxIter = Infinity } = request;
   const { targets } = data;
   const several = targets && (await writeTargets(session, data, userOptions.scaleTargets));
   const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
@@ -240,7 +257,7 @@ export async function prepareForest(session: Session, request: ForestRequest) {
     hasSameRows,
     hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
     several,
-    trees: countTrees(session, { before, trees: userOptions.nEstimators, passes }),
+    trees: countTrees(session, { before, trees: userOptions.nEstimators, maxIter }),
   };
   const rows = isSharded ? Math.max(countLocalRows(data), local.draws) : data.rows;
   const limit = { ...largestForest({ data, options: unsized }), reservedBytes: sampleBytes ?? 0 };
@@ -279,32 +296,32 @@ export async function trainForest(
     data,
     data: { targets },
     options: { interval: percent, classWeight },
-    seed,
+    randomState,
     from,
   } = request;
   const { run, grown, trees, nodes, words, bags, options } =
     known.forest ?? (await known.grower.grow(session, request.options));
   const models: TrainedModel<TreesMetadata>[] = [];
   for (const { trained, ...rows } of grown) {
-    const forest = { ...rows, nodes, bags, seed, options };
+    const forest = { ...rows, nodes, bags, randomState, options };
     models.push(
       percent === undefined
         ? trained
         : await addIntervals(session, trained, { ...forest, percent }),
     );
   }
-  const passes = trees - (options.first?.trees ?? 0);
+  const nIter = trees - (options.first?.trees ?? 0);
   const combined =
     targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
-  if (!options.hasSameRows && passes > 0 && options.draws > 0)
+  if (!options.hasSameRows && nIter > 0 && options.draws > 0)
     session.say?.(
-      `warm start: the rows or the seed differ, so out-of-bag scores cover only the ${passes} added trees`,
+      `warm start: the rows or the seed differ, so out-of-bag scores cover only the ${nIter} added trees`,
     );
   const measure = async () => known.outOfBag ?? evaluateAllOutOfBag(session, grown, bags);
   return {
     run,
     ...(combined ?? models[0]!),
-    passes,
+    nIter,
     async evaluate() {
       if (options.draws === 0) {
         // A leaf with several classes has words. If there is none, each tree predicts the rows that it has seen.
@@ -314,7 +331,7 @@ export async function trainForest(
         if (isPure && hasSeenAll) return { objective: 0, metrics: { trainAccuracy: 1 } };
         return evaluateAllInBag(session, grown);
       }
-      const outOfBag = (passes === 0 && from?.facts.outOfBag) || (await measure());
+      const outOfBag = (nIter === 0 && from?.facts.outOfBag) || (await measure());
       return { facts: { outOfBag }, objective: outOfBag.error, metrics: outOfBag.metrics };
     },
   };

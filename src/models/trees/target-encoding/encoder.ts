@@ -28,7 +28,7 @@ import type { TreesMetadata } from '../stored.ts';
 
 type EncoderOptions = BinnedTable &
   ResponseOptions & {
-    readonly seed: number;
+    readonly randomState: number;
     readonly style: BinStyle;
     /** The model of a warm start. Its trees keep their encodings. */
     readonly from: TrainedModel<TreesMetadata> | undefined;
@@ -49,11 +49,14 @@ type Context = Parameters<typeof runTasks>[0];
 async function readRows(
   context: Context,
   holdout: Holdout,
-  { seed, groups }: EncoderOptions,
+  { randomState, groups }: EncoderOptions,
 ): Promise<void> {
   const { session, data } = context;
-  const rule = encodeHoldout(holdout, seed, data.first);
-  const plan = { ...(await planFolds(session, data, { count: foldCount, seed })), seed };
+  const rule = encodeHoldout(holdout, randomState, data.first);
+  const plan = {
+    ...(await planFolds(session, data, { count: foldCount, randomState })),
+    randomState,
+  };
   const task = { kind: 'read', rule, plan, first: data.first, groups } as const;
   await runTasks(
     context,

@@ -19,7 +19,7 @@ function listColumns(runs: readonly NamedRun[]): readonly Column[] {
   const score = commonScore(runs);
   const sent = runs.some(({ run }) => (run.end?.done?.bytesSent ?? 0) > 0);
   const passes = ({ end, steps }: Run) =>
-    end?.done?.passes ?? steps.at(-1)?.values['pass'] ?? steps.at(-1)?.clock;
+    end?.done?.nIter ?? steps.at(-1)?.values['pass'] ?? steps.at(-1)?.clock;
   const text = (value: number | undefined, form: (value: number) => string) =>
     value === undefined ? '–' : form(value);
   return [

@@ -31,7 +31,7 @@ function listKeyNumbers(run: Run): Readonly<Record<string, string | undefined>> 
   const { begin, end, steps, hosts } = run;
   const last = steps.at(-1);
   const { passes } = last?.values ?? {};
-  const pass = end?.done?.passes || last?.values['pass'];
+  const pass = end?.done?.nIter || last?.values['pass'];
   const left = end ? undefined : estimateSecondsLeft(run);
   const memory = hosts.reduce((sum, { status }) => sum + (status?.memoryBytes ?? 0), 0);
   const threads = hosts[0]?.status?.workers.length ?? begin?.threads ?? 0;

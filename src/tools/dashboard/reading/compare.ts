@@ -13,7 +13,7 @@ type NamedRun = { readonly name: string; readonly run: Run };
 /** Settings by their names on the command line. Logs store the names from before version 1.0. */
 export function listSettings(begin: RunStartLine | undefined): ReadonlyMap<string, string> {
   if (begin === undefined) return new Map();
-  const { model, data, consistency, staleness, threads, hosts, seed, passes, tolerance } = begin;
+  const { model, data, consistency, staleness, threads, hosts, randomState, maxIter, tol } = begin;
   const all = {
     model: fileName(model),
     data: data.map(fileName).join(' '),
@@ -21,10 +21,10 @@ export function listSettings(begin: RunStartLine | undefined): ReadonlyMap<strin
     threads,
     consistency,
     staleness,
-    'random-state': seed,
+    'random-state': randomState,
     ...upgradeOptions(model, begin.options),
-    'max-iter': passes ?? 'default',
-    tol: tolerance ?? 'default',
+    'max-iter': maxIter ?? 'default',
+    tol: tol ?? 'default',
   };
   return new Map(Object.entries(all).map(([name, value]) => [name, String(value)]));
 }

@@ -85,9 +85,9 @@ function mainTrend({ steps }: Run): Trend | undefined {
 }
 
 function endSentence(done: TrainDone, at: number, trend: Trend | undefined): Sentence {
-  const { converged, passes, clocks } = done;
+  const { converged, nIter, clocks } = done;
   const [count, noun] =
-    passes > 0 ? [passes, getStepUnit(done.bestModel?.model ?? done.model)] : [clocks, 'clock'];
+    nIter > 0 ? [nIter, getStepUnit(done.bestModel?.model ?? done.model)] : [clocks, 'clock'];
   const after = `after ${formatInteger(count)} ${noun}${count === 1 ? '' : 's'}`;
   const summary = traits[done.model]?.hasNoObjective
     ? ` ${after}`
@@ -157,9 +157,7 @@ export function buildVerdict(run: Run, silence?: Silence): Verdict {
     const finalTrend = listTrials(run.steps).length > 0 ? undefined : trend;
     const ended = endSentence(end.done, run.at, overfitting ? undefined : finalTrend);
     const kept =
-      end.done.passes === validation?.best.values['pass']
-        ? ' The saved model is the best one.'
-        : '';
+      end.done.nIter === validation?.best.values['pass'] ? ' The saved model is the best one.' : '';
     const progress = overfitting ? [...ended, ' ', ...overfitting, kept] : ended;
     return { state: 'done', progress, ...details };
   }

@@ -93,8 +93,8 @@ function readGapCurve(results: Results, run: Run): readonly Point[] {
 }
 
 function countVariables(results: Results, run: Run): number {
-  const { metrics, passes } = findTrainResult(results.of(run));
-  return Math.round((metrics['updates'] ?? 0) / passes);
+  const { metrics, nIter } = findTrainResult(results.of(run));
+  return Math.round((metrics['updates'] ?? 0) / nIter);
 }
 
 /** `10^76`, rounded down. */

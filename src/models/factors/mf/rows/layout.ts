@@ -29,7 +29,7 @@ export type RowsOptions = MfOptions & {
   /** Number of factors per block; 0: derived from the solver and the rank, or see `usesCg`. */
   readonly subspace: number;
   /** Training ends when a pass lowers the objective by less than this share. */
-  readonly tolerance: number;
+  readonly tol: number;
   readonly schedule: ScheduleKind;
   /** True if the first passes use a larger λ, derived from the noise level: see penalty.ts. */
   readonly continuation: boolean;

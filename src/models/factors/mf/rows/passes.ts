@@ -195,7 +195,7 @@ function* finishPass(
   // Objectives of passes with different λ cannot be compared.
   state.before = isTargetLambda ? objective : Infinity;
   writeResults(ctx, { passes: state.pass });
-  const report = { pass: state.pass, passes: options.passes, objective };
+  const report = { pass: state.pass, maxIter: options.maxIter, objective };
   if (options.confidence > 0) ctx.report(report);
   else {
     const trainRmse = Math.sqrt(errors / getRatings(ctx).count);
@@ -203,11 +203,11 @@ function* finishPass(
     const testMetrics = options.test && { rmse: yield* computeTestError(ctx, rowsShape(ctx).grid) };
     ctx.report({ ...report, trainRmse, ...testMetrics });
   }
-  if (objective === 0 || before - objective < options.tolerance * before) {
+  if (objective === 0 || before - objective < options.tol * before) {
     writeResults(ctx, { converged: 1 });
     return true;
   }
-  return ctx.ending || state.pass === options.passes;
+  return ctx.ending || state.pass === options.maxIter;
 }
 
 export function* runPasses(ctx: RowsScheduler): PhaseSteps<void> {

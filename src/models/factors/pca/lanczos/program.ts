@@ -72,7 +72,7 @@ function* expandBasis(basis: Basis): Steps<RitzPairs> {
     if (hasGram || state.m < Math.max(2 * k, passSize) || state.m ** 3 > countEntries(ctx.data))
       continue;
     const pairs = computeRitzPairs(basis);
-    if (pairs.gap <= ctx.options.tolerance) return pairs;
+    if (pairs.gap <= ctx.options.tol) return pairs;
   }
 }
 
@@ -129,15 +129,14 @@ export const lanczosProgram = solver.program(['vectors', 'values'], function* (c
       needsGram = false;
       const basis = openBasis(ctx, state);
       pairs = yield* expandBasis(basis);
-      const hasSettled = pairs.needsRefinement || pairs.gap <= options.tolerance;
+      const hasSettled = pairs.needsRefinement || pairs.gap <= options.tol;
       const needsWiderBand =
         options.magnitudes !== undefined && hasSettled && mayHideCopies(basis, pairs);
       state.pass += 1;
       state.gap = needsWiderBand ? 1 : pairs.gap;
       const explained = pairs.values.slice(0, k).reduce((a, b) => a + b, 0);
       ctx.report({ pass: state.pass, gap: state.gap, explained });
-      if (!(state.gap > options.tolerance) || state.pass >= options.passes || ctx.ending)
-        return true;
+      if (!(state.gap > options.tol) || state.pass >= options.maxIter || ctx.ending) return true;
       if (needsWiderBand)
         fillBand(openBasis(ctx, Object.assign(state, describeEmptyBasis(ctx, passSize))));
       else yield* restartIfNeeded(basis, pairs);

@@ -36,7 +36,7 @@ const measureResiduals = (basis: Basis, eigen: Eigen) =>
   );
 
 function computeInitialPairs(basis: Basis): RitzPairs {
-  const { tolerance, magnitudes } = basis.ctx.options;
+  const { tol, magnitudes } = basis.ctx.options;
   const { m } = basis.state;
   const matrix = readProjected(basis);
   const eigen = basis.tall.eigen(m, (i, j) => matrix[i * m + j]!);
@@ -46,8 +46,7 @@ function computeInitialPairs(basis: Basis): RitzPairs {
   const residuals = measureResiduals(basis, eigen);
   const gap = Math.max(...residuals.map((norm, t) => (norm > noise ? relative(norm, t) : 0)));
   const floor = relative(noise, residuals.length - 1);
-  const needsRefinement =
-    magnitudes !== undefined && gap <= tolerance && floor > Math.max(tolerance, minError);
+  const needsRefinement = magnitudes !== undefined && gap <= tol && floor > Math.max(tol, minError);
   return { ...eigen, gap: needsRefinement ? floor : gap, needsRefinement };
 }
 
@@ -88,7 +87,7 @@ function computeRefinedPairs(basis: Basis): RitzPairs {
     values,
     vectors: graded.vectors,
     gap: Math.max(noise, ...measureResiduals(basis, graded).map(relative)),
-    needsRefinement: noise > basis.ctx.options.tolerance,
+    needsRefinement: noise > basis.ctx.options.tol,
   };
 }
 
@@ -105,12 +104,12 @@ export const copyShare = 1e-3;
 export function mayHideCopies(basis: Basis, eigen: Eigen): boolean {
   const [{ ctx, state, length }, { values }] = [basis, eigen];
   const { k } = ctx.shape;
-  const tolerance = Math.max(ctx.options.tolerance, minError);
+  const tol = Math.max(ctx.options.tol, minError);
   const last = Math.max(values[k - 1]!, productError * values[0]!);
   const endsCluster = (value: number, t: number) => {
-    if (!(value > (1 + 2 * tolerance) * last)) return false;
+    if (!(value > (1 + 2 * tol) * last)) return false;
     const error = Math.hypot(...computeResidual(basis, eigen, t + state.band - 1)) / value;
-    return values[t]! <= (1 + 2 * Math.min(tolerance, Math.max(copyShare, error))) * value;
+    return values[t]! <= (1 + 2 * Math.min(tol, Math.max(copyShare, error))) * value;
   };
   return state.m < length && values.slice(state.band - 1, k).some(endsCluster);
 }

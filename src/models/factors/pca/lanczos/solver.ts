@@ -16,8 +16,8 @@ export type LanczosOptions = {
   readonly initialVectors: number;
   /** Passes that the initial vectors have taken on the same data. They count towards `passes`. */
   readonly initialPasses?: number;
-  readonly passes: number;
-  readonly tolerance: number;
+  readonly maxIter: number;
+  readonly tol: number;
   /** Missing numbers (NaN) of dense rows count as 0. */
   readonly gaps?: boolean;
   /** Address of d f64, the root mean square of each scaled column. Without it small eigenvalues stay inexact. */

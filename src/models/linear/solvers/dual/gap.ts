@@ -44,12 +44,12 @@ export function* measurePrimal(ctx: Driver, problems: readonly ProblemState[], a
 /** An inset adds at most inset · Σ |β| to the gap, and may use a quarter of the tolerance. `unit`: the dual over Σ |β|. */
 function chooseInset({ shape, options }: Driver, unit: number): number {
   const max = shape.isRegression ? (options.loss.parameter ?? 0) : Infinity;
-  return shape.isSmooth ? 0 : Math.min(max, (options.tolerance * unit) / 4);
+  return shape.isSmooth ? 0 : Math.min(max, (options.tol * unit) / 4);
 }
 
 /** Measures both bounds, and marks the problems that are solved. */
 export function* measureGaps(ctx: Driver, problems: readonly ProblemState[]): Steps<void> {
-  const { intercept, tolerance } = ctx.options;
+  const { intercept, tol } = ctx.options;
   for (const { state, primal, rowGaps, ...sums } of yield* measurePrimal(ctx, problems)) {
     if (intercept) state.cursor.imbalance = sums.imbalance;
     const [mass = 0, loss = 0, norm = 0] = sums.imbalance[0]! > 0 ? sums.positive : sums.negative;
@@ -58,7 +58,7 @@ export function* measureGaps(ctx: Driver, problems: readonly ProblemState[]): St
     // A bound that assumes nearly optimal intercepts counts only while it is the latest.
     state.dual = Math.max(dual || 0, isBoundStrict(ctx) ? state.dual : 0);
     const gap = state.primal - state.dual;
-    if (gap / (state.primal || 1) <= tolerance) state.status = 'solved';
+    if (gap / (state.primal || 1) <= tol) state.status = 'solved';
     state.cursor.inset = chooseInset(
       ctx,
       state.dual / (sums.positive[0]! + sums.negative[0]! || Infinity),

@@ -26,8 +26,8 @@ import { derivesDuals, type Advance, type Moments, type ProblemState } from './s
 import { gatherWeights, loadProblems, openPartitions } from './tasks.ts';
 
 /** If another method follows, it keeps a tenth of the passes. */
-function countMaxPasses({ options: { passes, passesDone = 0, budget } }: Driver): number {
-  return Math.ceil((passes - passesDone) * (budget < Infinity ? 0.9 : 1));
+function countMaxPasses({ options: { maxIter, passesDone = 0, budget } }: Driver): number {
+  return Math.ceil((maxIter - passesDone) * (budget < Infinity ? 0.9 : 1));
 }
 
 /** Rows that were shrunk by mistake must return, so margin losses are measured at growing intervals. */
@@ -103,7 +103,7 @@ function recordAdvance(
   { meanNorm, ...advance }: Advance & Moments,
 ): boolean {
   const { n, isRegression, isSmooth } = ctx.shape;
-  const { tolerance, budget } = ctx.options;
+  const { tol, budget } = ctx.options;
   const { passes, limit, imbalance, rowGaps, distance } = advance;
   const { cursor, history } = state;
   // The rows' gaps were taken before their steps: extrapolate to the end of the pass.
@@ -118,7 +118,7 @@ function recordAdvance(
     passes,
     limit,
     imbalance,
-    threshold: state.calibration * tolerance * value,
+    threshold: state.calibration * tol * value,
   });
   Object.assign(state, { rowGaps, distance });
   const typical = { loss: isRegression ? Math.sqrt(value / n) : 1, norm: Math.sqrt(meanNorm) };
@@ -130,12 +130,12 @@ function recordAdvance(
   state.history = [...history, { work, gap }];
   const hasDiverged = !(gap <= maxGrowth * Math.max(state.dual, state.history[0]!.gap));
   const isExhausted =
-    passes >= countMaxPasses(ctx) || (tolerance <= minRelativeGap && state.gapMet < minRelativeGap);
+    passes >= countMaxPasses(ctx) || (tol <= minRelativeGap && state.gapMet < minRelativeGap);
   return (
     hasDiverged ||
     isExhausted ||
     ctx.ending ||
-    exceedsBudget(state.history, { target: tolerance * value, budget, isSmooth })
+    exceedsBudget(state.history, { target: tol * value, budget, isSmooth })
   );
 }
 

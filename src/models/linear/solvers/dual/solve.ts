@@ -94,7 +94,7 @@ export async function solveDual(
   const { arena, threads } = host;
   const {
     data,
-    seed,
+    randomState,
     audit,
     partitions = await choosePartitions(session, data, problem.loss),
   } = request;
@@ -113,12 +113,12 @@ export async function solveDual(
   const stepNs = countEntries(data) * (3 + outputs);
   const mark = arena.mark();
   const train = (rows: Samples) =>
-    run(session, dualProgram, { data: rows, seed, audit, options, partitions, stepNs });
+    run(session, dualProgram, { data: rows, randomState, audit, options, partitions, stepNs });
   const result = await (order === 'shuffled'
-    ? withShuffledRows({ arena, world, data, seed }, train)
+    ? withShuffledRows({ arena, world, data, randomState }, train)
     : train(data));
   const { results, solution } = result.buffers;
-  const [objective = 0, gap = 0, passes = 0, wrong = 0, ...rest] = results;
+  const [objective = 0, gap = 0, nIter = 0, wrong = 0, ...rest] = results;
   const [bounds, solved] = [rest.slice(0, problems), rest.slice(problems).map(Boolean)];
   arena.release(mark);
   const [from, bytes] = [solution.byteOffset, (data.columns + 1) * outputs * 4];
@@ -129,9 +129,9 @@ export async function solveDual(
     at,
     objective,
     gap,
-    passes,
+    nIter,
     wrong,
-    converged: gap <= problem.tolerance,
+    converged: gap <= problem.tol,
     bounds,
     solved,
   };

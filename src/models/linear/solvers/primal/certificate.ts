@@ -18,8 +18,8 @@ export type Certificate = Readonly<Record<'gap' | 'squares', number>>;
 
 /** The gap that the tolerance allows at this value of the objective. */
 export function getAllowedGap({ ctx }: Run, value: number): number {
-  const { tolerance, scale } = ctx.options;
-  return tolerance * (scale === undefined ? value : scale * ctx.shape.rows);
+  const { tol, scale } = ctx.options;
+  return tol * (scale === undefined ? value : scale * ctx.shape.rows);
 }
 
 /**

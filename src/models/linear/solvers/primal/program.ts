@@ -114,7 +114,7 @@ function* takeStep(run: Run, certificate: Certificate): Steps<void> {
   const negligible = Math.max(
     roundingError,
     estimateSmoothingError(run),
-    ctx.shape.hasL1 ? 1e-5 * ctx.options.tolerance : 0,
+    ctx.shape.hasL1 ? 1e-5 * ctx.options.tol : 0,
   );
   const isIdle =
     progress.decrease <= negligible * point.objective &&
@@ -173,7 +173,7 @@ function* runPass(run: Run): Steps<boolean> {
   });
 
   const isSolved = certificate.gap <= getTarget(run, objective);
-  const isExhausted = progress.iterations >= options.passes || ctx.ending;
+  const isExhausted = progress.iterations >= options.maxIter || ctx.ending;
   const isFinal = isExhausted || progress.idle >= maxIdle;
   if (!isSolved && !isFinal) {
     const hasMoved = shape.hasMultipliers && (yield* updateMultipliers(run));

@@ -166,14 +166,14 @@ export async function solvePrimal(
   problem: PrimalProblem,
 ): Promise<Solution & { readonly values: readonly PathResult[] }> {
   const { arena } = session.host;
-  const { data, seed, audit } = request;
-  const { tolerance, scale, path } = problem;
+  const { data, randomState, audit } = request;
+  const { tol, scale, path } = problem;
   const { partitions, ...layout } = await chooseLayout(session, request, problem);
   const { classes, problems, outputs } = countOutputs(data, problem.loss);
   const [stepNs, mark] = [(3 + classes) * countEntries(data), arena.mark()];
   const result = await withUndoLog(session.host, { data, partitions }, (undoLog) => {
     const options = { ...problem, ...layout, undoLog };
-    return run(session, primalProgram, { data, seed, audit, options, partitions, stepNs });
+    return run(session, primalProgram, { data, randomState, audit, options, partitions, stepNs });
   });
   const { passes, wrong, solved, exhausted } = results.read(result);
   const values = upTo(solved).map((row) => solutionRecords.read(result, row));
@@ -187,7 +187,7 @@ export async function solvePrimal(
   const converged =
     solved >= path &&
     (problems > 1 ? [total] : values).every(
-      ({ gap, objective }) => gap <= tolerance * (scale ?? objective),
+      ({ gap, objective }) => gap <= tol * (scale ?? objective),
     );
   const stalled = !converged && exhausted === 0 && ({ stalled: 'rounding' } as const);
   const { objective } = total;
@@ -197,7 +197,7 @@ export async function solvePrimal(
     objective,
     gap: objective > 0 ? total.gap / objective : 0,
     converged,
-    passes,
+    nIter: passes,
     wrong,
     values,
     ...stalled,

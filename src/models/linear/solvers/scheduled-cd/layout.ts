@@ -38,7 +38,7 @@ export type PhasesOptions = LambdaOptions & {
   /** Number of earlier phases still in flight when a phase begins: the phase does not see their changes. */
   readonly pipeline: number;
   /** The run ends when the gap is at most this fraction of the objective, or of the objective at w = 0 (`relativeTo`). */
-  readonly tolerance: number;
+  readonly tol: number;
   /**
    * Shortens the steps whenever the objective does not fall from one certificate to the next. The shortest steps are
    * safe for any set of variables in flight. Without damping a run can diverge; it then reports the divergence.
@@ -46,7 +46,7 @@ export type PhasesOptions = LambdaOptions & {
   readonly damping: boolean;
   readonly relativeTo: 'objective' | 'start';
   /** Limit of passes for one λ. A pass has one update for each variable, on average. */
-  readonly passes: number;
+  readonly maxIter: number;
   /** Minimum number of passes between two certificates (duality gap checks). The interval grows in long runs. */
   readonly certifyEvery: number;
   /** Measures the correlations of all pairs in flight (audit.ts). */

@@ -241,7 +241,7 @@ const maxGrowth = 2;
 function* checkConvergence(solver: SolverState): Steps<boolean> {
   const { problem, flights, counts } = solver;
   const { ctx } = problem;
-  const { tolerance, relativeTo, schedule, damping } = ctx.options;
+  const { tol, relativeTo, schedule, damping } = ctx.options;
   while (flights.length > 0 && !solver.diverged) yield* finishOldestPhase(solver);
   if (!solver.diverged) {
     const { objective, dual } = yield* certify(problem);
@@ -265,7 +265,7 @@ function* checkConvergence(solver: SolverState): Steps<boolean> {
   else if (schedule.kind === 'dynamic' && schedule.refresh && !solver.diverged)
     refreshPriorities(solver);
   const scale = relativeTo === 'start' ? solver.start : solver.best;
-  return solver.diverged || gap <= tolerance * scale;
+  return solver.diverged || gap <= tol * scale;
 }
 
 function saveIfBest(solver: SolverState, objective: number): void {
@@ -283,12 +283,12 @@ function saveIfBest(solver: SolverState, objective: number): void {
 /** Solves for one λ, from the current weights, in at most `passes` passes. */
 export function* solveLambda(solver: SolverState, lambda: number): Steps<void> {
   const { problem, flights, counts } = solver;
-  const { passes, certifyEvery, pipeline, alpha } = problem.ctx.options;
+  const { maxIter, certifyEvery, pipeline, alpha } = problem.ctx.options;
   const { variables } = problem.shape;
   problem.l1 = lambda * alpha;
   problem.l2 = lambda * (1 - alpha);
   Object.assign(solver, { best: Infinity, dual: -Infinity, last: Infinity });
-  const maxUpdates = counts.updates + passes * variables;
+  const maxUpdates = counts.updates + maxIter * variables;
   const initialUpdates = counts.updates;
   let done = yield* checkConvergence(solver);
   let certifyAt = initialUpdates + certifyEvery * variables;

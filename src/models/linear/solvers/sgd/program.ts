@@ -35,7 +35,7 @@ export type MlrSgdOptions = {
   readonly intercept: boolean;
   readonly learningRate: number;
   readonly batchSize: number;
-  readonly passes: number;
+  readonly maxIter: number;
   /** Byte offset, on this host, of the step sizes of each weight row (step-sizes.ts). If absent, all rows step alike. */
   readonly steps?: number;
   /** For sparse data. */
@@ -109,7 +109,7 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
   },
 
   clocks: ({ data, options }) =>
-    options.passes * clocksPerPass(asSamples(data).rows, options.batchSize),
+    options.maxIter * clocksPerPass(asSamples(data).rows, options.batchSize),
 
   passClocks: ({ data, options }) => clocksPerPass(asSamples(data).rows, options.batchSize),
   checkpoint: () => ({}),
@@ -181,7 +181,7 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
       work,
     });
     const pass = Math.floor(clock / state.clocksPerPass);
-    const clocks = options.passes * state.clocksPerPass;
+    const clocks = options.maxIter * state.clocksPerPass;
     const rate = options.learningRate * (1 - clock / clocks);
     // Δ ← −η (G / B + λ W), the decay shared out over the partitions of the batch
     callKernel(ctx, 'mlr_sgd_step', {

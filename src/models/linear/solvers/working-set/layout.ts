@@ -27,9 +27,9 @@ export type LassoOptions = LambdaOptions & {
   readonly standardize: boolean;
   readonly nonNegative?: boolean | undefined;
   /** The solver ends when gap ≤ tolerance · ‖y‖²/2n. */
-  readonly tolerance: number;
+  readonly tol: number;
   /** Maximum number of block solves per λ. */
-  readonly passes: number;
+  readonly maxIter: number;
   readonly schedule: ScheduleKind;
   /** Maximum number of variables in the working set. The solver keeps their full Gram matrix. */
   readonly slots: number;

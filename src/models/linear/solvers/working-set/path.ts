@@ -143,7 +143,7 @@ function* solveNext(solver: SolverState, state: State): Steps<boolean> {
     gap,
     nonzeros,
   }) => ctx.report({ pass, objective, gap, nonzeros });
-  const target = ctx.options.tolerance * solver.scale;
+  const target = ctx.options.tol * solver.scale;
   const blocks = solveLambda(solver, lambda, target, values === 1 ? onProgress : undefined);
   const { passes, objective, gap, nonzeros } = yield* blocks;
   if (!Number.isFinite(objective)) throw divergenceError(objective);

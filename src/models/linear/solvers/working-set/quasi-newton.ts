@@ -136,8 +136,8 @@ export function* takeQuasiNewtonStep(solver: SolverState, task: QuasiNewtonTask)
   let violation = first;
   const final = Math.min(task.finalTolerance(count), first / 2);
   for (let i = 0; i < iterations.max && !ctx.ending; i++) {
-    const tolerance = i < iterations.min ? final : Math.max(final, violationFraction * first);
-    if (violation <= tolerance || solver.updates >= task.maxUpdates) break;
+    const tol = i < iterations.min ? final : Math.max(final, violationFraction * first);
+    if (violation <= tol || solver.updates >= task.maxUpdates) break;
     const step = proposeOrthantStep(ctx, vectors);
     if (step === undefined) break;
     yield* moveActiveVariables(solver, next, i === 0);

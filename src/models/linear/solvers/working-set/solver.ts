@@ -211,7 +211,7 @@ function takeBlockStep(
   // With coefficients near 0, `blockTolerance` allows almost any violation. So also require the violation to halve.
   const { nonNegative = false } = ctx.options;
   const violation = kernels.block_violation(used, Number(nonNegative), g, u, slotL1, units);
-  const tolerance = Math.min(blockTolerance(used, { l1, l2 }, target), violation / 2);
+  const tol = Math.min(blockTolerance(used, { l1, l2 }, target), violation / 2);
   const block = {
     count: used,
     stride: shape.slots,
@@ -226,7 +226,7 @@ function takeBlockStep(
     // The objective cannot fall below 0. The factor leaves room for rounding errors in an exact fit.
     maxDecrease: 2 * target.objective,
   };
-  const end = solveBlock(ctx, block, tolerance);
+  const end = solveBlock(ctx, block, tol);
   solver.updates += end.updates;
   // The step fails without being tried: it can be so large that undoing it would leave no digit of the coefficients.
   if (end.diverged) return { changes: 0, shift: 0, maxObjective: -Infinity };
@@ -260,7 +260,7 @@ export function* solveLambda(
   onProgress?: ProgressCallback,
 ): Steps<LambdaSolution> {
   const { ctx } = solver;
-  const { alpha, passes: maxPasses } = ctx.options;
+  const { alpha, maxIter: maxPasses } = ctx.options;
   solver.selector = createSelector(ctx);
   const penalty = { l1: lambda * alpha, l2: lambda * (1 - alpha) };
   const forecastSupport = createSupportForecast(ctx, penalty);

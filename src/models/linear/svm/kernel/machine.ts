@@ -44,9 +44,13 @@ const batchRows = 1 << 15;
 /** Puts `count` rows first, drawn without replacement, and by their weights (Efraimidis and Spirakis 2006). */
 function drawRows(
   rows: number,
-  { count, seed, weights }: { count: number; seed: number; weights: Float64Array | undefined },
+  {
+    count,
+    randomState,
+    weights,
+  }: { count: number; randomState: number; weights: Float64Array | undefined },
 ): Int32Array {
-  const { below, uniform } = createPrng(seed);
+  const { below, uniform } = createPrng(randomState);
   const order = Int32Array.from({ length: rows }, (_, row) => row);
   if (weights !== undefined) {
     const keys = weights.map((weight) => -Math.log(1 - uniform()) / weight);
@@ -64,13 +68,13 @@ export async function drawLandmarks(
   data: Samples,
   {
     scaling,
-    seed,
+    randomState,
     maxCount,
-  }: { readonly scaling: Scaling; readonly seed: number; readonly maxCount: number },
+  }: { readonly scaling: Scaling; readonly randomState: number; readonly maxCount: number },
 ): Promise<Omit<Points, 'gamma'>> {
   const count = Math.min(maxCount, data.rows);
   const weights = getResamplingWeights(session.host.arena, data);
-  const order = drawRows(data.rows, { count, seed, weights });
+  const order = drawRows(data.rows, { count, randomState, weights });
   const rows = takeSamples(session.host.arena, data, order.subarray(0, count).sort());
   const run = await runLocal(session, appendPointsProgram, {
     data: rows,
@@ -167,16 +171,20 @@ export async function trainKernel(
   request: SvmRequest,
   linear: { readonly width: number; readonly scaling: Scaling; train: TrainLinear },
 ): Promise<FitResult<SvmFacts>> {
-  const { data, options, seed } = request;
+  const { data, options, randomState } = request;
   const { scaling } = linear;
   const gamma = toPointGamma((await resolveGamma(session, request, scaling))!, scaling);
-  const drawn = await drawLandmarks(session, data, { scaling, seed, maxCount: options.landmarks });
+  const drawn = await drawLandmarks(session, data, {
+    scaling,
+    randomState,
+    maxCount: options.landmarks,
+  });
   const whitened = await whiten(session, data, { ...drawn, gamma });
   const rbfFeatures = await computeRbfFeatures(session, data, whitened);
   const fitResult = await linear.train(session, {
     ...request,
     data: rbfFeatures,
-    tolerance: request.tolerance ?? kernelTolerance,
+    tol: request.tol ?? kernelTolerance,
   });
   const tensors = fitResult.tensors as Readonly<Record<string, number>>;
   const facts: KernelFacts = { kernel: 'rbf', gamma, landmarks: drawn.count };

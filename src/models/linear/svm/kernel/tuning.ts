@@ -33,17 +33,17 @@ export const tuningSizes = { rows: 2000, landmarks: 200 } as const;
 /** The candidates: γ times the rows' total variance, and C as a multiple of its default. */
 const grid = { widths: [1, 3, 9], factors: [1, 10] } as const;
 /** A tighter gap hardly changes held-out scores. */
-const tolerance = 0.05;
+const tol = 0.05;
 
 /** The rows and landmarks of the trial, and the mean squared distance of the standardized rows from their centre. */
-async function splitSample(session: Session, { data, seed }: Request, scaling: Scaling) {
+async function splitSample(session: Session, { data, randomState }: Request, scaling: Scaling) {
   const { arena, kernels } = session.host;
   const count = Math.min(data.rows, tuningSizes.rows);
   const sample = takeSamples(arena, data, pickSampleRows(arena, data, count));
-  const split = createInnerSplits(arena, sample, { share: 0.25, seed })[0]!;
+  const split = createInnerSplits(arena, sample, { share: 0.25, randomState })[0]!;
   const train = takeSamples(arena, sample, split.train);
   const draw = (rows: Samples, maxCount: number) =>
-    drawLandmarks(session, rows, { scaling, seed, maxCount });
+    drawLandmarks(session, rows, { scaling, randomState, maxCount });
   const landmarks = await draw(train, tuningSizes.landmarks);
   // Rows that stand for the weighted ones: for the variance, and for the scores.
   const typical = resampleSamples(arena, train, tuningSizes.rows);
@@ -102,7 +102,7 @@ export async function resolveKernel(session: Session, request: Request, tuner: T
     },
     async score(own, { C, features, scored }) {
       const plain = { ...options, lambda: invertPenalty(train, C), calibrationFolds: 0 };
-      const training = { ...request, data: features, options: plain, tolerance };
+      const training = { ...request, data: features, options: plain, tol };
       return { loss: 1 - (await tuner.measureAccuracy(own, training, scored)) };
     },
     checkpointKey: (index) => ({ name: `rbf ${index}`, isInSeries: true }),
