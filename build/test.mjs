@@ -5,26 +5,31 @@
 //   --all            the same with the long cases
 //   --engine         the types and tests of src/engine
 //   --only A,B       the files with A or B in their names; builds only what they need
-//   --changed        likewise, the files that are closest to the uncommitted changes, or to those --since COMMIT
+//   --changed        likewise, the files that run the uncommitted changes, or those --since COMMIT: the cheapest ones,
+//                    for about a minute; with --full, all of them
 //   --wine           runs the selected files on Node.js for Windows, under Wine; --all does so for a few
-//   --record         also writes the files' processor times to test/durations.json
+//   --record         also writes each file's processor time to test/durations.json, and what it runs to test/coverage.tsv
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { root, setup, setupLongTests, setupTests } from './setup.mjs';
 import { engineCheck, listChecks } from './tests/checks.mjs';
-import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './tests/process.mjs';
+import { durations, recordDurations, sumSeconds } from './tests/durations.mjs';
+import { countTests, mapToSources, resetChildCpuSeconds, runNode } from './tests/process.mjs';
 import {
   checkTiers,
   isAboutPlatforms,
-  isQuick,
-  recordDurations,
+  listQuick,
   runsAlone,
   sortByDuration,
 } from './tests/tiers.mjs';
 import { withWindowsNode } from './tests/wine.mjs';
 
 const fileTimeoutMs = 420_000;
+/** One more process than there are cores, at most four: some files wait for most of their time. */
+const width = Math.min(4, availableParallelism() + 1);
+/** Processor time for the files of --changed. The build takes the rest of the minute. */
+const changedSeconds = 45 * Math.min(4, availableParallelism());
 
 const flag = { type: 'boolean', default: false };
 const { values: options } = parseArgs({
@@ -41,6 +46,14 @@ const { values: options } = parseArgs({
   },
 });
 
+if (options.record && (options.all || options.wine || options.changed)) {
+  console.error(
+    '--record measures whole files as CI runs them: not with --all, --wine or --changed',
+  );
+  process.exit(2);
+}
+if (options.record) delete process.env.PERPETUUM_PAGES;
+
 // At every start Node reads the certificates that NODE_EXTRA_CA_CERTS names, which takes some 30 ms. Only the long
 // cases reach other machines.
 if (!options.all) delete process.env.NODE_EXTRA_CA_CERTS;
@@ -51,24 +64,38 @@ if (options.all) setupLongTests();
 const { buildKernels } = await import('./kernels/modules.mjs');
 const { bundlePackage } = await import('./bundles/dist.mjs');
 const { writeDeclarations } = await import('./bundles/declarations.mjs');
-const { bundleTests, listTestArguments } = await import('./tests/bundle.mjs');
-const { listChangedFiles, selectRelatedTests } = await import('./tests/changed.mjs');
-const { findNeeds, listBenchmarks, listTests } = await import('./tests/files.mjs');
+const { bundleTests, listTestArguments, probePackage } = await import('./tests/bundle.mjs');
+const { recordCoverage } = await import('./tests/coverage.mjs');
+const { findNeeds, listBenchmarks, listTests, usesNpm } = await import('./tests/files.mjs');
 const { importSource } = await import('./bundles/import-source.mjs');
 const { v8Flags } = await importSource(join(root, 'src/jobs/launcher/fork-host.ts'));
 
 const isEditLoop = options.only !== undefined || options.changed;
+const isQuickTier = !(isEditLoop || options.engine || options.rest || options.full || options.all);
 
-function isSelected(name) {
-  if (isEditLoop) return options.only.split(',').some((part) => part && name.includes(part));
-  if (options.engine) return name.startsWith('engine-');
-  if (options.rest) return !isQuick(name);
-  return options.full || options.all || isQuick(name);
+function selectNames(names) {
+  if (isEditLoop)
+    return names.filter((name) =>
+      options.only.split(',').some((part) => part && name.includes(part)),
+    );
+  if (options.engine) return names.filter((name) => name.startsWith('engine-'));
+  const quick = listQuick(names);
+  if (options.rest) return names.filter((name) => !quick.includes(name));
+  return isQuickTier ? quick : names;
 }
 
-function selectTests(tests) {
-  if (!options.changed) return tests.filter(({ name }) => isSelected(name));
-  return selectRelatedTests(listChangedFiles(options.since), tests);
+/** `left`: the names of the files that --changed has no time for. */
+async function selectTests(tests) {
+  if (!options.changed) {
+    const names = selectNames(tests.map(({ name }) => name));
+    return { selected: sortByDuration(tests.filter(({ name }) => names.includes(name))), left: [] };
+  }
+  const { selectChanged } = await import('./tests/changed.mjs');
+  return selectChanged(
+    tests,
+    options.since,
+    options.full || options.all ? Infinity : changedSeconds,
+  );
 }
 
 function selectChecks() {
@@ -76,18 +103,23 @@ function selectChecks() {
   return options.engine ? [engineCheck] : listChecks();
 }
 
+/** Only a recorded run has them. */
+let probes;
+
 async function build(tests) {
   const needs = findNeeds(tests);
-  await buildKernels({ optimize: !isEditLoop || options.all || needs.optimizedKernels });
+  await buildKernels({
+    optimize: !isEditLoop || options.all || options.record || needs.optimizedKernels,
+  });
   if (needs.dist) await bundlePackage();
   if (needs.declarations || options.all) await writeDeclarations();
-  await bundleTests({ tests, benchmarks: needs.benchmarks ? listBenchmarks() : [] });
-  // Its process would hold gigabytes while the tests run.
-  await (await import('esbuild')).stop();
+  if (options.record) probes = (await import('./tests/probes.mjs')).createProbes();
+  await bundleTests({ tests, benchmarks: needs.benchmarks ? listBenchmarks() : [], probes });
 }
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
-const durations = new Map();
+/** Processor seconds of the files that have ended. */
+const measured = new Map();
 
 async function runCheck(name, arguments_) {
   const { failed, seconds, output } = await runNode(name, arguments_, fileTimeoutMs);
@@ -99,10 +131,11 @@ async function runCheck(name, arguments_) {
 async function runFile(test) {
   const { name } = test;
   const arguments_ = [...v8Flags, ...listTestArguments(test)];
+  const environment = { ...test.environment, ...probes?.start(name) };
   const result = await (options.all
-    ? runNode(name, arguments_, 20 * fileTimeoutMs, { TEST_ALL: '1' })
-    : runNode(name, arguments_, fileTimeoutMs));
-  durations.set(name, result.cpuSeconds);
+    ? runNode(name, arguments_, 20 * fileTimeoutMs, { ...environment, TEST_ALL: '1' })
+    : runNode(name, arguments_, fileTimeoutMs, environment));
+  measured.set(name, result.cpuSeconds ?? result.seconds);
   reportFile(name, result);
 }
 
@@ -123,7 +156,7 @@ function reportFile(name, result) {
   if (counts.failed > 0) console.log(mapToSources(result.output), `exit ${result.code}`);
 }
 
-async function runConcurrently(jobs, width) {
+async function runConcurrently(jobs) {
   const queue = [...jobs];
   const runners = Array.from({ length: width }, async () => {
     for (let job = queue.shift(); job; job = queue.shift()) await job();
@@ -131,33 +164,81 @@ async function runConcurrently(jobs, width) {
   await Promise.all(runners);
 }
 
+async function runFiles(tests, checks = []) {
+  // Its process would hold gigabytes while the tests run.
+  await (await import('esbuild')).stop();
+  await resetChildCpuSeconds();
+  await runConcurrently([
+    ...checks.map((check) => () => runCheck(...check)),
+    ...tests.filter((test) => !runsAlone(test)).map((test) => () => runFile(test)),
+  ]);
+  for (const test of tests.filter(runsAlone)) await runFile(test);
+}
+
+function writeRecords(names) {
+  recordDurations(names, measured);
+  recordCoverage(names, new Map([...measured.keys()].map((name) => [name, probes.read(name)])));
+  console.log(
+    `recorded ${measured.size} of ${names.length} files in test/durations.json and test/coverage.tsv`,
+  );
+}
+
+/** Tests that pack the package get it as it is published. For the others it has probes too. */
+async function recordFiles(tests, names) {
+  for (const signal of ['SIGINT', 'SIGTERM']) {
+    process.once(signal, () => {
+      writeRecords(names);
+      process.exit(1);
+    });
+  }
+  await runFiles(tests.filter(usesNpm), selectChecks());
+  const others = tests.filter((test) => !usesNpm(test));
+  const needsPackage = findNeeds(others).dist;
+  if (needsPackage) await probePackage(probes);
+  await runFiles(others);
+  writeRecords(names);
+  if (needsPackage) await bundlePackage();
+}
+
+function reportLeft(names) {
+  const listed = names.slice(0, 10).join(', ') + (names.length > 10 ? ', …' : '');
+  const since = options.since === 'HEAD' ? '' : ` --since ${options.since}`;
+  console.log(
+    `${names.length} slower files, of ${sumSeconds(names).toFixed(0)} s, are affected too: ${listed}`,
+  );
+  console.log(`to include them: npm run test:full -- --changed${since}`);
+}
+
+/** The quick tier is chosen by the recorded times, so a file without one could make it slow. */
+function requireDurations(names) {
+  const missing = names.filter((name) => !(name in durations));
+  if (missing.length === 0) return;
+  console.log(
+    `FAIL test files without a recorded time: npm test -- --record --only ${missing.join()}`,
+  );
+  totals.failed += 1;
+}
+
 const allTests = listTests();
 const allNames = allTests.map(({ name }) => name);
 checkTiers(allNames);
-const tests = sortByDuration(selectTests(allTests));
+const { selected: tests, left } = await selectTests(allTests);
 if (tests.length === 0) {
   console.log(options.changed ? 'no change affects a test file' : 'no test file has such a name');
   console.log('0 passed, 0 failed');
   process.exit(options.changed ? 0 : 1);
 }
 await build(tests);
-takeChildCpuSeconds();
-const nativeTests = options.wine ? [] : tests;
-const jobs = [
-  ...selectChecks().map((check) => () => runCheck(...check)),
-  ...nativeTests.filter((test) => !runsAlone(test)).map((test) => () => runFile(test)),
-];
-// One more process than there are cores, at most four: some files wait for most of their time.
-await runConcurrently(jobs, Math.min(4, availableParallelism() + 1));
-for (const test of nativeTests.filter(runsAlone)) await runFile(test);
+if (options.record) await recordFiles(tests, allNames);
+else if (!options.wine) await runFiles(tests, selectChecks());
 const wineTests = options.wine
   ? tests
   : tests.filter((test) => options.all && isAboutPlatforms(test));
 if (wineTests.length > 0) runUnderWine(wineTests);
-if (options.record) recordDurations(allNames, durations);
-if (!isEditLoop && !options.engine && !options.rest && tests.length < allNames.length) {
+if (left.length > 0) reportLeft(left);
+if (isQuickTier && !options.record) requireDurations(allNames);
+if (isQuickTier)
   console.log(`${allNames.length - tests.length} slower files are left to npm run test:full`);
-}
 if (totals.skipped > 0) console.log(`${totals.skipped} skipped: long cases of npm run test:all`);
 console.log(`${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = totals.failed > 0 || totals.passed === 0 ? 1 : 0;

@@ -11,6 +11,7 @@ import { hashInputs, listFiles, runStep } from '../incremental.mjs';
 import { root } from '../setup.mjs';
 import { bundleCommonJsLibrary, writeCommonJsCopy } from './commonjs.mjs';
 import { writeEmbedded } from './embedded.mjs';
+import { writeExamples } from './examples.mjs';
 import { createNodeOptions } from './node-options.mjs';
 import { bundleCommand, bundleInputs, bundleLibrary } from './node.mjs';
 import { recordPackages, writeNotices } from './notices.mjs';
@@ -25,9 +26,6 @@ const anywhere = {
   'anywhere-tables': 'src/models/anywhere/tables.ts',
 };
 
-export const listExamples = () =>
-  listFiles('examples').filter((path) => /(?<!\.kernel)\.ts$/.test(path));
-
 /** Writes each entry point as one small file, which a page can load as it is. */
 const bundleAnywhere = () =>
   build({
@@ -40,14 +38,6 @@ const bundleAnywhere = () =>
     platform: 'browser',
     target: 'es2022',
     logLevel: 'warning',
-  });
-
-const writeExamples = () =>
-  build({
-    absWorkingDir: root,
-    entryPoints: listExamples(),
-    outdir: 'build/examples',
-    format: 'esm',
   });
 
 /** Bundles the command alone, for the first training in a clone. */

@@ -7,6 +7,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { bundleCommonJsLibrary } from '../bundles/commonjs.mjs';
 import { asCommonJs, asEsModule, createNodeOptions } from '../bundles/node-options.mjs';
 import {
   bundleCommand,
@@ -20,7 +21,6 @@ import { root } from '../setup.mjs';
 import { collectHelpers, findPrograms, readWithHelpers } from './files.mjs';
 
 const outdir = join(root, 'build/test');
-const options = createNodeOptions(outdir);
 
 /** Such a test is an ES module of its own: a bundle would load the compilers that any of its tests imports. */
 const importsCompiler = (test) =>
@@ -34,7 +34,7 @@ export const listTestArguments = (test) => [
   test.name,
 ];
 
-async function bundleLoader() {
+async function bundleLoader(options) {
   await build({ ...asCommonJs(options), entryPoints: ['build/tests/run-bundle.mjs'] });
   const code = "require('./run-bundle.cjs').runBundle(`${process.argv[2].split('-')[0]}.test`);";
   writeFileSync(join(outdir, 'run-test.cjs'), code);
@@ -87,7 +87,7 @@ const importMeta = {
 };
 
 /** Writes scripts for `runBundle`. They are ES modules inside an async function, since tests have top-level `await`. */
-async function bundleScripts(entryPoints, tests) {
+async function bundleScripts(options, entryPoints, tests) {
   const plugins = [...options.plugins, builtinsPlugin, createEntryPlugin(tests)];
   const { banner, define } = asCommonJs(options);
   const { outputFiles } = await build({
@@ -104,12 +104,14 @@ async function bundleScripts(entryPoints, tests) {
   }
 }
 
-/** `tests` and `benchmarks`: from files.mjs. */
-export async function bundleTests({ tests = [], benchmarks = [] }) {
-  const sourceKey = hashInputs([...bundleInputs, 'build/tests', 'test/package-lock.json']);
+/** `tests` and `benchmarks`: from files.mjs. `probes`: from probes.mjs, in a recorded run. */
+export async function bundleTests({ tests = [], benchmarks = [], probes }) {
+  const options = probes?.addTo(createNodeOptions(outdir)) ?? createNodeOptions(outdir);
+  const inputs = [...bundleInputs, 'build/tests', 'test/package-lock.json'];
+  const sourceKey = hashInputs(inputs, probes !== undefined);
   await runStep('test-actors', sourceKey, async () => {
     rmSync(outdir, { recursive: true, force: true });
-    await Promise.all([bundleCommand(options), bundleLoader()]);
+    await Promise.all([bundleCommand(options), bundleLoader(options)]);
     return ['build/test'];
   });
   const programs = [...benchmarks, ...findPrograms([...tests, ...benchmarks])];
@@ -129,7 +131,7 @@ export async function bundleTests({ tests = [], benchmarks = [] }) {
     ]);
     commandLines.forEach(writeStarter);
     await Promise.all([
-      bundleScripts(scripts, shared),
+      bundleScripts(options, scripts, shared),
       build({ ...asEsModule(withSeparateFiles(options)), entryPoints: modules }),
       readWithHelpers(sources).includes('index.js') && bundleLibrary(options),
     ]);
@@ -139,4 +141,12 @@ export async function bundleTests({ tests = [], benchmarks = [] }) {
     ];
     return ['index', ...names].map((name) => `build/test/${name}.js`);
   });
+}
+
+/** Puts probes into the package's bundles for Node. The next build of the package replaces them. */
+export async function probePackage(probes) {
+  const options = probes.addTo(createNodeOptions(join(root, 'build/dist')));
+  await Promise.all(
+    [bundleCommand, bundleLibrary, bundleCommonJsLibrary].map((one) => one(options)),
+  );
 }

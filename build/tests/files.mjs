@@ -1,7 +1,7 @@
 // The test files, and what each needs of the build, judged by its text and that of its helpers.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listExamples } from '../bundles/dist.mjs';
+import { listExamples } from '../bundles/examples.mjs';
 import { collectImports } from '../imports.mjs';
 import { listFiles } from '../incremental.mjs';
 import { root } from '../setup.mjs';
@@ -18,7 +18,7 @@ const nameSources = (folder, suffix, paths = listFiles(folder)) =>
 export const listTests = () => nameSources('test', '.test.ts');
 
 /** Programs that tests and benchmarks start or import by the name of their bundle. */
-export const listPrograms = () => [
+const programs = [
   ...nameSources('test/programs', '.ts'),
   ...nameSources('bench/programs', '.ts'),
   ...nameSources('examples', '.ts', listExamples()),
@@ -34,7 +34,12 @@ export const collectHelpers = (sources) =>
     (path) => !path.startsWith('src/'),
   );
 
-const read = (path) => readFileSync(join(root, path), 'utf8');
+const texts = new Map();
+
+export function read(path) {
+  if (!texts.has(path)) texts.set(path, readFileSync(join(root, path), 'utf8'));
+  return texts.get(path);
+}
 
 export const readWithHelpers = (sources) => collectHelpers(sources).map(read).join('\n');
 
@@ -44,7 +49,7 @@ export function findPrograms(sources) {
   // Most tests import an example's source, or run its build in build/examples.
   const isNamed = ({ path, name }) =>
     text.includes(path.startsWith('examples/') ? `built('${name}.js')` : name);
-  const found = listPrograms().filter(
+  const found = programs.filter(
     (program) => isNamed(program) && !sources.some(({ path }) => path === program.path),
   );
   return found.length === 0 ? [] : [...found, ...findPrograms([...sources, ...found])];
@@ -53,6 +58,9 @@ export function findPrograms(sources) {
 /** Tests name the package's files, import it, pack it, or open stored custom programs that import it. */
 const distPattern =
   /\bdist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum|'npm'|\/releases\b/;
+
+/** Such a test packs or installs the package, and may measure it. */
+export const usesNpm = (test) => readWithHelpers([test]).includes("'npm'");
 
 export function findNeeds(tests) {
   const text = readWithHelpers(tests);

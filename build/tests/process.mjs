@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
+import { setTimeout as delay } from 'node:timers/promises';
 import { root } from '../setup.mjs';
 
 /** A test that fails may leave sockets open: its process gets this long to end after the summary. */
@@ -11,13 +12,21 @@ const ticksPerSecond = 100;
 let countedTicks = 0;
 
 /** Processor time of the child processes that have ended since the last call. Only Linux reports it. */
-export function takeChildCpuSeconds() {
+function takeChildCpuSeconds() {
   if (process.platform !== 'linux') return undefined;
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ');
   const [userTicks, systemTicks] = fields.slice(13, 15).map(Number);
   const ticks = userTicks + systemTicks - countedTicks;
   countedTicks += ticks;
   return ticks / ticksPerSecond;
+}
+
+/** Waits for the processes of the build to end, whose time would otherwise count as that of the first test. */
+export async function resetChildCpuSeconds() {
+  const path = `/proc/self/task/${process.pid}/children`;
+  const hasChildren = () => existsSync(path) && readFileSync(path, 'utf8') !== '';
+  for (let tries = 0; tries < 200 && hasChildren(); tries++) await delay(10);
+  takeChildCpuSeconds();
 }
 
 export function runNode(name, arguments_, timeoutMs, environment = {}) {
@@ -40,11 +49,14 @@ export function runNode(name, arguments_, timeoutMs, environment = {}) {
       timedOut = true;
       child.kill('SIGKILL');
     }, timeoutMs);
+    let cpuSeconds;
+    child.on('exit', () => (cpuSeconds = takeChildCpuSeconds()));
     child.on('close', (code, signal) => {
       clearTimeout(timer);
       if (timedOut) output += `\n${name}: no end after ${timeoutMs} ms, killed\n`;
       const seconds = (performance.now() - started) / 1000;
-      const cpuSeconds = takeChildCpuSeconds();
+      // Of two processes that end together, the first gets the time of both.
+      if (cpuSeconds === 0) cpuSeconds = seconds;
       resolve({ name, failed: code !== 0, code: code ?? signal, output, seconds, cpuSeconds });
     });
   });

@@ -1,91 +1,19 @@
 // Decides which test files `npm test` runs, and the order of all files.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { root } from '../setup.mjs';
+import { durations, sumSeconds, takeCheapest } from './durations.mjs';
 
-const path = join(root, 'test/durations.json');
+/**
+ * The share of all recorded time that `npm test` gets: with the build and the static checks, two minutes on two cores. A
+ * share selects the same files if the record is from a slow or busy machine.
+ */
+const quickShare = 0.04;
 
-/** Processor seconds of each test file, child processes included. `npm run test:full -- --record` writes them. */
-const durations = JSON.parse(readFileSync(path, 'utf8'));
-
-/** Files up to this processor time are the unit tests. A new file counts as one until its time is recorded. */
-const unitSeconds = 1.5;
-
-/** The other files of `npm test`, by what they protect. A name that ends in a hyphen stands for all that begin so. */
+/** Files that `npm test` runs whatever they take, by what they protect. A name that ends in a hyphen stands for all that begin so. */
 const essential = Object.values({
-  'the rules of the source tree': ['tidy', 'tidy-buffers', 'tidy-groups', 'tidy-kernels'],
-  'compatibility with releases': [
-    'jobs-stored-',
-    'apps-api-stored-',
-    'models-anywhere-recorded',
-    'apps-cli-interface',
-    'docs-types',
-  ],
-  'every model: its result, and its contract on threads and hosts': [
-    'models-oracles-',
-    'models-contract',
-  ],
-  'warm starts, several targets and intervals': [
-    'apps-api-update',
-    'jobs-targets',
-    'models-trees-intervals',
-  ],
-  'imported and exported models': [
-    'models-interop-lightgbm',
-    'models-interop-onnx-nets',
-    'models-interop-onnx-read',
-  ],
-  'the parameter server': [
-    'engine-parameter-server-kinds',
-    'engine-parameter-server-prefetch',
-    'engine-parameter-server-reducers',
-    'engine-parameter-server-staleness',
-    'engine-parameter-server-wire-check',
-  ],
-  'the scheduler': [
-    'engine-scheduler-',
-    'engine-runtime-scheduled-shards',
-    'models-linear-lasso-hosts',
-  ],
-  'several hosts': [
-    'docs-hosts',
-    'engine-simulator-network',
-    'engine-simulator-visibility',
-    'engine-transport-session',
-  ],
-  'readers and writers': [
-    'apps-api-read-table',
-    'data-columns-arrow',
-    'data-columns-ratings',
-    'data-convert-tables',
-    'data-convert-wrappings',
-    'data-derived-features',
-    'data-documents',
-    'data-errors',
-    'data-parts',
-    'data-ratings',
-    'data-remote-loading',
-    'data-table',
-    'data-texts',
-    'jobs-writers-formats',
-  ],
-  'the standard names and options of the library': [
-    'apps-api-realms',
-    'apps-api-scikit-learn',
-    'apps-api-standard-classes',
-    'apps-api-unknown-options',
-    'models-standard-options',
-  ],
-  'the commands, as processes': [
-    'apps-cli-new',
-    'apps-cli-output',
-    'apps-cli-platform',
-    'apps-cli-status',
-    'jobs-end-to-end',
-    'tools-dashboard-runs',
-    'tools-profiler-kernels',
-    'tools-profiler-runs',
-  ],
+  'the rules of the source tree': ['tidy', 'tidy-'],
+  'compatibility with releases': ['jobs-stored-models', 'apps-api-stored-pipelines'],
+  'the result of every model': ['models-oracles-'],
+  'the parameter server, on several hosts': ['engine-simulator-visibility'],
+  'the command, as a process': ['jobs-end-to-end'],
 }).flat();
 
 const matches = (name, entry) => (entry.endsWith('-') ? name.startsWith(entry) : name === entry);
@@ -99,8 +27,13 @@ export function checkTiers(names) {
     throw new Error(`build/tests/tiers.mjs: no test file ${missing.join(', ')}`);
 }
 
-export const isQuick = (name) =>
-  (durations[name] ?? 0) <= unitSeconds || essential.some((entry) => matches(name, entry));
+/** The files of `npm test`: the essential ones, and the cheapest of the others. */
+export function listQuick(names) {
+  const fixed = names.filter((name) => essential.some((entry) => matches(name, entry)));
+  const others = names.filter((name) => !fixed.includes(name));
+  const seconds = Math.max(0, quickShare * sumSeconds(names) - sumSeconds(fixed));
+  return [...fixed, ...takeCheapest(others, seconds)];
+}
 
 /** Files that are quick without their long cases, and take many minutes with them. */
 const longest = [
@@ -141,12 +74,3 @@ const platforms = [
 ];
 
 export const isAboutPlatforms = ({ name }) => platforms.includes(name);
-
-/** Merges measured times into the record, and drops files that no longer exist. */
-export function recordDurations(names, measured) {
-  const entries = names.toSorted().flatMap((name) => {
-    const seconds = measured.get(name) ?? durations[name];
-    return seconds === undefined ? [] : [[name, Number(seconds.toFixed(1))]];
-  });
-  writeFileSync(path, JSON.stringify(Object.fromEntries(entries), null, 2) + '\n');
-}

@@ -1,39 +1,10 @@
-// The build's decisions: which steps run again, and which tests a change selects.
-import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+// Which steps of the build run again.
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { packageFolder, withFolder } from '../helpers/command.ts';
-
-/** Runs a module in `cwd`, and returns all that it prints. */
-function evaluate(cwd: string, code: string): string {
-  const env = { ...process.env, PERPETUUM_BUILD_CACHE: join(cwd, 'cache') };
-  const { stdout, stderr } = spawnSync(process.execPath, ['--eval', `(async () => {${code}})()`], {
-    cwd,
-    env,
-    encoding: 'utf8',
-  });
-  return stdout + stderr;
-}
-
-/** Copies the build scripts to `folder`, and returns a function that writes a file there. */
-function createProject(folder: string) {
-  for (const name of [
-    'setup.mjs',
-    'incremental.mjs',
-    'imports.mjs',
-    'kernels',
-    '../package.json',
-  ]) {
-    cpSync(join(packageFolder, 'build', name), join(folder, 'build', name), { recursive: true });
-  }
-  symlinkSync(join(packageFolder, 'node_modules'), join(folder, 'node_modules'), 'junction');
-  return (path: string, text: string) => {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), text);
-  };
-}
+import { createProject, evaluate } from '../helpers/build-project.ts';
+import { withFolder } from '../helpers/command.ts';
 
 test('build: a step runs again only if an input has other contents, or an output was changed', () =>
   withFolder((folder) => {
@@ -56,7 +27,7 @@ test('build: a step runs again only if an input has other contents, or an output
 
 test('build: kernels follow the files that they import, and a full build replaces unoptimized ones', () =>
   withFolder((folder) => {
-    const write = createProject(folder);
+    const write = createProject(folder, ['kernels']);
     mkdirSync(join(folder, 'src/engine/memory'), { recursive: true });
     for (const path of [
       'assembly/profile/limits.ts',
@@ -84,27 +55,5 @@ test('build: kernels follow the files that they import, and a full build replace
     assert.equal(build(2, true), optimized);
     assert.equal(build(1, false), { ...optimized, printed: '' }, 'from the cache');
   }));
-
-test('build: --changed selects the tests that are close to a file', () => {
-  const cases = [
-    ['src/models/trees/boosting/constraints.ts', 'models-trees-boosting'],
-    ['src/models/trees/boosting/constraints.ts', 'models-oracles-trees'],
-    ['src/engine/transport/session.ts', 'engine-transport-session'],
-    ['assembly/math.ts', 'kernels-math'],
-    ['test/helpers/source-tree.ts', 'tidy'],
-    ['test/programs/ring-writer.ts', 'engine-memory-ring'],
-    ['README.md', 'docs-manual'],
-  ];
-  const code = `const { selectRelatedTests } = await import('./build/tests/changed.mjs');
-    const tests = (await import('./build/tests/files.mjs')).listTests();
-    for (const [file] of ${JSON.stringify(cases)})
-      console.log(selectRelatedTests([file], tests).map(({ name }) => name).join());`;
-  const selections = evaluate(packageFolder, code).split('\n');
-  cases.forEach(([file, expected], i) => {
-    const names = selections[i]!.split(',');
-    assert.ok(names.includes(expected!), `${file}: ${selections[i]}`);
-    assert.not(names.includes('data-fuzz'), file);
-  });
-});
 
 test.run();
