@@ -57,7 +57,7 @@ export function findPrograms(sources) {
 
 /** Tests name the package's files, import it, pack it, or open stored custom programs that import it. */
 const distPattern =
-  /\bdist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum|'npm'|\/releases\b/;
+  /\/dist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum|'npm'|\/releases\b/;
 
 /** Such a test packs or installs the package, and may measure it. */
 export const usesNpm = (test) => readWithHelpers([test]).includes("'npm'");
