@@ -24,7 +24,7 @@ export function checkMigration(
   { objective, problems = 1 }: { readonly objective: number; readonly problems?: number },
 ): void {
   const reports = events.flatMap((event) => (event.kind === 'progress' ? [event.values] : []));
-  const { pass: firstPass = 0, objective: start = NaN } = reports[0]!;
+  const { iteration: firstPass = 0, objective: start = NaN } = reports[0]!;
   assert.ok(firstPass >= pass!, `continues at pass ${firstPass}; the state has ${pass}`);
   // Along a path the objective falls with λ.
   const { found = [] } = state as { found?: { objective: number }[] };
@@ -38,7 +38,9 @@ export function checkMigration(
 
 /** SGD has no tolerance, so the result is compared with today's uninterrupted one. The stored runs have 6 epochs. */
 export function checkFmMigration({ done, events }: Resumed, { objective }: TrainDone): void {
-  const passes = events.flatMap((event) => (event.kind === 'progress' ? [event.values.pass!] : []));
+  const passes = events.flatMap((event) =>
+    event.kind === 'progress' ? [event.values.iteration!] : [],
+  );
   assert.ok(done.clocks > 0 && done.nIter === 6, `${done.nIter} epochs`);
   assert.ok(passes.length < 6, `reported the epochs ${passes.join()}`);
   const error = Math.abs(done.objective / objective - 1);

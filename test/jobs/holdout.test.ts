@@ -243,9 +243,9 @@ test('holdout: by default, ratings are held out, too', async () => {
   const { test: holdout } = await train(line, { asked: false });
   const asked = await train(`${line} --test 20%`);
   assert.equal(holdout, asked.test);
-  const { rmse, plainGuessRmse } = holdout!.metrics;
+  const { rmse, baselineRmse } = holdout!.metrics;
   // Ratings are 1 + (0, 2, 1, 2, 0), which spread by 0.89 around their mean.
-  assert.ok(rmse! > 0 && Math.abs(plainGuessRmse! - 0.894) < 0.1, `${plainGuessRmse}`);
+  assert.ok(rmse! > 0 && Math.abs(baselineRmse! - 0.894) < 0.1, `${baselineRmse}`);
 });
 
 test('holdout: by default, documents with labels are held out, too', async () => {

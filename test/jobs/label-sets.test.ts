@@ -41,9 +41,9 @@ test('medlda trains on and predicts multi-label documents', async () => {
   const options = '--n-components 20 --max-iter 40 --test @fresh.svm --out @sets';
   const trained = await run(`train medlda @known.svm ${options}`);
   if (trained.command !== 'train') throw new Error('no training');
-  const { microF1 = 0, macroF1 = 0, guessMicroF1 = 1 } = trained.result.metrics;
+  const { microF1 = 0, macroF1 = 0, baselineMicroF1 = 1 } = trained.result.metrics;
   assert.ok(microF1 > 0.9 && macroF1 > 0.9, `F1 ${microF1}, ${macroF1}`);
-  assert.ok(guessMicroF1 < 0.6, `a plain guess: ${guessMicroF1}`);
+  assert.ok(baselineMicroF1 < 0.6, `the baseline: ${baselineMicroF1}`);
 
   await run('predict @sets @fresh.svm --out @said.txt');
   const said = readFileSync(join(folder, 'said.txt'), 'utf8').trimEnd().split('\n');

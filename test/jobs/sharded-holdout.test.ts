@@ -136,7 +136,7 @@ test('auto on 3 hosts: without time, it tries the sample of one host, and trains
   const line = `auto @many.csv ${sick} --budget 0.001s --json`;
   const [expected, found] = [await train(line, one), await train(line, three)];
   assert.equal([found.best, found.done.training!.rows], [expected.best, 500]);
-  assert.is(found.done.metrics['heldOutLogLoss'], expected.done.metrics['heldOutLogLoss']);
+  assert.is(found.done.metrics['validationLogLoss'], expected.done.metrics['validationLogLoss']);
 });
 
 test.run();

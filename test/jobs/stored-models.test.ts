@@ -95,9 +95,10 @@ test('stored logs: view renders all of their contents', async () => {
     assert.is((await perpetuum(['view', ...logs, '--out', page])).code, 0);
     const [, data = ''] = /id="data">(.*)<\/script>/.exec(readFileSync(page, 'utf8')) ?? [];
     const { runs } = JSON.parse(data) as { runs: { lines: object[] }[] };
-    const found = runs.flatMap(({ lines }) =>
-      lines.map((line) => JSON.stringify(translateResult(line, logLineShape, { to: 'released' }))),
-    );
+    const found = runs.flatMap(({ lines }) => {
+      const how = { to: 'released', model: lines[0].model } as const;
+      return lines.map((line) => JSON.stringify(translateResult(line, logLineShape, how)));
+    });
     const wanted = logs.map((log) => readFileSync(join(log, 'events.jsonl'), 'utf8'));
     assertTranscriptMatches(found.join('\n'), wanted.join('').trimEnd());
   });

@@ -109,7 +109,7 @@ test('out of core, a network weighs its rows, and is judged by the validation se
       { threads: [1] },
       () => ({
         onEvent: (event) =>
-          void (event.kind === 'progress' && (loss = event.values['heldOutLoss'] ?? loss)),
+          void (event.kind === 'progress' && (loss = event.values['validationLoss'] ?? loss)),
       }),
     );
     return loss;

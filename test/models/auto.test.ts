@@ -77,7 +77,7 @@ longTest('auto: selects and saves the best model for XOR data', async () => {
     options: { cv: 3 },
     onEvent: (event) => event.kind === 'facts' && told.push(formatMessage(event.text)),
   });
-  assert.ok((done.metrics['heldOutAccuracy'] ?? 0) > 0.9, JSON.stringify(done.metrics));
+  assert.ok((done.metrics['validationAccuracy'] ?? 0) > 0.9, JSON.stringify(done.metrics));
   const card = JSON.parse(readFileSync(join(out, 'model.json'), 'utf8')) as { model: string };
   const compared = told.filter((line) => line.startsWith('log loss '));
   assert.ok(compared.length >= 4 && compared.some((line) => line.includes('svm')), told.join('\n'));
@@ -176,7 +176,7 @@ test('auto: selects a linear model for linear classification and regression data
   const onMessage = (text: string) => messages.push(text);
   const kinds = rows.map((row) => (score(row) > 0 ? 'up' : 'down'));
   const classes = await new Auto({ folds: 3, onMessage }).fit(rows, kinds);
-  assert.ok((classes.summary.metrics['heldOutAccuracy'] ?? 0) > 0.93, messages.join('\n'));
+  assert.ok((classes.summary.metrics['validationAccuracy'] ?? 0) > 0.93, messages.join('\n'));
   assert.match(messages.at(-1) ?? '', /^selected: (logistic|svm)/, messages.join('\n'));
   if (!all) return;
   const numbers = await new AutoRegressor({ folds: 3, onMessage }).fit(rows, rows.map(score));
@@ -233,11 +233,11 @@ test('auto: ranks by predicted probabilities on imbalanced data, unless --scorin
   const data = join(folder, 'rare.csv');
   writeFileSync(data, `risk,noise,end\n${lines.join('\n')}\n`);
   const { done } = await run(`auto ${data} --cv 3`);
-  const { heldOutLogLoss = NaN, heldOutAuc = 0 } = done.metrics;
+  const { validationLogLoss = NaN, validationAuc = 0 } = done.metrics;
   const share = lines.filter((line) => line.endsWith('left')).length / lines.length;
   const guess = -share * Math.log(share) - (1 - share) * Math.log(1 - share);
-  assert.ok(heldOutLogLoss < 0.95 * guess, `${heldOutLogLoss}, a plain guess has ${guess}`);
-  assert.ok(heldOutAuc > 0.7, String(heldOutAuc));
+  assert.ok(validationLogLoss < 0.95 * guess, `${validationLogLoss}, the baseline has ${guess}`);
+  assert.ok(validationAuc > 0.7, String(validationAuc));
   const said: string[] = [];
   const onEvent = (event: JobEvent) =>
     void (event.kind === 'facts' && said.push(formatMessage(event.text)));

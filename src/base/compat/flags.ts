@@ -41,7 +41,7 @@ export const renamedJobFields = {
 } as const;
 
 /** Fields of the results of trials, in checkpoints of earlier releases. */
-export const renamedTrialFields = { passes: 'nIter' } as const;
+export const renamedTrialFields = { passes: 'nIter', heldOutLoss: 'validationLoss' } as const;
 
 /** `minDocuments` is always a count and `maxShare` a fraction, whereas `minDf` and `maxDf` can be either. */
 function upgradeTextValue(name: string, value: unknown): unknown {

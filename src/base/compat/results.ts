@@ -24,9 +24,9 @@ type Field = {
 export type Shape = { readonly [standard: string]: string | Field };
 
 const internal = <Name extends string>(released: Name) => ({ released, isInternal: true }) as const;
-const builtIn = (released: string): Field => ({ ...internal(released), models: 'built-in' });
+const builtIn = (released: string): Field => ({ released, models: 'built-in' });
 
-const alpha = { ...internal('lambda'), models: ['lasso', 'elastic-net'] } as const;
+const alpha = { released: 'lambda', models: ['lasso', 'elastic-net'] } as const;
 const options = { namesOptions: true } as const;
 const randomState = internal('seed');
 
@@ -91,7 +91,7 @@ const holdout = {
 const target = { shape: { index: internal('at'), positiveClass: 'wanted' } } as const;
 const cluster = { center: { released: 'centre', shape: { zScore: 'apart' } } } as const;
 const summary = { nIter: 'passes', tol: 'tolerance', metrics } as const;
-const pathPoint = { alpha } as const;
+const pathPoint = { alpha: { ...alpha, isInternal: true } } as const;
 
 const search = {
   bestEstimator: 'model',

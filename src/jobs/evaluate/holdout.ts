@@ -97,7 +97,7 @@ async function computeBaselineRmse(
     for (const { rating } of ratingRows(host.arena, test, { first: 0, last }))
       yield (rating - mean) ** 2;
   }
-  return { plainGuessRmse: Math.sqrt((await sumInOrder(world, listSquares())) / test.count) };
+  return { baselineRmse: Math.sqrt((await sumInOrder(world, listSquares())) / test.count) };
 }
 
 /** The name has the kind of split, because --test may change when a job resumes. */

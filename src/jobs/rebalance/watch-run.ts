@@ -15,6 +15,7 @@ import { countFreeBytes } from '../memory/budget.ts';
 import type { Monitor } from './monitor.ts';
 import type { Move } from './policy.ts';
 import { estimateFromPasses, ProgressMeter } from './progress.ts';
+import { readIteration, readMaxIter } from '../../engine/program/progress.ts';
 
 type RunContext = {
   readonly host: Host;
@@ -48,9 +49,10 @@ export async function watchRun(
   const watchingHooks: RunHooks = {
     ...hooks,
     onEvent(event, thread) {
-      const { pass, passes = job.maxIter } = event.kind === 'progress' ? event.values : {};
-      if (pass !== undefined && passes !== undefined)
-        meter.add({ done: pass, total: passes, atMs: performance.now() });
+      const values = event.kind === 'progress' ? event.values : {};
+      const [done, total = job.maxIter] = [readIteration(values), readMaxIter(values)];
+      if (done !== undefined && total !== undefined)
+        meter.add({ done, total, atMs: performance.now() });
       hooks.onEvent?.(event, thread);
     },
     onKept(snapshot) {

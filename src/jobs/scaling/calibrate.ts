@@ -10,6 +10,7 @@ import { createInlineLoader } from '../host/inline-host.ts';
 import type { JobEvent, JobHooks, TrainJob } from '../job.ts';
 import { trainJob } from '../train/train.ts';
 import type { Measurement } from './extrapolate.ts';
+import { readIteration, readMaxIter } from '../../engine/program/progress.ts';
 
 export type Calibration = {
   readonly train: TrainJob;
@@ -37,7 +38,8 @@ export async function calibrate(calibration: Calibration): Promise<CalibrationRe
     account,
   );
   const onEvent = (event: JobEvent) => {
-    const { pass, passes: planned } = event.kind === 'progress' ? event.values : {};
+    const values = event.kind === 'progress' ? event.values : {};
+    const [pass, planned] = [readIteration(values), readMaxIter(values)];
     if (pass === undefined || pass === 0) return;
     account.progress = { passes: pass, planned };
     if (calibration.isLongEnough(account.progress)) hosts[0]!.endEarly?.('deadline');

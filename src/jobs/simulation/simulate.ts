@@ -25,6 +25,7 @@ import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { JobHooks, SimulatedPolicy, SimulateDone, SimulateJob, TrainDone } from '../job.ts';
 import { predictScaling } from '../scaling/predict.ts';
 import { trainJob } from '../train/train.ts';
+import { readIteration } from '../../engine/program/progress.ts';
 
 /** The default target objective, as a multiple of the final objective of bsp. */
 const targetShare = 1.001;
@@ -71,7 +72,7 @@ function createCluster({ hosts, threads, network, push, seed, train }: SimulateJ
 
 /** Adds a partition's report to the sums of its pass. */
 function addReport(passes: Pass[], values: Readonly<Record<string, number>>, nowMs: number): void {
-  const { pass, loss, rows } = values;
+  const [pass, { loss, rows }] = [readIteration(values), values];
   if (pass === undefined || loss === undefined || rows === undefined) return;
   const sum = (passes[pass - 1] ??= { seconds: 0, loss: 0, rows: 0 });
   sum.seconds = Math.max(sum.seconds, nowMs / 1000);

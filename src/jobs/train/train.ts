@@ -35,6 +35,7 @@ import {
   resolveThresholdSpec,
   withLoadedTraining,
 } from '../prepare/load.ts';
+import { readIteration } from '../../engine/program/progress.ts';
 
 /** Interval at which the event loop's lag is sampled. Each sample wakes the thread, and may push a worker aside. */
 const lagTickMs = 25;
@@ -82,7 +83,7 @@ function warnOfUntunedCosts(
 function createFitSession({ job, hooks, host, world, data }: LoadedTraining) {
   let passes = 0;
   const onEvent: JobHooks['onEvent'] = (event) => {
-    if (event.kind === 'progress') passes = event.values['pass'] ?? passes;
+    if (event.kind === 'progress') passes = readIteration(event.values) ?? passes;
     hooks.onEvent(event);
   };
   const baseSession = {

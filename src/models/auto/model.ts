@@ -99,10 +99,10 @@ async function takeFinalRows(
   return take(pickLocalRows(session.host.arena, request.data, count));
 }
 
-const nameHeldOut = (metrics: Metrics): Metrics =>
+const nameValidationMetrics = (metrics: Metrics): Metrics =>
   Object.fromEntries(
     Object.entries(metrics).map(([name, value]) => [
-      `heldOut${name.charAt(0).toUpperCase()}${name.slice(1)}`,
+      `validation${name.charAt(0).toUpperCase()}${name.slice(1)}`,
       value,
     ]),
   );
@@ -174,7 +174,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
   const selection = { plan, by, decide };
   const chosen = await (ensemble ? chooseEnsemble : chooseBest)(session, request, selection);
   const weights = sampleWeight !== undefined && { 'sample-weight': sampleWeight };
-  const metrics = nameHeldOut(chosen.metrics);
+  const metrics = nameValidationMetrics(chosen.metrics);
   return { ...chosen, options: { ...chosen.options, ...weights }, metrics };
 }
 

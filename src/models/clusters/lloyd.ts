@@ -127,7 +127,7 @@ export const kmeansProgram = solver.program(['best', 'results'], function* (ctx)
       if (pass > 1)
         state.fall = Math.max(0, previous - inertia) / Math.max(previous, Number.MIN_VALUE);
       state.inertia = inertia;
-      if (pass <= maxIter) ctx.report({ pass, inertia });
+      if (pass <= maxIter) ctx.report({ iteration: pass, inertia });
       // After the last move, one more pass assigns the rows.
       const canMove = pass < maxIter + Number(parts === 1) && !ctx.ending;
       const isReseeded =

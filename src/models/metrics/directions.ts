@@ -20,8 +20,8 @@ const reported = new Map([
   ),
   ...assign(
     'higher',
-    ['accuracy', 'plainAccuracy', 'balancedAccuracy', 'auc', 'averagePrecision'],
-    ['macroF1', 'microF1', 'guessMicroF1', 'r2', 'ndcg'],
+    ['accuracy', 'baselineAccuracy', 'balancedAccuracy', 'auc', 'averagePrecision'],
+    ['macroF1', 'microF1', 'baselineMicroF1', 'r2', 'ndcg'],
     ['explained', 'logLikelihood', 'coherence', 'tokens', 'neighbourRecall'],
   ),
 ]);

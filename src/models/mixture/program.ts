@@ -207,7 +207,7 @@ export const mixtureProgram = solver.program(
         const { logLikelihood, singular } = yield* iterate(ctx, state);
         const change = Math.abs(logLikelihood - state.logLikelihood);
         Object.assign(state, { pass: state.pass + 1, logLikelihood, change, singular });
-        ctx.report({ pass: state.pass, objective: -logLikelihood });
+        ctx.report({ iteration: state.pass, objective: -logLikelihood });
         return singular > 0 || change <= tol || state.pass >= maxIter || ctx.ending;
       },
       checkpoint: () => ({

@@ -93,8 +93,8 @@ function trackBestPass({ ctx, workerGroup, partition }: WorkerContext, pass: num
     const loss = meanLoss(read, pass - 1);
     // The training loss is the mean over this worker's part of the mini-batches.
     const curves = options.held > 0 &&
-      seen.rows > 0 && { trainLoss: seen.loss / seen.rows, heldOutLoss: loss };
-    ctx.report({ pass, maxIter: options.maxIter, loss, ...curves });
+      seen.rows > 0 && { trainLoss: seen.loss / seen.rows, validationLoss: loss };
+    ctx.report({ iteration: pass, maxIter: options.maxIter, loss, ...curves });
     if (pass >= (state.idle ?? Infinity) + cooldownPasses(options)) ctx.end();
   }
   const isFirst = partition === findHostPartitions(ctx, partition).first;
@@ -154,7 +154,7 @@ export function beginPass(worker: WorkerContext, pass: number): void {
     if (ctx.state.idle === pass && ctx.options.optimizer !== 'adarevision')
       restoreBestWeights(worker);
   } else if (pass > 0 && seen.rows > 0 && worker.partition === 0) {
-    ctx.report({ pass, maxIter, loss: seen.loss / seen.rows });
+    ctx.report({ iteration: pass, maxIter, loss: seen.loss / seen.rows });
   }
   [seen.loss, seen.rows] = [0, 0];
   if (workerGroup.member === 0) shuffleRows(worker, pass);

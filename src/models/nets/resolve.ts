@@ -78,15 +78,19 @@ export async function resolveNet(
   const isLengthOpen =
     (maxIter ?? fixed.epochs) === undefined && stopsEarly && options.task !== 'autoencoder';
   const hasTrial = isLengthOpen && needsTrial(request, fixed);
-  const { validationFraction: heldOut } = resolver.applyRule('network-holdout', {
+  const { validationFraction } = resolver.applyRule('network-holdout', {
     validationFraction:
       stopsEarly && request.validation === undefined ? chooseHoldoutShare(data) : 0,
   });
   const isRobust = options.loss === 'huber' && fixed.targetScaling !== 'standard';
-  const trainer = await createTrainer(session, request, { ...design, heldOut, isRobust });
+  const trainer = await createTrainer(session, request, {
+    ...design,
+    validationFraction,
+    isRobust,
+  });
   const { batchSize, epochs, learningRate } = chooseRunDefaults(trainer.split, options, trainer);
   const settings: NetSettings = {
-    validationFraction: heldOut,
+    validationFraction,
     ...resolver.applyRule('network-steps', { batchSize }),
     epochs: maxIter ?? resolver.applyRule('network-steps', { epochs }).epochs,
     ...resolver.applyRule('network-rate', { learningRate }),

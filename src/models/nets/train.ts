@@ -146,8 +146,11 @@ function deriveShapeFacts(
   };
 }
 
-/** `heldOut`: the validation fraction. `isRobust`: outliers do not affect the scaling of targets. */
-type TrainerOptions = NetDesign & { readonly heldOut: number; readonly isRobust: boolean };
+/** `isRobust`: outliers do not affect the scaling of targets. */
+type TrainerOptions = NetDesign & {
+  readonly validationFraction: number;
+  readonly isRobust: boolean;
+};
 
 /** Facts of the model before training. */
 async function createFacts(
@@ -368,14 +371,22 @@ function estimateWork(options: NetOptions, rows: number) {
  * The training data, and which of its rows are held out: a share (`held`), or all from an index on (`heldFrom`).
  * @throws ERR_CONFIG for --validation on several hosts
  */
-function selectHoldout({ host, world }: Session, request: NetRequest, heldOut: number): Split {
+function selectHoldout(
+  { host, world }: Session,
+  request: NetRequest,
+  validationFraction: number,
+): Split {
   const { data, validation, partitions, options } = request;
   if (data.targets !== undefined && (validation !== undefined || options.evalMetric !== 'loss')) {
     const rule = msg`--validation and --eval-metric support only one target`;
     throw new SystemError('ERR_CONFIG', msg`${rule}: remove them, or choose one with --label`);
   }
   if (validation === undefined || options.nIterNoChange === 0) {
-    return { data, held: options.nIterNoChange === 0 ? 0 : heldOut, heldFrom: undefined };
+    return {
+      data,
+      held: options.nIterNoChange === 0 ? 0 : validationFraction,
+      heldFrom: undefined,
+    };
   }
   if (world.size > 1 || partitions !== undefined) {
     const rule = msg`--validation is for one host without --partitions`;
@@ -391,7 +402,7 @@ function selectHoldout({ host, world }: Session, request: NetRequest, heldOut: n
     areWhole: false,
   };
   const scaled = validation && { ...validation, ...(weights && { weights }) };
-  return joinValidation(host.arena, data, { validation: scaled, heldOut });
+  return joinValidation(host.arena, data, { validation: scaled, validationFraction });
 }
 
 /** Chooses the rows that a run holds out. */
@@ -468,7 +479,7 @@ const keepsHistory = ({
 export async function createTrainer(
   session: Session,
   request: NetRequest,
-  { heldOut, ...design }: TrainerOptions,
+  { validationFraction, ...design }: TrainerOptions,
 ) {
   const { data, options: modelOptions, randomState, audit, policy, from } = request;
   const { host, world } = session;
@@ -477,7 +488,7 @@ export async function createTrainer(
   const scaling = await prepareScaling(session, request, design, facts.sparse);
   if ((world.size > 1 || request.partitions !== undefined) && modelOptions.evalMetric !== 'loss')
     throwConfigError(msg`--eval-metric is for one host without --partitions: remove it`);
-  const split = selectHoldout(session, request, heldOut);
+  const split = selectHoldout(session, request, validationFraction);
   const multiTargets = data.targets && (await writeTargets(session, data, design.isRobust));
   const input = { ...request, ...split, several: multiTargets, hosts: world.size };
   const initialRows = from && createWarmStartRows(host, from, createNet(facts, modelOptions));

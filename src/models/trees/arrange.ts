@@ -40,7 +40,7 @@ function trimAttributes({ groups, times, ...data }: Samples, rows: number): Samp
 type Arrangement = {
   readonly partitions: number;
   readonly validation?: Samples | undefined;
-  readonly heldOut?: number;
+  readonly validationFraction?: number;
   /** For rankings: the number of top positions that count. */
   readonly top: number | undefined;
 };
@@ -52,7 +52,7 @@ type Arrangement = {
 export async function arrangeRows(
   session: Session,
   train: Samples,
-  { partitions, validation: given, heldOut, top }: Arrangement,
+  { partitions, validation: given, validationFraction, top }: Arrangement,
 ) {
   const {
     host: { arena },
@@ -63,7 +63,7 @@ export async function arrangeRows(
     const limits = validation?.groups && (await comm.allGather(findGroupLimit(train)));
     return joinValidation(arena, train, {
       validation,
-      heldOut,
+      validationFraction,
       groupLimit: limits && Math.max(...limits),
     });
   });

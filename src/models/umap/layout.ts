@@ -105,7 +105,7 @@ function push(ctx: LayoutContext, { partition, clock }: PartitionWork): void {
     moveBlock(ctx, i * epochClocks + turn, epoch);
     ctx.poll();
   }
-  if (partition === 0 && turn === epochClocks - 1) ctx.report({ pass: epoch + 1, maxIter });
+  if (partition === 0 && turn === epochClocks - 1) ctx.report({ iteration: epoch + 1, maxIter });
 }
 
 export const umapLayout = defineProgram({

@@ -60,6 +60,10 @@ export type RunEndLine = Timestamp & {
 /** One line of a run's log. */
 export type LogLine = RunStartLine | EventLine | RunEndLine;
 
+/** The model whose metrics a line has: that of the job, or the one that `auto` has selected. */
+export const getLineModel = (line: LogLine, jobModel: string): string =>
+  (line.kind === 'end' ? line.done?.bestModel?.model : undefined) ?? jobModel;
+
 /** Kinds of lines that come several times a second. They are points of curves, so they can be downsampled. */
 export const frequentKinds = new Set<LogLine['kind']>(['load', 'progress', 'schedule', 'status']);
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { printable } from '../../base/printable.ts';
-import type { RunStartLine, LogLine } from './log-line.ts';
+import { getLineModel, type RunStartLine, type LogLine } from './log-line.ts';
 import { logLineShape, translateResult } from '../../base/compat/results.ts';
 
 const logNamePattern = /^events(-(\d+))?\.jsonl$/;
@@ -50,6 +50,13 @@ function damagedLineError(location: string, text: string): SystemError {
   return new SystemError('ERR_DATA', `${location}: must be a line of a run, got "${got}"\n${next}`);
 }
 
+function upgradeLine(line: LogLine, jobModel: string): LogLine {
+  const upgrade = (model?: string) =>
+    translateResult(line, logLineShape, { to: 'internal', model });
+  // The name of the selected model is known only after the other fields are translated.
+  return upgrade(getLineModel(upgrade() as LogLine, jobModel)) as LogLine;
+}
+
 /** @throws ERR_DATA */
 function parseLog(text: string, path: string): readonly [RunStartLine, ...LogLine[]] {
   const texts = text.split('\n');
@@ -62,11 +69,12 @@ function parseLog(text: string, path: string): readonly [RunStartLine, ...LogLin
   const lines = texts.map((one, i) => {
     const line = attempt(() => JSON.parse(one) as unknown);
     if (!isLine(line)) throw damagedLineError(`${path}:${i + 1}`, one);
-    return translateResult(line, logLineShape, { to: 'internal' }) as LogLine;
+    return line;
   });
   const [first, ...rest] = lines;
   if (first?.kind !== 'begin') throw damagedLineError(`${path}:1`, texts[0] ?? '');
-  return [first, ...rest];
+  const upgrade = <Line extends LogLine>(line: Line) => upgradeLine(line, first.model) as Line;
+  return [upgrade(first), ...rest.map(upgrade)];
 }
 
 /** Merges the separate logs of several hosts, on the time axis of the first. */

@@ -13,6 +13,7 @@ import { Run } from './reading/run.ts';
 import { findStraggler } from './reading/straggler.ts';
 import { toPlainText, buildVerdict } from './reading/verdict.ts';
 import { formatByteSize, formatTimeSpan, fileName, formatNumber } from './reading/format.ts';
+import { readIteration } from '../../engine/program/progress.ts';
 
 export type BlockView = {
   /** Maximum number of characters in a line. */
@@ -146,7 +147,7 @@ export class TerminalBlock {
     const share = readProgress(last);
     const spent = formatTimeSpan(view.seconds);
     if (share === undefined) {
-      const { pass } = last.values;
+      const pass = readIteration(last.values);
       const text = pass === undefined ? 'training' : `${this.#unit} ${pass}`;
       return [this.#name(), { text, priority: 5 }, { text: spent, priority: 4, tint: dim }];
     }

@@ -53,7 +53,9 @@ function progressScalars(values: Scalars): Scalars {
 
 /** TensorBoard's step for a report: the pass, else the index of the λ value, else the clock. */
 function chooseStep(values: Scalars, clock: number): number {
-  const counted = ['pass', 'value'].find((name) => isCount(name, values));
+  const counted = ['iteration', 'pass', 'pathStep'].find(
+    (name) => name in values && isCount(name, values),
+  );
   return counted === undefined ? clock : values[counted]!;
 }
 

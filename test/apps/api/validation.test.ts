@@ -39,7 +39,7 @@ test('validation: boosting keeps its best round, as with a file; the history has
   // Losses are summed in float32.
   assert.ok(Math.abs(losses[best]! - (await model.score(validation)).logLoss) < 1e-5);
   assert.ok(Math.abs(training[best]! - (await model.score(rows)).logLoss) < 1e-5);
-  assert.equal(listDrawnMetrics(reports, 'objective'), ['trainLoss', 'heldOutLoss']);
+  assert.equal(listDrawnMetrics(reports, 'objective'), ['trainLoss', 'validationLoss']);
   await withFolder(async (folder) => {
     const file = join(folder, 'validation.csv');
     writeFileSync(file, toCsv(validation));

@@ -376,7 +376,7 @@ test("progress: counts steps in the model's unit, and shows clocks only with --v
     formatProgress(step, { model: 'dnn', verbose: true }),
     'clock 27, epoch 37/200, training loss 0.25',
   );
-  const path = { clock: 9, values: { value: 3, values: 20, nonzeros: 5 } };
+  const path = { clock: 9, values: { pathStep: 3, pathLength: 20, nonzeros: 5 } };
   assert.is(formatProgress(path, { model: 'lasso' }), 'path 3/20, nonzeros 5');
 });
 

@@ -115,7 +115,7 @@ test('rebalancing repeats no epoch or message, even with checkpoints', async () 
   const summarize = ({ events }: typeof still) =>
     events.flatMap((event): unknown[] =>
       event.kind === 'progress'
-        ? [event.values['pass']]
+        ? [event.values['iteration']]
         : event.kind === 'facts' || event.kind === 'warning'
           ? [event.kind]
           : [],
@@ -146,7 +146,7 @@ test('fm, which has a partition for each worker, splits them to move rows', asyn
   assert.equal(moved.moves[0]?.shares, [1 / 24, 23 / 24]);
   assert.ok(moved.moves[0]!.pass > 0, 'during the training');
   const listPasses = ({ events }: typeof still) =>
-    events.flatMap((event) => (event.kind === 'progress' ? event.values['pass']! : []));
+    events.flatMap((event) => (event.kind === 'progress' ? event.values['iteration']! : []));
   assert.equal(listPasses(moved), listPasses(still));
   // The staleness of reads varies with the machine's load, so the baseline is the median of three runs.
   const objectives = [still.objective];

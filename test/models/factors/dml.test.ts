@@ -30,14 +30,14 @@ const X = y.map((label) => {
 
 async function fit(options: DmlFitOptions) {
   const model = await new Dml({ threads: 2, pairs: 2000, ...options }).fit(X, y);
-  const { plainAccuracy = 1, accuracy = 0 } = model.summary.metrics;
-  return { model, plainAccuracy, accuracy };
+  const { baselineAccuracy = 1, accuracy = 0 } = model.summary.metrics;
+  return { model, baselineAccuracy, accuracy };
 }
 
 test('full-rank and low-rank metrics bring rows of the same class together', async () => {
   for (const rank of [10, 2]) {
-    const { model, plainAccuracy, accuracy } = await fit({ rank });
-    assert.ok(plainAccuracy < 0.8 && accuracy > 0.97, `${plainAccuracy}, then ${accuracy}`);
+    const { model, baselineAccuracy, accuracy } = await fit({ rank });
+    assert.ok(baselineAccuracy < 0.8 && accuracy > 0.97, `${baselineAccuracy}, then ${accuracy}`);
     assert.equal(
       model.factors.map(({ length }) => length),
       Array<number>(rank).fill(10),
@@ -53,8 +53,8 @@ test('the learned metric is no worse than Euclidean distance on multimodal class
   const kinds = points.map(([a = 0, b = 0]) => `${(Math.floor(a) + Math.floor(b)) % 2}`);
   const places = points.map(([a = 0, b = 0]) => [a + b, a - b, 4 * draw.uniform()]);
   const { summary } = await new Dml({ threads: 1, pairs: 2000 }).fit(places, kinds);
-  const { plainAccuracy = 1, accuracy = 0 } = summary.metrics;
-  assert.ok(accuracy >= plainAccuracy, `${accuracy}, without it ${plainAccuracy}`);
+  const { baselineAccuracy = 1, accuracy = 0 } = summary.metrics;
+  assert.ok(accuracy >= baselineAccuracy, `${accuracy}, without it ${baselineAccuracy}`);
 });
 
 test('training converges quickly on wide, separable data', async () => {

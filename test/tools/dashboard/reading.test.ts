@@ -162,12 +162,13 @@ test('verdict: reports whether the objective converges or diverges', () => {
 });
 
 /** A run of 300 passes that reports a falling training loss, and this validation loss. */
-function createValidatedRun(validate: (pass: number) => number, name = 'heldOutLoss'): LogLine[] {
+function createValidatedRun(validate: (pass: number) => number, isBuiltIn = true): LogLine[] {
   const steps = Array.from({ length: 300 }, (_, pass): LogLine => {
     const loss = 0.1 + 0.6 * 0.98 ** pass;
-    const losses =
-      name === 'heldOutLoss' ? { objective: validate(pass), trainLoss: loss } : { loss };
-    const values = { pass, ...losses, [name]: validate(pass) };
+    const own = isBuiltIn
+      ? { iteration: pass, objective: validate(pass), trainLoss: loss }
+      : { pass, loss };
+    const values = { ...own, validationLoss: validate(pass) };
     return { at: pass / 10, rank: 0, kind: 'progress', clock: pass, values };
   });
   return [createBeginLine(even), ...steps];
@@ -178,8 +179,8 @@ test('verdict: names overfitting and its best round, even if the rise is slow', 
     0.3 + (pass < 100 ? 4e-5 * (100 - pass) ** 2 : 3e-5 * (pass - 100));
   const text =
     /Overfitting after \w+ 100: the validation loss has risen from 0\.3000 to 0\.3060, while/;
-  for (const name of ['heldOutLoss', 'validationLoss'])
-    assert.match(describeRun(createValidatedRun(slowRise, name)), text);
+  for (const isBuiltIn of [true, false])
+    assert.match(describeRun(createValidatedRun(slowRise, isBuiltIn)), text);
   const lines = createValidatedRun(slowRise);
   assert.match(
     describeRun([...lines, createEndLine(lines, { done: createTrainDone(even) })]),
@@ -383,14 +384,14 @@ test('numbers, percentages and durations are formatted compactly', () => {
 
 test('trials: each is a curve, and the trend is that of the current one or of the final fit', () => {
   const toSteps = (name: string, losses: readonly number[]) =>
-    losses.map((loss, pass) => ({ at: 0, clock: pass, values: { pass, [name]: loss } }));
-  const trials = [toSteps('heldOutLoss', [7, 5, 3, 4]), toSteps('heldOutLoss', [7, 6])];
+    losses.map((loss, pass) => ({ at: 0, clock: pass, values: { iteration: pass, [name]: loss } }));
+  const trials = [toSteps('validationLoss', [7, 5, 3, 4]), toSteps('validationLoss', [7, 6])];
   const steps = [...trials.flat(), ...toSteps('trainLoss', [7, 4, 2, 1])];
   assert.equal(listTrials(steps), trials);
-  const { direction, best } = computeTrend(trials.flat(), 'heldOutLoss')!;
+  const { direction, best } = computeTrend(trials.flat(), 'validationLoss')!;
   assert.equal([direction, best], ['better', undefined]);
   assert.equal(listMetrics(steps), ['trainLoss']);
-  assert.equal(listTrials([{ at: 0, clock: 0, values: { trainLoss: 1, heldOutLoss: 2 } }]), []);
+  assert.equal(listTrials([{ at: 0, clock: 0, values: { trainLoss: 1, validationLoss: 2 } }]), []);
 });
 
 test.run();

@@ -42,7 +42,7 @@ test('run page: the headline prefers the test score, then validation, then train
     { trainRmse: 0.5, rmse: 0.75 },
     { trainAccuracy: 1, accuracy: 0.75 },
     { trainAccuracy: 1, ndcg: 0.75 },
-    { trainAccuracy: 1, heldOutAccuracy: 0.75 },
+    { trainAccuracy: 1, validationAccuracy: 0.75 },
     { trainAccuracy: 0.75 },
   ].map((metrics) => writeHeadline({ metrics }));
   for (const headline of headlines) assert.match(headline, /0\.75|75\.0%/);

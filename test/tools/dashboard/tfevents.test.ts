@@ -82,7 +82,7 @@ test('tfevents: steps stay integers and scalars are kept for any reported values
   assert.equal(written({ value: -0.25, rows: 3 }), { step: 7, scalars: { value: -0.25, rows: 3 } });
   assert.equal(written({ pass: 0.5, passes: 2 }), { step: 7, scalars: { pass: 0.5, passes: 2 } });
   assert.equal(written({ pass: 300, rows: 5, loss: 1 }), { step: 300, scalars: { loss: 1 } });
-  assert.equal(written({ value: 2, values: 9, gap: 1 }), { step: 2, scalars: { gap: 1 } });
+  assert.equal(written({ pathStep: 2, pathLength: 9, gap: 1 }), { step: 2, scalars: { gap: 1 } });
   assert.equal(written({ best: Infinity, loss: null, note: 'x' }), {
     step: 7,
     scalars: { best: Infinity, loss: NaN },

@@ -1,6 +1,7 @@
 // Collects the loss curves of a fit from its progress reports.
 import type { Session } from '../../../models/core/model.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
+import { readIteration } from '../../../engine/program/progress.ts';
 
 /** Learning curves of a training run. The lists have one entry per reported boosting round, epoch or iteration. */
 export type TrainingHistory = {
@@ -23,7 +24,9 @@ export function recordHistory(session: Session) {
     training: [],
     validation: [],
   };
-  const record = ({ pass, trainLoss, heldOutLoss, validationScore, objective, loss }: Metrics) => {
+  const record = (values: Metrics) => {
+    const { trainLoss, validationLoss, validationScore, objective, loss } = values;
+    const pass = readIteration(values);
     const training = trainLoss ?? objective ?? loss;
     if (pass === undefined || training === undefined) return;
     const last = history.rounds.at(-1) ?? -1;
@@ -32,7 +35,7 @@ export function recordHistory(session: Session) {
     for (const list of Object.values(history)) list.splice(kept);
     history.rounds.push(pass);
     history.training.push(training);
-    if (heldOutLoss !== undefined) history.validation.push(heldOutLoss);
+    if (validationLoss !== undefined) history.validation.push(validationLoss);
     if (validationScore !== undefined)
       (history.validationScores ??= [])[pass - 1] = validationScore;
   };

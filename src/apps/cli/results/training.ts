@@ -333,7 +333,7 @@ function suggestHoldout(done: TrainDone, { warmStart }: TrainJob): string {
   // A stopped run skips the held-out evaluation, whether or not the user asked for one.
   if (done.stoppedEarly !== undefined) return '';
   const { test, metrics, training, topics } = done;
-  const isEvaluated = Object.keys(metrics).some((name) => /^(heldOut|outOfBag)/.test(name));
+  const isEvaluated = Object.keys(metrics).some((name) => /^(validation|outOfBag)/.test(name));
   const hasLabelledDocuments = topics !== undefined && 'trainAccuracy' in metrics;
   const isLabelled = hasLabelledDocuments || (training?.label ?? training?.targets) !== undefined;
   if (test !== undefined || isEvaluated || !isLabelled) return '';

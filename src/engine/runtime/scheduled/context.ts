@@ -16,6 +16,7 @@ import { createSchedulerTables } from './changes.ts';
 import type { PushResult } from './mailboxes.ts';
 import { createScheduleObserver } from './observer.ts';
 import type { PieceSizer, Plain, ShardedState } from '../../program/pass-state.ts';
+import { readIteration } from '../../program/progress.ts';
 
 /** Random generators of the clocks in flight: `pull` continues the sequence of `schedule`. */
 function createRandomStreams(seed: number) {
@@ -63,7 +64,8 @@ function createPassTracker(
   let pass: number | undefined;
   return {
     /** Notes the number of finished passes, which the program reports as `pass`. */
-    noteReport: (values: Readonly<Record<string, number>>) => void (pass = values['pass'] ?? pass),
+    noteReport: (values: Readonly<Record<string, number>>) =>
+      void (pass = readIteration(values) ?? pass),
     isDue: checkpointer.isDue,
     checkPasses: checkpointer.checkPasses,
     isEnding(): boolean {

@@ -119,17 +119,17 @@ export function joinValidation(
   data: Samples,
   {
     validation,
-    heldOut = 0,
+    validationFraction = 0,
     groupLimit,
   }: {
     readonly validation?: Samples | undefined;
-    readonly heldOut?: number | undefined;
+    readonly validationFraction?: number | undefined;
     /** `findGroupLimit` of all hosts. */
     readonly groupLimit?: number | undefined;
   },
 ): { readonly data: Samples } & Holdout {
-  if (validation === undefined) return { data, held: heldOut, heldFrom: undefined };
-  if (heldOut > 0) {
+  if (validation === undefined) return { data, held: validationFraction, heldFrom: undefined };
+  if (validationFraction > 0) {
     const rule = msg`--validation and --validation-fraction are mutually exclusive`;
     throw new SystemError('ERR_CONFIG', msg`${rule}: remove one of them`);
   }

@@ -229,7 +229,7 @@ async function computeMappedAccuracy(
   return computeNearestAccuracy(session, projected);
 }
 
-/** Leave-one-out nearest-neighbour accuracy on the scaled columns (`plainAccuracy`) and under L (`accuracy`). */
+/** Leave-one-out nearest-neighbour accuracy on the scaled columns (`baselineAccuracy`) and under L (`accuracy`). */
 async function compareAccuracy(
   session: Session,
   trained: TrainedModel<DmlFacts>,
@@ -237,7 +237,7 @@ async function compareAccuracy(
 ): Promise<Metrics> {
   if (data.classes.length === 0) return {};
   return {
-    plainAccuracy: await computeNearestAccuracy(session, data, tensorAddress(trained, 'scales')),
+    baselineAccuracy: await computeNearestAccuracy(session, data, tensorAddress(trained, 'scales')),
     accuracy: await computeMappedAccuracy(session, trained, data),
   };
 }

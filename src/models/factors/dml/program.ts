@@ -276,7 +276,7 @@ export const dmlProgram = solver.program(['matrix', 'results'], function* (ctx) 
       recordStep(ctx, vectors, state);
       state.fall = (state.value - objective) / Math.max(state.value, objectiveFloor);
       state.value = objective;
-      ctx.report({ pass: state.pass, objective });
+      ctx.report({ iteration: state.pass, objective });
       return false;
     },
     checkpoint: () => ({ vectors: buffers.vectors.byteLength }),

@@ -128,7 +128,7 @@ function* computeFinalCodes(
     if (iteration > 0 && previousObjective - objective <= tol * Math.abs(previousObjective)) break;
     previousObjective = objective;
   }
-  ctx.report({ pass: args.pass, objective });
+  ctx.report({ iteration: args.pass, objective });
   return objective;
 }
 
@@ -264,7 +264,7 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
         ? updateWithMomentum(ctx, state, update)
         : updateInBatches(ctx, update);
       recordPass(state, objective, { parts, squares, leastGain });
-      ctx.report({ pass: state.pass, objective });
+      ctx.report({ iteration: state.pass, objective });
       return false;
     },
     checkpoint: () => ({

@@ -147,6 +147,7 @@ function push(ctx: FmContext): void {
       msg`clock ${ctx.clock}: the loss is ${loss}; ${remedy}`,
     );
   }
+  // Checkpoints store the sums by these names.
   ctx.sum({ loss, rows, heldOutLoss, heldOutRows });
 }
 

@@ -90,7 +90,7 @@ function averageLosses(
 ) {
   return {
     loss: (deviation ** 2 * loss) / (rows || 1),
-    ...(heldOutRows > 0 && { heldOutLoss: (deviation ** 2 * heldOutLoss) / heldOutRows }),
+    ...(heldOutRows > 0 && { validationLoss: (deviation ** 2 * heldOutLoss) / heldOutRows }),
   };
 }
 
@@ -98,8 +98,12 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
   const { randomState, audit, policy, stalenessCap } = request;
   const onEvent: Session['onEvent'] = (event, thread) => {
     if (event.kind !== 'progress') return session.onEvent(event, thread);
-    const { pass = 0, passes = 0 } = event.values;
-    session.onProgress(event.clock, { pass, passes, ...averageLosses(event.values, options) });
+    const { pass: iteration = 0, passes: maxIter = 0 } = event.values;
+    session.onProgress(event.clock, {
+      iteration,
+      maxIter,
+      ...averageLosses(event.values, options),
+    });
   };
   const parallelism = await chooseParallelism(session, request);
   const runOptions = { data, randomState, audit, policy, stalenessCap, onEvent, ...parallelism };
@@ -108,17 +112,17 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
     options: { ...options, passes: options.maxIter },
   });
   const read = createTableReader(session, result);
-  const passes = readPassCount(read);
-  const [last = {}, before] = [passes, passes - 1].map((pass) => readPassTotals(read, pass));
+  const nIter = readPassCount(read);
+  const [last = {}, before] = [nIter, nIter - 1].map((pass) => readPassTotals(read, pass));
   const isPastBest = before !== undefined && hasStalled(last, before);
-  const { heldOutLoss } = averageLosses(isPastBest ? before : last, options);
+  const { validationLoss } = averageLosses(isPastBest ? before : last, options);
   const objective = averageLosses(last, options).loss;
   return {
     run: result,
-    nIter: passes,
+    nIter,
     objective,
-    bestPasses: isPastBest ? passes - 1 : passes,
-    heldOutLoss,
+    bestPasses: isPastBest ? nIter - 1 : nIter,
+    validationLoss,
   };
 }
 
@@ -140,7 +144,7 @@ async function chooseEpochs(session: Session, request: ResolvedFmRequest, plan: 
   const joined = await arrangeRows(session, data, {
     partitions,
     validation,
-    heldOut: options.validationFraction,
+    validationFraction: options.validationFraction,
     top: undefined,
   });
   const holdout = await planHoldout(session, joined.data, { ...joined.holdout, randomState });
@@ -151,8 +155,8 @@ async function chooseEpochs(session: Session, request: ResolvedFmRequest, plan: 
     async score(own, candidate) {
       const fitted = await fit(own, request, candidate, joined.data);
       if (await hasEndedEarly(session)) stopped = fitted;
-      const { bestPasses, heldOutLoss } = fitted;
-      return { loss: heldOutLoss ?? 0, bestPasses, heldOutLoss };
+      const { bestPasses, validationLoss } = fitted;
+      return { loss: validationLoss ?? 0, bestPasses, validationLoss };
     },
     checkpointKey: () => ({ name: 'epochs', isInSeries: true }),
   });
@@ -188,9 +192,9 @@ async function trainResolved(
   request: ResolvedFmRequest,
   { task, counts, scaling, settings, trial }: Awaited<ReturnType<typeof resolveFm>>,
 ): Promise<FitResult<FittedFacts<FmFacts>>> {
-  const { epochs: passes = settings.maxIter } = request.options;
+  const { epochs: maxIter = settings.maxIter } = request.options;
   const train = async (changes: Partial<FmSettings>) => {
-    const plan = { scaling, settings: { ...settings, maxIter: passes, ...changes } };
+    const plan = { scaling, settings: { ...settings, maxIter, ...changes } };
     const fitted = trial?.stopped ?? (await fit(session, request, plan));
     return { ...fitted, tables: await expandTables(session, request, settings.layout, fitted.run) };
   };
@@ -198,7 +202,7 @@ async function trainResolved(
   const newFeatures = limitUpdate(session, request, first.tables);
   const {
     bestPasses: _,
-    heldOutLoss = trial?.heldOutLoss,
+    validationLoss = trial?.validationLoss,
     tables,
     ...result
   } = newFeatures ? await train(newFeatures) : first;
@@ -213,7 +217,7 @@ async function trainResolved(
       seenWeight: Math.fround(getSeenWeight(request) + weightOf(request.data)),
     },
     tensors: [...tables, ...scaling, ...collectPeaks(session, request, counts)],
-    metrics: heldOutLoss === undefined ? {} : { heldOutLoss },
+    metrics: validationLoss === undefined ? {} : { validationLoss },
   };
 }
 

@@ -263,7 +263,7 @@ function* trainPasses(ctx: SgdScheduler, costs: Costs): PhaseSteps<void> {
       if (options.relative.shrinkage) state.weight = Math.min(1, (2 * loss) / count);
       state.pass += 1;
       const trainRmse = readResult(ctx, 'scale') * Math.sqrt(loss / count);
-      const progress = { pass: state.pass, maxIter: options.maxIter, trainRmse };
+      const progress = { iteration: state.pass, maxIter: options.maxIter, trainRmse };
       if (options.test === undefined) ctx.report(progress);
       else ctx.report({ ...progress, rmse: yield* computeTestError(ctx, shape.grid) });
       return isLast;

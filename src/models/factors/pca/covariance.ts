@@ -209,7 +209,7 @@ export const covarianceProgram = solver.program([], function* (ctx) {
   const diagonal = Float64Array.from({ length: d }, (_, j) => matrix[j * (d + 1)]!);
   const values = findEigenvectors(ctx);
   const gap = values.length === 0 ? 1 : estimateGap(ctx, values, diagonal);
-  ctx.report({ pass: 1, gap, explained: values.reduce((sum, value) => sum + value, 0) });
+  ctx.report({ iteration: 1, gap, explained: values.reduce((sum, value) => sum + value, 0) });
   buffers.values.set([gap, values.length, ...values]);
   ctx.shareArray(buffers.vectors.subarray(0, values.length * d));
   ctx.shareArray(buffers.values.subarray(0, values.length + 2));

@@ -105,7 +105,7 @@ async function solve(
     ...(gapScale < 1 && { gapScale }),
     facts: { intercept, lambda: chosen.lambda, alpha, nonzeros, path: values, loss },
     tensors: splitWeights(at, data),
-    metrics: { lambda: chosen.lambda, nonzeros },
+    metrics: { alpha: chosen.lambda, nonzeros },
     ...(values.length > 1 && { path: { values, bestIndex: values.length - 1 } }),
   };
 }

@@ -342,7 +342,7 @@ async function train(
     gapScale,
     facts: { intercept, lambda, alpha: options.alpha, nonzeros, path: values },
     tensors: { weights: at },
-    metrics: { lambda, nonzeros, trainRmse: rmse, ...solved.metrics },
+    metrics: { alpha: lambda, nonzeros, trainRmse: rmse, ...solved.metrics },
     ...(stalled !== undefined && { stalled }),
     ...(values.length > 1 &&
       asksForPath(request) && { path: { values, bestIndex: values.indexOf(chosen) } }),

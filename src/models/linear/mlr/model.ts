@@ -124,19 +124,19 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
 function createProgressAggregator(
   session: Session,
   rows: number,
-  passes: number,
+  maxIter: number,
 ): Session['onEvent'] {
   const sums = new Map<number, { loss: number; rows: number }>();
   return (event, thread) => {
     if (event.kind !== 'progress') return session.onEvent(event, thread);
-    const { pass = 0, loss = 0, rows: rowCount = 0 } = event.values;
-    const sum = sums.get(pass) ?? { loss: 0, rows: 0 };
-    sums.set(pass, sum);
+    const { iteration = 0, loss = 0, rows: rowCount = 0 } = event.values;
+    const sum = sums.get(iteration) ?? { loss: 0, rows: 0 };
+    sums.set(iteration, sum);
     sum.loss += loss;
     sum.rows += rowCount;
     if (sum.rows < rows || rows === 0) return;
-    sums.delete(pass);
-    session.onProgress(event.clock, { pass, passes, loss: sum.loss / rows });
+    sums.delete(iteration);
+    session.onProgress(event.clock, { iteration, maxIter, loss: sum.loss / rows });
   };
 }
 

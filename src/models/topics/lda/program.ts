@@ -331,7 +331,7 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
     updatePriors(ctx);
     sharePriors(ctx);
   }
-  const progress = { pass, maxIter, drift };
+  const progress = { iteration: pass, maxIter, drift };
   ctx.report({ ...progress, ...(logLikelihood !== undefined && { logLikelihood }) });
   return endsEarly || pass === maxIter;
 }

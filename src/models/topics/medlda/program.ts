@@ -143,7 +143,7 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
     loss: sumField(ctx, sumFields.hinge) / labelled,
     accuracy: sumField(ctx, sumFields.correct) / labelled,
   };
-  ctx.report({ pass, maxIter, drift, ...(pass > 1 && fit) });
+  ctx.report({ iteration: pass, maxIter, drift, ...(pass > 1 && fit) });
   yield* drawAllWeights(ctx, { round: round + 1, addsToMean });
   return isLast;
 }

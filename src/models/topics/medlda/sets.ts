@@ -43,7 +43,7 @@ const computeF1 = (correct: number, predicted: number, actual: number) =>
 
 /**
  * Multi-label metrics. Accuracy is the share of documents with exactly the right labels. Micro F1 pools all labels.
- * Macro F1 averages over the labels that are true or predicted at least once. The baseline, `guessMicroF1`, always
+ * Macro F1 averages over the labels that are true or predicted at least once. The baseline, `baselineMicroF1`, always
  * predicts the most frequent label.
  */
 export async function scoreLabelSets(
@@ -82,7 +82,7 @@ export async function scoreLabelSets(
     accuracy: exactMatches / documents,
     microF1: computeF1(sum(correct), sum(predicted), sum(actual) + unknown),
     macroF1: perLabelF1.length === 0 ? 0 : sum(perLabelF1) / perLabelF1.length,
-    guessMicroF1: computeF1(maxLabelCount, documents, sum(actual) + unknown),
+    baselineMicroF1: computeF1(maxLabelCount, documents, sum(actual) + unknown),
   };
 }
 

@@ -75,7 +75,7 @@ export async function prepareBoosting(
   const { data, holdout, groups, bounds } = await arrangeRows(session, request.data, {
     partitions,
     validation: request.validation,
-    heldOut: given.validationFraction,
+    validationFraction: given.validationFraction,
     top: task === 'ranking' ? given.top : undefined,
   });
   const width = chooseGroupWidth(data.columns);

@@ -275,10 +275,10 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const trainLoss = state.loss / Math.max(state.weight, 1e-10);
   const curves = held > 0 && {
     trainLoss,
-    heldOutLoss: state.objective,
+    validationLoss: state.objective,
     ...(validationScore !== undefined && { validationScore }),
   };
-  ctx.report({ pass: turn, passes: turns, objective: state.objective, ...curves });
+  ctx.report({ iteration: turn, maxIter: turns, objective: state.objective, ...curves });
   if (stops()) return true;
   if (!grows) yield* growAll(ctx, round);
   const { sizes, grew } = addTrees(ctx, state.forest);

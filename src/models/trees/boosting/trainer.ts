@@ -19,7 +19,7 @@ const renameObjective =
     const {
       objective = NaN,
       trainLoss: _,
-      heldOutLoss: __,
+      validationLoss: __,
       validationScore: ___,
       ...others
     } = event.values;

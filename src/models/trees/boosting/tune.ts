@@ -99,7 +99,7 @@ export async function tuneTrees(session: Session, request: BoostRequest, tuning:
     async score(own, shape, fold) {
       const trees = { ...configureTrees(table, loss, { ...usual, ...shape }), ...limits };
       const grow = createTrainer(own, { ...request, data: table.data }, table);
-      const fitted = await grow({ ...trees, fold: folds > 1 ? fold : undefined }, 'heldOutLoss');
+      const fitted = await grow({ ...trees, fold: folds > 1 ? fold : undefined }, 'validationLoss');
       const { nIter, objective, validation, curve } = fitted;
       return { nIter, loss: objective, validations: [validation], curve };
     },

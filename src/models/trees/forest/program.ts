@@ -443,7 +443,7 @@ function* growPhase(
   const shards = [...ctx.hosts.map(({ first }) => starts[first]!), { ...done }];
   yield starts.map((offsets): Work => ({ kind: 'place', offsets, shards }));
   if (ctx.options.gathered) done.lacksBags = true;
-  ctx.report({ pass: done.trees, passes: ctx.options.trees, nodes: done.nodes });
+  ctx.report({ iteration: done.trees, maxIter: ctx.options.trees, nodes: done.nodes });
   return false;
 }
 

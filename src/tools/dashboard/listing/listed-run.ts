@@ -10,6 +10,7 @@ import { isSilent } from '../reading/delay.ts';
 import { toPlainText, buildVerdict } from '../reading/verdict.ts';
 import type { LineListener } from '../run-lines.ts';
 import { writeRecord, type RunRecord } from './record.ts';
+import { readIteration } from '../../../engine/program/progress.ts';
 
 const formatAwaited = (awaited: WaitTarget): string => {
   if ('rank' in awaited) return `host ${awaited.rank}`;
@@ -49,7 +50,7 @@ function toRecord(
     data: begin?.data.slice(0, 10) ?? [],
     hosts: begin?.hosts.length ?? 1,
     seconds: at,
-    pass: last?.values['pass'] ?? null,
+    pass: readIteration(last?.values) ?? null,
     restarts: restarts.count,
     objective: name === undefined ? null : { name: metricName(name), value: value ?? null },
     says: [

@@ -11,6 +11,7 @@ import { h, createTableRow, createTable } from '../../../base/page/dom.ts';
 import { runLineStyle } from './chart.ts';
 import { renderSentence } from './header.ts';
 import type { NamedRun } from './panel.ts';
+import { readIteration } from '../../../engine/program/progress.ts';
 
 type Column = { readonly name: string; readonly format: (run: Run) => string };
 
@@ -19,7 +20,7 @@ function listColumns(runs: readonly NamedRun[]): readonly Column[] {
   const score = commonScore(runs);
   const sent = runs.some(({ run }) => (run.end?.done?.bytesSent ?? 0) > 0);
   const passes = ({ end, steps }: Run) =>
-    end?.done?.nIter ?? steps.at(-1)?.values['pass'] ?? steps.at(-1)?.clock;
+    end?.done?.nIter ?? readIteration(steps.at(-1)?.values) ?? steps.at(-1)?.clock;
   const text = (value: number | undefined, form: (value: number) => string) =>
     value === undefined ? '–' : form(value);
   return [

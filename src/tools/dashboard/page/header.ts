@@ -10,6 +10,7 @@ import { formatByteSize, formatTimeSpan, fileName, formatInteger } from '../read
 import { h } from '../../../base/page/dom.ts';
 import { updateChildren } from './panel.ts';
 import type { Sentence } from '../reading/sentence.ts';
+import { readIteration, readMaxIter } from '../../../engine/program/progress.ts';
 
 const stateNames: Readonly<Record<Verdict['state'], string>> = {
   loading: 'loading data',
@@ -30,8 +31,8 @@ export const renderSentence = (sentence: Sentence) =>
 function listKeyNumbers(run: Run): Readonly<Record<string, string | undefined>> {
   const { begin, end, steps, hosts } = run;
   const last = steps.at(-1);
-  const { passes } = last?.values ?? {};
-  const pass = end?.done?.nIter || last?.values['pass'];
+  const maxIter = readMaxIter(last?.values);
+  const pass = end?.done?.nIter || readIteration(last?.values);
   const left = end ? undefined : estimateSecondsLeft(run);
   const memory = hosts.reduce((sum, { status }) => sum + (status?.memoryBytes ?? 0), 0);
   const threads = hosts[0]?.status?.workers.length ?? begin?.threads ?? 0;
@@ -39,7 +40,7 @@ function listKeyNumbers(run: Run): Readonly<Record<string, string | undefined>> 
   const policy = end?.done ?? begin;
   // Clocks and staleness are shown only if workers can differ in them.
   const stale = several || policy?.consistency !== 'bsp' ? policy : undefined;
-  const all = passes === undefined ? '' : ` of ${formatInteger(passes)}`;
+  const all = maxIter === undefined ? '' : ` of ${formatInteger(maxIter)}`;
   return {
     [getStepUnit(begin?.model)]: pass === undefined ? undefined : formatInteger(pass) + all,
     time: formatTimeSpan(run.at),

@@ -1,14 +1,16 @@
 // The speed of a run, and its remaining time.
 import { selectCurrentSteps, type Step } from './progress.ts';
 import type { Run } from './run.ts';
+import { readIteration, readMaxIter } from '../../../engine/program/progress.ts';
 
 /** Progress so far and the total, counted in passes or in values of λ. */
 export function readProgress(
   step: Step | undefined,
 ): { done: number; all: number; noun: string } | undefined {
-  const { pass, passes, value, values } = step?.values ?? {};
-  if (values !== undefined && values > 1) return { done: value ?? 0, all: values, noun: 'value' };
-  return passes === undefined ? undefined : { done: pass ?? 0, all: passes, noun: 'pass' };
+  const { pathStep = 0, pathLength = 0 } = step?.values ?? {};
+  if (pathLength > 1) return { done: pathStep, all: pathLength, noun: 'value' };
+  const [done = 0, all] = [readIteration(step?.values), readMaxIter(step?.values)];
+  return all === undefined ? undefined : { done, all, noun: 'pass' };
 }
 
 /** Passes or clocks per second over the last steps. Steps before a restart are ignored, since it rewinds the count. */
@@ -22,7 +24,8 @@ export function computeRate({
   const [from, to] = [steps[0], steps.at(-1)];
   if (from === undefined || to === undefined || to.at <= from.at) return undefined;
   const counted = readProgress(to)?.noun ?? 'pass';
-  const readCount = ({ values }: Step) => values[counted];
+  const readCount = ({ values }: Step) =>
+    counted === 'pass' ? readIteration(values) : values['pathStep'];
   const [before, now] = [readCount(from), readCount(to)];
   if (before === undefined || now === undefined) {
     return { perSecond: (to.clock - from.clock) / (to.at - from.at), unit: 'clocks' };

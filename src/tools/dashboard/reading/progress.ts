@@ -1,6 +1,7 @@
 // Reported numbers of a run: selects the meaningful ones, and computes their trends.
 import type { Progress } from '../../../engine/program/events.ts';
 import { isCount } from '../../../models/metrics/progress.ts';
+import { readIteration } from '../../../engine/program/progress.ts';
 
 export type Step = { readonly at: number; readonly clock: number; readonly values: Progress };
 
@@ -14,7 +15,7 @@ export function pickNumbers(values: Readonly<Record<string, unknown>>): Progress
 }
 
 /** Reported values that describe the current step, not quality: neither higher nor lower is better. */
-export const stepInfoNames = new Set(['updates', 'lambda', 'nonzeros', 'nodes']);
+export const stepInfoNames = new Set(['updates', 'alpha', 'lambda', 'nonzeros', 'nodes']);
 
 /** Known metrics, the most meaningful first; others belong to users' programs. */
 const knownMetrics = [
@@ -27,23 +28,25 @@ const knownMetrics = [
   'error',
   'accuracy',
   'gap',
-  'gapMet',
+  'estimatedGap',
   'drift',
 ];
 
 /** Boosting's trial runs report only a validation loss. */
 const isTrialStep = ({ values }: Step): boolean =>
-  'heldOutLoss' in values && !['trainLoss', 'objective', 'loss'].some((name) => name in values);
+  'validationLoss' in values &&
+  'iteration' in values &&
+  !['trainLoss', 'objective', 'loss'].some((name) => name in values);
 
 /** The steps of each trial run. Every trial counts its rounds from 0. */
 export function listTrials(steps: readonly Step[]): readonly (readonly Step[])[] {
   const trials: Step[][] = [];
   let previous = Infinity;
   for (const step of steps.filter(isTrialStep)) {
-    const { pass = 0 } = step.values;
-    if (pass < previous) trials.push([]);
+    const { iteration = 0 } = step.values;
+    if (iteration < previous) trials.push([]);
     trials.at(-1)!.push(step);
-    previous = pass;
+    previous = iteration;
   }
   return trials;
 }
@@ -72,7 +75,7 @@ export function listMetrics(steps: readonly Step[]): readonly string[] {
   return [...counts.keys()].sort((a, b) => rank(a) - rank(b));
 }
 
-export const lossCurves = ['trainLoss', 'heldOutLoss'];
+export const lossCurves = ['trainLoss', 'validationLoss'];
 
 /** The metrics to draw for `name`. If a run has a validation set, its loss is drawn as two curves. */
 export function listDrawnMetrics(steps: readonly Step[], name: string): readonly string[] {
@@ -88,7 +91,8 @@ export const isLowerBetter = (name: string) =>
   /objective|loss|error|rmse|mse$|mae$|inertia|perplexity|distance|brier|deviance/i.test(name);
 
 /** True if a metric measures convergence, not the model's quality. */
-export const isConvergenceMetric = (name: string) => ['gap', 'gapMet', 'drift'].includes(name);
+export const isConvergenceMetric = (name: string) =>
+  ['gap', 'estimatedGap', 'drift'].includes(name);
 
 export type Trend = {
   readonly name: string;
@@ -130,9 +134,11 @@ export function computeTrend(steps: readonly Step[], name: string): Trend | unde
   const reported = selectCurrentSteps(steps).filter(({ values }) => values[name] !== undefined);
   const value = reported.at(-1)?.values[name];
   if (value === undefined) return undefined;
-  const per = reported.every(({ values }) => values['pass'] !== undefined) ? 'pass' : 'clock';
+  const per = reported.every(({ values }) => readIteration(values) !== undefined)
+    ? 'pass'
+    : 'clock';
   const points = reported.map(({ clock, values }): Point => {
-    return [per === 'pass' ? values['pass']! : clock, values[name]!];
+    return [per === 'pass' ? readIteration(values)! : clock, values[name]!];
   });
   const sign = isHigherBetter(name) ? -1 : 1;
   const finite = points.map(([, y]) => y).filter(Number.isFinite);

@@ -22,7 +22,7 @@ export const formatScore = (name: string, value: number): string =>
 /** 0 for a score on test data, 1 for one on rows that the training held out, 2 for one on the training rows. */
 function rankRows(name: string): number {
   if (name.startsWith('train')) return 2;
-  return /^(heldOut|outOfBag)/.test(name) ? 1 : 0;
+  return /^(validation|outOfBag)/.test(name) ? 1 : 0;
 }
 
 /** Maximum number of targets in the headline. */

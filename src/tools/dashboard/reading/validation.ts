@@ -1,8 +1,9 @@
 // The validation loss of a run: its best round, and whether the model overfits since then.
 import { fitSlope, selectCurrentSteps, trendWindow, type Point, type Step } from './progress.ts';
+import { readIteration } from '../../../engine/program/progress.ts';
 
-/** The names under which models report the losses; `validationLoss` is for users' programs. The first that occurs counts. */
-const validationNames = ['heldOutLoss', 'validationLoss'];
+const name = 'validationLoss';
+/** The names under which models report the training loss. The first that occurs counts. */
 const trainingNames = ['trainLoss', 'objective', 'loss'];
 
 export type ValidationCurve = {
@@ -25,22 +26,23 @@ function isRising(points: readonly Point[]): boolean {
 /** Undefined if the run reports no validation loss. */
 export function readValidationCurve(allSteps: readonly Step[]): ValidationCurve | undefined {
   const current = selectCurrentSteps(allSteps);
-  const findName = (names: readonly string[]) =>
-    names.find((name) => current.some(({ values }) => name in values));
-  const [name = '', trainingName = ''] = [findName(validationNames), findName(trainingNames)];
-  const steps = current.filter(({ values }) => Number.isFinite(values[name]! + values['pass']!));
+  const trainingName =
+    trainingNames.find((each) => current.some(({ values }) => each in values)) ?? '';
+  const steps = current.filter(({ values }) =>
+    Number.isFinite(values[name]! + readIteration(values)!),
+  );
   const last = steps.at(-1);
   if (last === undefined) return undefined;
   const best = steps.reduce((low, step) => (step.values[name]! < low.values[name]! ? step : low));
-  const points = steps.map(({ values }): Point => [values['pass']!, values[name]!]);
+  const points = steps.map(({ values }): Point => [readIteration(values)!, values[name]!]);
   const hasFallen = last.values[trainingName]! < best.values[trainingName]!;
   const isOverfitting = hasFallen && isRising(points.slice(steps.indexOf(best) + 1));
   return { name, points, best, isOverfitting };
 }
 
 /** The curve without its steep start: the rise after the best round takes at least half of the remaining range. */
-export function zoomToRise({ name, points, best }: ValidationCurve): readonly Point[] {
-  const later = points.filter(([pass]) => pass >= best.values['pass']!);
+export function zoomToRise({ points, best }: ValidationCurve): readonly Point[] {
+  const later = points.filter(([pass]) => pass >= readIteration(best.values)!);
   const highest = later.reduce((high, [, loss]) => Math.max(high, loss), -Infinity);
   const ceiling = 2 * highest - best.values[name]!;
   return points.slice(points.findLastIndex(([, loss]) => loss > ceiling) + 1);

@@ -24,6 +24,7 @@ import {
 } from './format.ts';
 import type { Part, Sentence } from './sentence.ts';
 import { readValidationCurve, type ValidationCurve } from './validation.ts';
+import { readIteration } from '../../../engine/program/progress.ts';
 
 export type Verdict = {
   /** Quality of the model. */
@@ -73,7 +74,7 @@ function trendSentence(trend: Trend): Sentence {
 }
 
 function overfittingSentence({ begin }: Run, { name, points, best }: ValidationCurve): Sentence {
-  const round = `${getStepUnit(begin?.model)} ${formatInteger(best.values['pass']!)}`;
+  const round = `${getStepUnit(begin?.model)} ${formatInteger(readIteration(best.values)!)}`;
   const [lowest, last] = [best.values[name]!, points.at(-1)![1]].map((loss) => formatNumber(loss));
   const rise = `the validation loss has risen from ${lowest} to ${last}`;
   return [bad('Overfitting'), ` after ${round}: ${rise}, while the training loss has fallen.`];
@@ -157,7 +158,9 @@ export function buildVerdict(run: Run, silence?: Silence): Verdict {
     const finalTrend = listTrials(run.steps).length > 0 ? undefined : trend;
     const ended = endSentence(end.done, run.at, overfitting ? undefined : finalTrend);
     const kept =
-      end.done.nIter === validation?.best.values['pass'] ? ' The saved model is the best one.' : '';
+      end.done.nIter === readIteration(validation?.best.values)
+        ? ' The saved model is the best one.'
+        : '';
     const progress = overfitting ? [...ended, ' ', ...overfitting, kept] : ended;
     return { state: 'done', progress, ...details };
   }

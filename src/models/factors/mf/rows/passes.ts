@@ -195,7 +195,7 @@ function* finishPass(
   // Objectives of passes with different λ cannot be compared.
   state.before = isTargetLambda ? objective : Infinity;
   writeResults(ctx, { passes: state.pass });
-  const report = { pass: state.pass, maxIter: options.maxIter, objective };
+  const report = { iteration: state.pass, maxIter: options.maxIter, objective };
   if (options.confidence > 0) ctx.report(report);
   else {
     const trainRmse = Math.sqrt(errors / getRatings(ctx).count);

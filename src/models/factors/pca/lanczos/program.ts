@@ -135,7 +135,7 @@ export const lanczosProgram = solver.program(['vectors', 'values'], function* (c
       state.pass += 1;
       state.gap = needsWiderBand ? 1 : pairs.gap;
       const explained = pairs.values.slice(0, k).reduce((a, b) => a + b, 0);
-      ctx.report({ pass: state.pass, gap: state.gap, explained });
+      ctx.report({ iteration: state.pass, gap: state.gap, explained });
       if (!(state.gap > options.tol) || state.pass >= options.maxIter || ctx.ending) return true;
       if (needsWiderBand)
         fillBand(openBasis(ctx, Object.assign(state, describeEmptyBasis(ctx, passSize))));

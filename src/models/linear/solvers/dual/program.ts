@@ -148,7 +148,7 @@ function needsMeasurement({ shape }: Driver, state: ProblemState): boolean {
 function summarize({ shape, options }: Driver, problems: readonly ProblemState[]) {
   const primal = sumBy(problems, (state) => state.primal);
   return {
-    pass: (options.passesDone ?? 0) + maxBy(problems, ({ cursor }) => cursor.passes, 0),
+    iteration: (options.passesDone ?? 0) + maxBy(problems, ({ cursor }) => cursor.passes, 0),
     objective: primal / shape.n,
     gap: Math.max(0, primal - sumBy(problems, ({ dual }) => dual)) / (primal || 1),
   };
@@ -186,9 +186,11 @@ function* runPass(
     running.filter(({ status }, i) => mustEnd[i]! && status !== 'solved'),
   );
   const summary = summarize(ctx, problems);
-  const gapMet = sumBy(running, (state) => state.gapMet) / running.length;
+  const estimatedGap = sumBy(running, (state) => state.gapMet) / running.length;
   ctx.report(
-    due.length > 0 && summary.objective < Infinity ? summary : { pass: summary.pass, gapMet },
+    due.length > 0 && summary.objective < Infinity
+      ? summary
+      : { iteration: summary.iteration, estimatedGap },
   );
   return list('running').length + list('waiting').length === 0;
 }
@@ -216,10 +218,10 @@ export const dualProgram = solver.program(['results'], function* (ctx) {
     },
   });
   if (partitions === 1) ctx.shareArray(buffers.solution);
-  const { objective, gap, pass } = summarize(ctx, problems);
+  const { objective, gap, iteration } = summarize(ctx, problems);
   const solved = problems.map(({ status }) => Number(status === 'solved'));
   const bounds = problems.map(({ dual }, k) =>
     solved[k] || isBoundStrict(ctx) ? dual / shape.n : 0,
   );
-  buffers.results.set([objective, gap, pass, problems[0]!.wrong, ...bounds, ...solved]);
+  buffers.results.set([objective, gap, iteration, problems[0]!.wrong, ...bounds, ...solved]);
 });

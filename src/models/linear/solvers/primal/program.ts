@@ -160,12 +160,12 @@ function* finishProblem(run: Run, { gap }: Certificate, isFinal: boolean): Steps
 function* runPass(run: Run): Steps<boolean> {
   const { ctx, state } = run;
   const { options, shape } = ctx;
-  const { progress, passes: pass, products } = state;
+  const { progress, passes: iteration, products } = state;
   const certificate = yield* certify(run);
   const { objective } = run.point;
   const scale = options.scale === undefined ? objective : options.scale * shape.rows;
   ctx.report({
-    pass,
+    iteration,
     ...(shape.problems > 1 && { class: state.found.length + 1 }),
     products,
     objective: objective / shape.rows,

@@ -112,7 +112,14 @@ export function* solvePhases(ctx: Driver): Steps<void> {
     solved += 1;
     if (solve.diverged || (solved < lambdas.length && ctx.ending)) break;
     if (lambdas.length > 1) {
-      ctx.report({ value: solved, values: lambdas.length, lambda, objective, gap, nonzeros });
+      ctx.report({
+        pathStep: solved,
+        pathLength: lambdas.length,
+        alpha: lambda,
+        objective,
+        gap,
+        nonzeros,
+      });
     }
   }
   finish(solve, solved);

@@ -201,7 +201,7 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     local.loss += loss;
     if ((clock + 1) % state.clocksPerPass === 0) {
       const { first, last } = partitionRows(data.rows, ctx.partitions, partition);
-      ctx.report({ pass: pass + 1, loss: local.loss, rows: last - first });
+      ctx.report({ iteration: pass + 1, loss: local.loss, rows: last - first });
       local.loss = 0;
     }
   },

@@ -138,11 +138,11 @@ function* solveNext(solver: SolverState, state: State): Steps<boolean> {
   const lambda = record[lambdaCell.lambda]!;
   // A path is reported once for each λ; a single λ is reported after each block.
   const onProgress: Parameters<typeof solveLambda>[3] = ({
-    passes: pass,
+    passes: iteration,
     objective,
     gap,
     nonzeros,
-  }) => ctx.report({ pass, objective, gap, nonzeros });
+  }) => ctx.report({ iteration, objective, gap, nonzeros });
   const target = ctx.options.tol * solver.scale;
   const blocks = solveLambda(solver, lambda, target, values === 1 ? onProgress : undefined);
   const { passes, objective, gap, nonzeros } = yield* blocks;
@@ -150,7 +150,7 @@ function* solveNext(solver: SolverState, state: State): Steps<boolean> {
   record[lambdaCell.objective] = objective;
   record[lambdaCell.gap] = gap;
   record[lambdaCell.nonzeros] = nonzeros;
-  ctx.report({ value: index + 1, values, lambda, objective, gap, nonzeros });
+  ctx.report({ pathStep: index + 1, pathLength: values, alpha: lambda, objective, gap, nonzeros });
   const isLast = index + 1 === values || ctx.ending;
   if (isLast) {
     state.chosen = Math.min(state.chosen, index);

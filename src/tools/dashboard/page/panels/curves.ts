@@ -7,6 +7,7 @@ import { formatByteSize, formatPercent, formatInteger } from '../../reading/form
 import { createLineChart, type Curve, type Scales } from '../chart.ts';
 import { createPanel, type Panel } from '../panel.ts';
 import { readValidationCurve, zoomToRise } from '../../reading/validation.ts';
+import { readIteration } from '../../../../engine/program/progress.ts';
 
 type Drawing = {
   readonly curves: readonly Curve[];
@@ -33,7 +34,7 @@ export const overfittingPanel = () =>
   curvesPanel('Validation loss', 'Validation loss around its best round', ({ steps }) => {
     const curve = readValidationCurve(steps);
     if (!curve?.isOverfitting) return undefined;
-    const pass = curve.best.values['pass']!;
+    const pass = readIteration(curve.best.values)!;
     return {
       curves: [{ name: 'validation loss', ink: 'warm', points: zoomToRise(curve) }],
       scales: { x: 'pass', mark: { x: pass, label: `best: ${formatInteger(pass)}` } },

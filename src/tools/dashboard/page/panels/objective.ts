@@ -16,6 +16,7 @@ import { createLineChart, runLineStyle, type Curve, type Ink, type Scales } from
 import { h } from '../../../../base/page/dom.ts';
 import { createFrame, createDropdown, type NamedRun } from '../panel.ts';
 import { readValidationCurve } from '../../reading/validation.ts';
+import { readIteration } from '../../../../engine/program/progress.ts';
 
 const axes = ['time', 'pass', 'clock'] as const;
 type Axis = (typeof axes)[number];
@@ -32,7 +33,7 @@ function toPoints(
 ): Curve['points'] {
   return steps.flatMap(({ at, clock, values }) => {
     const y = values[metric];
-    const x = axis === 'time' ? at - from : axis === 'clock' ? clock : values['pass'];
+    const x = axis === 'time' ? at - from : axis === 'clock' ? clock : readIteration(values);
     return y === undefined || x === undefined || !Number.isFinite(y) ? [] : [[x, y] as const];
   });
 }
@@ -41,7 +42,7 @@ const listTrialCurves = (steps: readonly Step[], axis: Axis): readonly Curve[] =
   listTrials(steps).map((trial, i) => ({
     name: `trial ${i + 1}`,
     ink: runLineStyle(i + 1),
-    points: toPoints(trial, 'heldOutLoss', axis, 0),
+    points: toPoints(trial, 'validationLoss', axis, 0),
   }));
 
 /** The position of the round with the lowest validation loss. */
@@ -70,12 +71,12 @@ export function objectivePanel(onChange: () => void) {
       const steps = runs.flatMap(({ run }) => run.steps);
       const name = metric.setOptions(listMetrics(steps), metricName);
       if (name === undefined) return false;
-      const hasPasses = steps.some(({ values }) => values['pass'] !== undefined);
+      const hasPasses = steps.some(({ values }) => readIteration(values) !== undefined);
       const offered = axes.filter((one) => one !== 'pass' || hasPasses);
       const axis = against.setOptions(offered, (one) => `by ${one}`)!;
       const several = runs.length > 1;
       const trials = several || !lossCurves.includes(name) ? [] : listTrialCurves(steps, axis);
-      const isInTrials = trials.length > 0 && name === 'heldOutLoss';
+      const isInTrials = trials.length > 0 && name === 'validationLoss';
       const drawn = several ? [name] : isInTrials ? [] : listDrawnMetrics(steps, name);
       const rawCurves = runs.flatMap((one, i) =>
         drawn.map((each, j): Curve => {
