@@ -22,6 +22,8 @@ export type ClassRules = {
   /** Options of the model that depend on the rows, by their names on the command line. */
   readonly deriveOptions?: (data: Samples, options: ModelOptions) => ModelOptions;
   readonly scalePenalty?: PenaltyScaler;
+  /** The options stand for no penalty, so they do not depend on the unit of the columns. */
+  readonly isUnregularized?: boolean;
 };
 
 export type DefaultsContext<Read> = {

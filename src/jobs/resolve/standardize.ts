@@ -10,9 +10,9 @@ import {
   warnIfScalesDiffer,
 } from '../../models/core/parallel/moments.ts';
 import { arePixels } from '../../models/core/prepare/pixels.ts';
-import { chooseRangeFactor, sampleExtent } from '../../models/core/prepare/range-factor.ts';
 import { applyChoice } from './choice.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
+import { chooseMatrixScaling } from './matrix-scale.ts';
 
 type Context = Omit<DefaultsContext<unknown>, 'reload' | 'readAlone'>;
 
@@ -64,35 +64,28 @@ export async function withScaling<Read extends { readonly data: Dataset }>(
   const mark = arena.mark();
   const standardize = await chooseStandardize(context, setup.options, setup.read.data);
   arena.release(mark);
-  return applyChoice(setup, { source: 'rule', by: 'standardize', options: { standardize } });
+  const scaled = applyChoice(setup, {
+    source: 'rule',
+    by: 'standardize',
+    options: { standardize },
+  });
+  const isUsedAsItIs = context.model.scalePenalty !== undefined && !hasUnits(setup.read.data);
+  return isUsedAsItIs ? withMatrixScaling(context, scaled) : scaled;
 }
 
-/** These follow the scale of the data by themselves, and a search refits with the unscaled penalty that they find. */
-const relativePenaltyOptions = ['lambda-ratio', 'alpha-ratio', 'path', 'cv'];
-/** A column's squares then sum to less than a billionth of the default penalty, which leaves a constant model. */
-const minPenalizedSize = 2 ** -15;
-
-async function needsMatrixScaling(context: Context, options: ModelOptions, data: Samples) {
-  const { session, request, typed } = context;
-  if (typed.includes('standardize') || options['kernel'] === 'rbf') return false;
-  // A warm start keeps the scaling of its model.
-  if (request.from) return request.from.options?.['standardize'] === true;
-  const isRelative = typed.some(
-    (name) => relativePenaltyOptions.includes(name) && options[name] !== 0,
-  );
-  if (isRelative || !isScalingOpen(context, options)) return false;
-  const { spread, size } = await sampleExtent(session, data);
-  // The typical row decides what is huge: standardizing by an outlier would hide the other rows.
-  return chooseRangeFactor({ spread, size: spread }) < 1 || (size > 0 && size < minPenalizedSize);
-}
-
-/** A matrix is used as it is, unless its values are so tiny or huge that a linear model's default penalty is useless. */
+/** Resolves the scaling of a linear model's matrix, which is used as it is unless its values are tiny or huge. */
 export async function withMatrixScaling<Read extends { readonly data: Dataset }>(
   context: Context,
   setup: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
-  const { data } = setup.read;
-  const isMatrix = data.kind === 'samples' && data.schema === undefined;
-  if (!isMatrix || !(await needsMatrixScaling(context, setup.options, data))) return setup;
-  return applyChoice(setup, { source: 'rule', by: 'standardize', options: { standardize: true } });
+  const { options, read } = setup;
+  const { data } = read;
+  const isMatrix = data.kind === 'samples' && data.schema === undefined && data.storage !== 'u8';
+  if (!isMatrix || context.typed.includes('standardize') || options['kernel'] === 'rbf')
+    return setup;
+  const isOpen = isScalingOpen(context, options);
+  const chosen = await chooseMatrixScaling(context, { data, options }, isOpen);
+  return chosen
+    ? applyChoice(setup, { source: 'rule', by: 'standardize', options: chosen })
+    : setup;
 }

@@ -19,6 +19,7 @@ import type {
   FittedFacts,
   TargetsFacts,
 } from './model.ts';
+import { isScalingNonzeros } from './settings/settings.ts';
 import { withPreservedWeights } from './warm-start/keep-weights.ts';
 import { withNonEmptyEstimate, withNonEmptyColumns } from './prepare/non-empty-columns.ts';
 import {
@@ -372,7 +373,7 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
         hasTargets(request.data) && !multiTarget
           ? (await importEachTarget()).fitEachTarget(fit as never, { model: model.name, state })
           : undefined;
-      const fitRequest = { ...request, options };
+      const fitRequest = { ...request, options, scalesNonzeros: isScalingNonzeros(request) };
       const fitResult = await ((fitEach as typeof train | undefined) ?? fit)(session, fitRequest);
       const score = test ?? model.evaluate;
       const context = { model: { name: model.name, state }, request, warm, score };

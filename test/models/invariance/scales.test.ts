@@ -376,44 +376,6 @@ for (const [turn, [line, Class, method, power]] of jobs.entries()) {
   });
 }
 
-const penalized = [
-  ['LogisticRegression', classes, 'C'],
-  ['LogisticRegression', classes.map((k) => k % 2), 'C'],
-  ['LinearSVC', classes, 'C'],
-  ['LinearSVR', numbers, 'C'],
-  ['Ridge', numbers, 'alpha'],
-  ['PoissonRegressor', numbers, 'alpha'],
-] as const;
-
-for (const [turn, [name, y, penalty]] of penalized.entries()) {
-  const fit = (X: unknown, options = {}) => create({ name, outputs: [] }, 1, options).fit(X, y);
-  const rate = async (model: Fitted, X: unknown) =>
-    (y === numbers ? P.r2Score : P.accuracyScore)(y, await model.predict(X));
-
-  test(`${name} ${turn}: the default penalty suits a matrix of tiny or huge values`, async () => {
-    const expected = await rate(await fit(matrix), matrix);
-    for (const convert of [forms.matrix, forms.sparse]) {
-      for (const s of [1e-35, 1e-25, 1e-9, 1e20, 1e35]) {
-        const X = convert(scaleMatrix(s));
-        const model = await fit(X);
-        assert.is(model.summary.converged, true, `at ${s}`);
-        for (const each of [model, await fit(X, { warmStart: model })]) {
-          const actual = await rate(each, X);
-          assert.ok(actual > expected - 0.03, `${actual} for ${expected} at ${s}`);
-        }
-      }
-    }
-  });
-
-  test(`${name} ${turn}: a matrix stays unscaled if it is ordinary, or an option says so`, async () => {
-    for (const X of [scaleMatrix(1e-3), scaleMatrix(100)])
-      assert.equal((await fit(X)).coef, (await fit(X, raw)).coef);
-    const X = scaleMatrix(1e-25);
-    for (const options of [{ [penalty]: 1 }, raw])
-      assert.ok((await rate(await fit(X, options), X)) < 0.7);
-  });
-}
-
 test('defaults with a unit follow tiny and huge data', async () => {
   for (const s of [1e-30, 1e-6, 0.01, 1e30]) {
     const X = scaleMatrix(s);

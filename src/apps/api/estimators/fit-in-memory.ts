@@ -76,6 +76,12 @@ function createResolveContext<Read>(session: Session, source: Source<Read>): Res
   };
 }
 
+/** A class may derive `tol` from other options. It is then still a default, which asks for no more than float32 can give. */
+const listUserNames = (params: Source<never>['params']) =>
+  (params.userNames ?? Object.keys(params)).filter(
+    (name) => name !== 'tol' || (params.givenKeys?.includes(name) ?? true),
+  );
+
 const describeChoice = ({ members }: Choice) =>
   members
     ? `ensemble of ${formatMembers(members)}`
@@ -123,7 +129,7 @@ async function resolveAndFit<Read extends Loaded>(
     model,
     request,
     sources: {
-      userNames: [...(params.userNames ?? Object.keys(params)), ...Object.keys(params.table ?? {})],
+      userNames: [...listUserNames(params), ...Object.keys(params.table ?? {})],
       input: { ...params, ...params.table },
       resolved: resolved.settings ?? {},
     },

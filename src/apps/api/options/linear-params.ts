@@ -1,5 +1,6 @@
 // Translates scikit-learn's hyperparameters of linear models to the options of the models that linear-models.ts trains.
 import { configError, throwConfigError } from '../../../base/errors.ts';
+import type { ClassRules } from '../../../jobs/resolve/data-defaults-types.ts';
 import type { ModelOptions } from '../../../models/core/options/options.ts';
 import { sumGivenWeights } from '../../../models/core/prepare/sample-weights.ts';
 import { getDefaultC, getDefaultLambda } from '../../../models/linear/shared/default-penalty.ts';
@@ -27,11 +28,11 @@ export function resolvePenalty({
   l1Ratio,
   C,
   tol = unregularizedTol,
-}: PenaltyOptions): Omit<PenaltyOptions, 'penalty'> {
+}: PenaltyOptions): Omit<PenaltyOptions, 'penalty'> & Pick<ClassRules, 'isUnregularized'> {
   const isOff = penalty === null || penalty === 'none';
   if (isOff && (C ?? Infinity) < unregularizedC)
     warnOnce('penalty: null ignores C', 'UNUSED_OPTION');
-  if (isOff || C === Infinity) return { C: unregularizedC, l1Ratio: 0, tol };
+  if (isOff || C === Infinity) return { C: unregularizedC, l1Ratio: 0, tol, isUnregularized: true };
   if (penalty === 'elasticnet' && l1Ratio === undefined)
     throwConfigError("penalty: 'elasticnet' needs l1Ratio, such as 0.5");
   if (penalty === undefined || penalty === 'elasticnet') return {};
@@ -60,19 +61,15 @@ export const addDefaultC = (data: Samples, options: ModelOptions): ModelOptions 
 export const addMatrixC = (data: Samples, options: ModelOptions): ModelOptions =>
   data.schema === undefined ? addDefaultC(data, options) : options;
 
-/**
- * On a matrix, scikit-learn's default. A table is standardized, and gets Ridge's default, times the curvature of the
- * deviance, which depends on the unit of the target.
- */
+/** For standardized columns: Ridge's default, times the curvature of the deviance, which depends on the unit of the target. */
 export function getDefaultAlpha(data: Samples, options: ModelOptions): number {
-  if (data.schema === undefined) return 1;
   const power = Number(readPower(options));
   return getDefaultLambda(data) * (power === 0 ? 1 : (data.labelScale ?? 1) ** (2 - power));
 }
 
-/** Unlike a given alpha, the default leaves a table standardized. */
+/** On a matrix, scikit-learn's default. Unlike a given alpha, the default leaves a table standardized. */
 export const addDefaultAlpha = (data: Samples, options: ModelOptions): ModelOptions => ({
-  alpha: options['alpha'] ?? getDefaultAlpha(data, options),
+  alpha: options['alpha'] ?? (data.schema === undefined ? 1 : getDefaultAlpha(data, options)),
 });
 
 /** Ridge's alpha is relative to the sum of the squared errors, and that of elastic-net to their mean. */

@@ -99,6 +99,20 @@ async function tryColumns(model: Base, space: Grid, { X, y, call }: Omit<Rows, '
   return findFitted(pilot)?.trials?.includes('columns') ? pilot : undefined;
 }
 
+/** A fit with default candidates shows whether a matrix needs standardizing. The candidates then replay that. */
+const keepScaling = (base: Base, pilot: object): Base =>
+  findFitted(pilot)?.options['scales-nonzeros'] === true ? base.clone({ settings: pilot }) : base;
+
+/** Default candidates suit a matrix where the default penalty does. Returns the estimator, and the factor of the candidates. */
+async function fitScale(base: Base, name: 'C' | 'alpha', { X, y, call }: Rows) {
+  if (!isMatrix(X) || Reflect.get(base.params, 'standardize') !== undefined)
+    return [base, 1] as const;
+  const pilot = await base.fit(X, y, call);
+  const setting = findFitted(pilot)?.summary.settings?.options[name];
+  const factor = setting?.by === 'standardize' ? Number(setting.value) : 1;
+  return [keepScaling(base, pilot), factor] as const;
+}
+
 async function searchGrid(
   base: Base,
   space: Grid,
@@ -141,7 +155,8 @@ async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): 
   }
   const alpha = typeof alphas === 'number' ? paths[0]!.path.map(({ lambda }) => lambda) : alphas;
   const space = { alpha, ...(l1Ratio !== undefined && { l1Ratio: [l1Ratio].flat() }) };
-  return searchGrid(base, space, { ...rows, cv: params.cv, scoring: 'neg_mean_squared_error' });
+  const model = paths[0] ? keepScaling(base, paths[0]) : base;
+  return searchGrid(model, space, { ...rows, cv: params.cv, scoring: 'neg_mean_squared_error' });
 }
 
 /** @throws ERR_CONFIG for a continuous target, before every candidate is fitted with a class for each row */
@@ -250,8 +265,11 @@ export const ElasticNetCV = defineSearching<SearchingRegressor<ElasticNetCVOptio
 export const RidgeCV = defineSearching<SearchingRegressor<RidgeCVOptions>>(
   Ridge,
   { own: ['alphas', 'cv', 'scoring'], chosen: 'alpha', isMultiOutput: true },
-  (base, { alphas = [0.1, 1, 10], cv, scoring = 'neg_mean_squared_error' }, rows) =>
-    searchGrid(base, { alpha: alphas }, { ...rows, cv, scoring }),
+  async (base, { alphas, cv, scoring = 'neg_mean_squared_error' }, rows) => {
+    const [model, factor] = alphas === undefined ? await fitScale(base, 'alpha', rows) : [base, 1];
+    const alpha = alphas ?? [0.1, 1, 10].map((value) => factor * value);
+    return searchGrid(model, { alpha }, { ...rows, cv, scoring });
+  },
 );
 
 /**
@@ -270,9 +288,10 @@ export const LogisticRegressionCV = defineSearching<
   { own: ['Cs', 'l1Ratios', 'cv', 'scoring'], chosen: 'C', positiveOption: 'positive' },
   async (base, { Cs = 10, l1Ratios, cv, scoring = 'neg_log_loss' }, rows) => {
     await runCooperatively(checkClassLabels(rows), rows.signal);
-    const C = typeof Cs === 'number' ? spaceEvenly(1e-4, 1e4, Cs) : Cs;
+    const [model, factor] = typeof Cs === 'number' ? await fitScale(base, 'C', rows) : [base, 1];
+    const C = typeof Cs === 'number' ? spaceEvenly(1e-4 * factor, 1e4 * factor, Cs) : Cs;
     return searchGrid(
-      base,
+      model,
       { C, ...(l1Ratios && { l1Ratio: l1Ratios }) },
       { ...rows, cv, scoring },
     );

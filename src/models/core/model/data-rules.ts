@@ -12,6 +12,8 @@ export type PenaltyScaler = (
     readonly data: Samples;
     readonly options: ModelOptions;
     readonly isWarmStart: boolean;
+    /** A matrix has been standardized, and needs the default of a table whatever its number of rows. */
+    readonly isRescaled?: boolean;
   },
   factor: number,
 ) => ModelOptions | undefined;

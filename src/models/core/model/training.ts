@@ -126,6 +126,8 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   readonly from?: TrainedModel<Facts> & SavedOptions;
   /** The settings of another model, which this training takes in place of its rules and trials. */
   readonly replayed?: Settings | undefined;
+  /** `standardize` takes a column's scale from its nonzero values, so that rare columns stay regularized. */
+  readonly scalesNonzeros?: boolean;
   /** In a warm start on a table: 1 for each column that the saved model lacked, else 0. */
   readonly newColumns?: Uint8Array;
   /** In a warm start: the batch has a class that the saved model lacked. */

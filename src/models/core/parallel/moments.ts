@@ -116,21 +116,23 @@ export const rareShare = 0.2;
 
 /**
  * Mean and standard deviation of every column, and the share of all values that are not 0. The deviation of a constant
- * column is 0.
+ * column is 0. `ofNonzeros`: a deviation is divided by the root of its column's share of nonzero values.
  */
-export async function computeMeanAndStdDev(session: Session, data: Samples) {
+export async function computeMeanAndStdDev(session: Session, data: Samples, ofNonzeros = false) {
   const { columns } = data;
   const rows = data.weights?.total ?? data.rows;
   const moments = await computeMoments(session, data);
   const [means, deviations] = [new Float64Array(columns), new Float64Array(columns)];
-  let nonzeros = 0;
+  let [nonzeros, totalVariance] = [0, 0];
   for (let j = 0; j < columns; j++) {
     const mean = (means[j] = moments.sum(j) / rows);
     const variance = moments.squares(j) / rows - mean ** 2;
-    if (variance > (constantTolerance * mean) ** 2) deviations[j] = Math.sqrt(variance);
     nonzeros += moments.count(j);
+    if (!(variance > (constantTolerance * mean) ** 2)) continue;
+    deviations[j] = Math.sqrt(ofNonzeros ? (variance * rows) / moments.count(j) : variance);
+    totalVariance += variance;
   }
-  return { means, deviations, density: nonzeros / (rows * columns) };
+  return { means, deviations, totalVariance, density: nonzeros / (rows * columns) };
 }
 
 /**

@@ -76,26 +76,46 @@ function* sumSquares({ arena, kernels }: Session['host'], data: Samples): Steps<
   return sum;
 }
 
-/** The extent of rows that are compared with each other, in which outliers do not hide the others. They are all in memory. */
-export async function measureRowExtent(session: Session, data: Samples): Promise<Extent> {
-  if (data.storage === 'u8') return { spread: 1, size: 1 };
-  const gaps: number[] = [];
+/** Rows on disk share a buffer, which later ones overwrite. */
+const copyRow = (row: SampledRow): SampledRow => ({
+  ...row,
+  from: 0,
+  cells: row.cells.slice(row.from, row.from + row.count),
+  ...(row.columns && { columns: row.columns.slice(row.from, row.from + row.count) }),
+});
+
+const takeMedian = (values: number[]) => values.sort((a, b) => a - b)[values.length >> 1] ?? 0;
+
+/** How far apart two of this host's rows typically are: in their most different column, and in all. 0 if they seem equal. */
+export async function sampleRowDistance(session: Session, data: Samples) {
+  const [gaps, distances]: [number[], number[]] = [[], []];
   const differences = new Float64Array(data.columns);
   let previous: SampledRow | undefined;
   await visitSample(session, data, Math.ceil(data.rows / SAMPLED_ROWS), (row) => {
-    let gap = 0;
+    let [gap, squares] = [0, 0];
     if (previous) forEachCell(previous, (j, value) => (differences[j] = value));
     forEachCell(row, (j, value) => (differences[j]! -= value));
     for (const each of previous ? [previous, row] : [row])
       forEachCell(each, (j) => {
         gap = Math.max(gap, Math.abs(differences[j]!));
+        squares += differences[j]! ** 2;
         differences[j] = 0;
       });
-    if (previous && gap > 0) gaps.push(gap);
-    previous = row;
+    if (previous && gap > 0) {
+      gaps.push(gap);
+      distances.push(Math.sqrt(squares));
+    }
+    previous = data.spill ? copyRow(row) : row;
   });
+  return { gap: takeMedian(gaps), distance: takeMedian(distances) };
+}
+
+/** The extent of rows that are compared with each other, in which outliers do not hide the others. They are all in memory. */
+export async function measureRowExtent(session: Session, data: Samples): Promise<Extent> {
+  if (data.storage === 'u8') return { spread: 1, size: 1 };
+  const { gap } = await sampleRowDistance(session, data);
   const squares = await runCooperatively(sumSquares(session.host, data), session.signal);
-  return { spread: gaps.sort((a, b) => a - b)[gaps.length >> 1] ?? 0, size: Math.sqrt(squares) };
+  return { spread: gap, size: Math.sqrt(squares) };
 }
 
 /** The exponents of float32 begin this far below 0. */

@@ -29,6 +29,12 @@ export type Settings = {
 export const getReplayed = (request: { readonly replayed?: Settings | undefined }, name: string) =>
   request.replayed?.options[name]?.value;
 
+/** This setting is no option, but a rule adds it to the options, so that saved models and checkpoints have it. */
+export const isScalingNonzeros = (request: {
+  readonly options: Readonly<Record<string, unknown>>;
+  readonly replayed?: Settings | undefined;
+}) => (request.options['scales-nonzeros'] ?? getReplayed(request, 'scalesNonzeros')) === true;
+
 /** The replayed settings of one of `targets`. */
 export const selectTargetSettings = (replayed: Settings | undefined, name: string) =>
   replayed && { options: { ...replayed.options, ...replayed.targets?.[name] } };

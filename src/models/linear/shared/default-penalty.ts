@@ -24,8 +24,9 @@ export const createPenaltyScaler =
     name: string,
     findDefault: (data: Samples, options: ModelOptions) => number | undefined,
   ): PenaltyScaler =>
-  ({ data, options }, factor) => {
-    if (setsPenalty(options) || data.rows >= safeRowsPerColumn * data.columns) return undefined;
+  ({ data, options, isRescaled }, factor) => {
+    const isTall = data.rows >= safeRowsPerColumn * data.columns;
+    if (setsPenalty(options) || (isTall && !isRescaled)) return undefined;
     const value = findDefault(data, options);
     return value === undefined
       ? undefined

@@ -50,10 +50,10 @@ type Scaling = {
 /** Factors and means of the columns for --standardize. */
 async function fitFactors(
   session: Session,
-  { data, from, options }: TrainRequest<Samples, Options>,
+  { data, from, options, scalesNonzeros }: TrainRequest<Samples, Options>,
   centres: Scaling['centres'],
 ) {
-  const { means, deviations } = await computeMeanAndStdDev(session, data);
+  const { means, deviations } = await computeMeanAndStdDev(session, data, scalesNonzeros);
   if (options.scalesAll && !options.fitIntercept)
     deviations.set(deviations.map((x, j) => Math.hypot(x, means[j]!)));
   const scales = options.scalesAll

@@ -1,0 +1,86 @@
+// The default penalty of a linear model on a matrix or a sparse file. It is scikit-learn's, which presumes values of an
+// ordinary scale: it leaves a constant model of tiny values, and does not restrain one of huge values.
+//
+// Beyond the ordinary range the columns are standardized, by their nonzero values. At its edge the penalty is converted to
+// their new unit, so that the model stays the same. Within one octave it then moves to the default of a table.
+import { collective } from '../../base/collective.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { ModelOptions } from '../../models/core/options/options.ts';
+import { computeMeanAndStdDev } from '../../models/core/parallel/moments.ts';
+import { measureLabelScale } from '../../models/core/prepare/label-scaling.ts';
+import { sampleRowDistance } from '../../models/core/prepare/range-factor.ts';
+import type { DefaultsContext } from './data-defaults-types.ts';
+
+type Context = Omit<DefaultsContext<unknown>, 'reload' | 'readAlone'>;
+
+/**
+ * `minLength`: of the vector of the columns' standard deviations; it is 1 for normalized rows. Data is huge if all
+ * deviations exceed `maxSmallest`, or one exceeds `maxLargest`.
+ */
+const ordinary = { minLength: 2 ** -3, maxSmallest: 2 ** 10, maxLargest: 2 ** 28 } as const;
+
+/** `octaves`: how far the scale is beyond the ordinary range. `unit`: the deviation nearest to 1. All hosts must call this. */
+async function measureScale({ session }: Context, data: Samples, isNeeded: boolean) {
+  const { world, host } = session;
+  // A sample spares most data the pass over all rows, and keeps an outlier from making the other rows huge.
+  const own = await sampleRowDistance(session, data);
+  const samples = await collective(world, 'matrix scale', (comm) => comm.allGather(own));
+  const mayBeHuge = samples.some(({ gap }) => gap > ordinary.maxSmallest / 2);
+  const mayBeTiny = samples.some(({ distance }) => distance < 3 * ordinary.minLength);
+  if (!isNeeded && !mayBeHuge && !mayBeTiny) return { octaves: 0, unit: 1 };
+  const mark = host.arena.mark();
+  const { deviations, totalVariance } = await computeMeanAndStdDev(session, data, true);
+  host.arena.release(mark);
+  let [smallest, largest] = [Infinity, 0];
+  for (const deviation of deviations) {
+    if (deviation > 0 && deviation < smallest) smallest = deviation;
+    if (deviation > largest) largest = deviation;
+  }
+  if (largest === 0) return { octaves: 0, unit: 1 };
+  const excess = Math.max(
+    ordinary.minLength / Math.sqrt(totalVariance),
+    ...(mayBeHuge ? [smallest / ordinary.maxSmallest, largest / ordinary.maxLargest] : []),
+  );
+  return {
+    octaves: Math.max(0, Math.log2(excess)),
+    unit: Math.min(largest, Math.max(1, smallest)),
+  };
+}
+
+/** The penalty for standardized columns. Empty if that is the default, or follows the scale by itself. */
+async function convertPenalty(
+  { session, model, request, classRules }: Context,
+  { data, options }: { readonly data: Samples; readonly options: ModelOptions },
+  { octaves, unit }: Readonly<Record<'octaves' | 'unit', number>>,
+): Promise<ModelOptions> {
+  const labels =
+    data.labels === 'number' && (await measureLabelScale(session, { ...request, data, options }));
+  const training = { data: { ...data, ...labels }, options, isWarmStart: false, isRescaled: true };
+  const defaults = (classRules?.scalePenalty ?? model.scalePenalty)?.(training, 1) ?? {};
+  const name = ['C', 'alpha'].find((each) => each in defaults);
+  if (name === undefined) return {};
+  const ofTable = Number(defaults[name]);
+  const usual = classRules?.deriveOptions ? 1 : ofTable;
+  const power = (2 - Number(options['l1-ratio'] ?? 0)) * (name === 'C' ? 1 : -1);
+  const share = Math.min(1, octaves);
+  const value = (usual * unit ** power) ** (1 - share) * ofTable ** share;
+  // The last digits of a deviation depend on the number of hosts.
+  return value === usual ? {} : { [name]: Number(value.toPrecision(3)) };
+}
+
+/** The options that suit the scale of the data; undefined if it is used as it is. `isOpen`: no option sets the penalty. */
+export async function chooseMatrixScaling(
+  context: Context,
+  training: { readonly data: Samples; readonly options: ModelOptions },
+  isOpen: boolean,
+): Promise<ModelOptions | undefined> {
+  const { from } = context.request;
+  // A warm start keeps the scaling of its model.
+  if (from && from.options?.['standardize'] !== true) return undefined;
+  if (!from && !isOpen && context.classRules?.isUnregularized !== true) return undefined;
+  const scale = await measureScale(context, training.data, from !== undefined);
+  if (!from && scale.octaves === 0) return undefined;
+  const penalty = await convertPenalty(context, training, scale);
+  const scalesNonzeros = !from || from.options?.['scales-nonzeros'] === true;
+  return { standardize: true, 'scales-nonzeros': scalesNonzeros, ...penalty };
+}
