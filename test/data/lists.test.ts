@@ -245,4 +245,14 @@ test('a list label is joined with spaces', async () => {
   assert.equal((await load(path)).classes, ['a', 'a b']);
 });
 
+for (const separator of ',;|') {
+  test(`a column of declared tags with few distinct lists is split at "${separator}"`, async () => {
+    const tags = ['blue', 'dark red', 'green'];
+    const cells = upTo(12).map((i) => [tags[i % 3], tags[(i + 1) % 3]].join(separator));
+    const { schema } = await loadPlainSamples(host, [writeCsv(cells)], { table: { tags: ['x'] } });
+    const [column] = schema.features;
+    assert.equal([column.separator, column.words.toSorted()], [separator, tags]);
+  });
+}
+
 test.run();

@@ -3,6 +3,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { loadPlainCorpus } from '../../helpers/corpus.ts';
 import { loadPlainSamples } from '../../helpers/loading.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
 import { closeHosts, host } from '../../helpers/ways.ts';
@@ -55,6 +56,15 @@ test('text folders: a file that is named like the documents is read, or is an er
     await captureRefusal(() => loadPlainSamples(host(), [folder])),
     /^ERR_DATA .*4\.txt/,
   );
+});
+
+test('text folders: folders label a corpus only on request, and only if there are several', async () => {
+  const listClasses = async (folders: readonly string[], folderClasses: boolean) =>
+    (await loadPlainCorpus(host(), [createNewsFolder(folders)], { folderClasses, minDf: 1 }))
+      .classes;
+  assert.equal(await listClasses(['money', 'sport'], true), ['money', 'sport']);
+  assert.equal(await listClasses(['money', 'sport'], false), []);
+  assert.equal(await listClasses(['money'], true), []);
 });
 
 test.run();
