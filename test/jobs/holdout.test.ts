@@ -290,7 +290,7 @@ test('holdout: auto evaluates a fast final model even after a long search', asyn
         searched = 60_000;
     });
     assert.is(searched, 60_000);
-    assert.is(holdout?.report?.rows, 90);
+    assert.is(holdout?.report?.rows, 18);
   } finally {
     performance.now = now;
   }

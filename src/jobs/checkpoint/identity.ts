@@ -45,6 +45,8 @@ export type Identity = {
   readonly imports?: Hashes;
   /** Hashes of the files that options name, except --validation, which is in `data`. States of earlier versions have only the file names. */
   readonly named?: Hashes;
+  /** For a search and `auto`, whose trials depend on it: how rows are held out. */
+  readonly testSplit?: string;
 };
 
 /** Fields that do not affect the result, such as output paths, watchers and the number of threads. */
@@ -106,6 +108,7 @@ export function describeSettings(
   return {
     job: (isProgramPath(job.model) ? redactStrings : normalizeJson)(stored) as Identity['job'],
     ...(typed && { given: typed }),
+    ...((job.search ?? job.model === 'auto') && { testSplit: JSON.stringify(job.heldBack ?? {}) }),
     kernels,
   };
 }
@@ -275,6 +278,9 @@ export function diffIdentities(before: Identity, now: Identity): readonly Messag
     ...listChangedFiles(old, fresh).map(
       (name) => msg`the file of --${kebabCase(name)} has changed`,
     ),
+    ...((before.testSplit ?? now.testSplit) === now.testSplit
+      ? []
+      : ['the test rows have changed']),
     ...(isDeepStrictEqual(before.data, now.data) ? [] : ['the data has changed']),
     ...(isDeepStrictEqual(before.program, now.program) ? [] : ['the program has changed']),
     ...listChangedFiles(before.imports, now.imports).map(

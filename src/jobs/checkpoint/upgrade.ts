@@ -78,7 +78,7 @@ type Training = { readonly model: Trainable; readonly request: TrainRequest<Data
 
 /** `missed`: see `listMissedChanges`; empty for a new training. */
 export function upgradeCheckpoint(
-  job: Pick<TrainJob, 'options'>,
+  job: Pick<TrainJob, 'options' | 'search' | 'heldBack'>,
   { missed, states }: { missed: readonly Change[]; states: readonly SharedState[] },
 ) {
   const predates = (change: Change) => missed.includes(change);
@@ -88,6 +88,9 @@ export function upgradeCheckpoint(
     reading: upgradeReading(predates, job),
     /** For `auto`: the states are of its winner alone, and have that model's identity. */
     lacksAutoTrials: states.length > 0 && !hasAutoTrials(states),
+    /** The trials that choose the saved model have all rows. */
+    choosesOnAllRows:
+      predates('reservedTests') && (job.search === undefined || job.heldBack?.share === undefined),
     /** The header of a new state, with its marks. */
     addMarks: <Header extends { readonly identity: object }>(header: Header): Header => ({
       ...header,

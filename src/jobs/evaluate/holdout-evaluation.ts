@@ -18,7 +18,16 @@ import type {
   TrainOutcome,
   TrainRequest,
 } from '../../models/core/model.ts';
-import { measureHoldout, evaluateHoldout, predictsLabels } from './holdout.ts';
+import type { ChosenFold } from '../../models/core/holdout/nested-choice.ts';
+import type { Split } from '../../models/splits/attributes.ts';
+import { isProgramPath } from '../../base/program-path.ts';
+import {
+  defaultShare,
+  drawSplits,
+  measureHoldout,
+  evaluateHoldout,
+  predictsLabels,
+} from './holdout.ts';
 import { findExtremeTarget } from './extreme-target.ts';
 import type { TrainJob } from '../job.ts';
 import { countLeakedRows, evaluateHarderSplits } from './harder-splits.ts';
@@ -106,6 +115,46 @@ export function checkEvaluationPossible(
   if (input.heldBack?.asked === true) throwIfBlocked(findDataBlocker(session, input));
 }
 
+/** True for data that is held out without a request, if it also trains quickly. */
+function isEvaluatedByDefault({ labels }: Pick<AnyTrainable, 'labels'>, data: Dataset): boolean {
+  if (data.kind === 'samples') return countCells(data) <= limits.holdoutCellsMax;
+  if (data.kind === 'ratings') return data.count <= limits.holdoutCellsMax;
+  return labels === 'class' && data.nonzeros <= limits.holdoutCellsMax;
+}
+
+/**
+ * The splits of the evaluation, for a job that chooses its model: it must draw them first. All hosts must call this.
+ * @throws ERR_CONFIG if the splits that the user has asked for are impossible
+ */
+export async function reserveTestRows(
+  session: Session,
+  job: TrainJob,
+  input: Omit<HoldoutCheckInput, 'heldBack'> & {
+    readonly model: Pick<AnyTrainable, 'labels' | 'labelsBy'>;
+  },
+): Promise<readonly Split[]> {
+  const { heldBack, options } = job;
+  if (heldBack === undefined || job.test.length > 0) return [];
+  const request = input.request as unknown as TrainRequest<Samples>;
+  const data = request.data as Dataset;
+  const isLabelled = data.kind === 'samples' && hasReport(input.model, options, data);
+  const isSkipped =
+    !isEvaluatedByDefault(input.model, data) ||
+    (data.kind === 'samples' && !isLabelled) ||
+    isProgramPath(job.model) ||
+    // An ensemble has validation scores, and a test would train all its members again.
+    (options['ensemble'] === true && job.apart === undefined) ||
+    findDataBlocker(session, { ...input, heldBack }) !== undefined;
+  if (isSkipped && !heldBack.asked) return [];
+  // Each fold needs a search of its own. A threshold is worth that: it is saved with the model.
+  const hasFolds = (heldBack.folds ?? job.wish?.costs) !== undefined;
+  const how = hasFolds ? heldBack : { share: defaultShare, ...heldBack };
+  return drawSplits(session, { model: {}, request, how }, isLabelled).catch((error: unknown) => {
+    if (how.asked || !(error instanceof SystemError && error.code === 'ERR_CONFIG')) throw error;
+    return [];
+  });
+}
+
 /** The model metadata for the requested threshold. With --cost, the held-out evaluation may find a better one. */
 export function createThresholdMetadata(
   input: HoldoutCheckInput,
@@ -133,21 +182,23 @@ type TimedHoldoutInput = HoldoutInput & {
   /** The job has --group or --time. */
   readonly isSplitByColumn: boolean;
   readonly checkpointer: Session['checkpointer'];
+  /** Set if a search or `auto` has chosen the model. */
+  readonly chosenFolds: readonly ChosenFold<Samples>[] | undefined;
 };
 
 /** Evaluates a classifier or regressor on held-out rows, if the user asked for it or it is quick. */
 async function evaluateLabelled(
   session: Session,
-  { trainingMs, thresholdSpec, checkpointer, ...input }: TimedHoldoutInput,
+  { trainingMs, thresholdSpec, checkpointer, chosenFolds, ...input }: TimedHoldoutInput,
   how: HoldoutSpec,
 ): Promise<HoldoutEvaluation | undefined> {
   const request = input.request as unknown as TrainRequest<Samples>;
-  const isLong = trainingMs > limits.holdoutMs || countCells(request.data) > limits.holdoutCellsMax;
+  const isLong = trainingMs > limits.holdoutMs || !isEvaluatedByDefault(input.model, request.data);
   if (!how.asked && isLong) return undefined;
   const trial = { model: input.model as unknown as Model<Samples>, request };
   const result = await evaluateHoldout(
     { ...session, checkpointer },
-    { ...trial, how, wish: thresholdSpec },
+    { ...trial, how, chosenFolds, wish: thresholdSpec },
   );
   if (result === undefined) return undefined;
   const { report } = result;
@@ -164,9 +215,9 @@ async function evaluateLabelled(
 /** True for ratings and labelled documents that train quickly. Other data is held out only on request. */
 function isQuickToEvaluate({ model, request, trainingMs }: TimedHoldoutInput): boolean {
   const data = request.data as Dataset;
-  if (data.kind === 'samples' || trainingMs > limits.holdoutMs) return false;
-  if (data.kind === 'ratings') return data.count <= limits.holdoutCellsMax;
-  return model.labels === 'class' && data.nonzeros <= limits.holdoutCellsMax;
+  return (
+    data.kind !== 'samples' && trainingMs <= limits.holdoutMs && isEvaluatedByDefault(model, data)
+  );
 }
 
 /** True if rows are to be held out. Hosts may differ in what they spill, and in when they were asked to end. */
@@ -195,8 +246,13 @@ async function evaluateOnHoldout(
   outcome: TrainOutcome,
   given: TimedHoldoutInput,
 ): Promise<HoldoutEvaluation | undefined> {
-  const { heldBack: how, request, checkpointer } = given;
-  if (how === undefined || !(await willHoldOut(outer, outcome, given, how))) return undefined;
+  const { heldBack: how, request, checkpointer, chosenFolds } = given;
+  if (
+    how === undefined ||
+    chosenFolds?.length === 0 ||
+    !(await willHoldOut(outer, outcome, given, how))
+  )
+    return undefined;
   const isAlone = outer.world.size === 1;
   // Several hosts decide by the size of the data alone, since their times differ.
   const input = isAlone ? given : { ...given, trainingMs: 0 };
@@ -208,7 +264,7 @@ async function evaluateOnHoldout(
     }
     if (!how.asked && !isQuickToEvaluate(input)) return undefined;
     const model = input.model as unknown as Model<Samples>;
-    const trial = { model, request: request as unknown as TrainRequest<Samples>, how };
+    const trial = { model, request: request as unknown as TrainRequest<Samples>, how, chosenFolds };
     return { from: 'held back', ...(await measureHoldout({ ...session, checkpointer }, trial)) };
   } catch (error) {
     session.signal.throwIfAborted();

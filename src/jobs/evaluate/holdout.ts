@@ -15,7 +15,6 @@ import {
   evaluateModel,
   fetchLocalModel,
   predictRows,
-  type EvaluableModel,
   type TargetEvaluation,
 } from '../../models/core/evaluate/evaluate.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../../models/core/model.ts';
@@ -25,13 +24,13 @@ import { countWeights } from '../../models/core/prepare/sample-weights.ts';
 import { sumInOrder } from '../../models/core/parallel/host-scan.ts';
 import { withGivenPartitions } from '../../models/core/parallel/partition-count.ts';
 import { openDivision, type DividedTraining } from '../../models/core/holdout/division.ts';
+import type { ChosenFold } from '../../models/core/holdout/nested-choice.ts';
 import { createSplitUnits } from '../../models/core/holdout/subset.ts';
 import {
   createDivision,
   muteSession,
   runMutedTrial,
   withFoldModel,
-  type TrainingInput,
 } from '../../models/core/holdout/fold-model.ts';
 import { maskCategories, type Grouping } from './row-groups.ts';
 import { evaluateFolds, type FoldPredictions } from './fold-predictions.ts';
@@ -53,11 +52,13 @@ type HoldoutTrial = {
   /** The group column, if it is also a feature. Its held-out categories are unknown to the model. */
   readonly grouping?: Grouping | undefined;
   readonly how: HoldoutSpec;
+  /** After a search: the splits that were drawn before it, each with its own winner. */
+  readonly chosenFolds?: readonly ChosenFold<Samples>[] | undefined;
   readonly wish: ThresholdSpec | undefined;
 };
 
 /** Default fraction of rows to hold out. It is enough unless the data set is small. */
-const defaultShare = 0.2;
+export const defaultShare = 0.2;
 
 function* chooseSplitSize(
   attributes: RowAttributes,
@@ -85,6 +86,42 @@ function* createSplits(
     : [yield* createHoldoutSplit(attributes, options)];
 }
 
+type Training = Pick<HoldoutTrial, 'model' | 'request'>;
+
+/** Only rows with labels are stratified by them. */
+const divideRows = (session: Session, training: DividedTraining<Samples>, isLabelled = true) =>
+  openDivision(session, training, (data) =>
+    (isLabelled ? createSplitUnits : createDivision)(session.host.arena, data),
+  );
+
+/** The splits of an evaluation. `isLabelled`: predictions are compared with the labels of rows. */
+export async function drawSplits(
+  session: Session,
+  trial: DividedTraining<Samples> &
+    Pick<HoldoutTrial, 'how' | 'attributes'> & {
+      readonly request: { readonly randomState: number };
+    },
+  isLabelled: boolean,
+) {
+  const { how, attributes, request } = trial;
+  const { isCoarse, split, take } = await divideRows(session, trial, isLabelled);
+  // Spilled data gets a single split by default. It is split by pieces, so it looks small, but it has many rows.
+  const spec = isCoarse || !isLabelled ? { share: defaultShare, ...how } : how;
+  const splits = await split((rows) =>
+    createSplits({ ...rows, ...attributes }, spec, request.randomState),
+  );
+  return splits.map((each) => ({ ...each, take }));
+}
+
+/** The splits of an evaluation, each with its training. */
+async function listFolds(session: Session, trial: Omit<HoldoutTrial, 'wish'>, isLabelled: boolean) {
+  const { model, request, chosenFolds } = trial;
+  const folds =
+    chosenFolds ??
+    (await drawSplits(session, trial, isLabelled)).map((fold) => ({ ...fold, model, changes: {} }));
+  return folds.map((fold) => ({ ...fold, request: { ...request, ...fold.changes } }));
+}
+
 /** Baseline RMSE for ratings: always predicts the mean training rating. */
 async function computeBaselineRmse(
   { host, world }: Session,
@@ -107,30 +144,20 @@ const nameFold = (how: HoldoutSpec, fold: number) => `holdout ${JSON.stringify(h
  * The model's own metrics on held-out rows, ratings or documents, averaged over the folds. A single split also yields a
  * report.
  */
-export async function measureHoldout<Data extends Dataset>(
+export async function measureHoldout(
   session: Session,
-  trial: TrainingInput<Data> & {
-    readonly model: Pick<Model<Data>, 'train' | 'ranking'> &
-      EvaluableModel<Data> &
-      DividedTraining<Data>['model'];
-    readonly how: HoldoutSpec;
-  },
+  trial: Omit<HoldoutTrial, 'wish'>,
 ): Promise<{ readonly metrics: Metrics; readonly folds: number; readonly report?: Report }> {
-  const { arena } = session.host;
-  const { model, request, how } = trial;
-  const { randomState } = request;
-  const { split: divide, take } = await openDivision(session, trial, (data) =>
-    createDivision(arena, data),
-  );
-  const splits = await divide((rows) =>
-    createSplits(rows, { share: defaultShare, ...how }, randomState),
-  );
+  const { request, how } = trial;
+  const splits = await listFolds(session, trial, false);
   const scoring = { ...withGivenPartitions(session, request), checkpointer: undefined };
   const scores: Metrics[] = [];
   let report: Report | undefined;
   for (const [fold, split] of splits.entries()) {
+    // The data may also be ratings or documents.
+    const { model, take } = split as unknown as ChosenFold<Dataset>;
     const scored = await runMutedTrial(session, nameFold(how, fold), (own) =>
-      withFoldModel(own, trial, { ...split, take }, async (sharded, test) => {
+      withFoldModel(own, split, split, async (sharded, test: Dataset) => {
         const trained =
           test.kind === 'ratings' ? await fetchLocalModel(scoring, model, sharded, test) : sharded;
         const evaluation = await evaluateModel(scoring, model, trained, test);
@@ -188,11 +215,6 @@ async function predictOwnRows(session: Session, { model, trained }: Scoring, row
   return predictShard(session, rows, (local, own) => predictLocalRows(local, scoring, own));
 }
 
-type Training = Pick<HoldoutTrial, 'model' | 'request'>;
-
-const divideRows = (session: Session, training: Training) =>
-  openDivision(session, training, (data) => createSplitUnits(session.host.arena, data));
-
 /** True if a model's predictions are classes or numbers. It is tried on the first row. */
 export async function predictsLabels(
   session: Session,
@@ -219,23 +241,18 @@ export async function predictsLabels(
  * numbers.
  */
 export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, 'wish'>) {
-  const { model, request, grouping, how } = trial;
-  const { data, randomState } = request;
+  const { request, grouping, how } = trial;
+  const { data } = request;
   const quiet = muteSession(session);
-  const { isCoarse, split: divide, take } = await divideRows(session, trial);
-  // Spilled data gets a single split by default. It is split by pieces, so it looks small, but it has many rows.
-  const spec = isCoarse ? { share: defaultShare, ...how } : how;
-  const splits = await divide((rows) =>
-    createSplits({ ...rows, ...trial.attributes }, spec, randomState),
-  );
+  const splits = await listFolds(session, trial, true);
   const sharded =
     session.world.size > 1 && (await import('#node-lazy/jobs/evaluate/sharded-folds'));
   const folds: (readonly FoldPredictions[])[] = [];
   for (const [fold, split] of splits.entries()) {
     const run = (own: Session) =>
-      withFoldModel(own, trial, { ...split, take }, (trained, test) => {
+      withFoldModel(own, split, split, (trained, test) => {
         const rows = grouping ? maskCategories(session.host.arena, test, grouping) : test;
-        return predictOwnRows(quiet, { model, trained }, rows);
+        return predictOwnRows(quiet, { model: split.model, trained }, rows);
       });
     const name = nameFold(how, fold);
     const parts = await (sharded

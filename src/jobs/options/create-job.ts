@@ -64,7 +64,7 @@ export function createInputOptions(values: ReadValues): InputOptions {
 }
 
 /** Chooses the rows that a model is evaluated on. */
-function createEvaluation(values: TrainValues, { defaultHoldout }: TrainRequest) {
+function createEvaluation(values: TrainValues, { defaultHoldout, model, search }: TrainRequest) {
   const { testSize: share, crossValidate: folds, group, time, timeGap: gap } = values;
   const test = [values.test ?? []].flat();
   const wish = toThresholdSpec(values);
@@ -81,7 +81,10 @@ function createEvaluation(values: TrainValues, { defaultHoldout }: TrainRequest)
     throw new SystemError('ERR_CONFIG', msg`${rule}\nremove ${option} or the file`);
   }
   const isAsked = (share ?? folds ?? wish.costs ?? gap) !== undefined;
-  const unasked = test.length === 0 ? defaultHoldout : undefined;
+  // Test rows take no part in a choice of the model, so a caller that shows no report would get another winner.
+  const chooses = (search !== undefined || model === 'auto') && values.record === undefined;
+  const byDefault = defaultHoldout ?? (chooses ? { asked: false } : undefined);
+  const unasked = test.length === 0 ? byDefault : undefined;
   const heldBack = isAsked ? { ...omitUndefined({ share, folds, gap }), asked: true } : unasked;
   return {
     test,

@@ -35,6 +35,7 @@ import {
   checkEvaluationPossible,
   checkHoldoutAllowed,
   formatUnusedTimeWarning,
+  reserveTestRows,
 } from '../evaluate/holdout-evaluation.ts';
 import { countDataPartitions, measureData } from '../../models/core/parallel/partition-count.ts';
 import { createReadHooks, readUnlessAlone } from '../read/first-read.ts';
@@ -226,12 +227,6 @@ type PreparedJob = Awaited<ReturnType<typeof prepareJob>> & {
   readonly pooled?: World;
 };
 
-/** An ensemble has its scores from the folds, and an evaluation that nobody has asked for would train them all again. */
-function omitDefaultHoldout(job: TrainJob): TrainJob {
-  const { heldBack, ...others } = job;
-  return heldBack?.asked === true || job.apart !== undefined ? job : others;
-}
-
 /** The steps after the data is read. */
 async function finishLoading(
   host: JobHost,
@@ -252,12 +247,20 @@ async function finishLoading(
   if ('choose' in model) allHooks.onCanEndEarly?.((by) => host.endEarly?.(by));
   const readMs = performance.now();
   const isResumed = resumed !== undefined && resumed.states.length > 0;
+  const reserve = async (data: Dataset) => ({
+    splits: await reserveTestRows(session, job, {
+      model,
+      request: { ...request, data: data as never },
+    }),
+    choosesOnAllRows: resumed?.upgrade.choosesOnAllRows === true,
+  });
   const keepsScaling = resumed?.defaults['standardize'] !== undefined;
   const resolved = await resolveTraining(
     {
       ...createResolveContext({ host, hooks, job, world, model, from }, read),
       isResumed,
       keepsScaling,
+      reserveTestRows: reserve,
       trialSite: { job, pooled, hooks: allHooks },
       openCheckpoint: async (setup) =>
         (pooled?.rank ?? 0) > 0 || resumed?.upgrade.lacksAutoTrials
@@ -282,16 +285,15 @@ async function finishLoading(
     startMs,
     ...resolved.read,
     givenJob: job,
-    job: updateJob(chosen?.members ? omitDefaultHoldout(job) : job, {
-      ...resolved,
-      model: chosen?.model.name ?? job.model,
-    }),
+    job: updateJob(job, { ...resolved, model: chosen?.model.name ?? job.model }),
     model: resolved.model,
     sources: { userNames, input: flattenInput(job), resolved: resolved.settings ?? {} },
     trials: resolved.trials,
     checkpoint: resolved.checkpoint,
     // The trials of auto count as training.
-    ...(chosen ? { chosen, loadedMs: readMs } : { loadedMs: performance.now() }),
+    ...(chosen
+      ? { chosen, chosenFolds: chosen.folds, loadedMs: readMs }
+      : { loadedMs: performance.now() }),
   };
 }
 

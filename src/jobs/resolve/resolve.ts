@@ -2,6 +2,7 @@
 // a program's data take this same way, so that a table gives one model from any source.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Choice, Chooser } from '../../models/auto/model.ts';
+import type { TestSplits } from '../../models/core/holdout/nested-choice.ts';
 import type { Model, TrialReport } from '../../models/core/model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
@@ -23,6 +24,8 @@ export type ResolveContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload
   readonly reload?: DefaultsContext<Read>['reload'] | undefined;
   /** For `auto`: reads the data again for a model that takes categories and missing cells as they are, or needs all rows. */
   readCoded?(model: Model<Samples>, table: TrainingSetup<Read>['table']): Promise<Read>;
+  /** For `auto`: the splits of the evaluation that follows it. */
+  reserveTestRows?(data: Samples): Promise<TestSplits>;
   /** For `auto`: where its trials run. */
   readonly trialSite: Omit<TrialSite, 'checkpoint'>;
   /** For `auto`: opens the checkpoint of its trials, which is that of the final training too. */
@@ -90,7 +93,7 @@ async function resolveMatrixDefaults<Read extends WithData>(
 
 /** Picks the model that suits the data best, and continues as if it had been requested. */
 async function selectModel<Read extends WithData>(
-  { session, request, readCoded, trialSite, openCheckpoint }: ResolveContext<Read>,
+  { session, request, readCoded, trialSite, openCheckpoint, reserveTestRows }: ResolveContext<Read>,
   { choose }: Chooser,
   setup: TrainingSetup<Read>,
 ): Promise<Omit<ResolvedTraining<Read>, 'trials'>> {
@@ -105,11 +108,13 @@ async function selectModel<Read extends WithData>(
     return readings.get(form)!;
   };
   const { createTrialRunner } = await import('../search/auto-trials.ts');
+  const testSplits = (await reserveTestRows?.(data)) ?? { splits: [], choosesOnAllRows: true };
   const checkpoint = await openCheckpoint?.(setup);
   const chosen = await choose(session, {
     ...request,
     data,
     options: setup.options,
+    testSplits,
     rowsFor: async (model) => (await readFor(model)).data as Samples,
     runTrials: createTrialRunner(session, { ...trialSite, checkpoint }),
   }).catch(async (thrown: unknown) => {

@@ -2,7 +2,8 @@
 import { limits } from '../../base/limits.ts';
 import { broadcast } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
-import type { Dataset } from '../../engine/dataset/dataset.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import type { ChosenFold } from '../../models/core/holdout/nested-choice.ts';
 import type { Choice } from '../../models/auto/model.ts';
 import type { TrainedModel, TrialReport } from '../../models/core/model.ts';
 import { isShardedModel } from '../../models/store/windows.ts';
@@ -39,6 +40,8 @@ export type LoadedTraining = {
   readonly from: TrainedModel | undefined;
   /** Set for `train auto`. `job` and `model` are then the ones that `auto` chose. */
   readonly chosen?: Choice;
+  /** Set if a search or `auto` has chosen the model: the splits that can test it. */
+  readonly chosenFolds?: readonly ChosenFold<Samples>[];
   /** Set if `auto` has opened the checkpoint for its trials. */
   readonly checkpoint?: Checkpoint | undefined;
   readonly sources: SettingSources;

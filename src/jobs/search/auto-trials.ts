@@ -59,7 +59,7 @@ async function resumeTrials<Decision>(
 
 export const createTrialRunner =
   (session: Session, site: TrialSite): TrialRunner =>
-  async ({ data, lanesMax, run }, decide) => {
+  async ({ data, number, lanesMax, run }, decide) => {
     const { job, pooled = singleHostWorld(session.host.threads), checkpoint } = site;
     // A recording has the runs of one host.
     const trials = job.record === undefined ? lanesMax : 1;
@@ -72,7 +72,7 @@ export const createTrialRunner =
     const coordinate = (lanes: LanePool<TrialTask, TrialScore>) =>
       runCheckpointedTrial(
         { ...session, checkpointer: checkpoint?.checkpointer },
-        { name: 'auto' },
+        { name: number === 0 ? 'auto' : `auto ${number}` },
         (saving) => resumeTrials(saving, { ...site, lanes }, decide),
       );
     const { signal } = session;
@@ -80,7 +80,7 @@ export const createTrialRunner =
     const deciding =
       own.count === 1 && pooled.size === 1
         ? coordinate({ count: 1, run: (task, lane) => runHere(task, lane, signal) })
-        : poolLanes(pooled, { count: own.count, run: runHere, signal }, coordinate);
+        : poolLanes(pooled, { count: own.count, run: runHere, signal, number }, coordinate);
     const decision = await deciding.finally(() => own.close());
     return broadcast(pooled, () => Promise.resolve(decision!));
   };

@@ -5,7 +5,10 @@ import type { TrainJob } from '../job.ts';
 import type { LoadedTraining } from '../save/train-result.ts';
 import { keepTrials, type TrialStates } from './trial-states.ts';
 
-export type SearchCheckpoint = Omit<TrialStates<SearchState>, 'flush'> & {
+/** The search for the saved model. `nested`: those on the folds of its evaluation, by their numbers. */
+type State = SearchState & { readonly nested?: Readonly<Record<number, SearchState>> };
+
+export type SearchCheckpoint = Omit<TrialStates<State>, 'flush'> & {
   /** Removes the states of a complete job; otherwise writes the latest one. */
   end(isComplete: boolean): Promise<void>;
 };
@@ -21,7 +24,7 @@ export async function openSearchCheckpoint(
     { ...resumed, world },
     { kernels: host.variant ?? 'release', hooks, host },
   );
-  const { flush, ...states } = keepTrials<SearchState>(checkpoint, { hooks });
+  const { flush, ...states } = keepTrials<State>(checkpoint, { hooks });
   return {
     ...states,
     end(isComplete) {

@@ -22,6 +22,8 @@ export type LanePool<Task, Result> = {
 type LocalLanes<Task, Result> = {
   readonly count: number;
   readonly signal: AbortSignal;
+  /** Tells apart the pools of a job. Default: 0. */
+  readonly number?: number;
   run(task: Task, lane: number, signal: AbortSignal): Promise<Result>;
 };
 
@@ -29,10 +31,13 @@ type Request<Task> = { readonly lane: number; readonly task: Task } | null;
 type Reply<Result> = { readonly lane: number; readonly result?: Result; readonly fault?: Fault };
 
 /** Ordered messages to and from one other host. Only `receive` reports its loss. */
-function openChannel<Sent, Received>(world: World, peer: number) {
+function openChannel<Sent, Received>(world: World, peer: number, pool = 0) {
   let [sent, received] = [0, 0];
   const transfer = (from: number, to: number, number: number, text = '') =>
-    world.allGather(`trials ${from}.${to}.${number}`, new TextEncoder().encode(text), { from, to });
+    world.allGather(`trials ${pool}.${from}.${to}.${number}`, new TextEncoder().encode(text), {
+      from,
+      to,
+    });
   return {
     send(message: Sent): void {
       const text = JSON.stringify(toJson(message as Plain));
@@ -55,7 +60,7 @@ function makeCancellable<Task, Result>(local: LocalLanes<Task, Result>) {
 
 /** Runs the tasks that rank 0 sends. */
 async function serve<Task, Result>(world: World, local: LocalLanes<Task, Result>) {
-  const channel = openChannel<Reply<Result>, Request<Task>>(world, 0);
+  const channel = openChannel<Reply<Result>, Request<Task>>(world, 0, local.number);
   const { controller, run } = makeCancellable(local);
   const running = new Map<number, Promise<void>>();
   try {
@@ -74,8 +79,10 @@ async function serve<Task, Result>(world: World, local: LocalLanes<Task, Result>
 }
 
 /** The lanes of another host. Its failure or loss aborts `controller`, which rejects the pending tasks. */
-function connect<Task, Result>(world: World, rank: number, controller: AbortController) {
-  const channel = openChannel<Request<Task>, Reply<Result>>(world, rank);
+function connect<Task, Result>(
+  channel: ReturnType<typeof openChannel<Request<Task>, Reply<Result>>>,
+  controller: AbortController,
+) {
   const pending = new Map<
     number,
     { resolve(result: Result): void; reject(error: unknown): void }
@@ -101,7 +108,7 @@ function connect<Task, Result>(world: World, rank: number, controller: AbortCont
 }
 
 /**
- * All hosts call this, once in a job. Rank 0 runs `coordinate` and gets its result. Tasks and results are plain data.
+ * All hosts call this. Rank 0 runs `coordinate` and gets its result. Tasks and results are plain data.
  * @throws the same fault on all hosts; ERR_PEER_LOST
  */
 export function poolLanes<Task, Result, T>(
@@ -114,7 +121,10 @@ export function poolLanes<Task, Result, T>(
     if (world.rank > 0) return serve(world, local).then(() => undefined);
     const { controller, run: runHere } = makeCancellable(local);
     const lanes = counts.flatMap((count, rank) => {
-      const run = rank === 0 ? runHere : connect<Task, Result>(world, rank, controller);
+      const run =
+        rank === 0
+          ? runHere
+          : connect<Task, Result>(openChannel(world, rank, local.number), controller);
       return upTo(count).map((lane) => ({ lane, run }));
     });
     // Spreads a round with few trials over the hosts.

@@ -2,19 +2,28 @@
 //
 //   every host   reads all the data once, and runs the trials that rank 0 hands it
 //   rank 0       trains the best candidate on all rows, as a single host would
+//
+// The rows that will test a winner take no part in its search (models/core/holdout/nested-choice.ts).
 import { runToCompletion } from '../../base/steps.ts';
 import { downgradeName, upgradeRunName } from '../../base/compat/options.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { World } from '../../base/world.ts';
-import type { Dataset } from '../../engine/dataset/dataset.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createDivision } from '../../models/core/holdout/fold-model.ts';
-import type { LooseModel, Model, TrainRequest } from '../../models/core/model.ts';
+import type { LooseModel, Model, Session, TrainRequest } from '../../models/core/model.ts';
 import { formatOptionFlags, type ScalarOptions } from '../../models/core/options/options.ts';
 import { explainOrigin } from '../../models/core/prepare/origin.ts';
+import {
+  chooseForSplits,
+  type ChoiceScope,
+  type ChosenFold,
+  type TestSplits,
+} from '../../models/core/holdout/nested-choice.ts';
+import { reserveTestRows } from '../evaluate/holdout-evaluation.ts';
+import { listIndices } from '../../base/lists.ts';
 import { createSplitUnits } from '../../models/core/holdout/subset.ts';
 import { listSearchCandidates } from '../../models/search/space.ts';
 import { runTrial } from '../../models/search/trial.ts';
@@ -37,9 +46,12 @@ import { openSearchCheckpoint, type SearchCheckpoint } from '#node/jobs/search/c
 import { poolLanes, type LanePool } from './lane-pool.ts';
 import { openLanes } from './lanes.ts';
 import type { SearchSpec } from './spec.ts';
-import { createCrossValidationSplits, createHoldoutSplit } from '../../models/splits/splitter.ts';
-import { groupCopies } from '../../models/splits/copies.ts';
-import { selectAttributes, type Split } from '../../models/splits/attributes.ts';
+import {
+  createCrossValidationSplits,
+  createFeasibleSplits,
+  splitWithin,
+} from '../../models/splits/splitter.ts';
+import type { Split } from '../../models/splits/attributes.ts';
 import { describeWinner } from '../resolve/collect-settings.ts';
 
 export type SearchContext = {
@@ -90,24 +102,22 @@ function checkSearchJob({ job, model }: SearchContext, candidates: readonly Scal
   throw new SystemError('ERR_CONFIG', msg`${rule}\nset --task, or search them separately`);
 }
 
-/** Stratifies samples by their labels. */
-const divideData = (arena: Arena, data: Dataset) =>
-  data.kind === 'samples' ? createSplitUnits(arena, data) : createDivision(arena, data);
-
-/** The folds of the search. They leave out the rows of `--test N%`, so that its evaluation is not biased. */
-function createFolds({ host, data, job }: LoadedTraining, folds: number): readonly Split[] {
-  const facts = runToCompletion(groupCopies(divideData(host.arena, data).facts));
-  const { randomState, heldBack } = job;
-  const { share, gap } = heldBack ?? {};
-  if (share === undefined)
-    return runToCompletion(createCrossValidationSplits(facts, { folds, gap, randomState }));
-  const { train: rows } = runToCompletion(createHoldoutSplit(facts, { share, gap, randomState }));
-  const splits = runToCompletion(
-    createCrossValidationSplits(selectAttributes(facts, rows), { folds, gap, randomState }),
-  );
-  return splits.map(({ train, holdout }) => {
-    return { train: train.map((i) => rows[i]!), holdout: holdout.map((i) => rows[i]!) };
-  });
+/** Returns the folds of a search on some of the rows, which may have too few groups or times for all of them. */
+function openFolds({ host: { arena }, data, job }: LoadedTraining, folds: number) {
+  // Samples are stratified by their labels.
+  const { facts } =
+    data.kind === 'samples' ? createSplitUnits(arena, data) : createDivision(arena, data);
+  const options = { folds, gap: job.heldBack?.gap, randomState: job.randomState };
+  const known = new Map<ChoiceScope['rows'], readonly Split[]>();
+  known.set(undefined, runToCompletion(createCrossValidationSplits(facts, options)));
+  return (rows: ChoiceScope['rows']): readonly Split[] => {
+    if (!known.has(rows))
+      known.set(
+        rows,
+        runToCompletion(splitWithin(facts, rows, (own) => createFeasibleSplits(own, options))),
+      );
+    return known.get(rows)!;
+  };
 }
 
 function formatProgress(result: CandidateResult<ScalarOptions>, by: string | undefined): Message {
@@ -119,24 +129,24 @@ function formatProgress(result: CandidateResult<ScalarOptions>, by: string | und
   return msg`${score} (${count})  ${formatOptionFlags(params)}`;
 }
 
-type Trial = { readonly candidate: ScalarOptions; readonly fold: number };
+/** `split`: the one whose test rows take no part; −1 for none. */
+type Trial = { readonly candidate: ScalarOptions; readonly split: number; readonly fold: number };
 
-/** Only rank 0 gets the summary. */
+type Search = TestSplits & {
+  readonly candidates: readonly ScalarOptions[];
+  readonly checkpoint: SearchCheckpoint | undefined;
+};
+
+/** Only rank 0 gets the summaries. */
 async function searchLoaded(
   { job: { search }, world, createRequest }: SearchContext,
   loaded: LoadedTraining,
-  {
-    candidates,
-    checkpoint,
-  }: {
-    readonly candidates: readonly ScalarOptions[];
-    readonly checkpoint: SearchCheckpoint | undefined;
-  },
-): Promise<SearchSummary<ScalarOptions> | undefined> {
+  { candidates, checkpoint, ...tests }: Search,
+) {
   const { job, host, hooks, data } = loaded;
   const session = { ...createSession(host, hooks, loaded.world), byWork: job.byWork };
-  const splits = createFolds(loaded, search.folds);
-  const lanes = openLanes(session, { job, data, trials: candidates.length * splits.length });
+  const listFolds = openFolds(loaded, search.folds);
+  const lanes = openLanes(session, { job, data, trials: candidates.length * search.folds });
   // TypeScript cannot know that the data has the kind that the model reads.
   const model = loaded.model as unknown as Model<Dataset>;
   // Implicit feedback has no ratings whose errors could be compared.
@@ -144,34 +154,86 @@ async function searchLoaded(
     data.kind === 'ratings' &&
     ((job.options['implicit'] ?? data.areEvents) === true || data.minimum === data.maximum);
   const { by = isImplicit ? 'ndcg10' : undefined } = search;
-  const run = ({ candidate, fold }: Trial, lane: number, signal: AbortSignal) =>
+  const run = ({ candidate, split, fold }: Trial, lane: number, signal: AbortSignal) =>
     lanes.run(lane, async (laneSession) => {
       const request = createRequest({ ...loaded, job: applyCandidate(job, model, candidate) });
       const take = (rows: ArrayLike<number>) =>
         runToCompletion(createDivision(laneSession.host.arena, data).take(rows));
-      const split = { ...splits[fold]!, take };
-      return (await runTrial({ ...laneSession, signal }, { model, request }, split)).metrics;
+      const own = { ...listFolds(tests.splits[split]?.train)[fold]!, take };
+      return (await runTrial({ ...laneSession, signal }, { model, request }, own)).metrics;
     });
-  const coordinate = (pool: LanePool<Trial, TrialResult>) =>
-    tune(candidates, {
+  let state = checkpoint?.resume;
+  const choose = (
+    pool: LanePool<Trial, TrialResult>,
+    own: Session,
+    { number, rows }: ChoiceScope,
+  ) => {
+    const split = tests.splits.findIndex(({ train }) => train === rows);
+    const folds = listFolds(rows).length;
+    return tune(candidates, {
       ...search,
-      folds: splits.length,
+      folds,
       by,
       byOption: msg`--scoring`,
       lanes: pool.count,
-      resume: checkpoint?.resume,
-      onState: checkpoint?.save,
-      runTrial: (candidate, fold, lane) => pool.run({ candidate, fold }, lane),
+      resume: number === 0 ? state : state?.nested?.[number],
+      onState(latest) {
+        const nested = { ...state?.nested, ...(number > 0 && { [number]: latest }) };
+        state = { ...(number === 0 ? latest : state!), nested };
+        checkpoint?.save(state);
+      },
+      runTrial: (candidate, fold, lane) => pool.run({ candidate, split, fold }, lane),
       onResult(result) {
-        const isDone = result.error !== undefined || result.folds.length === splits.length;
-        if (isDone || search.method === 'halving') session.say?.(formatProgress(result, by));
+        const isDone = result.error !== undefined || result.folds.length === folds;
+        if (isDone || search.method === 'halving') own.say?.(formatProgress(result, by));
       },
     });
+  };
   try {
-    return await poolLanes(world, { count: lanes.count, run, signal: hooks.signal }, coordinate);
+    return await poolLanes(world, { count: lanes.count, run, signal: hooks.signal }, (pool) =>
+      chooseForSplits(session, tests, (own, scope) => choose(pool, own, scope)),
+    );
   } finally {
     await lanes.close();
   }
+}
+
+/** The splits of the evaluation. */
+async function reserveRows(
+  { resumed, createRequest }: SearchContext,
+  loaded: LoadedTraining,
+): Promise<TestSplits> {
+  const { host, hooks, world, job, model } = loaded;
+  const training = { model, request: createRequest(loaded) };
+  return {
+    splits: await reserveTestRows(createSession(host, hooks, world), job, training),
+    choosesOnAllRows: resumed?.upgrade.choosesOnAllRows === true,
+  };
+}
+
+/** Each split with its own winner. */
+function listChosenFolds(
+  { createRequest }: SearchContext,
+  loaded: LoadedTraining,
+  {
+    splits,
+    winners,
+  }: Pick<TestSplits, 'splits'> & { winners: readonly SearchSummary<ScalarOptions>[] },
+) {
+  const { host, job, model } = loaded;
+  const { take: takeLoaded, facts } = createDivision(host.arena, loaded.data);
+  // The refit of mf reorders its ratings.
+  const mustCopy = loaded.data.kind === 'ratings' && splits.length > 0;
+  const data = mustCopy ? runToCompletion(takeLoaded(listIndices(facts.rows))) : loaded.data;
+  const take = (rows: Int32Array) => runToCompletion(createDivision(host.arena, data).take(rows));
+  return splits.map((split, i) => {
+    const changes = createRequest({
+      ...loaded,
+      job: applyCandidate(job, model, winners[i]!.bestParams),
+    });
+    // TypeScript cannot know that the data has the kind that the model reads.
+    return { ...split, take, model, changes } as unknown as ChosenFold<Samples>;
+  });
 }
 
 /** Runs a train job that has a search. All hosts of `world` must call this, and all get the result. */
@@ -199,34 +261,37 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
   };
   const workAlone = <T>(body: () => Promise<T>) =>
     world.size === 1 ? body() : host.workAlone!(body);
-  const [loaded, checkpoint] = await collective(world, 'search data', async () => {
+  const [loaded, tests, checkpoint] = await collective(world, 'search data', async () => {
     const read = await workAlone(() =>
       load({ ...applyCandidate(job, model, candidates[0]!), reading }),
     );
     return [
       read,
+      await workAlone(() => reserveRows(context, read)),
       world.rank === 0 && context.resumed ? await openSearchCheckpoint(context, read) : undefined,
     ] as const;
   });
   let isComplete = false;
   try {
-    const summary = await workAlone(() =>
-      searchLoaded(context, loaded, { candidates, checkpoint }),
+    const found = await workAlone(() =>
+      searchLoaded(context, loaded, { ...tests, candidates, checkpoint }),
     );
     const refit = async (): Promise<TrainDone> => {
+      const { best: summary, winners } = found!;
       // The shares of the time would describe the refit alone.
       const { timeShares: _, ...done } = await train({
         ...loaded,
-        job: applyCandidate(loaded.job, model, summary!.bestParams),
+        job: applyCandidate(loaded.job, model, summary.bestParams),
+        chosenFolds: listChosenFolds(context, loaded, { ...tests, winners }),
         sources: {
           ...loaded.sources,
           resolved: {
             ...loaded.sources.resolved,
-            ...describeWinner('search', summary!.bestParams),
+            ...describeWinner('search', summary.bestParams),
           },
         },
       });
-      return { ...done, search: summary! };
+      return { ...done, search: summary };
     };
     const done = await (world.size === 1 ? refit() : runOnRankZero(host, { world, hooks }, refit));
     isComplete = done.stoppedEarly === undefined;

@@ -178,6 +178,8 @@ function describeFit(loaded: LoadedTraining, requestedJob: TrainJob) {
         thresholdSpec,
         trainingMs,
         checkpointer,
+        // With a test file, held-out rows only tune the threshold.
+        chosenFolds: job.test.length > 0 ? undefined : loaded.chosenFolds,
       });
       const { operatingPoint = point.operatingPoint } = evaluation ?? {};
       if (operatingPoint === point.operatingPoint)

@@ -118,7 +118,7 @@ export function listMembers(data: Samples, taskOptions: ScalarOptions): readonly
 }
 
 /** The candidate's options with every fold count capped at `rows`. */
-export const capFolds = ({ options }: Candidate, rows: number): ScalarOptions =>
+export const capFolds = ({ options }: Pick<Candidate, 'options'>, rows: number): ScalarOptions =>
   Object.fromEntries(
     Object.entries(options).map(([name, value]) => {
       const maxFolds = rows > 1 ? rows : 0;

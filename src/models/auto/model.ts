@@ -26,6 +26,12 @@ import {
   type Metrics,
   type ScalarOptions,
 } from '../core/options/options.ts';
+import {
+  chooseForSplits,
+  type ChoiceScope,
+  type ChosenFold,
+  type TestSplits,
+} from '../core/holdout/nested-choice.ts';
 import { countTrialFolds } from '../core/holdout/trial-folds.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { boosting } from '../trees/boosting/model.ts';
@@ -34,7 +40,8 @@ import { listCandidates, listMembers, capFolds, type Candidate } from './candida
 import { startBudgetClock } from './clock.ts';
 import type { ChosenMember } from '../ensemble/chosen-members.ts';
 import { isLarge, planTrials, type CandidateRequest, type TrialPlan } from './plan.ts';
-import { openCandidateRows, pickLocalRows } from './rows.ts';
+import { countSplitRows, openCandidateRows, pickLocalRows } from './rows.ts';
+import type { Split } from '../splits/attributes.ts';
 import type { TrialRunner } from './runner.ts';
 import type { Search } from './search.ts';
 
@@ -64,7 +71,10 @@ const table = {
   ...weightsOption,
 };
 
-export type ChoiceRequest = CandidateRequest & { readonly runTrials: TrialRunner };
+export type ChoiceRequest = CandidateRequest & {
+  readonly runTrials: TrialRunner;
+  readonly testSplits: TestSplits;
+};
 
 /** The best model and its options. `data`: its training rows, a subset if time is short. */
 export type Choice = {
@@ -75,6 +85,14 @@ export type Choice = {
   readonly metrics: Metrics;
   /** For an ensemble. */
   readonly members?: readonly ChosenMember[];
+  /** The splits that can test the choice. */
+  readonly folds: readonly ChosenFold<Samples>[];
+};
+
+/** `reader`: the candidate whose reading of the data the model takes. `rows`: the number that the time allows. */
+type Winner = Omit<Choice, 'data' | 'folds'> & {
+  readonly reader: Candidate;
+  readonly rows: number | undefined;
 };
 
 function checkRequest({ data, from, options }: ChoiceRequest): void {
@@ -85,18 +103,33 @@ function checkRequest({ data, from, options }: ChoiceRequest): void {
   }
 }
 
-/** The rows for the final training: `count` of them, or all. */
-async function takeFinalRows(
+/** The winner's reading of the data, and the function that takes rows from it. */
+async function openWinnerRows(session: Session, request: ChoiceRequest, { reader }: Winner) {
+  const { model, options } = reader;
+  const data = await request.rowsFor(model);
+  const training = { model, request: { ...request, data, options } };
+  return { data, take: await openCandidateRows(session, training, request.data) };
+}
+
+/** The rows for the final training: as many as the time allows. */
+async function takeFinalRows(session: Session, request: ChoiceRequest, winner: Winner) {
+  if (winner.rows === undefined) return request.rowsFor(winner.reader.model);
+  const { take } = await openWinnerRows(session, request, winner);
+  return take(pickLocalRows(session.host.arena, request.data, winner.rows));
+}
+
+/** A winner is tested with the share of the rows that its final training would get. */
+async function openFold(
   session: Session,
   request: ChoiceRequest,
-  { model, options }: Candidate,
-  count: number | undefined,
-): Promise<Samples> {
-  const data = await request.rowsFor(model);
-  if (count === undefined) return data;
-  const training = { model, request: { ...request, data, options } };
-  const take = await openCandidateRows(session, training, request.data);
-  return take(pickLocalRows(session.host.arena, request.data, count));
+  { winner, train, holdout }: Split & { readonly winner: Winner },
+): Promise<ChosenFold<Samples>> {
+  const { data, take } = await openWinnerRows(session, request, winner);
+  const { model, rows = data.rows } = winner;
+  const kept = train.filter((_, i) => (i * rows) % data.rows < rows);
+  const own = capFolds(winner, (await countSplitRows(session, { train: kept, holdout })).train);
+  const options = { ...listDefaults(model.options), ...own };
+  return { train: kept, holdout, take, model, changes: { data, options } };
 }
 
 const nameValidationMetrics = (metrics: Metrics): Metrics =>
@@ -116,19 +149,18 @@ async function chooseBest(
   session: Session,
   request: ChoiceRequest,
   { plan, decide }: Selection,
-): Promise<Choice> {
+): Promise<Winner> {
   const firstFolds = Math.min(plan.folds, await countTrialFolds(session, { data: request.data }));
   const { candidate, rows, metrics } = await decide((search) => selectBest(search, firstFolds));
   const best = plan.candidates[candidate]!;
-  const data = await takeFinalRows(session, request, best, rows);
-  return { model: best.model, options: capFolds(best, data.rows), data, metrics };
+  return { model: best.model, options: best.options, reader: best, rows, metrics };
 }
 
 async function chooseEnsemble(
-  session: Session,
+  _session: Session,
   request: ChoiceRequest,
   { plan, by, decide }: Selection,
-): Promise<Choice> {
+): Promise<Winner> {
   const { createEnsembleTrainer, describeColumns, selectEnsemble } = await import('./ensemble.ts');
   const { weights, combiner, rows, metrics } = await decide(selectEnsemble);
   const members = plan.candidates
@@ -139,7 +171,8 @@ async function chooseEnsemble(
     model: await createEnsembleTrainer({ members, combiner, encoded, objective }),
     options: {},
     // The columns of all members derive from those of the trees.
-    data: await takeFinalRows(session, request, { model: boosting, options: {} }, rows),
+    reader: { model: boosting, options: {} },
+    rows,
     metrics,
     members: members.map(({ model, options, weight, maxIter }) => ({
       model: model.name,
@@ -149,10 +182,13 @@ async function chooseEnsemble(
   };
 }
 
-async function choose(session: Session, request: ChoiceRequest): Promise<Choice> {
+async function select(
+  session: Session,
+  request: ChoiceRequest,
+  scope: ChoiceScope,
+): Promise<Winner> {
   const { data } = request;
   const startMs = performance.now();
-  checkRequest(request);
   const options = resolveOptions(table, request.options);
   const { budget = '60s', task: kind, sampleWeight, ensemble } = options;
   const task = resolveTask(data, kind);
@@ -163,19 +199,33 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     candidates: (ensemble ? listMembers : listCandidates)(data, kind === 'auto' ? {} : { task }),
     folds: options.cv ?? defaultFolds[ensemble ? 'ensemble' : 'best'],
     keepsPredictions: ensemble,
+    scope,
   });
-  const decide: Decide = (select) =>
+  const decide: Decide = (run) =>
     request.runTrials(plan, async (pool) => {
       const spent = pool.spentSeconds + (performance.now() - startMs) / 1000;
       const clock = await startBudgetClock(session, budgetSeconds - spent);
       const metricLabel = metric.replaceAll('-', ' ');
-      return select({ session, plan, pool, clock, budgetSeconds, by, metricLabel });
+      return run({ session, plan, pool, clock, budgetSeconds, by, metricLabel });
     });
   const selection = { plan, by, decide };
   const chosen = await (ensemble ? chooseEnsemble : chooseBest)(session, request, selection);
   const weights = sampleWeight !== undefined && { 'sample-weight': sampleWeight };
   const metrics = nameValidationMetrics(chosen.metrics);
   return { ...chosen, options: { ...chosen.options, ...weights }, metrics };
+}
+
+async function choose(session: Session, request: ChoiceRequest): Promise<Choice> {
+  checkRequest(request);
+  const { testSplits } = request;
+  const { best, winners } = await chooseForSplits(session, testSplits, (own, scope) =>
+    select(own, request, scope),
+  );
+  const folds = [];
+  for (const [i, winner] of winners.entries())
+    folds.push(await openFold(session, request, { ...testSplits.splits[i]!, winner }));
+  const data = await takeFinalRows(session, request, best);
+  return { ...best, options: capFolds(best, data.rows), data, folds };
 }
 
 /** The first candidate, which is the quickest. It judges columns for `auto` and `fm`. */

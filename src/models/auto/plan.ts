@@ -4,10 +4,11 @@ import { limits } from '../../base/limits.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Model, Session, TrainRequest } from '../core/model.ts';
+import type { ChoiceScope } from '../core/holdout/nested-choice.ts';
 import { selectLocalRows } from '../core/parallel/rows.ts';
 import { runTrial } from '../search/trial.ts';
 import type { Split } from '../splits/attributes.ts';
-import { createFeasibleSplits } from '../splits/splitter.ts';
+import { createFeasibleSplits, splitWithin } from '../splits/splitter.ts';
 import { applyCandidate, type Candidate } from './candidates.ts';
 import { runRecordedTrial } from './held-out.ts';
 import { countSplitRows, divideRows, drawSample, openCandidateRows } from './rows.ts';
@@ -35,9 +36,12 @@ export type TrialPlan = Trials & {
 };
 
 /** Two nested samples, with the same held-out rows. */
-async function splitSamples(session: Session, request: CandidateRequest) {
+async function splitSamples(session: Session, request: CandidateRequest, scope: ChoiceScope) {
   const { data, randomState } = request;
-  const { sample, facts } = await drawSample(session, request, sampleRows);
+  const { sample, facts } = await drawSample(session, request, {
+    size: sampleRows,
+    among: scope.rows,
+  });
   const { train, holdout } = (
     await runCooperatively(createFeasibleSplits(facts, { share: 0.2, randomState }), undefined)
   )[0]!;
@@ -57,29 +61,38 @@ async function splitSamples(session: Session, request: CandidateRequest) {
   };
 }
 
-async function splitFolds(session: Session, request: CandidateRequest, requested: number) {
-  const folds = Math.min(requested, request.data.rows);
+async function splitFolds(session: Session, request: CandidateRequest, options: PlanOptions) {
+  const folds = Math.min(options.folds, request.data.rows);
   if (folds <= 1) return [];
   const { split } = await divideRows(session, { model: {}, request });
-  return split((rows) => createFeasibleSplits(rows, { folds, randomState: request.randomState }));
+  return split((all) =>
+    splitWithin(all, options.scope.rows, (rows) =>
+      createFeasibleSplits(rows, { folds, randomState: request.randomState }),
+    ),
+  );
 }
 
-type PlanOptions = Pick<TrialPlan, 'candidates' | 'folds'> & { readonly keepsPredictions: boolean };
+type PlanOptions = Pick<TrialPlan, 'candidates' | 'folds'> & {
+  readonly keepsPredictions: boolean;
+  readonly scope: ChoiceScope;
+};
 
 /** All hosts must call this. */
 export async function planTrials(
   session: Session,
   request: CandidateRequest,
-  { candidates, folds: requested, keepsPredictions }: PlanOptions,
+  options: PlanOptions,
 ): Promise<TrialPlan> {
+  const { candidates, keepsPredictions, scope } = options;
   const { data: all } = request;
-  const samples = isLarge(all) ? await splitSamples(session, request) : undefined;
-  const folds = await splitFolds(session, request, requested);
+  const samples = isLarge(all) ? await splitSamples(session, request, scope) : undefined;
+  const folds = await splitFolds(session, request, options);
   // A training on large data keeps all threads busy, and its time predicts that of the final training.
   const isParallel = samples === undefined && session.world.size === 1;
   for (const { model } of isParallel ? candidates : []) await request.rowsFor(model);
   return {
     data: all,
+    number: scope.number,
     candidates,
     folds: folds.length,
     sampleSizes: samples?.sizes,

@@ -14,7 +14,7 @@ import { localSamples } from '../core/parallel/rows.ts';
 import { readLabels } from '../core/prepare/read-labels.ts';
 import { findShard, type RowAttributes, type Split } from '../splits/attributes.ts';
 import { groupCopies } from '../splits/copies.ts';
-import { assignFolds, splitAt } from '../splits/splitter.ts';
+import { assignFolds, splitAt, splitWithin } from '../splits/splitter.ts';
 import { toSteps } from '../../base/steps.ts';
 
 export const divideRows = (session: Session, training: DividedTraining<Samples>) =>
@@ -50,27 +50,31 @@ export async function countSplitRows({ world }: Session, { train, holdout }: Spl
   return { train: sumBy(all, ([rows]) => rows), holdout: sumBy(all, ([, rows]) => rows) };
 }
 
-/** The numbers and attributes of `size` to twice as many random rows, on every host. */
+/** The numbers and attributes of `size` to twice as many random rows, on every host. `among`: this host's rows that may be drawn. */
 export async function drawSample(
   session: Session,
   request: TrainRequest<Samples>,
-  size: number,
+  { size, among }: { readonly size: number; readonly among: Int32Array | undefined },
 ): Promise<{ readonly sample: Int32Array; readonly facts: RowAttributes }> {
   const { host, world } = session;
   const { data, randomState } = request;
   const { rows, times } = data;
   let { groups } = data;
-  const folds = Math.floor(rows / size);
   const { split } = await openDivision(session, { model: {}, request }, () => ({
     facts: { rows, cells: (groups ?? times) ? undefined : findRowCells(host.arena, data) },
     take: () => toSteps(data),
   }));
   const [{ holdout: own }] = (await split(function* (units) {
-    const { first, last } = findShard(units).own;
     groups ??= (yield* groupCopies(units)).groups;
-    const parts =
-      folds > 1 ? yield* assignFolds(units, { folds, randomState }) : new Int32Array(last - first);
-    return [splitAt(parts, 0)];
+    return yield* splitWithin({ ...units, cells: undefined }, among, function* (drawn) {
+      const { first, last } = findShard(drawn).own;
+      const folds = Math.floor(drawn.rows / size);
+      const parts =
+        folds > 1
+          ? yield* assignFolds(drawn, { folds, randomState })
+          : new Int32Array(last - first);
+      return [splitAt(parts, 0)];
+    });
   })) as [Split];
   const sample = await gatherRowNumbers(session, data, own);
   const gather = (values: ArrayLike<number>) =>

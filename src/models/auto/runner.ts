@@ -32,6 +32,8 @@ export type TrialPool = {
 
 export type Trials = {
   readonly data: Samples;
+  /** Tells apart the selections of a job: see `ChoiceScope`. */
+  readonly number: number;
   /** The most trials that a host should run at once. With more than one, all data that they read is in memory already. */
   readonly lanesMax: number;
   run(session: Session, task: TrialTask): Promise<TrialScore>;

@@ -1,4 +1,5 @@
 // What the splitter knows about rows, and what it returns.
+import { isFloat32Array, isInt32Array } from '../../base/built-ins.ts';
 import type { Range } from '../../base/ranges.ts';
 import { singleHostPeers, type Peers } from './peers.ts';
 import {
@@ -55,7 +56,10 @@ export function selectAttributes(
   return {
     rows: indices.length,
     areCopies,
-    labels: labels && Array.from(indices, (row) => labels[row]),
+    labels:
+      isInt32Array(labels) || isFloat32Array(labels)
+        ? labels.slice(0, indices.length).map((_, i) => labels[indices[i]!]!)
+        : labels && Array.from(indices, (row) => labels[row]),
     groups: groups && indices.map((row) => groups[row]!),
     times: times && Float64Array.from(indices, (row) => times[row]!),
   };

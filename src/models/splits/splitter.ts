@@ -5,10 +5,16 @@
 import { SystemError } from '../../base/errors.ts';
 import { listIndices, lowerBound, upTo } from '../../base/lists.ts';
 import { mapInSteps, toSteps, type Steps } from '../../base/steps.ts';
-import { findShard, listStrata, type RowAttributes, type Split } from './attributes.ts';
+import {
+  findShard,
+  listStrata,
+  selectAttributes,
+  type RowAttributes,
+  type Split,
+} from './attributes.ts';
 import { groupCopies } from './copies.ts';
 import { balanceGroups, drawGroups, sumGroups } from './groups.ts';
-import { countDistinct } from './peers.ts';
+import { countDistinct, numberItems } from './peers.ts';
 import { findPositions } from './row-order.ts';
 import { countDistinctTimes, cutPeriods, splitByTime } from './times.ts';
 
@@ -172,6 +178,23 @@ export function* createHoldoutSplit(
   return attributes.times === undefined
     ? splitAt(yield* markHoldout(yield* groupUnlessOrdered(attributes, options), options), 1)
     : (yield* splitForward(attributes, [1 - options.share], options))[0]!;
+}
+
+/** The splits of only these of this host's rows; of all, if there is no list. */
+export function* splitWithin(
+  given: RowAttributes,
+  rows: Int32Array | undefined,
+  create: (attributes: RowAttributes) => Steps<readonly Split[]>,
+): Steps<readonly Split[]> {
+  if (rows === undefined) return yield* create(given);
+  const { peers } = findShard(given);
+  const { first, total } = yield* numberItems(peers, rows.length);
+  const shard = given.shard && { peers, own: { first, last: first + rows.length } };
+  const selected = selectAttributes(yield* groupCopies(given), rows);
+  return (yield* create({ ...selected, rows: total, shard })).map(({ train, holdout }) => ({
+    train: train.map((i) => rows[i]!),
+    holdout: holdout.map((i) => rows[i]!),
+  }));
 }
 
 /**

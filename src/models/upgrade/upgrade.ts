@@ -27,6 +27,8 @@ export const trainingChanges = [
   'columnStart',
   // The bags of a forest keep the copies of a row together.
   'copyBags',
+  // A search and auto leave out the rows of the evaluation. Before, only a search did, and only for --test N%.
+  'reservedTests',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */
