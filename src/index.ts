@@ -1,6 +1,5 @@
 // The library: models on arrays, training on files, and tools for users' own programs.
 export * from './apps/api/estimators.ts';
-export * from './apps/api/deprecated.ts';
 export {
   fbetaScore,
   jaccardScore,
@@ -75,17 +74,12 @@ export type {
 export * from './apps/api/ensembles/stacking.ts';
 export * from './apps/api/ensembles/voting.ts';
 export * from './apps/api/datasets.ts';
-export * from './base/compat/unavailable.ts';
 export type { AnyLabel, Label } from './apps/api/inputs/labels.ts';
 export type { AbortOptions } from './apps/api/options/abort-options.ts';
 export type { PredictOneOptions, PredictOptions } from './apps/api/options/predict-options.ts';
 export type { RowChecks } from './apps/api/fitted/strict.ts';
 export { jsonSchemaOf, type JsonSchema } from './apps/api/fitted/row-schema.ts';
-export {
-  outOfRangeFeatures,
-  /** @deprecated Use `outOfRangeFeatures`. */
-  outOfRangeFeatures as unusualCells,
-} from './apps/api/fitted/out-of-range.ts';
+export { outOfRangeFeatures } from './apps/api/fitted/out-of-range.ts';
 export type { PredictionInterval } from './models/anywhere/row-model.ts';
 export { clone } from './apps/api/estimators/clone.ts';
 export { load } from './apps/api/fitted/load.ts';
@@ -93,16 +87,14 @@ export { toBytes } from './apps/api/fitted/model-bytes.ts';
 export type { FitTargets, TargetLists } from './apps/api/estimators/fit-targets.ts';
 export type { ExplainOptions, ShapOptions } from './apps/api/fitted/explain-request.ts';
 export type {
-  ClassificationReport,
-  Explanation,
   JobEvent,
   LogLine,
   PathPoint,
-  RegressionReport,
   SearchColumns,
-  TrainDone,
   TrainResult,
 } from './apps/api/results.ts';
+export type { ClassificationReport, RegressionReport } from './models/metrics/report.ts';
+export type { Explanation } from './models/explain/explanation.ts';
 export type { RowCounts } from './base/row-counts.ts';
 export type { Tree } from './models/explain/tree-structure.ts';
 export type { ShapValues } from './models/explain/shap-values.ts';

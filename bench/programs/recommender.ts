@@ -3,10 +3,12 @@
 import { createPrng } from '../../src/base/prng.ts';
 
 const built = new URL('../dist/index.js', import.meta.url).href;
-const { close, load, Mf } = (await import(built)) as typeof import('../../src/index.ts');
+const { close, load, MatrixFactorization } = (await import(
+  built
+)) as typeof import('../../src/index.ts');
 const [folder = '', users = '', ...requests] = process.argv.slice(2);
 
-const model = await load(folder, Mf);
+const model = await load(folder, MatrixFactorization);
 const { below } = createPrng(1);
 for (const count of requests.map(Number)) {
   const times = new Float64Array(count);

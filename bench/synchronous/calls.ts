@@ -8,7 +8,6 @@ import { modelCalls } from './models.ts';
 
 const measured = [...metricCalls, ...dataCalls, ...modelCalls];
 
-/** A function that always throws, as the stand-ins for scikit-learn's missing classes do, is not synchronous work. */
 type SynchronousKeys<Owner> = {
   [Key in keyof Owner & string]: Owner[Key] extends (...args: never) => infer Result
     ? [Result] extends [PromiseLike<unknown> | AsyncIterable<unknown>]
@@ -29,11 +28,7 @@ type SynchronousName =
 
 /** The calls that are not measured, by reason. */
 type Reasons = {
-  'another name of a measured call':
-    | 'brierScore'
-    | 'unusualCells'
-    | `${string}.${'intervalOf' | 'probabilitiesOf'}`
-    | `${'Class' | 'Mlr' | 'Number' | 'Lasso' | 'Kmeans' | 'Lda' | 'Mf'}Model.${string}`;
+  'another name of a measured call': 'brierScore' | `${string}.intervalOf`;
   'copies or builds options':
     | 'clone'
     | 'makePipeline'

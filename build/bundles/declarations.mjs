@@ -16,7 +16,7 @@ const to = join(root, 'build/types/package');
 /** An option of a table, or an alias in its type. */
 const optionLine = /^( {4}| {8}(?=readonly ))(?:readonly )?(\w+): /;
 
-/** A comment above each option of a model's table. Deprecated classes take their options from there. */
+/** A comment above each option of a model's table. */
 function commentOptions(text, { models, describe }) {
   return text.replace(
     /(export declare const (\w+): .*Defined<[^{]*\{\n)([^]*?\n\})/g,

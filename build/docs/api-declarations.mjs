@@ -23,15 +23,14 @@ const formatFlags =
 const getPath = (node) => relative(root, node.getSourceFile().fileName).replaceAll('\\', '/');
 const getNode = (symbol) => symbol.declarations[0]?.resolve();
 
-/** Source text without deprecated properties, comments and `readonly` modifiers of properties. */
+/** Source text without comments and `readonly` modifiers of properties. */
 const cleanSource = (text) =>
   text
-    .replaceAll(/^ *\/\*\* @deprecated .*\*\/\n.*;\n/gm, '')
     .replaceAll(/^ *(\/\*[^]*?\*\/|\/\/.*)\n/gm, '')
     .replaceAll(/\/\*[^]*?\*\/ ?| \/\/.*/g, '')
     .replaceAll(/readonly (?=\w+\??:)/g, '')
-    // These wrappers only add deprecated names.
-    .replaceAll(/\b(?:WithReleased|Retype)<(?:\w+\.)?(\w+), [^<>]*>/g, '$1')
+    // This wrapper only changes the types of some fields.
+    .replaceAll(/\bRetype<(?:\w+\.)?(\w+), [^<>]*>/g, '$1')
     .replace(/^export /, '');
 
 /** Source text of a node on one line. */
@@ -55,9 +54,6 @@ function listEntryPoints() {
     ]);
 }
 
-const findDeprecation = (checker, symbol) =>
-  symbol.getJsDocTags(checker).find(({ name }) => name === 'deprecated');
-
 const createItem = (symbol, names = []) => ({
   symbol,
   names: new Set(names),
@@ -67,21 +63,13 @@ const createItem = (symbol, names = []) => ({
 
 const isTypeOnly = (specifier) => specifier.isTypeOnly || specifier.parent.parent.isTypeOnly;
 
-/** The exported symbols, each once, with all of its current names and entry points; and the deprecated names. */
+/** The exported symbols, each once, with all of its names and entry points. */
 function collectExports(checker) {
-  const [found, deprecated] = [new Map(), []];
+  const found = new Map();
   for (const [entry, file] of listEntryPoints()) {
     for (const exported of checker.getExportsOfModule(checker.getSymbolOfSourceFile(file))) {
       const isAlias = exported.flags & SymbolFlags.Alias;
       const symbol = isAlias ? checker.getAliasedSymbol(exported) : exported;
-      if (getPath(getNode(symbol)).endsWith('compat/unavailable.ts')) continue;
-      const tag = findDeprecation(checker, exported) ?? findDeprecation(checker, symbol);
-      if (tag !== undefined) {
-        const valueKind = /^[A-Z]/.test(exported.name) ? 'class' : 'function';
-        const kind = symbol.flags & SymbolFlags.Value ? valueKind : 'type';
-        deprecated.push({ name: exported.name, kind, advice: tag.text });
-        continue;
-      }
       const item = found.get(symbol.id) ?? createItem(symbol);
       item.names.add(exported.name);
       item.entries.add(entry);
@@ -90,7 +78,7 @@ function collectExports(checker) {
       found.set(symbol.id, item);
     }
   }
-  return { exported: [...found.values()], deprecated };
+  return [...found.values()];
 }
 
 /** The doc comment of one declaration. */
@@ -276,10 +264,8 @@ const isIgnored = ({ doc }) => doc.startsWith(ignoredPrefix);
 /** Alphabetical, with the options that have no effect last. */
 const compareOptions = (a, b) => isIgnored(a) - isIgnored(b) || a.name.localeCompare(b.name, 'en');
 
-const isPublic = (checker, member) =>
-  /^[a-z]/i.test(member.name) &&
-  !/^private /.test(getNode(member)?.getText() ?? '') &&
-  !findDeprecation(checker, member);
+const isPublic = (member) =>
+  /^[a-z]/i.test(member.name) && !/^private /.test(getNode(member)?.getText() ?? '');
 
 const getNodeKey = (node) => `${getPath(node)}:${node.pos}:${node.kind}`;
 
@@ -308,7 +294,7 @@ function readMembers({ checker, owners, jobDocs }, symbol, name) {
   const prefix = name === 'TrainSearchOptions' ? 'search.' : '';
   const [bases, own] = [new Map(), []];
   for (const member of checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol))) {
-    if (!isPublic(checker, member)) continue;
+    if (!isPublic(member)) continue;
     const node = getNode(member);
     const isJobOption = isJobType && !getPath(node).startsWith('src/apps/');
     const owner = isJobOption
@@ -349,7 +335,7 @@ function readClassOptions({ checker, owners, optionTypes }, symbol) {
     if (own !== undefined) {
       const signature = `${name}?: ${formatAlternatives(own.alternatives)}`;
       members.push({ name, signatures: [signature], doc: own.doc, tags: [] });
-    } else if (isPublic(checker, member)) {
+    } else if (isPublic(member)) {
       const owner = findOwner(getNode(member), owners);
       const isShared =
         sharedOptionTypes.includes(owner?.name) && isWholeBase(checker, symbol, owner.symbol);
@@ -363,7 +349,7 @@ function readClassOptions({ checker, owners, optionTypes }, symbol) {
 /** The name of a class's options type, the members of its instances, and the name of what `fit` resolves to. */
 function readUsage(checker, constructors, signatures) {
   const instance = checker.getReturnTypeOfSignature(constructors[0]);
-  const members = checker.getPropertiesOfType(instance).filter((each) => isPublic(checker, each));
+  const members = checker.getPropertiesOfType(instance).filter((each) => isPublic(each));
   const fit = members.find(({ name }) => name === 'fit');
   const [call] = fit
     ? checker.getSignaturesOfType(checker.getTypeOfSymbol(fit), SignatureKind.Call)
@@ -446,9 +432,9 @@ async function withExports(read) {
   try {
     const snapshot = api.createSnapshot({ openProjects: [join(root, 'tsconfig.json')] });
     const [{ checker }] = snapshot.getProjects();
-    const { exported, deprecated } = collectExports(checker);
+    const exported = collectExports(checker);
     const optionTypes = readModelOptionTypes({ checker, modelDocs }, exported);
-    return read({ checker, optionTypes, exported, deprecated });
+    return read({ checker, optionTypes, exported });
   } finally {
     api.close();
   }
@@ -457,10 +443,10 @@ async function withExports(read) {
 /** Returns the types with the options of models, as `{ name, path, options }`. */
 export const readOptionTypes = () => withExports(({ optionTypes }) => [...optionTypes.values()]);
 
-/** Returns the `current` exports of all entry points, and the `deprecated` ones as `{ name, kind, advice }`. */
+/** Returns the exports of all entry points. */
 export async function readExports() {
   const jobDocs = await readJobOptionDocs();
-  return withExports(({ checker, optionTypes, exported, deprecated }) => {
+  return withExports(({ checker, optionTypes, exported }) => {
     const items = [...exported, ...collectUnexportedOptions(checker, exported)].map((item) => {
       const name = item.names.has(item.symbol.name) ? item.symbol.name : [...item.names][0];
       const aliases = [...item.names].filter((each) => each !== name);
@@ -470,7 +456,7 @@ export async function readExports() {
     const context = { checker, owners, optionTypes, jobDocs, classOptionTypes: new Set() };
     // Classes come first, because they tell which types are their options.
     const isType = ({ symbol }) => !(symbol.flags & SymbolFlags.Value);
-    const current = items
+    return items
       .toSorted((a, b) => isType(a) - isType(b))
       .map(({ symbol, name, aliases, entries, typeOnly, node }) => ({
         name,
@@ -481,6 +467,5 @@ export async function readExports() {
         ...readComment(checker, symbol),
         ...readDeclaration(context, symbol, name),
       }));
-    return { current, deprecated };
   });
 }

@@ -1,10 +1,9 @@
-// Writes docs/reference/api.md and deprecated-names.md from the declarations and doc comments of the package's exports.
+// Writes docs/reference/api.md from the declarations and doc comments of the package's exports.
 // `npm run build` runs it, and so does `node build/docs/api-reference.mjs`. With --check it writes nothing. It prints a line for
 // each stale page, and for each export without a doc comment.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { readExports } from './api-declarations.mjs';
-import { formatDeprecatedNames } from './deprecated-names.mjs';
 import { ignoredPrefix } from './options/wording.mjs';
 import { root } from '../setup.mjs';
 
@@ -56,7 +55,7 @@ Every export of the package, with its signature and members. The options of a cl
 In Node.js, import from \`perpetuum\`. Some entries name another entry point: \`perpetuum/tab\` [trains in a browser](../guide/training-in-a-browser.md), and
 \`perpetuum/anywhere\` [predicts in browsers and edge runtimes](../guide/browsers-and-edge.md).
 
-[The TypeScript guide](../guide/typescript-api.md) shows how the pieces fit together. [Deprecated names](deprecated-names.md) are listed separately.`;
+[The TypeScript guide](../guide/typescript-api.md) shows how the pieces fit together.`;
 
 const code = (text) => (text.includes('`') ? `\`\` ${text} \`\`` : `\`${text}\``);
 
@@ -248,11 +247,8 @@ function formatPage(exports) {
 
 /** Rewrites the pages unless `check` is set. Returns those that were stale, and the exports without a doc comment. */
 export async function writeApiReference({ check = false } = {}) {
-  const { current, deprecated } = await readExports();
-  const pages = {
-    'docs/reference/api.md': formatPage(current),
-    'docs/reference/deprecated-names.md': await formatDeprecatedNames(deprecated),
-  };
+  const current = await readExports();
+  const pages = { 'docs/reference/api.md': formatPage(current) };
   const stale = Object.keys(pages).filter((name) => {
     const path = join(root, name);
     return !existsSync(path) || readFileSync(path, 'utf8') !== pages[name];

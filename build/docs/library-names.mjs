@@ -10,8 +10,6 @@ const notes = {
   validation: '`evalSet` of `fit`',
   page: 'only in `train()`',
   title: 'only in `train()`',
-  // As code, test/docs/deprecated.test.ts takes this name for the deprecated field of custom algorithms.
-  spread: 'the same name',
 };
 
 /** The name of a model's option in its classes. */

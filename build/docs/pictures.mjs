@@ -5,10 +5,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import {
-  BoostingRegressor,
-  Cnn,
-  Kmeans,
-  Lda,
+  GradientBoostingRegressor,
+  CNNClassifier,
+  KMeans,
+  LatentDirichletAllocation,
   LogisticRegression,
   MatrixFactorization,
   UMAP,
@@ -98,7 +98,7 @@ async function leaving() {
 
 /** Prices of new diamonds, and the intervals that were predicted for them. */
 async function prices() {
-  const model = await new BoostingRegressor({ interval: 90 }).fit(
+  const model = await new GradientBoostingRegressor({ interval: 90 }).fit(
     readTable('diamonds.csv'),
     'price',
   );
@@ -236,7 +236,7 @@ async function topics() {
     .slice(1)
     .map((line) => splitCells(line, '\t'));
   const texts = speeches.map((speech) => speech.at(-1));
-  const model = await new Lda({ topics: 20 }).fit(texts);
+  const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(texts);
   const shares = await model.transform(texts);
   const decades = groupBy(speeches.keys(), (i) => Math.floor(Number(speeches[i][0]) / 10) * 10);
   const curves = model.topics.map(({ topic, words }) => ({
@@ -284,7 +284,7 @@ async function topics() {
 /** Customers by their tenure and two other columns, in the colours of the tutorial's clusters. */
 async function clusters() {
   const people = readTable('customers.csv').map(({ customer_id: _, churned: __, ...row }) => row);
-  const model = await new Kmeans({ clusters: 'auto', standardize: true }).fit(people);
+  const model = await new KMeans({ nClusters: 'auto', standardize: true }).fit(people);
   const predicted = await model.predict(people);
   const groups = [...groupBy(people.keys(), (i) => predicted[i])]
     .sort(([a], [b]) => a - b)
@@ -349,7 +349,7 @@ async function clusters() {
 async function digits() {
   const rows = readExample('digits.csv.gz').map((line) => line.split(',').map(Number));
   const [train, test] = [rows.filter((_, i) => i % 4 > 0), rows.filter((_, i) => i % 4 === 0)];
-  const model = await new Cnn({ image: '8x8', passes: 20 }).fit(
+  const model = await new CNNClassifier({ image: '8x8', maxIter: 20 }).fit(
     train.map((row) => row.slice(0, 64)),
     train.map((row) => row[64]),
   );

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Lda } from '../../src/index.ts';
+import { close, LatentDirichletAllocation } from '../../src/index.ts';
 import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
 import { createTestPrng } from '../helpers/lab.ts';
 import { joinPhrases } from '../../src/data/parse/segment-words.ts';
@@ -34,7 +34,12 @@ function texts(): string[] {
 }
 
 test('phrases: the API learns phrases and applies them to new documents', async () => {
-  const model = await new Lda({ topics: 2, passes: 40, alpha: 0.1, phrases: true }).fit(texts());
+  const model = await new LatentDirichletAllocation({
+    nComponents: 2,
+    maxIter: 40,
+    docTopicPrior: 0.1,
+    phrases: true,
+  }).fit(texts());
   const found = new Set(model.topics.flatMap(({ words }) => words));
   assert.ok(found.has('interest-rate'), [...found].join());
   assert.equal([found.has('interest'), found.has('rate')], [false, false]);

@@ -21,7 +21,7 @@ test('examples: ADMM matches the reference lasso coefficients', async () => {
   );
   const y = x.map(([a = 0, b = 0, c = 0]) => 2 * a - b + 0.2 * c + prng.uniform() / 5);
   const options = { lambda: 0.02, rho: 0.1 };
-  const model = await run(admm, { data: x, target: y, options, passes: 400 });
+  const model = await run(admm, { data: x, target: y, options, maxIter: 400 });
   const units = x[0]!.map((_, j) => x[0]!.map((__, i) => (i === j ? 1 : 0)));
   const { beta } = solveLasso({ x, y, lambda: options.lambda, intercept: false });
   assert.ok(beta.some((weight) => weight === 0) && beta.some((weight) => weight !== 0));
@@ -90,7 +90,7 @@ test('examples: factorization error is within 2% of the noise floor', async () =
     const [a, b] = [prng.uniform() - 0.5, prng.uniform() - 0.5];
     return [a, b, a + b, a - b, 2 * a, -b].map((v) => 4 * v + 0.2 * (prng.uniform() - 0.5));
   });
-  const model = await run(factorization, { data: rows, options: { rank: 2 }, passes: 40 });
+  const model = await run(factorization, { data: rows, options: { rank: 2 }, maxIter: 40 });
   const { loss = 0, rows: count = 1 } = model.sums;
   assert.ok(loss / count < 1.02 * ((4 * 0.1 ** 2) / 3), `${loss / count}`);
 });

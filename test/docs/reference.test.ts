@@ -6,7 +6,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import * as library from '../../src/index.ts';
 import { packageFolder } from '../helpers/command.ts';
-import * as unavailable from '../../src/base/compat/unavailable.ts';
 
 /** Runs a generator of pages without writing; it prints what is wrong. */
 function assertUpToDate(script: string): void {
@@ -26,17 +25,14 @@ test('reference: documented options, errors and limits match the code', () =>
 test('reference: the API page matches the declarations, and every export has a doc comment', () =>
   assertUpToDate('build/docs/api-reference.mjs'));
 
-test('reference: every exported value is either on the API page or among the deprecated names', () => {
+test('reference: every exported value is on the API page', () => {
   const page = readFileSync(join(packageFolder, 'docs/reference/api.md'), 'utf8');
-  const path = join(packageFolder, 'docs/reference/deprecated-names.md');
-  const [deprecated = ''] = readFileSync(path, 'utf8').split('## Hyperparameters');
-  const isCurrent = (name: string) =>
+  const isListed = (name: string) =>
     [`\n### ${name}\n`, `\n### ${name} function\n`, `Alias: \`${name}\``].some((text) =>
       page.includes(text),
     );
-  const isListed = (name: string) => isCurrent(name) !== deprecated.includes(`\n| \`${name}\` |`);
   assert.equal(
-    Object.keys(library).filter((name) => isListed(name) === name in unavailable),
+    Object.keys(library).filter((name) => !isListed(name)),
     [],
   );
 });

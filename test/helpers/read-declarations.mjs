@@ -9,8 +9,6 @@ const [config, entry] = process.argv.slice(2);
 const api = new API({ cwd: dirname(config) });
 const [{ checker }] = api.createSnapshot({ openProjects: [config] }).getProjects();
 
-const isDeprecated = (symbol) =>
-  symbol.getJsDocTags(checker).some(({ name }) => name === 'deprecated');
 const resolveAlias = (symbol) =>
   symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
 
@@ -35,7 +33,6 @@ const answers = new Map();
 function readOption(symbol) {
   const { name, flags, declarations } = symbol;
   const doc = symbol.getDocumentationComment(checker);
-  if (doc === '' && isDeprecated(symbol)) return [];
   const option = {
     name,
     doc,
@@ -78,19 +75,17 @@ function readExport(exported) {
   if (!isValue && !name.endsWith('Options')) return [];
   const { path } = symbol.declarations[0];
   const doc = symbol.getDocumentationComment(checker);
-  const isCurrent = !isDeprecated(symbol) && !isDeprecated(exported);
   if (!isValue) {
     const options = readOptions(checker.getDeclaredTypeOfSymbol(symbol));
-    return { name, kind: 'type', isCurrent, path, doc, options };
+    return { name, kind: 'type', path, doc, options };
   }
   // Only the library constructs models and errors.
-  if (/(Model|Error)$/.test(name))
-    return { name, kind: 'result', isCurrent, path, doc, options: [] };
+  if (/(Model|Error)$/.test(name)) return { name, kind: 'result', path, doc, options: [] };
   const constructors = checker.getSignaturesOfType(
     checker.getTypeOfSymbol(symbol),
     SignatureKind.Construct,
   );
-  return { name, kind: 'class', isCurrent, path, doc, options: readParameters(constructors) };
+  return { name, kind: 'class', path, doc, options: readParameters(constructors) };
 }
 
 const exports = checker

@@ -84,7 +84,7 @@ test('custom predict: the library returns probabilities, and scores them', async
   const model = await trainClassifier(({ x: [p = 0] }) => [1 - p, p]);
   assert.equal(model.classes, ['no', 'yes']);
   assert.equal(
-    await model.predictProbabilities(data),
+    await model.predictProba(data),
     data.map(([p = 0]) => [1 - p, p]),
   );
   const metrics = await model.score(data, target);
@@ -98,7 +98,7 @@ test('custom predict: raw scores are not accepted as probabilities', async () =>
     assert.match(await captureError(model.predict(data)), 'must return 2 probabilities');
   }
   const undeclared = await trainClassifier(() => [0.5, 0.5], false);
-  assert.match(await captureError(undeclared.predictProbabilities(data)), 'has no probabilities');
+  assert.match(await captureError(undeclared.predictProba(data)), 'has no probabilities');
   const regressor = defineSamples({
     ...untrained,
     labels: 'number',

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Mf, Mlr, train } from '../../src/index.ts';
+import { MatrixFactorization, LogisticRegression, train } from '../../src/index.ts';
 import { built, lastEvent, perpetuum, startScript, withFolder } from '../helpers/command.ts';
 import { all, longTest, some } from '../helpers/long.ts';
 import { exampleData } from '../helpers/models.ts';
@@ -239,7 +239,7 @@ longTest('train(): after an abort nothing keeps the process alive', async () => 
       const controller = new AbortController();
       const onEvent = (event) => event.kind === 'progress' && controller.abort();
       const options = { solver: 'sgd' };
-      const ask = { model: 'mlr', data: ${JSON.stringify(a9a)}, passes: 1e6, options };
+      const ask = { model: 'mlr', data: ${JSON.stringify(a9a)}, maxIter: 1e6, options };
       await train({ ...ask, signal: controller.signal, onEvent }).catch((e) => console.log(e.code));`,
     );
     const { code, out, err } = await startScript(script, []).ended;
@@ -265,24 +265,27 @@ async function ticksDuring(work: () => Promise<unknown>) {
   return { longestMs, ticks, tookMs: performance.now() - beganMs };
 }
 
-longTest('Mlr.fit and Mf.fit do not block the event loop', async () => {
-  const X = Array.from({ length: 5000 }, (_, i) =>
-    Float32Array.from({ length: 40 }, (_, j) => Math.sin(i * (j + 1))),
-  );
-  const y = X.map((row, i) => (row[0]! + 0.3 * Math.cos(i) > 0 ? 'a' : 'b'));
-  const mlr = () => new Mlr({ lambda: 1e-5, tolerance: 1e-9, passes: 150 }).fit(X, y);
-  const count = 60_000;
-  const triples = {
-    users: Int32Array.from({ length: count }, (_, k) => k % 1009),
-    items: Int32Array.from({ length: count }, (_, k) => k % 487),
-    ratings: Float32Array.from({ length: count }, (_, k) => 1 + (k % 5)),
-  };
-  const mf = () => new Mf({ rank: 16, passes: 100 }).fit(triples);
-  for (const [name, work] of Object.entries({ mlr, mf })) {
-    const { longestMs, ticks, tookMs } = await ticksDuring(work);
-    assert.ok(longestMs < Math.max(400, 0.5 * tookMs), `${name}: ${longestMs} of ${tookMs} ms`);
-    assert.ok(ticks > 20, `${name}: ${ticks} ticks in ${tookMs} ms`);
-  }
-});
+longTest(
+  'LogisticRegression.fit and MatrixFactorization.fit do not block the event loop',
+  async () => {
+    const X = Array.from({ length: 5000 }, (_, i) =>
+      Float32Array.from({ length: 40 }, (_, j) => Math.sin(i * (j + 1))),
+    );
+    const y = X.map((row, i) => (row[0]! + 0.3 * Math.cos(i) > 0 ? 'a' : 'b'));
+    const mlr = () => new LogisticRegression({ lambda: 1e-5, tol: 1e-9, maxIter: 150 }).fit(X, y);
+    const count = 60_000;
+    const triples = {
+      users: Int32Array.from({ length: count }, (_, k) => k % 1009),
+      items: Int32Array.from({ length: count }, (_, k) => k % 487),
+      ratings: Float32Array.from({ length: count }, (_, k) => 1 + (k % 5)),
+    };
+    const mf = () => new MatrixFactorization({ nComponents: 16, maxIter: 100 }).fit(triples);
+    for (const [name, work] of Object.entries({ mlr, mf })) {
+      const { longestMs, ticks, tookMs } = await ticksDuring(work);
+      assert.ok(longestMs < Math.max(400, 0.5 * tookMs), `${name}: ${longestMs} of ${tookMs} ms`);
+      assert.ok(ticks > 20, `${name}: ${ticks} ticks in ${tookMs} ms`);
+    }
+  },
+);
 
 test.run();

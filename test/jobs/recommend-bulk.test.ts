@@ -9,7 +9,7 @@ import { createPrng } from '../../src/base/prng.ts';
 import {
   close,
   load,
-  Mf,
+  MatrixFactorization,
   type Id,
   type MatrixFactorizationModel,
   type Rating,
@@ -53,7 +53,12 @@ for (const [name, id, implicit] of [
 ]) {
   test(`recommendAll matches per-user recommendations (${name})`, async () => {
     const ratings = drawRatings(id);
-    const model = await new Mf({ rank: 5, implicit, passes: 5, threads: 2 }).fit(ratings);
+    const model = await new MatrixFactorization({
+      nComponents: 5,
+      implicit,
+      maxIter: 5,
+      threads: 2,
+    }).fit(ratings);
     const seen = [...ratings, ...ratings.slice(0, 20).map((pair) => ({ ...pair, user: id(9999) }))];
     for (const options of [{ top: 3, minRatings: 20 }, { top: longTop }]) {
       const all = await collect(model.recommendAll({ ...options, exclude: seen }));
@@ -78,7 +83,9 @@ for (const [name, id, implicit] of [
 }
 
 test('recommendAll: streams, lets timers and other calls run, and refuses bad input', async () => {
-  const model = await new Mf({ rank: 2, passes: 1, threads: 1 }).fit(drawRatings((n) => n));
+  const model = await new MatrixFactorization({ nComponents: 2, maxIter: 1, threads: 1 }).fit(
+    drawRatings((n) => n),
+  );
   let [read, turns] = [0, 0];
   function* repeatUser() {
     for (;;) yield 2 + 0 * read++;
@@ -115,7 +122,9 @@ test('recommend --all-users and --users match repeated --user and the library', 
       'seen.csv',
       `user,item,rating\n${ratings.map(({ user, item, rating }) => `"${user}","${item}",${rating}\n`).join('')}`,
     );
-    await (await new Mf({ rank: 3, passes: 5, threads: 1 }).fit(ratings)).save(join(folder, 'm'));
+    await (
+      await new MatrixFactorization({ nComponents: 3, maxIter: 5, threads: 1 }).fit(ratings)
+    ).save(join(folder, 'm'));
     const run = (...words: string[]) => perpetuum(['recommend', 'm', ...words], folder);
     const common = ['--top', `${longTop}`, '--exclude-known', 'seen.csv'];
     const all = await run(
@@ -128,7 +137,7 @@ test('recommend --all-users and --users match repeated --user and the library', 
       'all.jsonl',
     );
     assert.is(all.code, 0, all.err);
-    const model = await load(join(folder, 'm'), Mf);
+    const model = await load(join(folder, 'm'), MatrixFactorization);
     const lists = await collect(model.recommendAll({ top: longTop, exclude: ratings }));
     const events = lists.flatMap(({ user, items }) =>
       items.map(({ item, score }, i) => {

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, load, Mf } from '../../src/index.ts';
+import { close, load, MatrixFactorization } from '../../src/index.ts';
 import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
 
 const escape = '\u001b[31m';
@@ -100,7 +100,7 @@ test('train, evaluate and score report the same ranking metrics', async () => {
       names.map((name) => found[name]?.toFixed(9));
     const evaluated = await run('evaluate m held.csv --exclude-known seen.csv --json');
     assert.equal(shown(lastEvent(evaluated)['metrics'] as never), shown(metrics), evaluated.err);
-    const model = await load(join(folder, 'm'), Mf);
+    const model = await load(join(folder, 'm'), MatrixFactorization);
     assert.equal(shown(await model.score(held!, { exclude: seen! })), shown(metrics));
     const few = await run('evaluate m held.csv --exclude-known seen.csv --top 3');
     assert.match(few.out, /Top-3 recommendations[^]* model +\d[^]* popularity baseline +\d/);

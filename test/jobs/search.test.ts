@@ -69,12 +69,12 @@ test('search: rows held out by --test N% are excluded', async () => {
 const request = {
   model: 'boosting',
   data,
-  options: { trees: 10, earlyStopping: 'no' },
+  options: { nEstimators: 10, earlyStopping: false },
   search: {
-    space: { depth: { min: 1, max: 4 }, learningRate: { min: 0.01, max: 1, log: true } },
+    space: { maxDepth: { min: 1, max: 4 }, learningRate: { min: 0.01, max: 1, log: true } },
     method: 'halving',
-    trials: 6,
-    folds: 3,
+    nIter: 6,
+    cv: 3,
   },
 } as const;
 
@@ -117,10 +117,10 @@ test('search: a candidate that diverges does not end the search', async () => {
     model: 'dnn',
     data,
     label: 'x',
-    passes: 10,
+    maxIter: 10,
     threads: 1,
     options: { layers: '4', optimizer: 'momentum', task: 'regression' },
-    search: { space: { learningRate: [1e6, 0.01] }, folds: 2 },
+    search: { space: { learningRate: [1e6, 0.01] }, cv: 2 },
   });
   assert.equal(search!.bestParams, { 'learning-rate': 0.01 });
   assert.ok(search!.cvResults[0]!.error);
@@ -175,7 +175,7 @@ test('hosts: train reports the fault of a host, and ends when its signal fires',
     assert.is(process.listenerCount('SIGINT'), listeners);
     stop.abort();
   };
-  const endless = { ...hosts, model: 'dnn', data, maxIter: 9999, options: { patience: 0 } };
+  const endless = { ...hosts, model: 'dnn', data, maxIter: 9999, options: { nIterNoChange: 0 } };
   assert.is(await codeOf(train({ ...endless, signal: stop.signal, onEvent })), 'ERR_ABORTED');
 });
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Auto } from '../../src/apps/api/deprecated.ts';
+import { AutoClassifier } from '../../src/index.ts';
 import { AutoRegressor } from '../../src/apps/api/estimators/predicting.ts';
 import { load } from '../../src/apps/api/fitted/load.ts';
 import { train } from '../../src/apps/api/train/jobs.ts';
@@ -97,7 +97,10 @@ test('auto: trains on a subsample if the time budget is too short', async () => 
   const kinds = rows.map(([x = 0, z = 0]) => (x + z > 1 ? 'up' : 'down'));
   const messages: string[] = [];
   const onMessage = (text: string) => messages.push(text);
-  const model = await new Auto({ budget: '0.001', threads: 1, onMessage }).fit(rows, kinds);
+  const model = await new AutoClassifier({ budget: '0.001', threads: 1, onMessage }).fit(
+    rows,
+    kinds,
+  );
   assert.match(messages.join('\n'), /on only 500 of 10000 rows/);
   assert.ok(((await model.score(rows, kinds)).accuracy ?? 0) > 0.95);
 });
@@ -175,11 +178,11 @@ test('auto: selects a linear model for linear classification and regression data
   const messages: string[] = [];
   const onMessage = (text: string) => messages.push(text);
   const kinds = rows.map((row) => (score(row) > 0 ? 'up' : 'down'));
-  const classes = await new Auto({ folds: 3, onMessage }).fit(rows, kinds);
+  const classes = await new AutoClassifier({ cv: 3, onMessage }).fit(rows, kinds);
   assert.ok((classes.summary.metrics['validationAccuracy'] ?? 0) > 0.93, messages.join('\n'));
   assert.match(messages.at(-1) ?? '', /^selected: (logistic|svm)/, messages.join('\n'));
   if (!all) return;
-  const numbers = await new AutoRegressor({ folds: 3, onMessage }).fit(rows, rows.map(score));
+  const numbers = await new AutoRegressor({ cv: 3, onMessage }).fit(rows, rows.map(score));
   assert.match(messages.at(-1) ?? '', /^selected: (elastic-net|svr)/);
   assert.ok(Math.abs(numbers.predictOne(rows[0]!) - score(rows[0]!)) < 0.1);
 });
@@ -255,10 +258,12 @@ test('auto: ranks by predicted probabilities on imbalanced data, unless --scorin
 longTest('auto: works with few rows, on narrow and very wide tables', async () => {
   const kinds = ['well', 'ill', 'well'];
   const few = [draw(2), draw(2), draw(2)];
-  assert.ok(kinds.includes(String((await new Auto().fit(few, kinds)).predictOne(few[0]!))));
+  assert.ok(
+    kinds.includes(String((await new AutoClassifier().fit(few, kinds)).predictOne(few[0]!))),
+  );
   assert.type((await new AutoRegressor().fit(few, [1, 2.5, 4])).predictOne(few[0]!), 'number');
   const genes = Array.from({ length: 24 }, (_, i) => [i % 2, ...draw(49_999)]);
-  const model = await new Auto({ budget: '4s' }).fit(
+  const model = await new AutoClassifier({ budget: '4s' }).fit(
     genes,
     genes.map((_, i) => kinds[i % 2]!),
   );
@@ -271,10 +276,10 @@ test('auto: an exhausted budget still gives a model, and an invalid one is rejec
   const messages: string[] = [];
   // The first trials can begin within a millisecond, and then every lane starts one.
   const options = { budget: '0.000001s', onMessage: (text: string) => messages.push(text) };
-  const model = await new Auto(options).fit(rows, labels);
+  const model = await new AutoClassifier(options).fit(rows, labels);
   assert.is(model.predictOne([1, 0.5]), true);
   assert.is(messages.length, 2, messages.join('\n'));
-  const wrong = await new Auto({ budget: 'soon' }).fit(rows, labels).then(
+  const wrong = await new AutoClassifier({ budget: 'soon' }).fit(rows, labels).then(
     () => 'fitted',
     ({ code, message }: { code: string; message: string }) => `${code} ${message}`,
   );

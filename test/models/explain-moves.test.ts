@@ -3,19 +3,18 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
-  Boosting,
-  BoostingRegressor,
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
   close,
-  Dnn,
+  MLPClassifier,
   ElasticNet,
   Lasso,
-  Logistic,
-  Mlr,
-  Neighbours,
-  RandomForest,
+  LogisticRegression,
+  KNeighborsClassifier,
+  RandomForestClassifier,
   RandomForestRegressor,
-  Svm,
-  Svr,
+  LinearSVC,
+  LinearSVR,
 } from '../../src/index.ts';
 import type { Explanation } from '../../src/index.ts';
 import { createPrng } from '../../src/base/prng.ts';
@@ -124,13 +123,13 @@ function checkEffects(
 
 const options = { threads: 1 };
 const classifiers = {
-  logistic: () => new Logistic(options),
-  mlr: () => new Mlr(options),
-  svm: () => new Svm({ ...options, calibrationFolds: 3 }),
-  'random-forest': () => new RandomForest({ ...options, trees: 20 }),
-  boosting: () => new Boosting({ ...options, trees: 20 }),
-  neighbours: () => new Neighbours({ ...options, neighbours: 15 }),
-  dnn: () => new Dnn({ ...options, layers: '8', passes: 20 }),
+  logistic: () => new LogisticRegression(options),
+  mlr: () => new LogisticRegression(options),
+  svm: () => new LinearSVC({ ...options, calibrationFolds: 3 }),
+  'random-forest': () => new RandomForestClassifier({ ...options, nEstimators: 20 }),
+  boosting: () => new GradientBoostingClassifier({ ...options, nEstimators: 20 }),
+  neighbours: () => new KNeighborsClassifier({ ...options, nNeighbors: 15 }),
+  dnn: () => new MLPClassifier({ ...options, hiddenLayerSizes: '8', maxIter: 20 }),
 };
 /**
  * How far curves may be off without rows. Those of trees follow the training rows down the branches, where columns that go
@@ -151,7 +150,7 @@ for (const [name, make] of Object.entries(classifiers)) {
       const model = await make().fit(rows, 'y');
       const sums = { mean: 0, row: 0, start: 0 };
       for (const [k, label] of model.classes.entries()) {
-        const predict: Predicts = (own) => model.probabilitiesOf(own)[k]!;
+        const predict: Predicts = (own) => model.predictProbaOne(own)[k]!;
         const what = `${name}, ${label}`;
         const byRows = await model.explain(table, { label, row: 7 });
         checkCurves(byRows, predict, { most: 1e-3, what });
@@ -183,9 +182,15 @@ const linear = { rows: numbers, most: 0.5, alone: 0.5 };
 const trees = { rows: numbers, most: 0.5, alone: 10 };
 const regressors = {
   lasso: { make: () => new Lasso(options), ...linear },
-  svr: { make: () => new Svr(options), ...linear },
-  'random-forest': { make: () => new RandomForestRegressor({ ...options, trees: 20 }), ...trees },
-  boosting: { make: () => new BoostingRegressor({ ...options, trees: 20 }), ...trees },
+  svr: { make: () => new LinearSVR(options), ...linear },
+  'random-forest': {
+    make: () => new RandomForestRegressor({ ...options, nEstimators: 20 }),
+    ...trees,
+  },
+  boosting: {
+    make: () => new GradientBoostingRegressor({ ...options, nEstimators: 20 }),
+    ...trees,
+  },
   'elastic-net of counts': {
     make: () => new ElasticNet({ ...options, loss: 'poisson', standardize: false }),
     rows: counts,
@@ -193,7 +198,7 @@ const regressors = {
     alone: 0.3,
   },
   'boosting of counts': {
-    make: () => new BoostingRegressor({ ...options, trees: 20, loss: 'poisson' }),
+    make: () => new GradientBoostingRegressor({ ...options, nEstimators: 20, loss: 'poisson' }),
     rows: counts,
     most: 0.3,
     alone: 1,

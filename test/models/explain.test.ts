@@ -7,16 +7,15 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
   close,
-  Dnn,
-  Kmeans,
+  MLPClassifier,
+  KMeans,
   Lasso,
-  Logistic,
-  Mlr,
-  Neighbours,
-  NeighboursRegressor,
-  Pca,
-  RandomForest,
-  Svm,
+  LogisticRegression,
+  KNeighborsClassifier,
+  KNeighborsRegressor,
+  PCA,
+  RandomForestClassifier,
+  LinearSVC,
 } from '../../src/index.ts';
 import type { SystemError } from '../../src/index.ts';
 import { createPrng } from '../../src/base/prng.ts';
@@ -119,7 +118,7 @@ test('explain: logistic, mlr and svm agree on the odds of a class', async () => 
   const rows = flats.map(({ area, place, noise }) => {
     return { area, place, noise, dear: 3 * area + places[place] + prng.below(100) > 320 };
   });
-  const line = await new Logistic({ ...options, lambda: 1e-3 }).fit(rows, 'dear');
+  const line = await new LogisticRegression({ ...options, lambda: 1e-3 }).fit(rows, 'dear');
   const own = await line.explain();
   assert.is(own.score, 'log odds of "true"');
   const [area] = own.columns;
@@ -128,10 +127,12 @@ test('explain: logistic, mlr and svm agree on the odds of a class', async () => 
   const other = await line.explain(undefined, { label: false });
   near(other.columns[0]!.coefficient!, -area!.coefficient!, 1e-6, 'the other class');
 
-  const both = await (await new Mlr({ ...options, lambda: 1e-3 }).fit(rows, 'dear')).explain();
+  const both = await (
+    await new LogisticRegression({ ...options, lambda: 1e-3 }).fit(rows, 'dear')
+  ).explain();
   assert.is(both.columns[0]!.name, 'area');
   assert.ok(both.columns[0]!.coefficient! > 0);
-  const margin = await (await new Svm(options).fit(rows, 'dear')).explain(rows);
+  const margin = await (await new LinearSVC(options).fit(rows, 'dear')).explain(rows);
   assert.equal([margin.score, margin.metric], ['score of "true"', 'accuracy']);
   assert.is(margin.columns[0]!.name, 'area');
 });
@@ -141,7 +142,7 @@ test('explain: permutation importance finds the informative feature; contributio
     const x = prng.below(100);
     return { noise: prng.below(100), x, colour: ['red', 'blue'][prng.below(2)]!, late: x > 50 };
   });
-  const model = await new Neighbours({ ...options, neighbours: 5 }).fit(rows, 'late');
+  const model = await new KNeighborsClassifier({ ...options, nNeighbors: 5 }).fit(rows, 'late');
   const found = await model.explain(rows, { row: 1 });
   assert.equal([found.columns[0]!.name, found.metric], ['x', 'accuracy']);
   const [x, ...others] = found.columns;
@@ -159,10 +160,10 @@ test('explain: permutation importance finds the informative feature; contributio
   );
   const { row } = found;
   assert.is(row!.prediction, String(rows[0]!.late));
-  near(row!.score, model.probabilitiesOf(rows[0]!)[1]!, 1e-4, 'score');
+  near(row!.score, model.predictProbaOne(rows[0]!)[1]!, 1e-4, 'score');
   assert.is(row!.shapValues[0]!.name, 'x');
 
-  const numbers = await new NeighboursRegressor(options).fit(flats, 'price');
+  const numbers = await new KNeighborsRegressor(options).fit(flats, 'price');
   assert.is((await numbers.explain(flats)).columns[0]!.name, 'area');
 });
 
@@ -172,8 +173,9 @@ test('explain: ranks an informative text column first for a neural network', asy
     const note = Array.from({ length: 3 }, () => words[prng.below(5)]!);
     return { age: prng.below(100), note: note.join(' '), soon: note.includes('urgent') };
   });
-  const fitted = { ...options, layers: '8', passes: 20, table: { text: ['note'] } };
-  const [first] = (await (await new Dnn(fitted).fit(notes, 'soon')).explain(notes)).columns;
+  const fitted = { ...options, hiddenLayerSizes: '8', maxIter: 20, table: { text: ['note'] } };
+  const [first] = (await (await new MLPClassifier(fitted).fit(notes, 'soon')).explain(notes))
+    .columns;
   assert.is(first!.name, 'note');
   assert.ok(first!.share! > 0.8, JSON.stringify(first));
 });
@@ -187,8 +189,11 @@ const rare = Array.from({ length: 1000 }, () => {
 
 test('explain: finds features that predict a rare class without changing accuracy', async () => {
   for (const model of [
-    await new Logistic(options).fit(rare, 'bad'),
-    await new RandomForest({ ...options, trees: 30, minLeaf: 20 }).fit(rare, 'bad'),
+    await new LogisticRegression(options).fit(rare, 'bad'),
+    await new RandomForestClassifier({ ...options, nEstimators: 30, minSamplesLeaf: 20 }).fit(
+      rare,
+      'bad',
+    ),
   ]) {
     const [night, ...others] = (await model.explain(rare)).columns;
     assert.is(night!.name, 'night');
@@ -207,7 +212,7 @@ test('explain: a rare feature with a large effect is not marked as minor', async
     const pool = i % 50 === 0;
     return { area, pool, price: 20 * area + (pool ? 200 : 0) };
   });
-  const model = await new Lasso({ ...options, lambda: 0.1 }).fit(rows, 'price');
+  const model = await new Lasso({ ...options, alpha: 0.1 }).fit(rows, 'price');
   const pool = (await model.explain()).columns.find(({ name }) => name === 'pool')!;
   assert.ok(pool.gain < 0.1 && pool.effect!.scoreChange > 150, JSON.stringify(pool));
   assert.is(pool.minor, undefined);
@@ -219,8 +224,8 @@ test('explain: reports cluster sizes, and centers in original units', async () =
     visits: (i % 3 === 1 ? 30 : 4) + prng.below(3),
     member: i % 3 === 0 ? 'yes please' : 'never',
   }));
-  const fitted = { ...options, clusters: 3, standardize: true, restarts: 5 };
-  const model = await new Kmeans(fitted).fit(rows);
+  const fitted = { ...options, nClusters: 3, standardize: true, nInit: 5 };
+  const model = await new KMeans(fitted).fit(rows);
   const { clusters = [], columns } = await model.explain();
   assert.equal([columns, clusters.map((one) => one.rows)], [[], [30, 30, 30]]);
   const young = clusters.find(({ center }) => Number(center[0]!.value) < 40)!;
@@ -240,7 +245,10 @@ test('explain: reports cluster sizes, and centers in original units', async () =
 
 test('explain: outputs a table of feature contributions for every row', async () => {
   const line = await new Lasso(options).fit(flats, 'price');
-  const trees = await new RandomForest({ ...options, trees: 10 }).fit(flats, 'place');
+  const trees = await new RandomForestClassifier({ ...options, nEstimators: 10 }).fit(
+    flats,
+    'place',
+  );
   for (const model of [line, trees]) {
     const file = join(folder, model === line ? 'line.csv' : 'trees.csv');
     await model.explain(flats.slice(0, 20), { rows: file });
@@ -263,7 +271,7 @@ test('explain: outputs a table of feature contributions for every row', async ()
 });
 
 test('explain: unsupported requests fail with a reason and a remedy', async () => {
-  const model = await new Neighbours(options).fit(flats, 'place');
+  const model = await new KNeighborsClassifier(options).fit(flats, 'place');
   const wrong: readonly (readonly [() => Promise<unknown>, RegExp])[] = [
     [() => model.explain(), /neighbours needs data: pass a data file/],
     [
@@ -280,7 +288,7 @@ test('explain: unsupported requests fail with a reason and a remedy', async () =
     assert.match(said, /^ERR_CONFIG/);
     assert.match(said, reason);
   }
-  assert.not.ok('explain' in (await new Pca({ ...options, components: 1 }).fit(flats)));
+  assert.not.ok('explain' in (await new PCA({ ...options, nComponents: 1 }).fit(flats)));
 });
 
 test.run();

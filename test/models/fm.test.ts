@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findFitted } from '../../src/apps/api/fitted/fitted.ts';
 import { upTo } from '../../src/base/lists.ts';
-import { close, Fm, FMClassifier, FmRegressor, FMRegressor, load } from '../../src/index.ts';
+import { close, FMClassifier, FMRegressor, load } from '../../src/index.ts';
 import { factorRule } from '../../src/models/factors/fm/layout.ts';
 import { allClose, createTestPrng, noise } from '../helpers/lab.ts';
 import { some } from '../helpers/long.ts';
@@ -201,7 +201,7 @@ test('fm: regression learns a product of columns of any scale', async () => {
     const [a, b] = [prng.uniform() - 0.5, prng.uniform() - 0.5];
     return { a: 2000 + 30 * a, b: b / 1000, y: 500 + 1200 * a * b };
   });
-  const model = await new FmRegressor({ threads: 1 }).fit(rows, 'y');
+  const model = await new FMRegressor({ threads: 1 }).fit(rows, 'y');
   // The labels have a standard deviation of 100, of which a linear model explains nothing.
   allClose(
     rows.map((row) => model.predictOne(row)),
@@ -277,24 +277,24 @@ test('fm: a large table stays on disk, and serves sparse rows, batches and warm 
     value: rows.flatMap(({ values }) => values),
   };
   const y = rows.map((_, i) => clicks[i]!.label);
-  const fit = (more = {}) => new Fm({ threads: 1, passes: 2, ...more }).fit(X, y);
+  const fit = (more = {}) => new FMClassifier({ threads: 1, maxIter: 2, ...more }).fit(X, y);
   const fitted = await fit();
   await fitted.save(join(folder, 'large'));
-  const served = await load(join(folder, 'large'), Fm);
+  const served = await load(join(folder, 'large'), FMClassifier);
   assert.ok(findFitted(served)!.tensors.some(({ files }) => files));
-  const want = await fitted.predictProbabilities(X);
-  assert.equal(await served.predictProbabilities(X), want);
+  const want = await fitted.predictProba(X);
+  assert.equal(await served.predictProba(X), want);
   allClose(
-    rows.flatMap((row) => served.probabilitiesOf(row)),
+    rows.flatMap((row) => served.predictProbaOne(row)),
     want.flat(),
     1e-6,
     'one row',
   );
-  const withUnseen = served.probabilitiesOf({ indices: [0, 7, 2_000_000], values: [1, 1, 1] });
-  assert.equal(withUnseen, served.probabilitiesOf({ indices: [0], values: [1] }));
+  const withUnseen = served.predictProbaOne({ indices: [0, 7, 2_000_000], values: [1, 1, 1] });
+  assert.equal(withUnseen, served.predictProbaOne({ indices: [0], values: [1] }));
   for (const indices of [[1], [1, 1], [-1, 2], [0.5, 2]])
     assert.throws(() => served.predictOne({ indices, values: [1, 1] }), /row\.indices/);
-  const resume = async (warmStart: object) => (await fit({ warmStart })).predictProbabilities(X);
+  const resume = async (warmStart: object) => (await fit({ warmStart })).predictProba(X);
   assert.equal(await resume(served), await resume(fitted));
 });
 

@@ -31,25 +31,25 @@ function assertNear(found: number, expected: number, tolerance: number, what = '
   assert.ok(Math.abs(found - expected) <= tolerance, `${what} ${found}, not ${expected}`);
 }
 
-const { BoostingRegressor, DnnRegressor, ElasticNet, Lasso, Svr } = library;
+const { GradientBoostingRegressor, MLPRegressor, ElasticNet, Lasso, LinearSVR } = library;
 const oneThread = { threads: 1 };
-const trees = { ...oneThread, trees: 15 };
+const trees = { ...oneThread, nEstimators: 15 };
 const robust = {
   'elastic-net huber': new ElasticNet({ ...oneThread, loss: 'huber' }),
-  'svr hinge': new Svr({ ...oneThread, loss: 'hinge' }),
-  'boosting huber': new BoostingRegressor({ ...trees, loss: 'huber' }),
-  'dnn huber': new DnnRegressor({ ...oneThread, loss: 'huber', passes: 20 }),
+  'svr hinge': new LinearSVR({ ...oneThread, loss: 'epsilon_insensitive' }),
+  'boosting huber': new GradientBoostingRegressor({ ...trees, loss: 'huber' }),
+  'dnn huber': new MLPRegressor({ ...oneThread, loss: 'huber', maxIter: 20 }),
 };
 const shiftable = {
   ...robust,
   lasso: new Lasso(oneThread),
-  boosting: new BoostingRegressor(trees),
+  boosting: new GradientBoostingRegressor(trees),
   'random-forest': new library.RandomForestRegressor(trees),
-  neighbours: new library.NeighboursRegressor(oneThread),
+  neighbours: new library.KNeighborsRegressor(oneThread),
 };
 const logLink = {
-  'boosting poisson': new BoostingRegressor({ ...trees, loss: 'poisson' }),
-  'boosting tweedie': new BoostingRegressor({ ...trees, loss: 'tweedie' }),
+  'boosting poisson': new GradientBoostingRegressor({ ...trees, loss: 'poisson' }),
+  'boosting tweedie': new GradientBoostingRegressor({ ...trees, loss: 'tweedie' }),
 };
 
 for (const [name, estimator] of Object.entries({ ...shiftable, ...logLink })) {

@@ -2,7 +2,13 @@
 // files and single rows.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Boosting, close, crossValidate, Logistic, Mlr, RandomForest } from '../../src/index.ts';
+import {
+  GradientBoostingClassifier,
+  close,
+  crossValidate,
+  LogisticRegression,
+  RandomForestClassifier,
+} from '../../src/index.ts';
 
 test.after(close);
 
@@ -13,8 +19,8 @@ const marked = (value: number | string) =>
     return { mark: good ? value : null, age: 20 + ((i * 13) % 50), good: good ? 'yes' : 'no' };
   });
 
-const trees = { RandomForest, Boosting };
-const lines = { Logistic, Mlr };
+const trees = { RandomForestClassifier, GradientBoostingClassifier };
+const lines = { LogisticRegression };
 
 for (const value of [1, 0, 4.5, 'x', 'club member']) {
   const rows = marked(value);
@@ -23,7 +29,7 @@ for (const value of [1, 0, 4.5, 'x', 'club member']) {
 
   for (const [name, Model] of Object.entries(trees)) {
     test(`${name}: a column of ${value} or nothing separates classes`, async () => {
-      const model = await new Model({ threads: 1, trees: 10 }).fit(rows, 'good');
+      const model = await new Model({ threads: 1, nEstimators: 10 }).fit(rows, 'good');
       assert.is((await model.score(rows)).accuracy, 1);
       assert.equal(
         some.map((row) => model.predictOne(row)),
@@ -68,7 +74,7 @@ const forms = {
 
 for (const [name, Model] of Object.entries(trees)) {
   test(`${name}: NaN in a matrix is a missing value`, async () => {
-    const estimator = new Model({ threads: 1, trees: 20 });
+    const estimator = new Model({ threads: 1, nEstimators: 20 });
     for (const [form, [X, rows]] of Object.entries(forms)) {
       const model = await estimator.fit(X, labels);
       assert.equal(await model.predict(X), labels, form);
@@ -77,7 +83,7 @@ for (const [name, Model] of Object.entries(trees)) {
         labels,
         form,
       );
-      const folds = await crossValidate(estimator, X, labels, { folds: 2 });
+      const folds = await crossValidate(estimator, X, labels, { cv: 2 });
       assert.ok(
         folds.every(({ accuracy }) => accuracy > 0.9),
         form,
@@ -87,7 +93,7 @@ for (const [name, Model] of Object.entries(trees)) {
 }
 
 test('a validation matrix may contain NaN', async () => {
-  const estimator = new Boosting({ threads: 1, trees: 5 });
+  const estimator = new GradientBoostingClassifier({ threads: 1, nEstimators: 5 });
   const model = await estimator.fit(small, labels, { validation: { X: small, y: labels } });
   assert.ok(model.history.validation.length > 0);
 });
@@ -96,8 +102,11 @@ test('trees refuse infinity, and other models NaN', async () => {
   const [X] = forms.flat;
   const infinite = { ...X, data: X.data.with(9, Infinity) };
   const refusal = (fit: Promise<unknown>) => fit.then(() => 'accepted', String);
-  assert.match(await refusal(new Boosting().fit(infinite, labels)), 'X[4][1] must be a finite');
-  assert.match(await refusal(new Mlr().fit(X, labels)), 'X[0][0] must be a finite');
+  assert.match(
+    await refusal(new GradientBoostingClassifier().fit(infinite, labels)),
+    'X[4][1] must be a finite',
+  );
+  assert.match(await refusal(new LogisticRegression().fit(X, labels)), 'X[0][0] must be a finite');
 });
 
 test.run();

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createPrng } from '../../src/base/prng.ts';
-import { close, load, Neighbours, NeighboursRegressor } from '../../src/index.ts';
+import { close, load, KNeighborsClassifier, KNeighborsRegressor } from '../../src/index.ts';
 
 test.after(() => close());
 
@@ -21,13 +21,13 @@ const points = (count: number) =>
 const [known, fresh] = [points(600), points(200)];
 
 test('neighbours: separates a ring from a blob, and predictOne matches predict', async () => {
-  const model = await new Neighbours({ threads: 2 }).fit(known, 'kind');
+  const model = await new KNeighborsClassifier({ threads: 2 }).fit(known, 'kind');
   assert.ok(model.summary.objective < 0.02, `error ${model.summary.objective}`);
   const { accuracy = 0 } = await model.score(fresh);
   assert.ok(accuracy > 0.98, `${accuracy}`);
-  const all = await model.predictProbabilities(fresh);
+  const all = await model.predictProba(fresh);
   fresh.slice(0, 50).forEach((row, i) => {
-    model.probabilitiesOf(row).forEach((p, k) => assert.ok(Math.abs(p - all[i]![k]!) < 1e-5));
+    model.predictProbaOne(row).forEach((p, k) => assert.ok(Math.abs(p - all[i]![k]!) < 1e-5));
   });
 });
 
@@ -38,7 +38,7 @@ test('neighbours: selects a larger k for noisy data', async () => {
       return { x, z, y: Math.sin(6 * x) + z + noise * (prng.uniform() - 0.5) };
     });
   const fitNeighbourCount = async (noise: number) => {
-    const model = await new NeighboursRegressor({ threads: 1 }).fit(rows(noise), 'y');
+    const model = await new KNeighborsRegressor({ threads: 1 }).fit(rows(noise), 'y');
     const truth = rows(0);
     const { rmse = 9 } = await model.score(truth);
     const found = await model.predict(truth);
@@ -55,7 +55,7 @@ test('neighbours: predictOne and predict break distance ties the same way', asyn
   const rows = Array.from({ length: 300 }, (_, i) => {
     return { x: prng.below(9) / 10, z: prng.below(9) / 7, w: prng.below(5) / 3, y: i * 10 };
   });
-  const model = await new NeighboursRegressor({ threads: 1, neighbours: 3 }).fit(rows, 'y');
+  const model = await new KNeighborsRegressor({ threads: 1, nNeighbors: 3 }).fit(rows, 'y');
   const asked = rows.slice(0, 100).map(({ x, z, w }) => ({ x: x + 0.05, z, w }));
   const all = [...(await model.predict(asked))];
   assert.equal(
@@ -69,8 +69,8 @@ test('neighbours: each training row is its own nearest neighbor, copied or in pl
   const X = Array.from({ length: 20_000 }, () => [1, 2, 3, 4].map((j) => j * random.uniform()));
   const y = X.map(() => random.below(1000));
   for (const standardize of [false, true]) {
-    const options = { threads: 1, neighbours: 1, votes: 'equal', standardize } as const;
-    const found = await (await new NeighboursRegressor(options).fit(X, y)).predict(X);
+    const options = { threads: 1, nNeighbors: 1, weights: 'uniform', standardize } as const;
+    const found = await (await new KNeighborsRegressor(options).fit(X, y)).predict(X);
     assert.ok(y.every((label, i) => Math.abs(found[i]! - label) < 1e-3));
   }
 });
@@ -80,7 +80,7 @@ test('neighbours: categorical features contribute to the distance', async () => 
     const [city, size] = [['Oslo', 'Rome', 'Bonn'][prng.below(3)]!, prng.uniform()];
     return { city, size, y: city === 'Rome' ? 5 : 0 };
   });
-  const model = await new NeighboursRegressor({ threads: 1, neighbours: 3 }).fit(rows, 'y');
+  const model = await new KNeighborsRegressor({ threads: 1, nNeighbors: 3 }).fit(rows, 'y');
   assert.is(model.predictOne({ city: 'Rome', size: 0.5 }), 5);
   assert.is(model.predictOne({ city: 'Oslo', size: 0.5 }), 0);
 });
@@ -93,7 +93,10 @@ test('neighbours: columns are scaled where that predicts better', async () => {
       return { x, ...Object.fromEntries(noise), kind: x > 0.5 ? 'high' : 'low' };
     });
   const accuracyWith = async (unit: number, options: { standardize?: boolean }) => {
-    const model = await new Neighbours({ threads: 1, ...options }).fit(rows(unit), 'kind');
+    const model = await new KNeighborsClassifier({ threads: 1, ...options }).fit(
+      rows(unit),
+      'kind',
+    );
     return (await model.score(rows(unit))).accuracy ?? 0;
   };
   for (const [unit, standardize] of [
@@ -111,18 +114,22 @@ test('neighbours: columns are scaled where that predicts better', async () => {
 test('neighbours: a class without votes gets a small, nonzero probability', async () => {
   const rows = known.map((row, i) => (i % 10 === 0 ? { ...row, kind: 'spot' } : row));
   for (const neighbours of [1, 8]) {
-    const model = await new Neighbours({ threads: 1, neighbours }).fit(rows, 'kind');
-    const found = await model.predictProbabilities(fresh);
+    const model = await new KNeighborsClassifier({ threads: 1, nNeighbors: neighbours }).fit(
+      rows,
+      'kind',
+    );
+    const found = await model.predictProba(fresh);
     const least = Math.min(...found.flatMap((shares) => [...shares]));
     assert.ok(Math.abs(least - 0.1 / (neighbours + 0.2)) < 1e-6, `${neighbours}: ${least}`);
-    const one = model.probabilitiesOf(fresh[0]!);
+    const one = model.predictProbaOne(fresh[0]!);
     one.forEach((p, k) => assert.ok(Math.abs(p - found[0]![k]!) < 1e-6, `${p}`));
   }
-  const equal = await new Neighbours({ threads: 1, neighbours: 5, votes: 'equal' }).fit(
-    rows,
-    'kind',
-  );
-  for (const [p = 0] of await equal.predictProbabilities(fresh)) {
+  const equal = await new KNeighborsClassifier({
+    threads: 1,
+    nNeighbors: 5,
+    weights: 'uniform',
+  }).fit(rows, 'kind');
+  for (const [p = 0] of await equal.predictProba(fresh)) {
     assert.ok(Math.abs(p * 5 - Math.round(p * 5)) < 1e-5, `${p} is no share of 5 votes`);
   }
 });
@@ -134,25 +141,25 @@ test('neighbours: a row of weight 2 counts twice, and a row of weight 0 is ignor
   const twice = rows.flatMap(({ w, x, y }) =>
     new Array<{ x: number; y: number }>(w).fill({ x, y }),
   );
-  const own = { threads: 1, votes: 'equal' } as const;
-  const weighed = { ...own, weights: 'w', neighbours: 5 };
-  const plain = { ...own, neighbours: 5 };
+  const own = { threads: 1, weights: 'uniform' } as const;
+  const weighed = { ...own, sampleWeight: 'w', nNeighbors: 5 };
+  const plain = { ...own, nNeighbors: 5 };
   const asked = { x: 0.4 };
   const near = (found: number, wanted: number) =>
     assert.ok(Math.abs(found - wanted) < 1e-5, `${found}, ${wanted}`);
-  const mean = await new NeighboursRegressor(weighed).fit(rows, 'y');
-  assert.is(mean.coefficients.length, 0, 'the weights of rows are none of columns');
+  const mean = await new KNeighborsRegressor(weighed).fit(rows, 'y');
+  assert.throws(() => mean.coef, /it is not linear/, 'the weights of rows are none of columns');
   near(
     mean.predictOne(asked),
-    (await new NeighboursRegressor(plain).fit(twice, 'y')).predictOne(asked),
+    (await new KNeighborsRegressor(plain).fit(twice, 'y')).predictOne(asked),
   );
   near((await mean.predict([asked]))[0]!, mean.predictOne(asked));
   const named = <Row extends { readonly y: number }>(all: readonly Row[]) =>
     all.map((row) => ({ ...row, y: row.y > 0.3 ? 'high' : 'low' }));
-  const votes = await new Neighbours(weighed).fit(named(rows), 'y');
-  const wanted = await new Neighbours(plain).fit(named(twice), 'y');
-  near(votes.probabilitiesOf(asked)[0]!, wanted.probabilitiesOf(asked)[0]!);
-  near((await votes.predictProbabilities([asked]))[0]![0]!, votes.probabilitiesOf(asked)[0]!);
+  const votes = await new KNeighborsClassifier(weighed).fit(named(rows), 'y');
+  const wanted = await new KNeighborsClassifier(plain).fit(named(twice), 'y');
+  near(votes.predictProbaOne(asked)[0]!, wanted.predictProbaOne(asked)[0]!);
+  near((await votes.predictProba([asked]))[0]![0]!, votes.predictProbaOne(asked)[0]!);
 });
 
 test('neighbours: rows of mostly zeros are stored sparse, with the same neighbours', async () => {
@@ -173,10 +180,10 @@ test('neighbours: rows of mostly zeros are stored sparse, with the same neighbou
     rows.map(({ cells }) => Array.from({ length: 60 }, (_, j) => new Map(cells).get(j) ?? 0));
   const labels = own.map(({ label }) => label);
   const options = { threads: 2, standardize: false };
-  const wanted = await new Neighbours(options).fit(dense(own), labels);
-  const model = await new Neighbours(options).fit(sparse(own), labels);
+  const wanted = await new KNeighborsClassifier(options).fit(dense(own), labels);
+  const model = await new KNeighborsClassifier(options).fit(sparse(own), labels);
   assert.is(model.summary.objective, wanted.summary.objective);
-  const shares = await wanted.predictProbabilities(dense(later));
+  const shares = await wanted.predictProba(dense(later));
   await model.save(join(folder, 'model'));
   const saved = JSON.parse(readFileSync(join(folder, 'model/model.json'), 'utf8')) as {
     format: number;
@@ -185,22 +192,22 @@ test('neighbours: rows of mostly zeros are stored sparse, with the same neighbou
   // Releases that do not know such models refuse this format.
   assert.is(saved.format, 2);
   assert.is(saved.facts.entries, sparse(own).index.length);
-  for (const one of [model, await load(join(folder, 'model'), Neighbours)]) {
-    assert.equal(await one.predictProbabilities(sparse(later)), shares);
-    assert.equal(await one.predictProbabilities(dense(later)), shares);
+  for (const one of [model, await load(join(folder, 'model'), KNeighborsClassifier)]) {
+    assert.equal(await one.predictProba(sparse(later)), shares);
+    assert.equal(await one.predictProba(dense(later)), shares);
     dense(later).forEach((row, i) => {
-      one.probabilitiesOf(row).forEach((p, k) => assert.ok(Math.abs(p - shares[i]![k]!) < 1e-6));
+      one.predictProbaOne(row).forEach((p, k) => assert.ok(Math.abs(p - shares[i]![k]!) < 1e-6));
     });
   }
   // Rows are added to either kind of points.
   const more = sparse(later);
   const kinds = later.map(({ label }) => label);
   const found = [wanted, model].map((warmStart) =>
-    new Neighbours({ ...options, warmStart, neighbours: 5 }).fit(more, kinds),
+    new KNeighborsClassifier({ ...options, warmStart, nNeighbors: 5 }).fit(more, kinds),
   );
   const [first, second] = await Promise.all(found);
   const asked = sparse(own);
-  assert.equal(await second!.predictProbabilities(asked), await first!.predictProbabilities(asked));
+  assert.equal(await second!.predictProba(asked), await first!.predictProba(asked));
   rmSync(folder, { recursive: true });
 });
 
@@ -211,7 +218,7 @@ test('neighbours: a yes/no column weighs the same as any other binary category',
   });
   const predictions = async (words: readonly [string, string]) => {
     const named = rows.map((row) => ({ ...row, smokes: words[row.smokes ? 1 : 0] }));
-    const model = await new NeighboursRegressor({ threads: 1 }).fit(named, 'y');
+    const model = await new KNeighborsRegressor({ threads: 1 }).fit(named, 'y');
     return [...(await model.predict(named))];
   };
   assert.equal(await predictions(['no', 'yes']), await predictions(['never', 'often']));
@@ -220,7 +227,7 @@ test('neighbours: a yes/no column weighs the same as any other binary category',
 test('neighbours: with integer sample weights, no row is predicted by its own copies', async () => {
   const rows = known.map(({ x, y }) => ({ x, y, w: 2 + prng.below(4), kind: `k${prng.below(2)}` }));
   for (const options of [{}, { nNeighbors: 3 }]) {
-    const model = await new Neighbours({ threads: 1, sampleWeight: 'w', ...options }).fit(
+    const model = await new KNeighborsClassifier({ threads: 1, sampleWeight: 'w', ...options }).fit(
       rows,
       'kind',
     );
@@ -230,9 +237,9 @@ test('neighbours: with integer sample weights, no row is predicted by its own co
 
 test('neighbours: a small batch does not choose the number of neighbours again', async () => {
   const noisy = known.map(({ x, y }) => ({ x, y, z: prng.uniform() }));
-  const warmStart = await new NeighboursRegressor({ threads: 1 }).fit(noisy, 'z');
+  const warmStart = await new KNeighborsRegressor({ threads: 1 }).fit(noisy, 'z');
   // Each row of the batch has a twin in the model, which would make k = 1 look perfect.
-  const updated = await new NeighboursRegressor({ threads: 1, warmStart }).fit(
+  const updated = await new KNeighborsRegressor({ threads: 1, warmStart }).fit(
     noisy.slice(0, 20),
     'z',
   );

@@ -101,17 +101,18 @@ test('sample weights: all ones give the unweighted model', async () => {
 
 test('sample weights: act as repeated rows in bins, quantiles, neighbors and default penalties', async () => {
   const table = omit(rows, 'kind');
-  const trees = { trees: 5, earlyStopping: 'no' } as const;
+  const trees = { nEstimators: 5, earlyStopping: false } as const;
   const makers = [
-    (more: object) => new P.BoostingRegressor({ ...trees, ...more }),
+    (more: object) => new P.GradientBoostingRegressor({ ...trees, ...more }),
     // No leaf has a whole number of rows below this quantile: such ties are broken by rounding noise.
     // So are ties between splits, which gradients with two values soon have.
-    (more: object) => new P.BoostingRegressor({ ...trees, trees: 2, quantile: 0.7771, ...more }),
-    (more: object) => new P.NeighboursRegressor({ neighbours: 4, ...more }),
-    (more: object) => new P.Svr({ tolerance: 1e-9, ...more }),
+    (more: object) =>
+      new P.GradientBoostingRegressor({ ...trees, nEstimators: 2, quantile: 0.7771, ...more }),
+    (more: object) => new P.KNeighborsRegressor({ nNeighbors: 4, ...more }),
+    (more: object) => new P.LinearSVR({ tol: 1e-9, ...more }),
   ];
   for (const make of makers) {
-    const weighted = await make({ threads: 1, weights: 'w' }).fit(table, 'y');
+    const weighted = await make({ threads: 1, sampleWeight: 'w' }).fit(table, 'y');
     const repeated = await make({ threads: 1 }).fit(omit(repeat(table), 'w'), 'y');
     assertNear(await weighted.predict(table), await repeated.predict(omit(table, 'w')), 1e-3);
   }
@@ -141,10 +142,13 @@ test('sample weights: apply to prediction intervals and out-of-bag errors', asyn
     const error = 2 * prng.uniform() - 1;
     return i % 2 === 0 ? { a, w: 1.9, y: error } : { a, w: 0.1, y: 30 * error };
   });
-  const options = { threads: 1, weights: 'w', interval: 80 };
+  const options = { threads: 1, sampleWeight: 'w', interval: 80 };
   const forest = await new P.RandomForestRegressor(options).fit(table, 'y');
   const line = await new P.Lasso(options).fit(table, 'y');
-  const boosted = await new P.BoostingRegressor({ ...options, trees: 10 }).fit(table, 'y');
+  const boosted = await new P.GradientBoostingRegressor({ ...options, nEstimators: 10 }).fit(
+    table,
+    'y',
+  );
   for (const model of [forest, line, boosted]) {
     const ranges = await model.predict(table, { interval: true });
     const width = ranges.map(({ low, high }) => high - low).sort((a, b) => a - b)[150]!;
@@ -157,15 +161,15 @@ test('sample weights: apply to prediction intervals and out-of-bag errors', asyn
 
 test('sample weights: matrix rows keep their width, and the weight column affects no score', async () => {
   const X = rows.map(({ a, w, y }) => [a, 100 * w, y]);
-  const model = await new P.Kmeans({ threads: 1, clusters: 3, weights: '1' }).fit(X);
+  const model = await new P.KMeans({ threads: 1, nClusters: 3, sampleWeight: '1' }).fit(X);
   assert.equal(await model.score(X), await model.score(X.map((row) => row.with(1, 0))));
   const labels = rows.map(({ kind }) => kind);
-  const fit = new P.Mlr({ threads: 1, weights: '1' });
+  const fit = new P.LogisticRegression({ threads: 1, sampleWeight: '1' });
   const [all, some] = [
     await fit.fit([[9, 0, 9], ...X], ['void', ...labels]),
     await fit.fit(X, labels),
   ];
-  assert.equal([all.classes, all.weights], [['down', 'up'], some.weights]);
+  assert.equal([all.classes, all.coef], [['down', 'up'], some.coef]);
 });
 
 test('sample weights: several hosts drop the rows of weight 0 of tables and of libsvm', () =>
@@ -204,10 +208,12 @@ test('sample weights: auto trains and compares its candidates by the weights', a
   const table = rows
     .slice(0, 40)
     .map(({ a }, i) => (i % 2 ? { a, w: 1, y: a } : { a, w: 0.001, y: -a }));
-  const model = await new P.AutoRegressor({ threads: 1, weights: 'w', folds: 2, budget: '1s' }).fit(
-    table,
-    'y',
-  );
+  const model = await new P.AutoRegressor({
+    threads: 1,
+    sampleWeight: 'w',
+    cv: 2,
+    budget: '1s',
+  }).fit(table, 'y');
   assertNear([model.predictOne({ a: 0.7 })], [0.7], 0.15);
 });
 

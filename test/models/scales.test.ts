@@ -9,12 +9,12 @@ import { createPrng } from '../../src/base/prng.ts';
 import { formatMessage } from '../../src/base/message.ts';
 import {
   close,
-  Dml,
-  DnnRegressor,
-  Kmeans,
-  Neighbours,
-  NeighboursRegressor,
-  Pca,
+  MetricLearning,
+  MLPRegressor,
+  KMeans,
+  KNeighborsClassifier,
+  KNeighborsRegressor,
+  PCA,
   type Row,
 } from '../../src/index.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
@@ -55,15 +55,15 @@ function areGroups(found: ArrayLike<unknown>): boolean {
 
 test('kmeans: categorical columns do not mask numeric clusters', async () => {
   for (const rows of [numbers, mixed]) {
-    const options = { threads: 1, clusters: 3, restarts: 10, standardize: true };
-    const model = await new Kmeans(options).fit(rows);
+    const options = { threads: 1, nClusters: 3, nInit: 10, standardize: true };
+    const model = await new KMeans(options).fit(rows);
     assert.ok(areGroups(await model.predict(rows)), Object.keys(rows[0]!).join());
   }
 });
 
 /** Σ of the variances of all columns, as they are scaled. */
 async function sumVariances(rows: readonly Row[]): Promise<number> {
-  const { summary } = await new Pca({ threads: 1, standardize: true, components: 1 }).fit(rows);
+  const { summary } = await new PCA({ threads: 1, standardize: true, nComponents: 1 }).fit(rows);
   return summary.objective / (1 - summary.metrics['explained']!);
 }
 
@@ -78,9 +78,12 @@ test('pca: numeric columns get unit variance, and booleans stay 0 or 1', async (
 });
 
 test('dml, neighbours: an irrelevant category does not dominate the distance', async () => {
-  const near = await new Neighbours({ threads: 1, neighbours: 1 }).fit(people, 'group');
+  const near = await new KNeighborsClassifier({ threads: 1, nNeighbors: 1 }).fit(people, 'group');
   assert.ok(near.summary.objective < 0.01, `${near.summary.objective} of the rows are wrong`);
-  const map = await new Dml({ threads: 1, rank: 2, standardize: true }).fit(people, 'group');
+  const map = await new MetricLearning({ threads: 1, nComponents: 2, standardize: true }).fit(
+    people,
+    'group',
+  );
   assert.ok((map.summary.metrics['accuracy'] ?? 0) > 0.99, JSON.stringify(map.summary.metrics));
 });
 
@@ -95,10 +98,10 @@ test('neighbours, dnn: numeric columns still count in a sparse, mostly one-hot t
     return { built, income, ...Object.fromEntries(words), price: built - 1950 };
   });
   const [train, test] = [rows.slice(0, 300), rows.slice(300)];
-  const net = await new DnnRegressor({ threads: 1 }).fit(train, 'price');
+  const net = await new MLPRegressor({ threads: 1 }).fit(train, 'price');
   const { r2 = 0 } = await net.score(test);
   assert.ok(r2 > 0.4, `dnn: ${r2}`);
-  const near = await new NeighboursRegressor({ threads: 1 }).fit(train, 'price');
+  const near = await new KNeighborsRegressor({ threads: 1 }).fit(train, 'price');
   const found = await near.score(test);
   assert.ok((found.r2 ?? 0) > 0.1, `neighbours: ${found.r2}`);
 });

@@ -7,8 +7,7 @@ import {
   GradientBoostingClassifier,
   KNeighborsClassifier,
   KNeighborsRegressor,
-  Logistic,
-  Mlr,
+  LogisticRegression,
   RandomForestClassifier,
 } from '../../src/index.ts';
 import { parseForm } from '../../src/models/core/options/forms.ts';
@@ -37,7 +36,7 @@ test('nEstimators is the number of boosting rounds, unless early stopping is ask
     minChildWeight: 0.01,
   });
   const countRounds = async (changes: typeof estimator.params) =>
-    (await estimator.clone(changes).fit(X, y)).summary.passes;
+    (await estimator.clone(changes).fit(X, y)).summary.nIter;
   assert.is(await countRounds({}), 60);
   assert.is(await countRounds({ validationFraction: 0.3, earlyStopping: false }), 60);
   for (const asked of [
@@ -93,7 +92,7 @@ test('a class weight counts like the same sample weight on every row of the clas
   const sampleWeight = y.map((label) => (label === 'yes' ? 3 : 1));
   const total = sampleWeight.reduce((sum: number, weight) => sum + weight, 0);
   const classWeight = { yes: 3 };
-  for (const Linear of [Logistic, Mlr]) {
+  for (const Linear of [LogisticRegression, LogisticRegression]) {
     // λ is relative to the total sample weight, which class weights do not change.
     const byClass = await new Linear({ threads, tol: 1e-9, lambda: 1 / y.length, classWeight }).fit(
       X,

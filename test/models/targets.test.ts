@@ -9,16 +9,16 @@ import { openAny } from '../../src/models/anywhere/all-models.ts';
 import type { TargetsPrediction } from '../../src/models/anywhere/row-model.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import {
-  Boosting,
-  BoostingRegressor,
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
   close,
-  Dnn,
-  DnnRegressor,
+  MLPClassifier,
+  MLPRegressor,
   Lasso,
   load,
-  Mlr,
-  NeighboursRegressor,
-  RandomForest,
+  LogisticRegression,
+  KNeighborsRegressor,
+  RandomForestClassifier,
   RandomForestRegressor,
   TargetsModel,
 } from '../../src/index.ts';
@@ -57,13 +57,13 @@ const without = <T extends object>(all: readonly T[], ...names: readonly (keyof 
   });
 const numbers = without(rows, 'grade', 'old');
 const classes = without(rows, 'price', 'rent');
-const options = { threads: 2, seed: 3 };
+const options = { threads: 2, randomState: 3 };
 
 test('targets: a single-output model fits each target independently', async () => {
   const whole = numbers.filter((row) => row['price'] !== null);
   for (const make of [
-    () => new BoostingRegressor({ ...options, trees: 20 }),
-    () => new NeighboursRegressor(options),
+    () => new GradientBoostingRegressor({ ...options, nEstimators: 20 }),
+    () => new KNeighborsRegressor(options),
   ]) {
     const both = await make().fitTargets(whole, ['price', 'rent']);
     assert.equal(both.targets, ['price', 'rent']);
@@ -73,23 +73,20 @@ test('targets: a single-output model fits each target independently', async () =
       assert.equal(await both.of(name).predict(fresh), await alone.predict(fresh), name);
     }
   }
-  const both = await new Mlr(options).fitTargets(classes, ['grade', 'old']);
-  const alone = await new Mlr(options).fit(without(classes, 'old'), 'grade');
-  assert.equal(
-    await both.of('grade').predictProbabilities(fresh),
-    await alone.predictProbabilities(fresh),
-  );
+  const both = await new LogisticRegression(options).fitTargets(classes, ['grade', 'old']);
+  const alone = await new LogisticRegression(options).fit(without(classes, 'old'), 'grade');
+  assert.equal(await both.of('grade').predictProba(fresh), await alone.predictProba(fresh));
 });
 
 test('targets: nested target fields keep their types', async () => {
   const nested = rows.map(({ size, age, grade, old }) => ({ size, age, is: { grade, old } }));
-  const both = await new Mlr(options).fitTargets(nested, ['is.grade', 'is.old']);
+  const both = await new LogisticRegression(options).fitTargets(nested, ['is.grade', 'is.old']);
   assert.equal(both.of('is.grade').classes, [1, 2, 3]);
   assert.equal(both.of('is.old').classes, [false, true]);
 });
 
 test('targets: all are predicted from a snapshot of the rows at call time', async () => {
-  const both = await new Mlr(options).fitTargets(classes, ['grade', 'old']);
+  const both = await new LogisticRegression(options).fitTargets(classes, ['grade', 'old']);
   const few = fresh.slice(0, 30).map((row) => ({ ...row }));
   const before = [await both.predict(few), await both.score(few)];
   const asked = Promise.all([both.predict(few), both.score(few)]);
@@ -99,8 +96,8 @@ test('targets: all are predicted from a snapshot of the rows at call time', asyn
 
 test('targets: forests and networks regress jointly, and all prediction paths agree', async () => {
   for (const [name, least, model] of [
-    ['forest', 0.9, new RandomForestRegressor({ ...options, trees: 40 })],
-    ['net', 0.95, new DnnRegressor({ ...options, layers: '32', passes: 40 })],
+    ['forest', 0.9, new RandomForestRegressor({ ...options, nEstimators: 40 })],
+    ['net', 0.95, new MLPRegressor({ ...options, hiddenLayerSizes: '32', maxIter: 40 })],
   ] as const) {
     const both = await model.fitTargets(numbers, ['rent', 'price']);
     const scores = await both.score(without(fresh, 'grade', 'old'));
@@ -128,9 +125,9 @@ test('targets: forests and networks regress jointly, and all prediction paths ag
 
 test('targets: class labels keep their types, and have probabilities', async () => {
   for (const model of [
-    new RandomForest({ ...options, trees: 40 }),
-    new Dnn({ ...options, layers: '32', passes: 40 }),
-    new Boosting(options),
+    new RandomForestClassifier({ ...options, nEstimators: 40 }),
+    new MLPClassifier({ ...options, hiddenLayerSizes: '32', maxIter: 40 }),
+    new GradientBoostingClassifier(options),
   ]) {
     const both = await model.fitTargets(classes, ['grade', 'old']);
     const said = await both.predict(fresh);
@@ -140,7 +137,7 @@ test('targets: class labels keep their types, and have probabilities', async () 
     }
     const own = both.of('grade');
     assert.equal(own.classes, [1, 2, 3]);
-    const shares = await own.predictProbabilities(fresh.slice(0, 5));
+    const shares = await own.predictProba(fresh.slice(0, 5));
     shares.forEach((all, i) => {
       assert.is(own.classes[all.indexOf(Math.max(...all))], said[i]!.grade);
       assert.ok(Math.abs(all.reduce((sum, p) => sum + p, 0) - 1) < 1e-5);
@@ -157,12 +154,12 @@ test('targets: a matrix accepts a 2-D y, and a weight of 2 equals two rows', asy
   // Without weights, missing ages are filled with the mean of all rows, also of those that lack a price.
   const priced = rows.filter(({ price }) => price !== null);
   const twice = priced.map((row, i) => ({ ...row, weight: 1 + (i % 2) }));
-  const weighed = await new Lasso({ ...options, lambda: 0.01, weights: 'weight' }).fitTargets(
+  const weighed = await new Lasso({ ...options, alpha: 0.01, sampleWeight: 'weight' }).fitTargets(
     without(twice, 'grade', 'old'),
     ['price', 'rent'],
   );
   const repeated = priced.flatMap((row, i) => (i % 2 === 0 ? [row] : [row, row]));
-  const plain = await new Lasso({ ...options, lambda: 0.01 }).fitTargets(
+  const plain = await new Lasso({ ...options, alpha: 0.01 }).fitTargets(
     without(repeated, 'grade', 'old'),
     ['price', 'rent'],
   );
@@ -186,7 +183,7 @@ test('targets: unsupported models and options are refused', async () => {
   assert.match(await fit(forest, 'rent'), /ERR_CONFIG fitTargets needs at least two targets/);
   assert.match(await fit(forest, 'rent', 'rent'), /ERR_CONFIG .*twice/);
   assert.match(await fit(forest, 'rent', 'colour'), /ERR_CONFIG .*colour/);
-  const balanced = new RandomForest({ ...options, classWeight: 'balanced' });
+  const balanced = new RandomForestClassifier({ ...options, classWeight: 'balanced' });
   assert.match(await refused(() => balanced.fitTargets(classes, ['grade', 'old'])), /ERR_CONFIG/);
   const both = await forest.fitTargets(numbers, ['price', 'rent']);
   const again = new RandomForestRegressor({ ...options, warmStart: both });

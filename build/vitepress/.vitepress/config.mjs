@@ -59,8 +59,7 @@ const search = {
       weights: { fuzzy: 0.2, prefix: 0.2 },
       // Explanations rank above lists of members, and those above the project's own records.
       boostDocument(id, _term, { titles }) {
-        if (/\/(CHANGELOG|CONTRIBUTING|ARCHITECTURE|deprecated-names)\.html|\/bench\//.test(id))
-          return 0.3;
+        if (/\/(CHANGELOG|CONTRIBUTING|ARCHITECTURE)\.html|\/bench\//.test(id)) return 0.3;
         if (!id.includes('/docs/reference/api/')) return 1;
         return titles.length === 0 ? 1 : 0.5;
       },

@@ -52,7 +52,8 @@ export {
 } from './selection/search.ts';
 export * from './selection/search-estimators.ts';
 export type { SearchRange } from '../../models/search/space.ts';
-export type { SearchResult, SearchSummary } from './results.ts';
+export type { SearchResult } from './results.ts';
+export type { SearchSummary } from '../../models/search/tune.ts';
 export type { CandidateResult } from '../../models/search/tune.ts';
 export * from './selection/cross-validation.ts';
 export type { Estimator, FoldOptions } from './selection/folds.ts';

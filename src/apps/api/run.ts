@@ -7,7 +7,6 @@ import { isUint8Array, isUrl } from '../../base/built-ins.ts';
 import { withCallerStack } from './caller-stack.ts';
 import { collectWarnings } from '../../engine/program/module.ts';
 import { fileURLToPath } from 'node:url';
-import { renamedInputOptions } from '../../base/compat/flags.ts';
 import { SystemError, throwConfigError } from '../../base/errors.ts';
 import { evaluateModel, predictRows } from '../../models/core/evaluate/evaluate.ts';
 import { loadModel } from '../../models/store/saved.ts';
@@ -48,13 +47,7 @@ import {
   type ProgramData,
   type Target,
 } from './inputs/program-data.ts';
-import {
-  resolveCallOptions,
-  resolveOptions,
-  rejectConflicts,
-  renameOptions,
-} from './options/resolve-options.ts';
-import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
+import { resolveOptions, rejectConflicts } from './options/resolve-options.ts';
 import { synonyms, resolveSynonyms } from './options/option-values.ts';
 import { declareAbortable, addSignal, type AbortOptions } from './options/abort-options.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
@@ -79,8 +72,6 @@ export type RunOptions = Omit<FitOptions, 'checkpoint' | 'settings'> & {
   readonly target?: Target;
   /** The program's options by their names. */
   readonly options?: ScalarOptions;
-  /** @deprecated Use `warmStart`. */
-  readonly from?: ProgramModel;
 };
 
 /** A program, or the location of its module: a path, or a URL such as `new URL('ridge.mjs', import.meta.url)`. */
@@ -329,13 +320,9 @@ export class ProgramModel {
       return body(session, await preloadTables(session, { trained, data }), data as never);
     });
   }
-
-  /** @deprecated Use `predictProba`. */
-  declare readonly predictProbabilities: ProgramModel['predictProba'];
 }
 
 declareAbortable(ProgramModel, ['predict', 'predictProba', 'score', 'save']);
-addRenamedMembers(ProgramModel, renamedMembers.ProgramModel);
 
 function extractTables({ tensors }: Fitted): TrainedTables {
   const tables = tensors.flatMap(({ values, ...tensor }) => {
@@ -367,7 +354,7 @@ async function trainProgram(
     target,
     options = {},
     ...others
-  } = resolveCallOptions('run', renameOptions('run', runOptions, renamedInputOptions), {
+  } = resolveOptions('run', runOptions, {
     ...fitOptionKeys,
     data: true,
     target: true,

@@ -6,7 +6,6 @@ import type { ModelFiles } from '../../models/store/weights.ts';
 import { readAbortOptions, type AbortOptions } from '../api/options/abort-options.ts';
 
 export * from '../api/estimators.ts';
-export * from '../api/deprecated.ts';
 export { SystemError, type ErrorCode } from '../../base/errors.ts';
 export type { ModelFiles };
 

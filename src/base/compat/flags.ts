@@ -22,15 +22,6 @@ const saving = { outElse: 'fallbackOut' } as const;
 /** Options of estimators and `run` for reading tables and texts. */
 export const renamedInputOptions = { table, ...renamedTextOptions } as const;
 
-/** Options of `train`, besides those of every training. */
-export const renamedTrainOptions = {
-  ...saving,
-  table,
-  texts: renamedTextOptions,
-  checkpoint: { everySeconds: 'intervalSeconds' },
-  search: { by: 'scoring', folds: 'cv', trials: 'nIter' },
-} as const;
-
 /** Fields of a stored train job. */
 export const renamedJobFields = {
   passes: 'maxIter',
@@ -67,10 +58,7 @@ export function upgradeKeys<T>(options: T, renames: Renames, convert = upgradeTe
       if (nested !== value) upgraded = { ...(upgraded ?? options), [name]: nested };
     }
   }
-  // The options may be an instance of a class, with callbacks as methods.
-  return upgraded
-    ? (Object.setPrototypeOf(upgraded, Reflect.getPrototypeOf(options)) as T)
-    : options;
+  return (upgraded ?? options) as T;
 }
 
 const invert = (renames: Renames): Renames =>

@@ -2,7 +2,7 @@
 // accept them, and stored formats and `--json` keep them. Options of custom programs are never translated.
 //
 //   upgradeOptions, downgradeOptions   keyed by command-line names: `min-leaf`, `min-samples-leaf`
-//   upgradeParams, downgradeParams     keyed by library names: `minLeaf`, `minSamplesLeaf`
+//   upgradeParams                      keyed by library names: `minLeaf`, `minSamplesLeaf`
 import { camelCase, kebabCase } from '../name-case.ts';
 import { toOptionText } from '../option-text.ts';
 import {
@@ -115,6 +115,13 @@ export function upgradeName(model: string, name: string, spell = kebabCase): str
   return standard === undefined ? name : spell(standard);
 }
 
+/** The standard names that a released option has in any model, or among the fields of a job. */
+export function listSuccessors(name: string): string[] {
+  const { input, ...job } = renamedJobFields;
+  const tables = [job, ...Object.values({ ...input, ...renamedOptions })];
+  return tables.flatMap((table) => lookUp<string>(table, camelCase(name)) ?? []);
+}
+
 /** Like `upgradeName`, for the options that the training of a custom program has, too. */
 export const upgradeRunName = (name: string): string =>
   kebabCase(lookUp(renamedRunOptions, name) ?? '') || name;
@@ -212,9 +219,6 @@ export const upgradeParams = (model: string, params: object): Dictionary<unknown
   ...upgradeOptions(model, params as Dictionary<unknown>, camelCase),
   ...listImpliedOptions(model, { ...params, validation: true }),
 });
-
-export const downgradeParams = (model: string, params: object): Dictionary<unknown> =>
-  downgradeOptions(model, params as Dictionary<unknown>, camelCase);
 
 /** All options of a training as files have them: by released names, and with the defaults that releases wrote. */
 export function toStoredOptions<T>(model: string, options: Dictionary<T>): Dictionary<T | Value> {

@@ -159,9 +159,6 @@ export const resultShapes = {
   progress,
   summary,
   pathPoint,
-  report,
-  explanation,
-  search,
 } as const;
 
 /** The lines of a run's log. */
@@ -247,7 +244,7 @@ export type Released<T, S> = T extends readonly (infer Item)[]
 
 type Translation = {
   /** The names to write. `internal`: those of the implementation. */
-  readonly to: 'standard' | 'released' | 'both' | 'internal';
+  readonly to: 'standard' | 'released' | 'internal';
   /** The model that the result belongs to. Without a built-in one, metrics and options are not translated. */
   readonly model?: string | undefined;
   /** Below a released name, options have their released names, too. */
@@ -301,33 +298,19 @@ function translateField(
   return pair ? pair[Number(isReleased)] : value;
 }
 
-/** Makes `console.log` leave out these fields. They stay enumerable, for `JSON.stringify` and for copies. */
-const hideFromConsole = (result: object, names: readonly string[]): object =>
-  Object.defineProperty(result, Symbol.for('nodejs.util.inspect.custom'), {
-    value: () =>
-      Object.fromEntries(Object.entries(result).filter(([name]) => !names.includes(name))),
-  });
-
 /** Renames the fields of a result, which may have either name, and keeps their order. It visits only what the shape names. */
 export function translateResult(result: unknown, shape: Shape, how: Translation): unknown {
   if (Array.isArray(result)) return result.map((item) => translateResult(item, shape, how));
   if (typeof result !== 'object' || result === null) return result;
   const { to, model } = how;
-  const aliases: string[] = [];
-  const entries = Object.entries(result).flatMap(([name, value]): [string, unknown][] => {
+  const entries = Object.entries(result).map(([name, value]): [string, unknown] => {
     const field = findField(shape, name, model);
-    if (field === undefined) return [[name, value]];
-    const toEntry = (isReleased: boolean): [string, unknown] => [
-      isReleased ? field.released : field.standard,
-      translateField(value, field, how, isReleased),
-    ];
-    if (to !== 'both' || field.released === field.standard)
-      return [toEntry(to === 'released' || (to === 'internal' && field.isInternal === true))];
-    aliases.push(field.released);
-    return [toEntry(false), toEntry(true)];
+    if (field === undefined) return [name, value];
+    const isReleased = to === 'released' || (to === 'internal' && field.isInternal === true);
+    const translated = translateField(value, field, how, isReleased);
+    return [isReleased ? field.released : field.standard, translated];
   });
-  const translated = Object.fromEntries(entries);
-  return aliases.length > 0 ? hideFromConsole(translated, aliases) : translated;
+  return Object.fromEntries(entries);
 }
 
 /** The model whose metrics and options the result of a training has: for `auto`, the one that it selected. */

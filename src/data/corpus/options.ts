@@ -16,10 +16,6 @@ export type TextOptions = {
   readonly minLength?: number | undefined;
   /** Merges collocations into one token, such as united-states. Default: false. */
   readonly phrases?: boolean | undefined;
-  /** @deprecated Use `minDf`. */
-  readonly minDocuments?: number | undefined;
-  /** @deprecated Use `maxDf`. */
-  readonly maxShare?: number | undefined;
 };
 
 export type CorpusOptions = LoadOptions &

@@ -162,8 +162,6 @@ export type TableOptions = {
   readonly timeZone?: string;
   /** Labels that differ only in case are one class. Default: only spellings of yes and no are. */
   readonly ignoreCase?: boolean;
-  /** @deprecated Use `ignoreCase`. */
-  readonly joinCase?: boolean;
 };
 
 /** Decides whether a column holds classes or numbers, given the row count of each distinct text. */

@@ -11,7 +11,6 @@
 //   csr   rowStart: (rows + 1) × i32, counted from the block's first entry
 //         index: nonzeros × i32, 0-based column, ascending in a row    value: nonzeros × f32
 
-import type { ReleasedSampleMembers } from '../../base/compat/members.ts';
 import type { LoadedPart } from './rows/loaded.ts';
 import type { Schema } from './schema.ts';
 import type { SpillFile } from './spill/locations.ts';
@@ -145,10 +144,8 @@ export type SampleFile = DataFile & {
   readonly numbered?: { readonly marks: number; readonly before: number };
 };
 
-type SamplesBase = LabelScaling & ReleasedSampleMembers;
-
 /** Samples with a label each. */
-export type Samples = SamplesBase & {
+export type Samples = LabelScaling & {
   /** Tells samples from other data sets. */
   readonly kind: 'samples';
   /** What became of the records of the input, if the data was loaded from files or a table. */

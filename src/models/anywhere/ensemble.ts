@@ -8,7 +8,7 @@ import { readClassLabels } from './labels.ts';
 import {
   openModel,
   throwNoClasses,
-  type BaseRowModel,
+  type RowModel,
   type ModelOpeners,
   type Prediction,
   type RowInput,
@@ -34,7 +34,7 @@ function openMember(
   });
 }
 
-export function openEnsemble(saved: SavedModel, openers: ModelOpeners): BaseRowModel {
+export function openEnsemble(saved: SavedModel, openers: ModelOpeners): RowModel {
   const facts = saved.facts as EnsembleFacts;
   const compute = createEnsemblePredictor(saved, (member, needs) =>
     openMember(member, needs, openers),

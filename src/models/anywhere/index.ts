@@ -7,14 +7,7 @@
 import { openAny } from './all-models.ts';
 
 export type { Row } from './cells.ts';
-export type {
-  Prediction,
-  PredictionInterval,
-  /** @deprecated Use `PredictionInterval`. */
-  PredictionInterval as Ranged,
-  RowModel,
-  TargetsPrediction,
-} from './row-model.ts';
+export type { Prediction, PredictionInterval, RowModel, TargetsPrediction } from './row-model.ts';
 export type { SystemError } from '../../base/errors.ts';
 
 /** Opens a saved model from its parsed model.json and the bytes of its weights.safetensors. */

@@ -59,8 +59,6 @@ export type RowModel<P extends Prediction | bigint | TargetsPrediction = Predict
   predict(row: RowInput, options?: RowArgument): P;
   /** The probabilities, in the order of `classes`. @throws as `predict`, and ERR_CONFIG if the model has none */
   predictProba(row: RowInput, options?: RowArgument): number[];
-  /** @deprecated Use `predictProba`. */
-  probabilities(row: RowInput): number[];
   /** Present in regression models that were trained with a prediction interval. */
   interval?(row: RowInput, options?: RowArgument): PredictionInterval;
   /** Present in regression models that were trained for several quantiles. They are in the order of their levels. */
@@ -69,12 +67,6 @@ export type RowModel<P extends Prediction | bigint | TargetsPrediction = Predict
   readonly targets?: Readonly<Record<string, RowModel>>;
 };
 
-/** A `RowModel` without its deprecated members. */
-export type BaseRowModel<P extends Prediction | TargetsPrediction = Prediction> = Omit<
-  RowModel<P>,
-  'probabilities'
->;
-
 /** Stands in for `predictProba` in a model with several targets or without classes. @throws ERR_CONFIG always */
 export const throwNoClasses = () => {
   throw new SystemError('ERR_CONFIG', 'the model is not a classifier, so it has no probabilities');
@@ -82,23 +74,16 @@ export const throwNoClasses = () => {
 
 /** An ensemble opens its members with `openers`. */
 export type ModelOpeners = {
-  readonly [model: string]: (saved: SavedModel, openers: ModelOpeners) => BaseRowModel;
+  readonly [model: string]: (saved: SavedModel, openers: ModelOpeners) => RowModel;
 };
-
-const addReleasedName = <Model extends Pick<RowModel, 'predictProba'>>(model: Model) => ({
-  ...model,
-  probabilities: model.predictProba,
-});
 
 function openTargets(
   saved: SavedModel,
-  open: (saved: SavedModel) => BaseRowModel,
-): BaseRowModel<TargetsPrediction> {
+  open: (saved: SavedModel) => RowModel,
+): RowModel<TargetsPrediction> {
   // Each target's model keeps the common schema unchanged, so all of them encode a row in the same way.
   const all = splitTargetsWith(saved, (schema) => schema);
-  const targets = Object.fromEntries(
-    all.map(({ name, trained }) => [name, addReleasedName(open(trained))]),
-  );
+  const targets = Object.fromEntries(all.map(({ name, trained }) => [name, open(trained)]));
   const predictEach = (row: RowInput) =>
     all.map(({ name }) => [name, targets[name]!.predict(row)] as const);
   return {
@@ -117,8 +102,8 @@ export function openModel<P extends Prediction | bigint | TargetsPrediction>(
   const { model, facts } = saved;
   const open = Object.hasOwn(openers, model) && !('program' in facts) ? openers[model] : undefined;
   if (open !== undefined) {
-    return addReleasedName(
-      'targets' in facts ? openTargets(saved, (one) => open(one, openers)) : open(saved, openers),
+    return (
+      'targets' in facts ? openTargets(saved, (one) => open(one, openers)) : open(saved, openers)
     ) as RowModel<P>;
   }
   const remedy = 'use another perpetuum/anywhere entry point, or perpetuum predict';

@@ -14,7 +14,7 @@ import {
   type RowInput,
   type RowOptions,
   type Prediction,
-  type BaseRowModel,
+  type RowModel,
   type SavedModel,
 } from './row-model.ts';
 import { readClassLabels } from './labels.ts';
@@ -85,7 +85,7 @@ export function createEncoder(
 }
 
 /** A member of an ensemble also gives the scores of its classes. */
-export type MemberRowModel = BaseRowModel & { readonly score?: Scorer };
+export type MemberRowModel = RowModel & { readonly score?: Scorer };
 
 const keepRow = (row: RowInput) => row as ArrayLike<number>;
 
@@ -116,7 +116,7 @@ export function readMargins(
 /** Models whose output is the prediction: one number, or several. */
 export const vectorModelOpener =
   <Facts>(open: ScorerFactory<Facts>, { allowsNaN = false } = {}) =>
-  (saved: SavedModel): BaseRowModel => {
+  (saved: SavedModel): RowModel => {
     const facts = saved.facts as SampleFacts & Facts;
     const score = open(facts, createTensorLookup(saved.tensors));
     const encode = saved.isMember ? keepRow : createEncoder(facts, allowsNaN);
@@ -130,7 +130,7 @@ export const scoreModelOpener =
     createInterval?: IntervalFactory<Facts>,
     { allowsNaN = false, openEncoder = createEncoder } = {},
   ) =>
-  (saved: SavedModel): BaseRowModel => {
+  (saved: SavedModel): RowModel => {
     const facts = saved.facts as SampleFacts & Facts;
     const tensors = createTensorLookup(saved.tensors);
     const score = open(facts, tensors);

@@ -15,19 +15,14 @@ import type { MixtureFacts } from '../mixture/components.ts';
 import { createMixtureScorer } from '../mixture/one-row.ts';
 import { createIndexFinder, createNeighboursPredictor } from '../neighbours/one-row.ts';
 import { createUmapProjector } from '../umap/one-row.ts';
-import {
-  throwNoClasses,
-  type ModelOpeners,
-  type BaseRowModel,
-  type SavedModel,
-} from './row-model.ts';
+import { throwNoClasses, type ModelOpeners, type RowModel, type SavedModel } from './row-model.ts';
 import { createEncoder, vectorModelOpener, scoreModelOpener } from './samples.ts';
 import { tableModels } from './table-models.ts';
 import { openLdaModel, openMedldaModel } from './texts.ts';
 import type { FmFacts } from '../factors/fm/stored.ts';
 import type { MfFacts } from '../factors/mf/packed.ts';
 
-function openRatingModel(saved: SavedModel): BaseRowModel {
+function openRatingModel(saved: SavedModel): RowModel {
   const score = createRatingPredictor(
     saved.facts as MfFacts,
     readIdMaps(saved),
@@ -43,7 +38,7 @@ function openRatingModel(saved: SavedModel): BaseRowModel {
   };
 }
 
-function openFmModel(saved: SavedModel): BaseRowModel {
+function openFmModel(saved: SavedModel): RowModel {
   const readRow = saved.tensors.find(({ name }) => name === 'embeddings')?.readRow;
   const openEncoder: typeof createEncoder = (facts) => {
     const encode = createEncoder(facts);
@@ -60,7 +55,7 @@ function openFmModel(saved: SavedModel): BaseRowModel {
 }
 
 /** The components take the place of classes. */
-function openMixtureModel(saved: SavedModel): BaseRowModel {
+function openMixtureModel(saved: SavedModel): RowModel {
   const labels = (saved.facts as MixtureFacts).mixingWeights.map((_, k) => k);
   const facts = { ...saved.facts, classes: labels.map(String), labels };
   return scoreModelOpener(createMixtureScorer)({ ...saved, facts });

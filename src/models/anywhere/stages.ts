@@ -1,5 +1,5 @@
 // The predictions of gradient boosting after each round. Every row walks the trees once, and a stage adds its round's leaves.
-import type { BaseRowModel, SavedModel } from './row-model.ts';
+import type { RowModel, SavedModel } from './row-model.ts';
 import { scoreModelOpener } from './samples.ts';
 import { createTensorLookup } from '../store/tensors.ts';
 import { createSumConverter, createTreeSummer, readTreeValues } from '../trees/one-row.ts';
@@ -33,7 +33,7 @@ export function createRowStager(
 }
 
 /** The model of the first `trees` trees. Its input is a `StagedRow`. */
-function openStage(saved: SavedModel, trees: number): BaseRowModel {
+function openStage(saved: SavedModel, trees: number): RowModel {
   const convert = createSumConverter({ ...(saved.facts as TreesMetadata), trees });
   const score = ({ sums, exposure, margins }: StagedRow) =>
     convert(Array.from(sums), exposure, margins);

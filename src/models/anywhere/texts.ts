@@ -4,7 +4,7 @@ import { createTensorLookup } from '../store/tensors.ts';
 import { formatLabelSet } from '../topics/medlda/predict-labels.ts';
 import { createClassScorer, createTopicPredictor } from '../topics/one-row.ts';
 import { isNumberArray } from './cells.ts';
-import { throwNoClasses, type RowInput, type BaseRowModel, type SavedModel } from './row-model.ts';
+import { throwNoClasses, type RowInput, type RowModel, type SavedModel } from './row-model.ts';
 import { createTokenizer } from './words.ts';
 
 type Metadata = {
@@ -72,13 +72,13 @@ function readTopicCounts(saved: SavedModel, name: 'word' | 'mean') {
   };
 }
 
-export function openLdaModel(saved: SavedModel): BaseRowModel {
+export function openLdaModel(saved: SavedModel): RowModel {
   const read = createDocumentReader(saved.facts as Metadata);
   const mix = createTopicPredictor(readTopicCounts(saved, 'word'));
   return { classes: [], predict: (text) => mix(read(text)), predictProba: throwNoClasses };
 }
 
-export function openMedldaModel(saved: SavedModel): BaseRowModel {
+export function openMedldaModel(saved: SavedModel): RowModel {
   const facts = saved.facts as Metadata;
   const { classes } = facts;
   const read = createDocumentReader(facts);

@@ -1,6 +1,7 @@
 // model.json, the card of a saved model: its metadata (`facts`) and how it was trained. A checksum covers the whole card, and
 // `modelHash` covers the weights. Cards saved by older versions have no checksum.
 import { createHash } from 'node:crypto';
+import { upgradeGivenParams } from '../../base/compat/estimators.ts';
 import { toStoredOptions, upgradeOptions } from '../../base/compat/options.ts';
 import { cardTrainingShape, translateResult } from '../../base/compat/results.ts';
 import { redactStrings } from '../../base/files/address.ts';
@@ -120,12 +121,33 @@ function redactProgramCard({ options, training, facts }: Omit<ModelCard, 'format
 }
 
 /** Files have the names that the fields of `training` had in the first release. */
-function translateTraining<Card extends Omit<ModelCard, 'format'>>(
+function translateTraining<Card extends Pick<ModelCard, 'model' | 'facts' | 'training'>>(
   card: Card,
   to: 'released' | 'internal',
 ): Card {
   const model = 'program' in card.facts ? undefined : card.model;
   return { ...card, training: translateResult(card.training, cardTrainingShape, { to, model }) };
+}
+
+/** What the card of an ensemble keeps of a member's, in `training.members`. */
+export type MemberCard = Pick<ModelCard, 'version' | 'options' | 'training'>;
+
+export function toMemberCard(card: MemberCard & Pick<ModelCard, 'model' | 'facts'>): MemberCard {
+  const { version, options, training } = translateTraining(card, 'internal');
+  return { version, options: toStoredOptions(card.model, options), training };
+}
+
+/** Gives the class that fitted a model, and the options that it got, their standard names; also in the members. */
+function upgradeEstimators<Card extends MemberCard>(card: Card): Card {
+  const { given, members } = (card.training ?? {}) as {
+    readonly given?: Parameters<typeof upgradeGivenParams>[0];
+    readonly members?: readonly MemberCard[];
+  };
+  const upgraded = {
+    ...(given && { given: upgradeGivenParams(given) }),
+    ...(members && { members: members.map(upgradeEstimators) }),
+  };
+  return { ...card, training: { ...card.training, ...upgraded } };
 }
 
 export function serializeCard(standard: Omit<ModelCard, 'format'>): string {
@@ -195,7 +217,7 @@ export function parseCard(
   }
   const named = 'program' in facts! ? card : forgetStoredCode(card);
   return {
-    card: translateTraining(named as ModelCard, 'internal'),
+    card: upgradeEstimators(translateTraining(named as ModelCard, 'internal')),
     sealed: checksum !== undefined,
   };
 }

@@ -23,7 +23,6 @@ import {
   SVC,
 } from '../../../src/index.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
-import { reshapedMembers } from '../../../src/base/compat/members.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-attributes-'));
 test.after(async () => {
@@ -161,20 +160,6 @@ test('a member that a model lacks names the alternative, and does not break prin
   assert.match(await captureRefusal(() => forest.decisionFunction(X)), 'use predictProba');
   for (const model of [forest, lasso])
     assert.not.throws(() => [inspect(model), JSON.stringify(model), Object.assign({}, model)]);
-});
-
-test('released members hold the values of their successors in one Float32Array', async () => {
-  const models = {
-    ClassificationModel: await new LogisticRegression({ threads }).fit(X, binary),
-    RegressionModel: await new Lasso({ threads }).fit(X, binary),
-    KMeansModel: await new KMeans({ threads }).fit(X),
-  };
-  for (const [type, model] of Object.entries(models)) {
-    for (const [released, name] of Object.entries(reshapedMembers[type as keyof typeof models])) {
-      const values = String(Reflect.get(model, name)).split(',');
-      assert.equal(Reflect.get(model, released), Float32Array.from(values, Number));
-    }
-  }
 });
 
 test.run();

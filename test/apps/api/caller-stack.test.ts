@@ -9,7 +9,6 @@ import {
   GridSearchCV,
   KMeans,
   Lasso,
-  Logistic,
   MatrixFactorization,
   PCA,
   Pipeline,
@@ -35,7 +34,6 @@ const createPipeline = () =>
 
 const calls: Record<string, () => Promise<unknown>> = {
   estimator: () => new Lasso().fit(invalid, y),
-  deprecatedEstimator: () => new Logistic().fit(invalid, y),
   fitAndTransform: () => new PCA().fitTransform(invalid),
   recommender: () => new MatrixFactorization().fit([{ user: 'a', item: 'b', rating: NaN }]),
   scaler: () => new StandardScaler().fit(rows.values()),

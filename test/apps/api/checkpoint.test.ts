@@ -62,7 +62,7 @@ const withCheckpoint = (body) =>
 for (const [name, fit] of Object.entries(fits)) {
   test(`a fit on ${name} resumes from its checkpoint, to the same model`, () =>
     withCheckpoint(async (checkpoint) => {
-      await interrupt(fit, checkpoint, ({ pass }) => pass >= 5);
+      await interrupt(fit, checkpoint, ({ iteration }) => iteration >= 5);
       const { result, messages } = await resume(fit, checkpoint);
       assert.match(messages, /resuming after pass/);
       assert.equal(result, await fit({}));
@@ -71,7 +71,7 @@ for (const [name, fit] of Object.entries(fits)) {
 
 test('a checkpoint of other data or options is refused, unless it is to be replaced', () =>
   withCheckpoint(async (checkpoint) => {
-    await interrupt(fits.rows, checkpoint, ({ pass }) => pass >= 5);
+    await interrupt(fits.rows, checkpoint, ({ iteration }) => iteration >= 5);
     const before = readdirSync(checkpoint.directory).filter((name) => name.endsWith('.state'));
     const fail = (fit) => fit.then(assert.unreachable, ({ message }) => message);
     assert.match(await fail(fits.rows({ checkpoint }, y.with(299, 0))), /the data has changed/);
@@ -87,12 +87,12 @@ test("a resumed fit skips boosting's finished trials, and continues the one unde
   withCheckpoint(async (checkpoint) => {
     const fit = (more) => fits.rows({ nEstimators: undefined, ...more });
     const countRuns = (reports) =>
-      reports.filter(({ pass }, i) => i === 0 || pass < reports[i - 1].pass).length;
+      reports.filter(({ iteration }, i) => i === 0 || iteration < reports[i - 1].iteration).length;
     const whole = await resume(fit, checkpoint);
     const seen = [];
     await interrupt(fit, checkpoint, (values) => {
       seen.push(values);
-      return countRuns(seen) >= 2 && values.pass >= 5;
+      return countRuns(seen) >= 2 && values.iteration >= 5;
     });
     const resumed = await resume(fit, checkpoint);
     assert.ok(countRuns(resumed.passes) < countRuns(whole.passes));

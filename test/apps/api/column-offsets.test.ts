@@ -6,18 +6,17 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { fitOffset } from '../../../src/data/offsets/fit.ts';
 import {
-  Boosting,
-  BoostingRegressor,
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
   close,
   DBSCAN,
-  Dnn,
-  Kmeans,
+  MLPClassifier,
+  KMeans,
   Lasso,
   load,
-  Logistic,
-  Mlr,
-  Nmf,
-  Pca,
+  LogisticRegression,
+  NMF,
+  PCA,
   outOfRangeFeatures,
 } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
@@ -65,7 +64,7 @@ test('rows, flat, sparse and named data give one model, which predicts single ro
   const sparse = { columns: 2, rowStart, index: data.map((_, i) => i % 2), value: data };
   const objects = X.map(([noise, level]) => ({ noise: noise!, level: level! }));
   for (const given of [X, { data, shape: [X.length, 2] as const }, sparse, objects]) {
-    const model = await new Logistic(oneThread).fit(given, y);
+    const model = await new LogisticRegression(oneThread).fit(given, y);
     assert.equal(await model.predict(given), y);
     assert.equal(await model.predict(given === sparse ? sparse : X), y);
     assert.equal(
@@ -84,10 +83,10 @@ test('a column keeps its offset despite outliers and absent entries', async () =
   const labels = [false, ...y, false];
   const objects = rows.map(([noise, level]) => ({ noise, level }));
   for (const given of [rows, objects]) {
-    const model = await new Boosting(oneThread).fit(given, labels);
+    const model = await new GradientBoostingClassifier(oneThread).fit(given, labels);
     assert.equal(await model.predict(given), labels);
   }
-  const model = await new Lasso({ ...oneThread, lambda: 1e-6 }).fit(
+  const model = await new Lasso({ ...oneThread, alpha: 1e-6 }).fit(
     X,
     small.map(([, step]) => step),
   );
@@ -137,7 +136,10 @@ test('integers of 19 digits stay distinct, as numbers or as categories', async (
     [codes, codes.map((_, i) => i % 3 === 1)],
   ] as const;
   for (const [rows, labels] of cases) {
-    const model = await new Boosting(oneThread).fit<object, string, boolean[]>(rows, labels);
+    const model = await new GradientBoostingClassifier(oneThread).fit<object, string, boolean[]>(
+      rows,
+      labels,
+    );
     assert.equal(await model.predict<object>(rows), labels);
     assert.equal(
       rows.map((row) => model.predictOne(row)),
@@ -149,7 +151,7 @@ test('integers of 19 digits stay distinct, as numbers or as categories', async (
 test('dates keep their seconds, and missing cells get the mean', async () => {
   const rows = small.map(([, step]) => ({ sent: new Date(1000 * (BASE + step)) }));
   const steps = small.map(([, step]) => step);
-  const model = await new Lasso({ ...oneThread, lambda: 1e-6, standardize: true }).fit(rows, steps);
+  const model = await new Lasso({ ...oneThread, alpha: 1e-6, standardize: true }).fit(rows, steps);
   const mean = steps.reduce((sum, step) => sum + step) / steps.length;
   const asked = [{ sent: new Date(1000 * (BASE + 7)) }, { sent: null }];
   for (const values of [await model.predict(asked), asked.map((row) => model.predictOne(row))]) {
@@ -158,26 +160,26 @@ test('dates keep their seconds, and missing cells get the mean', async () => {
 });
 
 test('intercepts, explanations, centres and restored rows are in the units of the data', async () => {
-  const line = await new Lasso({ ...oneThread, lambda: 1e-6 }).fit(
+  const line = await new Lasso({ ...oneThread, alpha: 1e-6 }).fit(
     X,
     small.map(([, step]) => 5 + 2 * step),
   );
   const { intercept, columns } = await line.explain(X);
-  assertNear(line.intercept + line.coefficients[1]! * (BASE + 3), 11, 0.05);
+  assertNear(line.intercept + line.coef[1]! * (BASE + 3), 11, 0.05);
   assertNear(intercept!, line.intercept, 1e-3);
   assert.is(columns[0]!.effect!.change, '10 more');
   for (const { value, x } of columns[0]!.partialDependence)
     assert.ok(value === String(x) && Math.abs(x! - BASE) <= 10, value);
 
-  const classes = await new Mlr(oneThread).fit(X, y);
+  const classes = await new LogisticRegression(oneThread).fit(X, y);
   const score = (k: number, level: number) =>
-    classes.interceptFloat64[k]! + classes.weights[2 + k]! * level;
+    classes.interceptFloat64[k]! + classes.coef[k]![1]! * level;
   assert.equal(
     [BASE - 5, BASE + 5].map((level) => score(1, level) > score(0, level)),
     [false, true],
   );
 
-  const { clusterCenters } = await new Kmeans({ ...oneThread, clusters: 2 }).fit(
+  const { clusterCenters } = await new KMeans({ ...oneThread, nClusters: 2 }).fit(
     y.map((is) => [BASE + (is ? 7 : -2)]),
   );
   assert.equal(
@@ -185,7 +187,7 @@ test('intercepts, explanations, centres and restored rows are in the units of th
     [BASE - 2, BASE + 7],
   );
 
-  const pca = await new Pca({ ...oneThread, components: 2 }).fit(X);
+  const pca = await new PCA({ ...oneThread, nComponents: 2 }).fit(X);
   const restored = await pca.inverseTransform(await pca.transform(X), { dtype: 'float64' });
   restored.forEach((row, i) => assertNear(row[1]!, X[i]![1]!, 1e-3));
 });
@@ -195,13 +197,13 @@ test('a warm start keeps the offsets of its model', async () => {
   const later = X.map(([noise, level]) => [noise!, level! + 30]);
   const name = (rows: typeof X) => rows.map(([noise, level]) => ({ noise, level }));
   for (const form of [(rows: typeof X) => rows, name]) {
-    const first = await new BoostingRegressor(oneThread).fit<object, string, number[]>(
+    const first = await new GradientBoostingRegressor(oneThread).fit<object, string, number[]>(
       form(X),
       steps,
     );
     const before = await first.predict<object>(form(X));
-    const options = { ...oneThread, warmStart: first, trees: 1, learningRate: 1e-9 };
-    const next = await new BoostingRegressor(options).fit<object, string, number[]>(
+    const options = { ...oneThread, warmStart: first, nEstimators: 1, learningRate: 1e-9 };
+    const next = await new GradientBoostingRegressor(options).fit<object, string, number[]>(
       form(later),
       steps,
     );
@@ -213,8 +215,8 @@ test('a warm start keeps the offsets of its model', async () => {
 
 test('models that are not shift-invariant get a warning instead of an offset', async () => {
   const models = [
-    await new Logistic({ ...oneThread, intercept: false, passes: 2 }).fit(X, y),
-    await new Nmf({ ...oneThread, rank: 1, passes: 2 }).fit(
+    await new LogisticRegression({ ...oneThread, fitIntercept: false, maxIter: 2 }).fit(X, y),
+    await new NMF({ ...oneThread, nComponents: 1, maxIter: 2 }).fit(
       X.map(([noise, level]) => ({ noise, level })),
     ),
   ];
@@ -229,12 +231,12 @@ test('models that are not shift-invariant get a warning instead of an offset', a
 
 test('a model with offsets has format 4 and loads again; other models keep format 1', () =>
   withFolder(async (folder) => {
-    await (await new Logistic(oneThread).fit(small, y)).save(folder);
+    await (await new LogisticRegression(oneThread).fit(small, y)).save(folder);
     assert.equal([readCard(folder).format, readCard(folder).facts.columnOffsets], [1, undefined]);
-    await (await new Logistic(oneThread).fit(X, y)).save(folder);
+    await (await new LogisticRegression(oneThread).fit(X, y)).save(folder);
     const { format, facts } = readCard(folder);
     assert.equal([format, facts.columnOffsets], [4, [{ column: 1, offset: BASE }]]);
-    assert.equal(await (await load(folder, Logistic)).predict(X), y);
+    assert.equal(await (await load(folder, LogisticRegression)).predict(X), y);
   }));
 
 test('ONNX takes such a column as float64, and XGBoost, which would round it, is refused', () =>
@@ -253,14 +255,14 @@ test('ONNX takes such a column as float64, and XGBoost, which would round it, is
     };
     const columns = [Float64Array.from(X.flat()), X.length, 2] as const;
     const level = [Float64Array.from(X, (row) => row[1]!), X.length, 1] as const;
-    const trees = await new Boosting(oneThread).fit(
+    const trees = await new GradientBoostingClassifier(oneThread).fit(
       X.map((row) => ({ level: row[1] })),
       y,
     );
     const cases = [
       [trees, { level }],
-      [await new Logistic(oneThread).fit(X, y), { columns }],
-      [await new Dnn({ ...oneThread, layers: '8' }).fit(X, y), { columns }],
+      [await new LogisticRegression(oneThread).fit(X, y), { columns }],
+      [await new MLPClassifier({ ...oneThread, hiddenLayerSizes: '8' }).fit(X, y), { columns }],
     ] as const;
     for (const [model, inputs] of cases) {
       const { probabilities = [] } = await runOnnx(await convert(model, 'model.onnx'), inputs);

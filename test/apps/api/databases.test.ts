@@ -2,7 +2,13 @@
 import type { Readable } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Lasso, Logistic, Mf, type ArrowTable } from '../../../src/index.ts';
+import {
+  close,
+  Lasso,
+  LogisticRegression,
+  MatrixFactorization,
+  type ArrowTable,
+} from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { findPostgres, requireDriver, withPostgres } from '../../helpers/drivers.ts';
 import { longTest } from '../../helpers/long.ts';
@@ -31,7 +37,7 @@ const customers = Array.from({ length: count }, (_, i) => ({
   churned: ((i * 7) % 50) + ((i * 17) % 20) + 10 * (i % 3) > 45,
 }));
 
-const logistic = new Logistic({ threads: 2 });
+const logistic = new LogisticRegression({ threads: 2 });
 
 /** `open` returns the customers in some form, anew for each call. */
 async function checkSameModel(open: () => unknown): Promise<void> {
@@ -39,11 +45,8 @@ async function checkSameModel(open: () => unknown): Promise<void> {
   const expected = await logistic.fit(customers, 'churned');
   const model = await logistic.fit(await read(), 'churned');
   assert.equal([model.classes, model.columns], [expected.classes, expected.columns]);
-  assert.equal(model.weights, expected.weights);
-  assert.equal(
-    await expected.predictProbabilities(await read()),
-    await expected.predictProbabilities(customers),
-  );
+  assert.equal(model.coef, expected.coef);
+  assert.equal(await expected.predictProba(await read()), await expected.predictProba(customers));
 }
 
 type PgClient = {
@@ -243,13 +246,9 @@ longTest('databases: the less common Arrow types are read', async () => {
     const rows = withNulls(plain)
       .slice(3)
       .map((value) => ({ [name]: value }));
-    const lasso = new Lasso({ threads: 1, lambdaRatio: 1e-3 });
+    const lasso = new Lasso({ threads: 1, alphaRatio: 1e-3 });
     const [model, expected] = [await lasso.fit(table, y), await lasso.fit(rows, y)];
-    assert.equal(
-      [model.columns, model.coefficients],
-      [expected.columns, expected.coefficients],
-      name,
-    );
+    assert.equal([model.columns, model.coef], [expected.columns, expected.coef], name);
     assert.equal(await expected.predict(table), await expected.predict(rows), name);
   }
   const ratings = indices.map((i) => ({ user: i % 20, item: i % 23, rating: 1 + (i % 5) }));
@@ -262,7 +261,7 @@ longTest('databases: the less common Arrow types are read', async () => {
       ),
     ];
   });
-  const mf = new Mf({ threads: 1, rank: 2, passes: 3 });
+  const mf = new MatrixFactorization({ threads: 1, nComponents: 2, maxIter: 3 });
   const fromTable = await mf.fit(new arrow.Table(Object.fromEntries(vectors) as object));
   assert.equal(await fromTable.predict(ratings), await (await mf.fit(ratings)).predict(ratings));
 });

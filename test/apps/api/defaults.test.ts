@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
 import * as estimators from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, Lasso, Logistic, train } from '../../../src/index.ts';
+import { close, Lasso, LogisticRegression, train } from '../../../src/index.ts';
 import { perpetuum, withFolder } from '../../helpers/command.ts';
 import { longTest } from '../../helpers/long.ts';
 
@@ -80,35 +80,33 @@ function compareSources(Class: Estimator, rows: Table, X: unknown = rows) {
   });
 }
 
-/** Models of images and rankings have no default for such a table: they need a shape or a group. */
-const needOptions = new Set(['Cnn', 'CnnRegressor', 'BoostingRanker']);
-const quick = new Set(['Logistic', 'Lasso', 'Kmeans', 'Boosting', 'Mf']);
+/** A class for each model and task. Images and rankings need a shape or a group, and classes such as Ridge select further options. */
+const general =
+  /^((Auto|RandomForest|GradientBoosting|KNeighbors|FM|MLP)(Classifier|Regressor)|Lasso|ElasticNet|KMeans|PCA|NMF|DictionaryLearning|Autoencoder|MetricLearning|LatentDirichletAllocation|MatrixFactorization)$/;
+const quick = new Set(['Lasso', 'KMeans', 'GradientBoostingClassifier', 'MatrixFactorization']);
 
 function chooseTable(name: string): Table {
-  if (/^(Lasso|ElasticNet|Svr)$|Regressor$/.test(name)) return tables.numbers;
-  if (/^(Kmeans|Pca|Nmf|SparseCoding|Autoencoder)$/.test(name)) return tables.unlabelled;
-  if (name === 'Lda') return posts.map(({ text }) => ({ text }));
-  return name === 'Mf' ? ratings : tables.classes;
+  if (/^(Lasso|ElasticNet)$|Regressor$/.test(name)) return tables.numbers;
+  if (/^(KMeans|PCA|NMF|DictionaryLearning|Autoencoder)$/.test(name)) return tables.unlabelled;
+  if (name === 'LatentDirichletAllocation') return posts.map(({ text }) => ({ text }));
+  return name === 'MatrixFactorization' ? ratings : tables.classes;
 }
 
 for (const [name, Class] of Object.entries(estimators)) {
-  // Each model and task has exactly one released class; standard classes such as Ridge select further options.
-  if (findLoadSpec(Class)?.spec.status === undefined || needOptions.has(name)) continue;
-  // LassoCV and its like load as the class whose penalty they search.
-  if (findLoadSpec(Class)!.spec.name !== name) continue;
+  if (!general.test(name)) continue;
   (quick.has(name) ? test : longTest)(
     `defaults: ${name} gives one model from any source`,
     async () => {
-      const X = name === 'Lda' ? posts.map(({ text }) => text) : undefined;
+      const X = name === 'LatentDirichletAllocation' ? posts.map(({ text }) => text) : undefined;
       await compareSources(Class as Estimator, chooseTable(name), X);
     },
   );
 }
 
 test('defaults: text gets TF-IDF and a matching penalty if a trial scores better', async () => {
-  const options = await compareSources(Logistic as Estimator, posts);
+  const options = await compareSources(LogisticRegression as Estimator, posts);
   assert.is(options['C'], 100);
-  const { summary } = await new Logistic(run).fit(posts, 'y');
+  const { summary } = await new LogisticRegression(run).fit(posts, 'y');
   assert.match(summary.notes.join('\n'), /TF-IDF.*table\.tfIdf: false disables it/);
 });
 
@@ -117,18 +115,18 @@ test('defaults: explicit options keep their meaning', async () => {
   const [byDefault, scaled, unscaled] = await Promise.all(
     [{}, { standardize: true }, { standardize: false }].map(fit),
   );
-  assert.equal(byDefault!.coefficients, scaled!.coefficients);
-  assert.not.equal(unscaled!.coefficients, scaled!.coefficients);
+  assert.equal(byDefault!.coef, scaled!.coef);
+  assert.not.equal(unscaled!.coef, scaled!.coef);
   // A penalty is meant for the columns as they are.
   const penalized = await fit({ lambda: 1 });
-  assert.equal(penalized.coefficients, (await fit({ lambda: 1, standardize: false })).coefficients);
+  assert.equal(penalized.coef, (await fit({ lambda: 1, standardize: false })).coef);
   assert.match(penalized.summary.notes.join('\n'), /income has \d+ times the scale of age/);
   for (const options of [
     { table: { tfIdf: false } },
     { lambda: 0.01 },
-    { lambdaRatio: 0.1, l1Ratio: 1 },
+    { alphaRatio: 0.1, l1Ratio: 1 },
   ]) {
-    const { summary } = await new Logistic({ ...run, ...options }).fit(posts, 'y');
+    const { summary } = await new LogisticRegression({ ...run, ...options }).fit(posts, 'y');
     assert.not.match(summary.notes.join('\n'), /tf-idf/);
   }
 });

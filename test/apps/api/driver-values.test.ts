@@ -4,7 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, crossValidate, Lasso, load, Logistic, Mf, Mlr } from '../../../src/index.ts';
+import {
+  close,
+  crossValidate,
+  Lasso,
+  load,
+  LogisticRegression,
+  MatrixFactorization,
+} from '../../../src/index.ts';
 import { open } from '../../../src/models/anywhere/index.ts';
 import { Decimal, Long, ObjectId, toModelInstance } from '../../helpers/driver-values.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
@@ -30,7 +37,7 @@ for (const [name, given, expected = given] of [
   test(`labels keep their type and value, also after saving: ${name}`, async () => {
     const y = xs.map((_, i) => given[i % 2]!);
     const rows = xs.map((x, i) => ({ x, y: y[i] }));
-    const estimator = new Logistic(options);
+    const estimator = new LogisticRegression(options);
     const fromNumbers = await estimator.fit(X, y);
     assert.equal(await fromNumbers.predict(X.slice(0, 2)), expected);
     assert.is((await fromNumbers.score(X, y)).accuracy, 1);
@@ -51,7 +58,7 @@ test('1, 1n, "1", "1.0" and true are one class', async () => {
   const y = xs.map((_, i) => spellings[i % spellings.length]!);
   const rows = xs.map((x) => ({ x }));
   for (const data of [X, rows] as (typeof rows)[]) {
-    const model = await new Mlr(options).fit(data, y);
+    const model = await new LogisticRegression(options).fit(data, y);
     assert.equal([model.classes, (await model.score(data, y)).accuracy], [[0, 1], 1]);
   }
 });
@@ -72,7 +79,7 @@ const ratings = Array.from({ length: 200 }, (_, k) => {
 });
 
 test('ratings: long IDs round-trip without collisions, and fields are found by name', async () => {
-  const estimator = new Mf({ ...options, rank: 2 });
+  const estimator = new MatrixFactorization({ ...options, nComponents: 2 });
   const plain = await estimator.fit(ratings);
   const expected = await plain.predict(ratings);
   const long = ratings.map(({ user, item, rating }) => ({
@@ -96,9 +103,11 @@ test('ratings: long IDs round-trip without collisions, and fields are found by n
 
 test('ratings: an unused quantity field is reported, and an invalid rating is rejected', async () => {
   const purchases = ratings.map(({ user, item }) => ({ user, item, quantity: 2 }));
-  const { summary } = await new Mf({ ...options, rank: 2 }).fit(purchases);
+  const { summary } = await new MatrixFactorization({ ...options, nComponents: 2 }).fit(purchases);
   assert.match(summary.notes.join(), /"quantity" is not used/);
-  const refusal = await captureRefusal(() => new Mf().fit([{ user: 1, item: 1, rating: null }]));
+  const refusal = await captureRefusal(() =>
+    new MatrixFactorization().fit([{ user: 1, item: 1, rating: null }]),
+  );
   assert.match(refusal, /^ERR_CONFIG ratings\[0\] must be a finite number, got null$/);
 });
 
@@ -106,9 +115,9 @@ test('folds: groups and times of any type split the rows alike', async () => {
   const y = xs.map((x, i) => x + (i % 7));
   const validate = (folds: object) => crossValidate(new Lasso(options), X, y, folds);
   const groups = xs.map((_, i) => i % 8);
-  const expected = await validate({ group: groups });
-  assert.equal(await validate({ group: groups.map((k) => FIRST_ID + BigInt(k)) }), expected);
-  assert.equal(await validate({ group: groups.map((k) => new ObjectId(`${k}`)) }), expected);
+  const expected = await validate({ groups });
+  assert.equal(await validate({ groups: groups.map((k) => FIRST_ID + BigInt(k)) }), expected);
+  assert.equal(await validate({ groups: groups.map((k) => new ObjectId(`${k}`)) }), expected);
   const times = xs.map((_, i) => 1_700_000_000 + ((i * 7) % 40));
   assert.equal(await validate({ time: times.map(String) }), await validate({ time: times }));
 });
@@ -116,15 +125,17 @@ test('folds: groups and times of any type split the rows alike', async () => {
 test('errors show a short excerpt of a value', async () => {
   const many = Array.from({ length: 5000 }, (_, id) => ({ id }));
   const calls = [
-    () => new Mlr({ passes: many as never }).fit(X, xs),
-    () => new Mf().fit([{ user: many as never, item: 1, rating: 1 }]),
-    () => new Mf().fit([{ user: 1, item: 1, rating: many as never }]),
+    () => new LogisticRegression({ maxIter: many as never }).fit(X, xs),
+    () => new MatrixFactorization().fit([{ user: many as never, item: 1, rating: 1 }]),
+    () => new MatrixFactorization().fit([{ user: 1, item: 1, rating: many as never }]),
     () => new Lasso().fit([[1], [2]], [1, many as never]),
   ];
   for (const call of calls) {
     assert.match(await captureRefusal(call), /, got \[ (\{ id: … \}, ){5}… \]$/);
   }
-  const floats = await captureRefusal(() => new Mlr().fit([[1]], [new Float32Array(1e6) as never]));
+  const floats = await captureRefusal(() =>
+    new LogisticRegression().fit([[1]], [new Float32Array(1e6) as never]),
+  );
   assert.match(floats, /, got Float32Array \[ 0, 0, 0, 0, 0, … \]$/);
   assert.ok(
     (await captureRefusal(() => new Lasso().fit([[1]], ['x'.repeat(1e5) as never]))).length < 400,

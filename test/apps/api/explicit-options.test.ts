@@ -67,11 +67,11 @@ const classes = y.map((value) => Number(value > 0));
 
 /** A class, its labels, the option that its model is saved with, and the values of each name that sets that option. */
 const renamed = [
-  [P.Lasso, y, { alpha: 0.01 }, { alpha: 0.5, lambda: 0.5, alphaRatio: 0.3, lambdaRatio: 0.3 }],
-  [P.ElasticNet, y, { alphaRatio: 0.01 }, { alpha: 0.5, lambda: 0.5, alphaRatio: 0.3 }],
-  [P.RandomForestRegressor, y, { nEstimators: 3 }, { nEstimators: 7, trees: 7 }],
-  [P.LogisticRegression, classes, { C: 10 }, { C: 0.01, lambda: 0.5 }],
-  [P.LogisticRegression, classes, { lambda: 0.001 }, { C: 0.01, lambda: 0.5 }],
+  [P.Lasso, y, { alpha: 0.01 }, { alpha: 0.5, alphaRatio: 0.3 }],
+  [P.ElasticNet, y, { alphaRatio: 0.01 }, { alpha: 0.5, alphaRatio: 0.3 }],
+  [P.RandomForestRegressor, y, { nEstimators: 3 }, { nEstimators: 7 }],
+  [P.LogisticRegression, classes, { C: 10 }, { C: 0.01 }],
+  [P.LogisticRegression, classes, { lambda: 0.001 }, { C: 0.01 }],
 ];
 
 test('a new value replaces the saved one, under any of its names', async () => {

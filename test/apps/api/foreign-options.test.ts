@@ -34,7 +34,10 @@ test('a value that states the behavior is accepted; another is refused', async (
   assert.throws(() => new XGBRegressor({ alpha: 0.1 }), /regAlpha/);
   assert.equal(await boost({ alpha: 0.9 }), await boost({}));
   assert.throws(() => new RandomForestRegressor({ monotonicCst: 1 }), /must be null .*got 1/);
-  assert.throws(() => new library.Boosting({ objective: 'binary:logitraw' } as never), /objective/);
+  assert.throws(
+    () => new library.GradientBoostingClassifier({ objective: 'binary:logitraw' } as never),
+    /objective/,
+  );
 });
 
 test('synonyms of boosting set their options', async () => {
@@ -134,37 +137,6 @@ test('reconstructionErr is the norm of the residuals', async () => {
     model.reconstructionErr,
     Math.hypot(...X.flatMap((row, i) => row.map((x, j) => x - restored[i]![j]!))),
   );
-});
-
-test('a class that the library lacks names its replacement', () => {
-  const types = [
-    library.BaggingClassifier,
-    library.AdaBoostClassifier,
-    library.SGDClassifier,
-    library.SGDRegressor,
-    library.SVR,
-    library.AgglomerativeClustering,
-    library.TSNE,
-    library.TfidfVectorizer,
-    library.CountVectorizer,
-    library.OneHotEncoder,
-    library.OrdinalEncoder,
-    library.LabelEncoder,
-    library.SimpleImputer,
-    library.OneVsRestClassifier,
-    library.MultiOutputRegressor,
-    library.loadIris,
-    library.ColumnTransformer,
-  ];
-  for (const type of types) {
-    const isConstructible: typeof type extends new () => unknown ? true : false = false;
-    assert.not(isConstructible);
-    assert.throws(
-      () => void Reflect.construct(type, []),
-      (error: library.SystemError) =>
-        error.code === 'ERR_CONFIG' && error.message.endsWith(type.unavailable),
-    );
-  }
 });
 
 test.run();

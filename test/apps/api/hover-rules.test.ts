@@ -11,7 +11,6 @@ type Described = { readonly name: string; readonly doc: string; readonly path: s
 type Option = Described & { readonly comments: number; readonly hasDefault: boolean };
 type Export = Described & {
   readonly kind: 'class' | 'result' | 'type';
-  readonly isCurrent: boolean;
   readonly options: readonly Option[];
 };
 
@@ -29,7 +28,7 @@ test.before(async () => {
   });
 });
 
-const selectClasses = () => exports.filter(({ kind, isCurrent }) => kind !== 'type' && isCurrent);
+const selectClasses = () => exports.filter(({ kind }) => kind !== 'type');
 
 function assertNoOption(
   owners: readonly Export[],
@@ -67,7 +66,7 @@ test('hover rules: no option shows command-line syntax', () =>
 
 test('hover rules: an option of a class or of train states its default, its other name, or why it is ignored', () => {
   const owners = exports.filter(
-    ({ kind, name, isCurrent }) => isCurrent && (kind === 'class' || name === 'TrainCallOptions'),
+    ({ kind, name }) => kind === 'class' || name === 'TrainCallOptions',
   );
   const stated = /Default:\s\S|^(The same as `|Another way to set |Accepted and ignored: \S)/;
   assertNoOption(owners, ({ doc, hasDefault }) => hasDefault && !stated.test(doc));

@@ -132,9 +132,9 @@ test('the built library keeps the names of its functions and classes', () => {
 });
 
 const typed = `
-import { Lasso, type LassoModel } from 'perpetuum';
+import { Lasso, type RegressionModel } from 'perpetuum';
 async function main(): Promise<void> {
-  const model: LassoModel = await new Lasso({ lambda: 0.01, threads: 1 }).fit([[1], [2]], [1, 2]);
+  const model: RegressionModel = await new Lasso({ alpha: 0.01, threads: 1 }).fit([[1], [2]], [1, 2]);
   console.log(String((await model.predict([[1]])).length)); // Deno colours numbers
 }
 void main();

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
-import { close, Logistic } from '../../../src/index.ts';
+import { close, LogisticRegression } from '../../../src/index.ts';
 
 test.after(close);
 
@@ -11,7 +11,7 @@ const rows = upTo(256).map((i) => {
   const ids = upTo(6).filter((id) => (i >> id) & 1);
   return { ids, size: [i % 3, 3 + (i % 5)], y: ids.includes(3) };
 });
-const estimator = new Logistic({ threads: 1 });
+const estimator = new LogisticRegression({ threads: 1 });
 
 const forms = {
   arrays: () => rows,
@@ -34,7 +34,10 @@ for (const [name, create] of Object.entries(forms)) {
 }
 
 test('a list stays a vector if an option names one of its elements', async () => {
-  const model = await new Logistic({ threads: 1, table: { numeric: ['ids.0'] } }).fit(rows, 'y');
+  const model = await new LogisticRegression({ threads: 1, table: { numeric: ['ids.0'] } }).fit(
+    rows,
+    'y',
+  );
   assert.ok(model.columns.includes('ids.1'));
 });
 

@@ -4,12 +4,12 @@ import * as assert from 'uvu/assert';
 import {
   close,
   crossValidate,
-  Dml,
+  MetricLearning,
   gridSearch,
   Lasso,
-  Logistic,
-  NeighboursRegressor,
-  RandomForest,
+  LogisticRegression,
+  KNeighborsRegressor,
+  RandomForestClassifier,
   type Cell,
 } from '../../../src/index.ts';
 
@@ -36,18 +36,18 @@ for (const [name, gap] of Object.entries(missingValues)) {
     const kinds = rows.map(({ kind }) => kind) as string[];
     const sizes = all.map(({ size }) => size) as number[];
     const [ofRows, beside, ofNumbers, alone] = await Promise.all([
-      new Logistic(unscaled).fit(rows, 'kind'),
-      new Logistic(unscaled).fit(
+      new LogisticRegression(unscaled).fit(rows, 'kind'),
+      new LogisticRegression(unscaled).fit(
         rows.map(({ a, b }) => ({ a, b })),
         kinds,
       ),
-      new Logistic(unscaled).fit(X, kinds),
-      new Logistic(unscaled).fit(known, 'kind'),
+      new LogisticRegression(unscaled).fit(X, kinds),
+      new LogisticRegression(unscaled).fit(known, 'kind'),
     ]);
     for (const model of [ofRows, beside, ofNumbers]) {
       assert.equal(model.classes, ['high', 'low']);
       assert.match(model.summary.notes.join(), /12 rows with no label/);
-      assert.equal(model.weights, alone.weights);
+      assert.equal(model.coef, alone.coef);
     }
     const scores = await alone.score(known);
     assert.equal(await ofRows.score(rows), scores);
@@ -62,7 +62,7 @@ for (const [name, gap] of Object.entries(missingValues)) {
     const sized = all.map(({ a, b, size }) => ({ a, b, size }));
     const line = await new Lasso(unscaled).fit(sized, 'size');
     const flat = await new Lasso(unscaled).fit(X, sizes);
-    assert.equal(flat.coefficients, line.coefficients);
+    assert.equal(flat.coef, line.coef);
     assert.ok((await line.score(sized))['r2'] > 0.99);
     assert.equal(await flat.score(X, sizes), await line.score(sized));
   });
@@ -77,15 +77,18 @@ test('a skipped row leaves no category and no mean, and a row index stays one', 
     y: (i * 5) % 7 > 3,
   }));
   const used = rows.filter(isUsed).map(({ running: _, ...row }) => row);
-  const expected = await new Logistic(unscaled).fit(used, 'y');
+  const expected = await new LogisticRegression(unscaled).fit(used, 'y');
   const blank = (name: string) =>
     rows.map((row, i) => (isUsed(0, i) ? row : { ...row, [name]: null }));
   const sampleWeight = rows.map((_, i) => Number(isUsed(0, i)));
   const later = [{ plan: 'skipped', size: null }];
   for (const model of [
-    await new Logistic(unscaled).fit(blank('y'), 'y'),
-    await new Logistic({ ...unscaled, table: { missing: 'drop' } }).fit(blank('size'), 'y'),
-    await new Logistic(unscaled).fit(rows, 'y', { sampleWeight }),
+    await new LogisticRegression(unscaled).fit(blank('y'), 'y'),
+    await new LogisticRegression({ ...unscaled, table: { missing: 'drop' } }).fit(
+      blank('size'),
+      'y',
+    ),
+    await new LogisticRegression(unscaled).fit(rows, 'y', { sampleWeight }),
   ]) {
     assert.equal(model.columns, expected.columns);
     const [[p], [q]] = [await model.predictProba(later), await expected.predictProba(later)];
@@ -95,17 +98,17 @@ test('a skipped row leaves no category and no mean, and a row index stays one', 
 
 test('cross-validation and grid search give finite scores despite unlabeled rows', async () => {
   const rows = rowsWith(null);
-  const folds = { folds: 3 };
+  const folds = { cv: 3 };
   const models = [
-    crossValidate(new RandomForest({ ...options, trees: 5 }), rows, 'kind', folds),
-    crossValidate(new NeighboursRegressor(options), rows, 'size', folds),
-    crossValidate(new Dml({ ...options, passes: 2 }), rows, 'kind', folds),
+    crossValidate(new RandomForestClassifier({ ...options, nEstimators: 5 }), rows, 'kind', folds),
+    crossValidate(new KNeighborsRegressor(options), rows, 'size', folds),
+    crossValidate(new MetricLearning({ ...options, maxIter: 2 }), rows, 'kind', folds),
   ];
   for (const scores of await Promise.all(models)) {
     for (const score of scores) assert.ok(Object.values(score).every(Number.isFinite));
   }
-  const found = await gridSearch(new Lasso(unscaled), { lambda: [10, 0.01] }, rows, 'size', folds);
-  assert.is(found.bestParams.lambda, 0.01);
+  const found = await gridSearch(new Lasso(unscaled), { alpha: [10, 0.01] }, rows, 'size', folds);
+  assert.is(found.bestParams.alpha, 0.01);
 });
 
 test('the row number in an error counts unlabeled rows too', async () => {
@@ -113,7 +116,10 @@ test('the row number in an error counts unlabeled rows too', async () => {
   const X = [[1], [2], [Infinity]];
   assert.match(await refused(new Lasso().fit(X, [null, 1, 2])), /X\[2\]\[0\] must be a finite/);
   assert.match(await refused(new Lasso().fit([[1], [2]], [null, Infinity])), /y\[1\] must be/);
-  assert.match(await refused(new Logistic().fit([[1], [2]], [null, null])), /y must have labels/);
+  assert.match(
+    await refused(new LogisticRegression().fit([[1], [2]], [null, null])),
+    /y must have labels/,
+  );
 });
 
 test.after(close);

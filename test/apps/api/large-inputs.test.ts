@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
-import { close, Lasso, Mf } from '../../../src/index.ts';
+import { close, Lasso, MatrixFactorization } from '../../../src/index.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
 
 const rows = limits.capturedNumbers / 16;
@@ -10,7 +10,7 @@ const createMatrix = () => ({
   data: Float64Array.from({ length: 3 * rows }, (_, i) => (i * 7919) % 101),
   shape: [rows, 3] as const,
 });
-const lasso = new Lasso({ threads: 2, lambda: 1e-6, tolerance: 1e-9 });
+const lasso = new Lasso({ threads: 2, alpha: 1e-6, tol: 1e-9 });
 
 test('a large matrix: rows without a label are left out, and predictions keep their order', async () => {
   const X = createMatrix();
@@ -44,7 +44,7 @@ test('with copy: false, arrays that change before they are read are refused', as
   const ids = Int32Array.from({ length: limits.capturedNumbers }, (_, i) => i % 50);
   const fits = [
     lasso.clone({ copy: false }).fit(X, X.data.slice(0, rows)),
-    new Mf({ threads: 1, copy: false }).fit({ users: ids, items: ids }),
+    new MatrixFactorization({ threads: 1, copy: false }).fit({ users: ids, items: ids }),
   ].map((fit) => captureRefusal(() => fit));
   X.data.fill(0);
   ids.fill(0);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ElasticNet, Lasso, load, Mlr, train } from '../../../src/index.ts';
+import { ElasticNet, Lasso, load, LogisticRegression, train } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { withDefaults } from '../../../src/apps/api/estimators/estimator.ts';
 import { lasso } from '../../../src/models/linear/lasso/model.ts';
@@ -24,17 +24,17 @@ const sparse = {
   index: X.flatMap((row) => row.flatMap((x, j) => (x === 0 ? [] : [j]))),
   value: X.flatMap((row) => row.filter(Boolean)),
 };
-const options = { tolerance: 1e-10, threads: 2 };
+const options = { tol: 1e-10, threads: 2 };
 
 test('Lasso: dense and sparse input both match the reference solution', async () => {
-  const dense = await new Lasso({ ...options, lambda: 0.05 }).fit(X, data.y);
-  const other = await new Lasso({ ...options, lambda: 0.05 }).fit(sparse, data.y);
+  const dense = await new Lasso({ ...options, alpha: 0.05 }).fit(X, data.y);
+  const other = await new Lasso({ ...options, alpha: 0.05 }).fit(sparse, data.y);
   const problem = createLassoProblem(data, { lambda: 0.05 });
   const best = solveLasso(problem);
   close(dense.summary.objective, lassoObjective(problem, best), 1e-8, 'objective');
   best.beta.forEach((beta, j) => {
-    close(dense.coefficients[j]!, beta, 1e-4, `β ${j}`);
-    close(other.coefficients[j]!, dense.coefficients[j]!, 1e-5, `sparse β ${j}`);
+    close(dense.coef[j]!, beta, 1e-4, `β ${j}`);
+    close(other.coef[j]!, dense.coef[j]!, 1e-5, `sparse β ${j}`);
   });
   const scores = await other.predict(sparse);
   const again = await dense.predict(X);
@@ -50,7 +50,7 @@ test('ElasticNet: cross-validation selects the best alpha of the regularization 
   assert.is(model.path.length, 5);
   assert.is(model.lambda, model.path[4]!.lambda);
   assert.is(model.path[0]!.error, undefined);
-  const chosen = await new ElasticNet({ ...options, folds: 3, path: 5 }).fit(sparse, data.y);
+  const chosen = await new ElasticNet({ ...options, cv: 3, path: 5 }).fit(sparse, data.y);
   const errors = chosen.path.map(({ error }) => error!);
   assert.is(chosen.lambda, chosen.path[errors.indexOf(Math.min(...errors))]!.lambda);
 });
@@ -63,12 +63,15 @@ test('Lasso: errors name the invalid option or data', async () => {
     [() => plain.fit([[1], [NaN]], [1, 2]), 'ERR_CONFIG X[1][0]'],
     [() => plain.fit([[1], [2]], [1]), 'ERR_CONFIG y must have 2'],
     [() => plain.fit([[1], [2]], undefined as never), 'ERR_CONFIG the second argument must be'],
-    [() => new Mlr().fit([{ a: 1 }], undefined as never), 'ERR_CONFIG the second argument must be'],
+    [
+      () => new LogisticRegression().fit([{ a: 1 }], undefined as never),
+      'ERR_CONFIG the second argument must be',
+    ],
     [() => plain.fit([[1], [2]], [1, Infinity]), 'ERR_CONFIG y[1]'],
     [() => plain.fit({ ...sparse, rowStart: [1, 2] }, [1]), 'ERR_CONFIG rowStart[0]'],
     [() => plain.fit({ ...sparse, columns: 3 }, data.y), 'ERR_CONFIG index['],
     [() => plain.fit({ ...sparse, value: [] }, data.y), 'ERR_CONFIG index and value'],
-    [() => new Lasso({ ...options, folds: 1 }).fit(X, data.y), 'ERR_CONFIG cv must'],
+    [() => new Lasso({ ...options, cv: 1 }).fit(X, data.y), 'ERR_CONFIG cv must'],
   ] as const) {
     const found = await captureRefusal(body);
     assert.ok(found.startsWith(words), `${words}: ${found}`);
@@ -148,17 +151,14 @@ test('Lasso: a warm start takes no step at the optimum, and no more than a cold 
     return Array.from({ length: 60 }, () => (walk += prng.uniform() - 0.5));
   });
   const y = rows.map((row) => row.reduce((sum, x, j) => sum + x * Math.sin(j), prng.uniform()));
-  const settings = { lambda: 1e-3, tolerance: 1e-4, threads: 2 };
+  const settings = { alpha: 1e-3, tol: 1e-4, threads: 2 };
   const solved = await new Lasso(settings).fit(rows, y);
   const again = await new Lasso({ ...settings, warmStart: solved }).fit(rows, y);
-  assert.equal([again.summary.passes, again.summary.converged], [0, true]);
-  const exact = { ...settings, ...options, lambda: 1e-4 };
+  assert.equal([again.summary.nIter, again.summary.converged], [0, true]);
+  const exact = { ...settings, ...options, alpha: 1e-4 };
   const cold = (await new Lasso(exact).fit(rows, y)).summary;
   const warm = (await new Lasso({ ...exact, warmStart: solved }).fit(rows, y)).summary;
-  assert.ok(
-    warm.converged && warm.passes <= cold.passes,
-    `${warm.passes} and ${cold.passes} passes`,
-  );
+  assert.ok(warm.converged && warm.nIter <= cold.nIter, `${warm.nIter} and ${cold.nIter} passes`);
 });
 
 test.run();

@@ -1,7 +1,7 @@
 // The LDA estimator finds topics, lists their top words, and infers the topics of new texts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Lda } from '../../../src/index.ts';
+import { close, LatentDirichletAllocation } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 
 const subjects = [
@@ -17,8 +17,13 @@ function texts(count: number): string[] {
   });
 }
 
-test('Lda: separates two subjects in both training and new texts', async () => {
-  const model = await new Lda({ topics: 2, alpha: 0.1, passes: 50, threads: 2 }).fit(texts(60));
+test('LatentDirichletAllocation: separates two subjects in both training and new texts', async () => {
+  const model = await new LatentDirichletAllocation({
+    nComponents: 2,
+    docTopicPrior: 0.1,
+    maxIter: 50,
+    threads: 2,
+  }).fit(texts(60));
   assert.is(model.topics.length, 2);
   const found = model.topics.map(({ words }) => [...words].sort().join());
   assert.equal(found.sort(), subjects.map((words) => [...words].sort().join()).sort());
@@ -38,30 +43,40 @@ test('Lda: separates two subjects in both training and new texts', async () => {
   }
 });
 
-test('Lda: auto selects a number of topics with high coherence', async () => {
+test('LatentDirichletAllocation: auto selects a number of topics with high coherence', async () => {
   const prng = createPrng(3);
   const texts = Array.from({ length: 300 }, (_, i) =>
     Array.from({ length: 15 }, () => `word${i % 10}x${prng.below(10)}`).join(' '),
   );
-  const model = await new Lda({ topics: 'auto', alpha: 0.1, passes: 40 }).fit(texts);
+  const model = await new LatentDirichletAllocation({
+    nComponents: 'auto',
+    docTopicPrior: 0.1,
+    maxIter: 40,
+  }).fit(texts);
   // Five topics would each have the words of two subjects, which never meet.
   assert.ok(model.topics.length >= 10, `${model.topics.length}`);
   const { coherence = NaN, perplexity = NaN } = await model.score(texts);
-  const few = await new Lda({ topics: 5, alpha: 0.1, passes: 40 }).fit(texts);
+  const few = await new LatentDirichletAllocation({
+    nComponents: 5,
+    docTopicPrior: 0.1,
+    maxIter: 40,
+  }).fit(texts);
   assert.ok((await few.score(texts))['coherence'] < coherence / 2);
   assert.ok(coherence > 0.5, `${coherence}`);
   assert.ok(perplexity > 8 && perplexity < 15, `ten words a topic: ${perplexity}`);
 });
 
-test('Lda: a text with no known words gets the prior topic distribution', async () => {
-  const model = await new Lda({ topics: 2, passes: 5, threads: 1 }).fit(texts(20));
+test('LatentDirichletAllocation: a text with no known words gets the prior topic distribution', async () => {
+  const model = await new LatentDirichletAllocation({ nComponents: 2, maxIter: 5, threads: 1 }).fit(
+    texts(20),
+  );
   assert.equal(await model.transform(['unheard-of']), [[0.5, 0.5]]);
 });
 
-test('Lda: rejects non-strings and texts without words', async () => {
+test('LatentDirichletAllocation: rejects non-strings and texts without words', async () => {
   const refused = async (given: unknown) => {
     try {
-      await new Lda({ topics: 2 }).fit(given as string[]);
+      await new LatentDirichletAllocation({ nComponents: 2 }).fit(given as string[]);
     } catch (error) {
       return `${(error as { code: string }).code} ${(error as Error).message}`;
     }

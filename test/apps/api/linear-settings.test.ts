@@ -31,12 +31,12 @@ const fit = (Class: unknown, options: object, rows: Rows) =>
 /** A class, its options and rows, and a setting with the rule or trial that must choose it. */
 const cases: readonly (readonly [unknown, object, Rows, string, string])[] = [
   [P.LogisticRegression, {}, toClasses(wide), 'C', 'penalty'],
-  [P.Logistic, {}, toClasses(tall), 'C', 'default-c'],
-  [P.Mlr, {}, three, 'C', 'default-c'],
-  [P.Mlr, { solver: 'sgd', lambda: 3 }, three, 'learningRate', 'sgd-step'],
+  [P.LogisticRegression, {}, toClasses(tall), 'C', 'default-c'],
+  [P.LogisticRegression, {}, three, 'C', 'default-c'],
+  [P.LogisticRegression, { solver: 'sgd', lambda: 3 }, three, 'learningRate', 'sgd-step'],
   [P.SVC, {}, toClasses(tall), 'gamma', 'rbf-grid'],
   [P.SVC, { gamma: 'auto' }, toClasses(tall), 'C', 'rbf-grid'],
-  [P.Svr, { loss: 'epsilon_insensitive' }, tall, 'C', 'default-c'],
+  [P.LinearSVR, { loss: 'epsilon_insensitive' }, tall, 'C', 'default-c'],
   [P.Ridge, {}, wide, 'alpha', 'penalty'],
   [P.Lasso, {}, wide, 'bestAlphaRatio', 'lambda-path'],
   [P.Lasso, { cv: 5, path: 8, pathRatio: 0.3 }, exact, 'bestAlphaRatio', 'lambda-path'],
@@ -82,7 +82,7 @@ test("settings: Ridge's alpha keeps its unit, also on another batch", async () =
 
 test('penalty: a new value replaces a replayed one of another name', async () => {
   for (const [Class, options, rows] of [
-    [P.Logistic, { lambda: 0.5 }, toClasses(wide)],
+    [P.LogisticRegression, { lambda: 0.5 }, toClasses(wide)],
     [P.Lasso, { alpha: 0.5 }, wide],
   ] as const) {
     const settings = await fit(Class, {}, rows);

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Lasso, Lda, Logistic } from '../../../src/index.ts';
+import { close, Lasso, LatentDirichletAllocation, LogisticRegression } from '../../../src/index.ts';
 import { longTest } from '../../helpers/long.ts';
 
 function createRows(count: number) {
@@ -17,10 +17,14 @@ test('fit and predict need no folder for temporary files', async () => {
   process.env['TMPDIR'] = '/nowhere/at/all';
   try {
     const rows = createRows(100);
-    const model = await new Logistic({ threads: 2 }).fit(rows, 'old');
+    const model = await new LogisticRegression({ threads: 2 }).fit(rows, 'old');
     assert.is((await model.predict(rows)).length, 100);
     const texts = rows.map(({ city }) => `${city} bridge\nriver`);
-    assert.is((await new Lda({ threads: 2, topics: 2 }).fit(texts)).topics.length, 2);
+    assert.is(
+      (await new LatentDirichletAllocation({ threads: 2, nComponents: 2 }).fit(texts)).topics
+        .length,
+      2,
+    );
   } finally {
     if (before === undefined) delete process.env['TMPDIR'];
     else process.env['TMPDIR'] = before;
@@ -53,10 +57,10 @@ async function measureLongestBlock(act: () => Promise<unknown>): Promise<number>
 
 test('loading many rows does not block the event loop', async () => {
   const rows = createRows(100_000);
-  await new Logistic({ threads: 1 }).fit(rows.slice(0, 100), 'old');
+  await new LogisticRegression({ threads: 1 }).fit(rows.slice(0, 100), 'old');
   const work = async () => {
-    const model = await new Logistic({ threads: 1, passes: 2 }).fit(rows, 'old');
-    await model.predictProbabilities(rows);
+    const model = await new LogisticRegression({ threads: 1, maxIter: 2 }).fit(rows, 'old');
+    await model.predictProba(rows);
   };
   // Slices take 8 ms; all of the rows at once take 150, each time. Garbage collection on a busy machine does not.
   let longest = Infinity;
@@ -72,8 +76,8 @@ test('mutating rows after a call has no effect, even if the call is queued', asy
   const expected = await fit();
   const fits = Array.from({ length: 5 }, fit);
   for (const row of rows) row.z = 0;
-  for (const { coefficients } of await Promise.all(fits)) {
-    assert.equal(coefficients, expected.coefficients);
+  for (const { coef: coefficients } of await Promise.all(fits)) {
+    assert.equal(coefficients, expected.coef);
   }
 });
 
@@ -82,7 +86,10 @@ longTest('memory levels off over 10,000 small fits', async () => {
   const fits = async (count: number) => {
     for (let i = 0; i < count; i++) {
       // Without a given penalty, each fit would be a search of several.
-      const model = await new Logistic({ threads: 2, passes: 2, lambda: 0.02 }).fit(rows, 'old');
+      const model = await new LogisticRegression({ threads: 2, maxIter: 2, lambda: 0.02 }).fit(
+        rows,
+        'old',
+      );
       model.predictOne(rows[0]!);
     }
     return process.memoryUsage().rss / 2 ** 20;

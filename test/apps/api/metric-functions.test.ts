@@ -190,7 +190,7 @@ test('split: is seeded and stratified, and puts each row in exactly one set', ()
 });
 
 test('split: keeps groups together, and tests on the latest rows', () => {
-  const { train, test } = trainTestSplit(rows, { group: 'patient' });
+  const { train, test } = trainTestSplit(rows, { groups: 'patient' });
   const known = new Set(train.map(({ patient }) => patient));
   assert.equal([test.length, test.some(({ patient }) => known.has(patient))], [20, false]);
   const later = trainTestSplit(rows, { time: 'day', testSize: 0.1 }).test;

@@ -10,19 +10,18 @@ import {
   crossValidate,
   crossValPredict,
   DecisionTreeClassifier,
-  Dnn,
+  MLPClassifier,
   ElasticNet,
   GaussianMixture,
   gridSearch,
   learningCurve,
-  Logistic,
+  LogisticRegression,
   LogisticRegressionCV,
   makeScorer,
   meanAbsoluteError,
-  Mlr,
-  Neighbours,
+  KNeighborsClassifier,
   permutationImportance,
-  RandomForest,
+  RandomForestClassifier,
   Ridge,
   RidgeCV,
 } from '../../../src/index.ts';
@@ -44,11 +43,11 @@ const near = (value: number | undefined, expected: number, what: string, toleran
 test('log loss matches the predicted probabilities, including zeros', async () => {
   const [rows, labels] = [X.slice(60), y.slice(60)];
   for (const estimator of [
-    new RandomForest({ ...options, trees: 3 }),
-    new Neighbours({ ...options, votes: 'equal', neighbours: 2 }),
+    new RandomForestClassifier({ ...options, nEstimators: 3 }),
+    new KNeighborsClassifier({ ...options, weights: 'uniform', nNeighbors: 2 }),
   ]) {
     const model = await estimator.fit(X.slice(0, 60), y.slice(0, 60));
-    const probabilities = await model.predictProbabilities(rows);
+    const probabilities = await model.predictProba(rows);
     const right = probabilities.map((all, i) => all[model.classes.indexOf(labels[i]!)]!);
     assert.ok(right.includes(0));
     const sum = right.reduce((all, p) => all + Math.min(clipped, -Math.log(p)), 0);
@@ -57,7 +56,7 @@ test('log loss matches the predicted probabilities, including zeros', async () =
 });
 
 test('out-of-bag log loss clips the zero probabilities of a single tree', async () => {
-  const { summary } = await new RandomForest({ ...options, trees: 1 }).fit(X, y);
+  const { summary } = await new RandomForestClassifier({ ...options, nEstimators: 1 }).fit(X, y);
   const { outOfBagAccuracy = NaN, outOfBagLogLoss } = summary.metrics;
   // Out-of-bag metrics are rounded to f32, so that they do not depend on the number of hosts.
   near(outOfBagLogLoss, (1 - outOfBagAccuracy) * clipped, 'log loss', 1e-6);
@@ -65,9 +64,9 @@ test('out-of-bag log loss clips the zero probabilities of a single tree', async 
 
 test('training metrics match `score` on the training set', async () => {
   for (const estimator of [
-    new Dnn({ ...options, passes: 3 }),
-    new Logistic(options),
-    new Mlr(options),
+    new MLPClassifier({ ...options, maxIter: 3 }),
+    new LogisticRegression(options),
+    new LogisticRegression(options),
   ]) {
     const model = await estimator.fit(X, y);
     const scores = await model.score(X, y);
@@ -82,7 +81,7 @@ test('metrics count each unseen class, for arrays and tables', async () => {
   const labels = ['a', 'a', 'b', 'b', 'd', 'c', 'c'];
   const numbers = [0, 0, 1, 1, 0, 0, 1].map((x) => [x]);
   const table = labels.map((kind, i) => ({ x: numbers[i]![0]!, kind }));
-  const nearest = new Neighbours({ ...options, votes: 'equal', neighbours: 1 });
+  const nearest = new KNeighborsClassifier({ ...options, weights: 'uniform', nNeighbors: 1 });
   const ofArrays = await nearest.fit(numbers.slice(0, 4), labels.slice(0, 4));
   const ofTable = await nearest.fit(table.slice(0, 4), 'kind');
   for (const report of [await ofArrays.report(numbers, labels), await ofTable.report(table)]) {
@@ -109,7 +108,7 @@ test('folds: a fold with one class to train on predicts it, with a warning', asy
   const labels = X.map((_, i) => (i === 7 ? 'bad' : 'good'));
   let shares;
   const warnings = await captureWarnings(async () => {
-    const estimator = new Logistic({ ...options, threshold: 0.3 });
+    const estimator = new LogisticRegression({ ...options, threshold: 0.3 });
     shares = await crossValPredict(estimator, X, labels, { method: 'predictProba' });
   });
   assert.equal(shares[7], [0, 1]);
@@ -185,7 +184,7 @@ test('learningCurve: every subset has the rare class, and one that is too small 
   const rare = X.map(([a]) => Number(a > 0.95));
   const recall = (model, rows, labels) =>
     Number(model instanceof ClassificationModel && labels.includes(1));
-  const curve = await learningCurve(new Logistic(options), X, rare, {
+  const curve = await learningCurve(new LogisticRegression(options), X, rare, {
     trainSizes: [1, 2, 40],
     scoring: recall,
     cv: 2,
@@ -215,7 +214,7 @@ test('a constant label among several is predicted, in the type and column order 
   const [, never, always] = await model.predictProba(X.slice(0, 1));
   assert.equal([never, always], [[[1, 0]], [[0, 1]]]);
   const rows = X.map(([a, b]) => ({ a, b, late: a > 0.5, lost: false }));
-  const named = await new Logistic(options).fitTargets(rows, ['late', 'lost']);
+  const named = await new LogisticRegression(options).fitTargets(rows, ['late', 'lost']);
   assert.equal(named.predictOne({ a: 1, b: 0 }), { late: true, lost: false });
   assert.equal(named.of('lost').classes, [false, true]);
 });
@@ -223,13 +222,13 @@ test('a constant label among several is predicted, in the type and column order 
 test('grid search over losses ranks by R², and rejects loss-specific scoring', async () => {
   const sizes = X.map(([a, b]) => 1 + 9 * a! + b! / 10);
   const search = (by: { readonly by?: string }) =>
-    gridSearch(new ElasticNet(options), { loss: ['gamma', 'squared'] }, X, sizes, {
-      folds: 2,
+    gridSearch(new ElasticNet(options), { loss: ['gamma', 'squared_error'] }, X, sizes, {
+      cv: 2,
       ...by,
     });
-  assert.equal((await search({})).bestParams, { loss: 'squared' });
+  assert.equal((await search({})).bestParams, { loss: 'squared_error' });
   assert.match(
-    await captureRefusal(() => search({ by: 'deviance' })),
+    await captureRefusal(() => search({ scoring: 'deviance' })),
     /^ERR_CONFIG .*deviance.*loss/,
   );
 });
@@ -257,7 +256,7 @@ test('grid search ranks by loss only if all candidates share it, and NaN never w
 
 test('grid search averages a metric over the folds that define it', async () => {
   const model = fakeModel(({ depth = 0 }, label) => (label === 'yes' ? { auc: depth } : {}));
-  const found = await gridSearch(model, { depth: [1, 2] }, X, y, { by: 'auc', folds: 120 });
+  const found = await gridSearch(model, { depth: [1, 2] }, X, y, { scoring: 'auc', cv: 120 });
   assert.equal(
     found.cvResults.map(({ metrics }) => metrics),
     [{ auc: 1 }, { auc: 2 }],

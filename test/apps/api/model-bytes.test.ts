@@ -98,7 +98,7 @@ test('load gives each model the class that fit returns', async () => {
 test('a loaded model or pipeline clones into its own class, with the options that were given', async () => {
   const reload = async (model: object) => P.load(await P.toBytes(model as never));
   const ridge = await reload(await new P.Ridge({ ...one, alpha: 1, maxIter: 70 }).fit(X, y));
-  assert.instance(ridge.clone({ alpha: 10, seed: 2 }), P.Ridge);
+  assert.instance(ridge.clone({ alpha: 10, randomState: 2 }), P.Ridge);
   assert.equal(Object.entries(ridge.clone({ alpha: 10 }).params), [
     ['alpha', 10],
     ['maxIter', 70],

@@ -80,7 +80,11 @@ test('the class that fitted a model accepts the options of the loaded one, to th
         /^(boosting ignores earlyStoppingRounds [^,]*)?$/,
       );
       assert.equal(await again.score(X, y), await model.score(X, y), name);
-      assert.is(loaded.getParams().seed, options.randomState ?? 1, 'released names stay readable');
+      assert.is(
+        loaded.getParams().randomState,
+        options.randomState ?? 1,
+        'released names stay readable',
+      );
     }
   }));
 

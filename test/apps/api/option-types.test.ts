@@ -28,7 +28,7 @@ test.before(async () => {
 const forExports = (pattern, call) =>
   Object.fromEntries(
     Object.entries(P)
-      .filter(([name, value]) => pattern.test(name) && !('unavailable' in value))
+      .filter(([name]) => pattern.test(name))
       .map(([name, value]) => [name, (options) => call(value, options)]),
   );
 

@@ -1,7 +1,15 @@
 // Names of options in a program: unknown ones raise a warning, and messages spell options as the program does.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Lasso, Lda, Logistic, RandomForest, Svm, train } from '../../../src/index.ts';
+import {
+  close,
+  Lasso,
+  LatentDirichletAllocation,
+  LogisticRegression,
+  RandomForestClassifier,
+  LinearSVC,
+  train,
+} from '../../../src/index.ts';
 import { formatForLibrary } from '../../../src/apps/api/options/option-names.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
@@ -13,12 +21,12 @@ const odd = (options: object) => options as { readonly threads?: number };
 
 test('an unknown option is refused, with the closest name', () => {
   const calls = [
-    [RandomForest, 'n_estimators', 'did you mean nEstimators?'],
-    [RandomForest, 'n_jobs', 'did you mean nJobs?'],
-    [RandomForest, 'min_leaf', 'did you mean minSamplesLeaf?'],
-    [Logistic, 'c', 'did you mean C?'],
-    [Logistic, 'lamda', 'did you mean lambda?'],
-    [Logistic, 'constructor', 'it has'],
+    [RandomForestClassifier, 'n_estimators', 'did you mean nEstimators?'],
+    [RandomForestClassifier, 'n_jobs', 'did you mean nJobs?'],
+    [RandomForestClassifier, 'min_leaf', 'did you mean minSamplesLeaf?'],
+    [LogisticRegression, 'c', 'did you mean C?'],
+    [LogisticRegression, 'lamda', 'did you mean lambda?'],
+    [LogisticRegression, 'constructor', 'it has'],
   ] as const;
   for (const [Type, name, hint] of calls) {
     const expected = `${Type.name} has no option ${name}: ${hint}`;
@@ -31,8 +39,13 @@ test('an unknown option is refused, with the closest name', () => {
 
 test('known options raise no warning', async () => {
   const warnings = await captureWarnings(() => {
-    void new Lda({ topics: 3, stopWords: 'none', minDf: 1 });
-    void new Lasso({ lambda: 1, seed: 3, table: { drop: ['id'] }, signal: AbortSignal.abort() });
+    void new LatentDirichletAllocation({ nComponents: 3, stopWords: 'none', minDf: 1 });
+    void new Lasso({
+      alpha: 1,
+      randomState: 3,
+      table: { drop: ['id'] },
+      signal: AbortSignal.abort(),
+    });
   });
   assert.equal(warnings, []);
 });
@@ -55,20 +68,17 @@ test('messages use the API spelling of option names', () => {
 
 test('a column whose name looks like a flag keeps its name in errors', async () => {
   const rows = X.map(([x], i) => ({ x, '--max-iter': i }));
-  const fit = new Svm({ threads: 1, table: { drop: ['--max-itre'] } }).fit(rows, y);
+  const fit = new LinearSVC({ threads: 1, table: { drop: ['--max-itre'] } }).fit(rows, y);
   const text = await fit.then(() => 'nothing', String);
   assert.match(text, /table\.drop must name columns.*--max-itre[^]*--max-iter/, text);
 });
 
 test('errors and notes reach the caller with API option names', async () => {
   const message = (body: () => Promise<unknown>) => body().then(() => 'nothing', String);
-  const svm = await new Svm({ threads: 1 }).fit(X, y);
+  const svm = await new LinearSVC({ threads: 1 }).fit(X, y);
+  assert.match(await message(() => svm.predictProba(X)), /train it with calibrationFolds: 5/);
   assert.match(
-    await message(() => svm.predictProbabilities(X)),
-    /train it with calibrationFolds: 5/,
-  );
-  assert.match(
-    await message(() => new Svm({ threads: 1, calibrationFolds: 50 }).fit(X, y)),
+    await message(() => new LinearSVC({ threads: 1, calibrationFolds: 50 }).fit(X, y)),
     /^SystemError: calibrationFolds must be 0, or 2 to the number of rows/,
   );
   const rows = X.map(([a = 0], i) => ({ a, word: `w${i}`, y: a }));

@@ -19,7 +19,7 @@ import { captureWarnings } from '../../helpers/warnings.ts';
 
 type Options = Partial<TrainFilesOptions>;
 
-const space = { depth: [2, 3] };
+const space = { maxDepth: [2, 3] };
 const searched = '--search max-depth=2,3';
 
 /** For each option of `train`: the rest of a command line after it, and the same request in the library. */
@@ -66,7 +66,10 @@ const trainCounterparts: Readonly<Record<string, readonly [string, Options]>> = 
   threshold: ['0.3', { threshold: 0.3 }],
   cost: ['fn=5,fp=2', { costs: { falseNegative: 5, falsePositive: 2 } }],
   positive: ['1', { positive: 1 }],
-  search: ['max-depth=2..6:log', { search: { space: { depth: { min: 2, max: 6, log: true } } } }],
+  search: [
+    'max-depth=2..6:log',
+    { search: { space: { maxDepth: { min: 2, max: 6, log: true } } } },
+  ],
   'search-method': [`halving ${searched}`, { search: { space, method: 'halving' } }],
   'search-trials': [`3 ${searched}`, { search: { space, nIter: 3 } }],
   'search-folds': [`3 ${searched}`, { search: { space, cv: 3 } }],
@@ -130,7 +133,7 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     ssh: 'ssh',
   }),
   predict: [
-    ...namesIn<library.ClassificationModel>({ probabilities: 'predictProbabilities' }),
+    ...namesIn<library.ClassificationModel>({ probabilities: 'predictProba' }),
     ...namesIn<library.FactorModel>({ inverse: 'inverseTransform' }),
   ],
   evaluate: [
@@ -385,10 +388,11 @@ test('parity: every option of every command has a counterpart or a reason', () =
 
 test('parity: every model has a class with all its options', () => {
   const estimators = Object.values(library).flatMap((type) => {
-    const [model] = findLoadSpec(type)?.of.split(' ') ?? [];
-    return model === undefined
-      ? []
-      : [{ model, info: estimatorInfos.get(new (type as new () => object)())! }];
+    const loading = findLoadSpec(type);
+    if (loading === undefined) return [];
+    const info = estimatorInfos.get(new (type as new () => object)())!;
+    const models = [loading.of.split(' ')[0], ...(loading.spec.otherModels ?? [])];
+    return models.map((model) => ({ model, info }));
   });
   const lacking = catalogue.filter(({ name, options }) => {
     const { info } = estimators.find(({ model }) => model === name) ?? {};

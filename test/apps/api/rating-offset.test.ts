@@ -1,7 +1,7 @@
 // Ratings far from zero give the same model as ratings near it, in every method of the library.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Mf } from '../../../src/index.ts';
+import { close, MatrixFactorization } from '../../../src/index.ts';
 
 test.after(() => close());
 
@@ -11,9 +11,11 @@ async function collectResults(offset: number): Promise<number[]> {
     const [user, item] = [i % 11, i % 13];
     return { user, item, rating: offset + 1 + (user % 3) + ((user % 2) * item) / 8 };
   });
-  const options = { rank: 2, solver: 'als', threads: 1 } as const;
-  const first = await new Mf(options).fit(ratings.slice(0, 100));
-  const updated = await new Mf({ ...options, warmStart: first }).fit(ratings.slice(100));
+  const options = { nComponents: 2, solver: 'als', threads: 1 } as const;
+  const first = await new MatrixFactorization(options).fit(ratings.slice(0, 100));
+  const updated = await new MatrixFactorization({ ...options, warmStart: first }).fit(
+    ratings.slice(100),
+  );
   const results: number[] = [];
   for (const model of [first, updated]) {
     const scores = await model.predict(ratings);

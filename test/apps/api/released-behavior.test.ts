@@ -2,18 +2,16 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
-  Lda,
-  Boosting,
-  BoostingRegressor,
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
   close,
   crossValidate,
   gridSearch,
   defineSamples,
-  Kmeans,
   Lasso,
-  Logistic,
-  Mf,
-  Pca,
+  LogisticRegression,
+  MatrixFactorization,
+  PCA,
   pipeline,
   run,
   type Step,
@@ -22,7 +20,7 @@ import {
 import { packageFolder } from '../../helpers/command.ts';
 
 const one = { threads: 1 };
-const lasso = new Lasso({ ...one, lambda: 1e-6 });
+const lasso = new Lasso({ ...one, alpha: 1e-6 });
 const createValues = (length: number) => Float64Array.from({ length }, (_, i) => (i * 7919) % 101);
 const small = createValues(200);
 const asMatrix = (data: Float64Array) => ({ data, shape: [data.length, 1] as const });
@@ -47,14 +45,14 @@ async function createCalls(): Promise<
     predict: (_, row) => row.dot(Float32Array.of(1)),
   });
   const custom = await run(program, { data: asMatrix(small), target: small });
-  const factors = await new Mf({ ...one, rank: 2 }).fit({
+  const factors = await new MatrixFactorization({ ...one, nComponents: 2 }).fit({
     users: small,
     items: small,
     ratings: small,
   });
   const last = async (predictions: Promise<unknown[]>) => (await predictions).slice(-3);
   const rowStart = Int32Array.from({ length: many + 1 }, (_, i) => i);
-  const trees = new BoostingRegressor({ ...one, trees: 3 });
+  const trees = new GradientBoostingRegressor({ ...one, nEstimators: 3 });
   return {
     flat: [many, (values) => last(line.predict(asMatrix(values)))],
     rows: [
@@ -82,16 +80,15 @@ async function createCalls(): Promise<
       async (y) =>
         (await trees.fit(asMatrix(small), small, { validation: { X: asMatrix(y), y } })).history,
     ],
-    crossValidate: [200, (y) => crossValidate(lasso, asMatrix(y), y, { folds: 2 })],
+    crossValidate: [200, (y) => crossValidate(lasso, asMatrix(y), y, { cv: 2 })],
     gridSearch: [
       200,
       async (y) =>
-        (await gridSearch(lasso, { lambda: [1] }, asMatrix(small), y, { folds: 2 })).model
-          .coefficients,
+        (await gridSearch(lasso, { alpha: [1] }, asMatrix(small), y, { cv: 2 })).bestEstimator.coef,
     ],
     pipeline: [
       200,
-      async (y) => (await pipeline(new Pca(one), lasso).fit(asMatrix(y), y)).predict([[50]]),
+      async (y) => (await pipeline(new PCA(one), lasso).fit(asMatrix(y), y)).predict([[50]]),
     ],
   };
 }
@@ -119,8 +116,8 @@ test("train's search takes scikit-learn's metric names, and refuses those that i
   const data = `${packageFolder}/examples/data/customers.csv`;
   const expected = { roc_auc: 'auc', neg_log_loss: 'logLoss' };
   for (const [scoring, by] of Object.entries(expected)) {
-    const search = { space: { lambda: [0.1, 0.001] }, folds: 2, scoring };
-    assert.is((await train({ ...one, model: 'logistic', data, search })).search?.by, by);
+    const search = { space: { lambda: [0.1, 0.001] }, cv: 2, scoring };
+    assert.is((await train({ ...one, model: 'logistic', data, search })).search?.scoring, by);
   }
   const search = { space: { lambda: [0.1] }, scoring: 'f1' };
   const refused = train({ ...one, model: 'logistic', data, search });
@@ -136,19 +133,14 @@ test('predict with copy: false reads the array itself', async () => {
 
 test('results have their declared array type, also for a column far from zero', async () => {
   const X = Array.from(small, (value) => [1e9 + value]);
-  const { centres, clusterCenters } = await new Kmeans({ ...one, clusters: 2 }).fit(X);
-  assert.equal(
-    centres,
-    Float32Array.from(clusterCenters, ([center]) => center!),
-  );
-  const { intercept, interceptFloat64 } = await new Logistic(one).fit(
+  const { intercept, interceptFloat64 } = await new LogisticRegression(one).fit(
     X,
     small.map((value) => Number(value > 50)),
   );
   assert.equal(intercept, Float32Array.from(interceptFloat64));
-  const pca = await new Pca(one).fit(X);
+  const pca = await new PCA(one).fit(X);
   const codes = await pca.transform(X);
-  for (const [row] of [codes, pca.factors, await pca.inverseTransform(codes)])
+  for (const [row] of [codes, pca.components, await pca.inverseTransform(codes)])
     assert.instance(row, Float32Array);
 });
 
@@ -177,11 +169,12 @@ test('columns of Extended JSON can be named after their wrappers', async () => {
     sold: a > 50,
   }));
   const [size, y] = ['size.$numberInt', 'y.$numberInt'] as const;
-  const fit = (options: object) => new Boosting({ ...one, trees: 2, ...options }).fit(rows, 'sold');
+  const fit = (options: object) =>
+    new GradientBoostingClassifier({ ...one, nEstimators: 2, ...options }).fit(rows, 'sold');
   assert.equal((await fit({})).columns, ['a', 'size', 'y']);
   assert.equal((await fit({ table: { drop: [size, y] } })).columns, ['a']);
   assert.equal((await fit({ table: { columns: [size] } })).columns, [size]);
-  assert.ok((await fit({ weights: size })).columns.includes(y));
+  assert.ok((await fit({ sampleWeight: size })).columns.includes(y));
   for (const target of [y, 'y'] as const) {
     const model = await lasso.fit(rows, target);
     assert.ok(Math.abs(model.weightOf(size) - 3) < 0.01);
@@ -199,7 +192,8 @@ test('options can name a column whose strings look like vectors', async () => {
     sold: a > 50,
   }));
   const listColumns = async (table: object) =>
-    (await new Boosting({ ...one, trees: 1, table }).fit(rows, 'sold')).columns;
+    (await new GradientBoostingClassifier({ ...one, nEstimators: 1, table }).fit(rows, 'sold'))
+      .columns;
   assert.equal(await listColumns({ categorical: ['v'] }), ['a', 'v']);
   assert.equal(await listColumns({ columns: ['v'] }), await listColumns({ drop: ['a'] }));
 });
@@ -221,21 +215,13 @@ test('the fields of a class are its columns, also beside _id and toJSON', async 
 
 test.after(close);
 test('a grid may list its values in a Set', async () => {
-  const grid = { lambda: new Set([10, 1e-6]) } as never;
-  assert.equal((await gridSearch(lasso, grid, asMatrix(small), small)).params, { lambda: 1e-6 });
-});
-
-test('maxShare is never a count, and minDocuments never a fraction', async () => {
-  const texts = ['river bank', 'river boat', 'river fish', 'river bank'];
-  for (const bounds of [{ minDocuments: 1, maxShare: 2 }, { minDocuments: 0.5 }]) {
-    const { vocabulary } = await new Lda({ ...one, topics: 2, passes: 1, ...bounds }).fit(texts);
-    assert.equal([...vocabulary].sort(), ['bank', 'boat', 'fish', 'river']);
-  }
+  const grid = { alpha: new Set([10, 1e-6]) } as never;
+  assert.equal((await gridSearch(lasso, grid, asMatrix(small), small)).bestParams, { alpha: 1e-6 });
 });
 
 test('`factors` is undefined for classifiers and regressors that have none', async () => {
   const labels = small.map((value) => value % 2);
-  for (const estimator of [lasso, new Logistic(one)])
+  for (const estimator of [lasso, new LogisticRegression(one)])
     assert.is((await estimator.fit(asMatrix(small), labels)).factors, undefined);
 });
 

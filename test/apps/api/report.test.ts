@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ClassificationModel } from '../../../src/apps/api/fitted/classification-model.ts';
-import { Logistic } from '../../../src/apps/api/deprecated.ts';
+import { LogisticRegression } from '../../../src/index.ts';
 import { Lasso } from '../../../src/apps/api/estimators/predicting.ts';
 import { load } from '../../../src/apps/api/fitted/load.ts';
 import { crossValidate } from '../../../src/apps/api/selection/cross-validation.ts';
@@ -30,7 +30,7 @@ const people = Array.from({ length: 300 }, (_, i) => {
 const columns = people.map(({ idle, left }) => ({ idle, left }));
 
 test('report: has per-class metrics and a baseline', async () => {
-  const model = await new Logistic().fit(columns, 'left');
+  const model = await new LogisticRegression().fit(columns, 'left');
   const report = await model.report(columns);
   const yes = people.filter(({ left }) => left === 'yes').length;
   assert.equal(
@@ -69,7 +69,7 @@ test('report: the decision threshold is saved and applies to all predictions', a
   const model = await load(out);
   assert.instance(model, ClassificationModel);
   const rows = columns.map(({ idle }) => ({ idle }));
-  const shares = await (model as ClassificationModel).predictProbabilities(rows);
+  const shares = await (model as ClassificationModel).predictProba(rows);
   const wanted = shares.map(([, yes = 0]) => (yes >= 0.2 ? 'yes' : 'no'));
   assert.ok(wanted.filter((label) => label === 'yes').length > 100);
   assert.equal(await model.predict(rows), wanted);
@@ -98,17 +98,17 @@ test('cross-validation: keeps groups together, and trains on earlier rows', asyn
     },
   };
   const shops = people.map(({ shop }) => shop);
-  await crossValidate(model, people, 'left', { folds: 4, group: shops });
+  await crossValidate(model, people, 'left', { cv: 4, groups: shops });
   for (const { train, held } of seen.splice(0)) {
     const known = new Set(train.map(({ shop }) => shop));
     assert.not.ok(held.some(({ shop }) => known.has(shop)));
   }
-  await crossValidate(model, people, 'left', { folds: 4, time: 'day' });
+  await crossValidate(model, people, 'left', { cv: 4, time: 'day' });
   for (const { train, held } of seen.splice(0)) {
     const last = Math.max(...train.map(({ day }) => day));
     assert.ok(held.every(({ day }) => day > last));
   }
-  await crossValidate(model, people, 'left', { folds: 4, group: 'shop' });
+  await crossValidate(model, people, 'left', { cv: 4, groups: 'shop' });
   assert.not.ok(
     seen.some(({ train }) => train.some((row) => 'shop' in row)),
     'it is no feature',

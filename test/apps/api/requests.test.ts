@@ -3,12 +3,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
   close,
-  Kmeans,
+  KMeans,
   Lasso,
-  Lda,
-  Logistic,
-  Mf,
-  Pca,
+  LatentDirichletAllocation,
+  LogisticRegression,
+  MatrixFactorization,
+  PCA,
   outOfRangeFeatures,
   type Row,
 } from '../../../src/index.ts';
@@ -21,7 +21,7 @@ const rows = Array.from({ length: 40 }, (_, i) => ({
   member: i % 3 === 0,
   old: i > 20,
 }));
-const model = await new Logistic(options).fit(rows, 'old');
+const model = await new LogisticRegression(options).fit(rows, 'old');
 const given = { age: 30, city: 'Oslo', member: true };
 
 const anything: readonly (readonly [unknown, RegExp])[] = [
@@ -40,7 +40,7 @@ const anything: readonly (readonly [unknown, RegExp])[] = [
 for (const [row, words] of anything) {
   test(`single-row and batch prediction both reject: ${typeof row} ${/^\S+ (.{30})/.exec(words.source)?.[1]}`, async () => {
     assert.match(await captureRefusal(() => model.predictOne(row as object)), words);
-    assert.match(await captureRefusal(() => model.probabilitiesOf(row as object)), words);
+    assert.match(await captureRefusal(() => model.predictProbaOne(row as object)), words);
     assert.match(
       await captureRefusal(() => model.predict([row] as object[])),
       /^ERR_(CONFIG|DATA) rows/,
@@ -69,14 +69,14 @@ test('names such as __proto__ and constructor are columns and classes like any o
   });
   const names = odd.map(({ row }) => row);
   const classes = odd.map(({ y }) => y);
-  const found = await new Logistic(options).fit(names, classes);
+  const found = await new LogisticRegression(options).fit(names, classes);
   assert.equal(found.columns.slice(0, 2), ['__proto__', 'constructor=a']);
   assert.is((await found.score(names, classes))['accuracy'], 1);
   assert.is(found.predictOne(names[7]!), 'constructor');
   assert.match(await captureRefusal(() => found.predictOne({})), /must have "__proto__"/);
   assert.is(({} as Record<string, unknown>)['y'], undefined);
   const sparse = [{ constructor: 1, z: 1 }, ...rows.map((_, i) => ({ z: i }))];
-  await new Kmeans({ ...options, clusters: 2 }).fit(sparse);
+  await new KMeans({ ...options, nClusters: 2 }).fit(sparse);
 });
 
 test('strict: unknown columns, unknown categories and texts in place of numbers are refused', async () => {
@@ -90,7 +90,7 @@ test('strict: unknown columns, unknown categories and texts in place of numbers 
   for (const [row, words] of cases) {
     if (!/member/.test(words.source)) assert.is(typeof model.predictOne(row), 'boolean');
     assert.match(await captureRefusal(() => model.predictOne(row, strict)), words);
-    assert.match(await captureRefusal(() => model.probabilitiesOf(row, strict)), words);
+    assert.match(await captureRefusal(() => model.predictProbaOne(row, strict)), words);
     assert.match(await captureRefusal(() => model.predict([row], strict)), words);
   }
   const fine = { ...given, old: true, city: null };
@@ -100,7 +100,7 @@ test('strict: unknown columns, unknown categories and texts in place of numbers 
 
 test('an unparsable date is flagged, and strict mode rejects it', async () => {
   const dated = rows.map(({ old }, i) => ({ since: `2021-03-${10 + (i % 19)}`, old }));
-  const found = await new Logistic(options).fit(dated, 'old');
+  const found = await new LogisticRegression(options).fit(dated, 'old');
   const wrong = { since: 'garbage' };
   assert.equal(outOfRangeFeatures(found, wrong), ['since']);
   assert.match(
@@ -115,12 +115,12 @@ test('an unparsable date is flagged, and strict mode rejects it', async () => {
 
 test('nested objects are flattened into columns, as in a JSON file', async () => {
   const nested = rows.map(({ age, city, old }) => ({ home: { city, at: { age } }, old }));
-  const found = await new Logistic(options).fit(nested, 'old');
+  const found = await new LogisticRegression(options).fit(nested, 'old');
   const [flat, row] = [{ 'home.city': 'Oslo', 'home.at.age': 30 }, nested[10]!];
   for (const checks of [{}, { strict: true }]) {
-    const chances = found.probabilitiesOf(flat, checks);
-    assert.equal(found.probabilitiesOf(row, checks), chances);
-    const [many = []] = await found.predictProbabilities([row], checks);
+    const chances = found.predictProbaOne(flat, checks);
+    assert.equal(found.predictProbaOne(row, checks), chances);
+    const [many = []] = await found.predictProba([row], checks);
     many.forEach((chance, i) => assert.ok(Math.abs(chance - chances[i]!) < 1e-6));
   }
   const { row: why } = await found.explain([row], { row: 1 });
@@ -143,7 +143,7 @@ test('nested objects are flattened into columns, as in a JSON file', async () =>
 
 test('an empty list of rows has an empty list of predictions', async () => {
   assert.equal(await model.predict([]), []);
-  assert.equal(await model.predictProbabilities([]), []);
+  assert.equal(await model.predictProba([]), []);
   const X = rows.map(({ age }) => [age, age % 7]);
   assert.equal(
     await (
@@ -154,12 +154,20 @@ test('an empty list of rows has an empty list of predictions', async () => {
     ).predict([]),
     [],
   );
-  assert.equal(await (await new Kmeans({ ...options, clusters: 2 }).fit(X)).predict([]), []);
-  assert.equal(await (await new Pca({ ...options, components: 1 }).fit(X)).transform([]), []);
+  assert.equal(await (await new KMeans({ ...options, nClusters: 2 }).fit(X)).predict([]), []);
+  assert.equal(await (await new PCA({ ...options, nComponents: 1 }).fit(X)).transform([]), []);
   const ratings = rows.map(({ age, city }) => ({ user: age % 5, item: city, rating: age % 4 }));
-  assert.equal(await (await new Mf({ ...options, rank: 2 }).fit(ratings)).predict([]), []);
+  assert.equal(
+    await (await new MatrixFactorization({ ...options, nComponents: 2 }).fit(ratings)).predict([]),
+    [],
+  );
   const texts = rows.map(({ city }) => `${city} bridge river`);
-  assert.equal(await (await new Lda({ ...options, topics: 2 }).fit(texts)).transform([]), []);
+  assert.equal(
+    await (
+      await new LatentDirichletAllocation({ ...options, nComponents: 2 }).fit(texts)
+    ).transform([]),
+    [],
+  );
 });
 
 test.after(close);

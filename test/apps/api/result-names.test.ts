@@ -1,11 +1,9 @@
-// Results of the library have the standard fields, and the released ones beside them.
+// Results of the library have the standard fields, and saved models the stored ones.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { inspect } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
-  classificationReport,
   close,
   crossValidate,
   gridSearch,
@@ -20,30 +18,11 @@ test.after(close);
 const rows = Array.from({ length: 40 }, (_, i) => ({ guess: i % 7, y: 2 * (i % 7) + (i % 3) }));
 const lasso = new Lasso({ alpha: 0.1, threads: 1 });
 
-test('released fields survive copies and JSON, but console.log hides them', () => {
-  const report = classificationReport(['a', 'a', 'b'], ['a', 'b', 'b']);
-  for (const copy of [
-    { ...report },
-    structuredClone(report),
-    JSON.parse(JSON.stringify(report)) as typeof report,
-  ]) {
-    assert.equal(copy.guess, { label: 'a', accuracy: 2 / 3 });
-    assert.equal(
-      [copy.classes[1]!.said, copy.classes[1]!.predicted, copy.mistakes[0]!.to],
-      [2, 2, 1],
-    );
-  }
-  assert.match(inspect(report), 'truePositives');
-  assert.not.match(inspect(report), /guess|said|mistakes/);
-});
-
-test('explanations and summaries have both names, and saved models only the released ones', () =>
+test('a summary has the standard names, and a saved model the stored ones', () =>
   withFolder(async (folder) => {
     const model = await lasso.fit(rows, 'y');
-    const { row, mean, baseValue } = await model.explain(rows, { row: 1 });
-    assert.ok(mean! > 0 && mean === baseValue);
-    assert.equal([row!.parts[0]!.name, row!.parts[0]!.adds], ['guess', row!.shapValues[0]!.value]);
-    assert.is(model.summary.nIter, model.summary.passes);
+    assert.match(JSON.stringify(model.summary), /"alpha":.*"nIter":/);
+    assert.not.match(JSON.stringify(model.summary), /"(lambda|passes|tolerance)":/);
     await model.save(join(folder, 'model'));
     const { training } = JSON.parse(readFileSync(join(folder, 'model/model.json'), 'utf8')) as {
       training: object;
@@ -54,12 +33,11 @@ test('explanations and summaries have both names, and saved models only the rele
     assert.not.match(JSON.stringify(older), /nIter|alpha/);
   }));
 
-test('bestScore and testScore are negated for a neg_ scoring, unlike the released score', async () => {
+test('bestScore and testScore are negated for a neg_ scoring', async () => {
   const options = { cv: 2, scoring: 'neg_mean_absolute_error' };
   const search = await gridSearch(lasso, { alpha: [0.1, 9] }, rows, 'y', options);
-  assert.is(search.model, search.bestEstimator);
-  assert.equal([search.bestParams, search.params], [{ alpha: 0.1 }, { alpha: 0.1 }]);
-  assert.ok(search.score > 0 && search.bestScore === -search.score);
+  assert.equal(search.bestParams, { alpha: 0.1 });
+  assert.ok(search.bestScore < 0);
   const folds = await crossValidate(lasso, rows, 'y', options);
   assert.equal(
     folds.testScore,
@@ -67,7 +45,7 @@ test('bestScore and testScore are negated for a neg_ scoring, unlike the release
   );
 });
 
-test('train returns both names, and emits both in events', () =>
+test('train has only the standard names in its result and its events, and lambda in a path', () =>
   withFolder(async (folder) => {
     const data = join(folder, 'data.csv');
     writeFileSync(data, `guess,y\n${rows.map(({ guess, y }) => `${guess},${y}\n`).join('')}`);
@@ -79,10 +57,13 @@ test('train returns both names, and emits both in events', () =>
       threads: 1,
       onEvent: (event) => events.push(event),
     });
-    assert.equal([result.learnt?.label?.at, result.training?.label?.index], [1, 1]);
-    assert.equal([result.unseen?.from, result.test?.source], ['files', 'files']);
+    assert.equal([result.training?.label?.index, result.test?.source], [1, 'files']);
+    assert.not.match(JSON.stringify(result), /"(learnt|unseen|passes|seed|at)":/);
+    const [{ alpha, lambda }] = result.path!.values;
+    assert.ok(lambda > 0 && alpha === lambda);
     const { values } = events.findLast((event) => event.kind === 'progress')!;
-    assert.ok('pass' in values ? 'iteration' in values : 'value' in values && 'pathStep' in values);
+    assert.ok('iteration' in values || 'pathStep' in values);
+    assert.not('pass' in values || 'value' in values);
   }));
 
 test.run();

@@ -7,14 +7,14 @@ import * as library from '../../../src/index.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
 
 const {
-  Boosting,
-  BoostingRanker,
+  GradientBoostingClassifier,
+  GradientBoostingRanker,
   crossValidate,
   crossValPredict,
   gridSearch,
-  Logistic,
-  Neighbours,
-  Pca,
+  LogisticRegression,
+  KNeighborsClassifier,
+  PCA,
   pipeline,
 } = library;
 test.after(library.close);
@@ -49,8 +49,11 @@ const anonymous = visits.map(({ patient: _, ...row }) => row);
 
 test('score: a weight equals repeated rows, in classification and regression', async () => {
   const repeated = counted.flatMap((row) => upTo(row.count).map(() => row));
-  for (const estimator of [new Logistic(one), new library.ElasticNet({ ...one, loss: 'huber' })]) {
-    const model = await (estimator as InstanceType<typeof Logistic>).fit(counted, 'y', {
+  for (const estimator of [
+    new LogisticRegression(one),
+    new library.ElasticNet({ ...one, loss: 'huber' }),
+  ]) {
+    const model = await (estimator as InstanceType<typeof LogisticRegression>).fit(counted, 'y', {
       sampleWeight: 'count',
     });
     const expected = await model.score(repeated);
@@ -66,30 +69,44 @@ test('fit: lists stay aligned with their rows when some are dropped', async () =
   const sampleWeight = counts.map((count, row) => (row % 11 === 0 ? 0 : count));
   const isKept = (_: unknown, row: number) => y[row] !== null && sampleWeight[row]! > 0;
   for (const X of [matrix, matrix.map(([x, z]) => ({ x, z }))] as number[][][]) {
-    const all = await new Logistic(one).fit(X, y, { sampleWeight });
-    const kept = await new Logistic(one).fit(X.filter(isKept), y.filter(isKept), {
+    const all = await new LogisticRegression(one).fit(X, y, { sampleWeight });
+    const kept = await new LogisticRegression(one).fit(X.filter(isKept), y.filter(isKept), {
       sampleWeight: sampleWeight.filter(isKept),
     });
-    assert.equal(all.weights, kept.weights);
-    assert.ok(all.weights[0]! > 2);
+    assert.equal(all.coef, kept.coef);
+    assert.ok(all.coef[0]![0]! > 2);
   }
   assert.match(
-    await captureRefusal(() => new Logistic(one).fit(uncounted, 'y', { sampleWeight: [1] })),
+    await captureRefusal(() =>
+      new LogisticRegression(one).fit(uncounted, 'y', { sampleWeight: [1] }),
+    ),
     'ERR_CONFIG sampleWeight must have 120 values',
   );
 });
 
 test('search: fits and scores are weighted, wherever the weights come from', async () => {
   const [grid, scoring] = [{ lambda: [100, 1e-3] }, 'neg_log_loss'];
-  const weighted = new Logistic({ ...one, weights: 'count' });
+  const weighted = new LogisticRegression({ ...one, sampleWeight: 'count' });
   const withColumn = counted.map(({ x, z, count }) => [x, z, count]);
   const searches = [
     await gridSearch(weighted, grid, counted, 'y', { scoring }),
-    await gridSearch(new Logistic(one), grid, counted, 'y', { scoring, sampleWeight: 'count' }),
-    await gridSearch(new Logistic(one), grid, matrix, labels, { scoring, sampleWeight: counts }),
-    await gridSearch(new Logistic({ ...one, weights: '2' }), grid, withColumn, labels, { scoring }),
+    await gridSearch(new LogisticRegression(one), grid, counted, 'y', {
+      scoring,
+      sampleWeight: 'count',
+    }),
+    await gridSearch(new LogisticRegression(one), grid, matrix, labels, {
+      scoring,
+      sampleWeight: counts,
+    }),
     await gridSearch(
-      pipeline(new Pca({ ...one, components: 2 }), weighted),
+      new LogisticRegression({ ...one, sampleWeight: '2' }),
+      grid,
+      withColumn,
+      labels,
+      { scoring },
+    ),
+    await gridSearch(
+      pipeline(new PCA({ ...one, nComponents: 2 }), weighted),
       { 'model.lambda': grid.lambda },
       counted,
       'y',
@@ -100,12 +117,12 @@ test('search: fits and scores are weighted, wherever the weights come from', asy
 });
 
 test('pipeline: sample weights reach the final estimator, and are not transformer features', async () => {
-  const createPca = () => new Pca({ ...one, components: 2 });
+  const createPca = () => new PCA({ ...one, nComponents: 2 });
   const fitted = await pipeline(
     createPca(),
-    pipeline(createPca(), new Logistic({ ...one, weights: 'count' })),
+    pipeline(createPca(), new LogisticRegression({ ...one, sampleWeight: 'count' })),
   ).fit(counted, 'y');
-  const [low, high] = await fitted.predictProbabilities([
+  const [low, high] = await fitted.predictProba([
     { x: 0, z: 0.5 },
     { x: 1, z: 0.5 },
   ]);
@@ -113,20 +130,25 @@ test('pipeline: sample weights reach the final estimator, and are not transforme
 });
 
 test('validation set: its loss is weighted if it has the weight column', async () => {
-  const estimator = new Boosting({ ...one, weights: 'count', trees: 10, depth: 2 });
+  const estimator = new GradientBoostingClassifier({
+    ...one,
+    sampleWeight: 'count',
+    nEstimators: 10,
+    maxDepth: 2,
+  });
   for (const [validation, sampleWeight] of [
     [counted, counts],
     [uncounted, undefined],
   ] as const) {
     const model = await estimator.fit(counted, 'y', { validation });
     const { logLoss } = await model.score(uncounted, undefined, { sampleWeight });
-    assertNear(model.history.validation[model.summary.passes]!, logLoss, 1e-6);
+    assertNear(model.history.validation[model.summary.nIter]!, logLoss, 1e-6);
   }
 });
 
 test('groups and times reach the inner splits of each fold and of the refit', async () => {
   // Split by row, a patient's other visits make the fewest neighbours look perfect, and the log loss on new patients is huge.
-  const estimator = new Neighbours(one);
+  const estimator = new KNeighborsClassifier(one);
   const wrapper = {
     params: {},
     clone: () => wrapper,
@@ -135,15 +157,15 @@ test('groups and times reach the inner splits of each fold and of the refit', as
   const results = [
     await crossValidate(estimator, visits, 'y', { groups: 'patient', cv: 2 }),
     await crossValidate(estimator, anonymous, 'y', { time: patients, cv: 2 }),
-    await crossValidate(wrapper, anonymous, 'y', { group: patients, cv: 2 }),
-    await crossValidate(pipeline(new Pca({ ...one, components: 2 }), estimator), visits, 'y', {
-      group: 'patient',
+    await crossValidate(wrapper, anonymous, 'y', { groups: patients, cv: 2 }),
+    await crossValidate(pipeline(new PCA({ ...one, nComponents: 2 }), estimator), visits, 'y', {
+      groups: 'patient',
       cv: 2,
     }),
   ];
   for (const { logLoss = NaN } of results.flat()) assert.ok(logLoss < 4, `log loss ${logLoss}`);
-  const { bestEstimator } = await gridSearch(estimator, { votes: ['equal'] }, visits, 'y', {
-    group: 'patient',
+  const { bestEstimator } = await gridSearch(estimator, { weights: ['uniform'] }, visits, 'y', {
+    groups: 'patient',
     cv: 2,
   });
   assert.ok(bestEstimator.summary.objective > 0.2);
@@ -151,25 +173,32 @@ test('groups and times reach the inner splits of each fold and of the refit', as
 });
 
 test('fit: a group column and a group array give the same model', async () => {
-  const options = { ...one, heldOut: 0.3, trees: 30 };
-  const { history } = await new Boosting(options).fit(anonymous, 'y', { groups: patients });
+  const options = { ...one, validationFraction: 0.3, nEstimators: 30 };
+  const { history } = await new GradientBoostingClassifier(options).fit(anonymous, 'y', {
+    groups: patients,
+  });
   assert.equal(
-    (await new Boosting(options).fit(visits.values(), 'y', { group: 'patient' })).history,
+    (await new GradientBoostingClassifier(options).fit(visits.values(), 'y', { groups: 'patient' }))
+      .history,
     history,
   );
   assert.equal(
-    (await new Boosting({ ...options, group: 'patient' }).fit(visits, 'y')).history,
+    (await new GradientBoostingClassifier({ ...options, group: 'patient' }).fit(visits, 'y'))
+      .history,
     history,
   );
-  assert.not.equal((await new Boosting(options).fit(anonymous, 'y')).history, history);
+  assert.not.equal(
+    (await new GradientBoostingClassifier(options).fit(anonymous, 'y')).history,
+    history,
+  );
 });
 
 test('cross-validation: the queries of a ranker stay whole, also in a pipeline', async () => {
   const rows = visits.map((row) => ({ ...row, y: prng.below(3) }));
-  const ranker = new BoostingRanker({ ...one, group: 'patient', trees: 3 });
+  const ranker = new GradientBoostingRanker({ ...one, group: 'patient', nEstimators: 3 });
   const scoring = (_: unknown, X: typeof rows) =>
     X.length / new Set(X.map(({ patient }) => patient)).size;
-  for (const estimator of [ranker, pipeline(new Pca({ ...one, components: 2 }), ranker)]) {
+  for (const estimator of [ranker, pipeline(new PCA({ ...one, nComponents: 2 }), ranker)]) {
     const folds = await crossValidate(estimator as typeof ranker, rows, 'y', { cv: 2, scoring });
     assert.equal(
       folds.map((fold) => fold['score']),
@@ -179,7 +208,7 @@ test('cross-validation: the queries of a ranker stay whole, also in a pipeline',
 });
 
 test('out-of-fold predictions are in row order and reproduce the fold scores', async () => {
-  const [estimator, y] = [new Logistic(one), visits.map((row) => row.y)];
+  const [estimator, y] = [new LogisticRegression(one), visits.map((row) => row.y)];
   const [first, second] = await crossValidate(estimator, anonymous, 'y', {
     cv: 2,
     scoring: 'f1_micro',
@@ -187,7 +216,7 @@ test('out-of-fold predictions are in row order and reproduce the fold scores', a
   const predicted = await crossValPredict(estimator, anonymous, 'y', { cv: 2 });
   const probabilities = await crossValPredict(estimator, anonymous, 'y', {
     cv: 2,
-    method: 'predictProbabilities',
+    method: 'predictProba',
   });
   assertNear(library.accuracyScore(y, predicted), (first!['f1Micro']! + second!.accuracy) / 2);
   assertNear(library.logLoss(y, probabilities), (first!.logLoss + second!.logLoss) / 2);
@@ -197,9 +226,9 @@ test('out-of-fold predictions are in row order and reproduce the fold scores', a
 
 test('out-of-fold probabilities: a class that a fold lacks has probability 0', async () => {
   const y = labels.map((label, row) => (row === 0 ? -1 : label));
-  const rows = await crossValPredict(new library.Mlr(one), matrix, y, {
+  const rows = await crossValPredict(new library.LogisticRegression(one), matrix, y, {
     cv: 2,
-    method: 'predictProbabilities',
+    method: 'predictProba',
   });
   assert.ok(rows.every((row) => row.length === 3));
   assert.is(rows[0]![0], 0);
@@ -224,7 +253,7 @@ test('cross-validation: a stream may reuse its buffers, dates and nested objects
   }
   const shared = createRow();
   const validate = (next: typeof createRow) =>
-    crossValidate(new Logistic(one), read(next), 'y', { cv: 2 });
+    crossValidate(new LogisticRegression(one), read(next), 'y', { cv: 2 });
   assert.equal(await validate(() => shared), await validate(createRow));
 });
 
@@ -232,7 +261,10 @@ test('cross-validation: all folds have the same positive class, whichever is rar
   // The first class is the rarer one in the first period only.
   const y = upTo(120).map((row) => ((row < 40 ? row % 4 === 0 : row % 8 > 0) ? 'left' : 'stayed'));
   const validate = (options: object) =>
-    crossValidate(new Logistic({ ...one, ...options }), matrix, y, { cv: 2, time: upTo(120) });
+    crossValidate(new LogisticRegression({ ...one, ...options }), matrix, y, {
+      cv: 2,
+      time: upTo(120),
+    });
   assert.equal(await validate({}), await validate({ positive: 'stayed' }));
   const tune = async (options: object) => {
     const estimator = new library.LogisticRegressionCV({ ...one, Cs: 2, cv: 2, ...options });
@@ -244,10 +276,10 @@ test('cross-validation: all folds have the same positive class, whichever is rar
 
 test('cross-validation: a signal rejects with ERR_ABORTED, before a fit and within one', async () => {
   const controller = new AbortController();
-  const estimator = new Boosting({
+  const estimator = new GradientBoostingClassifier({
     ...one,
-    trees: 10_000,
-    earlyStopping: 'no',
+    nEstimators: 10_000,
+    earlyStopping: false,
     onProgress: () => controller.abort(),
   });
   for (const signal of [AbortSignal.abort(), controller.signal]) {

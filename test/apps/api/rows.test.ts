@@ -1,7 +1,7 @@
 // Models on rows as objects, typed arrays with a shape, and labels of any kind.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Lasso, Logistic, Mlr, type Row } from '../../../src/index.ts';
+import { close, Lasso, LogisticRegression, type Row } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
 
@@ -24,10 +24,13 @@ function people(count: number): (Row & { readonly age: number | null; readonly r
 }
 
 const rows = people(300);
-const options = { threads: 2, seed: 3 };
+const options = { threads: 2, randomState: 3 };
 
 test('rows: fit accepts strings, dates and missing values, and preserves label types', async () => {
-  const model = await new Logistic({ ...options, table: { drop: ['income'] } }).fit(rows, 'rich');
+  const model = await new LogisticRegression({ ...options, table: { drop: ['income'] } }).fit(
+    rows,
+    'rich',
+  );
   assert.equal([...model.classes].sort(), [false, true]);
   const names = [...model.columns];
   for (const name of ['age', 'city=Paris', 'city=Oslo', 'city=Rome "old"', 'since']) {
@@ -44,7 +47,7 @@ test('rows: fit accepts strings, dates and missing values, and preserves label t
 
 test('rows: null is missing, not 0', async () => {
   const line = Array.from({ length: 50 }, (_, i) => ({ x: 100 + i, y: 300 + 3 * i }));
-  const model = await new Lasso({ ...options, lambda: 1e-4 }).fit(line, 'y');
+  const model = await new Lasso({ ...options, alpha: 1e-4 }).fit(line, 'y');
   assert.equal(model.columns, ['x']);
   const [missing = 0, mean = 0, zero = 0] = await model.predict([
     { x: null },
@@ -59,7 +62,7 @@ test('rows: null is missing, not 0', async () => {
 test('fit accepts a separate label array and numeric labels', async () => {
   const known = rows.map(({ age, city }) => ({ age, city }));
   const labels = rows.map(({ rich }) => (rich ? 7 : -1));
-  const model = await new Mlr(options).fit(known, labels);
+  const model = await new LogisticRegression(options).fit(known, labels);
   assert.equal([...model.classes].sort(), [-1, 7]);
   assert.ok((await model.predict(known)).every((label) => label === 7 || label === -1));
 });
@@ -69,12 +72,12 @@ test('fit accepts a typed array with a shape, and labels of any type', async () 
   const y = X.map(([, , i = 0]) => i > 20);
   const flat = { data: Float64Array.from(X.flat()), shape: [40, 3] as const };
   const [a, b, c] = await Promise.all([
-    new Logistic(options).fit(X, y),
-    new Logistic(options).fit(flat, y),
-    new Logistic(options).fit({ ...flat, data: X.flat() }, y),
+    new LogisticRegression(options).fit(X, y),
+    new LogisticRegression(options).fit(flat, y),
+    new LogisticRegression(options).fit({ ...flat, data: X.flat() }, y),
   ]);
-  assert.equal(b.weights, a.weights);
-  assert.equal(c.weights, a.weights);
+  assert.equal(b.coef, a.coef);
+  assert.equal(c.coef, a.coef);
   assert.equal(await b.predict(flat), await a.predict(X));
   assert.ok((await a.predict(X)).includes(true));
 });
@@ -89,32 +92,32 @@ const misspelt: string = 'b';
 const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] = [
   [
     'null among numbers',
-    () => new Mlr().fit([[1, null] as unknown as number[], [2, 3]], ['a', 'b']),
+    () => new LogisticRegression().fit([[1, null] as unknown as number[], [2, 3]], ['a', 'b']),
     /^ERR_CONFIG X\[0\]\[1\] must be a number; for strings and null, pass rows as objects, got null$/,
   ],
   [
     'a BigInt among numbers',
-    () => new Mlr().fit([[1, 7n] as unknown as number[], [2, 3]], ['a', 'b']),
+    () => new LogisticRegression().fit([[1, 7n] as unknown as number[], [2, 3]], ['a', 'b']),
     /must be a number; .* got 7n$/,
   ],
   [
     'an invalid label',
-    () => new Mlr().fit(X, ['a', {} as string]),
+    () => new LogisticRegression().fit(X, ['a', {} as string]),
     /^ERR_CONFIG y\[1\] must be a string, number or boolean, got {}$/,
   ],
   [
     'a mismatched shape',
-    () => new Mlr().fit({ data: new Float32Array(5), shape: [2, 3] }, ['a', 'b']),
+    () => new LogisticRegression().fit({ data: new Float32Array(5), shape: [2, 3] }, ['a', 'b']),
     /^ERR_CONFIG data must have 2 × 3 numbers, its shape, got 5$/,
   ],
   [
     'an unknown column',
-    () => new Mlr().fit([{ a: 1 }, { a: 2 }], misspelt),
+    () => new LogisticRegression().fit([{ a: 1 }, { a: 2 }], misspelt),
     /^ERR_CONFIG target must be a column of the rows: a, got b$/,
   ],
   [
     'an invalid cell value',
-    () => new Mlr().fit([{ a: Symbol('x') as unknown as number, b: 1 }], 'b'),
+    () => new LogisticRegression().fit([{ a: Symbol('x') as unknown as number, b: 1 }], 'b'),
     /^ERR_CONFIG rows\[0\]\.a must be a string, number, boolean, Date or null, got Symbol\(x\)$/,
   ],
   [
@@ -128,12 +131,12 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
   ],
   [
     'an option out of range',
-    () => new Mlr({ learningRate: -1 }).fit(X, ['a', 'b']),
+    () => new LogisticRegression({ learningRate: -1 }).fit(X, ['a', 'b']),
     /^ERR_CONFIG learningRate must be a number above 0, at most 1e38, got -1$/,
   ],
   [
     'an invalid iteration count',
-    () => new Mlr({ passes: 1.5 }).fit(X, ['a', 'b']),
+    () => new LogisticRegression({ maxIter: 1.5 }).fit(X, ['a', 'b']),
     /^ERR_CONFIG maxIter must be an integer >= 1, got 1.5$/,
   ],
 ];
@@ -143,12 +146,12 @@ for (const [name, body, words] of refusals) {
 }
 
 test('a model given the wrong kind of input reports the kind it expects', async () => {
-  const ofNumbers = await new Mlr(options).fit(X, ['a', 'b']);
+  const ofNumbers = await new LogisticRegression(options).fit(X, ['a', 'b']);
   assert.match(
     await captureRefusal(() => ofNumbers.predict([{ a: 1, b: 2 }])),
     /^ERR_CONFIG the model was trained on a numeric matrix: X must be rows of 2 numbers, got objects$/,
   );
-  const ofRows = await new Mlr(options).fit(rows, 'rich');
+  const ofRows = await new LogisticRegression(options).fit(rows, 'rich');
   assert.match(await captureRefusal(() => ofRows.predict([{ age: 3 }])), /^ERR_DATA rows: .*city/);
 });
 

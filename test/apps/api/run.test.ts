@@ -41,9 +41,9 @@ test('run: a program object trains on matrices and row objects, and predicts', a
   const [first] = await model.predict([[1, 1]]);
   assert.ok(Math.abs(Number(first) - 1) < 0.1, String(first));
   assert.ok((await model.score(X, y))['r2']! > 0.99);
-  const rows = await run(line, { data: table, target: 'price', passes: 5 });
+  const rows = await run(line, { data: table, target: 'price', maxIter: 5 });
   assert.is((await rows.predict(table.map(({ a, b }) => ({ a, b })))).length, 60);
-  const next = await run(line, { data: X, target: y, passes: 1, from: model });
+  const next = await run(line, { data: X, target: y, maxIter: 1, warmStart: model });
   assert.ok(next.summary.objective < 1.1 * model.summary.objective, 'it goes on');
 });
 
@@ -66,7 +66,7 @@ test('run: an increasing loss is not reported as convergence', async () => {
     stop: (now, before) => before['loss']! - now['loss']! < 1e-4 * now['loss']!,
   });
   const { summary } = await run(doubling, { data: X });
-  assert.equal([summary.converged, summary.passes], [false, 2]);
+  assert.equal([summary.converged, summary.nIter], [false, 2]);
 });
 
 test('run: predicted labels keep their original type', async () => {
@@ -135,7 +135,7 @@ test('run: trains on ratings with string IDs, and predicts user-item pairs', asy
 test('run: implicit feedback counts 1 per pair, and a missing rating is rejected', async () => {
   const sums = defineRatings({
     tables: () => [],
-    passes: 1,
+    maxIter: 1,
     push(ctx) {
       let sum = 0;
       for (const { rating } of ctx.ratings()) sum += rating;

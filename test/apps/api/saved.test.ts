@@ -10,17 +10,16 @@ import {
   convert,
   ElasticNet,
   Lasso,
-  Lda,
+  LatentDirichletAllocation,
   load,
-  Logistic,
-  Mf,
-  Mlr,
-  Neighbours,
+  LogisticRegression,
+  MatrixFactorization,
+  KNeighborsClassifier,
   pipeline,
-  RandomForest,
+  RandomForestClassifier,
   Ridge,
   StandardScaler,
-  Svm,
+  SVC,
   train,
 } from '../../../src/index.ts';
 import type { Row } from '../../../src/index.ts';
@@ -51,7 +50,7 @@ const rows = Array.from({ length: 200 }, (_, i) => {
 const sizes = rows.map(({ size, kind, day }) => ({ size: size ?? 0, kind, day }));
 
 test('save waits while another run holds the folder lock', async () => {
-  const model = await new Logistic(options).fit(sizes, 'kind');
+  const model = await new LogisticRegression(options).fit(sizes, 'kind');
   const other = await reserveFolder(inFolder('shared'));
   let isSaved = false;
   const saving = model.save(inFolder('shared')).then(() => (isSaved = true));
@@ -59,12 +58,12 @@ test('save waits while another run holds the folder lock', async () => {
   assert.is(isSaved, false);
   other.release();
   await saving;
-  assert.equal((await load(inFolder('shared'), Logistic)).weights, model.weights);
+  assert.equal((await load(inFolder('shared'), LogisticRegression)).coef, model.coef);
 });
 
 // Windows cannot remove the folder while the heartbeat is being read.
 posixTest('save succeeds if the run whose heartbeat it awaits removes the folder', async () => {
-  const model = await new Logistic(options).fit(sizes, 'kind');
+  const model = await new LogisticRegression(options).fit(sizes, 'kind');
   const path = inFolder('abandoned');
   mkdirSync(path);
   writeFileSync(
@@ -73,32 +72,35 @@ posixTest('save succeeds if the run whose heartbeat it awaits removes the folder
   );
   setTimeout(() => rmSync(path, { recursive: true }), 300);
   await model.save(path);
-  assert.equal((await load(path, Logistic)).weights, model.weights);
+  assert.equal((await load(path, LogisticRegression)).coef, model.coef);
 });
 
 test('nonlinear models have no coefficients', async () => {
   for (const model of [
-    new RandomForest({ ...options, trees: 3 }),
-    new Svm({ ...options, kernel: 'rbf' }),
-    new Neighbours({ ...options, weights: 'size' }),
+    new RandomForestClassifier({ ...options, nEstimators: 3 }),
+    new SVC(options),
+    new KNeighborsClassifier({ ...options, sampleWeight: 'size' }),
   ]) {
     const fitted = await model.fit(sizes, 'kind');
-    assert.is(fitted.weights.length, 0);
+    assert.throws(() => fitted.coef, /it is not linear/);
     const refused = await captureRefusal(() => fitted.weightOf('size'));
     assert.match(refused, /^ERR_CONFIG weightOf needs a linear model, got/);
   }
 });
 
 test('a date is predicted as a number of days, for one row as for many', async () => {
-  const model = await new Lasso({ ...options, lambda: 0.01 }).fit(sizes, 'day');
+  const model = await new Lasso({ ...options, alpha: 0.01 }).fit(sizes, 'day');
   const [first = 0] = await model.predict(sizes);
   assert.ok(Math.abs(model.predictOne(sizes[0]!) - first) < 0.01, `${first}`);
 });
 
 test('a reloaded model gives the same batch and single-row predictions', async () => {
-  const learnt = await new Logistic({ ...options, table: { drop: ['price'] } }).fit(rows, 'kind');
+  const learnt = await new LogisticRegression({ ...options, table: { drop: ['price'] } }).fit(
+    rows,
+    'kind',
+  );
   await learnt.save(inFolder('kinds'));
-  const model = await load(inFolder('kinds'), Logistic);
+  const model = await load(inFolder('kinds'), LogisticRegression);
   assert.equal(model.classes, learnt.classes);
   assert.equal(model.summary, learnt.summary);
   const expected = await learnt.predict(rows);
@@ -109,9 +111,9 @@ test('a reloaded model gives the same batch and single-row predictions', async (
   );
   assert.ok(model.weightOf('size') > 0, 'the larger class is 2');
   assert.is(model.weightOf('size', 1), -model.weightOf('size', 2));
-  const probabilities = await model.predictProbabilities(rows);
+  const probabilities = await model.predictProba(rows);
   rows.forEach((row, i) => {
-    const found = model.probabilitiesOf(row);
+    const found = model.predictProbaOne(row);
     const near = (p: number, k: number) => Math.abs(p - found[k]!) < 1e-5;
     assert.ok(probabilities[i]!.every(near), `row ${i}: ${found.join()}`);
   });
@@ -129,7 +131,7 @@ test('a reloaded model gives the same batch and single-row predictions', async (
 });
 
 test('a loaded regressor has coefficients, R², and matching single-row predictions', async () => {
-  const learnt = await new Lasso({ ...options, lambda: 1e-3 }).fit(rows, 'price');
+  const learnt = await new Lasso({ ...options, alpha: 1e-3 }).fit(rows, 'price');
   await learnt.save(inFolder('prices'));
   const model = await load(inFolder('prices'), Lasso);
   const all = await model.predict(rows);
@@ -137,7 +139,7 @@ test('a loaded regressor has coefficients, R², and matching single-row predicti
     const one = model.predictOne(row);
     assert.ok(Math.abs(one - all[i]!) < 1e-3, `row ${i}: ${one}, ${all[i]}`);
   });
-  assert.is(model.weightOf('size'), model.coefficients[model.columns.indexOf('size')]);
+  assert.is(model.weightOf('size'), model.coef[model.columns.indexOf('size')]);
   assert.ok(model.weightOf('size') > 2 && model.weightOf('colour=red') > 5);
   assert.match(
     await captureRefusal(() => model.weightOf('weight')),
@@ -153,7 +155,7 @@ test('a loaded regressor has coefficients, R², and matching single-row predicti
 
 test('predictOne accepts a numeric array and rejects malformed rows', async () => {
   const X = [0, 1, 2, 7, 8, 9].map((x) => [x, 1]);
-  const model = await new Mlr(options).fit(X, ['a', 'a', 'b', 'b', 'c', 'c']);
+  const model = await new LogisticRegression(options).fit(X, ['a', 'a', 'b', 'b', 'c', 'c']);
   assert.equal(
     X.map((row) => model.predictOne(row)),
     await model.predict(X),
@@ -214,16 +216,20 @@ test('recommenders with string IDs and topic models survive save and load', asyn
   const ratings = ['ann', 'bob', 'eve'].flatMap((user, u) =>
     ['Dune', 'Emma', 'Ulysses'].map((item, i) => ({ user, item, rating: 1 + ((u + i) % 5) })),
   );
-  const learnt = await new Mf({ ...options, rank: 2 }).fit(ratings);
+  const learnt = await new MatrixFactorization({ ...options, nComponents: 2 }).fit(ratings);
   await learnt.save(inFolder('ratings'));
-  const model = await load(inFolder('ratings'), Mf);
+  const model = await load(inFolder('ratings'), MatrixFactorization);
   assert.equal(await model.predict(ratings), await learnt.predict(ratings));
   assert.equal(await model.recommend('ann', { top: 2 }), await learnt.recommend('ann', { top: 2 }));
 
   const texts = Array.from({ length: 20 }, (_, i) => (i % 2 ? 'red green blue' : 'one two three'));
-  const topics = await new Lda({ ...options, topics: 2, passes: 5 }).fit(texts);
+  const topics = await new LatentDirichletAllocation({
+    ...options,
+    nComponents: 2,
+    maxIter: 5,
+  }).fit(texts);
   await topics.save(inFolder('topics'));
-  const again = await load(inFolder('topics'), Lda);
+  const again = await load(inFolder('topics'), LatentDirichletAllocation);
   assert.equal(again.topics, topics.topics);
   assert.equal(await again.transform(texts), await topics.transform(texts));
   assert.match(

@@ -178,8 +178,7 @@ test('the scorer of every exported metric prefers the better model, unless it is
   });
   const models = [createModel(y), createModel([1, 2, 2, 2, 1, 1, 2])];
   const metrics = Object.entries(P).filter(
-    ([name, metric]) =>
-      isMetric(name) && !takesNoPredictions.test(name) && !('unavailable' in metric),
+    ([name]) => isMetric(name) && !takesNoPredictions.test(name),
   );
   assert.ok(metrics.length >= 29);
   for (const [name, metric] of metrics) {

@@ -5,15 +5,15 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
-  Boosting,
+  GradientBoostingClassifier,
   close,
   type ClassificationModel,
   crossValidate,
   gridSearch,
   halvingSearch,
   load,
-  Logistic,
-  Pca,
+  LogisticRegression,
+  PCA,
   pipeline,
   PipelineModel,
   randomSearch,
@@ -30,19 +30,20 @@ const rows = Array.from({ length: 120 }, () => {
 const threads = { threads: 1 };
 
 test('random search uses the folds of crossValidate on any threads, and keeps integers whole', async () => {
-  const trees = new Boosting({ trees: 5, earlyStopping: 'no' });
-  const space = { depth: { min: 1, max: 4 }, learningRate: { min: 0.01, max: 1, log: true } };
-  const options = { trials: 3, folds: 3, by: 'logLoss' };
+  const trees = new GradientBoostingClassifier({ nEstimators: 5, earlyStopping: false });
+  const space = { maxDepth: { min: 1, max: 4 }, learningRate: { min: 0.01, max: 1, log: true } };
+  const options = { nIter: 3, cv: 3, scoring: 'logLoss' };
   const one = await randomSearch(trees, space, rows, 'sick', { ...options, threads: 1 });
   const two = await randomSearch(trees, space, rows, 'sick', { ...options, threads: 2 });
   assert.equal(two.cvResults, one.cvResults);
   assert.is(one.bestScore, Math.min(...one.cvResults.map(({ metrics }) => metrics['logLoss']!)));
   const last = one.cvResults.at(-1)!;
-  assert.equal(
-    last.folds,
-    await crossValidate(trees.clone(last.params), rows, 'sick', { folds: 3 }),
-  );
-  assert.equal(one.bestEstimator.params, { trees: 5, earlyStopping: 'no', ...one.bestParams });
+  assert.equal(last.folds, await crossValidate(trees.clone(last.params), rows, 'sick', { cv: 3 }));
+  assert.equal(one.bestEstimator.params, {
+    nEstimators: 5,
+    earlyStopping: false,
+    ...one.bestParams,
+  });
 });
 
 test('search: more candidates do not read the rows more often', async () => {
@@ -56,8 +57,8 @@ test('search: more candidates do not read the rows more often', async () => {
   }));
   const countReads = async (lambda: number[]) => {
     reads = 0;
-    await gridSearch(new Logistic({ standardize: true }), { lambda }, watched, 'sick', {
-      folds: 2,
+    await gridSearch(new LogisticRegression({ standardize: true }), { lambda }, watched, 'sick', {
+      cv: 2,
     });
     return reads;
   };
@@ -65,9 +66,9 @@ test('search: more candidates do not read the rows more often', async () => {
 });
 
 test('search: a custom scorer receives the labels and selects the winner', async () => {
-  const model = new Logistic({ ...threads, standardize: true, lambda: 0.1 });
+  const model = new LogisticRegression({ ...threads, standardize: true, lambda: 0.1 });
   const found = await halvingSearch(model, { threshold: [0.9, 0.5, 0.01] }, rows, 'sick', {
-    folds: 3,
+    cv: 3,
     scoring: async (fitted, X, y) => {
       assert.equal(
         y,
@@ -84,12 +85,15 @@ test('search: a custom scorer receives the labels and selects the winner', async
 });
 
 const reduced = () =>
-  pipeline(new Pca({ ...threads, components: 1, standardize: false }), new Logistic(threads));
+  pipeline(
+    new PCA({ ...threads, nComponents: 1, standardize: false }),
+    new LogisticRegression(threads),
+  );
 
 test('pipeline: a search varies both parts, and the step never sees the label column', async () => {
-  const grid = { 'step.components': [1, 3], 'model.lambda': [1e3, 1e-4] };
-  const found = await gridSearch(reduced(), grid, rows, 'sick', { folds: 3 });
-  assert.equal(found.bestParams, { 'step.components': 3, 'model.lambda': 1e-4 });
+  const grid = { 'step.nComponents': [1, 3], 'model.lambda': [1e3, 1e-4] };
+  const found = await gridSearch(reduced(), grid, rows, 'sick', { cv: 3 });
+  assert.equal(found.bestParams, { 'step.nComponents': 3, 'model.lambda': 1e-4 });
   assert.equal((found.bestEstimator.step as unknown as { columns: string[] }).columns, [
     'wide',
     'middle',
@@ -103,9 +107,9 @@ test('pipeline: a search varies both parts, and the step never sees the label co
 
 test('search and pipeline read a stream once, with the same results as for an array', async () => {
   const stream = () => rows.values();
-  const grid = { 'step.components': [3] };
-  const expected = await gridSearch(reduced(), grid, rows, 'sick', { folds: 2 });
-  const found = await gridSearch(reduced(), grid, stream(), 'sick', { folds: 2 });
+  const grid = { 'step.nComponents': [3] };
+  const expected = await gridSearch(reduced(), grid, rows, 'sick', { cv: 2 });
+  const found = await gridSearch(reduced(), grid, stream(), 'sick', { cv: 2 });
   assert.equal(found.cvResults, expected.cvResults);
   const model = await reduced().clone(found.bestParams).fit(stream(), 'sick');
   assert.equal(await model.score(stream()), await expected.bestEstimator.score(rows));
@@ -113,8 +117,8 @@ test('search and pipeline read a stream once, with the same results as for an ar
 
 test('pipeline: validation rows are transformed for the final model', async () => {
   const trees = pipeline(
-    new Pca({ ...threads, components: 3 }),
-    new Boosting({ ...threads, trees: 4 }),
+    new PCA({ ...threads, nComponents: 3 }),
+    new GradientBoostingClassifier({ ...threads, nEstimators: 4 }),
   );
   const validation = rows.slice(80);
   const fitted = await trees.fit(rows.slice(0, 80), 'sick', { validation: validation.values() });
@@ -125,17 +129,17 @@ test('pipeline: validation rows are transformed for the final model', async () =
 });
 
 test('pipeline: predicts the same after saving, even if nested or overwriting another', async () => {
-  const nested = pipeline(new Pca({ ...threads, components: 3 }), reduced());
+  const nested = pipeline(new PCA({ ...threads, nComponents: 3 }), reduced());
   await withFolder(async (folder) => {
     const to = join(folder, 'saved');
     for (const estimator of [nested, reduced()]) {
       const model = await estimator.fit(rows, 'sick');
       await model.save(to);
       const loaded = await load(to, PipelineModel);
-      assert.equal(await loaded.predictProbabilities(rows), await model.predictProbabilities(rows));
+      assert.equal(await loaded.predictProba(rows), await model.predictProba(rows));
       assert.equal(await loaded.score(rows), await model.score(rows));
       assert.equal(loaded.classes, [false, true]);
-      assert.is(loaded.params['step.components'], estimator.params['step.components']);
+      assert.is(loaded.params['step.nComponents'], estimator.params['step.nComponents']);
     }
     const model = await (await load(to, PipelineModel)).clone().fit(rows, 'sick');
     mkdirSync(join(folder, 'mine/model'), { recursive: true });
@@ -153,9 +157,9 @@ test('the signal of a search also cancels its final fit', async () => {
     if (++scored === 2) controller.abort();
     return 1;
   };
-  const options = { folds: 2, signal: controller.signal, scoring };
+  const options = { cv: 2, signal: controller.signal, scoring };
   const ending = await gridSearch(
-    new Logistic(threads),
+    new LogisticRegression(threads),
     { lambda: [0.1] },
     rows,
     'sick',

@@ -3,16 +3,15 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
-  BoostingRanker,
+  GradientBoostingRanker,
   close,
   crossValidate,
   gridSearch,
-  Kmeans,
+  KMeans,
   Lasso,
-  Lda,
+  LatentDirichletAllocation,
   load,
-  Logistic,
-  Mlr,
+  LogisticRegression,
   pipeline,
   TargetsModel,
 } from '../../../src/index.ts';
@@ -54,7 +53,7 @@ test('cross-validation is stratified, and scores each row once, out of fold', as
     spy,
     X,
     X.map(([i]) => (i! % 5 === 0 ? 'rare' : 'usual')),
-    { folds: 4 },
+    { cv: 4 },
   );
   assert.equal(
     seen.sort((a, b) => a - b),
@@ -65,36 +64,36 @@ test('cross-validation is stratified, and scores each row once, out of fold', as
 test('cross-validation reads labels, groups and times from nested fields', async () => {
   const flat = rows.map((row, i) => ({ x: row.x, kind: row.kind, from: i % 12, at: i }));
   const nested = flat.map(({ x, kind, from, at }) => ({ x, is: { kind, from, at } }));
-  const model = new Logistic(options);
+  const model = new LogisticRegression(options);
   for (const split of ['group', 'time'] as const) {
     const [name, own] = split === 'group' ? ['from', 'is.from'] : ['at', 'is.at'];
-    const expected = await crossValidate(model, flat, 'kind', { [split]: name, folds: 3 });
-    const found = await crossValidate(model, nested, 'is.kind', { [split]: own, folds: 3 });
+    const expected = await crossValidate(model, flat, 'kind', { [split]: name, cv: 3 });
+    const found = await crossValidate(model, nested, 'is.kind', { [split]: own, cv: 3 });
     assert.equal(found, expected, split);
   }
 });
 
 test('grid search selects the best parameters and refits on all rows', async () => {
-  const grid = { lambda: [10, 1e-4], intercept: [true] };
-  const found = await gridSearch(new Logistic(options), grid, rows, 'kind', { folds: 3 });
-  assert.equal(found.bestParams, { lambda: 1e-4, intercept: true });
+  const grid = { alpha: [10, 1e-4], fitIntercept: [true] };
+  const found = await gridSearch(new LogisticRegression(options), grid, rows, 'kind', { cv: 3 });
+  assert.equal(found.bestParams, { alpha: 1e-4, fitIntercept: true });
   assert.is(found.cvResults.length, 2);
   const [strong, weak] = found.cvResults;
   assert.ok(weak!.metrics['accuracy']! > strong!.metrics['accuracy']!);
   assert.is(weak!.folds.length, 3);
   assert.equal(
     await found.bestEstimator.predict(rows),
-    await new Logistic({ ...options, ...found.bestParams })
+    await new LogisticRegression({ ...options, ...found.bestParams })
       .fit(rows, 'kind')
       .then((model) => model.predict(rows)),
   );
-  const numbers = await gridSearch(new Lasso(options), { lambda: [1, 1e-4] }, rows, 'y', {
-    by: 'rmse',
-    folds: 2,
+  const numbers = await gridSearch(new Lasso(options), { alpha: [1, 1e-4] }, rows, 'y', {
+    scoring: 'rmse',
+    cv: 2,
   });
-  assert.is(numbers.bestParams.lambda, 1e-4);
-  const clusters = await crossValidate(new Kmeans({ ...options, clusters: 2 }), rows, undefined, {
-    folds: 2,
+  assert.is(numbers.bestParams.alpha, 1e-4);
+  const clusters = await crossValidate(new KMeans({ ...options, nClusters: 2 }), rows, undefined, {
+    cv: 2,
   });
   assert.ok(clusters.every(({ inertia = 0 }) => inertia > 0));
 });
@@ -113,7 +112,7 @@ const measuredBy = (
 test('grid search minimizes losses, errors and distances', async () => {
   const metrics = ['error', 'divergence', 'distance', 'objective', 'meanObjective'];
   for (const metric of ['loss', ...metrics]) {
-    const by = metrics.includes(metric) ? { by: metric } : {};
+    const by = metrics.includes(metric) ? { scoring: metric } : {};
     const sizes = { size: [3, 1, 2] };
     const { bestParams } = await gridSearch(measuredBy(metric), sizes, rows, undefined, by);
     assert.is(bestParams.size, 1, metric);
@@ -122,8 +121,8 @@ test('grid search minimizes losses, errors and distances', async () => {
 
 test('cross-validation passes the group column on to a ranker', async () => {
   const found = rows.map(({ x, z }, i) => ({ x, z, query: `q${i % 12}`, grade: x > 0.5 ? 1 : 0 }));
-  const ranker = new BoostingRanker({ ...options, group: 'query', trees: 5 });
-  const scores = await crossValidate(ranker, found, 'grade', { group: 'query', folds: 2 });
+  const ranker = new GradientBoostingRanker({ ...options, group: 'query', nEstimators: 5 });
+  const scores = await crossValidate(ranker, found, 'grade', { groups: 'query', cv: 2 });
   assert.ok(
     scores.every(({ ndcg = 0 }) => ndcg > 0.9),
     JSON.stringify(scores),
@@ -140,8 +139,8 @@ test('sparse and flat rows have the same folds as lists; wrong options are refus
     value: X.flat(),
   };
   const flat = { data: Float64Array.from(X.flat()), shape: [X.length, 2] as const };
-  const model = new Mlr(options);
-  const [a, b, c] = [X, sparse, flat].map((data) => crossValidate(model, data, y, { folds: 2 }));
+  const model = new LogisticRegression(options);
+  const [a, b, c] = [X, sparse, flat].map((data) => crossValidate(model, data, y, { cv: 2 }));
   const accuracies = async (
     scores: Promise<readonly Readonly<Record<string, number>>[]> | undefined,
   ) => (await scores)!.map(({ accuracy }) => accuracy);
@@ -149,7 +148,7 @@ test('sparse and flat rows have the same folds as lists; wrong options are refus
   assert.equal(await accuracies(c), await accuracies(a));
   const refused = async (body: () => Promise<unknown>) => body().then(() => 'nothing', String);
   assert.match(
-    await refused(() => crossValidate(model, X, y, { folds: 1 })),
+    await refused(() => crossValidate(model, X, y, { cv: 1 })),
     /folds must be an integer from 2/,
   );
   assert.match(
@@ -157,7 +156,7 @@ test('sparse and flat rows have the same folds as lists; wrong options are refus
     /every hyperparameter in the grid/,
   );
   assert.match(
-    await refused(() => gridSearch(model, { lambda: [1] }, X, y, { by: 'beauty', folds: 2 })),
+    await refused(() => gridSearch(model, { lambda: [1] }, X, y, { scoring: 'beauty', cv: 2 })),
     /scoring must be one of accuracy, .*logLoss.*, got beauty/,
   );
 });
@@ -171,35 +170,40 @@ test('a pipeline classifies texts by their topics', async () => {
     Array.from({ length: 12 }, () => words[i % 2]![prng.below(3)]!).join(' '),
   );
   const labels = texts.map((_, i) => (i % 2 ? 'dry' : 'wet'));
-  const topics = new Lda({ ...options, topics: 2, alpha: 0.1, passes: 30 });
-  const model = await pipeline(topics, new Logistic(options)).fit(texts, labels);
+  const topics = new LatentDirichletAllocation({
+    ...options,
+    nComponents: 2,
+    docTopicPrior: 0.1,
+    maxIter: 30,
+  });
+  const model = await pipeline(topics, new LogisticRegression(options)).fit(texts, labels);
   assert.equal(await model.predict(['boat fish', 'road road']), ['wet', 'dry']);
   assert.is((await model.score(texts, labels))['accuracy'], 1);
 });
 
 test('options of a model can be read and changed', () => {
-  const model = new Logistic({ lambda: 1, l1Ratio: 0.5 });
+  const model = new LogisticRegression({ lambda: 1, l1Ratio: 0.5 });
   assert.equal(model.clone({ lambda: 2 }).params, { lambda: 2, l1Ratio: 0.5 });
   assert.equal(model.params, { lambda: 1, l1Ratio: 0.5 });
 });
 
 test('a fitted or loaded model has its options, and clones an unfitted estimator', async () => {
-  const first = await new Logistic({ ...options, lambda: 10 }).fit(rows, 'kind');
-  const model = await new Logistic({ ...options, lambda: 1e-3, warmStart: first }).fit(
+  const first = await new LogisticRegression({ ...options, lambda: 10 }).fit(rows, 'kind');
+  const model = await new LogisticRegression({ ...options, lambda: 1e-3, warmStart: first }).fit(
     rows,
     'kind',
   );
   assert.equal(model.params, { ...options, lambda: 1e-3 });
   const estimator = model.clone({ lambda: 10 });
-  assert.instance(estimator, Logistic);
-  assert.equal((await estimator.fit(rows, 'kind')).weights, first.weights);
-  const targets = await new Lasso({ ...options, lambda: 0.01 }).fitTargets(rows, ['y', 'z']);
-  assert.is(targets.of('y').params['lambda'], 0.01);
+  assert.instance(estimator, LogisticRegression);
+  assert.equal((await estimator.fit(rows, 'kind')).coef, first.coef);
+  const targets = await new Lasso({ ...options, alpha: 0.01 }).fitTargets(rows, ['y', 'z']);
+  assert.is(targets.of('y').params['alpha'], 0.01);
   await withFolder(async (folder) => {
     await first.save(join(folder, 'one'));
-    const loaded = await load(join(folder, 'one'), Logistic);
+    const loaded = await load(join(folder, 'one'), LogisticRegression);
     assert.is(loaded.params['lambda'], 10);
-    assert.equal((await loaded.clone().fit(rows, 'kind')).weights, first.weights);
+    assert.equal((await loaded.clone().fit(rows, 'kind')).coef, first.coef);
     await targets.save(join(folder, 'two'));
     assert.instance((await load(join(folder, 'two'), TargetsModel)).clone(), Lasso);
   });
@@ -212,7 +216,7 @@ test('time-based folds parse day and month in the same order as fit', async () =
       return { a: (i * 7) % 5, when: format(day, month), y: ((i * 7) % 5) + month ** 2 };
     });
     const lasso = new Lasso({ threads: 1, table: { ...table, drop: ['when'] } });
-    return crossValidate(lasso, rows, 'y', { folds: 2, time: 'when' });
+    return crossValidate(lasso, rows, 'y', { cv: 2, time: 'when' });
   };
   const expected = await scoreBy(12, (day, month) => `2021-0${month}-${`${day}`.padStart(2, '0')}`);
   assert.equal(await scoreBy(12, (day, month) => `${day}.${month}.2021`), expected);

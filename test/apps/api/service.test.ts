@@ -10,8 +10,8 @@ import {
   close,
   jsonSchemaOf,
   Lasso,
-  Logistic,
-  RandomForest,
+  LogisticRegression,
+  RandomForestClassifier,
   outOfRangeFeatures,
 } from '../../../src/index.ts';
 import { freePort, packageFolder, startScript } from '../../helpers/command.ts';
@@ -38,7 +38,7 @@ const leaves = people.map(({ age }) => (age > 40 ? 'yes' : 'no'));
 const person = people[4]!;
 
 test('the row schema types each column and allows missing values', async () => {
-  const model = await new Logistic({ threads: 1 }).fit(people, leaves);
+  const model = await new LogisticRegression({ threads: 1 }).fit(people, leaves);
   const { type, required, properties = {} } = jsonSchemaOf(model);
   assert.equal([type, required], ['object', ['age', 'city', 'weight', 'since', 'member']]);
   assert.equal(properties['age'], { type: ['number', 'null'] });
@@ -52,7 +52,7 @@ test('the row schema requires a dotted column as either a flat or a nested key',
     'size.box': age % 5 === 0 ? null : { width: age },
     old: age > 40,
   }));
-  const model = await new Logistic({ threads: 1 }).fit(rows, 'old');
+  const model = await new LogisticRegression({ threads: 1 }).fit(rows, 'old');
   const names = ['size.box.width', 'size.box', 'size'];
   const either = names.map((own) => ({ type: 'object', required: [own] }));
   const { required, allOf } = jsonSchemaOf(model);
@@ -61,7 +61,7 @@ test('the row schema requires a dotted column as either a flat or a nested key',
 
 test('a model trained on arrays has an array schema', async () => {
   const rows = people.map(({ age }) => [age, age % 7]);
-  const model = await new Lasso({ threads: 1, lambda: 0.1 }).fit(
+  const model = await new Lasso({ threads: 1, alpha: 0.1 }).fit(
     rows,
     people.map(({ age }) => age),
   );
@@ -75,8 +75,9 @@ test('a model trained on arrays has an array schema', async () => {
 });
 
 for (const [name, fit] of Object.entries({
-  logistic: () => new Logistic({ threads: 1 }).fit(people, leaves),
-  'random-forest': () => new RandomForest({ threads: 1, trees: 5 }).fit(people, leaves),
+  logistic: () => new LogisticRegression({ threads: 1 }).fit(people, leaves),
+  'random-forest': () =>
+    new RandomForestClassifier({ threads: 1, nEstimators: 5 }).fit(people, leaves),
 })) {
   test(`outOfRangeFeatures flags values outside the training data (${name})`, async () => {
     const model = await fit();
@@ -90,7 +91,10 @@ for (const [name, fit] of Object.entries({
 
 test('outOfRangeFeatures ignores the sample weight column', async () => {
   const weighed = people.map((row, i) => ({ ...row, times: 1 + (i % 3) }));
-  const model = await new Logistic({ threads: 1, weights: 'times' }).fit(weighed, leaves);
+  const model = await new LogisticRegression({ threads: 1, sampleWeight: 'times' }).fit(
+    weighed,
+    leaves,
+  );
   assert.equal(outOfRangeFeatures(model, weighed[4]!), []);
 });
 

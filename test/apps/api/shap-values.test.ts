@@ -4,12 +4,12 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
-  Boosting,
-  BoostingRegressor,
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
   close,
-  Mlr,
-  Neighbours,
-  RandomForest,
+  LogisticRegression,
+  KNeighborsClassifier,
+  RandomForestClassifier,
   RandomForestRegressor,
   type ShapValues,
 } from '../../../src/index.ts';
@@ -38,9 +38,18 @@ const labels = rows.map(
 const logOdds = (p: number) => Math.log(p / (1 - p));
 
 for (const [name, estimator, link] of [
-  ['boosting', new Boosting({ trees: 5, depth: 4, earlyStopping: 'no', threads: 2 }), logOdds],
-  ['forest', new RandomForest({ trees: 3, minLeaf: 4, threads: 2 }), Number],
-  ['mlr', new Mlr({ lambda: 0.1, threads: 2 }), logOdds],
+  [
+    'boosting',
+    new GradientBoostingClassifier({
+      nEstimators: 5,
+      maxDepth: 4,
+      earlyStopping: false,
+      threads: 2,
+    }),
+    logOdds,
+  ],
+  ['forest', new RandomForestClassifier({ nEstimators: 3, minSamplesLeaf: 4, threads: 2 }), Number],
+  ['mlr', new LogisticRegression({ lambda: 0.1, threads: 2 }), logOdds],
 ] as const) {
   test(`shapValues: are additive for ${name} on a table`, async () => {
     const [model, some, options] = [
@@ -51,7 +60,7 @@ for (const [name, estimator, link] of [
     const all = await model.shapValues(some, options);
     assertAdditive(
       all,
-      some.map((row) => link(model.probabilitiesOf(row)[1]!)),
+      some.map((row) => link(model.predictProbaOne(row)[1]!)),
     );
     assert.equal(all.features.slice(-3), ['shop', 'plan', 'x']);
     assert.equal(await model.shapValues([some[63]!], options), {
@@ -67,7 +76,7 @@ for (const [name, estimator, link] of [
 test('shapValues: handles deep trees on sparse rows with a large target offset', async () => {
   const index = upTo(600).map((i) => 2 * (i % 150));
   const X = { columns: 300, rowStart: upTo(601), index, value: index.map(() => 1) };
-  const model = await new RandomForestRegressor({ trees: 1, minLeaf: 1 }).fit(
+  const model = await new RandomForestRegressor({ nEstimators: 1, minSamplesLeaf: 1 }).fit(
     X,
     index.map((j) => 1e9 + j),
   );
@@ -78,12 +87,13 @@ test('shapValues: handles deep trees on sparse rows with a large target offset',
 
 test('shapValues: handles trees without splits, and rejects invalid calls', async () => {
   const [X, y] = [upTo(20).map((i) => [i]), upTo(20).map((i) => i % 2)];
-  const stumps = await new BoostingRegressor({ trees: 2, minLeaf: 50, earlyStopping: 'no' }).fit(
-    X,
-    y,
-  );
+  const stumps = await new GradientBoostingRegressor({
+    nEstimators: 2,
+    minChildWeight: 50,
+    earlyStopping: false,
+  }).fit(X, y);
   assertAdditive(await stumps.shapValues(X), await stumps.predict(X));
-  const other = await new Neighbours().fit(X, y);
+  const other = await new KNeighborsClassifier().fit(X, y);
   const refusal = (call: Promise<unknown>) => call.then(() => 'accepted', String);
   assert.match(await refusal(other.shapValues(X)), 'only tree and linear models');
   assert.match(await refusal(other.shapValues(X, { label: 2 })), 'label must be one of 0, 1');
@@ -97,7 +107,7 @@ test('shapValues: states its scale, which the default loss of boosting may chang
   ] as const) {
     const X = upTo(300).map((i) => [i / 300]);
     const y = X.map(([x]) => Math.exp(spread * x! ** 4));
-    const model = await new BoostingRegressor({ trees: 5, threads: 1 }).fit(X, y);
+    const model = await new GradientBoostingRegressor({ nEstimators: 5, threads: 1 }).fit(X, y);
     const shap = await model.shapValues(X);
     assert.is(shap.scale, scale);
     assertAdditive(shap, Array.from(await model.predict(X), link));

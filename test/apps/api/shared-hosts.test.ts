@@ -9,7 +9,13 @@ import { createHostPool, type HostPool } from '../../../src/apps/api/hosts/share
 import { SystemError } from '../../../src/base/errors.ts';
 import { usableCores } from '../../../src/base/cores.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, Lasso, Logistic, Mf, train } from '../../../src/index.ts';
+import {
+  close,
+  Lasso,
+  LogisticRegression,
+  MatrixFactorization,
+  train,
+} from '../../../src/index.ts';
 import type { AnyModel } from '../../../src/models/registry.ts';
 import { models } from '../../helpers/registry.ts';
 import { built, startScript } from '../../helpers/command.ts';
@@ -75,11 +81,11 @@ test('hosts: predictions do not wait for a fit', async () => {
   });
 });
 
-test('Mf: a queued fit uses the ratings as they were at call time', async () => {
+test('MatrixFactorization: a queued fit uses the ratings as they were at call time', async () => {
   const rated = Array.from({ length: 200 }, (_, i) => {
     return { user: i % 20, item: (7 * i) % 15, rating: 1 + (i % 5) };
   });
-  const model = new Mf({ rank: 2, threads: usableCores() });
+  const model = new MatrixFactorization({ nComponents: 2, threads: usableCores() });
   const later = [...rated];
   const fits = [model.fit(rated), model.fit(later)];
   later.length = 0;
@@ -164,10 +170,10 @@ test('every model gives the same result in reused and in fresh memory', async ()
 test('aborting after a fit has finished does not affect the model', async () => {
   const abort = new AbortController();
   const options = { threads: 1, signal: abort.signal };
-  const linear = await new Lasso({ ...options, lambda: 0.01 }).fit(X, y);
-  const model = await new Logistic({ ...options, lambda: 0.01 }).fit(X, classes);
+  const linear = await new Lasso({ ...options, alpha: 0.01 }).fit(X, y);
+  const model = await new LogisticRegression({ ...options, lambda: 0.01 }).fit(X, classes);
   const triples = { users: [0, 1, 1], items: [0, 0, 1], ratings: [1, 2, 3] };
-  const factors = await new Mf({ ...options, rank: 2 }).fit(triples);
+  const factors = await new MatrixFactorization({ ...options, nComponents: 2 }).fit(triples);
   abort.abort();
   assert.is((await linear.predict(X)).length, X.length);
   assert.is((await model.predict(X)).length, X.length);
@@ -183,7 +189,8 @@ test('a fit is rejected with the error that a callback, or its promise, throws',
   };
   const later = () => Promise.reject(own);
   for (const onProgress of [fail, later as () => void]) {
-    const fit = () => new Logistic({ threads: 1, lambda: 1e-4, onProgress }).fit(X, classes);
+    const fit = () =>
+      new LogisticRegression({ threads: 1, lambda: 1e-4, onProgress }).fit(X, classes);
     assert.is(await captureError(fit), own);
   }
   const data = dataFor(models.find(({ name }) => name === 'mlr')!);
@@ -191,17 +198,17 @@ test('a fit is rejected with the error that a callback, or its promise, throws',
     await captureError(() => train({ model: 'mlr', data, threads: 1, onEvent: fail })),
     own,
   );
-  assert.ok(await new Logistic({ threads: 1 }).fit(X, classes), 'the next fit works');
+  assert.ok(await new LogisticRegression({ threads: 1 }).fit(X, classes), 'the next fit works');
   const warned = new Promise((resolve) => process.once('warning', resolve));
   let rejectLast: ((error: Error) => void) | undefined;
   const onProgress = (): unknown => new Promise((_, reject) => (rejectLast = reject));
-  await new Logistic({ threads: 1, onProgress }).fit(X, classes);
+  await new LogisticRegression({ threads: 1, onProgress }).fit(X, classes);
   rejectLast!(own);
   assert.is(await warned, own, 'one that fails after the fit warns');
 });
 
 longTest('repeated fits leak neither memory nor handles', async () => {
-  const fit = () => new Lasso({ lambda: 0.01, threads: 1, passes: 5 }).fit(X, y);
+  const fit = () => new Lasso({ alpha: 0.01, threads: 1, maxIter: 5 }).fit(X, y);
   const usedBytes = () => process.memoryUsage().rss;
   const handles = () => process.getActiveResourcesInfo().length;
   // The heaps and the optimized code grow for the first few hundred fits.
@@ -215,7 +222,7 @@ longTest('repeated fits leak neither memory nor handles', async () => {
 });
 
 test('concurrent predictions share one set of threads and give the same results', async () => {
-  const model = await new Logistic({ threads: 2, lambda: 0.01 }).fit(X, classes);
+  const model = await new LogisticRegression({ threads: 2, lambda: 0.01 }).fit(X, classes);
   const alone = await model.predict(X);
   const tasks = '/proc/self/task';
   const threads = () => (existsSync(tasks) ? readdirSync(tasks).length : 0);
@@ -229,7 +236,7 @@ test('concurrent predictions share one set of threads and give the same results'
 });
 
 test('a job sees its data as it was at the call, whenever the job runs', async () => {
-  const model = await new Lasso({ threads: 1, lambda: 0.01 }).fit(X, y);
+  const model = await new Lasso({ threads: 1, alpha: 0.01 }).fit(X, y);
   const alone = await model.predict(X);
   const rows = X.map((row) => Float64Array.from(row));
   const all = Array.from({ length: 9 }, () => model.predict(rows));
@@ -242,7 +249,7 @@ test('idle worker threads do not keep the process alive', async () => {
   const lines = [
     `import { Lasso } from ${JSON.stringify(`file://${built('index.js')}`)};`,
     'const { signal } = new AbortController();',
-    'const fit = () => new Lasso({ lambda: 0.1, signal }).fit([[1], [2], [4]], [1, 2, 4]);',
+    'const fit = () => new Lasso({ alpha: 0.1, signal }).fit([[1], [2], [4]], [1, 2, 4]);',
     'await Promise.all(Array.from({ length: 20 }, fit));',
     'const end = performance.now();',
     "process.on('exit', () => console.log(performance.now() - end));",

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, load, Mlr, SystemError, train } from '../../../src/index.ts';
+import { close, load, LogisticRegression, SystemError, train } from '../../../src/index.ts';
 import { pngFile } from '../../helpers/images.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-one-image-'));
@@ -32,7 +32,7 @@ test('predictOne classifies an image given as bytes, a path or a URL', async () 
   const root = photos(['dark', 'light']);
   const out = join(folder, 'classes');
   await train({ model: 'mlr', data: root, out });
-  const model = await load(out, Mlr);
+  const model = await load(out, LogisticRegression);
   const path = join(root, 'light', '3.png');
   const bytes = readFileSync(path);
   const upload = new Uint8Array(bytes).buffer;
@@ -68,7 +68,7 @@ test('predictOne classifies an image given as bytes, a path or a URL', async () 
 test('predictOne predicts a numeric target for an image', async () => {
   const root = photos(['17', '60.5']);
   const out = join(folder, 'numbers');
-  await train({ model: 'lasso', data: root, out, options: { lambda: 1e-4 } });
+  await train({ model: 'lasso', data: root, out, options: { alpha: 1e-4 } });
   const model = await load(out);
   const found = Number(await model.predictOne(join(root, '60.5', '1.png')));
   assert.ok(Math.abs(found - 60.5) < 3, String(found));

@@ -1,7 +1,12 @@
 // Small batches are predicted on the caller's thread, with the results of large ones.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Boosting, close, Logistic, Neighbours } from '../../../src/index.ts';
+import {
+  GradientBoostingClassifier,
+  close,
+  LogisticRegression,
+  KNeighborsClassifier,
+} from '../../../src/index.ts';
 
 const rows = Array.from({ length: 100 }, (_, i) => ({
   x: i % 9 === 0 ? null : Math.sin(i),
@@ -15,11 +20,11 @@ const rows = Array.from({ length: 100 }, (_, i) => ({
 test('a small batch starts no thread, survives invalid rows, and lets the event loop run', async () => {
   const options = { threads: 1 };
   const models = [
-    await new Boosting(options).fit(rows, 'y'),
-    await new Logistic(options).fit(rows, 'y'),
-    await new Neighbours(options).fit(rows, 'y'),
+    await new GradientBoostingClassifier(options).fit(rows, 'y'),
+    await new LogisticRegression(options).fit(rows, 'y'),
+    await new KNeighborsClassifier(options).fit(rows, 'y'),
   ];
-  const expected = await Promise.all(models.map((model) => model.predictProbabilities(rows)));
+  const expected = await Promise.all(models.map((model) => model.predictProba(rows)));
   await close();
   let [threads, turns] = [0, 0];
   process.on('worker', () => threads++);
@@ -30,7 +35,7 @@ test('a small batch starts no thread, survives invalid rows, and lets the event 
       Error,
     );
     const batches = [rows.slice(0, 1), rows.slice(1, 65), rows.slice(65)];
-    const found = await Promise.all(batches.map((batch) => model.predictProbabilities(batch)));
+    const found = await Promise.all(batches.map((batch) => model.predictProba(batch)));
     assert.equal([found.flat(), threads, turns], [expected[i], 0, i + 1]);
   }
 });

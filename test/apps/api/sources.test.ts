@@ -8,18 +8,18 @@ import { allFields, createFieldRules } from '../../../src/apps/api/tables/field-
 import { limits } from '../../../src/base/limits.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
-  Boosting,
+  GradientBoostingClassifier,
   close,
   crossValidate,
   gridSearch,
-  Kmeans,
+  KMeans,
   Lasso,
-  Lda,
-  Logistic,
-  Mf,
-  Pca,
+  LatentDirichletAllocation,
+  LogisticRegression,
+  MatrixFactorization,
+  PCA,
   pipeline,
-  RandomForest,
+  RandomForestClassifier,
 } from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
@@ -67,18 +67,15 @@ const forms = {
 };
 
 let listModel: ReturnType<typeof fitList> | undefined;
-const fitList = () => new Logistic(options).fit(customers, 'left');
+const fitList = () => new LogisticRegression(options).fit(customers, 'left');
 
 for (const [name, create] of Object.entries(forms)) {
   test(`sources: ${name} is read like a list`, async () => {
     const expected = await (listModel ??= fitList());
-    const model = await new Logistic(options).fit(create(customers), 'left');
+    const model = await new LogisticRegression(options).fit(create(customers), 'left');
     assert.equal([model.classes, model.columns], [[false, true], expected.columns]);
-    assert.equal(model.weights, expected.weights);
-    assert.equal(
-      await model.predictProbabilities(create(customers)),
-      await model.predictProbabilities(customers),
-    );
+    assert.equal(model.coef, expected.coef);
+    assert.equal(await model.predictProba(create(customers)), await model.predictProba(customers));
     assert.equal(await model.score(create(customers)), await model.score(customers));
     assert.equal(await model.predict(create([])), []);
   });
@@ -92,20 +89,20 @@ test('sources: batches may have separate labels and a field that appears late', 
     plan,
     ...(i > rows.length - 500 && { label: i % 7 }),
   }));
-  const expected = await new Logistic(options).fit(
+  const expected = await new LogisticRegression(options).fit(
     X.map((row, i) => ({ ...row, y: y[i]! })),
     'y',
   );
-  assert.equal((await new Logistic(options).fit(X, y)).weights, expected.weights);
+  assert.equal((await new LogisticRegression(options).fit(X, y)).coef, expected.coef);
   assert.ok(expected.columns.includes('label'));
   const { age, plan } = toColumns(rows);
   const label = X.map((row) => row.label);
   assert.equal(
-    (await new Logistic(options).fit({ age, plan, label }, y)).weights,
-    expected.weights,
+    (await new LogisticRegression(options).fit({ age, plan, label }, y)).coef,
+    expected.coef,
   );
   assert.match(
-    await captureRefusal(() => new Logistic().fit(stream(rows), y.slice(1))),
+    await captureRefusal(() => new LogisticRegression().fit(stream(rows), y.slice(1))),
     `y must have ${rows.length} labels`,
   );
 });
@@ -113,13 +110,16 @@ test('sources: batches may have separate labels and a field that appears late', 
 test('sources: methods other than fit and predict also read a stream once', async () => {
   const points = customers.map(({ age, spend }) => ({ age, spend }));
   const [kmeans, pca] = [
-    new Kmeans({ ...options, clusters: 3 }),
-    new Pca({ ...options, components: 2 }),
+    new KMeans({ ...options, nClusters: 3 }),
+    new PCA({ ...options, nComponents: 2 }),
   ];
-  assert.equal((await kmeans.fit(stream(points))).centres, (await kmeans.fit(points)).centres);
+  assert.equal(
+    (await kmeans.fit(stream(points))).clusterCenters,
+    (await kmeans.fit(points)).clusterCenters,
+  );
   const components = await pca.fit(points);
   assert.equal(await components.transform(stream(points)), await components.transform(points));
-  const forest = new RandomForest({ ...options, trees: 3 });
+  const forest = new RandomForestClassifier({ ...options, nEstimators: 3 });
   const both = await forest.fitTargets(stream(customers), ['left', 'plan']);
   assert.equal(both.of('left').classes, [false, true]);
   assert.equal(
@@ -127,20 +127,17 @@ test('sources: methods other than fit and predict also read a stream once', asyn
     customers.map((row) => both.predictOne(row)),
   );
   assert.equal(await both.score(stream(customers)), await both.score(customers));
-  const logistic = new Logistic({ ...options, passes: 3 });
-  const folds = await crossValidate(logistic, customers, 'left', { folds: 2 });
-  assert.equal(
-    await crossValidate(logistic, reuseOneObject(customers), 'left', { folds: 2 }),
-    folds,
-  );
-  assert.equal(await crossValidate(logistic, toColumns(customers), 'left', { folds: 2 }), folds);
+  const logistic = new LogisticRegression({ ...options, maxIter: 3 });
+  const folds = await crossValidate(logistic, customers, 'left', { cv: 2 });
+  assert.equal(await crossValidate(logistic, reuseOneObject(customers), 'left', { cv: 2 }), folds);
+  assert.equal(await crossValidate(logistic, toColumns(customers), 'left', { cv: 2 }), folds);
   const chain = pipeline(pca, logistic);
   const y = customers.map(({ left }) => left);
   const [fromStream, fromList] = [await chain.fit(stream(points), y), await chain.fit(points, y)];
   assert.equal(await fromStream.predict(stream(points)), await fromList.predict(points));
   const grid = { lambda: [0.01, 1] };
-  const { cvResults } = await gridSearch(logistic, grid, stream(customers), 'left', { folds: 2 });
-  const expected = await gridSearch(logistic, grid, customers, 'left', { folds: 2 });
+  const { cvResults } = await gridSearch(logistic, grid, stream(customers), 'left', { cv: 2 });
+  const expected = await gridSearch(logistic, grid, customers, 'left', { cv: 2 });
   assert.equal(
     cvResults.map(({ metrics }) => metrics),
     expected.cvResults.map(({ metrics }) => metrics),
@@ -153,7 +150,7 @@ test('sources: ratings and texts can be streamed', async () => {
     itemId: prng.below(30),
     stars: 1 + (i % 5),
   }));
-  const mf = new Mf({ threads: 1, rank: 2, passes: 3 });
+  const mf = new MatrixFactorization({ threads: 1, nComponents: 2, maxIter: 3 });
   const expected = await (await mf.fit(ratings)).predict(ratings);
   const model = await mf.fit(stream(inBatches(ratings, 64)));
   assert.equal(await model.predict(stream(ratings)), expected);
@@ -166,7 +163,12 @@ test('sources: ratings and texts can be streamed', async () => {
   const texts = Array.from({ length: 20 }, (_, i) =>
     i % 2 === 0 ? 'river bridge boat' : 'bread oven flour',
   );
-  const lda = new Lda({ threads: 1, topics: 2, passes: 5, consistency: 'bsp' });
+  const lda = new LatentDirichletAllocation({
+    threads: 1,
+    nComponents: 2,
+    maxIter: 5,
+    consistency: 'bsp',
+  });
   assert.equal(
     await (await lda.fit(stream(texts))).transform(new Set(texts)),
     await (await lda.fit(texts)).transform(texts.slice(0, 2)),
@@ -189,13 +191,13 @@ function openCursor(readRow: (i: number) => object | Promise<object>) {
 test('sources: a stream is closed after an invalid row, and when the target is misspelt', async () => {
   const invalid = openCursor((i) => ({ ...customers[i]!, ...(i === 5 && { age: Symbol('age') }) }));
   assert.match(
-    await captureRefusal(() => new Logistic().fit(invalid.cursor, 'left')),
+    await captureRefusal(() => new LogisticRegression().fit(invalid.cursor, 'left')),
     /^ERR_CONFIG rows\[5\]\.age must be/,
   );
   assert.equal(invalid.state, { rows: 6, closed: 1 });
   const endless = openCursor(() => ({ age: 1, Left: true }));
   assert.match(
-    await captureRefusal(() => new Logistic().fit(endless.cursor, 'left')),
+    await captureRefusal(() => new LogisticRegression().fit(endless.cursor, 'left')),
     'target must be a column of the rows: age, Left',
   );
   assert.ok(endless.state.rows < 2 * limits.targetSearchRows && endless.state.closed === 1);
@@ -209,30 +211,37 @@ test('sources: an abort closes a stream that waits, and one that never yields to
       return waits && i === 9 ? new Promise(() => {}) : customers[i % 300]!;
     });
     assert.match(
-      await captureRefusal(() => new Logistic({ signal: stop.signal }).fit(cursor, 'left')),
+      await captureRefusal(() =>
+        new LogisticRegression({ signal: stop.signal }).fit(cursor, 'left'),
+      ),
       /^ERR_ABORTED/,
     );
     assert.is(state.closed, 1);
   }
   const unread = Readable.from(customers);
-  await captureRefusal(() => new Logistic({ signal: AbortSignal.abort() }).fit(unread, 'left'));
+  await captureRefusal(() =>
+    new LogisticRegression({ signal: AbortSignal.abort() }).fit(unread, 'left'),
+  );
   assert.ok(unread.destroyed);
 });
 
 test('sources: stream errors propagate, and a consumed stream is rejected', async () => {
   const lost = new Error('connection lost');
   const { cursor } = openCursor((i) => (i < 9 ? customers[i]! : Promise.reject(lost)));
-  assert.is(await new Logistic().fit(cursor, 'left').catch((error: unknown) => error), lost);
+  assert.is(
+    await new LogisticRegression().fit(cursor, 'left').catch((error: unknown) => error),
+    lost,
+  );
   const once = stream(customers);
-  await new Logistic(options).fit(once, 'left');
+  await new LogisticRegression(options).fit(once, 'left');
   assert.match(
-    await captureRefusal(() => new Logistic().fit(once, 'left')),
+    await captureRefusal(() => new LogisticRegression().fit(once, 'left')),
     /^ERR_CONFIG .*can be read only once/,
   );
 });
 
 test('sources: a stream may itself use the threads', async () => {
-  const first = await new Logistic(options).fit(customers, 'left');
+  const first = await new LogisticRegression(options).fit(customers, 'left');
   async function* filter() {
     for (const batch of inBatches(customers, 150)) {
       await first.predict(batch);
@@ -258,8 +267,11 @@ test('sources: a stream beyond the memory limit goes to disk, and leaves no file
       files = readdirSync(folder, { recursive: true }).length;
     }
     try {
-      const settings = { ...options, passes: 2, consistency: 'bsp' } as const;
-      const model = await new Logistic({ ...settings, memory: 10 * 2 ** 20 }).fit(read(), 'y');
+      const settings = { ...options, maxIter: 2, consistency: 'bsp' } as const;
+      const model = await new LogisticRegression({ ...settings, memory: 10 * 2 ** 20 }).fit(
+        read(),
+        'y',
+      );
       assert.ok(files >= 2, 'a folder with the batches');
       assert.match(model.summary.notes.join(), /of rows are kept in /);
       const predictions = await model.predict(read());
@@ -283,7 +295,7 @@ const withTrap = <T extends object>(row: T, name: string) =>
   });
 
 test('fields that are not used are never read', async () => {
-  const expected = await new Boosting({ ...options, trees: 3 }).fit(
+  const expected = await new GradientBoostingClassifier({ ...options, nEstimators: 3 }).fit(
     customers.map(({ age, left }) => ({ size: { age }, left })),
     'left',
   );
@@ -291,7 +303,10 @@ test('fields that are not used are never read', async () => {
     withTrap({ size: withTrap({ age }, 'lazy'), left }, 'orders'),
   );
   for (const table of [{ drop: ['orders', 'size.lazy'] }, { columns: ['size.age'] }]) {
-    const model = await new Boosting({ ...options, trees: 3, table }).fit(rows, 'left');
+    const model = await new GradientBoostingClassifier({ ...options, nEstimators: 3, table }).fit(
+      rows,
+      'left',
+    );
     assert.equal(await model.score(rows), await expected.score(rows));
   }
   class Entity {
@@ -323,7 +338,7 @@ test('cells of one column may have any mix of types', async () => {
   const rows = Array.from({ length: 60 }, (_, i) => ({ x: i, y: 3 * i }));
   const mixed = rows.map(({ x, y }) => ({ x: [x, `${x}`, BigInt(x)][x % 3]!, y }));
   const fit = async (X: readonly { readonly x: unknown; readonly y: number }[]) =>
-    (await new Lasso(options).fit(X, 'y')).coefficients;
+    (await new Lasso(options).fit(X, 'y')).coef;
   assert.equal(await fit(mixed), await fit(rows));
   const flags = rows.map(({ x, y }) => ({ x: x > 30, y }));
   assert.equal(
@@ -359,7 +374,7 @@ for (const [X, words] of [
 ] as const) {
   test(`sources: refused with ${words.source}`, async () => {
     assert.match(
-      await captureRefusal(() => new Logistic().fit(X as never as Customer[], 'left')),
+      await captureRefusal(() => new LogisticRegression().fit(X as never as Customer[], 'left')),
       words,
     );
   });

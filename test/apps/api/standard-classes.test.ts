@@ -1,16 +1,13 @@
-// The classes and functions that users of scikit-learn and XGBoost expect, and their released counterparts.
+// The classes and functions that users of scikit-learn and XGBoost expect.
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
 import * as library from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
-import { captureWarnings } from '../../helpers/warnings.ts';
-import { renamedCallOptions } from '../../../src/base/compat/functions.ts';
 
-const { BoostingRegressor, GradientBoostingRegressor, KMeans, Lasso, MLPRegressor, PCA } = library;
-const { RandomForest, RandomForestClassifier, crossValScore, crossValidate, gridSearch, load } =
-  library;
+const { GradientBoostingRegressor, KMeans, Lasso, MLPRegressor, PCA } = library;
+const { RandomForestClassifier, crossValScore, crossValidate, gridSearch, load } = library;
 const one = { threads: 1 };
 const few = { ...one, nEstimators: 4 };
 const X = Array.from({ length: 84 }, (_, i) => [i % 7, i % 4]);
@@ -58,6 +55,7 @@ test('a standard class rejects an unknown option and names the fix', async () =>
 test('an estimator that is used as a model shows the fix', async () => {
   for (const estimator of [
     new RandomForestClassifier(),
+    new Lasso(),
     library.makePipeline(new PCA(), new Lasso()),
   ]) {
     const model = estimator as unknown as library.RegressionModel;
@@ -65,47 +63,18 @@ test('an estimator that is used as a model shows the fix', async () => {
     await assertRejects(() => model.coef, 'model.coef');
     assert.not('predict' in estimator);
   }
-  for (const released of [
-    new RandomForest(),
-    new Lasso(),
-    library.pipeline(new PCA(), new Lasso()),
-  ])
-    assert.is(Reflect.get(released, 'predict'), undefined);
-});
-
-test('a grid replaces an option that a released class got under its other name', async () => {
-  const warnings = await captureWarnings(async () => {
-    const released = new RandomForest({ ...one, trees: 4, depth: 2, seed: 3 });
-    const standard = new RandomForestClassifier({ ...few, randomState: 3 });
-    const [expected, ...others] = [
-      await gridSearch(standard, { maxDepth: [1, 6] }, X, y, { cv: 2, randomState: 2 }),
-      await gridSearch(released, { maxDepth: [1, 6] }, X, y, { folds: 2, randomState: 2 }),
-      await gridSearch(released.clone({ maxDepth: 3 }), { depth: [1, 6] }, X, y, {
-        cv: 2,
-        randomState: 2,
-      }),
-    ].map(({ results }) => results.map(({ metrics }) => metrics['accuracy']!));
-    assert.ok(expected![0]! < expected![1]!);
-    assert.equal(others, [expected, expected]);
-  });
-  assert.equal(warnings, []);
 });
 
 test('a loaded model has the option names of its class, and its clone fits the same model', () =>
   withFolder(async (folder) => {
     const model = await new GradientBoostingRegressor({ ...few, maxDepth: 2 }).fit(X, z);
     await model.save(folder);
-    const all = [
-      await load(folder, GradientBoostingRegressor),
-      await load(folder, BoostingRegressor),
-      await load(folder),
-    ];
+    const all = [await load(folder, GradientBoostingRegressor), await load(folder)];
     assert.equal(
       all.map(({ params }) => [params['maxDepth'], params['depth']]),
       [
         [2, undefined],
-        [2, 2],
-        [2, 2],
+        [2, undefined],
       ],
     );
     for (const loaded of all)
@@ -250,34 +219,22 @@ test('makePipeline chains several transformers, and can be saved and loaded', ()
     assert.is(loaded.params['model.step.nComponents'], 1);
   }));
 
-test('the released names of fitted models are the standard classes', () => {
-  assert.is(library.ClassModel, library.ClassificationModel);
-  assert.is(library.MlrModel, library.ClassificationModel);
-  assert.is(library.NumberModel, library.RegressionModel);
-  assert.is(library.KmeansModel, library.KMeansModel);
-  assert.is(library.LdaModel, library.TopicModel);
-  assert.is(library.MfModel, library.MatrixFactorizationModel);
-});
-
-test('RandomizedSearchCV finds what randomSearch does with the released option names', async () => {
-  const released = { trials: 2, folds: 2, seed: 5, by: 'inertia', group: z };
-  const standard = Object.fromEntries(
-    Object.entries(released).map(([name, value]) => [renamedCallOptions[name as 'by'], value]),
-  );
+test('RandomizedSearchCV finds what randomSearch does', async () => {
+  const options = { nIter: 2, cv: 2, randomState: 5, scoring: 'inertia', groups: z };
   const range = { min: 2, max: 6 };
   const expected = await library.randomSearch(
-    new library.Kmeans({ ...one, batchSize: 1024 }),
-    { clusters: range },
+    new library.KMeans({ ...one, batchSize: 1024 }),
+    { nClusters: range },
     X,
     undefined,
-    released,
+    options,
   );
   const search = new library.RandomizedSearchCV(
     new library.MiniBatchKMeans(one),
     { nClusters: range },
-    standard,
+    options,
   );
-  assert.is((await search.fit(X)).bestScore, expected.score);
+  assert.is((await search.fit(X)).bestScore, expected.bestScore);
 });
 
 test('a split can be destructured in the order of scikit-learn, and testSize can count rows', () => {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import * as library from '../../../src/index.ts';
+import { withFolder } from '../../helpers/command.ts';
 import { releases } from '../../helpers/releases.ts';
 import { assertTranscriptMatches } from '../../helpers/transcript.ts';
 
@@ -37,6 +38,14 @@ for (const [name, { loadAs, input, method, settings, output }] of Object.entries
     for (const [option, value] of Object.entries(settings))
       assert.equal(summary.settings.options[option], { value, source: 'user' }, option);
   });
+
+  test(`saving it again keeps its options: ${name}`, () =>
+    withFolder(async (copy) => {
+      const model = await load();
+      await model.save(copy);
+      const again = await library.load(copy, library[loadAs]);
+      assert.equal(JSON.stringify(again.getParams()), JSON.stringify(model.getParams()));
+    }));
 }
 
 test.run();

@@ -6,10 +6,8 @@ import {
   close,
   Lasso,
   load,
-  Logistic,
   LogisticRegression,
   PCA,
-  Pca,
   Pipeline,
   pipeline,
   PipelineModel,
@@ -26,11 +24,11 @@ const rows = Array.from({ length: 24 }, (_, i) => ({
   city: ['Oslo', 'Paris', 'Rome'][i % 3]!,
   churned: (i * 7) % 31 > 14 ? 'yes' : 'no',
 }));
-const createPca = (components: number) => new Pca({ components, threads: 1 });
+const createPca = (components: number) => new PCA({ nComponents: components, threads: 1 });
 const fits = {
-  classifier: () => pipeline(createPca(3), new Logistic()).fit(rows, 'churned'),
+  classifier: () => pipeline(createPca(3), new LogisticRegression()).fit(rows, 'churned'),
   nested: () =>
-    pipeline(createPca(4), pipeline(createPca(2), new Lasso({ lambda: 0.01 }))).fit(rows, 'age'),
+    pipeline(createPca(4), pipeline(createPca(2), new Lasso({ alpha: 0.01 }))).fit(rows, 'age'),
   named: () =>
     new Pipeline([
       ['pca', new PCA({ nComponents: 3, threads: 1 })],
@@ -49,7 +47,7 @@ const fits = {
 async function describePredictions(directory: string): Promise<string> {
   const model = await load(directory, PipelineModel);
   const { accuracy, rmse } = await model.score(rows);
-  const probabilities = model.classes.length > 0 ? await model.predictProbabilities(rows) : [];
+  const probabilities = model.classes.length > 0 ? await model.predictProba(rows) : [];
   return `${JSON.stringify({ predictions: await model.predict(rows), probabilities, accuracy, rmse })}\n`;
 }
 

@@ -7,7 +7,7 @@ import { captureRefusal } from '../../helpers/refusal.ts';
 
 // Several steps of the copy.
 const rows = 7001;
-const lasso = new Lasso({ threads: 1, lambda: 1e-3 });
+const lasso = new Lasso({ threads: 1, alpha: 1e-3 });
 const createCells = (columns: number) => upTo(rows * columns).map((i) => (i * i) % 101);
 const y = upTo(rows).map((row) => (row * row) % 101);
 
@@ -45,7 +45,7 @@ for (const [name, listForms] of Object.entries({
 
   test(`typed and plain arrays give the same model, with offsets and missing labels (${name})`, async () => {
     const fit = (labels: ArrayLike<number> & object) => async (X: Form) =>
-      (await lasso.fit(X, labels)).coefficients;
+      (await lasso.fit(X, labels)).coef;
     await compare(createCells(4), fit(y));
     await compare(createCells(5), fit(Float32Array.from(y).with(5, NaN)));
     await compare(
@@ -60,24 +60,24 @@ for (const [name, listForms] of Object.entries({
   });
 
   test(`typed and plain arrays give the same cross-validation scores (${name})`, async () => {
-    const options = { folds: 2, sampleWeight: y.map((label) => 1 + (label % 3)) };
+    const options = { cv: 2, sampleWeight: y.map((label) => 1 + (label % 3)) };
     await compare(createCells(5), (X) => crossValidate(lasso, X, Int32Array.from(y), options));
   });
 }
 
 test('a typed matrix may be overwritten right after the call, even if the job is queued', async () => {
   const [plain, X] = listDenseForms(createCells(5));
-  const onAllCores = new Lasso({ lambda: 1e-3 });
+  const onAllCores = new Lasso({ alpha: 1e-3 });
   const fits = [X!, X!, plain!].map((matrix) => onAllCores.fit(matrix, y));
   X!.data.fill(NaN);
-  const [started, queued, expected] = (await Promise.all(fits)).map((model) => model.coefficients);
+  const [started, queued, expected] = (await Promise.all(fits)).map((model) => model.coef);
   assert.equal([started, queued], [expected, expected]);
 });
 
 test('typed and plain arrays give the same cross-validation scores on wide rows', async () => {
   const [cells, labels] = [y.slice(0, 7000), y.slice(0, 70)];
   const score = (data: ArrayLike<number>) =>
-    crossValidate(lasso.clone({ lambda: 10 }), { data, shape: [70, 100] }, labels, { folds: 2 });
+    crossValidate(lasso.clone({ alpha: 10 }), { data, shape: [70, 100] }, labels, { cv: 2 });
   assert.equal(await score(Float32Array.from(cells)), await score(cells));
 });
 
@@ -100,7 +100,7 @@ test('a typed sparse matrix is read at the call, also if unlabelled rows are lef
   };
   const fitting = lasso.fit(typed, y);
   typed.value.fill(0);
-  assert.equal((await fitting).coefficients, expected.coefficients);
+  assert.equal((await fitting).coef, expected.coef);
 });
 
 test.run();

@@ -11,11 +11,11 @@ import {
   close,
   crossValidate,
   gridSearch,
-  Dml,
-  Kmeans,
+  MetricLearning,
+  KMeans,
   Lasso,
   load,
-  Logistic,
+  LogisticRegression,
   RandomForestRegressor,
   type AutoencoderModel,
   type FactorModel,
@@ -43,19 +43,22 @@ const customers: Customer[] = Array.from({ length: 40 }, (_, i) => ({
 const options = { threads: 1 };
 
 test('a row type may be an interface with optional and nullable fields', async () => {
-  const model = await new Logistic(options).fit(customers, 'churned');
+  const model = await new LogisticRegression(options).fit(customers, 'churned');
   // The type of the column.
   const one: boolean = model.predictOne(customers[1]!);
   assert.is((await model.predict(customers))[1], one);
   assert.ok((await model.score(customers))['accuracy'] > 0.9);
-  const folds = { folds: 2 };
-  assert.is((await crossValidate(new Logistic(options), customers, 'churned', folds)).length, 2);
-  const found = await gridSearch(new Lasso(options), { lambda: [1] }, customers, 'age', folds);
-  assert.is(found.bestParams.lambda, 1);
-  await new Kmeans({ ...options, clusters: 2 }).fit(customers);
+  const folds = { cv: 2 };
+  assert.is(
+    (await crossValidate(new LogisticRegression(options), customers, 'churned', folds)).length,
+    2,
+  );
+  const found = await gridSearch(new Lasso(options), { alpha: [1] }, customers, 'age', folds);
+  assert.is(found.bestParams.alpha, 1);
+  await new KMeans({ ...options, nClusters: 2 }).fit(customers);
   const column: string = ['churned'][0]!;
-  await new Logistic(options).fit(customers, column);
-  await new Logistic(options).fit(customers as unknown as Row[], 'churned');
+  await new LogisticRegression(options).fit(customers, column);
+  await new LogisticRegression(options).fit(customers as unknown as Row[], 'churned');
 });
 
 test('an unknown column name fails at compile time and at run time', async () => {
@@ -63,19 +66,19 @@ test('an unknown column name fails at compile time and at run time', async () =>
   const isNone: [ColumnOf<Customer, 'churnd'>] extends [never] ? true : false = true;
   assert.equal([known, isNone], ['churned', true]);
   const misspelt: string = 'churnd';
-  const said = await new Logistic(options).fit(customers, misspelt).then(String, String);
+  const said = await new LogisticRegression(options).fit(customers, misspelt).then(String, String);
   assert.match(said, /target must be a column of the rows: .*churned.*, got churnd/);
 });
 
 test('fit is callable on a union of classifiers and regressors', async () => {
   const rows: Row[] = Array.from({ length: 20 }, (_, i) => ({ age: i, churned: Number(i > 9) }));
   const column: string = 'churned';
-  for (const model of [new Logistic(options), new Lasso(options)]) {
+  for (const model of [new LogisticRegression(options), new Lasso(options)]) {
     const fitted = await model.fit(rows, column);
     assert.is((await fitted.predict(rows)).length, rows.length);
   }
-  type Any = Logistic | RandomForestRegressor | Dml | Kmeans;
-  const models: Any[] = [new RandomForestRegressor(options), new Kmeans({ clusters: 2 })];
+  type Any = LogisticRegression | RandomForestRegressor | MetricLearning | KMeans;
+  const models: Any[] = [new RandomForestRegressor(options), new KMeans({ nClusters: 2 })];
   for (const model of models) assert.ok((await model.fit([[1], [2], [3]], [0, 1, 1])).summary);
   for (const model of models) assert.ok((await model.fit(customers, 'age')).summary);
 });
@@ -88,13 +91,15 @@ test('load returns the fitted model type of the given class', async () => {
       await model.save(to);
       return to;
     };
-    const clusters = await new Kmeans({ ...options, clusters: 2 }).fit(rows);
-    const own: KMeansModel = await load(await saved(clusters), Kmeans);
-    assert.equal(own.centres, clusters.centres);
-    const place = await new Dml({ ...options, rank: 1 }).fit(rows, 'churned');
-    const factors: FactorModel = await load(await saved(place), Dml);
-    assert.equal(factors.factors, place.factors);
-    const coder = await new Autoencoder({ ...options, layers: '1', passes: 1 }).fit(rows);
+    const clusters = await new KMeans({ ...options, nClusters: 2 }).fit(rows);
+    const own: KMeansModel = await load(await saved(clusters), KMeans);
+    assert.equal(own.clusterCenters, clusters.clusterCenters);
+    const place = await new MetricLearning({ ...options, nComponents: 1 }).fit(rows, 'churned');
+    const factors: FactorModel = await load(await saved(place), MetricLearning);
+    assert.equal(factors.components, place.components);
+    const coder = await new Autoencoder({ ...options, hiddenLayerSizes: '1', maxIter: 1 }).fit(
+      rows,
+    );
     const codes: AutoencoderModel = await load(await saved(coder), Autoencoder);
     assert.equal(codes.transformOne(rows[0]!), coder.transformOne(rows[0]!));
   });
@@ -113,22 +118,22 @@ test('hover texts name no file that the package lacks', () => {
 });
 
 const program = `
-import { crossValidate, Lasso, Logistic, load, Mf, RandomForest, train } from 'perpetuum';
-import type { Boosting, BoostingRegressor, Row } from 'perpetuum';
+import { crossValidate, Lasso, LogisticRegression, load, MatrixFactorization, RandomForestClassifier, train } from 'perpetuum';
+import type { GradientBoostingClassifier, GradientBoostingRegressor, Row } from 'perpetuum';
 interface Customer { age: number; city?: string; churned: boolean }
 export async function main(customers: Customer[]): Promise<void> {
-  const model = await new Logistic({ lambda: 1 }).fit(customers, 'churned');
+  const model = await new LogisticRegression({ lambda: 1 }).fit(customers, 'churned');
   await model.predict(customers);
   await crossValidate(new Lasso(), customers, 'age');
-  await (await load('model', Mf)).recommend('alice');
+  await (await load('model', MatrixFactorization)).recommend('alice');
   await train({ model: 'mlr', data: 'a.csv' });
 }
 export async function compare(rows: Row[], target: string): Promise<void> {
-  for (const model of [new RandomForest(), new Lasso()]) {
+  for (const model of [new RandomForestClassifier(), new Lasso()]) {
     await (await model.fit(rows, target)).score(rows);
   }
 }
-export async function either(model: Boosting | BoostingRegressor, rows: Row[]): Promise<void> {
+export async function either(model: GradientBoostingClassifier | GradientBoostingRegressor, rows: Row[]): Promise<void> {
   await (await model.fit(rows, 'churned')).predict(rows);
 }
 `;

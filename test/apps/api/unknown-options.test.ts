@@ -11,7 +11,7 @@ import { withFolder } from '../../helpers/command.ts';
 import { assertRefused } from '../../helpers/refused-calls.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
 
-const { Boosting, Kmeans, Lasso, Logistic, train } = library;
+const { GradientBoostingClassifier, KMeans, Lasso, LogisticRegression, train } = library;
 const one = { threads: 1 };
 const X = Array.from({ length: 60 }, (_, i) => [i % 7, i % 4]);
 const y = X.map(([a = 0]) => Number(a > 3));
@@ -55,7 +55,7 @@ async function listAccepted(name: string, call: (options: never) => unknown, val
 
 const assertNone = (faults: readonly string[]) => assert.is(faults.length, 0, faults.join('\n'));
 
-const exported = Object.entries(library).filter(([, value]) => !('unavailable' in value));
+const exported = Object.entries(library);
 const bayes = new library.GaussianNB(one);
 const [classifiers, regressors] = [[['a', bayes]], [['a', new library.Ridge(one)]]];
 
@@ -120,7 +120,7 @@ test('every other function refuses them', () =>
       [/^partialDependence$/, [tree, X, 0]],
       [/^(exportText|toBytes|clone)$/, [tree]],
       [/^jsonSchemaOf$/, [table]],
-      [/^(outOfRangeFeatures|unusualCells)$/, [table, { a: 1, w: 1, shop: 'g1', b: 1 }]],
+      [/^outOfRangeFeatures$/, [table, { a: 1, w: 1, shop: 'g1', b: 1 }]],
       [/^load$/, [join(folder, 'tree'), library.DecisionTreeClassifier]],
       [/^convert$/, [join(folder, 'tree'), join(folder, 'tree.onnx')]],
       [/^read(Table|Csv)$/, [data]],
@@ -272,32 +272,29 @@ test('an option with two values under two names is refused', () =>
   withFile(async (data) => {
     const request = { ...one, model: 'random-forest', data, label: 'y' };
     const calls = [
-      () => new Lasso({ lambda: 1, alpha: 2 }),
-      () => new Boosting({ trees: 2, nEstimators: 3 }),
-      () => new Boosting({ passes: 2, epochs: 3 }),
-      () => new library.Ridge({ table: { joinCase: true, ignoreCase: false } }),
+      () => new Lasso({ maxIter: 2, epochs: 3 }),
+      () => new library.HistGradientBoostingRegressor({ maxIter: 2, nEstimators: 3 }),
       () => new library.VotingClassifier(classifiers, { threads: 1, nJobs: 2 }),
       () => library.f1Score(y, y, { positive: 0, posLabel: 1 }),
-      () => library.crossValidate(bayes, X, y, { folds: 2, cv: 3 }),
       () => library.gridSearch(bayes, { varSmoothing: [1] }, X, y, { threads: 1, nJobs: 2 }),
       () => library.run(program, { data: X, target: y, epochs: 1, maxIter: 2 }),
-      () => new Boosting(one).fit(X, y, { validation: { X, y }, evalSet: [[X, y]] }),
+      () =>
+        new GradientBoostingClassifier(one).fit(X, y, { validation: { X, y }, evalSet: [[X, y]] }),
       () => train({ ...request, target: 'b' }),
-      () => train({ ...request, seed: 1, randomState: 2 }),
-      () => train({ ...request, options: { trees: 2, nEstimators: 3 } }),
       () => train({ ...request, options: { 'max-depth': 2, maxDepth: 3 } }),
       () => train({ ...request, sampleWeight: 'w', options: { sampleWeight: 'a' } }),
     ];
     for (const call of calls) await assertRefused(call, 'which set the same option');
-    assert.is(new Lasso({ lambda: 1, alpha: 1 }).params.alpha, 1);
+    assert.is(new Lasso({ epochs: 1, maxIter: 1 }).params.maxIter, 1);
   }));
 
 test('an argument that would be ignored is refused', async () => {
   const { crossValidate, KFold, trainTestSplit } = library;
   const calls = {
-    'takes no validation set': () => new Logistic(one).fit(X, y, { validation: { X, y } }),
-    'must be rows': () => new Boosting(one).fit(X, y, { validation: 0.2 }),
-    'needs labels': () => new Boosting(one).fit(X, y, { validation: { X } }),
+    'takes no validation set': () =>
+      new LogisticRegression(one).fit(X, y, { validation: { X, y } }),
+    'must be rows': () => new GradientBoostingClassifier(one).fit(X, y, { validation: 0.2 }),
+    'needs labels': () => new GradientBoostingClassifier(one).fit(X, y, { validation: { X } }),
     'gap needs': () => trainTestSplit(X, y, { gap: 2 }),
     'complement testSize': () => trainTestSplit(X, y, { testSize: 0.2, trainSize: 0.5 }),
     'need a number as cv': () => crossValidate(bayes, X, y, { cv: new KFold(), time: y }),
@@ -327,15 +324,15 @@ test("train: scikit-learn's option names give the same results as their aliases"
           posLabel: 0,
           randomState: 5,
           sampleWeight: 'w',
-          options: { trees: 3 },
+          options: { nEstimators: 3 },
         }),
         await summarize({
           label: 'y',
           group: 'shop',
           crossValidate: 3,
           positive: 0,
-          seed: 5,
-          options: { trees: 3, weights: 'w' },
+          randomState: 5,
+          options: { nEstimators: 3, sampleWeight: 'w' },
         }),
       );
     });
@@ -346,11 +343,11 @@ test('sampleWeight: unsupervised and multi-output fits use it', async () => {
   const options = { sampleWeight: y.map((label) => (label === 1 ? 9 : 1)) };
   const positives = y.filter(Boolean).length;
   const mean = (9 * positives) / (8 * positives + y.length);
-  const [kmeans, rows] = [new Kmeans({ ...one, clusters: 1 }), y.map((label) => [label])];
-  const both = await new Lasso({ ...one, lambda: 100 }).fitTargets(X, { y, z: y }, options);
+  const [kmeans, rows] = [new KMeans({ ...one, nClusters: 1 }), y.map((label) => [label])];
+  const both = await new Lasso({ ...one, alpha: 100 }).fitTargets(X, { y, z: y }, options);
   const means = [
-    (await kmeans.fit(rows, options)).centres[0]!,
-    (await kmeans.fit(rows, undefined, options)).centres[0]!,
+    (await kmeans.fit(rows, options)).clusterCenters[0]![0]!,
+    (await kmeans.fit(rows, undefined, options)).clusterCenters[0]![0]!,
     both.of('z').intercept,
   ];
   for (const found of means) assert.ok(Math.abs(found - mean) < 1e-5, `${found}, not ${mean}`);

@@ -54,25 +54,26 @@ test('linear models: absent categories and constant columns keep their effect, n
 
 test('a warm start inherits the weights, and warns of a column that needs a new offset', async () => {
   const rows = first.map((row, i) => ({ ...row, share: 1 + (i % 3) }));
-  const warmStart = await new P.Lasso({ ...oneThread, weights: 'share' }).fit(rows, 'price');
+  const warmStart = await new P.Lasso({ ...oneThread, sampleWeight: 'share' }).fit(rows, 'price');
   const update = async (batch: typeof rows, options: { weights?: string }) => {
     const model = await new P.Lasso({ ...oneThread, ...options, warmStart }).fit(batch, 'price');
     return model.summary.notes.filter((text) => text.includes('warm start'));
   };
-  assert.equal(await update(rows, { weights: 'share' }), []);
+  assert.equal(await update(rows, { sampleWeight: 'share' }), []);
   assert.equal(await update(rows, {}), []);
   const far = rows.map((row) => ({ ...row, age: row.age + 1.7e9 }));
-  assert.match((await update(far, { weights: 'share' })).join(), /age .*1700000000/);
+  assert.match((await update(far, { sampleWeight: 'share' })).join(), /age .*1700000000/);
 });
 
 test('a step of size zero changes no prediction, also for a new category', async () => {
   const batch = flats(60, ['west', 'east']);
-  const still = { learningRate: 1e-30, passes: 1 };
+  const still = { learningRate: 1e-30, maxIter: 1 };
   const fits = {
-    dnn: (more: object) => new P.DnnRegressor({ ...oneThread, passes: 5, ...more }),
-    boosting: (more: object) => new P.BoostingRegressor({ ...oneThread, trees: 10, ...more }),
+    dnn: (more: object) => new P.MLPRegressor({ ...oneThread, maxIter: 5, ...more }),
+    boosting: (more: object) =>
+      new P.GradientBoostingRegressor({ ...oneThread, nEstimators: 10, ...more }),
     forest: (more: object) =>
-      new P.RandomForestRegressor({ ...oneThread, trees: 5 }).clone(
+      new P.RandomForestRegressor({ ...oneThread, nEstimators: 5 }).clone(
         'warmStart' in more ? { warmStart: more.warmStart as never } : {},
       ),
   };
@@ -108,7 +109,12 @@ test('classifiers keep absent classes, append new ones, and are not changed by a
     points(kinds.length, kinds)
       .map((row) => model.predictOne(row))
       .join('');
-  for (const Model of [P.Mlr, P.Svm, P.Dnn, P.Neighbours]) {
+  for (const Model of [
+    P.LogisticRegression,
+    P.LinearSVC,
+    P.MLPClassifier,
+    P.KNeighborsClassifier,
+  ]) {
     const warmStart = await new Model(oneThread).fit(points(90, 'abc'), 'kind');
     const update = (kinds: string) =>
       new Model({ ...oneThread, warmStart }).fit(points(60, kinds), 'kind');
@@ -127,11 +133,11 @@ test('a warm start on a matrix keeps label types, and sparse rows may add column
       rowStart: times(index.length + 1, (i) => i),
     };
   };
-  const warmStart = await new P.Mlr(oneThread).fit(
+  const warmStart = await new P.LogisticRegression(oneThread).fit(
     sparse(3, [0, 1, 2, 0, 1, 2]),
     [7, 8, 9, 7, 8, 9],
   );
-  const model = await new P.Mlr({ ...oneThread, warmStart }).fit(
+  const model = await new P.LogisticRegression({ ...oneThread, warmStart }).fit(
     sparse(4, [1, 2, 3, 1, 2, 3]),
     [8, 9, 5, 8, 9, 5],
   );
@@ -146,8 +152,8 @@ test('text features keep the weights and IDF of absent words; later columns stay
       liked: i % 2 === 1,
     }));
   const options = { ...oneThread, table: { text: ['text'], tfIdf: true } };
-  const warmStart = await new P.Logistic(options).fit(reviews('great', 'awful'), 'liked');
-  const model = await new P.Logistic({ ...oneThread, warmStart }).fit(
+  const warmStart = await new P.LogisticRegression(options).fit(reviews('great', 'awful'), 'liked');
+  const model = await new P.LogisticRegression({ ...oneThread, warmStart }).fit(
     reviews('superb', 'dull'),
     'liked',
   );
@@ -162,9 +168,9 @@ test('text features keep the weights and IDF of absent words; later columns stay
 
 test('unsupervised models keep their scaling and the parameters of absent categories', async () => {
   const batch = flats(40, ['west', 'east']).map((row) => ({ ...row, size: 3 * row.size }));
-  const kmeans = new P.Kmeans({ ...oneThread, clusters: 3, standardize: true });
-  const pca = new P.Pca({ ...oneThread, components: 2, standardize: true });
-  const nmf = new P.Nmf({ ...oneThread, rank: 2, passes: 5 });
+  const kmeans = new P.KMeans({ ...oneThread, nClusters: 3, standardize: true });
+  const pca = new P.PCA({ ...oneThread, nComponents: 2, standardize: true });
+  const nmf = new P.NMF({ ...oneThread, nComponents: 2, maxIter: 5 });
   for (const [estimator, name] of [
     [kmeans, 'centres'],
     [pca, 'scales'],
@@ -194,9 +200,11 @@ test('mf keeps absent users and items, and its mean; new ones are learned', asyn
     ['ccd', (row: number) => row * 10_000_000],
   ] as const;
   for (const [solver, id] of cases) {
-    const options = { ...oneThread, rank: 2, solver };
-    const warmStart = await new P.Mf(options).fit(ratings(id, [0, 30], [0, 15]));
-    const model = await new P.Mf({ ...options, warmStart }).fit(ratings(id, [20, 40], [5, 20]));
+    const options = { ...oneThread, nComponents: 2, solver };
+    const warmStart = await new P.MatrixFactorization(options).fit(ratings(id, [0, 30], [0, 15]));
+    const model = await new P.MatrixFactorization({ ...options, warmStart }).fit(
+      ratings(id, [20, 40], [5, 20]),
+    );
     const absent = ratings(id, [0, 20], [0, 5]);
     assert.equal(await model.predict(absent), await warmStart.predict(absent), solver);
     const { rmse = NaN } = await model.score(ratings(id, [0, 40], [0, 20]));
@@ -213,7 +221,12 @@ test('mf keeps absent users and items, and its mean; new ones are learned', asyn
 test('sparse coding: atoms keep absent categories and a norm of at most 1', async () => {
   const rows = (some: readonly string[]) =>
     flats(40, some).map(({ region, age }) => ({ region, age: age / 9 }));
-  const estimator = new P.SparseCoding({ ...oneThread, atoms: 2, lambda: 0.1, passes: 5 });
+  const estimator = new P.DictionaryLearning({
+    ...oneThread,
+    nComponents: 2,
+    alpha: 0.1,
+    maxIter: 5,
+  });
   const warmStart = await estimator.fit(rows(['north', 'south', 'west']));
   const atoms = tensor(
     await estimator.clone({ warmStart }).fit(rows(['south', 'west'])),
@@ -229,10 +242,15 @@ test('mf: a step of size zero on higher ratings changes no prediction', async ()
   const all = ratings(String, [0, 30], [0, 15]);
   const higher = all.slice(0, 90).filter(({ rating }) => rating > 3);
   for (const bias of [true, false]) {
-    const warmStart = await new P.Mf({ ...oneThread, rank: 2, bias }).fit(all);
-    const model = await new P.Mf({ ...oneThread, bias, warmStart, learningRate: 1e-30 }).fit(
-      higher,
+    const warmStart = await new P.MatrixFactorization({ ...oneThread, nComponents: 2, bias }).fit(
+      all,
     );
+    const model = await new P.MatrixFactorization({
+      ...oneThread,
+      bias,
+      warmStart,
+      learningRate: 1e-30,
+    }).fit(higher);
     const pairs = [...all, { user: 'stranger', item: '3' }];
     const before = await warmStart.predict(pairs);
     (await model.predict(pairs)).forEach((value, i) => near(value, before[i]!, 1e-5, `pair ${i}`));
@@ -244,9 +262,13 @@ test('lda keeps absent words and topics, and learns new words', async () => {
     times(count, (d) =>
       times(20, () => topics[d % topics.length]! + letters[prng.below(letters.length)]!).join(' '),
     );
-  const options = { ...oneThread, topics: 2, alpha: 0.1, passes: 30 };
-  const warmStart = await new P.Lda(options).fit(texts(40, ['river', 'money'], 'abcdef'));
-  const model = await new P.Lda({ ...options, warmStart }).fit(texts(10, ['river'], 'defgh'));
+  const options = { ...oneThread, nComponents: 2, docTopicPrior: 0.1, maxIter: 30 };
+  const warmStart = await new P.LatentDirichletAllocation(options).fit(
+    texts(40, ['river', 'money'], 'abcdef'),
+  );
+  const model = await new P.LatentDirichletAllocation({ ...options, warmStart }).fit(
+    texts(10, ['river'], 'defgh'),
+  );
   const asked = [...texts(2, ['river', 'money'], 'abc'), ...texts(1, ['river'], 'gh')];
   const [river, money] = await warmStart.transform(asked);
   const after = await model.transform(asked);

@@ -8,15 +8,14 @@ import {
   close,
   GaussianMixture,
   KMeans,
-  Kmeans,
   Lasso,
-  Lda,
+  LatentDirichletAllocation,
   load,
-  Logistic,
-  Mf,
-  Mlr,
+  LinearSVC,
+  LogisticRegression,
+  MatrixFactorization,
 } from '../../../src/index.ts';
-import type { AnyLabel, ClassificationModel, LassoModel } from '../../../src/index.ts';
+import type { AnyLabel, ClassificationModel, RegressionModel } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
 
@@ -77,54 +76,72 @@ test('further initializations replace the saved clusters only if they are better
 });
 
 test('every estimator can warm-start from a model of its own type', async () => {
-  type First = ClassificationModel<AnyLabel> | LassoModel;
+  type First = ClassificationModel<AnyLabel> | RegressionModel;
   const fits = {
-    old: (from: object) => new Logistic({ ...options, ...from }).fit(rows, 'old'),
-    city: (from: object) => new Mlr({ ...options, ...from }).fit(rows, 'city'),
+    old: (from: object) => new LogisticRegression({ ...options, ...from }).fit(rows, 'old'),
+    city: (from: object) => new LogisticRegression({ ...options, ...from }).fit(rows, 'city'),
     spent: (from: object) => new Lasso(options).clone(from).fit(rows, 'spent'),
   };
   for (const [target, fit] of Object.entries<(from: object) => Promise<First>>(fits)) {
     const warmStart = await fit({});
     const [before, after] = [warmStart.summary, (await fit({ warmStart })).summary];
-    assert.ok(after.passes <= before.passes, `${target}: ${after.passes} of ${before.passes}`);
+    assert.ok(after.nIter <= before.nIter, `${target}: ${after.nIter} of ${before.nIter}`);
     assert.ok(after.objective <= before.objective * (1 + 1e-4), target);
   }
-  const clusters = await new Kmeans({ ...options, clusters: 3 }).fit(rows);
-  const same = await new Kmeans({ ...options, clusters: 3, warmStart: clusters }).fit(rows);
-  assert.is(same.summary.passes, 2);
+  const clusters = await new KMeans({ ...options, nClusters: 3 }).fit(rows);
+  const same = await new KMeans({ ...options, nClusters: 3, warmStart: clusters }).fit(rows);
+  assert.is(same.summary.nIter, 2);
   const texts = rows.map(({ city, old }) => `${city} ${old ? 'bridges stones' : 'markets prices'}`);
-  const topics = await new Lda({ ...options, topics: 2, passes: 20 }).fit(texts);
-  const more = await new Lda({ ...options, topics: 2, passes: 2, warmStart: topics }).fit(texts);
+  const topics = await new LatentDirichletAllocation({
+    ...options,
+    nComponents: 2,
+    maxIter: 20,
+  }).fit(texts);
+  const more = await new LatentDirichletAllocation({
+    ...options,
+    nComponents: 2,
+    maxIter: 2,
+    warmStart: topics,
+  }).fit(texts);
   assert.ok(more.summary.objective > topics.summary.objective - 0.1, 'two passes are enough');
   const ratings = rows.map(({ age, city }, i) => ({
     user: `u${i % 9}`,
     item: city,
     rating: age % 5,
   }));
-  const factors = await new Mf({ ...options, rank: 2, solver: 'als' }).fit(ratings);
-  const warm = new Mf({ ...options, rank: 2, solver: 'als', warmStart: factors });
-  assert.ok((await warm.fit(ratings)).summary.passes <= factors.summary.passes);
+  const factors = await new MatrixFactorization({ ...options, nComponents: 2, solver: 'als' }).fit(
+    ratings,
+  );
+  const warm = new MatrixFactorization({
+    ...options,
+    nComponents: 2,
+    solver: 'als',
+    warmStart: factors,
+  });
+  assert.ok((await warm.fit(ratings)).summary.nIter <= factors.summary.nIter);
 });
 
 test('warm start accepts a loaded model, and rejects mismatched models and columns', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-api-warm-'));
   try {
-    await (await new Logistic(options).fit(rows, 'old')).save(folder);
+    await (await new LogisticRegression(options).fit(rows, 'old')).save(folder);
     const warmStart = await load(folder);
-    const { summary } = await new Logistic({ ...options, warmStart }).fit(rows, 'old');
-    assert.ok(summary.passes < 6, `${summary.passes} passes`);
+    const { summary } = await new LogisticRegression({ ...options, warmStart }).fit(rows, 'old');
+    assert.ok(summary.nIter < 6, `${summary.nIter} passes`);
     const code = (fit: Promise<unknown>) =>
       fit.then(
         () => 'fitted',
         (error: { code: string; message: string }) => `${error.code} ${error.message}`,
       );
-    const other = await code(new Mlr({ ...options, warmStart }).fit(rows, 'old'));
-    assert.match(other, /ERR_CONFIG .*mlr can only continue from a mlr model, got logistic/);
+    const other = await code(new LinearSVC({ ...options, warmStart }).fit(rows, 'old'));
+    assert.match(other, /ERR_CONFIG .*svm can only continue from an? svm model, got logistic/);
     const fewer = rows.map(({ age, old }) => ({ age, old }));
-    const columns = await code(new Logistic({ ...options, warmStart }).fit(fewer, 'old'));
+    const columns = await code(new LogisticRegression({ ...options, warmStart }).fit(fewer, 'old'));
     assert.match(columns, /ERR_DATA .*the model needs columns "income"/);
     const copy = { summary: {}, save: () => Promise.resolve() };
-    const odd = await code(new Logistic({ ...options, warmStart: copy }).fit(rows, 'old'));
+    const odd = await code(
+      new LogisticRegression({ ...options, warmStart: copy }).fit(rows, 'old'),
+    );
     assert.match(odd, /ERR_CONFIG warmStart must be a model returned by fit or load/);
   } finally {
     rmSync(folder, { recursive: true });

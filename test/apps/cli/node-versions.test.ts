@@ -60,7 +60,7 @@ function mainJobs(node: string): readonly string[] {
   const program = join(folder, 'program.mjs');
   const lines = [
     `import { Lasso } from '${pathToFileURL(built('index.js')).href}';`,
-    "const model = await new Lasso({ lambda: 0.1, consistency: 'bsp' }).fit([[1], [2]], [1, 2]);",
+    "const model = await new Lasso({ alpha: 0.1, consistency: 'bsp' }).fit([[1], [2]], [1, 2]);",
     'console.log(await model.predict([[3]]));',
   ];
   writeFileSync(program, lines.join('\n'));

@@ -46,18 +46,22 @@ const rows = Array.from({ length: 400 }, (_, i) => {
   return { age, city, income, joined, left: left ? 'yes' : 'no' };
 });
 
-test('tab: a pipeline with Pca is searched as in Node', async () => {
-  const space = { 'step.components': [1, 3] };
-  const steps = 'tab.pipeline(new tab.Pca(), new tab.Logistic())';
-  const data = `${JSON.stringify(space)}, ${JSON.stringify(rows)}, 'left', { folds: 2 }`;
+test('tab: a pipeline with PCA is searched as in Node', async () => {
+  const space = { 'step.nComponents': [1, 3] };
+  const steps = 'tab.pipeline(new tab.PCA(), new tab.LogisticRegression())';
+  const data = `${JSON.stringify(space)}, ${JSON.stringify(rows)}, 'left', { cv: 2 }`;
   const params = await evaluate<object>(`(await tab.gridSearch(${steps}, ${data})).params`);
-  const own = library.pipeline(new library.Pca(), new library.Logistic());
-  const expected = await library.gridSearch(own, space, rows, 'left', { folds: 2 });
+  const own = library.pipeline(new library.PCA(), new library.LogisticRegression());
+  const expected = await library.gridSearch(own, space, rows, 'left', { cv: 2 });
   assert.equal({ ...params }, expected.bestParams);
 });
 
-type Name = 'Boosting' | 'Logistic' | 'RandomForest';
-for (const name of ['Logistic', 'RandomForest', 'Boosting'] satisfies Name[]) {
+type Name = 'GradientBoostingClassifier' | 'LogisticRegression' | 'RandomForestClassifier';
+for (const name of [
+  'LogisticRegression',
+  'RandomForestClassifier',
+  'GradientBoostingClassifier',
+] satisfies Name[]) {
   test(`tab: ${name} trains the same model as in Node, and Node loads it`, async () => {
     const options = { consistency: 'bsp' } as const;
     const asked = `new tab.${name}(${JSON.stringify(options)}).fit(${JSON.stringify(rows)}, 'left')`;
@@ -87,16 +91,16 @@ test('tab: auto combines the same members as in Node', async () => {
   assert.ok(Math.abs(found - own.predictProbaOne(few[1]!)[0]!) < 1e-4);
 });
 
-test('tab: Mf gives the same recommendations as in Node', async () => {
+test('tab: MatrixFactorization gives the same recommendations as in Node', async () => {
   const ratings = rows
     .slice(0, 90)
     .map((_, i) => ({ customer_id: `u${i % 11}`, movie: `m${i % 13}`, stars: 1 + (i % 5) }));
-  const options = { rank: 2, threads: 1, consistency: 'bsp' } as const;
-  const fit = `new tab.Mf(${JSON.stringify(options)}).fit(${JSON.stringify(ratings)})`;
+  const options = { nComponents: 2, threads: 1, consistency: 'bsp' } as const;
+  const fit = `new tab.MatrixFactorization(${JSON.stringify(options)}).fit(${JSON.stringify(ratings)})`;
   const found = await evaluate<string>(`JSON.stringify(await (await ${fit}).recommend('u1'))`);
   assert.equal(
     JSON.parse(found),
-    await (await new library.Mf(options).fit(ratings)).recommend('u1'),
+    await (await new library.MatrixFactorization(options).fit(ratings)).recommend('u1'),
   );
 });
 
@@ -106,35 +110,36 @@ const refused = (call: string) =>
 
 test('tab: rejects oversized tables, files and invalid models', async () => {
   const many = "Array.from({ length: 50_001 }, () => ({ a: 1, b: 'x' }))";
-  const large = await refused(`new tab.Boosting().fit(${many}, 'b')`);
+  const large = await refused(`new tab.GradientBoostingClassifier().fit(${many}, 'b')`);
   assert.match(large, /^ERR_LIMIT: training in a browser supports up to 50000 rows, got 50001;/);
   const few = JSON.stringify(rows.slice(0, 50));
-  const saved = await refused(`new tab.Logistic().fit(${few}, 'left').then((m) => m.save('x'))`);
+  const saved = await refused(
+    `new tab.LogisticRegression().fit(${few}, 'left').then((m) => m.save('x'))`,
+  );
   assert.match(saved, /^ERR_CONFIG: perpetuum\/tab has no files .*; use filesOf to get a model's/);
   assert.match(await refused('tab.filesOf({})'), /^ERR_CONFIG: filesOf takes a model/);
 });
 
 test('tab: a failed fit does not affect the next one', async () => {
   const few = JSON.stringify(rows.slice(0, 100));
-  const files = `await tab.filesOf(await new tab.Logistic().fit(${few}, 'left'))`;
+  const files = `await tab.filesOf(await new tab.LogisticRegression().fit(${few}, 'left'))`;
   const hash = `JSON.parse((${files})['model.json']).modelHash`;
   const first = await evaluate<string>(hash);
   const stop = 'signal: AbortSignal.abort()';
-  assert.match(await refused(`new tab.Boosting({ ${stop} }).fit(${few}, 'left')`), /^ERR_ABORTED/);
-  const wrong = `new tab.Logistic({ onProgress() { throw new Error('mine') } }).fit(${few}, 'left')`;
+  assert.match(
+    await refused(`new tab.GradientBoostingClassifier({ ${stop} }).fit(${few}, 'left')`),
+    /^ERR_ABORTED/,
+  );
+  const wrong = `new tab.LogisticRegression({ onProgress() { throw new Error('mine') } }).fit(${few}, 'left')`;
   assert.match(await refused(wrong), /mine$/);
   assert.is(await evaluate(hash), first);
 });
 
 test('tab: exports every estimator class', () => {
   const nodeOnly =
-    /^(MlrModel|Pipeline|LeaveOneOut)$|^(Dummy|Polynomial|Voting|Stacking|Calibrated)|^(Lasso|ElasticNet|Ridge|Logistic).*CV$|Split$|KFold|Scaler/;
+    /^(ClassificationModel|Pipeline|LeaveOneOut)$|^(Dummy|Polynomial|Voting|Stacking|Calibrated)|^(Lasso|ElasticNet|Ridge|Logistic).*CV$|Split$|KFold|Scaler/;
   const models = Object.entries(library).filter(
-    ([name, value]) =>
-      /^[A-Z]/.test(name) &&
-      !nodeOnly.test(name) &&
-      typeof value === 'function' &&
-      !('unavailable' in value),
+    ([name, value]) => /^[A-Z]/.test(name) && !nodeOnly.test(name) && typeof value === 'function',
   );
   const missing = models.filter(([name]) => !exported.includes(`${name}:`)).map(([name]) => name);
   assert.equal(missing, []);
@@ -154,7 +159,12 @@ if (browser !== undefined) {
       try {
         const { port } = server.address() as AddressInfo;
         await show(`http://127.0.0.1:${port}/`, { width: 800, height: 600 });
-        for (const name of ['Logistic', 'RandomForest', 'Boosting', 'Dnn'] as const) {
+        for (const name of [
+          'LogisticRegression',
+          'RandomForestClassifier',
+          'GradientBoostingClassifier',
+          'MLPClassifier',
+        ] as const) {
           const options = { consistency: 'bsp' } as const;
           const card = await evaluate<string>(`(async () => {
             const tab = await import('./tab.js');

@@ -130,7 +130,7 @@ test('the error for a missing column names the column', () => {
     /^ERR_CONFIG the row must have "income"/,
   );
   assert.match(
-    refused(() => model.probabilities([1, 2])),
+    refused(() => model.predictProba([1, 2])),
     /^ERR_CONFIG the row must be an object, or a list of \d+ numbers, got \[ 1, 2 \]$/,
   );
   const large = { ...completeRow, income: 1e39 };

@@ -109,7 +109,7 @@ function predictCells(
   }
   if (model.quantiles !== undefined) return model.quantiles(row);
   if (model.interval !== undefined) return Object.values(model.interval(row));
-  const likely = shares && model.classes.length > 0 ? model.probabilities(row) : [];
+  const likely = shares && model.classes.length > 0 ? model.predictProba(row) : [];
   return [model.predict(row), ...likely].flat() as Prediction[];
 }
 

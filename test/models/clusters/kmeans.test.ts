@@ -5,7 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Kmeans, load, Lda, type KmeansFitOptions } from '../../../src/index.ts';
+import {
+  close,
+  KMeans,
+  load,
+  LatentDirichletAllocation,
+  type KMeansOptions,
+} from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { kmeans } from '../../../src/models/clusters/kmeans.ts';
 import { fitSamples } from '../../helpers/fit-cluster.ts';
@@ -29,11 +35,9 @@ function drawRows(count: number, groups: number, apart: number, offset = 0): num
 const square = (a: ArrayLike<number>, b: ArrayLike<number>) =>
   Array.from(a).reduce((sum, x, j) => sum + (x - b[j]!) ** 2, 0);
 
-async function checkFixedPoint(X: readonly (readonly number[])[], options: KmeansFitOptions) {
-  const model = await new Kmeans({ threads: 2, tolerance: 0, ...options }).fit(X);
-  const d = X[0]!.length;
-  const K = model.centres.length / d;
-  const centres = Array.from({ length: K }, (_, k) => model.centres.subarray(k * d, (k + 1) * d));
+async function checkFixedPoint(X: readonly (readonly number[])[], options: KMeansOptions) {
+  const model = await new KMeans({ threads: 2, tol: 0, ...options }).fit(X);
+  const centres = model.clusterCenters;
   const found = await model.predict(X);
   let inertia = 0;
   X.forEach((row, i) => {
@@ -58,22 +62,22 @@ async function checkFixedPoint(X: readonly (readonly number[])[], options: Kmean
 }
 
 test('rows belong to the nearest center, centers are means, and the inertia matches', async () => {
-  await checkFixedPoint(drawRows(900, 9, 20), { clusters: 9 });
-  await checkFixedPoint(drawRows(900, 5, 3), { clusters: 17, seeding: 'kmeans++' });
-  await checkFixedPoint(drawRows(50, 3, 5), { clusters: 1 });
-  await checkFixedPoint(drawRows(12, 3, 5), { clusters: 12 });
+  await checkFixedPoint(drawRows(900, 9, 20), { nClusters: 9 });
+  await checkFixedPoint(drawRows(900, 5, 3), { nClusters: 17, init: 'k-means++' });
+  await checkFixedPoint(drawRows(50, 3, 5), { nClusters: 1 });
+  await checkFixedPoint(drawRows(12, 3, 5), { nClusters: 12 });
 });
 
 test('a large offset in the data does not change the clusters', async () => {
-  const model = await checkFixedPoint(drawRows(600, 6, 30, 2000), { clusters: 6, restarts: 5 });
+  const model = await checkFixedPoint(drawRows(600, 6, 30, 2000), { nClusters: 6, nInit: 5 });
   assert.ok(model.summary.objective < 600 * 3 * 0.4, `${model.summary.objective}`);
 });
 
 test('tight, distant clusters and outliers cause no loss of precision', async () => {
   const groups = drawRows(800, 4, 20_000);
-  for (const clusters of [12, 70]) await checkFixedPoint(groups, { clusters });
+  for (const clusters of [12, 70]) await checkFixedPoint(groups, { nClusters: clusters });
   const outlier = [2 ** 36, 0, 0];
-  await checkFixedPoint([...drawRows(400, 4, 5), outlier], { clusters: 9, standardize: false });
+  await checkFixedPoint([...drawRows(400, 4, 5), outlier], { nClusters: 9, standardize: false });
 });
 
 test('byte, float and sparse storage give the same result', async () => {
@@ -83,19 +87,19 @@ test('byte, float and sparse storage give the same result', async () => {
       prng.below(3) === 0 ? 10 * ((i + j) % 4) + prng.below(5) : 0,
     ),
   );
-  const options = { clusters: 7, seed: 5, threads: 2 };
-  const dense = await new Kmeans(options).fit(X);
+  const options = { nClusters: 7, randomState: 5, threads: 2 };
+  const dense = await new KMeans(options).fit(X);
   const entries = X.map((row) => row.flatMap((x, j) => (x === 0 ? [] : [[j, x] as const])));
   const rowStart = entries.reduce((all, row) => [...all, (all.at(-1) ?? 0) + row.length], [0]);
   const index = entries.flat().map(([column]) => column);
   const value = entries.flat().map(([, x]) => x);
-  const sparse = await new Kmeans(options).fit({
+  const sparse = await new KMeans(options).fit({
     columns: 24,
     rowStart,
     index,
     value,
   });
-  assert.equal(sparse.centres, dense.centres);
+  assert.equal(sparse.clusterCenters, dense.clusterCenters);
   const text = X.map((row) => row.join(',')).join('\n');
   writeFileSync(join(folder, 'bytes.csv'), `${text}\n`);
   const fit = { data: join(folder, 'bytes.csv'), options: { 'n-clusters': 7 } };
@@ -126,14 +130,14 @@ test('wide sparse data gives bit-identical results on one host and on several', 
 test('pruning by distance bounds gives the same centers as plain Lloyd iterations', async () => {
   const prng = createPrng(5);
   const X = Array.from({ length: 1500 }, () => Array.from({ length: 12 }, () => prng.uniform()));
-  const options = { clusters: 45, threads: 2, tolerance: 0 };
-  const whole = await new Kmeans({ ...options, passes: 12 }).fit(X);
+  const options = { nClusters: 45, threads: 2, tol: 0 };
+  const whole = await new KMeans({ ...options, maxIter: 12 }).fit(X);
   // A single iteration has no bounds.
-  let stepped = await new Kmeans({ ...options, passes: 1 }).fit(X);
+  let stepped = await new KMeans({ ...options, maxIter: 1 }).fit(X);
   for (let pass = 1; pass < 12; pass++) {
-    stepped = await new Kmeans({ ...options, passes: 1, warmStart: stepped }).fit(X);
+    stepped = await new KMeans({ ...options, maxIter: 1, warmStart: stepped }).fit(X);
   }
-  assert.equal([whole.summary.passes, whole.centres], [12, stepped.centres]);
+  assert.equal([whole.summary.nIter, whole.clusterCenters], [12, stepped.clusterCenters]);
   writeFileSync(join(folder, 'groups.csv'), X.map((row) => `${row.join(',')}\n`).join(''));
   const fit = { data: join(folder, 'groups.csv'), options: { 'n-clusters': 45 } };
   const [one, several] = [
@@ -146,35 +150,35 @@ test('pruning by distance bounds gives the same centers as plain Lloyd iteration
 test('k-means++ accounts for all earlier centers when it draws several per pass', async () => {
   // Rows that are drawn by the same distances nearly all come from the farthest group without a seed.
   const X = Array.from({ length: 200 }, (_, i) => [2.2 ** (i % 20), 0, 0, 0, 0]);
-  const options = { clusters: 20, seeding: 'kmeans++', passes: 1, threads: 2 } as const;
-  const model = await new Kmeans(options).fit(X);
+  const options = { nClusters: 20, init: 'k-means++', maxIter: 1, threads: 2 } as const;
+  const model = await new KMeans(options).fit(X);
   assert.is(new Set(await model.predict(X)).size, 20);
-  const { clocks } = (await new Kmeans(options).fit(drawRows(400, 1, 0))).summary;
+  const { clocks } = (await new KMeans(options).fit(drawRows(400, 1, 0))).summary;
   assert.ok(clocks < 40, `${clocks} clocks; one seed at a time takes two for each of 40 rows`);
 });
 
 test('wide dense data with a large offset converges to a fixed point', async () => {
   const parts = [drawRows(400, 30, 9, 500), drawRows(400, 6, 9)] as const;
   const X = parts[0].map((row, i) => [...row, ...parts[1][i]!]);
-  await checkFixedPoint(X, { clusters: 30 });
+  await checkFixedPoint(X, { nClusters: 30 });
 });
 
 test('one initialization finds separated clusters, and nInit never worsens the inertia', async () => {
   const X = drawRows(1200, 12, 200);
-  const one = await new Kmeans({ clusters: 12, threads: 2 }).fit(X);
+  const one = await new KMeans({ nClusters: 12, threads: 2 }).fit(X);
   assert.ok(one.summary.objective < 1200 * 3 * 0.4, `${one.summary.objective}`);
   const near = drawRows(900, 30, 4);
-  const many = { clusters: 30, threads: 2 };
+  const many = { nClusters: 30, threads: 2 };
   const [first, best] = [
-    await new Kmeans(many).fit(near),
-    await new Kmeans({ ...many, restarts: 5 }).fit(near),
+    await new KMeans(many).fit(near),
+    await new KMeans({ ...many, nInit: 5 }).fit(near),
   ];
   assert.ok(best.summary.objective <= first.summary.objective);
 });
 
 test('sample weights are not reported as cluster sizes', async () => {
   const rows = drawRows(60, 2, 20).map(([x, y], i) => ({ x, y, w: 0.1 + (i % 7) / 10 }));
-  const model = await new Kmeans({ threads: 1, clusters: 2, weights: 'w' }).fit(rows);
+  const model = await new KMeans({ threads: 1, nClusters: 2, sampleWeight: 'w' }).fit(rows);
   const countClusterRows = async (X?: typeof rows) =>
     (await model.explain(X)).clusters!.map(({ rows: count }) => count);
   assert.equal(await countClusterRows(), [undefined, undefined]);
@@ -183,9 +187,9 @@ test('sample weights are not reported as cluster sizes', async () => {
 
 test('mini-batch inertia is close to full-batch inertia', async () => {
   const X = drawRows(2000, 8, 20);
-  const options = { clusters: 8, threads: 2 };
-  const whole = await new Kmeans(options).fit(X);
-  const batches = await new Kmeans({ ...options, batchSize: 100 }).fit(X);
+  const options = { nClusters: 8, threads: 2 };
+  const whole = await new KMeans(options).fit(X);
+  const batches = await new KMeans({ ...options, batchSize: 100 }).fit(X);
   const [wanted, got] = [whole.summary.objective, batches.summary.objective];
   assert.ok(got < 1.05 * wanted, `${got}, whole passes ${wanted}`);
   const { inertia = NaN } = await batches.score(X);
@@ -198,9 +202,9 @@ test('standardization gives columns of different scales equal influence', async 
     (i % 2) + prng.uniform() / 9,
     1e4 * prng.uniform(),
   ]);
-  const options = { clusters: 2, threads: 2, restarts: 3 };
+  const options = { nClusters: 2, threads: 2, nInit: 3 };
   const isFound = async (standardize: boolean) => {
-    const model = await new Kmeans({ ...options, standardize }).fit(X);
+    const model = await new KMeans({ ...options, standardize }).fit(X);
     const found = await model.predict(X);
     return found.every((cluster, i) => (cluster === found[0]) === (i % 2 === 0));
   };
@@ -210,8 +214,8 @@ test('standardization gives columns of different scales equal influence', async 
 longTest('auto finds the number of clusters, on threads and hosts', async () => {
   for (const groups of [3, 18]) {
     const X = drawRows(300, groups, 60);
-    const model = await new Kmeans({ clusters: 'auto' }).fit(X);
-    assert.is(model.centres.length / 3, groups);
+    const model = await new KMeans({ nClusters: 'auto' }).fit(X);
+    assert.is(model.clusterCenters.length, groups);
   }
   const csv = drawRows(60, 5, 60).map((row) => `${row.join(',')}\n`);
   writeFileSync(join(folder, 'auto.csv'), csv.join(''));
@@ -232,7 +236,7 @@ test('initial centers are read from a file with any column order', async () => {
   };
   const some = pickRows([0, 3, 6, 9]);
   const [ordered, turned] = [write(['x', 'y'], some), write(['y', 'x'], some)];
-  const once = await new Kmeans({ centers: ordered, passes: 1, standardize: false }).fit(rows);
+  const once = await new KMeans({ centers: ordered, maxIter: 1, standardize: false }).fit(rows);
   const near = (row: (typeof rows)[0]) => {
     const distances = some.map(({ x, y }) => (x - row.x) ** 2 + (y - row.y) ** 2);
     return distances.indexOf(Math.min(...distances));
@@ -241,12 +245,12 @@ test('initial centers are read from a file with any column order', async () => {
     const members = rows.filter((row) => near(row) === centre);
     const mean = members.reduce((sum, row) => sum + row.x, 0) / members.length;
     assert.ok(
-      Math.abs(once.centres[2 * centre]! - mean) < 1e-4,
+      Math.abs(once.clusterCenters[centre]![0]! - mean) < 1e-4,
       'the first iteration starts from these centres',
     );
   });
-  const again = await new Kmeans({ centers: turned, passes: 1, standardize: false }).fit(rows);
-  assert.equal(again.centres, once.centres);
+  const again = await new KMeans({ centers: turned, maxIter: 1, standardize: false }).fit(rows);
+  assert.equal(again.clusterCenters, once.clusterCenters);
 });
 
 test('k-means fits row objects, saves and loads, and rejects invalid input', async () => {
@@ -255,10 +259,10 @@ test('k-means fits row objects, saves and loads, and rejects invalid input', asy
     y,
     kind: 'abc'[i % 3],
   }));
-  const model = await new Kmeans({ clusters: 3, threads: 2 }).fit(rows);
+  const model = await new KMeans({ nClusters: 3, threads: 2 }).fit(rows);
   assert.equal(model.columns, ['x', 'y', 'kind=a', 'kind=b', 'kind=c']);
   await model.save(join(folder, 'saved'));
-  const again = await load(join(folder, 'saved'), Kmeans);
+  const again = await load(join(folder, 'saved'), KMeans);
   assert.equal(await again.predict(rows), await model.predict(rows));
   const refused = async (body: () => Promise<unknown>) => {
     try {
@@ -268,9 +272,12 @@ test('k-means fits row objects, saves and loads, and rejects invalid input', asy
     }
     return 'nothing';
   };
-  assert.match(await refused(() => load(join(folder, 'saved'), Lda)), /contains kmeans: use load/);
   assert.match(
-    await refused(() => new Kmeans({ clusters: 91 }).fit(rows)),
+    await refused(() => load(join(folder, 'saved'), LatentDirichletAllocation)),
+    /contains kmeans: use load/,
+  );
+  assert.match(
+    await refused(() => new KMeans({ nClusters: 91 }).fit(rows)),
     /nClusters must be at most the number of rows, 90, got 91/,
   );
 });

@@ -2,7 +2,7 @@
 // for codes is correct.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, SparseCoding, type SparseCodingFitOptions } from '../../../src/index.ts';
+import { close, DictionaryLearning, type DictionaryLearningOptions } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 
 test.after(close);
@@ -23,10 +23,10 @@ const X = Array.from({ length: 900 }, () => {
   return Array.from({ length: d }, (_, j) => x * atoms[a]![j]! + y * atoms[b]![j]!);
 });
 
-async function fit(options: SparseCodingFitOptions) {
-  const model = await new SparseCoding({ atoms: 12, threads: 2, ...options }).fit(X);
+async function fit(options: DictionaryLearningOptions) {
+  const model = await new DictionaryLearning({ nComponents: 12, threads: 2, ...options }).fit(X);
   const codes = await model.transform(X);
-  const { factors } = model;
+  const { components: factors } = model;
   for (const atom of factors) assert.ok(Math.hypot(...atom) < 1 + 1e-5, 'no atom is longer than 1');
   return { model, codes, factors };
 }
@@ -35,10 +35,10 @@ for (const batchSize of [0, 100]) {
   test(`recovers planted atoms and reports the correct objective (batch size ${batchSize})`, async () => {
     const lambda = 0.1;
     const { model, codes, factors } = await fit({
-      lambda,
+      alpha: lambda,
       batchSize,
-      passes: 100,
-      tolerance: 1e-5,
+      maxIter: 100,
+      tol: 1e-5,
     });
     let objective = 0;
     X.forEach((row, i) => {
@@ -64,12 +64,16 @@ for (const batchSize of [0, 100]) {
 }
 
 test('OMP respects the nonzero limit, and the threshold transform soft-thresholds', async () => {
-  const { codes, model } = await fit({ lambda: 0.1, transform: 'omp', nonzeros: 2 });
+  const { codes, model } = await fit({
+    alpha: 0.1,
+    transformAlgorithm: 'omp',
+    transformNNonzeroCoefs: 2,
+  });
   const counts = codes.map((code) => code.filter((c) => c !== 0).length);
   assert.ok(counts.every((count) => count <= 2) && counts.includes(2));
   const { error = 1 } = await model.score(X);
   assert.ok(error < 0.3, `two atoms make most of a row: ${error}`);
-  const above = await fit({ lambda: 2, transform: 'threshold' });
+  const above = await fit({ alpha: 2, transformAlgorithm: 'threshold' });
   above.codes.slice(0, 20).forEach((code, i) =>
     above.factors.forEach((atom, t) => {
       const product = atom.reduce((sum, x, j) => sum + x * X[i]![j]!, 0);
@@ -81,10 +85,12 @@ test('OMP respects the nonzero limit, and the threshold transform soft-threshold
 
 test('the non-negativity constraint is enforced on request', async () => {
   const positive = X.map((row) => row.map(Math.abs));
-  const model = await new SparseCoding({ atoms: 8, nonNegative: true, threads: 2 }).fit(positive);
-  assert.ok(model.factors.every((atom) => atom.every((x) => x >= 0)));
+  const model = await new DictionaryLearning({ nComponents: 8, nonNegative: true, threads: 2 }).fit(
+    positive,
+  );
+  assert.ok(model.components.every((atom) => atom.every((x) => x >= 0)));
   assert.ok((await model.transform(positive)).every((code) => code.every((c) => c >= 0)));
-  const refused = await new SparseCoding({ nonNegative: true }).fit(X).then(
+  const refused = await new DictionaryLearning({ nonNegative: true }).fit(X).then(
     () => 'nothing',
     (error: Error) => error.message,
   );

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Dml, load, type DmlFitOptions } from '../../../src/index.ts';
+import { close, MetricLearning, load, type MetricLearningOptions } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { evaluateModel } from '../../../src/models/core/evaluate/evaluate.ts';
 import { dml } from '../../../src/models/factors/dml/model.ts';
@@ -28,18 +28,18 @@ const X = y.map((label) => {
   return [...own, ...Array.from({ length: 8 }, () => 5 * prng.uniform())];
 });
 
-async function fit(options: DmlFitOptions) {
-  const model = await new Dml({ threads: 2, pairs: 2000, ...options }).fit(X, y);
+async function fit(options: MetricLearningOptions) {
+  const model = await new MetricLearning({ threads: 2, pairs: 2000, ...options }).fit(X, y);
   const { baselineAccuracy = 1, accuracy = 0 } = model.summary.metrics;
   return { model, baselineAccuracy, accuracy };
 }
 
 test('full-rank and low-rank metrics bring rows of the same class together', async () => {
   for (const rank of [10, 2]) {
-    const { model, baselineAccuracy, accuracy } = await fit({ rank });
+    const { model, baselineAccuracy, accuracy } = await fit({ nComponents: rank });
     assert.ok(baselineAccuracy < 0.8 && accuracy > 0.97, `${baselineAccuracy}, then ${accuracy}`);
     assert.equal(
-      model.factors.map(({ length }) => length),
+      model.components.map(({ length }) => length),
       Array<number>(rank).fill(10),
     );
     const scored = await model.score(X, y);
@@ -52,7 +52,7 @@ test('the learned metric is no worse than Euclidean distance on multimodal class
   const points = Array.from({ length: 600 }, () => [6 * draw.uniform(), 6 * draw.uniform()]);
   const kinds = points.map(([a = 0, b = 0]) => `${(Math.floor(a) + Math.floor(b)) % 2}`);
   const places = points.map(([a = 0, b = 0]) => [a + b, a - b, 4 * draw.uniform()]);
-  const { summary } = await new Dml({ threads: 1, pairs: 2000 }).fit(places, kinds);
+  const { summary } = await new MetricLearning({ threads: 1, pairs: 2000 }).fit(places, kinds);
   const { baselineAccuracy = 1, accuracy = 0 } = summary.metrics;
   assert.ok(accuracy >= baselineAccuracy, `${accuracy}, without it ${baselineAccuracy}`);
 });
@@ -61,8 +61,11 @@ test('training converges quickly on wide, separable data', async () => {
   const draw = createPrng(4);
   const rows = Array.from({ length: 60 }, () => Array.from({ length: 400 }, draw.uniform));
   const kinds = rows.map((_, i) => 'ab'[i % 2]!);
-  const { summary } = await new Dml({ threads: 1, pairs: 2000, rank: 20 }).fit(rows, kinds);
-  const { passes, converged } = summary;
+  const { summary } = await new MetricLearning({ threads: 1, pairs: 2000, nComponents: 20 }).fit(
+    rows,
+    kinds,
+  );
+  const { nIter: passes, converged } = summary;
   assert.ok(converged === true && passes < 40, `${passes} passes`);
 });
 
@@ -74,7 +77,7 @@ test('the objective on pairs read from files matches the reference', async () =>
     pairs.map((pair) => `${pair.join('\t')}\n`).join('');
   writeFileSync(near, text(similar));
   writeFileSync(far, text(dissimilar));
-  const options = { similar: near, dissimilar: far, lambda: 0.5, rank: 3 };
+  const options = { similar: near, dissimilar: far, lambda: 0.5, nComponents: 3 };
   const { model } = await fit(options);
   const Z = await model.transform(X);
   const distance = ([i, j]: readonly [number, number]) =>
@@ -96,10 +99,10 @@ test('the objective on pairs read from files matches the reference', async () =>
   const [light, heavy] = [await missed(0.05), await missed(20)];
   assert.ok(heavy < light / 2, `${heavy} with a large λ, ${light} with a small one`);
   await model.save(join(folder, 'saved'));
-  const again = await load(join(folder, 'saved'), Dml);
+  const again = await load(join(folder, 'saved'), MetricLearning);
   assert.equal(await again.transform(X), Z);
   writeFileSync(far, '0\t1\n2 x\n');
-  const refused = (given: DmlFitOptions) =>
+  const refused = (given: MetricLearningOptions) =>
     fit(given).then(
       () => 'nothing',
       (error: Error) => error.message,

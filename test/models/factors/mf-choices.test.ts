@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { Mf, type Rating } from '../../../src/index.ts';
+import { MatrixFactorization, type Rating } from '../../../src/index.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { fit } from '../../helpers/mf.ts';
 import { readTensor } from '../../helpers/models.ts';
@@ -48,7 +48,7 @@ for (const [name, shape] of Object.entries(shapes)) {
   for (const solver of ['sgd', 'als', 'ccd'] as const) {
     test(`recommendations beat the popularity baseline: ${name} (${solver})`, async () => {
       const { train, held } = split(shape, 7);
-      const model = await new Mf({ threads: 2, solver }).fit(train);
+      const model = await new MatrixFactorization({ threads: 2, solver }).fit(train);
       let right = 0;
       for (let u = 0; u < 20; u++) {
         const exclude = train.filter(({ user }) => user === `u${u}`).map(({ item }) => item);

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { rankedUserLimit } from '../../../src/models/factors/mf/ranking.ts';
 import type { TrainedModel } from '../../../src/models/core/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
-import { Mf } from '../../../src/apps/api/deprecated.ts';
+import { MatrixFactorization } from '../../../src/index.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { fit } from '../../helpers/mf.ts';
@@ -73,15 +73,17 @@ test('mf: ranking metrics sample fewer users if there are many items', () => {
   );
 });
 
-test('Mf: pairs without ratings are implicit feedback, as objects or arrays', async () => {
+test('MatrixFactorization: pairs without ratings are implicit feedback, as objects or arrays', async () => {
   const loans = Array.from({ length: 60 }, (_, k) => {
     return { user: `u${k % 12}`, item: `i${((k % 12) % 2) * 4 + ((k * 7) % 5)}` };
   });
   const arrays = { users: loans.map(({ user }) => user), items: loans.map(({ item }) => item) };
   const rated = loans.map((pair) => ({ ...pair, rating: 1 }));
-  const wanted = await (await new Mf({ implicit: true }).fit(rated)).recommend('u1');
+  const wanted = await (
+    await new MatrixFactorization({ implicit: true }).fit(rated)
+  ).recommend('u1');
   for (const given of [loans, arrays]) {
-    assert.equal(await (await new Mf().fit(given)).recommend('u1'), wanted);
+    assert.equal(await (await new MatrixFactorization().fit(given)).recommend('u1'), wanted);
   }
 });
 

@@ -2,7 +2,7 @@
 // and a near-optimal result.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Mf } from '../../../src/index.ts';
+import { MatrixFactorization } from '../../../src/index.ts';
 import { noisePenalty, penaltyForPass } from '../../../src/models/factors/mf/rows/penalty.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
@@ -185,12 +185,12 @@ test('mf: the default λ follows the noise, and a warm start begins with it', as
   const addNoise = (triples: readonly Triple[]) =>
     triples.map(([user, item, r]) => ({ user, item, rating: r + 3 * (prng.uniform() - 0.5) }));
   const [ratings, unseen] = [addNoise(train), addNoise(held)];
-  const estimator = new Mf({ solver: 'als', rank: 16 });
+  const estimator = new MatrixFactorization({ solver: 'als', nComponents: 16 });
   const model = await estimator.fit(ratings);
   const fixed = await estimator.clone({ lambda: 0.06 }).fit(ratings);
   const [adapted, plain] = [await model.score(unseen), await fixed.score(unseen)];
   assert.ok(adapted.rmse < 0.97 * plain.rmse, `${adapted.rmse} against ${plain.rmse}`);
-  const warm = await estimator.clone({ warmStart: model, passes: 1 }).fit(ratings);
+  const warm = await estimator.clone({ warmStart: model, maxIter: 1 }).fit(ratings);
   close(warm.summary.objective, model.summary.objective, 0.01, 'warm start');
 });
 
@@ -287,13 +287,21 @@ test('mf: conflicting options throw ERR_CONFIG with a remedy', async () => {
   });
 });
 
-test('Mf: solver, nonNegative and implicit reach the solver', async () => {
+test('MatrixFactorization: solver, nonNegative and implicit reach the solver', async () => {
   const { train } = plant({ users: 40, items: 30, share: 0.6 }, 6);
   const [users, items, ratings] = [0, 1, 2].map((side) => train.map((triple) => triple[side]!));
   const triples = { users: users!, items: items!, ratings: ratings!.map(Math.abs) };
-  const positive = await new Mf({ solver: 'ccd', nonNegative: true, rank: 4 }).fit(triples);
+  const positive = await new MatrixFactorization({
+    solver: 'ccd',
+    nonNegative: true,
+    nComponents: 4,
+  }).fit(triples);
   assert.ok(positive.tensor('users')!.every((value) => value >= 0));
-  const implicit = await new Mf({ solver: 'als', implicit: true, confidence: 2 }).fit(triples);
+  const implicit = await new MatrixFactorization({
+    solver: 'als',
+    implicit: true,
+    confidence: 2,
+  }).fit(triples);
   const [score = NaN] = await implicit.predict({ users: [0], items: [0] });
   assert.ok(score >= 0 && score <= 1, `${score}`);
 });

@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { copyNumbers } from '../../../src/apps/api/estimators/estimator.ts';
-import { Mf } from '../../../src/index.ts';
+import { MatrixFactorization } from '../../../src/index.ts';
 import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
@@ -314,12 +314,12 @@ test('mf: 130,000 rare items keep their ratings next to one very popular item', 
   });
 });
 
-test('Mf: an excessive learning rate throws ERR_NOT_FINITE with a remedy', async () => {
+test('MatrixFactorization: an excessive learning rate throws ERR_NOT_FINITE with a remedy', async () => {
   const { train } = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.5 }, 6);
   const [users, items, ratings] = [0, 1, 2].map((side) => train.map((triple) => triple[side]!));
   const triples = { users: users!, items: items!, ratings: ratings! };
   try {
-    await new Mf({ learningRate: 1e9, threads: 2 }).fit(triples);
+    await new MatrixFactorization({ learningRate: 1e9, threads: 2 }).fit(triples);
     assert.unreachable();
   } catch (error) {
     const { code, message } = error as { code: string; message: string };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, load, NMF, Nmf, type NmfFitOptions } from '../../../src/index.ts';
+import { close, load, NMF, type NMFOptions } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { nmf } from '../../../src/models/factors/nmf/model.ts';
 import { fitSamples, type Fitted } from '../../helpers/fit-cluster.ts';
@@ -34,24 +34,24 @@ function drawRows(count: number, d: number, rank: number): number[][] {
   });
 }
 
-const penalty = (values: Iterable<number>, { lambda = 0, l1Ratio = 0 }: NmfFitOptions) => {
+const penalty = (values: Iterable<number>, { lambda = 0, l1Ratio = 0 }: NMFOptions) => {
   let sum = 0;
   for (const x of values) sum += lambda * (l1Ratio * x + ((1 - l1Ratio) / 2) * x * x);
   return sum;
 };
 
 /** The objective in float64 at the saved model. */
-async function check(X: Rows, options: NmfFitOptions) {
+async function check(X: Rows, options: NMFOptions) {
   const falls: number[] = [];
   const onProgress = ({ objective }: Readonly<Record<string, number>>) =>
     objective !== undefined && falls.push(objective);
-  const model = await new Nmf({ threads: 2, ...options, onProgress }).fit(X);
+  const model = await new NMF({ threads: 2, ...options, onProgress }).fit(X);
   falls.forEach((value, i) => {
     // Products are rounded to f32, so its error is relative to the first objective.
     assert.ok(i === 0 || value <= falls[i - 1]! + 1e-6 * falls[0]!, falls.join(' '));
   });
   const W = await model.transform(X);
-  const H = model.factors;
+  const H = model.components;
   let objective =
     penalty(
       W.flatMap((w) => [...w]),
@@ -64,7 +64,7 @@ async function check(X: Rows, options: NmfFitOptions) {
   X.forEach((row, i) =>
     row.forEach((x, j) => {
       const y = H.reduce((sum, part, t) => sum + W[i]![t]! * part[j]!, 0);
-      if (options.loss !== 'kullback-leibler') objective += (x - y) ** 2 / 2;
+      if (options.betaLoss !== 'kullback-leibler') objective += (x - y) ** 2 / 2;
       else objective += y + (x > 0 ? x * Math.log(x / y) - x : 0);
     }),
   );
@@ -76,9 +76,9 @@ async function check(X: Rows, options: NmfFitOptions) {
 
 test('NMF recovers planted components', async () => {
   const X = drawRows(400, 30, 5);
-  const model = await check(X, { rank: 5, tolerance: 1e-9, passes: 500 });
+  const model = await check(X, { nComponents: 5, tol: 1e-9, maxIter: 500 });
   assert.ok(model.summary.metrics['error']! < 1e-3, `error ${model.summary.metrics['error']}`);
-  for (const part of model.factors) {
+  for (const part of model.components) {
     const most = Math.max(...part);
     const columns = [...part.keys()].filter((j) => part[j]! > 0.01 * most);
     assert.is(new Set(columns.map((j) => j % 5)).size, 1, `columns ${columns.join()}`);
@@ -89,19 +89,19 @@ test('NMF recovers planted components', async () => {
       Math.floor(i / 3) === Math.floor(j / 3) ? 1 + Math.floor(i / 3) : 0,
     ),
   );
-  const exact = await check(blocks, { rank: 3, tolerance: 1e-9 });
+  const exact = await check(blocks, { nComponents: 3, tol: 1e-9 });
   assert.ok(exact.summary.objective < 1e-6, `${exact.summary.objective}`);
 });
 
 for (const options of [
-  { loss: 'frobenius', solver: 'multiplicative' },
-  { loss: 'frobenius', lambda: 2, l1Ratio: 0.5 },
-  { loss: 'kullback-leibler' },
-  { loss: 'kullback-leibler', lambda: 1, l1Ratio: 1, start: 'random' },
+  { betaLoss: 'frobenius', solver: 'multiplicative' },
+  { betaLoss: 'frobenius', lambda: 2, l1Ratio: 0.5 },
+  { betaLoss: 'kullback-leibler' },
+  { betaLoss: 'kullback-leibler', lambda: 1, l1Ratio: 1, init: 'random' },
 ] as const) {
   test(`the objective matches the reference: ${JSON.stringify(options)}`, async () => {
     const X = drawRows(150, 20, 7);
-    await check(X, { rank: 4, passes: 40, ...options });
+    await check(X, { nComponents: 4, maxIter: 40, ...options });
   });
 }
 
@@ -112,22 +112,22 @@ test('training stops at a small error if the data factorizes exactly', async () 
     const shares = parts.map(() => prng.uniform());
     return parts[0]!.map((_, j) => parts.reduce((sum, part, k) => sum + shares[k]! * part[j]!, 0));
   });
-  const { summary } = await new Nmf({ rank: 8 }).fit(X);
-  const explicit = await new Nmf({ rank: 8, tolerance: 1e-5 }).fit(X);
-  assert.ok(summary.converged && summary.passes < 150, `${summary.passes} passes`);
-  assert.is(summary.passes, explicit.summary.passes);
+  const { summary } = await new NMF({ nComponents: 8 }).fit(X);
+  const explicit = await new NMF({ nComponents: 8, tol: 1e-5 }).fit(X);
+  assert.ok(summary.converged && summary.nIter < 150, `${summary.nIter} passes`);
+  assert.is(summary.nIter, explicit.summary.nIter);
   assert.ok(summary.metrics['error']! < 0.01, `error ${summary.metrics['error']}`);
 });
 
 test('byte, float and sparse storage give the same components, on threads and hosts', async () => {
   const X = drawRows(300, 24, 6);
-  const options = { rank: 6, threads: 2, tolerance: 1e-7 };
-  const dense = await new Nmf(options).fit(X);
+  const options = { nComponents: 6, threads: 2, tol: 1e-7 };
+  const dense = await new NMF(options).fit(X);
   const entries = X.map((row) => row.flatMap((x, j) => (x === 0 ? [] : [[j, x] as const])));
   const rowStart = entries.reduce((all, row) => [...all, (all.at(-1) ?? 0) + row.length], [0]);
   const index = entries.flat().map(([column]) => column);
   const value = entries.flat().map(([, x]) => x);
-  const sparse = await new Nmf(options).fit({ columns: 24, rowStart, index, value });
+  const sparse = await new NMF(options).fit({ columns: 24, rowStart, index, value });
   const [a, b] = [dense, sparse].map(({ summary }) => summary.metrics['error']!);
   assert.ok(a! < 1e-2 && b! < 1e-2, `errors ${a}, ${b}`);
   writeFileSync(join(folder, 'bytes.csv'), `${X.map((row) => row.join(',')).join('\n')}\n`);
@@ -149,15 +149,15 @@ test('missing values are ignored in training and imputed from the components', a
   const rows = X.map((row, i) =>
     Object.fromEntries(row.map((x, j) => [`c${j}`, isMissing(i, j) ? null : x])),
   );
-  const options = { rank: 3, threads: 2, tolerance: 1e-6, passes: 300 };
+  const options = { nComponents: 3, threads: 2, tol: 1e-6, maxIter: 300 };
   for (const loss of ['frobenius', 'kullback-leibler'] as const) {
-    const model = await new Nmf({ ...options, loss }).fit(rows);
+    const model = await new NMF({ ...options, betaLoss: loss }).fit(rows);
     const W = await model.transform(rows);
     let [off, all] = [0, 0];
     X.forEach((row, i) =>
       row.forEach((x, j) => {
         if (!isMissing(i, j)) return;
-        const y = model.factors.reduce((sum, part, t) => sum + W[i]![t]! * part[j]!, 0);
+        const y = model.components.reduce((sum, part, t) => sum + W[i]![t]! * part[j]!, 0);
         off += (x - y) ** 2;
         all += x ** 2;
       }),
@@ -168,12 +168,12 @@ test('missing values are ignored in training and imputed from the components', a
 
 test('NMF saves and loads, describes components by column, and rejects negative values', async () => {
   const rows = drawRows(60, 3, 3).map(([river, boat, tax]) => ({ river, boat, tax }));
-  const model = await new Nmf({ rank: 2, threads: 2 }).fit(rows);
+  const model = await new NMF({ nComponents: 2, threads: 2 }).fit(rows);
   assert.equal(model.columns, ['river', 'boat', 'tax']);
   await model.save(join(folder, 'saved'));
-  const again = await load(join(folder, 'saved'), Nmf);
+  const again = await load(join(folder, 'saved'), NMF);
   assert.equal(await again.transform(rows), await model.transform(rows));
-  const refused = await new Nmf().fit([[1, -2]]).then(
+  const refused = await new NMF().fit([[1, -2]]).then(
     () => 'nothing',
     (error: Error) => error.message,
   );
@@ -204,7 +204,7 @@ test('nmf: features of many scales are fitted sooner and better than from singul
     (await new NMF({ threads: 1, nComponents: 12, ...(init && { init }) }).fit(X)).summary;
   const [usual, svd] = [await fit(), await fit('nndsvd')];
   assert.ok(usual.objective < svd.objective, `${usual.objective}, ${svd.objective}`);
-  assert.ok(usual.passes < svd.passes, `${usual.passes}, ${svd.passes}`);
+  assert.ok(usual.nIter < svd.nIter, `${usual.nIter}, ${svd.nIter}`);
 });
 
 test.run();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, Pca } from '../../../src/index.ts';
+import { close, PCA } from '../../../src/index.ts';
 import { pca } from '../../../src/models/factors/pca/model.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { fitSamples } from '../../helpers/fit-cluster.ts';
@@ -25,13 +25,13 @@ function drawRows(change: (x: number, column: number) => number): number[][] {
   });
 }
 
-type Fitted = { readonly factors: readonly ArrayLike<number>[] };
+type Fitted = { readonly components: readonly ArrayLike<number>[] };
 
 /** Each direction v has ‖C v − θ v‖ ≤ share · θ, where θ is the eigenvalue of its rank. */
-function checkDirections({ factors }: Fitted, X: readonly number[][], share: number): void {
+function checkDirections({ components }: Fitted, X: readonly number[][], share: number): void {
   const C = covariance(X);
   const pairs = eigenpairs(C);
-  factors.forEach((v, t) => {
+  components.forEach((v, t) => {
     const { value } = pairs[t]!;
     const residual = C.map((row, i) => row.reduce((sum, c, j) => sum + c * v[j]!, -value * v[i]!));
     const error = Math.hypot(...residual) / value;
@@ -49,8 +49,8 @@ for (const [name, change] of Object.entries<(x: number, column: number) => numbe
 })) {
   test(`PCA takes one pass on data ${name}`, async () => {
     const X = drawRows(change);
-    const model = await new Pca({ components: 4, threads: 2 }).fit(X);
-    assert.equal([model.summary.passes, model.summary.converged], [1, true]);
+    const model = await new PCA({ nComponents: 4, threads: 2 }).fit(X);
+    assert.equal([model.summary.nIter, model.summary.converged], [1, true]);
     checkDirections(model, X, quantized);
   });
 }
@@ -62,28 +62,28 @@ test('a variance ratio target also takes one pass; weights equal repeated rows',
     ...Object.fromEntries(row.map((x, j) => [`x${j}`, x])),
     w: row[0]! > row[5]! ? 3 : 1,
   }));
-  const model = await new Pca({
-    components: 0.8,
-    weights: 'w',
+  const model = await new PCA({
+    nComponents: 0.8,
+    sampleWeight: 'w',
     standardize: false,
     threads: 2,
   }).fit(rows);
   const values = eigenpairs(covariance(repeated)).map(({ value }) => value);
   const sum = (k: number) => values.slice(0, k).reduce((a, b) => a + b, 0);
   assert.is(
-    model.factors.length,
+    model.components.length,
     values.findIndex((_, k) => sum(k) >= 0.8 * sum(d)),
   );
-  assert.is(model.summary.passes, 1);
+  assert.is(model.summary.nIter, 1);
   checkDirections(model, repeated, quantized);
 });
 
 test('components with very small variance are refined in extra passes', async () => {
   const X = drawRows((x, j) => (j === 0 ? 300_000.5 * x : x));
-  const model = await new Pca({ components: 3, threads: 2 }).fit(X);
-  assert.ok(model.summary.passes > 1 && model.summary.converged);
+  const model = await new PCA({ nComponents: 3, threads: 2 }).fit(X);
+  assert.ok(model.summary.nIter > 1 && model.summary.converged);
   const pairs = eigenpairs(covariance(X));
-  model.factors.forEach((v, t) => {
+  model.components.forEach((v, t) => {
     const cosine = pairs[t]!.vector.reduce((sum, x, j) => sum + x * v[j]!, 0);
     assert.ok(1 - Math.abs(cosine) < 1e-4, `direction ${t}: ${cosine}`);
   });
@@ -92,9 +92,9 @@ test('components with very small variance are refined in extra passes', async ()
 test('many directions of many columns need no refinement', async () => {
   const [columns, { uniform }] = [392, createPrng(2)];
   const data = Float32Array.from({ length: count * columns }, uniform);
-  const estimator = new Pca({ components: columns / 8, threads: 2 });
+  const estimator = new PCA({ nComponents: columns / 8, threads: 2 });
   const { summary } = await estimator.fit({ data, shape: [count, columns] });
-  assert.equal([summary.passes, summary.converged], [1, true]);
+  assert.equal([summary.nIter, summary.converged], [1, true]);
 });
 
 test('bytes and floats are bit-identical on threads and hosts', async () => {

@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, Pca } from '../../../src/index.ts';
+import { close, PCA } from '../../../src/index.ts';
 import { pca } from '../../../src/models/factors/pca/model.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { fitSamples } from '../../helpers/fit-cluster.ts';
@@ -48,21 +48,23 @@ for (const [name, X, components] of [
   ['more components than rows', drawRows(7, 50), 13],
 ] as const) {
   test(`Lanczos finds the eigenvectors with ${name}`, async () => {
-    const model = await new Pca({ components, threads: 2 }).fit(X);
+    const model = await new PCA({ nComponents: components, threads: 2 }).fit(X);
     assert.ok(model.summary.converged);
-    checkFactors(X, model.factors);
+    checkFactors(X, model.components);
   });
 }
 
 test('weights count like repeated rows on the row side, with and without a Gram matrix', async () => {
   for (const X of [drawRows(70, 150), drawRows(200, 400)]) {
     const options = {
-      components: 3,
-      weights: String(X[0]!.length),
+      nComponents: 3,
+      sampleWeight: String(X[0]!.length),
       standardize: false,
       threads: 2,
     };
-    const { factors } = await new Pca(options).fit(X.map((row, i) => [...row, 1 + (i % 3)]));
+    const { components: factors } = await new PCA(options).fit(
+      X.map((row, i) => [...row, 1 + (i % 3)]),
+    );
     checkFactors(
       X.flatMap((row, i) => upTo(1 + (i % 3)).map(() => row)),
       factors,
@@ -75,7 +77,7 @@ test('Lanczos finds an eigenvalue whose multiplicity exceeds the block size', as
   const X = scales.flatMap((scale, j) =>
     [scale, -scale].map((x) => scales.map((_, i) => (i === j ? x : 0))),
   );
-  const { factors } = await new Pca({ components: 12, threads: 2 }).fit(X);
+  const { components: factors } = await new PCA({ nComponents: 12, threads: 2 }).fit(X);
   for (const v of factors) assert.ok(Math.hypot(...v.slice(0, 14)) > 0.99);
 });
 
@@ -83,8 +85,8 @@ test('close eigenvalues are not taken for copies at a loose tolerance', async ()
   const scale = (j: number) => (j < 20 ? 2 + j / 50 : 1);
   const X = upTo(2000).map(() => upTo(400).map((j) => scale(j) * uniform()));
   const countPasses = async (tolerance: number) => {
-    const options = { components: 30, tolerance, standardize: false, threads: 1 };
-    return (await new Pca(options).fit(X)).summary.passes;
+    const options = { nComponents: 30, tol: tolerance, standardize: false, threads: 1 };
+    return (await new PCA(options).fit(X)).summary.nIter;
   };
   const [loose, strict] = [await countPasses(0.1), await countPasses(1e-3)];
   assert.ok(loose < strict, `${loose} and ${strict} passes`);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, Kmeans, load, Logistic, Pca, pipeline } from '../../../src/index.ts';
+import { close, KMeans, load, LogisticRegression, PCA, pipeline } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { pca } from '../../../src/models/factors/pca/model.ts';
 import { fitSamples } from '../../helpers/fit-cluster.ts';
@@ -35,14 +35,14 @@ const near = (got: number, want: number, share: number, label: string) =>
 
 /** The model has the k largest eigenpairs of rows, and their products with them. */
 async function check(X: readonly (readonly number[])[], k: number, tolerance = 1e-5) {
-  const model = await new Pca({ components: k, threads: 2, tolerance }).fit(X);
+  const model = await new PCA({ nComponents: k, threads: 2, tol: tolerance }).fit(X);
   const pairs = eigenpairs(covariance(X));
   const total = pairs.reduce((sum, { value }) => sum + value, 0);
   const kept = pairs.slice(0, k).reduce((sum, { value }) => sum + value, 0);
   near(model.summary.metrics['explained']!, kept / total, 1e-6, 'explained');
   const means = X[0]!.map((_, j) => X.reduce((sum, row) => sum + row[j]!, 0) / X.length);
   const found = await model.transform(X);
-  model.factors.forEach((vector, t) => {
+  model.components.forEach((vector, t) => {
     const wanted = pairs[t]!.vector;
     const product = vector.reduce((sum, x, j) => sum + x * wanted[j]!, 0);
     near(Math.abs(product), 1, 1e-5, `component ${t} is that of the covariance`);
@@ -73,17 +73,17 @@ test('PCA handles more columns than rows, and large offsets', async () => {
 
 test('bytes, floats and sparse rows have the same components, on threads and hosts', async () => {
   const X = drawRows(400, 24);
-  const options = { components: 5, threads: 2, tolerance: 1e-6 };
-  const dense = await new Pca(options).fit(X);
+  const options = { nComponents: 5, threads: 2, tol: 1e-6 };
+  const dense = await new PCA(options).fit(X);
   const entries = X.map((row) => row.flatMap((x, j) => (x === 0 ? [] : [[j, x] as const])));
   const rowStart = entries.reduce((all, row) => [...all, (all.at(-1) ?? 0) + row.length], [0]);
   const index = entries.flat().map(([column]) => column);
   const value = entries.flat().map(([, x]) => x);
   const matrix = { columns: 24, rowStart, index, value };
-  const sparse = await new Pca(options).fit(matrix);
+  const sparse = await new PCA(options).fit(matrix);
   const codes = [await dense.transform(X), await sparse.transform(matrix)] as const;
-  sparse.factors.forEach((vector, t) => {
-    const apart = Math.max(...vector.map((x, j) => Math.abs(x - dense.factors[t]![j]!)));
+  sparse.components.forEach((vector, t) => {
+    const apart = Math.max(...vector.map((x, j) => Math.abs(x - dense.components[t]![j]!)));
     assert.ok(apart < 1e-4, `component ${t}: ${apart}`);
     assert.ok(Math.abs(codes[0][3]![t]! - codes[1][3]![t]!) < 1e-2, `row 3, component ${t}`);
   });
@@ -104,7 +104,9 @@ test('standardization gives columns of different scales equal influence', async 
     return [x, x + prng.uniform() / 9, 1e4 * prng.uniform()];
   });
   const largest = async (standardize: boolean) => {
-    const { factors } = await new Pca({ components: 1, standardize, threads: 2 }).fit(X);
+    const { components: factors } = await new PCA({ nComponents: 1, standardize, threads: 2 }).fit(
+      X,
+    );
     return factors[0]!.map(Math.abs).indexOf(Math.max(...factors[0]!.map(Math.abs)));
   };
   assert.is(await largest(false), 2);
@@ -118,17 +120,17 @@ test('PCA fits row objects, works in a pipeline, saves and loads, and rejects ba
     z,
     kind: 'ab'[i % 2],
   }));
-  const model = await new Pca({ components: 2, threads: 2 }).fit(rows);
+  const model = await new PCA({ nComponents: 2, threads: 2 }).fit(rows);
   assert.equal(model.columns, ['x', 'y', 'z', 'kind=a', 'kind=b']);
   await model.save(join(folder, 'saved'));
-  const again = await load(join(folder, 'saved'), Pca);
+  const again = await load(join(folder, 'saved'), PCA);
   assert.equal(await again.transform(rows), await model.transform(rows));
   const X = drawRows(200, 10);
   const labels = X.map((row) => (row[0]! + row[1]! > 30 ? 'high' : 'low'));
-  const steps = await pipeline(new Pca({ components: 8 }), new Logistic({ threads: 2 })).fit(
-    X,
-    labels,
-  );
+  const steps = await pipeline(
+    new PCA({ nComponents: 8 }),
+    new LogisticRegression({ threads: 2 }),
+  ).fit(X, labels);
   const { accuracy = 0 } = await steps.score(X, labels);
   assert.ok(accuracy > 0.9, `${accuracy}`);
   const refused = (job: Promise<unknown>) =>
@@ -137,10 +139,10 @@ test('PCA fits row objects, works in a pipeline, saves and loads, and rejects ba
       (error: Error) => error.message,
     );
   assert.match(
-    await refused(load(join(folder, 'saved'), Kmeans)),
+    await refused(load(join(folder, 'saved'), KMeans)),
     /contains pca: use load\(…, PCA\)/,
   );
-  const many = new Pca({ components: 7 }).fit(drawRows(9, 6));
+  const many = new PCA({ nComponents: 7 }).fit(drawRows(9, 6));
   assert.match(await refused(many), /nComponents must be at most the number of columns, 6, got 7/);
 });
 

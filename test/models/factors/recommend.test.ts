@@ -5,7 +5,12 @@ import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { loadRatings } from '../../../src/apps/api/inputs/ratings.ts';
 import { limits } from '../../../src/base/limits.ts';
-import { Mf, type Id, type MatrixFactorizationModel, type Rating } from '../../../src/index.ts';
+import {
+  MatrixFactorization,
+  type Id,
+  type MatrixFactorizationModel,
+  type Rating,
+} from '../../../src/index.ts';
 import {
   openModel,
   predictsByRows,
@@ -53,8 +58,12 @@ async function rankItems(model: MatrixFactorizationModel, user: string, known: R
 
 test("recommend: returns a user's top-scoring items, minus the excluded ones", async () => {
   const data = ratings(3);
-  for (const options of [{ rank: 6 }, { rank: 5, bias: false }, { solver: 'als' }] as const) {
-    const model = await new Mf({ ...options, threads: 2 }).fit(data);
+  for (const options of [
+    { nComponents: 6 },
+    { nComponents: 5, bias: false },
+    { solver: 'als' },
+  ] as const) {
+    const model = await new MatrixFactorization({ ...options, threads: 2 }).fit(data);
     for (const user of ['u0', 'u17']) {
       const known = new Set(data.filter((one) => one.user === user).map(({ item }) => item));
       const wanted = (await rankItems(model, user, known)).slice(0, 25);
@@ -74,7 +83,11 @@ test('recommend: an unknown user gets widely liked items, not niche favorites', 
     Array.from({ length: 50 }, (_, u) => ({ user: `u${u}`, item, rating: 4.4 - i / 5 })),
   );
   for (const solver of ['sgd', 'als'] as const) {
-    const model = await new Mf({ rank: 4, solver }).fit([...data, ...few, ...many]);
+    const model = await new MatrixFactorization({ nComponents: 4, solver }).fit([
+      ...data,
+      ...few,
+      ...many,
+    ]);
     const [first] = await model.recommend('nobody', { top: 1 });
     assert.is(first?.item, 'loved', solver);
     const [next] = await model.recommend('nobody', { top: 1, exclude: ['loved', 'unheard of'] });
@@ -100,7 +113,7 @@ test('recommend: unused integer IDs are neither recommended nor treated as known
   const data = Array.from({ length: 900 }, () => {
     return { user: 5 * prng.below(20), item: 7 * prng.below(30), rating: 1 + prng.below(3) };
   });
-  const model = await new Mf({ rank: 3 }).fit(data);
+  const model = await new MatrixFactorization({ nComponents: 3 }).fit(data);
   const all = await model.recommend(5, { top: 1000 });
   assert.is(all.length, 30);
   assert.ok(all.every(({ item }) => Number(item) % 7 === 0));
@@ -109,7 +122,11 @@ test('recommend: unused integer IDs are neither recommended nor treated as known
 
 test('recommend: works with implicit feedback', async () => {
   const data = ratings(5).filter(({ rating }) => rating > 3);
-  const model = await new Mf({ solver: 'als', implicit: true, rank: 6 }).fit(data);
+  const model = await new MatrixFactorization({
+    solver: 'als',
+    implicit: true,
+    nComponents: 6,
+  }).fit(data);
   const wanted = await rankItems(model, 'u4', new Set());
   const [best] = await model.recommend('u4', { top: 1 });
   assert.is(best?.score, wanted[0]?.score);
@@ -131,7 +148,9 @@ test('finds similar items, and recommends to a new user from their ratings', asy
   const likes = data.filter(({ rating }) => rating > 3);
   for (const options of [{}, { solver: 'als' }, { solver: 'als', implicit: true }] as const) {
     const implicit = 'implicit' in options;
-    const model = await new Mf({ ...options, rank: 4, threads: 2 }).fit(implicit ? likes : data);
+    const model = await new MatrixFactorization({ ...options, nComponents: 4, threads: 2 }).fit(
+      implicit ? likes : data,
+    );
     const near = await model.similarItems('i3', { top: 5 });
     assert.equal(near.map(itemParity), [1, 1, 1, 1, 1]);
     assert.ok(near.every(({ item, score }) => item !== 'i3' && score > 0 && score < 1.0001));
@@ -147,7 +166,12 @@ test('finds similar items, and recommends to a new user from their ratings', asy
 
 test("folding in a known user's ratings reproduces their trained scores", async () => {
   const likes = fans().filter(({ rating }) => rating > 3);
-  const model = await new Mf({ solver: 'als', implicit: true, rank: 3, passes: 60 }).fit(likes);
+  const model = await new MatrixFactorization({
+    solver: 'als',
+    implicit: true,
+    nComponents: 3,
+    maxIter: 60,
+  }).fit(likes);
   const own = likes.filter(({ user }) => user === 'u7');
   const trained = await model.recommend('u7', { exclude: own.map(({ item }) => item) });
   const stepped = await model.recommend(own.map(({ item, rating }) => ({ item, rating })));
@@ -161,21 +185,23 @@ test("folding in a known user's ratings reproduces their trained scores", async 
   }
 });
 
-test('Mf: repeated implicit events are equivalent to their counts', async () => {
+test('MatrixFactorization: repeated implicit events are equivalent to their counts', async () => {
   const counts = fans();
   const events = counts.flatMap((one) =>
     Array.from({ length: one.rating }, () => ({ ...one, rating: 1 })),
   );
   const fit = (data: readonly Rating[]) =>
-    new Mf({ solver: 'als', implicit: true, rank: 3, threads: 1 }).fit(data);
+    new MatrixFactorization({ solver: 'als', implicit: true, nComponents: 3, threads: 1 }).fit(
+      data,
+    );
   assert.is((await fit(events)).summary.objective, (await fit(counts)).summary.objective);
 });
 
-test('Mf: string, large integer and small integer IDs are equivalent', async () => {
+test('MatrixFactorization: string, large integer and small integer IDs are equivalent', async () => {
   const prng = createPrng(2);
   const rows = Array.from({ length: 500 }, () => [prng.below(20), prng.below(30), prng.below(5)]);
   const fit = (id: (n: number) => number | string) =>
-    new Mf({ rank: 2, threads: 1 }).fit(
+    new MatrixFactorization({ nComponents: 2, threads: 1 }).fit(
       // In order, so that every form numbers them alike.
       [...rows.keys()].map((k) => {
         const [u = 0, i = 0, rating = 0] = k < 30 ? [k % 20, k, 3] : rows[k]!;
@@ -200,8 +226,8 @@ const wrong: readonly (readonly [unknown, RegExp])[] = [
   [{ user: 'a', item: 1, rating: null }, /ratings\[0\] must be a finite number, got null/],
 ];
 for (const [rating, message] of wrong) {
-  test(`Mf: ${JSON.stringify(rating)} is refused`, async () => {
-    const failed = await new Mf().fit([rating as Rating]).then(
+  test(`MatrixFactorization: ${JSON.stringify(rating)} is refused`, async () => {
+    const failed = await new MatrixFactorization().fit([rating as Rating]).then(
       () => '',
       (error: Error) => error.message,
     );
@@ -209,7 +235,7 @@ for (const [rating, message] of wrong) {
   });
 }
 
-test('Mf: ids in typed arrays are mapped and checked like those in lists', async () => {
+test('MatrixFactorization: ids in typed arrays are mapped and checked like those in lists', async () => {
   const { below } = createPrng(1);
   const draw = (limit: number) => Array.from({ length: 3000 }, () => below(limit));
   const lists = { users: draw(200), items: draw(100), ratings: draw(5) };
@@ -218,7 +244,7 @@ test('Mf: ids in typed arrays are mapped and checked like those in lists', async
     users: Int32Array.from(lists.users),
     items: Float64Array.from(lists.items),
   };
-  const estimator = new Mf({ rank: 4, passes: 2 });
+  const estimator = new MatrixFactorization({ nComponents: 4, maxIter: 2 });
   const [expected, model] = [await estimator.fit(lists), await estimator.fit(typed)];
   assert.equal(model.tensor('users'), expected.tensor('users'));
   typed.users[2500] = lists.users[2500] = 200;
@@ -230,7 +256,7 @@ test('Mf: ids in typed arrays are mapped and checked like those in lists', async
 });
 
 test('recommend: many unknown users take no more memory than one', async () => {
-  const model = await new Mf({ rank: 4 }).fit(ratings(5));
+  const model = await new MatrixFactorization({ nComponents: 4 }).fit(ratings(5));
   await withFolder(async (folder) => {
     await model.save(folder);
     await withHost(1, async (host) => {
@@ -251,7 +277,7 @@ test('recommend: many unknown users take no more memory than one', async () => {
 });
 
 test('recommend, predict, evaluate: rows are read from the files of a large model', async () => {
-  const model = await new Mf({ rank: 4 }).fit(ratings(5));
+  const model = await new MatrixFactorization({ nComponents: 4 }).fit(ratings(5));
   await withFolder(async (folder) => {
     await model.save(folder);
     await withHost(2, async (host) => {

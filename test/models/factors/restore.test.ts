@@ -4,7 +4,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Autoencoder, close, Dml, Nmf, Pca, SparseCoding } from '../../../src/index.ts';
+import {
+  Autoencoder,
+  close,
+  MetricLearning,
+  NMF,
+  PCA,
+  DictionaryLearning,
+} from '../../../src/index.ts';
 import { decodeImage } from '../../../src/data/images/decode.ts';
 import { toImageUrl } from '../../../src/models/explain/page/pictures.ts';
 import { lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
@@ -34,8 +41,8 @@ function near(found: readonly ArrayLike<number>[], X: readonly ArrayLike<number>
 test('pca: inverseTransform works with a variance ratio target and with whitening', async () => {
   const X = plane(300);
   for (const standardize of [false, true]) {
-    const model = await new Pca({ components: 0.999, whiten: true, standardize }).fit(X);
-    assert.is(model.factors.length, 2, 'rows lie in a plane');
+    const model = await new PCA({ nComponents: 0.999, whiten: true, standardize }).fit(X);
+    assert.is(model.components.length, 2, 'rows lie in a plane');
     const codes = await model.transform(X);
     for (const t of [0, 1]) {
       const own = codes.map((code) => code[t]!);
@@ -45,26 +52,26 @@ test('pca: inverseTransform works with a variance ratio target and with whitenin
     }
     near(await model.inverseTransform(codes), X, 1e-3);
   }
-  const few = await new Pca({ components: 0.5 }).fit(X);
-  assert.is(few.factors.length, 1);
-  const wide = await new Pca({ components: 0.99 }).fit(
+  const few = await new PCA({ nComponents: 0.5 }).fit(X);
+  assert.is(few.components.length, 1);
+  const wide = await new PCA({ nComponents: 0.99 }).fit(
     X.map((_, i) => Array.from({ length: 40 }, (__, j) => Math.sin(i * (j + 1)))),
   );
-  assert.ok(wide.factors.length > 20, `${wide.factors.length} of 40 columns that vary alike`);
+  assert.ok(wide.components.length > 20, `${wide.components.length} of 40 columns that vary alike`);
 });
 
 test('nmf and sparse coding reconstruct rows from components; dml has no inverse', async () => {
   const X = plane(60);
-  const parts = await new Nmf({ rank: 2 }).fit(X);
+  const parts = await new NMF({ nComponents: 2 }).fit(X);
   const codes = await parts.transform(X);
   const sums = codes.map((code) =>
-    X[0]!.map((_, j) => code.reduce((sum, w, t) => sum + w * parts.factors[t]![j]!, 0)),
+    X[0]!.map((_, j) => code.reduce((sum, w, t) => sum + w * parts.components[t]![j]!, 0)),
   );
   near(await parts.inverseTransform(codes), sums, 1e-3);
   near(sums, X, 2);
-  const atoms = await new SparseCoding({ atoms: 5, lambda: 0.01 }).fit(X);
+  const atoms = await new DictionaryLearning({ nComponents: 5, alpha: 0.01 }).fit(X);
   near(await atoms.inverseTransform(await atoms.transform(X)), X, 2);
-  const distance = await new Dml({ rank: 2 }).fit(
+  const distance = await new MetricLearning({ nComponents: 2 }).fit(
     X,
     X.map((_, i) => i % 2),
   );
@@ -75,7 +82,7 @@ test('nmf and sparse coding reconstruct rows from components; dml has no inverse
 test("an autoencoder's reconstruction error equals its reported loss", async () => {
   const X = plane(200, 0.1);
   for (const layers of ['8,2,8', '2', '6,3']) {
-    const model = await new Autoencoder({ layers, passes: 40 }).fit(X);
+    const model = await new Autoencoder({ hiddenLayerSizes: layers, maxIter: 40 }).fit(X);
     const found = await model.inverseTransform(await model.transform(X));
     const errors = X[0]!.map((_, j) => {
       const mean = X.reduce((sum, row) => sum + row[j]!, 0) / X.length;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, Dml, load, Nmf, Pca } from '../../../src/index.ts';
+import { close, MetricLearning, load, NMF, PCA } from '../../../src/index.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-unequal-scales-'));
 test.after(async () => {
@@ -29,7 +29,7 @@ for (const scales of [
 ]) {
   test(`pca: components and whitening are accurate on ${scales.length} columns with scales up to ${scales[0]}`, async () => {
     const X = uncorrelated(scales);
-    const model = await new Pca({ components: 3, whiten: true, threads: 1 }).fit(X);
+    const model = await new PCA({ nComponents: 3, whiten: true, threads: 1 }).fit(X);
     assert.is(model.summary.converged, true);
     const left = scales.slice(3).reduce((sum, scale) => sum + scale ** 2, 0);
     assert.ok(
@@ -43,9 +43,9 @@ for (const scales of [
       format: number;
     };
     assert.ok(format === 4 || scales[0]! < 1e6);
-    const codes = await (await load(saved, Pca)).transform(X);
+    const codes = await (await load(saved, PCA)).transform(X);
     for (let t = 0; t < 3; t++) {
-      assert.ok(Math.abs(model.factors[t]![t]!) > 0.9999, `component ${t}`);
+      assert.ok(Math.abs(model.components[t]![t]!) > 0.9999, `component ${t}`);
       const variance = codes.reduce((sum, code) => sum + code[t]! ** 2, 0) / (X.length - 1);
       assert.ok(Math.abs(variance - 1) < 1e-3, `component ${t} has the variance ${variance}`);
     }
@@ -54,13 +54,13 @@ for (const scales of [
 
 test('pca: the objective leaves out the rounding errors of many rows', async () => {
   const X = uncorrelated([1.1e9, 1e4, 1, 0.3], 16_384);
-  const { objective } = (await new Pca({ components: 3, threads: 1 }).fit(X)).summary;
+  const { objective } = (await new PCA({ nComponents: 3, threads: 1 }).fit(X)).summary;
   assert.ok(Math.abs(objective / 0.09 - 1) < 0.01, `${objective}`);
 });
 
 test('pca: directions without variance converge, and are whitened to 0', async () => {
   const X = uncorrelated([1e5, 1]).map(([a = 0, b = 0]) => [a, b, 3 * b, 7]);
-  const model = await new Pca({ components: 4, whiten: true, threads: 1 }).fit(X);
+  const model = await new PCA({ nComponents: 4, whiten: true, threads: 1 }).fit(X);
   assert.is(model.summary.converged, true);
   assert.equal(
     Array.from((await model.transform(X))[0]!, (code) => Math.round(Math.abs(code))),
@@ -78,18 +78,21 @@ const scaled = plain.map(([first = 0, ...others]) => [1e5 * first, ...others]);
 
 test('dml: the scale of a column does not stall the solver', async () => {
   const classes = plain.map((row) => Number(row[1]! > 1));
-  const { summary } = await new Dml({ rank: 3, pairs: 500, threads: 1 }).fit(scaled, classes);
+  const { summary } = await new MetricLearning({ nComponents: 3, pairs: 500, threads: 1 }).fit(
+    scaled,
+    classes,
+  );
   // The objective is 1 at L = 0, and about that for a map of the first column alone.
   assert.ok(summary.objective < 0.6, `objective ${summary.objective}`);
 });
 
 test('nmf: reports convergence for an exact fit, but not for one limited by rounding', async () => {
   for (const loss of ['frobenius', 'kullback-leibler'] as const) {
-    const { summary } = await new Nmf({ rank: 3, loss, threads: 1 }).fit(scaled);
+    const { summary } = await new NMF({ nComponents: 3, betaLoss: loss, threads: 1 }).fit(scaled);
     assert.is(summary.converged, false, loss);
   }
   const exact = plain.map(([a = 0]) => [a, 2 * a, 3 * a]);
-  assert.is((await new Nmf({ rank: 1, threads: 1 }).fit(exact)).summary.converged, true);
+  assert.is((await new NMF({ nComponents: 1, threads: 1 }).fit(exact)).summary.converged, true);
 });
 
 test.run();

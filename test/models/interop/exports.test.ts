@@ -61,42 +61,44 @@ const tables = { plain: makeTable(0, 0), offsets: makeTable(3e7, 1e6) };
 type Fitted = {
   save(directory: string): Promise<void>;
   predict(rows: never): Promise<ArrayLike<unknown>>;
-  predictProbabilities?(rows: never): Promise<readonly ArrayLike<number>[]>;
+  predictProba?(rows: never): Promise<readonly ArrayLike<number>[]>;
 };
 type Fits = Readonly<Record<string, (table: Table) => Promise<Fitted>>>;
 
 const oneThread = { threads: 1 } as const;
 const [few, scaled] = [
-  { ...oneThread, trees: 15 },
+  { ...oneThread, nEstimators: 15 },
   { ...oneThread, standardize: true },
 ];
 const fits: Fits = {
-  'boosting, two classes': ({ rows, two }) => new P.Boosting(few).fit(rows, two),
-  'boosting, three classes': ({ rows, three }) => new P.Boosting(few).fit(rows, three),
-  'boosting, numbers': ({ rows, numbers }) => new P.BoostingRegressor(few).fit(rows, numbers),
+  'boosting, two classes': ({ rows, two }) => new P.GradientBoostingClassifier(few).fit(rows, two),
+  'boosting, three classes': ({ rows, three }) =>
+    new P.GradientBoostingClassifier(few).fit(rows, three),
+  'boosting, numbers': ({ rows, numbers }) =>
+    new P.GradientBoostingRegressor(few).fit(rows, numbers),
   'boosting, huber': ({ rows, numbers }) =>
-    new P.BoostingRegressor({ ...few, loss: 'huber' }).fit(rows, numbers),
+    new P.GradientBoostingRegressor({ ...few, loss: 'huber' }).fit(rows, numbers),
   'boosting, poisson': ({ rows, amounts }) =>
-    new P.BoostingRegressor({ ...few, loss: 'poisson' }).fit(rows, amounts),
+    new P.GradientBoostingRegressor({ ...few, loss: 'poisson' }).fit(rows, amounts),
   'forest, numbers': ({ rows, numbers }) => new P.RandomForestRegressor(few).fit(rows, numbers),
-  'forest, two classes': ({ rows, two }) => new P.RandomForest(few).fit(rows, two),
-  'forest, three classes': ({ rows, three }) => new P.RandomForest(few).fit(rows, three),
+  'forest, two classes': ({ rows, two }) => new P.RandomForestClassifier(few).fit(rows, two),
+  'forest, three classes': ({ rows, three }) => new P.RandomForestClassifier(few).fit(rows, three),
   lasso: ({ rows, numbers }) => new P.Lasso(scaled).fit(rows, numbers),
   'elastic-net, huber': ({ rows, numbers }) =>
     new P.ElasticNet({ ...scaled, loss: 'huber' }).fit(rows, numbers),
   'elastic-net, gamma': ({ rows, amounts }) =>
     new P.ElasticNet({ ...scaled, loss: 'gamma' }).fit(rows, amounts),
-  svr: ({ rows, numbers }) => new P.Svr(scaled).fit(rows, numbers),
-  logistic: ({ rows, two }) => new P.Logistic(scaled).fit(rows, two),
-  mlr: ({ rows, three }) => new P.Mlr(scaled).fit(rows, three),
-  svm: ({ rows, three }) => new P.Svm({ ...scaled, calibrationFolds: 3 }).fit(rows, three),
+  svr: ({ rows, numbers }) => new P.LinearSVR(scaled).fit(rows, numbers),
+  logistic: ({ rows, two }) => new P.LogisticRegression(scaled).fit(rows, two),
+  mlr: ({ rows, three }) => new P.LogisticRegression(scaled).fit(rows, three),
+  svm: ({ rows, three }) => new P.LinearSVC({ ...scaled, calibrationFolds: 3 }).fit(rows, three),
   'svm with a kernel': ({ rows, two }) =>
-    new P.Svm({ ...scaled, kernel: 'rbf', landmarks: 30, calibrationFolds: 3 }).fit(rows, two),
-  kmeans: ({ rows }) => new P.Kmeans({ ...scaled, clusters: 5 }).fit(rows),
+    new P.SVC({ ...scaled, landmarks: 30, calibrationFolds: 3 }).fit(rows, two),
+  kmeans: ({ rows }) => new P.KMeans({ ...scaled, nClusters: 5 }).fit(rows),
   'dnn, classes': ({ rows, three }) =>
-    new P.Dnn({ ...oneThread, layers: '8', passes: 5 }).fit(rows, three),
+    new P.MLPClassifier({ ...oneThread, hiddenLayerSizes: '8', maxIter: 5 }).fit(rows, three),
   'dnn, numbers': ({ rows, numbers }) =>
-    new P.DnnRegressor({ ...oneThread, layers: '8', passes: 5 }).fit(rows, numbers),
+    new P.MLPRegressor({ ...oneThread, hiddenLayerSizes: '8', maxIter: 5 }).fit(rows, numbers),
 };
 
 let count = 0;
@@ -149,7 +151,7 @@ function assertNear(
 async function predictOutputs(model: Fitted, rows: readonly Row[], classes: readonly string[]) {
   if (classes.length === 0)
     return Array.from(await model.predict(rows as never), (x) => [Number(x)]);
-  return (await model.predictProbabilities!(rows as never)).map((shares) => Array.from(shares));
+  return (await model.predictProba!(rows as never)).map((shares) => Array.from(shares));
 }
 
 for (const [kind, table] of Object.entries(tables)) {

@@ -5,7 +5,14 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { Autoencoder, close, Cnn, Dnn, DnnRegressor, Kmeans } from '../../../src/index.ts';
+import {
+  Autoencoder,
+  close,
+  CNNClassifier,
+  MLPClassifier,
+  MLPRegressor,
+  KMeans,
+} from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { runOnnx } from '../../helpers/onnx-runtimes.ts';
 import { readOnnxGraph } from '../../oracle/onnx.ts';
@@ -46,28 +53,36 @@ function same(found: readonly (readonly number[])[], want: readonly (readonly nu
 
 type Entry = { readonly shape: number[]; readonly data_offsets: readonly [number, number] };
 
-const short = { threads: 1, passes: 5, layers: '6,4' } as const;
+const few = { threads: 1, maxIter: 5 } as const;
+const short = { ...few, hiddenLayerSizes: '6,4' } as const;
 
 test('onnx: an exported classifier has the same probabilities and class names', async () => {
   const labels = X.map(([x = 0], i) => ['a', 'b', 'c'][x > 0.5 ? 2 : i % 2]!);
-  const model = await new Dnn({ ...short, activation: 'gelu' }).fit(X, labels);
+  const model = await new MLPClassifier({ ...short, activation: 'gelu' }).fit(X, labels);
   const { run, about, input, output } = await converted(model, 'classes');
   assert.equal([input, output, about['classes']], ['columns', 'probabilities', ['a', 'b', 'c']]);
-  same(run(X), await model.predictProbabilities(X));
+  same(run(X), await model.predictProba(X));
   const two = X.map(([x = 0]) => (x > 0.5 ? 'yes' : 'no'));
-  const logistic = await new Dnn({ ...short, loss: 'logistic', activation: 'tanh' }).fit(X, two);
-  same((await converted(logistic, 'two')).run(X), await logistic.predictProbabilities(X));
+  const logistic = await new MLPClassifier({ ...short, loss: 'logistic', activation: 'tanh' }).fit(
+    X,
+    two,
+  );
+  same((await converted(logistic, 'two')).run(X), await logistic.predictProba(X));
 });
 
 test('onnx: exported regressors and autoencoders give the same outputs', async () => {
   const numbers = X.map(([x = 0, y = 0]) => 1000 + 100 * x + y);
-  const model = await new DnnRegressor(short).fit(X, numbers);
+  const model = await new MLPRegressor(short).fit(X, numbers);
   const want = await model.predict(X);
   same(
     (await converted(model, 'numbers')).run(X),
     want.map((value) => [value]),
   );
-  const coder = await new Autoencoder({ ...short, activation: 'sigmoid', layers: '6,2,6' }).fit(X);
+  const coder = await new Autoencoder({
+    ...short,
+    activation: 'sigmoid',
+    hiddenLayerSizes: '6,2,6',
+  }).fit(X);
   same((await converted(coder, 'codes')).run(X), await coder.transform(X));
 });
 
@@ -76,11 +91,17 @@ const images = Array.from({ length: 40 }, () => Array.from({ length: 72 }, () =>
 const marks = images.map(([x = 0]) => ['a', 'b', 'c'][Math.floor(3 * x)]!);
 
 test('onnx: ONNX Runtime reproduces the predictions for rows and images', async () => {
-  const how = { ...short, passes: 2 };
+  const how = { ...short, maxIter: 2 };
   const layers = 'conv 3 3x2 inside, pool, residual 4, conv 4 stride 2 gelu, mean, 5';
   const models = {
-    rows: await new Dnn({ ...how, activation: 'gelu', batchNorm: true }).fit(images, marks),
-    images: await new Cnn({ ...how, layers, image: '9x8' }).fit(images, marks),
+    rows: await new MLPClassifier({ ...how, activation: 'gelu', batchNorm: true }).fit(
+      images,
+      marks,
+    ),
+    images: await new CNNClassifier({ ...few, maxIter: 2, layers, image: '9x8' }).fit(
+      images,
+      marks,
+    ),
   };
   for (const [name, model] of Object.entries(models)) {
     const file = await exportFile(model, `run-${name}.onnx`);
@@ -89,13 +110,13 @@ test('onnx: ONNX Runtime reproduces the predictions for rows and images', async 
     });
     const found = probabilities!.map(Number);
     const rows = images.map((_, i) => found.slice(3 * i, 3 * i + 3));
-    same(rows, await model.predictProbabilities(images));
+    same(rows, await model.predictProba(images));
   }
 });
 
 test("safetensors: convolutions use PyTorch's channels-first layout", async () => {
-  const how = { ...short, passes: 2, layers: 'conv 2, pool, residual 3, 5' } as const;
-  const model = await new Cnn({ ...how, image: '9x8' }).fit(images, marks);
+  const how = { ...few, maxIter: 2, layers: 'conv 2, pool, residual 3, 5' } as const;
+  const model = await new CNNClassifier({ ...how, image: '9x8' }).fit(images, marks);
   const bytes = await exportFile(model, 'images.safetensors');
   const length = Number(bytes.readBigUInt64LE(0));
   const head = JSON.parse(bytes.toString('utf8', 8, 8 + length)) as Record<string, Entry>;
@@ -112,7 +133,7 @@ test("safetensors: convolutions use PyTorch's channels-first layout", async () =
 
 test('safetensors: exported PyTorch layers accept unscaled features', async () => {
   const numbers = X.map(([x = 0, y = 0]) => 1000 + 100 * x + y);
-  const model = await new DnnRegressor({ ...short, activation: 'tanh' }).fit(X, numbers);
+  const model = await new MLPRegressor({ ...short, activation: 'tanh' }).fit(X, numbers);
   const [from, to] = [join(folder, 'torch'), join(folder, 'torch.safetensors')];
   await model.save(from);
   await runJob({ command: 'convert', from, to }, hooks);
@@ -141,8 +162,11 @@ test('safetensors: exported PyTorch layers accept unscaled features', async () =
 });
 
 test('safetensors: rejects per-column scaling before a pooling layer', async () => {
-  const row = { ...short, image: '72x1', layers: 'pool 2x1, 4' } as const;
-  const message = await exportFile(await new Cnn(row).fit(images, marks), 'row.safetensors').then(
+  const row = { ...few, image: '72x1', layers: 'pool 2x1, 4' } as const;
+  const message = await exportFile(
+    await new CNNClassifier(row).fit(images, marks),
+    'row.safetensors',
+  ).then(
     () => 'converted',
     (error: Error) => error.message,
   );
@@ -153,7 +177,7 @@ test('safetensors: rejects per-column scaling before a pooling layer', async () 
 });
 
 test('safetensors: rejects models other than neural networks', async () => {
-  const model = await new Kmeans({ clusters: 2 }).fit(X);
+  const model = await new KMeans({ nClusters: 2 }).fit(X);
   const message = await exportFile(model, 'clusters.safetensors').then(
     () => 'converted',
     (error: Error) => error.message,
@@ -163,7 +187,7 @@ test('safetensors: rejects models other than neural networks', async () => {
 
 test('onnx: a network of a table imputes missing numbers like the model', async () => {
   const rows = X.map(([a, b, y], i) => ({ a, b: i % 4 === 0 ? null : b, y }));
-  const model = await new DnnRegressor(short).fit(rows, 'y');
+  const model = await new MLPRegressor(short).fit(rows, 'y');
   const cells = Float32Array.from(rows.flatMap(({ a, b }) => [a!, b ?? NaN]));
   const file = await exportFile(model, 'imputed.onnx');
   const { prediction } = await runOnnx(file, { columns: [cells, rows.length, 2] });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, Kmeans, load } from '../../../src/index.ts';
+import { close, KMeans, load } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { describeTensor } from '../../../src/models/interop/onnx/file.ts';
 import { tableDomain, types } from '../../../src/models/interop/onnx/graph.ts';
@@ -112,13 +112,13 @@ async function takeOver(bytes: Uint8Array, isClusters = false): Promise<Predicts
   writeFileSync(from, bytes);
   const onEvent = () => undefined;
   await runJob({ command: 'convert', from, to }, { signal: new AbortController().signal, onEvent });
-  return (await (isClusters ? load(to, Kmeans) : load(to))) as unknown as Predicts;
+  return (await (isClusters ? load(to, KMeans) : load(to))) as unknown as Predicts;
 }
 
 type Predicts = {
   predictOne(row: unknown): unknown;
   predict(rows: unknown): Promise<ArrayLike<unknown>>;
-  predictProbabilities(rows: unknown): Promise<readonly (readonly number[])[]>;
+  predictProba(rows: unknown): Promise<readonly (readonly number[])[]>;
 };
 
 function near(found: ArrayLike<unknown>, want: readonly unknown[]): void {
@@ -146,7 +146,7 @@ async function compareClasses(model: Model, data: readonly unknown[]): Promise<v
   const own = await takeOver(bytes);
   assert.equal(Array.from(await own.predict(data), Number), label);
   assert.ok(new Set(label).size > 1, 'rows have different classes');
-  near((await own.predictProbabilities(data)).flat(), shares!);
+  near((await own.predictProba(data)).flat(), shares!);
   assert.equal(
     data.slice(0, 30).map((row) => Number(own.predictOne(row))),
     label!.slice(0, 30),

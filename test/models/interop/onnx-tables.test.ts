@@ -6,20 +6,20 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
-  Boosting,
-  BoostingRegressor,
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
   close,
   DecisionTreeRegressor,
   ElasticNet,
-  Kmeans,
+  KMeans,
   Lasso,
   load,
-  Logistic,
-  Mlr,
-  Pca,
-  RandomForest,
+  LogisticRegression,
+  PCA,
+  RandomForestClassifier,
   RandomForestRegressor,
-  Svm,
+  LinearSVC,
+  SVC,
 } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { runOnnx } from '../../helpers/onnx-runtimes.ts';
@@ -64,12 +64,12 @@ async function convert(model: Saved, name: string): Promise<Buffer> {
 /** The model of a file that `convert` has written. */
 async function takeBack(
   name: string,
-  ...kind: readonly [] | readonly [typeof Kmeans]
+  ...kind: readonly [] | readonly [typeof KMeans]
 ): Promise<unknown> {
   const [from, to] = [join(folder, `${name}.onnx`), join(folder, `${name}-back`)];
   const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
   await runJob({ command: 'convert', from, to }, hooks);
-  return kind.length === 0 ? load(to) : load(to, Kmeans);
+  return kind.length === 0 ? load(to) : load(to, KMeans);
 }
 
 /** Runs a file on rows; returns its outputs. Numbers are given as `Numbers`. */
@@ -99,20 +99,22 @@ function near(found: readonly unknown[], want: readonly number[]): void {
 
 type Classifier = Saved & {
   predict(rows: readonly Person[]): Promise<readonly unknown[]>;
-  predictProbabilities(rows: readonly Person[]): Promise<readonly (readonly number[])[]>;
+  predictProba(rows: readonly Person[]): Promise<readonly (readonly number[])[]>;
 };
 
 const few = { threads: 1 } as const;
 const classifiers: Readonly<Record<string, () => Promise<Classifier>>> = {
-  logistic: () => new Logistic({ ...few, standardize: true }).fit(people, leaves),
-  mlr: () => new Mlr(few).fit(people, kinds),
-  'svm, two classes': () => new Svm({ ...few, calibrationFolds: 3 }).fit(people, leaves),
-  'svm, three classes': () => new Svm({ ...few, calibrationFolds: 3 }).fit(people, kinds),
+  logistic: () => new LogisticRegression({ ...few, standardize: true }).fit(people, leaves),
+  mlr: () => new LogisticRegression(few).fit(people, kinds),
+  'svm, two classes': () => new LinearSVC({ ...few, calibrationFolds: 3 }).fit(people, leaves),
+  'svm, three classes': () => new LinearSVC({ ...few, calibrationFolds: 3 }).fit(people, kinds),
   'svm with a kernel': () =>
-    new Svm({ ...few, kernel: 'rbf', landmarks: 20, calibrationFolds: 3 }).fit(people, kinds),
-  'boosting, two classes': () => new Boosting({ ...few, trees: 12 }).fit(people, leaves),
-  'boosting, three classes': () => new Boosting({ ...few, trees: 12 }).fit(people, kinds),
-  'random-forest': () => new RandomForest({ ...few, trees: 12 }).fit(people, kinds),
+    new SVC({ ...few, landmarks: 20, calibrationFolds: 3 }).fit(people, kinds),
+  'boosting, two classes': () =>
+    new GradientBoostingClassifier({ ...few, nEstimators: 12 }).fit(people, leaves),
+  'boosting, three classes': () =>
+    new GradientBoostingClassifier({ ...few, nEstimators: 12 }).fit(people, kinds),
+  'random-forest': () => new RandomForestClassifier({ ...few, nEstimators: 12 }).fit(people, kinds),
 };
 for (const [name, fit] of Object.entries(classifiers)) {
   test(`onnx export: preserves the labels and probabilities of ${name}`, async () => {
@@ -120,20 +122,20 @@ for (const [name, fit] of Object.entries(classifiers)) {
     // The column `label` keeps its name, so the output has another one.
     const { label_: labels, probabilities } = await run(await convert(model, name));
     assert.equal(labels, await model.predict(people));
-    const want = (await model.predictProbabilities(people)).flat();
+    const want = (await model.predictProba(people)).flat();
     near(probabilities!, want);
     if (name.startsWith('svm')) return;
     const back = (await takeBack(name)) as Classifier;
     assert.equal(await back.predict(people), labels);
-    near((await back.predictProbabilities(people)).flat(), want);
+    near((await back.predictProba(people)).flat(), want);
   });
 }
 
 test('onnx export: supports classes determined by categorical features alone', async () => {
   const months = Array.from({ length: 360 }, (_, i) => ({ month: `m${i % 36}` }));
   const seasons = months.map((_, i) => ['dry', 'hot', 'wet', 'cold'][Math.floor((i % 12) / 3)]!);
-  for (const Model of [RandomForest, Boosting]) {
-    const model = await new Model({ ...few, trees: 5 }).fit(months, seasons);
+  for (const Model of [RandomForestClassifier, GradientBoostingClassifier]) {
+    const model = await new Model({ ...few, nEstimators: 5 }).fit(months, seasons);
     const { label } = await run(await convert(model, `months-${Model.name}`), months);
     assert.equal(label, await model.predict(months));
     assert.equal(label, seasons);
@@ -158,7 +160,7 @@ test('onnx export: derives weekday, month and hour from a date', async () => {
     sent: sent!.getTime() / day,
     left: left!.getTime() / day,
   }));
-  for (const Model of [Lasso, BoostingRegressor]) {
+  for (const Model of [Lasso, GradientBoostingRegressor]) {
     const model = await new Model(few).fit(rows, wanted);
     const found = await model.predict(rows);
     assert.ok(found.every((x, i) => Math.abs(x - wanted[i]!) < 3));
@@ -186,11 +188,14 @@ test('onnx export: dates without a time of day stay float32', async () => {
 
 test('onnx export: regressors apply the link function of their loss', async () => {
   const models = {
-    lasso: await new Lasso({ ...few, lambda: 0.01 }).fit(people, amounts),
-    poisson: await new ElasticNet({ ...few, lambda: 0.01, loss: 'poisson' }).fit(people, amounts),
-    boosting: await new BoostingRegressor({ ...few, trees: 9 }).fit(people, amounts),
-    gamma: await new BoostingRegressor({ ...few, trees: 9, loss: 'gamma' }).fit(people, amounts),
-    forest: await new RandomForestRegressor({ ...few, trees: 9 }).fit(people, amounts),
+    lasso: await new Lasso({ ...few, alpha: 0.01 }).fit(people, amounts),
+    poisson: await new ElasticNet({ ...few, alpha: 0.01, loss: 'poisson' }).fit(people, amounts),
+    boosting: await new GradientBoostingRegressor({ ...few, nEstimators: 9 }).fit(people, amounts),
+    gamma: await new GradientBoostingRegressor({ ...few, nEstimators: 9, loss: 'gamma' }).fit(
+      people,
+      amounts,
+    ),
+    forest: await new RandomForestRegressor({ ...few, nEstimators: 9 }).fit(people, amounts),
   };
   for (const [name, model] of Object.entries(models)) {
     const { prediction } = await run(await convert(model, `numbers-${name}`));
@@ -201,12 +206,12 @@ test('onnx export: regressors apply the link function of their loss', async () =
 });
 
 test('onnx export: k-means and an uncalibrated svm keep their labels in a round trip', async () => {
-  const clusters = await new Kmeans({ ...few, clusters: 4, standardize: true }).fit(people);
+  const clusters = await new KMeans({ ...few, nClusters: 4, standardize: true }).fit(people);
   const { label_: numbers } = await run(await convert(clusters, 'clusters'));
   assert.equal(numbers!.map(Number), Array.from(await clusters.predict(people)));
-  const sameClusters = (await takeBack('clusters', Kmeans)) as typeof clusters;
+  const sameClusters = (await takeBack('clusters', KMeans)) as typeof clusters;
   assert.equal(Array.from(await sameClusters.predict(people)), numbers!.map(Number));
-  const machine = await new Svm(few).fit(people, kinds);
+  const machine = await new LinearSVC(few).fit(people, kinds);
   const found = await run(await convert(machine, 'machine'));
   assert.equal(found, { label_: await machine.predict(people) });
   assert.equal(await ((await takeBack('machine')) as typeof machine).predict(people), found.label_);
@@ -236,13 +241,16 @@ test('onnx export: rejects models that ONNX cannot express', async () => {
       (error: Error) => error.message,
     );
   const numbers = people.map(({ visits }) => [visits, visits ** 2]);
-  const components = await new Pca({ ...few, components: 1 }).fit(numbers);
+  const components = await new PCA({ ...few, nComponents: 1 }).fit(numbers);
   assert.match(await captureError(components, 'pca'), /ONNX export supports logistic, .* got pca/);
   const texts = people.map((_, i) => ({
     note: `word${i % 7} and word${i % 5} come ${i} times, says letter number ${i}`,
     visits: i,
   }));
-  const words = await new Logistic({ ...few, table: { text: ['note'] } }).fit(texts, leaves);
+  const words = await new LogisticRegression({ ...few, table: { text: ['note'] } }).fit(
+    texts,
+    leaves,
+  );
   assert.match(
     await captureError(words, 'words'),
     /"note" is free text, which ONNX cannot tokenize/,

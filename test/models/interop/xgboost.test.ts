@@ -6,7 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Boosting, BoostingRegressor, close, load } from '../../../src/index.ts';
+import {
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
+  close,
+  load,
+} from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { createTreeScorer } from '../../../src/models/trees/one-row.ts';
 import { nextFloat } from '../../../src/models/interop/foreign-trees.ts';
@@ -61,8 +66,8 @@ test('xgboost: a native model survives a round trip through XGBoost JSON', async
   const prng = createPrng(4);
   const X = Array.from({ length: 300 }, () => [prng.below(9), prng.uniform(), prng.below(3)]);
   const y = X.map(([a = 0, b = 0, c = 0]) => a * b + c);
-  const numbers = await new BoostingRegressor({ threads: 1, trees: 15 }).fit(X, y);
-  const classes = await new Boosting({ threads: 1, trees: 15 }).fit(
+  const numbers = await new GradientBoostingRegressor({ threads: 1, nEstimators: 15 }).fit(X, y);
+  const classes = await new GradientBoostingClassifier({ threads: 1, nEstimators: 15 }).fit(
     X,
     y.map((x) => (x > 3 ? 1 : 0)),
   );
@@ -87,7 +92,7 @@ test('xgboost: a split between missing and present values is kept', async () => 
     return { size: prng.below(9), age: i % 4 ? prng.uniform() : null };
   });
   const y = rows.map(({ size, age }) => size + (age === null ? 50 : 0));
-  const model = await new BoostingRegressor({ threads: 1, trees: 5 }).fit(rows, y);
+  const model = await new GradientBoostingRegressor({ threads: 1, nEstimators: 5 }).fit(rows, y);
   const [own, json] = [join(folder, 'missing'), join(folder, 'missing.json')];
   await model.save(own);
   await convert(own, json);
@@ -103,7 +108,11 @@ test('xgboost: sibling nodes are adjacent, also at categorical splits', async ()
   const cities = ['Bern', 'Kyiv', 'Oslo', 'Rome'];
   const rows = Array.from({ length: 200 }, (_, i) => ({ size: i % 23, city: cities[i % 4]! }));
   const y = rows.map(({ size }, i) => size + [0, 80, 10, 50][i % 4]!);
-  const model = await new BoostingRegressor({ threads: 1, trees: 5, depth: 3 }).fit(rows, y);
+  const model = await new GradientBoostingRegressor({
+    threads: 1,
+    nEstimators: 5,
+    maxDepth: 3,
+  }).fit(rows, y);
   const [saved, json] = [join(folder, 'cities'), join(folder, 'cities.json')];
   await model.save(saved);
   await convert(saved, json);

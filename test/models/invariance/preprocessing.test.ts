@@ -60,7 +60,7 @@ function predictAnywhere(model: Fit, inputs: readonly (object | string)[], like:
   const weights = readFileSync(join(model.directory, 'weights.safetensors'));
   const opened = openAny(readCard(model.directory), weights);
   return inputs.map((input) => {
-    if (opened.classes.length > 0 && hasProbabilities(like)) return opened.probabilities(input);
+    if (opened.classes.length > 0 && hasProbabilities(like)) return opened.predictProba(input);
     return 'low' in like ? opened.interval!(input) : opened.predict(input);
   });
 }
@@ -81,7 +81,7 @@ async function predictInLibrary(
   const isPredictor = !isAutoencoder && (purpose === 'column' || variant.layout === 'images');
   if (type === undefined && !isPredictor) return undefined;
   const loaded: object = await (isPredictor ? load(directory) : load(directory, type as never));
-  const model = loaded as Partial<Record<'transform' | 'predict' | 'predictProbabilities', Method>>;
+  const model = loaded as Partial<Record<'transform' | 'predict' | 'predictProba', Method>>;
   if ('score' in like) return (loaded as Record<'scoreSamples', Method>).scoreSamples(inputs);
   if (name === 'neighbour-search') {
     const { distances } = await (
@@ -92,7 +92,7 @@ async function predictInLibrary(
   if (name === 'gaussian-mixture')
     return (loaded as Record<'predictProba', Method>).predictProba(inputs);
   if (!isPredictor) return model.predict ? model.predict(inputs) : model.transform!(inputs);
-  if (hasProbabilities(like)) return model.predictProbabilities!(inputs);
+  if (hasProbabilities(like)) return model.predictProba!(inputs);
   return model.predict!(inputs, 'low' in like ? { interval: true } : {});
 }
 

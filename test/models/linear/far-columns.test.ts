@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, ElasticNet, Logistic, Mlr, Svm, Svr } from '../../../src/index.ts';
+import { close, ElasticNet, LogisticRegression, LinearSVC, LinearSVR } from '../../../src/index.ts';
 
 test.after(() => close());
 
@@ -25,24 +25,32 @@ type Rows = readonly Readonly<Record<string, number | string>>[];
 type Fitted = {
   readonly summary: {
     readonly objective: number;
-    readonly passes: number;
+    readonly nIter: number;
     readonly converged: boolean | null;
   };
   predict(rows: Rows): Promise<ArrayLike<unknown>>;
 };
-type Common = { readonly threads: 1; readonly standardize: boolean; readonly passes: number };
+type Common = { readonly threads: 1; readonly standardize: boolean; readonly maxIter: number };
+
+/** An intercept that is regularized depends on the offsets. */
+const free = { interceptScaling: Infinity };
+const squared = { ...free, loss: 'squared_epsilon_insensitive' } as const;
 
 const solvers: Readonly<Record<string, (common: Common, rows: Rows) => Promise<Fitted>>> = {
-  logistic: (common, rows) => new Logistic(common).fit(rows, two),
-  'logistic with L1': (common, rows) => new Logistic({ ...common, l1Ratio: 1 }).fit(rows, two),
+  logistic: (common, rows) => new LogisticRegression(common).fit(rows, two),
+  'logistic with L1': (common, rows) =>
+    new LogisticRegression({ ...common, l1Ratio: 1 }).fit(rows, two),
   poisson: (common, rows) =>
-    new ElasticNet({ ...common, loss: 'poisson', lambda: 0.02 }).fit(rows, counts),
+    new ElasticNet({ ...common, loss: 'poisson', alpha: 0.02 }).fit(rows, counts),
   huber: (common, rows) =>
-    new ElasticNet({ ...common, loss: 'huber', lambda: 0.05 }).fit(rows, counts),
+    new ElasticNet({ ...common, loss: 'huber', alpha: 0.05 }).fit(rows, counts),
   'mlr by ascent': (common, rows) =>
-    new Mlr({ ...common, method: 'ascent', lambda: 0.01 }).fit(rows, three),
-  svm: (common, rows) => new Svm(common).fit(rows, three),
-  svr: (common, rows) => new Svr(common).fit(rows, scores),
+    new LogisticRegression({ ...common, method: 'ascent', lambda: 0.01, tol: 1e-4 }).fit(
+      rows,
+      three,
+    ),
+  svm: (common, rows) => new LinearSVC({ ...common, ...free }).fit(rows, three),
+  svr: (common, rows) => new LinearSVR({ ...common, ...squared }).fit(rows, scores),
 };
 
 for (const [name, fit] of Object.entries(solvers)) {
@@ -50,13 +58,13 @@ for (const [name, fit] of Object.entries(solvers)) {
     for (const standardize of [false, true]) {
       // With its 50 categories the table is sparse.
       const pick = (rows: typeof near) => (standardize ? rows : rows.map(({ a, b }) => ({ a, b })));
-      const common = { threads: 1, standardize, passes: 300 } as const;
+      const common = { threads: 1, standardize, maxIter: 300 } as const;
       const [one, other] = [await fit(common, pick(near)), await fit(common, pick(far))];
       assert.is(other.summary.converged, true);
-      const { passes, objective } = one.summary;
+      const { nIter: passes, objective } = one.summary;
       assert.ok(
-        other.summary.passes <= 1.5 * passes + 2,
-        `${other.summary.passes} passes, not ${passes}`,
+        other.summary.nIter <= 1.5 * passes + 2,
+        `${other.summary.nIter} passes, not ${passes}`,
       );
       // The largest tolerance of these solvers.
       assert.ok(Math.abs(other.summary.objective / objective - 1) < 1e-3);
@@ -70,22 +78,22 @@ for (const [name, fit] of Object.entries(solvers)) {
 test('multi-output: the second target gets the same model as when fitted alone', async () => {
   const rows = far.map(({ a, b }, i) => ({ a, b: 900 * b, second: scores[i]! }));
   const both = rows.map((row, i) => ({ ...row, first: counts[i]! }));
-  const model = new Svr({ threads: 1, standardize: true });
+  const model = new LinearSVR({ ...squared, threads: 1, standardize: true });
   const alone = await (await model.fit(rows, 'second')).score(rows);
   const beside = await (await model.fitTargets(both, ['first', 'second'])).score(both);
   assert.ok(Math.abs(beside['second']['r2']! - alone['r2']) < 1e-6);
 });
 
 test('warm start: the penalty keeps the column scales of the model', async () => {
-  const options = { threads: 1, standardize: true, lambda: 1, tolerance: 1e-9 } as const;
+  const options = { ...squared, threads: 1, standardize: true, lambda: 1, tol: 1e-9 } as const;
   const rows = far.map(({ a }) => [a]);
-  const first = await new Svr(options).fit(rows, scores);
+  const first = await new LinearSVR(options).fit(rows, scores);
   const central = rows.flatMap(([a = 0], i) =>
     Math.abs(a - 1000) < 0.5 ? [[a, scores[i]!] as const] : [],
   );
   // A batch that is larger than the first rows is fitted alone.
   const batch = [...central, ...central, ...central, ...central];
-  const next = await new Svr({ ...options, warmStart: first }).fit(
+  const next = await new LinearSVR({ ...options, warmStart: first }).fit(
     batch.map(([a]) => [a]),
     batch.map(([, y]) => y),
   );

@@ -157,9 +157,9 @@ test("elastic-net: cross-validation selects alpha by the model's loss", async ()
     const model = await new ElasticNet({ loss: 'poisson', l1Ratio: 1, ...options }).fit(known, 'y');
     return (await model.score(fresh))['deviance'];
   };
-  const chosen = await fitDeviance({ folds: 5 });
-  const loose = await fitDeviance({ lambdaRatio: 1e-3 });
-  const none = await fitDeviance({ lambdaRatio: 1 });
+  const chosen = await fitDeviance({ cv: 5 });
+  const loose = await fitDeviance({ alphaRatio: 1e-3 });
+  const none = await fitDeviance({ alphaRatio: 1 });
   assert.ok(chosen < loose, `${chosen}, ${loose}`);
   assert.ok(chosen < none, `${chosen}, ${none}`);
 });
@@ -167,8 +167,8 @@ test("elastic-net: cross-validation selects alpha by the model's loss", async ()
 const refusals = [
   [{ loss: 'poisson' }, 'ERR_DATA', 'row 3 has -1'],
   [{ loss: 'gamma' }, 'ERR_DATA', 'row 1 has 0'],
-  [{ loss: 'squared', exposure: 'years' }, 'ERR_CONFIG', 'exposure needs'],
-  [{ loss: 'huber', folds: 3, lambda: 1 }, 'ERR_CONFIG', 'alpha sets a single value'],
+  [{ loss: 'squared_error', exposure: 'years' }, 'ERR_CONFIG', 'exposure needs'],
+  [{ loss: 'huber', cv: 3, alpha: 1 }, 'ERR_CONFIG', 'alpha sets a single value'],
 ] as const;
 for (const [options, code, words] of refusals) {
   test(`elastic-net: ${JSON.stringify(options)} is refused (${words})`, async () => {

@@ -1,7 +1,7 @@
 // Prediction intervals of linear models reach their nominal coverage on new data.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, ElasticNet, Lasso, Svr } from '../../../src/index.ts';
+import { close, ElasticNet, Lasso, LinearSVR } from '../../../src/index.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 
 test.after(() => close());
@@ -28,7 +28,7 @@ function computeCoverage(ends: readonly { low: number; high: number }[], truth: 
   );
 }
 
-for (const [name, Model] of Object.entries({ Lasso, ElasticNet, Svr })) {
+for (const [name, Model] of Object.entries({ Lasso, ElasticNet, LinearSVR })) {
   test(`${name}: 80% prediction intervals cover about 80% of new rows`, async () => {
     for (const rows of [known, few]) {
       const all = rows.map(({ x, z, y }) => ({ x, z, y }));

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { load } from '../../../src/apps/api/fitted/load.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { Svm } from '../../../src/apps/api/deprecated.ts';
+import { SVC } from '../../../src/index.ts';
 
 const ring = Array.from({ length: 400 }, (_, i) => {
   const [angle, far] = [i * 2.4, i % 2 === 0];
@@ -28,19 +28,19 @@ test('svm --kernel rbf: separates a ring, also after saving and for single rows'
       standardize: true,
       calibrationFolds: 2,
     } as const;
-    const model = await new Svm(options).fit(ring.slice(0, 300), 'side');
+    const model = await new SVC(options).fit(ring.slice(0, 300), 'side');
     const { accuracy = 0 } = await model.score(ring.slice(300));
     assert.ok(accuracy >= 0.97, `accuracy ${accuracy}`);
     const found = await model.predict(ring);
     await model.save(join(folder, 'ring'));
-    const loaded = await load(join(folder, 'ring'), Svm);
+    const loaded = await load(join(folder, 'ring'), SVC);
     assert.equal(await loaded.predict(ring), found);
     assert.equal(
       ring.map((row) => loaded.predictOne(row)),
       found,
     );
-    const [first = []] = await model.predictProbabilities(ring);
-    const own = model.probabilitiesOf(ring[0]!);
+    const [first = []] = await model.predictProba(ring);
+    const own = model.predictProbaOne(ring[0]!);
     own.forEach((share, k) =>
       assert.ok(Math.abs(share - first[k]!) < 1e-4, `${own.join()}, ${first.join()}`),
     );
@@ -58,7 +58,7 @@ test('svm --kernel rbf: the tuned width is narrow enough for a checkerboard of 6
     return { a, b, colour: (Math.floor(a) + Math.floor(b)) % 2 === 0 ? 'black' : 'white' };
   });
   const options = { kernel: 'rbf', landmarks: 150, calibrationFolds: 0, threads: 1 } as const;
-  const model = await new Svm(options).fit(rows.slice(0, 1000), 'colour');
+  const model = await new SVC(options).fit(rows.slice(0, 1000), 'colour');
   const { accuracy = 0 } = await model.score(rows.slice(1000));
   assert.ok(accuracy > 0.83, `accuracy ${accuracy}`);
 });

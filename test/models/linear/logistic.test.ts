@@ -2,7 +2,7 @@
 // suboptimality, and thread-independent results.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Logistic } from '../../../src/apps/api/deprecated.ts';
+import { LogisticRegression } from '../../../src/index.ts';
 import { logistic } from '../../../src/models/linear/logistic/model.ts';
 import type { PathPoint } from '../../../src/models/core/options/options.ts';
 import { createPrng } from '../../../src/base/prng.ts';
@@ -361,7 +361,9 @@ test('logistic: rejects labels with one class or three', async () => {
     [{ l1Ratio: 2 }, /l1Ratio must be a number from 0 to 1, got 2/],
     [{ positiveWeight: NaN }, /positiveWeight must be a number above 0/],
   ] as const) {
-    const failed = await new Logistic(options).fit([[0], [1]], [0, 1]).catch((e: Error) => e);
+    const failed = await new LogisticRegression(options)
+      .fit([[0], [1]], [0, 1])
+      .catch((e: Error) => e);
     assert.match((failed as Error).message, words);
   }
   const both = { 'class-weight': 'balanced', 'positive-weight': 2 };
@@ -371,16 +373,19 @@ test('logistic: rejects labels with one class or three', async () => {
   assert.match((failed as Error).message, /leave --positive-weight 2 out/);
 });
 
-test('Logistic: fits arrays, predicts labels of any kind and probabilities', async () => {
+test('LogisticRegression: fits arrays, predicts labels of any kind and probabilities', async () => {
   const X = Array.from({ length: 40 }, (_, i) => [i / 10 - 2, (i * 7) % 5]);
   for (const kinds of [[-1, 1] as const, [0, 1] as const, ['no', 'yes'] as const]) {
     const y = X.map(([x]) => kinds[x! > 0 ? 1 : 0]);
-    const model = await new Logistic({ lambda: 1e-3, l1Ratio: 0.5, threads: 2 }).fit(X, y);
+    const model = await new LogisticRegression({ lambda: 1e-3, l1Ratio: 0.5, threads: 2 }).fit(
+      X,
+      y,
+    );
     assert.equal(model.classes, [...kinds]);
-    assert.is(model.weights.length, 2);
+    assert.is(model.coef[0]!.length, 2);
     assert.is(model.intercept.length, 1);
     assert.equal(await model.predict(X), y);
-    const shares = await model.predictProbabilities(X);
+    const shares = await model.predictProba(X);
     shares.forEach(([no, yes], i) => {
       assert.ok(Math.abs(no! + yes! - 1) < 1e-5);
       assert.is(yes! > 0.5, y[i] === kinds[1], `row ${i}`);

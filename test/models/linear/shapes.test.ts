@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { ElasticNet, Logistic, Mlr, Svm, Svr } from '../../../src/index.ts';
+import { ElasticNet, LogisticRegression, LinearSVC, LinearSVR } from '../../../src/index.ts';
 import { decodeSnapshot } from '../../../src/jobs/checkpoint/snapshot-codec.ts';
 import { chooseMethod } from '../../../src/models/linear/solvers/choose.ts';
 import type { State } from '../../../src/models/linear/solvers/primal/state.ts';
@@ -82,12 +82,12 @@ for (const [rows, columns] of [
       for (const matrix of [X, toSparse(X)]) {
         const model = await new ElasticNet({
           l1Ratio: 0,
-          lambda,
-          tolerance: 1e-11,
+          alpha: lambda,
+          tol: 1e-11,
           threads: 2,
         }).fit(matrix, drawn.y);
         assert.ok(model.summary.converged);
-        assertClose(model.coefficients, expected, 1e-3);
+        assertClose(model.coef, expected, 1e-3);
       }
     });
   }
@@ -99,13 +99,13 @@ for (const intercept of [true, false]) {
     const fit = (l1Ratio: number) =>
       new ElasticNet({
         l1Ratio,
-        lambda: 0.5,
+        alpha: 0.5,
         standardize: true,
-        intercept,
-        tolerance: 1e-12,
+        fitIntercept: intercept,
+        tol: 1e-12,
         threads: 2,
       }).fit(X, y);
-    assertClose((await fit(0)).coefficients, Array.from((await fit(1e-9)).coefficients), 1e-4);
+    assertClose((await fit(0)).coef, Array.from((await fit(1e-9)).coef), 1e-4);
   });
 }
 
@@ -120,18 +120,19 @@ for (const [rows, columns] of [
       y.map((value) => Number(value > 0)),
       y.map((value) => Number(value > -0.2) + Number(value > 0.2)),
     ];
-    const options = { lambda: 1 / rows, threads: 2, passes: 120 };
+    const options = { lambda: 1 / rows, threads: 2, maxIter: 120 };
     const fits = {
-      logistic: () => new Logistic(options).fit(X, two),
-      l1: () => new Logistic({ ...options, l1Ratio: 1 }).fit(X, two),
-      softmax: () => new Mlr(options).fit(X, three),
-      'squared hinge': () => new Svm(options).fit(X, two),
-      hinge: () => new Svm({ ...options, loss: 'hinge' }).fit(X, two),
-      'Crammer–Singer': () => new Svm({ ...options, multiClass: 'crammer-singer' }).fit(X, three),
-      'ε-insensitive': () => new Svr({ ...options, epsilon: 0.1 }).fit(X, y),
+      logistic: () => new LogisticRegression(options).fit(X, two),
+      l1: () => new LogisticRegression({ ...options, l1Ratio: 1 }).fit(X, two),
+      softmax: () => new LogisticRegression(options).fit(X, three),
+      'squared hinge': () => new LinearSVC(options).fit(X, two),
+      hinge: () => new LinearSVC({ ...options, loss: 'hinge' }).fit(X, two),
+      'Crammer–Singer': () =>
+        new LinearSVC({ ...options, multiClass: 'crammer_singer' }).fit(X, three),
+      'ε-insensitive': () => new LinearSVR({ ...options, epsilon: 0.1 }).fit(X, y),
     };
     for (const [name, fit] of Object.entries(fits)) {
-      const { converged, gap, passes } = (await fit()).summary;
+      const { converged, gap, nIter: passes } = (await fit()).summary;
       assert.ok(converged, `${name}: gap ${gap} after ${passes} iterations`);
     }
   });
@@ -144,9 +145,9 @@ for (const exponent of [-75, 65]) {
     const y = X.map((row) => dot(row, planted));
     const lambda = Math.min(1e15, 2e-9 * scale ** 2);
     const scaled = X.map((row) => row.map((x) => x * scale));
-    const model = await new Svr({ lambda, tolerance: 1e-9, passes: 6, threads: 2 }).fit(scaled, y);
+    const model = await new LinearSVR({ lambda, tol: 1e-9, maxIter: 6, threads: 2 }).fit(scaled, y);
     assertClose(
-      Array.from(model.coefficients, (w) => w * scale),
+      Array.from(model.coef, (w) => w * scale),
       planted,
       1e-3,
     );
@@ -204,12 +205,12 @@ test('svm and svr need no iteration when they start from their solution', async 
   const { X, y } = draw(400, 30);
   const classes = y.map((value) => Number(value > 0));
   const [svm, svr] = [
-    await new Svm({ threads: 2 }).fit(X, classes),
-    await new Svr({ threads: 2 }).fit(X, y),
+    await new LinearSVC({ threads: 2 }).fit(X, classes),
+    await new LinearSVR({ threads: 2 }).fit(X, y),
   ];
-  assert.ok(svm.summary.passes > 0 && svr.summary.passes > 0);
-  assert.is((await new Svm({ threads: 2, warmStart: svm }).fit(X, classes)).summary.passes, 0);
-  assert.is((await new Svr({ threads: 2, warmStart: svr }).fit(X, y)).summary.passes, 0);
+  assert.ok(svm.summary.nIter > 0 && svr.summary.nIter > 0);
+  assert.is((await new LinearSVC({ threads: 2, warmStart: svm }).fit(X, classes)).summary.nIter, 0);
+  assert.is((await new LinearSVR({ threads: 2, warmStart: svr }).fit(X, y)).summary.nIter, 0);
 });
 
 test('dual ascent is preferred for text, and Newton’s method for tall or small data', () => {

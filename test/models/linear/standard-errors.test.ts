@@ -1,7 +1,7 @@
 // Standard errors of linear models match closed forms and the empirical variation over many fits.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { close, ElasticNet, Lasso, Logistic, Mlr } from '../../../src/index.ts';
+import { close, ElasticNet, Lasso, LogisticRegression } from '../../../src/index.ts';
 import type { Explanation } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
@@ -118,11 +118,11 @@ const dropping = (label: string) => {
 };
 type Fit = (rows: ReturnType<typeof drawTable>) => Promise<{ explain(): Promise<Explanation> }>;
 const fits: Readonly<Record<string, Fit>> = {
-  logistic: (rows) => new Logistic(dropping('yes')).fit(rows, 'yes'),
-  mlr: (rows) => new Mlr({ ...dropping('three'), lambda: 1e-4 }).fit(rows, 'three'),
-  lasso: (rows) => new Lasso({ ...dropping('line'), lambda: 1e-4 }).fit(rows, 'line'),
+  logistic: (rows) => new LogisticRegression(dropping('yes')).fit(rows, 'yes'),
+  mlr: (rows) => new LogisticRegression({ ...dropping('three'), lambda: 1e-4 }).fit(rows, 'three'),
+  lasso: (rows) => new Lasso({ ...dropping('line'), alpha: 1e-4 }).fit(rows, 'line'),
   'elastic-net of counts': (rows) =>
-    new ElasticNet({ ...dropping('count'), loss: 'poisson', lambda: 1e-4 }).fit(rows, 'count'),
+    new ElasticNet({ ...dropping('count'), loss: 'poisson', alpha: 1e-4 }).fit(rows, 'count'),
 };
 
 for (const [name, fit] of Object.entries(fits)) {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, Cnn, CnnRegressor, load } from '../../../src/index.ts';
+import { close, CNNClassifier, CNNRegressor, load } from '../../../src/index.ts';
 import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { parseLayers } from '../../../src/models/nets/description.ts';
 import { readLayersOption } from '../../../src/models/nets/read-layers.ts';
@@ -40,24 +40,27 @@ writeFileSync(table, known.X.map((row, i) => `${row.join()},${known.y[i]}\n`).jo
 
 test('cnn: classifies lines at any position, and predictOne matches predict', async () => {
   const how = { threads: 1, layers: 'conv 8, pool, residual 8, mean', batchSize: 32 } as const;
-  const model = await new Cnn({ ...how, image: '8x8', passes: 12 }).fit(known.X, known.y);
+  const model = await new CNNClassifier({ ...how, image: '8x8', maxIter: 12 }).fit(
+    known.X,
+    known.y,
+  );
   const { accuracy = 0 } = await model.score(fresh.X, fresh.y);
   assert.ok(accuracy > 0.95, `${accuracy}`);
-  const probabilities = await model.predictProbabilities(fresh.X);
+  const probabilities = await model.predictProba(fresh.X);
   fresh.X.forEach((row, i) =>
-    model.probabilitiesOf(row).forEach((p, k) => {
+    model.predictProbaOne(row).forEach((p, k) => {
       assert.ok(Math.abs(p - probabilities[i]![k]!) < 1e-4, `image ${i}`);
     }),
   );
   const out = join(folder, 'saved');
   await model.save(out);
-  assert.equal(await (await load(out, Cnn)).predictProbabilities(fresh.X), probabilities);
+  assert.equal(await (await load(out, CNNClassifier)).predictProba(fresh.X), probabilities);
 });
 
 test('cnn: learns a regression target from images', async () => {
   const sizes = known.X.map((row) => 100 + 10 * row.reduce((sum, value) => sum + value, 0));
-  const how = { threads: 1, layers: 'conv 4, mean, 16', passes: 15, shift: 0 } as const;
-  const model = await new CnnRegressor(how).fit(known.X, sizes);
+  const how = { threads: 1, layers: 'conv 4, mean, 16', maxIter: 15, shift: 0 } as const;
+  const model = await new CNNRegressor(how).fit(known.X, sizes);
   const { r2 = 0 } = await model.score(known.X, sizes);
   assert.ok(r2 > 0.8, `${r2}`);
   const found = await model.predict(known.X.slice(0, 3));

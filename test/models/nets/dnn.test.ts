@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { Autoencoder, close, Dnn, DnnRegressor, load } from '../../../src/index.ts';
+import { Autoencoder, close, MLPClassifier, MLPRegressor, load } from '../../../src/index.ts';
 import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { learningRateAt } from '../../../src/models/nets/optimizer.ts';
 import {
@@ -64,8 +64,8 @@ test('dnn: pixel columns share one scale, whichever value represents black', asy
   const kinds = drawings.map((_, i) => `${i % 2}`);
   const probabilities = async (black: number, white: number) => {
     const rows = drawings.map((row) => row.map((x) => black + ((white - black) * x) / 255));
-    const model = await new Dnn({ threads: 1, passes: 2 }).fit(rows, kinds);
-    return (await model.predictProbabilities(rows)).map(([p = 0]) => p);
+    const model = await new MLPClassifier({ threads: 1, maxIter: 2 }).fit(rows, kinds);
+    return (await model.predictProba(rows)).map(([p = 0]) => p);
   };
   const [bright, signed] = [await probabilities(0, 255), await probabilities(-1, 1)];
   bright.forEach((p, i) => assert.ok(Math.abs(p - signed[i]!) < 1e-3, `${p}, ${signed[i]}`));
@@ -77,25 +77,25 @@ test('dnn: does not overfit a small, noisy data set', async () => {
     const side = values[0]![1] + prng.uniform() > 1 ? 'over' : 'under';
     return { ...Object.fromEntries(values), side };
   });
-  const model = await new Dnn({ threads: 1 }).fit(rows.slice(0, 300), 'side');
+  const model = await new MLPClassifier({ threads: 1 }).fit(rows.slice(0, 300), 'side');
   // The rule itself has a log loss of 0.5, a probability of one half for all rows 0.69.
   const { logLoss = Infinity } = await model.score(rows.slice(300));
   assert.ok(logLoss < 0.66, `${logLoss}`);
 });
 
 test('dnn: the defaults separate spiral arms, and predictOne matches predict', async () => {
-  const model = await new Dnn({ threads: 1 }).fit(known, 'city');
+  const model = await new MLPClassifier({ threads: 1 }).fit(known, 'city');
   const { accuracy = 0 } = await model.score(fresh);
   assert.ok(accuracy > 0.97, `${accuracy}`);
-  const probabilities = await model.predictProbabilities(fresh);
+  const probabilities = await model.predictProba(fresh);
   fresh.slice(0, 50).forEach((row, i) => {
-    const own = model.probabilitiesOf(row);
+    const own = model.predictProbaOne(row);
     own.forEach((p, k) => assert.ok(Math.abs(p - probabilities[i]![k]!) < 1e-4, `row ${i}`));
   });
   const out = join(folder, 'saved');
   await model.save(out);
-  const again = await load(out, Dnn);
-  assert.equal(await again.predictProbabilities(fresh), probabilities);
+  const again = await load(out, MLPClassifier);
+  assert.equal(await again.predictProba(fresh), probabilities);
 });
 
 test('dnn: a regressor fits large targets, and survives save and load', async () => {
@@ -105,14 +105,14 @@ test('dnn: a regressor fits large targets, and survives save and load', async ()
       return { x, z, price: 5e5 + 1e5 * Math.sin(6 * x) * z };
     });
   const options = { threads: 1, activation: 'gelu', batchSize: 32, learningRate: 0.01 } as const;
-  const model = await new DnnRegressor({ ...options, passes: 30 }).fit(rows(600), 'price');
+  const model = await new MLPRegressor({ ...options, maxIter: 30 }).fit(rows(600), 'price');
   const test = rows(200);
   const { r2 = 0 } = await model.score(test);
   assert.ok(r2 > 0.99, `${r2}`);
   const found = await model.predict(test);
   assert.ok(Math.abs(model.predictOne(test[0]!) / found[0]! - 1) < 1e-5);
   await model.save(join(folder, 'prices'));
-  assert.equal(await (await load(join(folder, 'prices'), DnnRegressor)).predict(test), found);
+  assert.equal(await (await load(join(folder, 'prices'), MLPRegressor)).predict(test), found);
 });
 
 test('dnn: an autoencoder recovers two latent factors from ten columns', async () => {
@@ -120,7 +120,12 @@ test('dnn: an autoencoder recovers two latent factors from ten columns', async (
     const [a, b] = [prng.uniform(), prng.uniform()];
     return Array.from({ length: 10 }, (_, j) => Math.sin(a + j) + b * Math.cos(2 * j));
   });
-  const options = { threads: 1, layers: '32,2,32', learningRate: 0.01, passes: 40 } as const;
+  const options = {
+    threads: 1,
+    hiddenLayerSizes: '32,2,32',
+    learningRate: 0.01,
+    maxIter: 40,
+  } as const;
   const model = await new Autoencoder(options).fit(rows);
   const { loss = 1 } = await model.score(rows);
   assert.ok(loss < 0.02, `${loss} of 0.5`);

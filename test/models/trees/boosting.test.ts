@@ -2,7 +2,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { Boosting, BoostingRegressor, close, RandomForestRegressor } from '../../../src/index.ts';
+import {
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
+  close,
+  RandomForestRegressor,
+} from '../../../src/index.ts';
 
 test.after(() => close());
 
@@ -31,7 +36,10 @@ const without = (rows: typeof known, name: 'price' | 'kind') =>
   rows.map((row) => Object.fromEntries(Object.entries(row).filter(([key]) => key !== name)));
 
 test('regression error reaches the noise level, and predictOne matches predict', async () => {
-  const model = await new BoostingRegressor({ threads: 2 }).fit(without(known, 'kind'), 'price');
+  const model = await new GradientBoostingRegressor({ threads: 2 }).fit(
+    without(known, 'kind'),
+    'price',
+  );
   const { rmse = 99 } = await model.score(without(fresh, 'kind'));
   // The noise alone, uniform in [0, 20), has a deviation of 5.8.
   assert.ok(rmse < 10, `rmse ${rmse} on new rows`);
@@ -51,7 +59,10 @@ test('an uninformative high-cardinality column does little harm', async () => {
     });
   const [rows, others] = [visits(2000), visits(2000)];
   const fitError = async (drop: string[]) => {
-    const model = await new BoostingRegressor({ threads: 1, table: { drop } }).fit(rows, 'spent');
+    const model = await new GradientBoostingRegressor({ threads: 1, table: { drop } }).fit(
+      rows,
+      'spent',
+    );
     return (await model.score(others)).rmse ?? NaN;
   };
   const [all, best] = [await fitError([]), await fitError(['shop'])];
@@ -59,13 +70,13 @@ test('an uninformative high-cardinality column does little harm', async () => {
 });
 
 test('leaf-wise multiclass boosting reaches high accuracy and a low log loss', async () => {
-  const options = { threads: 2, trees: 60, leaves: 12, depth: 10 };
-  const model = await new Boosting(options).fit(without(known, 'price'), 'kind');
+  const options = { threads: 2, nEstimators: 60, maxLeaves: 12, maxDepth: 10 };
+  const model = await new GradientBoostingClassifier(options).fit(without(known, 'price'), 'kind');
   const { accuracy = 0, logLoss = 9 } = await model.score(without(fresh, 'price'));
   assert.ok(accuracy > 0.93 && logLoss < 0.2, `${accuracy}, log loss ${logLoss}`);
-  const all = await model.predictProbabilities(fresh);
+  const all = await model.predictProba(fresh);
   fresh.slice(0, 100).forEach((row, i) => {
-    model.probabilitiesOf(row).forEach((p, k) => assert.ok(Math.abs(p - all[i]![k]!) < 1e-4));
+    model.predictProbaOne(row).forEach((p, k) => assert.ok(Math.abs(p - all[i]![k]!) < 1e-4));
   });
 });
 
@@ -78,9 +89,9 @@ test('quantile regression has the requested coverage across the feature range', 
       return { x, z, y: 5 * x + (1 + 4 * x) * prng.uniform() };
     });
   const [rows, others] = [drawRows(4000), drawRows(4000)];
-  const options = { threads: 2, trees: 120, depth: 3, minLeaf: 50 };
+  const options = { threads: 2, nEstimators: 120, maxDepth: 3, minChildWeight: 50 };
   for (const quantile of [0.1, 0.8]) {
-    const model = await new BoostingRegressor({ ...options, quantile }).fit(rows, 'y');
+    const model = await new GradientBoostingRegressor({ ...options, quantile }).fit(rows, 'y');
     const found = await model.predict(others);
     for (const [from, to] of [[0, 0.3] as const, [0.7, 1] as const]) {
       const some = others.flatMap(({ x, y }, i) => (x >= from && x < to ? [y <= found[i]!] : []));
@@ -96,10 +107,16 @@ test('early stopping on a validation split prevents overfitting', async () => {
     const [a, b] = [prng.uniform(), prng.uniform()];
     return { a, b, y: a + 2 * (prng.uniform() - 0.5) };
   });
-  const options = { threads: 2, trees: 400, learningRate: 0.3 };
-  const stopped = await new BoostingRegressor({ ...options, heldOut: 0.25 }).fit(rows, 'y');
-  assert.ok(stopped.summary.passes < 60, `${stopped.summary.passes} turns`);
-  const all = await new BoostingRegressor({ ...options, earlyStopping: 'no' }).fit(rows, 'y');
+  const options = { threads: 2, nEstimators: 400, learningRate: 0.3 };
+  const stopped = await new GradientBoostingRegressor({ ...options, validationFraction: 0.25 }).fit(
+    rows,
+    'y',
+  );
+  assert.ok(stopped.summary.nIter < 60, `${stopped.summary.nIter} turns`);
+  const all = await new GradientBoostingRegressor({ ...options, earlyStopping: false }).fit(
+    rows,
+    'y',
+  );
   const truth = Array.from({ length: 100 }, (_, i) => ({ a: i / 100, b: 0.5, y: i / 100 }));
   const errors = await Promise.all([stopped, all].map((model) => model.score(truth)));
   assert.ok(errors[0]!['rmse'] < errors[1]!['rmse'], JSON.stringify(errors));
@@ -112,8 +129,12 @@ test('a monotone constraint holds everywhere', async () => {
     return { x, z, y: x / 10 + 3 * Math.sin(x) + z + prng.uniform() };
   });
   const falls = async (monotone?: string) => {
-    const options = { threads: 1, trees: 60, ...(monotone !== undefined && { monotone }) };
-    const model = await new BoostingRegressor(options).fit(rows, 'y');
+    const options = {
+      threads: 1,
+      nEstimators: 60,
+      ...(monotone !== undefined && { monotoneConstraints: monotone }),
+    };
+    const model = await new GradientBoostingRegressor(options).fit(rows, 'y');
     const line = Array.from({ length: 40 }, (_, x) => model.predictOne({ x, z: 0.5 }));
     return line.filter((y, x) => x > 0 && y < line[x - 1]! - 1e-6).length;
   };
@@ -128,8 +149,11 @@ test('sample weights affect training, and are not needed to predict', async () =
     return { x, w: wrong ? 0 : 1, z: prng.uniform(), y: wrong ? 9 : x > 0.5 ? 1 : 0 };
   });
   const fresh = rows.map(({ x, z }) => ({ z, x }));
-  for (const Learner of [BoostingRegressor, RandomForestRegressor]) {
-    const model = await new Learner({ threads: 1, trees: 50, weights: 'w' }).fit(rows, 'y');
+  for (const Learner of [GradientBoostingRegressor, RandomForestRegressor]) {
+    const model = await new Learner({ threads: 1, nEstimators: 50, sampleWeight: 'w' }).fit(
+      rows,
+      'y',
+    );
     const found = await model.predict(fresh);
     const far = found.filter((y, i) => Math.abs(y - (rows[i]!.x > 0.5 ? 1 : 0)) > 0.2).length;
     assert.ok(far < 20, `${far} of 400 rows are wrong`);
@@ -143,13 +167,13 @@ test('on a small table, the number of trees is tuned, then refitted on all rows'
     const [a, b] = [prng.uniform(), prng.uniform()];
     return { a, b, y: a + 2 * (prng.uniform() - 0.5) };
   });
-  const found = await new BoostingRegressor({ threads: 1 }).fit(rows, 'y');
-  const trees = found.summary.passes;
+  const found = await new GradientBoostingRegressor({ threads: 1 }).fit(rows, 'y');
+  const trees = found.summary.nIter;
   assert.ok(trees < 60, `${trees} turns`);
   // With this much noise, the coarse trees validate best.
-  const coarse = { depth: 4, minLeaf: 20 };
-  const plain = { threads: 1, trees, earlyStopping: 'no', ...coarse } as const;
-  const same = await new BoostingRegressor(plain).fit(rows, 'y');
+  const coarse = { maxDepth: 4, minChildWeight: 20 };
+  const plain = { threads: 1, nEstimators: trees, earlyStopping: false, ...coarse } as const;
+  const same = await new GradientBoostingRegressor(plain).fit(rows, 'y');
   assert.equal(await found.predict(rows), await same.predict(rows));
 });
 
@@ -160,19 +184,26 @@ test('interaction constraints hold, and each tree samples its columns', async ()
     return { a, b, c, y: a * b + c };
   });
   const fitError = async (more: object) => {
-    const model = await new BoostingRegressor({ threads: 1, trees: 100, ...more }).fit(rows, 'y');
+    const model = await new GradientBoostingRegressor({
+      threads: 1,
+      nEstimators: 100,
+      ...more,
+    }).fit(rows, 'y');
     return (await model.score(rows))['rmse'];
   };
-  assert.ok((await fitError({ interactions: 'a,b' })) < 0.01);
+  assert.ok((await fitError({ interactionConstraints: 'a,b' })) < 0.01);
   // Without interactions a · b is missed by a quarter.
-  assert.ok(Math.abs((await fitError({ interactions: 'a,c;b' })) - 0.25) < 0.01);
-  assert.ok(Math.abs((await fitError({ columnSample: 0.3 })) - 0.25) < 0.01, 'one column a tree');
+  assert.ok(Math.abs((await fitError({ interactionConstraints: 'a,c;b' })) - 0.25) < 0.01);
+  assert.ok(
+    Math.abs((await fitError({ colsampleBytree: 0.3 })) - 0.25) < 0.01,
+    'one column a tree',
+  );
 });
 
 test('sample weights may sum to 1', async () => {
   const rows = Array.from({ length: 500 }, (_, i) => ({ x: i / 500, share: 1 / 500, y: i }));
-  const options = { threads: 1, trees: 60, weights: 'share' };
-  const model = await new BoostingRegressor(options).fit(rows, 'y');
+  const options = { threads: 1, nEstimators: 60, sampleWeight: 'share' };
+  const model = await new GradientBoostingRegressor(options).fit(rows, 'y');
   const found = model.predictOne({ x: 0.1 });
   assert.ok(Math.abs(found - 50) < 10, `${found}, not 50`);
 });
@@ -183,12 +214,12 @@ test('a row of weight 2 counts like two rows', async () => {
     return { ...row, area: Math.round(row.area / 2), w: i % 3 };
   });
   const repeated = rows.flatMap((row) => Array.from({ length: row.w }, () => row));
-  const options = { threads: 2, trees: 20, depth: 4 };
+  const options = { threads: 2, nEstimators: 20, maxDepth: 4 };
   const objectives = [];
-  for (const more of [{ weights: 'w' }, {}]) {
-    const data = 'weights' in more ? rows : repeated.map(({ w: _, ...row }) => row);
-    const numbers = new BoostingRegressor({ ...options, ...more });
-    const classes = new Boosting({ ...options, ...more, classWeight: 'none' });
+  for (const more of [{ sampleWeight: 'w' }, {}]) {
+    const data = 'sampleWeight' in more ? rows : repeated.map(({ w: _, ...row }) => row);
+    const numbers = new GradientBoostingRegressor({ ...options, ...more });
+    const classes = new GradientBoostingClassifier({ ...options, ...more, classWeight: 'none' });
     const [price, kind] = [
       await numbers.fit(without(data, 'kind'), 'price'),
       await classes.fit(without(data, 'price'), 'kind'),
@@ -205,16 +236,16 @@ test('a tree has as many leaves as its depth allows', async () => {
   const worth = Array.from({ length: 64 }, () => 100 * prng.uniform());
   const X = Array.from({ length: 640 }, (_, i) => [0, 1, 2, 3, 4, 5].map((bit) => (i >> bit) & 1));
   const y = X.map((_, i) => worth[i & 63]!);
-  const options = { threads: 2, trees: 1, learningRate: 1, lambda: 0, depth: 6 };
-  const { rmse = 9 } = await (await new BoostingRegressor(options).fit(X, y)).score(X, y);
+  const options = { threads: 2, nEstimators: 1, learningRate: 1, regLambda: 0, maxDepth: 6 };
+  const { rmse = 9 } = await (await new GradientBoostingRegressor(options).fit(X, y)).score(X, y);
   assert.ok(rmse < 0.01, `rmse ${rmse} of 64 numbers, a leaf each`);
 });
 
 test('a tree grows until its rows are separated, however many leaves are open', async () => {
   const X = Array.from({ length: 12_000 }, (_, i) => [i % 120, Math.floor(i / 120)]);
   const y = X.map((_, i) => i);
-  const options = { threads: 2, trees: 1, learningRate: 1, lambda: 0, depth: 30 };
-  const { rmse = 9 } = await (await new BoostingRegressor(options).fit(X, y)).score(X, y);
+  const options = { threads: 2, nEstimators: 1, learningRate: 1, regLambda: 0, maxDepth: 30 };
+  const { rmse = 9 } = await (await new GradientBoostingRegressor(options).fit(X, y)).score(X, y);
   // Gradients are rounded to a thirtieth; of two rows in a leaf each is off by a half.
   assert.ok(rmse < 0.1, `rmse ${rmse} of 12,000 numbers, a leaf each`);
 });
@@ -227,7 +258,10 @@ test('a default classifier learns an interaction of its only two features', asyn
   });
   // A tree that samples half of the features sees only one, and learns nothing.
   for (const options of [{}, { nEstimators: 100 }]) {
-    const model = await new Boosting({ threads: 1, ...options }).fit(rows.slice(0, 200), 'y');
+    const model = await new GradientBoostingClassifier({ threads: 1, ...options }).fit(
+      rows.slice(0, 200),
+      'y',
+    );
     const { accuracy } = await model.score(rows.slice(200));
     assert.ok(accuracy > 0.9, `${accuracy}`);
   }
@@ -239,8 +273,8 @@ test('tree depth is tuned automatically on a small table', async () => {
     const [a, b] = [prng.uniform(), prng.uniform()];
     return { a, b, y: Math.sin(12 * a) * Math.sin(12 * b) };
   });
-  const found = await new BoostingRegressor({ threads: 1 }).fit(rows, 'y');
-  const usual = await new BoostingRegressor({ threads: 1, depth: 5 }).fit(rows, 'y');
+  const found = await new GradientBoostingRegressor({ threads: 1 }).fit(rows, 'y');
+  const usual = await new GradientBoostingRegressor({ threads: 1, maxDepth: 5 }).fit(rows, 'y');
   const losses = [found, usual].map(({ summary }) => summary.objective);
   assert.ok(losses[0]! < 0.9 * losses[1]!, losses.join(' and '));
 });
@@ -253,15 +287,23 @@ test('predictOne and predict break ties between classes the same way', async () 
       { a: 1, y: classes[i % 4 === 0 ? 0 : classes.length - 1]! },
     ]).flat();
     for (const trees of [4, 6, 20]) {
-      const options = { threads: 1, trees, learningRate: trees > 6 ? 0.9 : 1, lambda: 0 };
-      const model = await new Boosting({ ...options, earlyStopping: 'no' }).fit(data, 'y');
+      const options = {
+        threads: 1,
+        nEstimators: trees,
+        learningRate: trees > 6 ? 0.9 : 1,
+        regLambda: 0,
+      };
+      const model = await new GradientBoostingClassifier({ ...options, earlyStopping: false }).fit(
+        data,
+        'y',
+      );
       const rows = [{ a: 0 }, { a: 1 }];
       const all = await model.predict(rows);
       const one = rows.map((row) => model.predictOne(row));
       assert.equal(
         one,
         all,
-        `${classes}, ${trees} trees: ${model.probabilitiesOf(rows[0]!).join()}`,
+        `${classes}, ${trees} trees: ${model.predictProbaOne(rows[0]!).join()}`,
       );
     }
   }

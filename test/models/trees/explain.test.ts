@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { BoostingRegressor, close, RandomForest } from '../../../src/index.ts';
+import { GradientBoostingRegressor, close, RandomForestClassifier } from '../../../src/index.ts';
 import type { SystemError } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
@@ -141,8 +141,8 @@ test('explain: the API accepts row objects, matrices or no data, and validates o
     const [x, z] = [prng.below(100), prng.below(100)];
     return { x, z, large: x > 60 };
   });
-  const options = { trees: 20, threads: 2 };
-  const model = await new RandomForest(options).fit(rows, 'large');
+  const options = { nEstimators: 20, threads: 2 };
+  const model = await new RandomForestClassifier(options).fit(rows, 'large');
   const whole = await model.explain(rows, { row: 1, label: true });
   assert.is(whole.score, 'share of the trees for "true"');
   assert.is(whole.metric, 'accuracy');
@@ -163,7 +163,7 @@ test('explain: the API accepts row objects, matrices or no data, and validates o
   }
 
   const flagged = rows.map(({ z, large }) => ({ z, member: large, large }));
-  const flags = await (await new RandomForest(options).fit(flagged, 'large')).explain();
+  const flags = await (await new RandomForestClassifier(options).fit(flagged, 'large')).explain();
   const flag = flags.columns.find(({ name }) => name === 'member');
   assert.equal(
     flag!.partialDependence.map(({ value }) => value),
@@ -171,7 +171,7 @@ test('explain: the API accepts row objects, matrices or no data, and validates o
   );
 
   const [X, y] = [rows.map(({ x, z }) => [z, x]), rows.map(({ x }) => x * x)];
-  const numbers = await new BoostingRegressor(options).fit(X, y);
+  const numbers = await new GradientBoostingRegressor(options).fit(X, y);
   const one = await numbers.explain(X, { row: 2, show: 1 });
   assert.equal([one.metric, one.columns.map(({ name }) => name)], [undefined, ['1']]);
   const predicted = numbers.predictOne(X[1]!);
@@ -179,7 +179,7 @@ test('explain: the API accepts row objects, matrices or no data, and validates o
   assert.ok((await numbers.explain(X, { y })).columns[0]!.firstImportance! > 1000);
 
   const days = rows.map(({ x }) => [20_000 + 3 * x]);
-  const dated = await (await new BoostingRegressor(options).fit(days, y)).explain();
+  const dated = await (await new GradientBoostingRegressor(options).fit(days, y)).explain();
   const ends = dated.columns[0]!.partialDependence.map(({ x = NaN }) => x);
   const known = days.map(([day]) => day!);
   assert.equal([ends[0], ends.at(-1)], [Math.min(...known), Math.max(...known)], 'seen values');

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { close, load, RandomForest, RandomForestRegressor } from '../../../src/index.ts';
+import { close, load, RandomForestClassifier, RandomForestRegressor } from '../../../src/index.ts';
 import { exampleData, trainOn } from '../../helpers/models.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-forest-'));
@@ -42,7 +42,7 @@ const without = <T extends object>(rows: readonly T[], name: keyof T) =>
   rows.map((row) => Object.fromEntries(Object.entries(row).filter(([key]) => key !== name)));
 
 test('a forest learns an interaction of categorical, numeric and missing values', async () => {
-  const model = await new RandomForest({ threads: 2, tries: 2 }).fit(
+  const model = await new RandomForestClassifier({ threads: 2, maxFeatures: 2 }).fit(
     without(known, 'price'),
     'good',
   );
@@ -51,25 +51,26 @@ test('a forest learns an interaction of categorical, numeric and missing values'
   assert.ok(logLoss < 0.3, `log loss ${logLoss}`);
   const { outOfBagAccuracy = 0 } = model.summary.metrics;
   assert.ok(Math.abs(outOfBagAccuracy - accuracy) < 0.03, `${outOfBagAccuracy} out of the bag`);
-  const all = await model.predictProbabilities(fresh);
+  const all = await model.predictProba(fresh);
   fresh.slice(0, 200).forEach((row, i) => {
-    const one = model.probabilitiesOf(row);
+    const one = model.predictProbaOne(row);
     one.forEach((p, k) =>
       assert.ok(Math.abs(p - all[i]![k]!) < 1e-5, `row ${i}: ${p}, ${all[i]![k]}`),
     );
     assert.is(model.predictOne(row), model.classes[all[i]!.indexOf(Math.max(...all[i]!))]);
   });
   await model.save(join(folder, 'good'));
-  const again = await load(join(folder, 'good'), RandomForest);
-  assert.equal(await again.predictProbabilities(fresh), all, 'a loaded model says the same');
+  const again = await load(join(folder, 'good'), RandomForestClassifier);
+  assert.equal(await again.predictProba(fresh), all, 'a loaded model says the same');
 });
 
 test('regression averages the leaves, and predictOne matches predict', async () => {
   const rows = without(known, 'good');
-  const model = await new RandomForestRegressor({ threads: 2, trees: 60, tries: 3 }).fit(
-    rows,
-    'price',
-  );
+  const model = await new RandomForestRegressor({
+    threads: 2,
+    nEstimators: 60,
+    maxFeatures: 3,
+  }).fit(rows, 'price');
   const { r2 = 0 } = await model.score(without(fresh, 'good'));
   assert.ok(r2 > 0.9, `r² ${r2} on new rows`);
   const all = await model.predict(fresh);
@@ -87,7 +88,7 @@ test('bytes, floats and sparse rows grow the same trees', async () => {
     Array.from({ length: 12 }, () => (prng.below(3) > 0 ? 0 : prng.below(40))),
   );
   const y = X.map((row) => (row[0]! > row[1]! ? 'a' : row[2]! > 5 ? 'b' : 'c'));
-  const dense = await new RandomForest({ threads: 2, trees: 20 }).fit(X, y);
+  const dense = await new RandomForestClassifier({ threads: 2, nEstimators: 20 }).fit(X, y);
   const entries = X.map((row) => row.flatMap((x, j) => (x === 0 ? [] : [[j, x] as const])));
   const rowStart = entries.reduce((all, row) => [...all, all.at(-1) + row.length], [0]);
   const sparse = {
@@ -96,9 +97,9 @@ test('bytes, floats and sparse rows grow the same trees', async () => {
     index: entries.flat().map(([j]) => j),
     value: entries.flat().map(([, x]) => x),
   };
-  const other = await new RandomForest({ threads: 1, trees: 20 }).fit(sparse, y);
+  const other = await new RandomForestClassifier({ threads: 1, nEstimators: 20 }).fit(sparse, y);
   assert.is(other.summary.objective, dense.summary.objective);
-  assert.equal(await other.predictProbabilities(sparse), await dense.predictProbabilities(X));
+  assert.equal(await other.predictProba(sparse), await dense.predictProba(X));
 });
 
 test('sample weights and class weights affect the forest', async () => {
@@ -113,10 +114,12 @@ test('sample weights and class weights affect the forest', async () => {
       good,
     };
   });
-  const model = await new RandomForest({ threads: 2, trees: 30, weights: 'weight', tries: 3 }).fit(
-    rows,
-    'label',
-  );
+  const model = await new RandomForestClassifier({
+    threads: 2,
+    nEstimators: 30,
+    sampleWeight: 'weight',
+    maxFeatures: 3,
+  }).fit(rows, 'label');
   const honest = rows.filter(({ weight }) => weight === 1);
   const { accuracy = 0 } = await model.score(honest);
   assert.ok(accuracy > 0.98, `${accuracy}`);
@@ -124,9 +127,12 @@ test('sample weights and class weights affect the forest', async () => {
     x: i % 10,
     y: i % 10 === 0 && i % 3 === 0 ? 'b' : 'a',
   }));
-  const options = { threads: 1, trees: 20, depth: 3 };
-  const plain = await new RandomForest(options).fit(rare, 'y');
-  const fair = await new RandomForest({ ...options, balanced: true }).fit(rare, 'y');
+  const options = { threads: 1, nEstimators: 20, maxDepth: 3 };
+  const plain = await new RandomForestClassifier(options).fit(rare, 'y');
+  const fair = await new RandomForestClassifier({ ...options, classWeight: 'balanced' }).fit(
+    rare,
+    'y',
+  );
   assert.equal([plain.predictOne({ x: 0 }), fair.predictOne({ x: 0 })], ['a', 'b']);
 });
 
@@ -136,12 +142,17 @@ test('the trees depend only on the ratios of the sample weights', async () => {
     return { x, z, weight: 1 + (i % 3), label: x > 20 === z > 9 ? 'a' : 'b' };
   });
   const fit = (factor: number) =>
-    new RandomForest({ threads: 2, trees: 12, tries: 2, weights: 'weight' }).fit(
+    new RandomForestClassifier({
+      threads: 2,
+      nEstimators: 12,
+      maxFeatures: 2,
+      sampleWeight: 'weight',
+    }).fit(
       rows.map((row) => ({ ...row, weight: factor * row.weight })),
       'label',
     );
   const [large, small] = [await fit(1), await fit(1 / 1024)];
-  assert.equal(await small.predictProbabilities(rows), await large.predictProbabilities(rows));
+  assert.equal(await small.predictProba(rows), await large.predictProba(rows));
   assert.ok((await small.score(rows)).accuracy > 0.9);
 });
 
@@ -151,14 +162,18 @@ test('a regression forest tunes maxFeatures and minSamplesLeaf', async () => {
     Array.from({ length: 9 }, (_, j) => (i * (17 + 12 * j) + j * j) % 101),
   );
   const y = X.map(([x = 0]) => x);
-  const options = { threads: 2, trees: 40 };
+  const options = { threads: 2, nEstimators: 40 };
   const found = await new RandomForestRegressor(options).fit(X, y);
   const all = [5, 2].map((minLeaf) =>
-    new RandomForestRegressor({ ...options, tries: 9, minLeaf }).fit(X, y),
+    new RandomForestRegressor({ ...options, maxFeatures: 9, minSamplesLeaf: minLeaf }).fit(X, y),
   );
   const objectives = (await Promise.all(all)).map(({ summary }) => summary.objective);
   assert.ok(objectives.includes(found.summary.objective));
-  const third = await new RandomForestRegressor({ ...options, tries: 3, minLeaf: 5 }).fit(X, y);
+  const third = await new RandomForestRegressor({
+    ...options,
+    maxFeatures: 3,
+    minSamplesLeaf: 5,
+  }).fit(X, y);
   assert.ok(found.summary.objective < third.summary.objective / 2);
 });
 
@@ -166,9 +181,13 @@ test('a regression forest tunes on subsamples of a large table', async () => {
   const prng = createPrng(8);
   const X = Array.from({ length: 10_500 }, () => Array.from({ length: 9 }, prng.uniform));
   const y = X.map(([x = 0]) => x);
-  const options = { threads: 2, trees: 31 };
+  const options = { threads: 2, nEstimators: 31 };
   const found = await new RandomForestRegressor(options).fit(X, y);
-  const third = await new RandomForestRegressor({ ...options, tries: 3, minLeaf: 5 }).fit(X, y);
+  const third = await new RandomForestRegressor({
+    ...options,
+    maxFeatures: 3,
+    minSamplesLeaf: 5,
+  }).fit(X, y);
   assert.ok(found.summary.objective < third.summary.objective / 2);
 });
 
@@ -234,7 +253,7 @@ test('a target with a single class is rejected', async () => {
 
 test('the classifier rejects a continuous target, and suggests the regressor', async () => {
   const rows = known.map(({ size, noise }) => ({ size, noise, price: size * noise }));
-  const refused = await new RandomForest().fit(rows, 'price').then(
+  const refused = await new RandomForestClassifier().fit(rows, 'price').then(
     () => 'trained',
     ({ code, message }: { code: string; message: string }) => `${code} ${message}`,
   );

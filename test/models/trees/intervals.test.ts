@@ -5,7 +5,12 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { BoostingRegressor, close, load, RandomForestRegressor } from '../../../src/index.ts';
+import {
+  GradientBoostingRegressor,
+  close,
+  load,
+  RandomForestRegressor,
+} from '../../../src/index.ts';
 import { formatPredictions } from '../../../src/jobs/predict/predictions.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-intervals-'));
@@ -22,8 +27,18 @@ const drawRows = (count: number) =>
 const [rows, others] = [drawRows(2000), drawRows(1000)];
 
 const models = {
-  boosting: new BoostingRegressor({ threads: 2, trees: 60, depth: 3, interval: 80 }),
-  forest: new RandomForestRegressor({ threads: 2, trees: 60, minLeaf: 20, interval: 80 }),
+  boosting: new GradientBoostingRegressor({
+    threads: 2,
+    nEstimators: 60,
+    maxDepth: 3,
+    interval: 80,
+  }),
+  forest: new RandomForestRegressor({
+    threads: 2,
+    nEstimators: 60,
+    minSamplesLeaf: 20,
+    interval: 80,
+  }),
 };
 
 for (const [name, learner] of Object.entries(models)) {
@@ -38,7 +53,7 @@ for (const [name, learner] of Object.entries(models)) {
     };
     assert.ok(meanWidth(0.8, 1) > 1.8 * meanWidth(0, 0.2));
     await model.save(join(folder, name));
-    const type = name === 'boosting' ? BoostingRegressor : RandomForestRegressor;
+    const type = name === 'boosting' ? GradientBoostingRegressor : RandomForestRegressor;
     const saved = await load(join(folder, name), type);
     assert.equal(await saved.predict(others, { interval: true }), found);
     others.slice(0, 50).forEach((row, i) => {
@@ -50,12 +65,12 @@ for (const [name, learner] of Object.entries(models)) {
   });
 }
 
-for (const [name, type] of Object.entries({ BoostingRegressor, RandomForestRegressor })) {
+for (const [name, type] of Object.entries({ GradientBoostingRegressor, RandomForestRegressor })) {
   test(`${name}: rows of weight 0 do not widen an interval`, async () => {
     const weighed = rows.map((row, i) => {
       return i % 3 === 0 ? { ...row, y: i % 2 === 0 ? 1e3 : -1e3, w: 0 } : { ...row, w: 1 };
     });
-    const options = { threads: 2, trees: 20, interval: 80, weights: 'w' };
+    const options = { threads: 2, nEstimators: 20, interval: 80, sampleWeight: 'w' };
     const model = await new type(options).fit(weighed, 'y');
     const found = await model.predict(others.slice(0, 100), { interval: true });
     const widest = Math.max(...found.map(({ low, high }) => high - low));
@@ -75,7 +90,10 @@ test('intervals accompany predictions in every output format', () => {
 });
 
 test('a model trained without intervals reports that it has none', async () => {
-  const model = await new BoostingRegressor({ threads: 1, trees: 2 }).fit(rows.slice(0, 50), 'y');
+  const model = await new GradientBoostingRegressor({ threads: 1, nEstimators: 2 }).fit(
+    rows.slice(0, 50),
+    'y',
+  );
   assert.throws(() => model.predictOne(rows[0]!, { interval: true }), /trained with the interval/);
 });
 

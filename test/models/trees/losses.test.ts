@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { mean } from '../../../bench/quality/losses.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
-  BoostingRegressor,
+  GradientBoostingRegressor,
   close,
   ElasticNet,
   GradientBoostingClassifier,
@@ -52,8 +52,15 @@ for (const [label, loss, half] of known) {
       label,
     );
     // XGBoost's λ and minimum leaf weight are 1 in any unit of the labels.
-    const options = { threads: 2, trees: 10, depth: 4, lambda: 1, minLeaf: 1, ...loss };
-    const model = await new BoostingRegressor(options).fit(data, label);
+    const options = {
+      threads: 2,
+      nEstimators: 10,
+      maxDepth: 4,
+      regLambda: 1,
+      minChildWeight: 1,
+      ...loss,
+    };
+    const model = await new GradientBoostingRegressor(options).fit(data, label);
     const { objective } = model.summary;
     assert.ok(Math.abs(objective - half) < 1e-4 * half, `${objective}, not ${half}`);
     const { loss: found } = await model.report(data);
@@ -68,8 +75,8 @@ for (const [label, loss, half] of known) {
 }
 
 test('boosting: predicts a rate for a row without an exposure', async () => {
-  const options = { threads: 1, trees: 5, loss: 'poisson', exposure: 'time' } as const;
-  const model = await new BoostingRegressor(options).fit(
+  const options = { threads: 1, nEstimators: 5, loss: 'poisson', exposure: 'time' } as const;
+  const model = await new GradientBoostingRegressor(options).fit(
     pickColumns('a', 'b', 'time', 'count'),
     'count',
   );
@@ -82,16 +89,16 @@ test('boosting: predicts a rate for a row without an exposure', async () => {
 
 test('boosting: the Huber loss is robust to outliers', async () => {
   const wild = rows.map(({ a, b }, i) => ({ a, b, y: i % 20 === 0 ? 1e4 : a + (i % 3) }));
-  const options = { threads: 1, trees: 100, minLeaf: 20 };
-  const fitError = async (loss: 'huber' | 'squared') => {
-    const model = await new BoostingRegressor({ ...options, loss }).fit(wild, 'y');
+  const options = { threads: 1, nEstimators: 100, minChildWeight: 20 };
+  const fitError = async (loss: 'huber' | 'squared_error') => {
+    const model = await new GradientBoostingRegressor({ ...options, loss }).fit(wild, 'y');
     return (await model.report(wild)).medianAbsoluteError;
   };
   assert.ok((await fitError('huber')) < 5);
-  assert.ok((await fitError('squared')) > 50);
+  assert.ok((await fitError('squared_error')) > 50);
 });
 
-const hubers = { BoostingRegressor, ElasticNet, MLPRegressor };
+const hubers = { GradientBoostingRegressor, ElasticNet, MLPRegressor };
 
 for (const [name, Estimator] of Object.entries(hubers)) {
   test(`${name}: Huber's δ follows the residuals, not the range of the target`, async () => {
@@ -110,8 +117,8 @@ test('boosting: the default leaves of the Huber loss memorize fewer outliers tha
   const clean = rows.map(() => ({ a: uniform(), b: uniform() }));
   const wild = clean.map((row, i) => ({ ...row, y: 300 * row.a + (i % 10 === 0 ? 50 : 0) }));
   const measurePull = async (options) => {
-    const fixed = { threads: 1, trees: 100, earlyStopping: false, loss: 'huber', ...options };
-    const model = await new BoostingRegressor(fixed).fit(wild, 'y');
+    const fixed = { threads: 1, nEstimators: 100, earlyStopping: false, loss: 'huber', ...options };
+    const model = await new GradientBoostingRegressor(fixed).fit(wild, 'y');
     const outliers = clean.filter((_, i) => i % 10 === 0);
     return mean(outliers.map((row) => model.predictOne(row) - 300 * row.a));
   };
@@ -121,18 +128,23 @@ test('boosting: the default leaves of the Huber loss memorize fewer outliers tha
 
 test('boosting: the Huber loss reaches a minority after the other rows are fitted exactly', async () => {
   const sparse = rows.map(({ a, b }) => ({ a, b, y: a < 5 ? 100 + b : 0 }));
-  const options = { threads: 1, trees: 100, loss: 'huber' } as const;
-  const { rmse } = await (await new BoostingRegressor(options).fit(sparse, 'y')).report(sparse);
+  const options = { threads: 1, nEstimators: 100, loss: 'huber' } as const;
+  const { rmse } = await (
+    await new GradientBoostingRegressor(options).fit(sparse, 'y')
+  ).report(sparse);
   assert.ok(rmse < 1, `RMSE ${rmse}`);
 });
 
 test('boosting: a quantile fit starts from the quantile, and also moves from the largest label', async () => {
   const options = { threads: 1, quantile: 0.9 };
   const line = rows.map((_, i) => ({ a: 1, y: i }));
-  const start = await new BoostingRegressor({ ...options, trees: 1 }).fit(line, 'y');
+  const start = await new GradientBoostingRegressor({ ...options, nEstimators: 1 }).fit(line, 'y');
   assert.ok(Math.abs(start.predictOne({ a: 1 }) - 1079) < 1);
   const capped = rows.map(({ a }) => ({ a, y: Math.min(a, 60) }));
-  const model = await new BoostingRegressor({ ...options, trees: 100 }).fit(capped, 'y');
+  const model = await new GradientBoostingRegressor({ ...options, nEstimators: 100 }).fit(
+    capped,
+    'y',
+  );
   // A model without splits predicts 60.
   assert.ok(model.predictOne({ a: 10 }) < 30, `${model.predictOne({ a: 10 })}`);
 });
@@ -140,8 +152,8 @@ test('boosting: a quantile fit starts from the quantile, and also moves from the
 test('boosting: maxDeltaStep bounds a leaf before the learning rate, for every loss', async () => {
   const step = rows.map(({ a }) => ({ a, y: a < 50 ? 1 : 1000 }));
   for (const loss of ['squared_error', 'huber', 'quantile', 'poisson', 'gamma'] as const) {
-    const options = { threads: 1, trees: 1, learningRate: 0.5, maxDeltaStep: 0.25, loss };
-    const model = await new BoostingRegressor(options).fit(step, 'y');
+    const options = { threads: 1, nEstimators: 1, learningRate: 0.5, maxDeltaStep: 0.25, loss };
+    const model = await new GradientBoostingRegressor(options).fit(step, 'y');
     const [low, high] = [model.predictOne({ a: 0 }), model.predictOne({ a: 99 })];
     const distance = loss === 'poisson' || loss === 'gamma' ? Math.log(high / low) : high - low;
     // From the median, the rows of one side have no residual.
@@ -179,29 +191,32 @@ test('boosting: a rare class does not make it overshoot; without a bound it does
 
 test('boosting: the Poisson loss takes larger steps than by default, if asked to', async () => {
   const counts = rows.map(({ a }) => ({ a, y: a < 10 ? 20 : 1 }));
-  const options = { threads: 1, trees: 30, learningRate: 0.8, maxDeltaStep: 0 };
-  const model = await new BoostingRegressor({ ...options, loss: 'poisson' }).fit(counts, 'y');
+  const options = { threads: 1, nEstimators: 30, learningRate: 0.8, maxDeltaStep: 0 };
+  const model = await new GradientBoostingRegressor({ ...options, loss: 'poisson' }).fit(
+    counts,
+    'y',
+  );
   assert.ok(Math.abs(model.predictOne({ a: 0 }) - 20) < 0.01);
 });
 
 test('boosting: the quantile loss is robust to outliers', async () => {
-  const options = { threads: 1, trees: 100, quantile: 0.5 };
+  const options = { threads: 1, nEstimators: 100, quantile: 0.5 };
   const wild = rows.map(({ a, b }, i) => ({ a, b, y: i % 100 === 7 ? 1e9 : a + (i % 3) }));
-  const model = await new BoostingRegressor(options).fit(wild, 'y');
+  const model = await new GradientBoostingRegressor(options).fit(wild, 'y');
   assert.ok((await model.report(wild)).medianAbsoluteError < 5);
   // The column says nothing, so no tree has a split.
   const rare = rows.map((_, i) => ({ a: 1, y: i % 10 === 0 ? 100 : 0 }));
-  const most = await new BoostingRegressor(options).fit(rare, 'y');
+  const most = await new GradientBoostingRegressor(options).fit(rare, 'y');
   const own = most.predictOne({ a: 1 });
   assert.ok(Math.abs(own) < 0.01, `${own}, not 0`);
 });
 
 test('boosting: a heavy-tailed target is fitted on a log scale', async () => {
-  const options = { threads: 1, trees: 60, earlyStopping: 'no' } as const;
-  const fit = (data: readonly { y: number }[], loss?: 'squared') =>
-    new BoostingRegressor({ ...options, ...(loss && { loss }) }).fit(data, 'y');
+  const options = { threads: 1, nEstimators: 60, earlyStopping: false } as const;
+  const fit = (data: readonly { y: number }[], loss?: 'squared_error') =>
+    new GradientBoostingRegressor({ ...options, ...(loss && { loss }) }).fit(data, 'y');
   const compareLosses = async (data: readonly { y: number }[]) => {
-    const [usual, squared] = [await fit(data), await fit(data, 'squared')];
+    const [usual, squared] = [await fit(data), await fit(data, 'squared_error')];
     return { said: await usual.predict(data), bySquares: await squared.predict(data) };
   };
   const heavy = rows.map(({ a, b }, i) => ({ a, b, y: Math.exp((a + b) / 20) * (1 + (i % 3)) }));
@@ -256,10 +271,10 @@ test('boosting: a warm start with another loss rejects a model trained with an e
 
 test('boosting: predictions scale with the unit of a heavy-tailed target', async () => {
   const heavy = rows.map(({ a, b }, i) => ({ a, b, y: Math.exp((a + b) / 20) * (1 + (i % 3)) }));
-  const options = { threads: 1, trees: 20, earlyStopping: 'no' } as const;
+  const options = { threads: 1, nEstimators: 20, earlyStopping: false } as const;
   const said = async (unit: number) => {
     const data = heavy.map((row) => ({ ...row, y: row.y * unit }));
-    return (await new BoostingRegressor(options).fit(data, 'y')).predict(data);
+    return (await new GradientBoostingRegressor(options).fit(data, 'y')).predict(data);
   };
   const [one, million] = [await said(1), await said(2 ** 20)];
   one.forEach((value, i) => {
@@ -290,7 +305,7 @@ const refused = [
 for (const [options, cells, message] of refused) {
   test(`boosting: ${JSON.stringify(options)} refuses ${JSON.stringify(cells)}`, async () => {
     const data = rows.map((row, i) => (i === 2 ? { ...row, ...cells } : row));
-    const found = await new BoostingRegressor({ threads: 1, trees: 1, ...options })
+    const found = await new GradientBoostingRegressor({ threads: 1, nEstimators: 1, ...options })
       .fit(data, 'count')
       .then(
         () => 'nothing',

@@ -6,7 +6,12 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { BoostingRanker, BoostingRegressor, close, load } from '../../../src/index.ts';
+import {
+  GradientBoostingRanker,
+  GradientBoostingRegressor,
+  close,
+  load,
+} from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import { trainOn } from '../../helpers/models.ts';
@@ -56,15 +61,15 @@ function computeNdcg(rows: readonly SearchResult[], scores: readonly number[]): 
 }
 
 test('the ranker orders results for new queries better than pointwise regression', async () => {
-  const options = { threads: 2, trees: 60, depth: 4 };
-  const ranker = await new BoostingRanker({ ...options, group: 'query', top: 5 }).fit(
+  const options = { threads: 2, nEstimators: 60, maxDepth: 4 };
+  const ranker = await new GradientBoostingRanker({ ...options, group: 'query', top: 5 }).fit(
     known,
     'grade',
   );
   const scores = await ranker.predict(fresh);
   const found = computeNdcg(fresh, scores);
   const grades = known.map(({ query: _, ...row }) => row);
-  const regressor = await new BoostingRegressor(options).fit(grades, 'grade');
+  const regressor = await new GradientBoostingRegressor(options).fit(grades, 'grade');
   const usual = computeNdcg(fresh, await regressor.predict(fresh));
   assert.ok(found > 0.85 && found > usual + 0.05, `NDCG ${found}, of grades ${usual}`);
   const { ndcg = 0 } = await ranker.score(fresh);
@@ -74,12 +79,12 @@ test('the ranker orders results for new queries better than pointwise regression
   const { query: _, ...row } = fresh[0]!;
   assert.ok(Math.abs(ranker.predictOne(row) - scores[0]!) < 1e-5);
   await ranker.save(join(folder, 'saved'));
-  const again = await load(join(folder, 'saved'), BoostingRanker);
+  const again = await load(join(folder, 'saved'), GradientBoostingRanker);
   assert.is(again.predictOne(row), ranker.predictOne(row));
 });
 
 test('groups are also read from rows that are not plain objects', async () => {
-  const estimator = new BoostingRanker({ threads: 1, trees: 5, group: 'query' });
+  const estimator = new GradientBoostingRanker({ threads: 1, nEstimators: 5, group: 'query' });
   const ranker = await estimator.fit(known, 'grade');
   const bare = fresh.map((row) => Object.assign(Object.create(null) as object, row));
   assert.equal(await ranker.score(bare), await ranker.score(fresh));
@@ -144,9 +149,9 @@ test('a validation file has groups of its own, and none of its rows is trained o
     options: { ...options, 'n-estimators': done.nIter },
   });
   assert.is(done.modelHash, plain.modelHash);
-  const { summary } = await new BoostingRanker({
+  const { summary } = await new GradientBoostingRanker({
     group: 'query',
-    trees: options['n-estimators'],
+    nEstimators: options['n-estimators'],
     validation,
   }).fit(known, 'grade');
   assert.is(summary.objective, done.objective);

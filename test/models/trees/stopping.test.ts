@@ -5,7 +5,11 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { Boosting, BoostingRegressor, close } from '../../../src/index.ts';
+import {
+  GradientBoostingClassifier,
+  GradientBoostingRegressor,
+  close,
+} from '../../../src/index.ts';
 import { trainOn } from '../../helpers/models.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-stopping-'));
@@ -55,7 +59,12 @@ test('boosting: a validation file drives early stopping, and is never trained on
     options: { 'n-estimators': trees, 'early-stopping': false },
   });
   assert.is(done.modelHash, plain.modelHash);
-  const mean = new BoostingRegressor({ threads: 1, trees: 120, validation });
+  const mean = new GradientBoostingRegressor({
+    threads: 1,
+    nEstimators: 120,
+    earlyStopping: true,
+    validation,
+  });
   const model = await mean.fit(
     known.map(({ x, z, y }) => ({ x, z, y })),
     'y',
@@ -67,19 +76,23 @@ test('boosting: evalMetric selects the best round', async () => {
   const validation = write('kinds.csv', late, 'kind');
   const asked = known.map(({ x, z, kind }) => ({ x, z, kind }));
   const fitAuc = async (own: object) => {
-    const model = await new Boosting({ threads: 1, trees: 60, validation, ...own }).fit(
-      asked,
-      'kind',
-    );
+    const model = await new GradientBoostingClassifier({
+      threads: 1,
+      nEstimators: 60,
+      validation,
+      ...own,
+    }).fit(asked, 'kind');
     return (await model.score(late.map(({ x, z, kind }) => ({ x, z, kind })))).auc;
   };
-  const best = await fitAuc({ stopBy: 'auc', patience: 60 });
-  const turns = await Promise.all([5, 15, 30, 60].map((trees) => fitAuc({ trees, patience: 60 })));
+  const best = await fitAuc({ evalMetric: 'auc', earlyStoppingRounds: 60 });
+  const turns = await Promise.all(
+    [5, 15, 30, 60].map((trees) => fitAuc({ nEstimators: trees, earlyStoppingRounds: 60 })),
+  );
   assert.ok(
     turns.every((auc) => auc <= best + 1e-9),
     `${best}, ${turns.join()}`,
   );
-  const plain = await fitAuc({ patience: 60 });
+  const plain = await fitAuc({ earlyStoppingRounds: 60 });
   assert.ok(best >= plain);
 });
 

@@ -201,7 +201,7 @@ test('target encoding: sparse rows are learnt and predicted', async () => {
 });
 
 const toFeatures = (list: readonly Row[]) => list.map(({ item, x }) => ({ item: item || null, x }));
-const few = { threads: 1, trees: 6 } as const;
+const few = { threads: 1, nEstimators: 6 } as const;
 
 function assertNear(actual: ArrayLike<unknown>, expected: ArrayLike<number>, label: string) {
   assert.is(actual.length, expected.length, label);
@@ -245,15 +245,13 @@ async function checkExports(
 
 test('target encoding: exports and single rows agree, also for missing and unknown categories', async () => {
   const probe = toFeatures(makeRows(200, 1300));
-  const classifier = await new P.Boosting(few).fit(
+  const classifier = await new P.GradientBoostingClassifier(few).fit(
     toFeatures(rows),
     rows.map(({ kind }) => kind),
   );
-  const probabilities = (await classifier.predictProbabilities(probe)).flatMap((row) =>
-    Array.from(row),
-  );
+  const probabilities = (await classifier.predictProba(probe)).flatMap((row) => Array.from(row));
   await checkExports(classifier, 'classes', probe, probabilities);
-  const forest = await new P.RandomForestRegressor({ ...few, depth: 5 }).fit(
+  const forest = await new P.RandomForestRegressor({ ...few, maxDepth: 5 }).fit(
     toFeatures(rows),
     rows.map(({ amount }) => amount),
   );
@@ -269,15 +267,15 @@ test('target encoding: exports and single rows agree, also for missing and unkno
 test('target encoding: a warm start keeps the old trees, and learns new categories', async () => {
   const batch = makeRows(7000, 1400);
   const fit = (list: readonly Row[], options: object) =>
-    new P.BoostingRegressor({ ...few, ...options }).fit(
+    new P.GradientBoostingRegressor({ ...few, ...options }).fit(
       toFeatures(list),
       list.map(({ amount }) => amount),
     );
   const first = await fit(rows, { learningRate: 0.5 });
   const probe = toFeatures(makeRows(200, 1400));
-  const idle = await fit(batch, { warmStart: first, trees: 1, learningRate: 1e-9 });
+  const idle = await fit(batch, { warmStart: first, nEstimators: 1, learningRate: 1e-9 });
   assertNear(await idle.predict(probe), await first.predict(probe), 'the old trees');
-  const second = await fit(batch, { warmStart: first, trees: 20, learningRate: 0.3 });
+  const second = await fit(batch, { warmStart: first, nEstimators: 20, learningRate: 0.3 });
   const novel = Array.from({ length: 300 }, (_, i) => ({ item: spell(1100 + i), x: 0.5 }));
   const measureError = async (model: typeof first) =>
     Array.from(await model.predict(novel)).reduce(
@@ -331,7 +329,7 @@ test('category blocks: interaction constraints hold', async () => {
 
 test('category blocks: exports and single rows agree, also after a warm start beyond 254 categories', async () => {
   const fit = (list: readonly Row[], options: object = {}) =>
-    new P.BoostingRegressor({ ...few, depth: 4, learningRate: 0.5, ...options }).fit(
+    new P.GradientBoostingRegressor({ ...few, maxDepth: 4, learningRate: 0.5, ...options }).fit(
       toFeatures(list),
       list.map(({ crossed }) => crossed),
     );
@@ -355,9 +353,9 @@ test('category blocks: exports and single rows agree, also after a warm start be
 
 test('target encoding: supports 40 and 300 classes', async () => {
   for (const [classes, estimator, minAccuracy] of [
-    [40, new P.Boosting({ threads: 1, trees: 3 }), 0.98],
+    [40, new P.GradientBoostingClassifier({ threads: 1, nEstimators: 3 }), 0.98],
     // Only 254 clusters fit a byte.
-    [300, new P.RandomForest({ threads: 1, trees: 5, tries: 1 }), 0.8],
+    [300, new P.RandomForestClassifier({ threads: 1, nEstimators: 5, maxFeatures: 1 }), 0.8],
   ] as const) {
     const list = Array.from({ length: 6000 }, (_, i) => ({
       item: spell(i % 600),

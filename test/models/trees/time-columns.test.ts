@@ -1,7 +1,7 @@
 // The last few training rows do not decide the predictions for all later times.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { BoostingRegressor, close, RandomForestRegressor } from '../../../src/index.ts';
+import { GradientBoostingRegressor, close, RandomForestRegressor } from '../../../src/index.ts';
 
 test.after(close);
 
@@ -20,10 +20,10 @@ for (const { name, toValue, unusualRows } of columns) {
       [name]: toValue(row),
       y: row < rows - unusualRows ? 0 : -1,
     }));
-    const options = { threads: 1, trees: 20, depth: 1 };
+    const options = { threads: 1, nEstimators: 20, maxDepth: 1 };
     for (const estimator of [
-      new BoostingRegressor(options),
-      new RandomForestRegressor({ ...options, tries: 10 }),
+      new GradientBoostingRegressor(options),
+      new RandomForestRegressor({ ...options, maxFeatures: 10 }),
     ]) {
       const later = (await estimator.fit(table, 'y')).predictOne({ [name]: toValue(rows + 200) });
       assert.ok(later > -0.25, `${later}`);

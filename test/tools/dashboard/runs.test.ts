@@ -93,7 +93,7 @@ test('train() of the library writes the same log', () =>
   withFolder(async (folder) => {
     const log = join(folder, 'log');
     const options = { solver: 'sgd' };
-    const done = await train({ model: 'mlr', data: digits, passes: 2, options, log });
+    const done = await train({ model: 'mlr', data: digits, maxIter: 2, options, log });
     const lines = readFileSync(join(log, 'events.jsonl'), 'utf8').trimEnd().split('\n');
     const last = JSON.parse(lines.at(-1) ?? '') as { kind: string; done: { modelHash: string } };
     assert.equal([last.kind, last.done.modelHash], ['end', done.modelHash]);

@@ -1,13 +1,12 @@
 // A fitted model as the member of a stored ensemble, and back. The ensemble's card has a card for each member, in
 // `training.members`. A pipeline becomes an ensemble of its two parts.
-import { toStoredOptions } from '../../../base/compat/options.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import type { SampleFacts } from '../../../models/core/model.ts';
 import { assembleEnsemble } from '../../../models/ensemble/assemble.ts';
 import { splitMembers, type MemberRole } from '../../../models/ensemble/stored.ts';
 import { findModel } from '../../../models/registry.ts';
-import type { ModelCard } from '../../../models/store/card.ts';
+import { toMemberCard, type MemberCard, type ModelCard } from '../../../models/store/card.ts';
 import type { DummyClassifierModel } from '../estimators/dummy-classifier.ts';
 import {
   createModelCard,
@@ -28,13 +27,6 @@ import type { ScalerState } from '../pipelines/scaler-model.ts';
 
 export type FittedMember = MemberRole & { readonly trained: Fitted };
 
-type MemberCard = Pick<ModelCard, 'version' | 'options' | 'training'>;
-
-function toMemberCard(fitted: Fitted): MemberCard {
-  const card = createModelCard(fitted);
-  return { ...card, options: toStoredOptions(fitted.model, card.options) };
-}
-
 /** The ensemble of fitted members. `spec`: see `assembleEnsemble`. */
 export function assembleFitted(
   members: readonly FittedMember[],
@@ -45,7 +37,11 @@ export function assembleFitted(
     ...assembleEnsemble({ ...spec, members }),
     options: {},
     summary: { ...trivialSummary, notes },
-    training: { members: members.map(({ trained }) => toMemberCard(trained)) },
+    training: {
+      members: members.map(({ trained }) =>
+        toMemberCard({ ...trained, ...createModelCard(trained) }),
+      ),
+    },
   };
 }
 

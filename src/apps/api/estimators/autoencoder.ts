@@ -23,7 +23,6 @@ import type { AnyRow, Data } from '../inputs/rows.ts';
 import type { RowChecks } from '../fitted/strict.ts';
 import type { Transformer } from './estimator-types.ts';
 import { countIterations, listFeatureNames } from '../fitted/attributes.ts';
-import type { WithReleased } from '../../../base/compat/option-types.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
@@ -128,11 +127,12 @@ declareAbortable(AutoencoderModel, ['transform', 'inverseTransform', 'score', 's
  * Manual: Neural networks, in `perpetuum/docs/reference/neural-networks.md`.
  * @example const model = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
  */
-export const Autoencoder = defineUnsupervised<
-  Transformer<WithReleased<MLPOptions, 'dnn'>, AutoencoderModel>
->(dnn, AutoencoderModel, {
-  name: 'Autoencoder',
-  task: 'autoencoder',
-  status: 'released',
-});
+export const Autoencoder = defineUnsupervised<Transformer<MLPOptions, AutoencoderModel>>(
+  dnn,
+  AutoencoderModel,
+  {
+    name: 'Autoencoder',
+    task: 'autoencoder',
+  },
+);
 export type Autoencoder = InstanceType<typeof Autoencoder>;

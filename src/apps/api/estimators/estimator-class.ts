@@ -10,8 +10,6 @@ import {
   dropLabels,
   checkExtraArguments,
   dropMapArguments,
-  listCallAliases,
-  renameOptions,
   requireOptionsObject,
   toKeyTree,
   rejectUnknownOptions,
@@ -64,8 +62,6 @@ export type ClassLoadSpec = LoadSpec & {
   readonly restoreParams: (fitted: Fitted) => object;
   /** The names of all options that the class accepts. */
   readonly listKeys: () => readonly string[];
-  /** Makes a class of the same model with another specification. */
-  readonly derive: (spec: ClassSpec) => unknown;
 };
 
 /** The `LoadSpec` of an estimator class. Undefined if `type` is not such a class. */
@@ -115,14 +111,11 @@ function describeEstimator(
 
 /** `isParam`: true for an option of the constructor. */
 const createCallCheck =
-  ({ name: className, status }: ClassSpec, isParam: (name: string) => boolean): CallCheck =>
-  (options, keys) => {
-    const caller = `${className}.fit`;
-    const renamed = status ? renameOptions(caller, options, listCallAliases(keys)) : options;
-    rejectUnknownOptions(caller, renamed, keys, (name) =>
+  ({ name: className }: ClassSpec, isParam: (name: string) => boolean): CallCheck =>
+  (options, keys) =>
+    rejectUnknownOptions(`${className}.fit`, options, keys, (name) =>
       isParam(name) ? 'pass it to the constructor' : findAdvice(name, []),
     );
-  };
 
 type MethodContext = {
   readonly bind: (options: object) => Readonly<Record<string, FitMethod>>;
@@ -166,10 +159,9 @@ export function createEstimatorClass<
       of: spec.task === undefined ? model.name : `${model.name} ${spec.task}`,
       create: (params) => new Estimator(params),
       restore: (params, effective) =>
-        new Estimator(keepAcceptedParams(params as never, rules.checkSaved, effective as never)),
+        new Estimator(keepAcceptedParams(params as never, rules.resolve, effective as never)),
       restoreParams: rules.restore,
       listKeys: rules.listKeys,
-      derive: (other) => createEstimatorClass(model, other, implementation),
     };
     params!: object;
     readonly #batches: Batches = { count: 0 };
@@ -211,7 +203,6 @@ export function createEstimatorClass<
     }
   }
   Object.defineProperty(Estimator, 'name', { value: spec.name });
-  // Released programs may tell a model from an estimator by `typeof x.predict`.
-  if (spec.status === undefined) Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);
+  Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);
   return Estimator as unknown as new (options?: Instance['params']) => Instance;
 }

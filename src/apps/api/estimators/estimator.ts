@@ -25,7 +25,6 @@ import { formatForLibrary } from '../options/option-names.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
 import { emitWarning } from '../options/emit-warning.ts';
 import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
-import type { ReleasedRunOptions } from '../../../base/compat/option-types.ts';
 import { toPublicResult } from '../results.ts';
 
 /** The common part of all fitted and loaded models. */
@@ -77,8 +76,8 @@ export type CommonOptions = {
   onMessage?(text: string): void;
 };
 
-/** `CommonOptions`, and their deprecated names. */
-export type FitOptions = CommonOptions & ReleasedRunOptions;
+/** The same as `CommonOptions`. */
+export type FitOptions = CommonOptions;
 
 export const fitOptionKeys: OptionKeys<CommonOptions> = {
   verbose: true,
@@ -93,7 +92,7 @@ export const fitOptionKeys: OptionKeys<CommonOptions> = {
   warmStart: true,
   settings: true,
   checkpoint: checkpointKeys,
-  table: toOptionKeys(tableOptions) satisfies OptionKeys<TableOptions, 'joinCase'>,
+  table: toOptionKeys(tableOptions) satisfies OptionKeys<TableOptions>,
   copy: 'boolean',
   memory: 'number',
   signal: true,

@@ -40,7 +40,6 @@ import type { WeightOptions } from '../inputs/row-values.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { countIterations, listFeatureNames, throwMissingMember } from '../fitted/attributes.ts';
-import { addRenamedMembers, renamedMembers } from '../../../base/compat/members.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
@@ -88,9 +87,6 @@ export class FactorModel {
     const { facts } = this.#predictor.fitted;
     return splitRows(this.#predictor.findFloatTensor(this.#predictor.factors), facts.features);
   }
-
-  /** @deprecated Use `components`. */
-  declare readonly factors: FactorModel['components'];
 
   /** Number of components. */
   get nComponents(): number {
@@ -278,7 +274,6 @@ export class FactorModel {
 
 declareNoOptions(FactorModel, ['transformOne']);
 declareAbortable(FactorModel, ['transform', 'score', 'save']);
-addRenamedMembers(FactorModel, renamedMembers.FactorModel);
 
 /**
  * Principal component analysis: projects rows onto the directions of greatest variance. Use it to reduce many correlated

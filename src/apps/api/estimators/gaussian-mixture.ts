@@ -29,7 +29,7 @@ import { Predictor } from '../fitted/predictor.ts';
 import type { RowChecks } from '../fitted/strict.ts';
 import { splitRows } from '../inputs/matrix.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
-import type { Explanation } from '../results.ts';
+import type { Explanation } from '../../../models/explain/explanation.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { PredictOptions } from '../options/predict-options.ts';

@@ -19,12 +19,12 @@ import type { AnyRow, Data } from '../inputs/rows.ts';
 import type { ClusteringScores } from '../metrics/scores.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
 import { declareNoOptions } from '../options/resolve-options.ts';
-import { splitRows, toFloat32 } from '../inputs/matrix.ts';
+import { splitRows } from '../inputs/matrix.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { Clusterer } from './estimator-types.ts';
 import { countIterations, listFeatureNames, throwMissingMember } from '../fitted/attributes.ts';
 import { createDistanceScorer } from '../../../models/explain/raw-scores.ts';
-import type { Explanation } from '../results.ts';
+import type { Explanation } from '../../../models/explain/explanation.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps } from '../../../base/steps.ts';
@@ -59,11 +59,6 @@ export class KMeansModel {
   get clusterCenters(): Float64Array[] {
     const [centers, columns] = [this.#restoreCenters(), this.#predictor.fitted.facts.features];
     return splitRows(Float64Array.from(centers), columns);
-  }
-
-  /** @deprecated Use `clusterCenters`. This is one row-major array, which rounds a column that is far from zero. */
-  get centres(): Float32Array {
-    return toFloat32(this.#restoreCenters());
   }
 
   #restoreCenters(): Float32Array | Float64Array {

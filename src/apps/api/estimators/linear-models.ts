@@ -363,6 +363,7 @@ export const LinearSVC = defineClassifier<LinearSVCOptions>(
   {
     name: 'LinearSVC',
     omits: kernelNames,
+    variant: ({ options }) => options['kernel'] !== 'rbf',
     options: { multiClass: choice('', Object.keys(strategies)) },
     keys: ['penalty', 'dual'],
     toModelOptions: ({ multiClass = 'ovr', ...options }) => ({
@@ -376,8 +377,6 @@ export const LinearSVC = defineClassifier<LinearSVCOptions>(
       multiClass: strategies[multiClass],
     }),
     fromModelOptions(saved) {
-      if (saved['kernel'] === 'rbf')
-        throwConfigError('the saved model has an RBF kernel: use load(…, SVC)');
       const [multiClass] =
         Object.entries(strategies).find(([, name]) => name === saved['multiClass']) ?? [];
       return { ...restoreScaling(saved), multiClass };
@@ -445,7 +444,11 @@ export const LinearSVR = defineRegressor<LinearSVROptions>(
       ...resolveScaling(options),
       deriveOptions: addMatrixC,
     }),
-    fromModelOptions: restoreScaling,
+    // Without a loss or an epsilon, the command line trains with the squared loss.
+    fromModelOptions: (saved) => ({
+      ...(saved['epsilon'] === undefined && { loss: 'squared_epsilon_insensitive' }),
+      ...restoreScaling(saved),
+    }),
   },
 );
 export type LinearSVR = InstanceType<typeof LinearSVR>;

@@ -26,7 +26,6 @@ import { trainOneEpoch } from './partial-fit.ts';
 import { treeMembers, type TreeMembers } from '../fitted/tree-members.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
-import type { WithReleased } from '../../../base/compat/option-types.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 
 /** Options of a class; the class itself selects the task. */
@@ -36,12 +35,9 @@ type Options<Model extends { readonly table: OptionTable }> = CommonOptions &
 /** Options of `AutoClassifier` and `AutoRegressor`. */
 export type AutoOptions = Options<typeof auto> & ThresholdOptions;
 /** Options of `Lasso`. */
-export type LassoOptions = WithReleased<Options<typeof lasso> & FixedOptions<'lasso'>, 'lasso'>;
+export type LassoOptions = Options<typeof lasso> & FixedOptions<'lasso'>;
 /** Options of `ElasticNet`. */
-export type ElasticNetOptions = WithReleased<
-  Options<typeof elasticNet> & FixedOptions<'elastic-net'>,
-  'elastic-net'
->;
+export type ElasticNetOptions = Options<typeof elasticNet> & FixedOptions<'elastic-net'>;
 /** Options of `RandomForestClassifier` and `RandomForestRegressor`. */
 export type RandomForestOptions = Options<typeof randomForest> &
   FixedOptions<'random-forest'> &
@@ -96,10 +92,7 @@ export type AutoClassifier = InstanceType<typeof AutoClassifier>;
  * Manual: Hyperparameter tuning, in `perpetuum/docs/guide/hyperparameter-tuning.md`.
  * @example const model = await new AutoRegressor({ budget: '30s' }).fit(houses, 'price');
  */
-export const AutoRegressor = defineRegressor<WithReleased<AutoOptions, 'auto'>>(auto, {
-  name: 'AutoRegressor',
-  status: 'released',
-});
+export const AutoRegressor = defineRegressor<AutoOptions>(auto, { name: 'AutoRegressor' });
 export type AutoRegressor = InstanceType<typeof AutoRegressor>;
 
 /**
@@ -111,7 +104,7 @@ export type AutoRegressor = InstanceType<typeof AutoRegressor>;
  * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new Lasso({ alpha: 0.1 }).fit(houses, 'price');
  */
-export const Lasso = defineRegressor<LassoOptions>(lasso, { name: 'Lasso', status: 'released' });
+export const Lasso = defineRegressor<LassoOptions>(lasso, { name: 'Lasso' });
 export type Lasso = InstanceType<typeof Lasso>;
 
 /**
@@ -123,10 +116,7 @@ export type Lasso = InstanceType<typeof Lasso>;
  * Manual: Linear models, in `perpetuum/docs/reference/linear-models.md`.
  * @example const model = await new ElasticNet({ l1Ratio: 0.5 }).fit(houses, 'price');
  */
-export const ElasticNet = defineRegressor<ElasticNetOptions>(elasticNet, {
-  name: 'ElasticNet',
-  status: 'released',
-});
+export const ElasticNet = defineRegressor<ElasticNetOptions>(elasticNet, { name: 'ElasticNet' });
 export type ElasticNet = InstanceType<typeof ElasticNet>;
 
 /**
@@ -154,11 +144,8 @@ export type RandomForestClassifier = InstanceType<typeof RandomForestClassifier>
  * Manual: Tree ensembles, in `perpetuum/docs/reference/tree-ensembles.md`.
  * @example const model = await new RandomForestRegressor({ nEstimators: 200 }).fit(houses, 'price');
  */
-export const RandomForestRegressor = defineRegressor<
-  WithReleased<RandomForestOptions, 'random-forest'>
->(randomForest, {
+export const RandomForestRegressor = defineRegressor<RandomForestOptions>(randomForest, {
   name: 'RandomForestRegressor',
-  status: 'released',
 });
 export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
 

@@ -7,7 +7,7 @@ import type { ModelOptions, OptionTable } from '../../../models/core/options/opt
 import type { FitOptions } from './estimator.ts';
 import { loadInput, type InputData } from '../inputs/input-data.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import { resolveCallOptions, throwConflict } from '../options/resolve-options.ts';
+import { resolveOptions, throwConflict } from '../options/resolve-options.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import {
   findMarginNames,
@@ -89,7 +89,7 @@ export function describeEvalSets(evalSet: unknown, { X, y }: InputData) {
 }
 
 export function resolveFitOptions(options: FitCallOptions | undefined): FitCallOptions {
-  const { evalSet, verbose: _, ...others } = { ...resolveCallOptions('fit', options, fitCallKeys) };
+  const { evalSet, verbose: _, ...others } = { ...resolveOptions('fit', options, fitCallKeys) };
   if (evalSet === undefined || evalSet === null) return others;
   if ((others.validation ?? evalSet) !== evalSet) throwConflict('fit', 'evalSet', 'validation');
   return { ...others, validation: readEvalSet(evalSet) };

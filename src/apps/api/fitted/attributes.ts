@@ -108,7 +108,6 @@ export const readLayers = cachePerModel((fitted) => {
 
 /** Columns × (outputs · rank), in the units of the input and of the label. */
 export const readFactors = cachePerModel((fitted): Float32Array[] | undefined => {
-  // Not an error as for `coef`: released programs read this property of any model.
   if (fitted.model !== 'fm') return undefined;
   const { features, rank, scale, deviation } = fitted.facts as FmFacts;
   const [embeddings, scales] = ['embeddings', 'scales'].map((name) =>
@@ -122,7 +121,7 @@ export const readFactors = cachePerModel((fitted): Float32Array[] | undefined =>
   return upTo(features).map((j) => factors.subarray(j * width, (j + 1) * width));
 });
 
-export const countIterations = ({ summary }: Fitted): number => summary.passes;
+export const countIterations = ({ summary }: Fitted): number => summary.nIter;
 
 /** Early stopping drops the trees after the best round, so that is the last one. */
 export function findBestIteration(fitted: Fitted): number {

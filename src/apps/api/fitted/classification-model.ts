@@ -44,13 +44,13 @@ import {
   readSetting,
   throwMissingMember,
 } from './attributes.ts';
-import { addRenamedMembers, renamedMembers } from '../../../base/compat/members.ts';
 import {
   computeNetMargins,
   createMarginScorer,
   toLogProbabilities,
 } from '../../../models/explain/raw-scores.ts';
-import { toPublicResult, type ClassificationReport, type Explanation } from '../results.ts';
+import type { Explanation } from '../../../models/explain/explanation.ts';
+import type { ClassificationReport } from '../../../models/metrics/report.ts';
 import { listForestTrees, predictStages } from './ensemble-members.ts';
 import type { TreeMembers } from './tree-members.ts';
 import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
@@ -135,11 +135,6 @@ export class ClassificationModel<L extends ClassLabel = Label> {
    */
   get factors(): Float32Array[] | undefined {
     return readFactors(this.#predictor.fitted);
-  }
-
-  /** @deprecated Use `coef`. This is its transpose in one array, and empty for a model that is not linear. */
-  get weights(): Float32Array {
-    return this.#predictor.weights;
   }
 
   /** The intercepts of a linear model, one for each row of `coef`. With `fitIntercept: false`, zeros if it has `C`, else empty. */
@@ -266,12 +261,6 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return this.#markRow(this.#predictor.prepareRowModel(row, checks).predictProba(row, checks));
   }
 
-  /** @deprecated Use `predictProba`. */
-  declare readonly predictProbabilities: ClassificationModel['predictProba'];
-
-  /** @deprecated Use `predictProbaOne`. */
-  declare readonly probabilitiesOf: ClassificationModel['predictProbaOne'];
-
   /**
    * The raw scores of every row: log odds, or the margins of an SVM. With two classes, a row has one number, which is
    * positive for the second class. With more, it has one per class: call `decisionFunction<number[]>` for that type.
@@ -318,7 +307,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     options?: WeightOptions & MarginOptions,
   ): Promise<ClassificationReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
-    if (report?.kind === 'classes') return toPublicResult('report', report) as ClassificationReport;
+    if (report?.kind === 'classes') return report;
     throw configError('at least one row must have a label', 'none');
   }
 
@@ -488,4 +477,3 @@ export class ClassificationModel<L extends ClassLabel = Label> {
 
 declareAbortable(ClassificationModel, ['save']);
 declareNoOptions(ClassificationModel, ['truncate']);
-addRenamedMembers(ClassificationModel, renamedMembers.ClassificationModel);

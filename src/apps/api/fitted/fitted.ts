@@ -40,7 +40,6 @@ import { warnOnce } from '../options/resolve-options.ts';
 import { toStoredParams, type GivenParams } from '../options/saved-params.ts';
 import type { LoadedSamples } from '../../../data/load/sample-options.ts';
 import { toPublicResult, type FitSummary } from '../results.ts';
-import { resultShapes, translateResult } from '../../../base/compat/results.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import { addSignal, checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -60,7 +59,7 @@ type StoredSummary = Pick<
 const findBuiltInName = ({ model, facts }: Pick<Fitted, 'model' | 'facts'>): string | undefined =>
   'program' in facts ? undefined : model;
 
-export const createSummary = (
+const createSummary = (
   { objective, metrics, converged, gap, tol, nIter, clocks, settings }: StoredSummary,
   notes: readonly string[],
   trained: Pick<Fitted, 'model' | 'facts'>,
@@ -341,17 +340,10 @@ export function readFloatTensor({ tensors }: Fitted, name: string): Float32Array
   return isFloat32Array(tensor?.values) ? tensor.values : undefined;
 }
 
-export const createModelCard = ({ model, facts, options, summary, training }: Fitted) => ({
+export const createModelCard = ({ options, summary, training }: Fitted) => ({
   version: PERPETUUM_VERSION,
   options,
-  training: {
-    data: [],
-    ...(translateResult(summary, resultShapes.summary, {
-      to: 'internal',
-      model: findBuiltInName({ model, facts }),
-    }) as object),
-    ...training,
-  },
+  training: { data: [], ...summary, ...training },
 });
 
 /** Saves a model like `perpetuum train --out`. @throws ERR_CONFIG, ERR_LIMIT */

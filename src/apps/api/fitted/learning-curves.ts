@@ -69,4 +69,4 @@ export function readEvalsResult(fitted: Fitted): Record<string, Curves> {
 }
 
 export const readBestScore = (fitted: Fitted): number =>
-  Object.values(readValidationCurves(fitted, 'bestScore')).at(-1)![fitted.summary.passes - 1]!;
+  Object.values(readValidationCurves(fitted, 'bestScore')).at(-1)![fitted.summary.nIter - 1]!;

@@ -14,7 +14,6 @@ import { isEnsemble } from '../../../models/ensemble/stored.ts';
 import { loadEnsemble } from '../ensembles/load-ensemble.ts';
 import type { ClassificationModel } from './classification-model.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
-import * as deprecated from '../deprecated.ts';
 import * as estimators from '../estimators.ts';
 import { openFolder, type ModelSource } from './model-source.ts';
 import type { Fitted } from './fitted.ts';
@@ -57,13 +56,7 @@ const isProgram = (type: unknown): type is ProgramOrModule =>
 type SupervisedModel = (ClassificationModel<AnyLabel> | RegressionModel) &
   Pick<
     ClassificationModel<AnyLabel>,
-    | 'classes'
-    | 'predictProba'
-    | 'predictLogProba'
-    | 'predictProbaOne'
-    | 'decisionFunction'
-    | 'predictProbabilities'
-    | 'probabilitiesOf'
+    'classes' | 'predictProba' | 'predictLogProba' | 'predictProbaOne' | 'decisionFunction'
   > & {
     predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<AnyLabel[]>;
     predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
@@ -74,13 +67,11 @@ type SupervisedModel = (ClassificationModel<AnyLabel> | RegressionModel) &
   };
 
 /** KMeans comes before MiniBatchKMeans, and ElasticNet before its special cases. */
-const classes = [estimators, deprecated].flatMap((exports) =>
-  Object.entries(exports)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([, type]) => findLoadSpec(type) ?? []),
-);
+const classes = Object.entries(estimators)
+  .sort(([a], [b]) => (a < b ? -1 : 1))
+  .flatMap(([, type]) => findLoadSpec(type) ?? []);
 
-/** The classes that train a saved model, the standard ones first. */
+/** The classes that train a saved model. */
 function listClasses(fitted: Fitted) {
   const { model, facts } = fitted;
   const select = (name: string) =>
@@ -91,19 +82,12 @@ function listClasses(fitted: Fitted) {
   return forTask.length > 0 ? forTask : select(model);
 }
 
-/** The class of a model that is loaded without one. A class from before version 1.0 takes the option names of both kinds. */
+/** The class of a model that is loaded without one: the one that fitted it, or else the most general. */
 function findEstimator(fitted: Fitted) {
-  const candidates = listClasses(fitted);
-  return candidates.find(({ spec }) => spec.status !== undefined) ?? candidates[0];
-}
-
-/** Gives a model that is loaded without a class the estimator of the class that fitted it, if that is known. */
-function restoreOwnEstimator<Model extends object>(model: Model, fitted: Fitted): Model {
   const { training } = fitted;
   const name = (training['given'] as GivenParams | undefined)?.estimator ?? training['estimator'];
-  const released = findEstimator(fitted)!;
-  const own = listClasses(fitted).find(({ spec }) => spec.name === name);
-  return restoreEstimator(model, fitted, own ?? released, released);
+  const candidates = listClasses(fitted);
+  return candidates.find(({ spec }) => spec.name === name) ?? candidates[0];
 }
 
 /** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` or `MultiOutputModel` */
@@ -117,7 +101,8 @@ function openTargets(name: string, fitted: Fitted, type: unknown): object {
   const open = (target: Fitted) => findEstimator(target)!.open(target) as TargetModel;
   const model =
     type === TargetsModel ? new TargetsModel(fitted, open) : new MultiOutputModel(fitted, open);
-  return restoreOwnEstimator(model, { ...fitted, ...first?.trained });
+  const trained = { ...fitted, ...first?.trained };
+  return restoreEstimator(model, trained, findEstimator(trained)!);
 }
 
 /** Opens a model that runs on the calling thread; undefined for other models. @throws ERR_CONFIG if `type` is another class */
@@ -148,7 +133,8 @@ async function loadPart(source: ModelSource): Promise<object> {
   if (listTargetNames(fitted.facts) !== undefined)
     return openTargets(source.name, fitted, MultiOutputModel);
   const estimator = findEstimator(fitted);
-  if (estimator !== undefined) return restoreOwnEstimator(await estimator.open(fitted), fitted);
+  if (estimator !== undefined)
+    return restoreEstimator(await estimator.open(fitted), fitted, estimator);
   throw new SystemError(
     'ERR_CHECKPOINT',
     `${source.name} holds ${fitted.model}, which no pipeline can use`,
@@ -291,12 +277,8 @@ export async function load(given: Saved, ...rest: unknown[]): Promise<object> {
   }
   const candidates = listClasses(fitted);
   const chosen = type === undefined && estimator.predicts ? estimator : findLoadSpec(type);
-  if (chosen && candidates.includes(chosen)) {
-    const model = await chosen.open(fitted);
-    return type === undefined
-      ? restoreOwnEstimator(model, fitted)
-      : restoreEstimator(model, fitted, chosen);
-  }
-  const rule = `${directory} contains ${fitted.model}: use load(…, ${candidates[0]!.spec.name})`;
+  if (chosen && candidates.includes(chosen))
+    return restoreEstimator(await chosen.open(fitted), fitted, chosen);
+  const rule = `${directory} contains ${fitted.model}: use load(…, ${estimator.spec.name})`;
   throw new SystemError('ERR_CONFIG', rule);
 }

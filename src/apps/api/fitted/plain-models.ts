@@ -9,9 +9,7 @@ export const trivialSummary: FitSummary = {
   converged: true,
   gap: 0,
   tol: null,
-  tolerance: null,
   nIter: 1,
-  passes: 1,
   clocks: 0,
   notes: [],
 };

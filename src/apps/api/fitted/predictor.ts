@@ -83,7 +83,7 @@ import { limits } from '../../../base/limits.ts';
 import { checkResultSize } from './result-size.ts';
 import { isLinear } from './attributes.ts';
 import { sampleRows, type SampleRow } from '../../../engine/dataset/rows/samples.ts';
-import { toPublicResult, type Explanation } from '../results.ts';
+import type { Explanation } from '../../../models/explain/explanation.ts';
 import { addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, STEP_NUMBERS, type Steps } from '../../../base/steps.ts';
@@ -400,10 +400,7 @@ export class Predictor<P> {
     const request = createExplainRequest(this.fitted, options, X !== undefined);
     const explain = async (session: Session, trained: TrainedModel, data?: Samples) => {
       await guardExplainFiles(options);
-      return toPublicResult(
-        'explanation',
-        await explainModel(session, this.#pairWith(trained), { ...request, data }),
-      );
+      return explainModel(session, this.#pairWith(trained), { ...request, data });
     };
     if (X === undefined) {
       return withModelOnHost(

@@ -44,12 +44,9 @@ import {
   readOobScore,
   readSetting,
 } from './attributes.ts';
-import {
-  toPublicResult,
-  type Explanation,
-  type PathPoint,
-  type RegressionReport,
-} from '../results.ts';
+import { toPathPoint, type PathPoint } from '../results.ts';
+import type { Explanation } from '../../../models/explain/explanation.ts';
+import type { RegressionReport } from '../../../models/metrics/report.ts';
 import {
   listForestTrees,
   listQuantileLevels,
@@ -136,11 +133,6 @@ export class RegressionModel {
     return readFactors(this.#predictor.fitted);
   }
 
-  /** @deprecated Use `coef`. This is a typed array, and empty for a model that is not linear. */
-  get coefficients(): Float32Array {
-    return this.#predictor.weights;
-  }
-
   /**
    * Names of the features that the coefficients belong to, such as `age` or `city=Paris`. Empty if fitted to a
    * matrix.
@@ -193,9 +185,7 @@ export class RegressionModel {
   /** The regularization path of a lasso or an elastic net, the largest λ first. */
   get path(): readonly PathPoint[] {
     const { facts, model } = this.#predictor.fitted;
-    return (facts['path'] as readonly object[])?.map((point) =>
-      toPublicResult('pathPoint', point, model),
-    );
+    return (facts['path'] as readonly PathPoint[])?.map((point) => toPathPoint(point, model));
   }
 
   /**
@@ -296,7 +286,7 @@ export class RegressionModel {
     options?: WeightOptions & MarginOptions,
   ): Promise<RegressionReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
-    if (report?.kind === 'numbers') return toPublicResult('report', report) as RegressionReport;
+    if (report?.kind === 'numbers') return report;
     throw configError('scoring needs a regression model and at least one labeled row', 'none');
   }
 

@@ -6,7 +6,7 @@ import type { TrainingHistory } from '../estimators/history.ts';
 import { toStoredParams, type GivenParams } from '../options/saved-params.ts';
 import { throwMissingMember } from './attributes.ts';
 import { getEstimator, hasEstimator, registerEstimator } from './fitted-params.ts';
-import { createSummary, findFitted, type Fitted } from './fitted.ts';
+import { findFitted, type Fitted } from './fitted.ts';
 
 type TreeModel = Parameters<typeof truncateTrees>[0];
 
@@ -72,7 +72,7 @@ export function truncateModel<Model extends object>(
     ...fitted,
     ...(cut as unknown as Pick<Fitted, 'facts' | 'tensors'>),
     options: { ...fitted.options, 'n-estimators': rounds },
-    summary: createSummary({ ...summary, ...changes }, summary.notes, fitted),
+    summary: { ...summary, ...changes },
     ...(history && { history }),
     training: {
       ...training,

@@ -62,8 +62,6 @@ export type DependenceOptions = {
    * group, which is then not a feature, or a list with each row's group. Default: none.
    */
   readonly groups?: string | ValueList;
-  /** @deprecated Use `groups`. */
-  readonly group?: string | ValueList;
   /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. Default: none. */
   readonly time?: string | ValueList;
 };

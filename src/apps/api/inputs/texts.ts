@@ -40,7 +40,7 @@ type Counts = { readonly words: number; readonly entries: readonly (readonly [nu
 /** Texts, or rows of word counts. */
 export type Documents = readonly (string | Counts)[];
 
-export const textOptionKeys: OptionKeys<TextOptions, 'minDocuments' | 'maxShare'> = toOptionKeys({
+export const textOptionKeys: OptionKeys<TextOptions> = toOptionKeys({
   ...wordOptions,
   phrases: corpusOptions.phrases,
 });

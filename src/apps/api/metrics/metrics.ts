@@ -4,7 +4,7 @@ import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import { computeMedianError, evaluateNumbers } from '../../../models/metrics/numbers.ts';
-import type * as reports from '../../../models/metrics/report.ts';
+import type { ClassificationReport, RegressionReport } from '../../../models/metrics/report.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import {
   encodePredictions,
@@ -27,7 +27,6 @@ import {
 } from './averages.ts';
 import { averageRows, sumRows } from './error-terms.ts';
 import { limits } from '../../../base/limits.ts';
-import { toPublicResult, type RegressionReport } from '../results.ts';
 import { averageOutputs, type Outputs, type TrueOutputs } from './outputs.ts';
 import { rankClasses, type RankingMetricOptions } from './ranking.ts';
 
@@ -185,7 +184,7 @@ function reportProbabilities(
   caller: string,
   [actual, scores]: readonly [LabelList, ClassScores],
   options: ClassMetricOptions,
-): reports.ClassificationReport {
+): ClassificationReport {
   const { values, ...rows } = runToCompletion(
     encodeScores(actual, scores, {
       ...resolveClassOptions(caller, sortLabelsOption(options)),
@@ -232,7 +231,7 @@ export function regressionReport(
     [actual, predicted],
     options,
   );
-  return toPublicResult('report', evaluateNumbers(truth, values, { weights })!) as RegressionReport;
+  return evaluateNumbers(truth, values, { weights })!;
 }
 
 /** The root mean squared error (RMSE). */

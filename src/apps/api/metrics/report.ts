@@ -4,7 +4,7 @@ import { maxBy, sumBy } from '../../../base/lists.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { averageTerms, reportClasses, type AverageOptions, zeroDivisionType } from './averages.ts';
 import { encodePredictions, resolveClassOptions } from './inputs.ts';
-import { toPublicResult, type ClassificationReport } from '../results.ts';
+import type { ClassificationReport } from '../../../models/metrics/report.ts';
 
 /** Options of `classificationReport`. */
 export type ClassificationReportOptions = Omit<AverageOptions, 'average'> & {
@@ -100,7 +100,7 @@ export function classificationReport(
     zeroDivision: zeroDivisionType,
   });
   const rows = encodePredictions(actual, predicted, options);
-  const report = toPublicResult('report', reportClasses(rows)) as ClassificationReport;
+  const report = reportClasses(rows);
   const { accuracy, classes } = report;
   const lines = listLines(classes.slice(0, rows.listed), options);
   if (options.outputDict) return { ...Object.fromEntries(lines), accuracy };

@@ -10,11 +10,9 @@ export type CheckpointOptions = {
   readonly intervalSeconds?: number;
   /** Starts from scratch, even if the directory has a checkpoint. Default: false. */
   readonly fresh?: boolean;
-  /** @deprecated Use `intervalSeconds`. */
-  readonly everySeconds?: number;
 };
 
-const keys: OptionKeys<CheckpointOptions, 'everySeconds'> = {
+const keys: OptionKeys<CheckpointOptions> = {
   directory: true,
   intervalSeconds: true,
   fresh: 'boolean',

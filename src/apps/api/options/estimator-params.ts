@@ -1,16 +1,5 @@
 // The options of an estimator class: how they are checked, translated for the model, merged and restored.
-import {
-  renamedInputOptions,
-  renamedTextOptions,
-  renamedTrainOptions,
-} from '../../../base/compat/flags.ts';
-import {
-  downgradeParams,
-  listRenamedOptions,
-  toStoredOptions,
-  upgradeParams,
-  upgradeValue,
-} from '../../../base/compat/options.ts';
+import { listRenamedOptions } from '../../../base/compat/options.ts';
 import { listAliases } from '../../../models/core/options/aliases.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
@@ -25,10 +14,9 @@ import type { Fitted } from '../fitted/fitted.ts';
 import { resolveSynonyms, synonyms, toOptionValues } from './option-values.ts';
 import {
   copyOptions,
+  rejectConflicts,
   rejectUnknownOptions,
-  renameOptions,
   requireOptionsObject,
-  throwConflict,
   toKeyTree,
   warnOnce,
   type KeyTree,
@@ -55,8 +43,6 @@ export type ModelSpec = {
 /** What sets a class apart from others of the same model. */
 export type ClassSpec<Options = never> = {
   readonly name: string;
-  /** Classes from before version 1.0 also take the released option names. */
-  readonly status?: 'released' | 'deprecated';
   /** The task that the class selects. */
   readonly task?: string | undefined;
   /** The class's own options, which are checked like a model's. Their defaults are not filled in. */
@@ -103,49 +89,6 @@ function readSavedParams(
     ...(randomState !== undefined && { randomState }),
     ...(point && { positive: point.label, threshold: point.threshold }),
   };
-}
-
-/** Adds the names and values that releases gave a loaded model. `weights` must keep its released meaning. */
-function addReleasedParams(params: Params, { model, options }: Fitted): Params {
-  const renamed = listRenamedOptions(model);
-  return {
-    ...filterKeys(params, (name) => !(name in renamed)),
-    ...downgradeParams(model, params),
-    ...filterKeys(toParams(toStoredOptions(model, options)), (name) => name in renamed),
-  };
-}
-
-/** Maps the other names that a class has for an option to its standard name. */
-function listOtherNames(model: ModelSpec, { status, counterparts }: ClassSpec) {
-  // `balanced: false` leaves `classWeight` as it is.
-  const { balanced: _, ...released } = status ? listRenamedOptions(model.name) : {};
-  return new Map(
-    Object.entries({
-      ...synonyms,
-      ...counterparts,
-      ...renamedTextOptions,
-      ...released,
-    }),
-  );
-}
-
-/** @throws ERR_CONFIG for an option that has different values under two of its names */
-function checkConflicts(
-  { name: model }: ModelSpec,
-  { name }: ClassSpec,
-  params: Params,
-  otherNames: Map<string, string>,
-) {
-  const firstNames = new Map<string, string>();
-  const read = (key: string) => JSON.stringify(upgradeValue(model, key, params[key]));
-  for (const [other, standard] of otherNames) {
-    // Beside `votes`, `weights` is the other name of `sampleWeight`.
-    if ((params[other] ?? null) === null || otherNames.has(standard)) continue;
-    const first = firstNames.get(standard) ?? standard;
-    if (params[first] !== undefined && read(first) !== read(other))
-      throwConflict(name, first, other);
-    firstNames.set(standard, other);
-  }
 }
 
 /** Drops the accepted values of `listFixedOptions`. @throws ERR_CONFIG for the others */
@@ -216,13 +159,10 @@ function warnOfOneFeature(table: OptionTable, { maxFeatures }: Params): void {
   );
 }
 
-const renames = { ...renamedInputOptions, checkpoint: renamedTrainOptions.checkpoint };
-
 export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const { options: own = {}, omits = [], keys: raw = [], task } = spec;
-  const isStandard = spec.status === undefined;
   const table = {
-    ...filterKeys(model.table, (name) => !omits.includes(name) && !(isStandard && name === 'task')),
+    ...filterKeys(model.table, (name) => !omits.includes(name) && name !== 'task'),
     ...own,
   };
   const specs = toOptionSpecs(filterKeys({ ...runTable, ...table }, (name) => !raw.includes(name)));
@@ -231,15 +171,16 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const keys = { ...toKeyTree(names), ...model.more, ...fitOptionKeys };
   const has = (name: string) => Object.hasOwn(keys, name);
   const route = { caller: spec.name, task: model.classifies ? 'classification' : task };
-  const otherNames = listOtherNames(model, spec);
-  const toStandardName = (name: string) => otherNames.get(name) ?? aliases.get(name) ?? name;
-  /** The options that the caller has set: not a loaded model's own, nor those that a released name implies. */
+  const otherNames = { ...synonyms, ...spec.counterparts };
+  const standardNames = new Map([...aliases, ...Object.entries(otherNames)]);
+  const toStandardName = (name: string) => standardNames.get(name) ?? name;
+  /** The options that the caller has set: not a loaded model's own. */
   function listGivenKeys(values: Params, params: Params) {
-    const typed = findChanges(params) ?? (isStandard ? values : params);
+    const typed = findChanges(params) ?? values;
     const names = Object.keys(typed).map(toStandardName);
     return Object.keys(values).filter((name) => names.includes(toStandardName(name)));
   }
-  const rules = {
+  return {
     has,
     listKeys: () => [...Object.keys(keys), ...listFixedOptions(model.name).keys()],
     toStandardName,
@@ -248,30 +189,19 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
       if (params === null)
         throw configError(`${spec.name} takes its options by name, in one object`, params);
       requireOptionsObject(spec.name, params, toKeyTree(Object.keys(table)));
-      const renamed = renameOptions(
-        spec.name,
-        isStandard ? params : upgradeParams(model.name, params),
-        renames,
-      );
-      const upgraded = dropFixedOptions(model, spec, renamed as Params, keys);
-      rejectUnknownOptions(spec.name, upgraded, keys, (name) => adviseOnKey(model, keys, name));
-      checkConflicts(model, spec, params as Params, otherNames);
-      if (spec.status !== 'deprecated' && !('tries' in params)) warnOfOneFeature(table, upgraded);
-      const values = toOptionValues(specs, resolveSynonyms(upgraded), route);
+      const open = dropFixedOptions(model, spec, params as Params, keys);
+      rejectUnknownOptions(spec.name, open, keys, (name) => adviseOnKey(model, keys, name));
+      rejectConflicts(spec.name, params, otherNames);
+      warnOfOneFeature(table, open);
+      const values = toOptionValues(specs, resolveSynonyms(open), route);
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));
       return copyOptions(params, {
         ...translateParams(spec, values),
         ...(task && { task }),
         givenParams: { estimator: spec.name, params },
         givenKeys: listGivenKeys(values, params as Params),
-        ...(isStandard && { className: spec.name }),
+        className: spec.name,
       });
-    },
-    /** As `resolve`. The classes from before version 1.0 also ignored some invalid values, which only `fit` would notice. */
-    checkSaved(params: object): void {
-      const options = rules.resolve(params);
-      if (!isStandard)
-        checkOptions(toOptionSpecs(model.table), toModelOptions(model.table, options));
     },
     merge: (params: object, changes: object) =>
       mergeParams(params, changes as Params, toStandardName, model),
@@ -282,9 +212,7 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
     },
     restore(fitted: Fitted): object {
       const saved = readSavedParams(fitted, spec);
-      const params = filterKeys({ ...(spec.fromModelOptions?.(saved, fitted) ?? saved) }, has);
-      return markAsSaved(isStandard ? params : addReleasedParams(params, fitted));
+      return markAsSaved(filterKeys({ ...(spec.fromModelOptions?.(saved, fitted) ?? saved) }, has));
     },
   };
-  return rules;
 }

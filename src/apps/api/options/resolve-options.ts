@@ -4,8 +4,6 @@ import { limits } from '../../../base/limits.ts';
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
 import { configError, formatExcerpt, throwConfigError } from '../../../base/errors.ts';
 import { oneOf, optionTypes, type OptionType } from '../../../base/option-types.ts';
-import { upgradeKeys, type Renames } from '../../../base/compat/flags.ts';
-import { renamedCallOptions, type ReleasedCallOption } from '../../../base/compat/functions.ts';
 import type { Options as JobOptions } from '../../../jobs/options/option.ts';
 
 /** An option that is an object with these keys, or else has this type. */
@@ -126,16 +124,15 @@ export function rejectUnknownOptions(
   if (lines.length > 0) throwConfigError(lines.join('\n'));
 }
 
-/** @throws ERR_CONFIG for an option that has different values under its standard name and another one */
-export function rejectConflicts(caller: string, options: unknown, renames: Renames): void {
+/** Alias → the option that it stands for. */
+type Aliases = Readonly<Record<string, string>>;
+
+/** @throws ERR_CONFIG for an option that has different values under its standard name and an alias */
+export function rejectConflicts(caller: string, options: unknown, aliases: Aliases): void {
   if (!isOptionsObject(options)) return;
   const names = new Map<string, string>();
-  for (const [other, standard] of Object.entries(renames)) {
+  for (const [other, standard] of Object.entries(aliases)) {
     if ((options[other] ?? null) === null) continue;
-    if (typeof standard !== 'string') {
-      rejectConflicts(caller, options[other], standard);
-      continue;
-    }
     const first = names.get(standard) ?? standard;
     if ((options[first] ?? options[other]) !== options[other]) throwConflict(caller, first, other);
     names.set(standard, other);
@@ -147,14 +144,16 @@ export const throwConflict = (caller: string, name: string, other: string): neve
     `${caller} got both ${name} and ${other}, which set the same option: remove one`,
   );
 
-/** Gives keys their standard names. @throws ERR_CONFIG as `rejectConflicts` */
-export function renameOptions<Options>(
-  caller: string,
-  options: Options,
-  renames: Renames,
-): Options {
-  rejectConflicts(caller, options, renames);
-  return upgradeKeys(options, renames);
+/** Replaces each alias by its option. @throws ERR_CONFIG as `rejectConflicts` */
+function replaceAliases<Options>(caller: string, options: Options, aliases: Aliases): Options {
+  if (!isOptionsObject(options)) return options;
+  rejectConflicts(caller, options, aliases);
+  const replaced: Record<string, unknown> = { ...options };
+  for (const [alias, name] of Object.entries(aliases)) {
+    if (options[alias] !== undefined) replaced[name] ??= options[alias];
+    delete replaced[alias];
+  }
+  return copyOptions(options, replaced) as Options;
 }
 
 /** `values` with the prototype of `options`, which may be an instance of a class, with callbacks as methods. */
@@ -168,24 +167,10 @@ export function resolveOptions<Options extends object | undefined, Alias extends
   keys: NoInfer<OptionKeys<NonNullable<Options>, Alias>>,
   aliases?: Readonly<Record<Alias, NoInfer<keyof NonNullable<Options> & string>>>,
 ): Options {
-  const resolved = aliases ? renameOptions(caller, options, aliases) : options;
+  const resolved = aliases ? replaceAliases(caller, options, aliases) : options;
   rejectUnknownOptions(caller, resolved, keys);
   return resolved;
 }
-
-/** Exactly the standard keys of a function's options. */
-export type CallKeys<Options> = OptionKeys<Options, ReleasedCallOption>;
-
-/** The released names of those among `keys` that have one. */
-export const listCallAliases = (keys: KeyTree) =>
-  Object.fromEntries(Object.entries(renamedCallOptions).filter(([, name]) => name in keys));
-
-/** Returns the options of a function by their standard names. @throws ERR_CONFIG */
-export const resolveCallOptions = <Options extends object | undefined>(
-  caller: string,
-  options: Options,
-  keys: NoInfer<CallKeys<NonNullable<Options>>>,
-): Options => resolveOptions(caller, options, keys as never, listCallAliases(keys) as never);
 
 /** The keys of options that are declared at run time, such as a model's hyperparameters. */
 export const toKeyTree = (names: readonly string[]): KeyTree =>

@@ -36,11 +36,6 @@ import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.t
 import { dropRowIndex, rejectUnknownOptions } from '../options/resolve-options.ts';
 import { captureLabels, captureData, markCaptured } from '../inputs/capture-input.ts';
 import {
-  addRenamedMembers,
-  findClassifierMember,
-  renamedMembers,
-} from '../../../base/compat/members.ts';
-import {
   declareAbortable,
   readAbortOptions,
   checkSignal,
@@ -223,9 +218,6 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     );
   }
 
-  /** @deprecated Use `predictProba`. */
-  declare readonly predictProbabilities: PipelineModel<Input>['predictProba'];
-
   /** The raw scores of the final classifier for every row. @throws ERR_CONFIG if it has none */
   decisionFunction<Score extends number | number[] = number>(
     X: Input,
@@ -240,7 +232,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     { signal, baseMargin }: CallOptions,
     kind = 'classifier',
   ): Promise<T> {
-    const method = findClassifierMember(this.model, name);
+    const method: unknown = Reflect.get(this.model, name);
     if (typeof method !== 'function')
       throw configError(`${name} needs a pipeline that ends in a ${kind}`, 'another model');
     const saved = findSavedMargin(this);
@@ -294,7 +286,6 @@ declareAbortable(
   marginKeys,
 );
 declareAbortable(PipelineModel, ['transform', 'save']);
-addRenamedMembers(PipelineModel, renamedMembers.PipelineModel);
 
 /** The parts to save, and the text of the card. @throws ERR_CONFIG if a part is not a model of the library */
 export function listPipelineParts(pipeline: Pick<PipelineModel<never>, 'step' | 'model'>) {

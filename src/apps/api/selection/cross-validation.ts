@@ -16,7 +16,7 @@ import {
 } from './folds.ts';
 import { indexLabels, type ClassLabel, type LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
-import { rejectUnknownOptions, resolveCallOptions } from '../options/resolve-options.ts';
+import { rejectUnknownOptions, resolveOptions } from '../options/resolve-options.ts';
 import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
 import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
 import {
@@ -136,7 +136,7 @@ export async function crossValidate<
       readonly indices?: Readonly<Record<'train' | 'test', number[][]>>;
     }
 > {
-  const resolved = resolveCallOptions(
+  const resolved = resolveOptions(
     'crossValidate',
     options as CrossValidateOptions<Evaluated, unknown>,
     {
@@ -217,11 +217,10 @@ export async function crossValPredict<
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValPredictOptions<Method> = {},
 ): Promise<RowResult<Fitted[Method & keyof Fitted]>[]> {
-  const resolved = resolveCallOptions(
-    'crossValPredict',
-    options as CrossValPredictOptions<string>,
-    { ...foldKeys, method: true },
-  );
+  const resolved = resolveOptions('crossValPredict', options as CrossValPredictOptions<string>, {
+    ...foldKeys,
+    method: true,
+  });
   const { method = 'predict' } = resolved;
   const { folds, results } = await mapFolds(
     { model, X, y },

@@ -11,7 +11,7 @@ import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.t
 import type { FitOptions } from '../estimators/estimator.ts';
 import { requireSavedMargin } from '../fitted/library-model.ts';
 import { isMissing, indexLabels, type Labels } from '../inputs/labels.ts';
-import { warnOnce, type CallKeys } from '../options/resolve-options.ts';
+import { warnOnce, type OptionKeys } from '../options/resolve-options.ts';
 import {
   attachRowValues,
   takeRowValues,
@@ -79,13 +79,11 @@ export type FoldOptions = SplitRules &
     readonly cv?: number | FoldSource;
     /** Prints a line to standard error after each fit. Default: false. */
     readonly verbose?: boolean | number;
-    /** @deprecated Use `cv`. */
-    readonly folds?: number;
     /** Number of threads; -1: one per core. Default: the estimator's. */
     readonly nJobs?: number;
   };
 
-export const foldKeys: CallKeys<FoldOptions> = {
+export const foldKeys: OptionKeys<FoldOptions> = {
   ...splitKeys,
   sampleWeight: true,
   baseMargin: true,

@@ -45,12 +45,12 @@ import {
 import {
   rejectConflicts,
   requireOptionsObject,
-  resolveCallOptions,
-  type CallKeys,
+  resolveOptions,
+  type OptionKeys,
 } from '../options/resolve-options.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import { synonyms, toThreadCount } from '../options/option-values.ts';
-import { toPublicResult, type SearchResult } from '../results.ts';
+import type { SearchResult } from '../results.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
 /** The values to try for each option. */
@@ -74,8 +74,6 @@ export type GridOptions<Fitted = never, Row = never> = FoldOptions & {
   readonly scoring?: Scorings<Fitted, Row>;
   /** Also scores the training rows, for `cvResults.meanTrainScore`. Default: false. */
   readonly returnTrainScore?: boolean;
-  /** @deprecated Use `scoring`. */
-  readonly by?: string;
   /** Time after which no further trial starts: seconds, or a string such as `'10m'`. The final refit is not included. Default: no limit. */
   readonly budget?: number | string;
   /** Number of threads that the trials share. Default: the estimator's `threads`, or one per core. */
@@ -91,8 +89,6 @@ export type SearchOptions<Fitted = never, Row = never> = GridOptions<Fitted, Row
    * lists, `halvingSearch` takes all combinations.
    */
   readonly nIter?: number;
-  /** @deprecated Use `nIter`. */
-  readonly trials?: number;
 };
 
 type Tunable = Estimator<object, Evaluated>;
@@ -125,7 +121,7 @@ function planTrials(model: Tunable, X: Data, trials: number, options: AnyOptions
   };
 }
 
-export const gridKeys: CallKeys<GridOptions> = {
+export const gridKeys: OptionKeys<GridOptions> = {
   ...foldKeys,
   scoring: true,
   returnTrainScore: 'boolean',
@@ -134,12 +130,12 @@ export const gridKeys: CallKeys<GridOptions> = {
   onResult: 'function',
 };
 
-export const searchKeys: CallKeys<SearchOptions> = { ...gridKeys, nIter: true };
+export const searchKeys: OptionKeys<SearchOptions> = { ...gridKeys, nIter: true };
 
 type SearchCall = {
   readonly model: Tunable;
   readonly space: object;
-  /** Only the classes set it: the released functions always return a model. */
+  /** Only the classes set it: the functions always return a model. */
   readonly refit?: boolean | string | undefined;
   readonly X: unknown;
   readonly y: Target | undefined;
@@ -195,13 +191,11 @@ async function searchRows<Params, Fitted>(
 ): Promise<SearchResult<Params, Fitted>> {
   const X = call.X as Data;
   const keys = (method === 'grid' ? gridKeys : searchKeys) as typeof searchKeys;
-  const options = resolveCallOptions(`${method}Search`, given as AnyOptions, keys);
+  const options = resolveOptions(`${method}Search`, given as AnyOptions, keys);
   const { nIter: trials } = options;
   const scores = listScores(options.scoring);
   const decisive = chooseDecisiveScore(scores, call.refit);
   const randomState = options.randomState ?? 1;
-  // The released option is a key of the metrics as it stands, which a user's estimator may spell in any way.
-  const by = given.by ?? decisive?.key;
   const sampling = {
     method,
     trials,
@@ -218,7 +212,7 @@ async function searchRows<Params, Fitted>(
   const summary = await tune(candidates, {
     ...sampling,
     space,
-    by,
+    by: decisive?.key,
     byOption: 'scoring',
     folds: folds.splits.length,
     lanes,
@@ -246,20 +240,16 @@ async function searchRows<Params, Fitted>(
       : await winner.fit(folds.features as never, y as never, ...folds.fitOptions);
   const { cvResults, bestParams } = summary;
   const main = { name: 'score', key: summary.scoring, sign: decisive?.sign ?? 1 };
-  const result = toPublicResult('search', { bestEstimator: best, ...summary });
+  const result = { bestEstimator: best, ...summary, bestScore: main.sign * summary.bestScore };
   tabulateCandidates(
-    result.cvResults as typeof cvResults,
+    cvResults,
     cvResults.map(({ params }) => trialsByCandidate.get(params)!),
     [...scores, main],
   );
   Object.defineProperty(result, 'bestIndex', {
     value: cvResults.findIndex(({ params }) => params === bestParams),
   });
-  // The released `score` is never negated.
-  return Object.assign(result, { bestScore: main.sign * summary.bestScore }) as SearchResult<
-    Params,
-    Fitted
-  >;
+  return result as SearchResult<Params, Fitted>;
 }
 
 /**

@@ -1,6 +1,6 @@
 // The options that `trainTestSplit`, cross-validation and searches share.
 import { configError, throwConfigError } from '../../../base/errors.ts';
-import type { CallKeys } from '../options/resolve-options.ts';
+import type { OptionKeys } from '../options/resolve-options.ts';
 import type { DependenceOptions, RowValues } from '../inputs/row-values.ts';
 
 /** Rules for dividing rows into training and test sets. */
@@ -11,11 +11,9 @@ export type SplitRules = DependenceOptions & {
   readonly shuffle?: boolean;
   /** Random seed. Default: 1. */
   readonly randomState?: number;
-  /** @deprecated Use `randomState`. */
-  readonly seed?: number;
 };
 
-export const splitKeys: CallKeys<SplitRules> = {
+export const splitKeys: OptionKeys<SplitRules> = {
   groups: true,
   time: true,
   gap: 'number',

@@ -20,7 +20,7 @@ import {
   toSplitterOptions,
   type SplitRules,
 } from './split-rules.ts';
-import { resolveCallOptions, type CallKeys } from '../options/resolve-options.ts';
+import { resolveOptions, type OptionKeys } from '../options/resolve-options.ts';
 import { isDataTable, type DataTable } from '../tables/data-table.ts';
 import { isList } from '../../../data/cells/values.ts';
 
@@ -47,7 +47,7 @@ type Subset<X> = X extends readonly (infer Row)[]
 type Splittable = Numbers | readonly unknown[] | AnyTable;
 type AnyTable = Pick<DataTable, 'columns' | 'dtypes'>;
 
-const keys: CallKeys<SplitOptions> = {
+const keys: OptionKeys<SplitOptions> = {
   ...splitKeys,
   testSize: true,
   trainSize: true,
@@ -100,7 +100,7 @@ export function trainTestSplit(
   const lists = rest.filter((list) => isList(list) || isDataTable(list)) as unknown as Data[];
   const [y, given] =
     'length' in second ? [second, (rest[lists.length] ?? {}) as SplitOptions] : [undefined, second];
-  const options = resolveCallOptions('trainTestSplit', given, keys);
+  const options = resolveOptions('trainTestSplit', given, keys);
   if (!Array.isArray(X) && !isDataTable(X) && !isMatrix(X)) {
     throw configError(
       'trainTestSplit needs a list of rows or a matrix, or a table from readTable',

@@ -25,8 +25,7 @@ import { createLibraryJob } from './train-job.ts';
 import type { TrainCallOptions } from './train-options.ts';
 import { emitWarning } from '../options/emit-warning.ts';
 import { resolveTrainOptions } from './train-option-keys.ts';
-import { toPublicResult, type TrainResult } from '../results.ts';
-import { getTrainedModel } from '../../../base/compat/results.ts';
+import { toPublicResult, toTrainResult, type TrainResult } from '../results.ts';
 import { readAbortOptions, addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { toPath } from '../options/paths.ts';
 
@@ -125,7 +124,7 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
     });
     const result = await (request.hosts === undefined ? trainHere : launchTraining)(request, run);
     if (result.stoppedEarly === undefined) warnIfUnconverged(request.model, result);
-    return toPublicResult('training', result, getTrainedModel(result));
+    return toTrainResult(result);
   };
   return withCallerStack(() => withCallbacks(request.signal, runTraining, wording));
 }

@@ -1,9 +1,5 @@
 // Checks the options of `train`, and reads its hyperparameters and its search for the job.
-import {
-  hasStandardWeights,
-  listImpliedOptions,
-  upgradeOptions,
-} from '../../../base/compat/options.ts';
+import { upgradeName } from '../../../base/compat/options.ts';
 import { configError } from '../../../base/errors.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { isDataTable } from '../tables/data-table.ts';
@@ -31,8 +27,8 @@ import { toOptionValues } from '../options/option-values.ts';
 import type { TrainCallOptions, TrainSearchOptions } from './train-options.ts';
 import {
   copyOptions,
-  resolveOptions,
-  throwConflict,
+  rejectConflicts,
+  rejectUnknownOptions,
   toKeyTree,
 } from '../options/resolve-options.ts';
 import { toPath } from '../options/paths.ts';
@@ -54,32 +50,18 @@ function toList(paths: string | readonly string[] = []): readonly string[] {
   return [paths ?? []].flat().map((path) => toPath(path, 'train takes the paths or URLs of files'));
 }
 
-/** @throws ERR_CONFIG for a hyperparameter with two values: under its released name, or in two spellings */
-function rejectSecondNames(model: string, options: Readonly<Record<string, unknown>>): void {
-  const seen = new Map<string, readonly [key: string, text: string]>();
-  for (const [key, value] of Object.entries(options)) {
-    if (value === undefined || (key === 'weights' && hasStandardWeights(model, options))) continue;
-    for (const [name, own] of Object.entries(upgradeOptions(model, { [key]: value }))) {
-      const [first, text] = seen.get(camelCase(name)) ?? [key, JSON.stringify(own)];
-      if (text !== JSON.stringify(own)) throwConflict(model, first, key);
-      seen.set(camelCase(name), [first, text]);
-    }
-  }
-}
-
 /** Converts the options of a request to their names on the command line. */
-function normalizeOptions({ model: name, options: given = {}, search }: TrainCallOptions) {
+function normalizeOptions({ model: name, options = {} }: TrainCallOptions) {
   const model = catalogue.find((candidate) => candidate.name === name);
   // Users' programs check their options themselves.
-  if (model === undefined) return { specs: undefined, options: given as ModelOptions };
+  if (model === undefined) return { specs: undefined, options: options as ModelOptions };
   const specs = model.options;
-  rejectSecondNames(name, given);
-  const options: typeof given = {
-    ...upgradeOptions(name, given, camelCase),
-    ...listImpliedOptions(name, { ...given, ...search?.space }),
-  };
   const names = [...specs, ...listAliasSpecs(specs)].map((spec) => spec.name);
-  resolveOptions(name, options, toKeyTree([...names.map(camelCase), ...names]));
+  rejectUnknownOptions(name, options, toKeyTree([...names.map(camelCase), ...names]), (key) => {
+    const standard = upgradeName(name, key, camelCase);
+    return standard === key ? undefined : `did you mean ${standard}?`;
+  });
+  rejectConflicts(name, options, Object.fromEntries(names.map((own) => [own, camelCase(own)])));
   const renameKnown = (entries: object, rename: (key: string) => string) =>
     Object.fromEntries(
       Object.entries(entries).map(([key, value]: [string, unknown]) => [
@@ -120,7 +102,7 @@ async function createSearch({ model: name, search }: TrainCallOptions) {
   const builtIn = catalogue.find((candidate) => candidate.name === name);
   const model =
     builtIn ?? (await (await import('../../../jobs/custom/user-program.ts')).loadUserModel(name));
-  const space = normalizeSpace(builtIn?.options ?? [], upgradeOptions(name, search.space));
+  const space = normalizeSpace(builtIn?.options ?? [], search.space);
   return { specs: model.options, search: createSearchSpec(model, { ...search, space }) };
 }
 

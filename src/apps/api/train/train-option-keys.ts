@@ -1,8 +1,6 @@
-// The keys of the options of `train`, with their synonyms and released names.
-import { renamedTrainOptions } from '../../../base/compat/flags.ts';
+// The keys of the options of `train`, with their synonyms.
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { isString, requireType } from '../../../base/option-types.ts';
-import { renamedRunOptions } from '../../../base/compat/options.ts';
 import { corpusOptions, ratingOptions, tableOptions } from '../../../jobs/options/input-options.ts';
 import { flattenTable } from '../../../jobs/options/option.ts';
 import { launchOptions, searchOptions, trainOptions } from '../../../jobs/options/train-options.ts';
@@ -17,7 +15,6 @@ import {
   copyOptions,
   rejectConflicts,
   rejectUnknownOptions,
-  renameOptions,
   requireOptionsObject,
   resolveOptions,
   throwConflict,
@@ -34,13 +31,12 @@ import { toPath } from '../options/paths.ts';
 const topLevel = { ...trainOptions, ...launchOptions };
 
 type Synonym = Exclude<keyof WrittenOptions<typeof topLevel>, keyof typeof topLevel>;
-type ReleasedKey = 'outElse' | keyof typeof renamedRunOptions;
 
 const aliases = Object.fromEntries(
   listAliases(flattenTable(topLevel)).map(({ name, spec }) => [name, spec.key]),
 ) as Record<Synonym, keyof typeof topLevel>;
 
-const trainKeys: OptionKeys<TrainCallOptions, Synonym | ReleasedKey> = {
+const trainKeys: OptionKeys<TrainCallOptions, Synonym> = {
   model: true,
   data: true,
   options: true,
@@ -125,11 +121,10 @@ function convertUrls(request: TrainCallOptions): TrainCallOptions {
 export function resolveTrainOptions(given: TrainCallOptions): TrainCallOptions {
   requireOptionsObject('train', given, trainKeys);
   requireType('options of train', given?.options ?? undefined, optionsObject);
-  const upgraded = renameOptions('train', given, { ...renamedRunOptions, ...renamedTrainOptions });
-  const request = convertUrls(hoistRunOptions(upgraded));
+  const request = convertUrls(hoistRunOptions(given));
   rejectConflicts('train', request, synonyms);
   checkSearch(request);
-  const resolved = resolveOptions<Omit<TrainCallOptions, ReleasedKey>, Synonym>(
+  const resolved = resolveOptions<TrainCallOptions, Synonym>(
     'train',
     copyOptions(request, resolveSynonyms(request)),
     trainKeys,

@@ -17,12 +17,6 @@ export type TrainSearchOptions<Value = ScalarOptions[string]> = {
   readonly space: Readonly<Record<string, readonly Value[] | SearchRange>>;
   /** Time after which no further trial starts: seconds, or a string such as `'10m'`. Default: no limit. */
   readonly budget?: number | string;
-  /** @deprecated Use `scoring`. */
-  readonly by?: string;
-  /** @deprecated Use `cv`. */
-  readonly folds?: number;
-  /** @deprecated Use `nIter`. */
-  readonly trials?: number;
 } & Omit<WrittenOptions<typeof job.searchOptions>, 'budget'>;
 
 /** Options of distributed training. All others need `hosts`. */
@@ -59,14 +53,6 @@ export type TrainFilesOptions<Value = ScalarOptions[string]> = ReadOptions &
     readonly signal?: AbortSignal | undefined;
     /** Called with progress reports, notes and warnings. */
     onEvent?(event: JobEvent): void;
-    /** @deprecated Use `maxIter`. */
-    readonly passes?: number;
-    /** @deprecated Use `tol`. */
-    readonly tolerance?: number;
-    /** @deprecated Use `randomState`. */
-    readonly seed?: number;
-    /** @deprecated Use `fallbackOut`. */
-    readonly outElse?: string;
   } & Omit<
     WrittenOptions<typeof job.trainOptions>,
     keyof (ReadOptions & ThresholdOptions & ClusterOptions) | 'nJobs'

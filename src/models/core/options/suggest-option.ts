@@ -1,4 +1,5 @@
 // Finds the option that an unknown name probably means, for messages of the command line and the API.
+import { listSuccessors } from '../../../base/compat/options.ts';
 import { findNearestWord } from '../../../base/suggest.ts';
 
 /**
@@ -13,9 +14,10 @@ const foreignAliases: Readonly<Record<string, readonly string[]>> = {
   earlystoppingrounds: ['nIterNoChange'],
   eta: ['learningRate'],
   evalset: ['validation'],
+  everyseconds: ['intervalSeconds'],
   factors: ['nComponents'],
   featurefraction: ['colsampleBytree'],
-  folds: ['cv'],
+  from: ['warmStart'],
   iterations: ['nEstimators', 'maxIter'],
   k: ['nClusters', 'nNeighbors', 'nComponents', 'top', 'cv'],
   l2regularization: ['regLambda'],
@@ -40,11 +42,10 @@ const foreignAliases: Readonly<Record<string, readonly string[]>> = {
   numleaves: ['maxLeaves'],
   numtopics: ['nComponents'],
   regularization: ['lambda'],
-  seed: ['randomState'],
   target: ['label'],
   topk: ['top'],
+  trials: ['nIter'],
   validationdata: ['evalSet', 'validation'],
-  weights: ['sampleWeight'],
   y: ['label', 'target'],
 };
 
@@ -54,7 +55,7 @@ const normalize = (name: string) => name.replace(/[_-]/g, '').toLowerCase();
 export function suggestOption(name: string, known: readonly string[]): string | undefined {
   const key = normalize(name);
   const aliases = Object.hasOwn(foreignAliases, key) ? foreignAliases[key]! : [];
-  const [match] = [name, ...aliases].flatMap((candidate) =>
+  const [match] = [name, ...aliases, ...listSuccessors(name)].flatMap((candidate) =>
     known.filter((option) => normalize(option) === normalize(candidate)),
   );
   return match ?? findNearestWord(name, known);

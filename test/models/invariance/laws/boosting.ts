@@ -6,8 +6,7 @@ import { assertAlike, assertSame } from './compare.ts';
 import type { Options, Subject } from './exports.ts';
 import { fit, respond, toFeatures, unlessRefused, type Duck, type Law } from './job.ts';
 
-const applies = ({ model, role, isDeprecated }: Subject) =>
-  model === 'boosting' && role !== 'ranker' && !isDeprecated;
+const applies = ({ model, role }: Subject) => model === 'boosting' && role !== 'ranker';
 
 const lossOptions = ['loss', 'objective', 'quantile', 'exposure'];
 const stopOptions = ['earlyStopping', 'earlyStoppingRounds', 'validationFraction', 'evalMetric'];

@@ -83,8 +83,6 @@ export function drawCase(seed: number, { subjects }: Exports) {
   const suited = subjects.filter((subject) => law.applies(subject));
   for (;;) {
     const subject = random.pick(suited);
-    // Most deprecated names share all their code with a current one.
-    if (subject.isDeprecated && random.chance(0.8)) continue;
     const has = drawFeatures(law, subject, random);
     const count = has.filter((name) => name.endsWith('option')).length;
     const [drawn, own] = [

@@ -23,7 +23,6 @@ export type Subject = {
   /** The model of the registry that the class trains, 'ensemble', or '' if it has none. */
   readonly model: string;
   readonly role: Role;
-  readonly isDeprecated: boolean;
   /** For an ensemble: what its members are, and its own options. */
   readonly members?: string;
   readonly choices?: readonly Options[];
@@ -56,9 +55,9 @@ export type Metric = {
 const others = Object.values({
   'called by the laws': `clone close convert exportText jsonSchemaOf load makeBlobs makeClassification
     makePipeline makeScorer toBytes SystemError`,
-  'other names, and other forms of these': `Pipeline pipeline outOfRangeFeatures unusualCells auc`,
+  'other names, and other forms of these': `Pipeline pipeline outOfRangeFeatures auc`,
   'files, whose models are the cells of table.ts': `train readCsv readTable exitCodeOf`,
-  'sample data': `loadIris makeCircles makeMoons makeRegression`,
+  'sample data': `makeCircles makeMoons makeRegression`,
   'custom algorithms': `run defineDocuments defineProgram defineRatings defineRows defineSamples createCoordinator
     createCorrelations createSchedule createShard evenShards sparseScratchBytes stepwise sumPartitions sumwise walkPasses`,
 }).flatMap((names) => names.split(/\s+/));
@@ -91,10 +90,8 @@ function toSubject(name: string, Type: new (options?: Options) => object): Subje
     name,
     model: loading?.of.split(' ')[0] ?? '',
     role: findRole(Type, estimator),
-    isDeprecated: loading?.spec.status === 'deprecated',
     create: (options) => new Type(options),
     has: (method) => Object.hasOwn(estimator, method) || Object.hasOwn(Type.prototype, method),
-    // Some released classes only warn about an unknown option.
     accepts: (options) =>
       Object.keys(options).every((key) => keys?.includes(key) ?? true) &&
       !(attempt(() => new Type(options)) instanceof Error),
@@ -109,7 +106,6 @@ function toEnsembleSubjects(name: string, library: Library): Subject[] {
       name,
       model: 'ensemble',
       role: name.endsWith('Regressor') ? 'regressor' : 'classifier',
-      isDeprecated: false,
       members,
       choices,
       create,
@@ -148,13 +144,10 @@ export function sortExports(library: Library) {
     // The class of a fitted model is covered by the estimators that return it.
     if (name.endsWith('Model')) continue;
     const made = attempt(() => Reflect.construct(value, [])) as object;
-    // A release may have only a placeholder of an ensemble's class.
-    const isPlaceholder = String(Reflect.get(made, 'message')).includes('does not exist');
-    if (name in ensembles && !isPlaceholder)
-      sorted.subjects.push(...toEnsembleSubjects(name, library));
+    if (name in ensembles) sorted.subjects.push(...toEnsembleSubjects(name, library));
     else if ('fit' in made) sorted.subjects.push(toSubject(name, value));
     else if ('split' in made) sorted.splitters.push(name);
-    else if (!isPlaceholder) sorted.unknown.push(name);
+    else sorted.unknown.push(name);
   }
   return sorted;
 }
