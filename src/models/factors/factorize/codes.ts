@@ -10,6 +10,7 @@ import { countLocalRows } from '../../core/parallel/rows.ts';
 import { computeLocalFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { multiplyFloats, withProgressUnit } from '../../core/prepare/range-factor.ts';
 import { paddedWidth } from '../products.ts';
+import { measureFittedLoss } from './convergence.ts';
 import type { FactorizeOptions } from './layout.ts';
 import { factorizeRows } from './program.ts';
 import { splitFactor, withRowsInRange } from './range.ts';
@@ -60,7 +61,12 @@ export async function factorize(session: Session, data: Samples, request: Factor
   };
   const options = fresh || maxIter === 0 ? inRange : await prepareWarmStart(session, data, inRange);
   const reporting = withProgressUnit(session, 'objective', 1 / by.loss);
-  const runResult = await run(reporting, factorizeRows, { ...request, options, data });
+  const fittedLoss = await measureFittedLoss(session, data, options);
+  const runResult = await run(reporting, factorizeRows, {
+    ...request,
+    options: { ...options, ...fittedLoss },
+    data,
+  });
   const { results, w, parts } = runResult.buffers;
   if (factor !== 1) {
     kernels.f32_scale(w.length, 1 / by.codes, w.byteOffset);

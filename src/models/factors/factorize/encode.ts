@@ -57,6 +57,8 @@ export type PassArgs = Batch & {
   /** Initial value of every w. If undefined, w continues from the previous pass. */
   readonly begin: number | undefined;
   readonly isFinal: boolean;
+  /** A pass that is not final computes the squared loss like one that is. */
+  readonly isPrecise?: boolean;
   /** Applied to the codes before they are updated. */
   readonly momentum?: Momentum | undefined;
   /** True if H has not changed since the previous pass. */
@@ -111,7 +113,8 @@ function reconstruct(ctx: Encoder, { block: { count, rowBytes }, w, y }: CodedBl
   callKernel(ctx, 'f32_gemm_strided', left, right);
 }
 
-function encodeSquared(ctx: Encoder, coded: CodedBlock, { isFinal, gaps }: PassArgs): void {
+function encodeSquared(ctx: Encoder, coded: CodedBlock, args: PassArgs): void {
+  const { isFinal, gaps, isPrecise = false } = args;
   const { kernels, buffers } = ctx;
   const { d, k, width, data } = ctx.shape;
   const { block, w, weights, y, term } = coded;
@@ -120,13 +123,13 @@ function encodeSquared(ctx: Encoder, coded: CodedBlock, { isFinal, gaps }: PassA
   const { moments } = locateSums(term.byteOffset, width);
   if (gaps) {
     kernels.rows_complete(count, d, x, width, w, buffers.V.byteOffset);
-    if (!isFinal) term[0]! += sumWeightedSquares(ctx, { count, length, x, weights }) / 2;
+    if (!isFinal && !isPrecise)
+      term[0]! += sumWeightedSquares(ctx, { count, length, x, weights }) / 2;
   }
   block.multiply(buffers);
   const value = updateCodes(ctx, { count, weights, z, w, work }, isFinal);
-  const weighted = weights === 0 && !isFinal ? w : applyWeights(ctx, coded);
-  if (!isFinal) {
-    term[0]! += value;
+  const weighted = weights === 0 && !isFinal && !isPrecise ? w : applyWeights(ctx, coded);
+  if (!isFinal && !(isPrecise && data.storage === 'csr')) {
     callKernel(ctx, 'codes_moments', {
       count,
       k,
@@ -137,8 +140,9 @@ function encodeSquared(ctx: Encoder, coded: CodedBlock, { isFinal, gaps }: PassA
       S: moments,
       work,
     });
-    return block.addTransposedProduct(weighted);
+    block.addTransposedProduct(weighted);
   }
+  if (!isFinal && !isPrecise) return void (term[0]! += value);
   term[1]! += computePenalty(ctx, count, coded);
   if (data.storage === 'csr') return addSparseLossSums(ctx, block, { w, weights, moments });
   // Computes the residuals directly, which avoids cancellation when they are small.
@@ -229,13 +233,13 @@ function encodePartition(
 
 function listExtents(
   { d, width, isDivergence, data }: FactorizeShape,
-  { isFinal, isRepeat, gaps }: PassArgs,
+  { isFinal, isRepeat, isPrecise, gaps }: PassArgs,
 ) {
   if (isRepeat) return { V: 0, panels: 0, transposed: 0, gram: 0, totals: 0 };
   return {
     ...factorExtents(data, width),
     ...((isDivergence || gaps) && { V: d * width }),
-    ...(!isFinal && !isDivergence && { transposed: 0 }),
+    ...(!isFinal && !isPrecise && !isDivergence && { transposed: 0 }),
   };
 }
 

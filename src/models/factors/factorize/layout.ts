@@ -38,6 +38,8 @@ export type FactorizeOptions = {
   readonly tol: number;
   /** Training also ends after a pass that lowers the objective by at most this share of Σ x²/2. */
   readonly leastGain: number;
+  /** A squared loss below this has fitted even the smallest column: see convergence.ts. */
+  readonly fittedLoss?: number;
 };
 
 /**

@@ -15,6 +15,7 @@ import { describeRowPieces, registerPieces } from '../../core/solver/row-pieces.
 import type { Steps, TaskCall } from '../../core/solver/solver.ts';
 import { clear } from '../../core/solver/vectors.ts';
 import { initializeFactors, makeAtoms, createColumnUpdater } from './columns.ts';
+import { isHiddenByRounding } from './convergence.ts';
 import { encodeRows, type PassArgs } from './encode.ts';
 import { encodingLimits, type FactorizeOptions } from './layout.ts';
 import { computeMomentum, extrapolate, type Momentum } from './momentum.ts';
@@ -26,10 +27,12 @@ type State = {
   pass: number;
   value: number;
   fall: number;
-  /** True if the last pass lowered the objective by no more than the `leastGain` threshold. */
+  /** True if the last pass lowered the objective by no more than the `leastGain` threshold, or below `fittedLoss`. */
   isSmall?: boolean;
   /** Passes since the momentum was last restarted. Checkpoints of releases without momentum lack it. */
   streak?: number;
+  /** True once the passes compute the loss as the final one does: see convergence.ts. */
+  isPrecise?: boolean;
 };
 
 /** True if the training should end: the last pass has hardly lowered the objective. */
@@ -40,13 +43,14 @@ const hasConverged = ({ fall, isSmall = false }: Omit<State, 'value'>, tol: numb
 function recordPass(
   state: State,
   objective: number,
-  { parts, squares, leastGain }: Readonly<Record<'parts' | 'squares' | 'leastGain', number>>,
+  { parts, squares }: Pick<Update, 'parts' | 'squares'>,
+  { leastGain, fittedLoss = 0 }: FactorizeOptions,
 ): void {
-  const { pass, value } = state;
+  const { value, isPrecise = false } = state;
   // With batches the objective may rise, too.
   const gain = parts > 1 ? Math.abs(value - objective) : Math.max(0, value - objective);
-  state.fall = pass > 0 ? gain / Math.max(Math.abs(value), Number.MIN_VALUE) : 1;
-  state.isSmall = gain <= (leastGain * squares) / 2;
+  state.fall = value < Infinity ? gain / Math.max(Math.abs(value), Number.MIN_VALUE) : 1;
+  state.isSmall = gain <= (leastGain * squares) / 2 || (isPrecise && objective <= fittedLoss);
   state.value = objective;
   state.pass += 1;
 }
@@ -154,15 +158,32 @@ function* initializeColumns(ctx: Driver, mean: number): Steps<void> {
 type Update = Readonly<Record<'constant' | 'squares' | 'parts', number>> & {
   readonly H: ReturnType<typeof createColumnUpdater>;
   readonly gaps: boolean;
+  readonly isPrecise: boolean;
   readonly initialCode: () => number | undefined;
 };
 
-/** Updates the codes and then H, for each mini-batch of a pass. Returns the objective. */
-function* updateInBatches(
+/** Updates the codes of all rows, and returns the objective. */
+function* encodeAll(
   ctx: Driver,
-  { H, constant, parts, initialCode, gaps }: Update,
+  { H, constant, squares, initialCode, gaps, isPrecise }: Update,
+  momentum?: Momentum,
 ): Steps<number> {
+  const cost = H.prepare(isPrecise);
+  yield* encodeRows(ctx, { begin: initialCode(), isFinal: false, gaps, momentum, isPrecise });
+  const [value = 0, penalty = 0] = ctx.buffers.sums;
+  if (!isPrecise) return Math.max(0, constant + cost + value);
+  return cost + penalty + (ctx.data.storage === 'csr' ? computeSparseLoss(ctx, squares) : value);
+}
+
+/** Updates the codes and then H, for each mini-batch of a pass. Returns the objective. */
+function* updateInBatches(ctx: Driver, update: Update): Steps<number> {
+  const { H, constant, parts, initialCode, gaps } = update;
   const { sums, kept } = ctx.buffers;
+  if (update.isPrecise) {
+    const objective = yield* encodeAll(ctx, update);
+    H.update(sums);
+    return objective;
+  }
   let objective = constant + H.prepare(false);
   const begin = initialCode();
   for (let part = 0; part < parts; part++) {
@@ -181,11 +202,7 @@ function* updateInBatches(
  * Updates the codes and then H, from extrapolated factors. If that gains too little to go on, the momentum restarts with
  * a plain update. So the objective never rises, and only a plain update ends the training. Returns the objective.
  */
-function* updateWithMomentum(
-  ctx: Driver,
-  state: State,
-  { H, constant, squares, initialCode, gaps }: Update,
-): Steps<number> {
+function* updateWithMomentum(ctx: Driver, state: State, update: Update): Steps<number> {
   const { V, previousV, sums } = ctx.buffers;
   function* encode(momentum: Momentum): Steps<number> {
     extrapolate(ctx, momentum, {
@@ -193,19 +210,17 @@ function* updateWithMomentum(
       at: V.byteOffset,
       previous: previousV.byteOffset,
     });
-    const base = constant + H.prepare(false);
-    yield* encodeRows(ctx, { begin: initialCode(), isFinal: false, gaps, momentum });
-    return Math.max(0, base + sums[0]!);
+    return yield* encodeAll(ctx, update, momentum);
   }
   let { streak = 0 } = state;
   let objective = yield* encode(computeMomentum(streak));
   const trial = { ...state };
-  recordPass(trial, objective, { parts: 1, squares, leastGain: ctx.options.leastGain });
+  recordPass(trial, objective, update, ctx.options);
   if (streak > 0 && hasConverged(trial, ctx.options.tol))
     [objective, streak] = [yield* encode('undo'), 0];
   // The first pass leaves arbitrary initial codes, which is no direction to follow.
   state.streak = state.pass > 0 ? streak + 1 : 0;
-  H.update(sums);
+  update.H.update(sums);
   return objective;
 }
 
@@ -222,7 +237,7 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
   const { options, data } = ctx;
   const { d, n, isDivergence, hasMomentum } = ctx.shape;
   const { V, previousV, kept, sums, origin } = ctx.buffers;
-  const { maxIter, signed, tol, leastGain } = options;
+  const { maxIter, signed, tol } = options;
   clear(ctx, origin);
   yield* measureData(ctx);
   const [squares = 0, sum = 0, negativeCount = 0, missing = 0, absent = 0] = sums;
@@ -251,6 +266,12 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
     },
     *pass(state) {
       const { pass } = state;
+      if (
+        !state.isPrecise &&
+        hasConverged(state, tol) &&
+        isHiddenByRounding(state.value, squares, options)
+      )
+        Object.assign(state, { isPrecise: true, value: Infinity, fall: 1, isSmall: false });
       if (pass >= maxIter || hasConverged(state, tol) || ctx.ending) return true;
       const update = {
         H,
@@ -258,12 +279,13 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
         squares,
         parts,
         gaps: hasMissing,
+        isPrecise: state.isPrecise === true,
         initialCode: () => initialCodeForPass(pass),
       };
       const objective = yield* hasMomentum
         ? updateWithMomentum(ctx, state, update)
         : updateInBatches(ctx, update);
-      recordPass(state, objective, { parts, squares, leastGain });
+      recordPass(state, objective, update, options);
       ctx.report({ iteration: state.pass, objective });
       return false;
     },

@@ -84,14 +84,18 @@ async function sumColumnSquares(session: Session, data: Samples): Promise<Float3
 /** Columns dominate if the others have at most this share of Σ x². Above it, both starts end at about the same loss. */
 const minorShare = 0.01;
 
-/** True if `rank` columns dominate, but are not all that there is. False if a value is missing. */
+/** Parts that mix the columns lose one with at most this share of Σ x² to rounding. */
+const tinyShare = 1e-4;
+
+/** True if `rank` columns dominate the others; if there are no others, if one is tiny. False if a value is missing. */
 export async function hasDominantColumns(session: Session, data: Samples, rank: number) {
   const squares = await sumColumnSquares(session, data);
   const sumAll = () => squares.reduce((sum, x) => sum + x, 0);
   const total = sumAll();
+  const hasTiny = squares.some((x) => x > 0 && x <= tinyShare * total);
   for (const column of largestIndices(squares, rank)) squares[column] = 0;
   const rest = sumAll();
-  return rest > 0 && rest <= minorShare * total;
+  return rest > 0 ? rest <= minorShare * total : hasTiny;
 }
 
 /** Initial parts, rank × d: one for each of the largest columns, and then again for the same. */
