@@ -12,6 +12,7 @@ import { gatherShards, withSession, type LoadHost, type Session } from './load/s
 import { textColumn } from './convert/splits.ts';
 import {
   sourceColumnName,
+  getDecimalSeparator,
   hasLegacyTypes,
   mapColumns,
   uniqueBySourceColumn,
@@ -307,7 +308,15 @@ export function loadSamples(
   options: SamplesOptions,
   host: LoadHost,
 ): Promise<LoadedSamples> {
-  return withSession(host, options, (session) => loadSamplesInSession(session, paths, options));
+  const schema = options.like?.schema ?? options.template?.schema;
+  const hasDecimalCommas =
+    options.table?.decimal === ',' ||
+    (schema && [...schema.features, ...(schema.targets ?? []), schema.label])?.some(
+      (column) => getDecimalSeparator(column, schema) === ',',
+    );
+  return withSession(host, { ...options, hasDecimalCommas }, (session) =>
+    loadSamplesInSession(session, paths, options),
+  );
 }
 
 /**

@@ -257,6 +257,8 @@ export type OpenOptions = {
   readonly sheet?: string | undefined;
   /** False turns the tidy stage off for all files. */
   readonly tidy?: boolean | undefined;
+  /** Some columns are read with decimal commas, so a converted number must not look like 1.234. */
+  readonly hasDecimalCommas?: boolean | undefined;
 };
 
 /** Unwraps a file into another one that parsers can read. */
@@ -304,7 +306,10 @@ export type ConversionResult = {
   /** For a table: it may be formatted for people. Otherwise its source has declared its rows, and it is not tidied. */
   readonly isReport?: true;
   /** What the converted text does not tell. */
-  readonly original?: Pick<Probe, 'values' | 'savedText' | 'emptyColumns' | 'recordLines'>;
+  readonly original?: Pick<
+    Probe,
+    'values' | 'savedText' | 'arrayTypes' | 'emptyColumns' | 'recordLines'
+  >;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
   readonly guess?: PartEncoding | undefined;

@@ -97,11 +97,10 @@ async function checkTrain(draw: Draw, prng: Prng) {
   assertSame(done.result.rowCounts, { read, used, skipped }, 'row counts');
 }
 
-/** The JSON text of the value that a file has for a cell. Text has no types, and a workbook's are not kept. */
+/** The JSON text of the value that a file has for a cell. Text has no types. */
 function spellLiteral(cell: Cell, { isLiteral }: Column, format: Format): string {
   if (cell === null || (format === 'json' && isLiteral)) return String(cell);
-  if (format === 'xlsx' && typeof cell === 'boolean') return `"${spellCell(cell).toUpperCase()}"`;
-  const isSpelled = isText(format) || (cell instanceof Date && format !== 'json');
+  const isSpelled = format === 'csv' || (cell instanceof Date && format !== 'json');
   return JSON.stringify(isSpelled ? spellCell(cell) : cell);
 }
 

@@ -18,7 +18,7 @@ export type ExactType =
   | LogicalType
   /** A column that has only nulls, or that a file lacks. */
   | { readonly kind: 'null' }
-  /** The values of a JSON file, which may differ in type. `holds`: the `literalKinds` among them, if they were scanned. */
+  /** The values of a JSON file or a workbook, which may differ in type. `holds`: the `literalKinds` among them, if they were scanned. */
   | { readonly kind: 'literal'; readonly holds: number }
   | { readonly kind: 'list'; readonly item: ExactType }
   | { readonly kind: 'struct'; readonly fields: readonly ExactField[] };
@@ -78,6 +78,8 @@ const findMember = (fields: readonly ExactField[], name: string): ExactType =>
 
 /** Bit flags. An integer is `small` if a float64 holds it, `long` if an int64 does, and `wide` up to 38 digits. */
 const literalKinds = { string: 1, boolean: 2, small: 4, long: 8, wide: 16, float: 32, other: 64 };
+/** Further flags, for the strings that stand for a workbook's dates. */
+export const dateKinds = { date: 128, timestamp: 256 };
 
 export function classifyLiteral(text: string | null): number {
   if (text === null) return 0;
@@ -104,8 +106,12 @@ function listLiteralKinds(type: ExactType): number {
 export function toStorableType(type: ExactType): ExactType {
   if (type.kind !== 'literal') return type;
   const { string, boolean, small, long, wide, float } = literalKinds;
+  const { date, timestamp } = dateKinds;
   const candidates: readonly (readonly [number, ExactType])[] = [
     [string, { kind: 'string' }],
+    [date, { kind: 'date', unit: 'day' }],
+    [date | timestamp, { kind: 'timestamp', unit: 'ms', isInstant: false }],
+    [string | date | timestamp, { kind: 'string' }],
     [boolean, { kind: 'boolean' }],
     [small | long, { kind: 'integer', bits: 64, isSigned: true }],
     [small | long | wide, { kind: 'decimal', precision: 38, scale: 0 }],
@@ -152,6 +158,11 @@ function createPresentCast(from: ExactType, to: ExactType): Cast {
   if (to.kind === 'string') return (value) => formatExact(value, from);
   if (to.kind === 'literal')
     return (value) => formatExactJson(value, from).replace(/^null$/, '') || null;
+  if (from.kind === 'literal' && (to.kind === 'date' || to.kind === 'timestamp'))
+    return (text) => {
+      const ms = Date.parse(formatExact(text, from).replace(/T.*/, '$&Z'));
+      return to.kind === 'date' ? ms / DAY_MS : BigInt(ms);
+    };
   if (from.kind === 'literal' && to.kind !== 'json')
     return (text) =>
       /^(integer|decimal)$/.test(to.kind)

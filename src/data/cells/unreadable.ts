@@ -10,9 +10,11 @@ export const MAX_STRAYS = 1000;
 /** Texts are told apart by their start. */
 export const STRAY_LENGTH = 64;
 
-/** FNV-1a, of the text in any case. */
+/** FNV-1a, of the text in any case. All spellings of an infinite number are one. */
 export function hashStray(text: string): number {
-  const start = foldName(text).slice(0, STRAY_LENGTH);
+  const start = foldName(text)
+    .replace(/^\W?inf(inity)?$/, 'inf')
+    .slice(0, STRAY_LENGTH);
   let hash = 0x811c9dc5;
   for (let i = 0; i < start.length; i++) hash = Math.imul(hash ^ start.charCodeAt(i), 0x01000193);
   return hash >>> 0;
@@ -32,8 +34,9 @@ export function mergeStrays(lists: readonly NumberColumn['strays'][]): NumberCol
 /** True if an unreadable text is known to stand for a missing value. */
 export function isKnownMissing({ form, strays }: NumberColumn, text: string): boolean {
   if (isMissing(text) || isMissingMark(text)) return true;
-  if (form?.missing?.some((word) => foldName(word) === foldName(text))) return true;
-  return typeof strays === 'object' && strays.includes(hashStray(text));
+  const hash = hashStray(text);
+  if (form?.missing?.some((word) => hashStray(word) === hash)) return true;
+  return typeof strays === 'object' && strays.includes(hash);
 }
 
 /** False if the model cannot tell the strays of its training data from other texts. */
@@ -47,5 +50,5 @@ export function describeReadable({ kind, part, form = {} }: NumberColumn): strin
   if (part !== undefined) return 'several numbers, such as 120/80';
   if (form.times !== undefined) return 'a time, such as 14:30';
   const unit = form.unit ?? form.sign;
-  return unit === undefined ? 'a number' : `a number in ${unit}`;
+  return unit ? `a number in ${unit}` : 'a number';
 }

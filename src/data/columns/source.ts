@@ -68,6 +68,8 @@ export type SavedText = {
   readonly kind: 'text' | 'cells' | 'records';
   readonly file: HostFile;
   readonly names?: readonly string[] | undefined;
+  /** For `cells`: those that were no strings in the input are marked (tables/json-text.ts). */
+  readonly isMarked?: boolean | undefined;
   /** The keys that have an empty list or object in some record. Such a value has no column. */
   readonly hollowNames?: readonly string[];
   /** The bytes of each block of whole lines. */

@@ -96,7 +96,7 @@ async function planSavedText(
   // Records are found by their number and their keys, and text by its lines, which normalizing leaves in place.
   const stays = earlier !== undefined && (isText || earlier.names !== undefined);
   if (stays) return { kept: earlier };
-  const saves = observer !== undefined && (isText || /^(json|zip|layout)$/.test(wrapping));
+  const saves = observer !== undefined && (isText || /^(json|zip|npy|layout)$/.test(wrapping));
   if (!saves) return {};
   const textFile = { rank: world.rank, path: await files.scratch.create() };
   if (earlier === undefined || earlier.kind === 'records') return { textFile };

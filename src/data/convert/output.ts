@@ -5,7 +5,7 @@ import { advice } from '../../base/platform-advice.ts';
 import { SystemError } from '../../base/errors.ts';
 import { formatBytes } from '../../base/format.ts';
 import { toTempFileError } from '../../base/files/failure.ts';
-import { formatCsvRow, type Cell } from './tables/cells.ts';
+import { formatCsvRow, padFraction, type Cell } from './tables/cells.ts';
 import type { OpenTask } from '../tasks.ts';
 import { throwIfCancelled } from '../parse/stream.ts';
 
@@ -21,12 +21,19 @@ export type OutputWriter = {
   row(cells: readonly Cell[]): void;
 };
 
+/** Returns a function that formats a row as a line. The text of a number has one meaning, whatever the column's format. */
+export function createLineFormatter({ hasDecimalCommas }: Pick<OpenTask, 'hasDecimalCommas'>) {
+  const formatNumber = (cell: number) =>
+    Number.isNaN(cell) ? '' : hasDecimalCommas ? padFraction(`${cell}`) : `${cell}`;
+  return (cells: readonly Cell[]): string => `${formatCsvRow(cells, formatNumber)}\n`;
+}
+
 /**
  * Runs `body` with the task's output file.
  * @throws ERR_LIMIT if the text exceeds the free disk space; ERR_ABORTED at the first write after a cancellation
  */
 export async function withOutput<R>(
-  { path, to, control }: Pick<OpenTask, 'path' | 'to' | 'control'>,
+  { path, to, control, ...task }: Pick<OpenTask, 'path' | 'to' | 'control' | 'hasDecimalCommas'>,
   body: (output: OutputWriter) => R | Promise<R>,
 ): Promise<R> {
   const { bavail, bsize } = statfsSync(to);
@@ -55,7 +62,8 @@ export async function withOutput<R>(
     pending = '';
   };
   try {
-    const result = await body({ write, text, row: (cells) => text(`${formatCsvRow(cells)}\n`) });
+    const formatLine = createLineFormatter(task);
+    const result = await body({ write, text, row: (cells) => text(formatLine(cells)) });
     // Write even if the buffer is empty: `write` throws after a cancellation, which leaves the text incomplete.
     write(Buffer.from(pending));
     return result;

@@ -11,6 +11,7 @@ import type { SavedText } from '../columns/source.ts';
 import type { OpenTask } from '../tasks.ts';
 import { withOutput } from './output.ts';
 import { formatPlainCell, type Cell } from './tables/cells.ts';
+import { stripLiteralMarks } from './tables/json-text.ts';
 
 /** Takes whole lines. */
 export type SaveLines = (text: string) => void;
@@ -22,7 +23,7 @@ const BLOCK_CHARACTERS = 2 ** 18;
 /** Runs `body`, which gets `save` if the task asks for its text. */
 export async function withSavedText<R>(
   task: OpenTask,
-  about: Pick<SavedText, 'kind' | 'names'>,
+  about: Pick<SavedText, 'kind' | 'names' | 'isMarked'>,
   body: (save?: SaveLines) => Promise<R>,
 ): Promise<readonly [result: R, savedText: SavedText | undefined]> {
   const { textFile: file } = task;
@@ -43,8 +44,8 @@ export async function withSavedText<R>(
   });
 }
 
-/** The line of a row in a file of the kind `cells`. */
-export function formatSavedCells(cells: readonly Cell[], written = cells): string {
+/** The line of a row in a file of the kind `cells`. `written`: the row that the parsers get. Without it, no line is empty. */
+export function formatSavedCells(cells: readonly Cell[], written: readonly Cell[] = []): string {
   const isChanged = (cell: Cell, i: number) =>
     typeof cell === 'string' && cell !== formatPlainCell(written[i], '.');
   const texts =
@@ -142,4 +143,5 @@ export function openRecordFinder(
 }
 
 /** What the parsers get of a cell. */
-export const normalizeCell = (cell: string): string => cell.normalize().replace(LINE_END, ' ');
+export const normalizeCell = (cell: string): string =>
+  stripLiteralMarks(cell).normalize().replace(LINE_END, ' ');

@@ -17,7 +17,11 @@ import {
   type Session,
 } from '../load/session.ts';
 import { createLoaderThread } from '../parse/thread.ts';
-import { hasNoRows, listHeadings } from '../probe/shapes.ts';
+import { hasNoRows, listHeadings, type CsvShape, type Probe } from '../probe/shapes.ts';
+import { listFieldNames } from '../read/dense.ts';
+import { findIdColumn } from '../table/names.ts';
+import { sourceColumnName, type Schema } from '../../engine/dataset/schema.ts';
+import { listTextFields } from './converted.ts';
 import { toStringFields, type ExactRows } from './exact-table.ts';
 import {
   agreeOnFields,
@@ -142,14 +146,14 @@ function openCursor(sources: readonly Source[], fields: readonly KeptField[], is
   return { read, close: () => batches?.return(undefined) };
 }
 
-/** The kept fields of a file without metadata, for `surveyKeptFields`. Only JSON has types, and must be read for them. */
-export async function describeTextFile(
+type Probing = { readonly host: LoadHost; readonly options: LoadOptions };
+
+/** Probes a file on its own. Undefined if it is invalid: the job's load then either succeeds or reports the error. */
+async function withProbe<R>(
   path: string,
-  keep: KeptNames,
-  { host, options }: { readonly host: LoadHost; readonly options: LoadOptions },
-): Promise<readonly KeptField[]> {
-  const strings = toStringFields(keep.names).map((field) => ({ ...field, isFound: false }));
-  if (/\.(csv|tsv|xlsx)(\.\w+)?$/i.test(path)) return strings;
+  { host, options }: Probing,
+  use: (probe: Probe, session: Session) => R | Promise<R>,
+): Promise<R | undefined> {
   const cleanups: (() => Promise<void>)[] = [];
   const observer: LoadObserver = {
     onParsed() {},
@@ -158,23 +162,80 @@ export async function describeTextFile(
   try {
     return await withSession(host, { ...options, observer }, async (session) => {
       const { probe } = await detectFormat(session, path, { purpose: 'samples', mayBeEmpty: true });
-      if (hasNoRows(probe)) return describeKept({ path, fields: [] }, keep.names);
-      if (probe.savedText?.kind !== 'records') return strings;
-      return describeKept(await openRecords(session, probe, keep), keep.names);
+      return use(probe, session);
     });
   } catch (error) {
-    // The file is read again with the job's options, which either succeeds or reports the error.
-    if (error instanceof SystemError && error.code === 'ERR_DATA') return strings;
+    if (error instanceof SystemError && error.code === 'ERR_DATA') return undefined;
     throw error;
   } finally {
     for (const cleanup of cleanups) await cleanup();
   }
 }
 
+const isDelimited = (path: string) => /\.(csv|tsv)(\.\w+)?$/i.test(path);
+
+/** The kept fields of a file without metadata, for `surveyKeptFields`. Unless it is delimited text, it is read for them. */
+export async function describeTextFile(
+  path: string,
+  keep: KeptNames,
+  probing: Probing,
+): Promise<readonly KeptField[]> {
+  const strings = toStringFields(keep.names).map((field) => ({ ...field, isFound: false }));
+  if (isDelimited(path)) return strings;
+  const described = await withProbe(path, probing, async (probe, session) => {
+    if (hasNoRows(probe)) return describeKept({ path, fields: [] }, keep.names);
+    if (probe.savedText?.kind === 'records')
+      return describeKept(await openRecords(session, probe, keep), keep.names);
+    if (!probe.savedText?.isMarked && !probe.arrayTypes) return strings;
+    const names = listFieldNames(probe.shape as CsvShape);
+    return describeKept({ path, fields: listTextFields(probe, names, true) }, keep.names);
+  });
+  return described ?? strings;
+}
+
+/** The name of the row IDs in the first of the files whose values have types. */
+export async function findTypedIdName(paths: readonly string[], schema: Schema, probing: Probing) {
+  const path = paths.find((one) => !isDelimited(one));
+  if (path === undefined) return undefined;
+  const used = new Set([...schema.features.map(sourceColumnName), schema.label?.name]);
+  return withProbe(path, probing, (probe) => {
+    const others = listHeadings(probe).flatMap((name) => (used.has(name) ? [] : { name }));
+    return findIdColumn(others, schema)?.name;
+  });
+}
+
+type Parsed = { readonly session: Session; readonly files: readonly ParsedFile[] };
+
+/** The files of a load, their kept fields, and their number of rows. All hosts must call this. */
+async function openSources(
+  { session, files }: Parsed,
+  keep: KeepOptions,
+  module: WebAssembly.Module,
+) {
+  const thread = createLoaderThread({ ...session.arena, module }, 0);
+  const sources: Source[] = [];
+  const fields = await agreeOnFields(session.world, keep.names, async () => {
+    const lead = await fetchLeadFields(session);
+    for (const file of files)
+      sources.push({
+        ...(await openSource(session, file, { thread, keep })),
+        lead: lead ?? sources[0]?.fields,
+      });
+    return [
+      ...(keep.fields ? [keep.fields] : []),
+      ...sources.map((source) => describeKept(source, keep.names)),
+    ];
+  });
+  const chunks = sources.flatMap((source) => source.chunks);
+  return { sources, fields, total: sumBy(chunks, ({ rows }) => rows) };
+}
+
+type OpenedSources = Awaited<ReturnType<typeof openSources>>;
+
 /** Pass `observer` to one load. Then all its hosts call `open`, and in any case `close`. `module`: the kernels. */
 export function createColumnCopier(keep: KeepOptions, module: WebAssembly.Module) {
-  const { fields: surveyed, isTyped = false } = keep;
-  let parsed: { readonly session: Session; readonly files: readonly ParsedFile[] } | undefined;
+  const { isTyped = false } = keep;
+  let parsed: Parsed | undefined;
   const cleanups: (() => unknown)[] = [];
   const observer: LoadObserver = {
     onParsed(session, all) {
@@ -185,46 +246,35 @@ export function createColumnCopier(keep: KeepOptions, module: WebAssembly.Module
     },
     deferCleanup: (cleanup) => void cleanups.push(cleanup),
   };
-  /** `rows`: the size of the loaded data. `names`: if the load has chosen them. @throws ERR_CONFIG, ERR_DATA if the columns cannot be copied */
-  const open = async (path: string, rows: number, names = keep.names): Promise<ReadKept> => {
-    if (parsed === undefined) throw notTableError(path);
-    const { session, files } = parsed;
-    const thread = createLoaderThread({ ...session.arena, module }, 0);
-    const sources: Source[] = [];
-    const fields = await agreeOnFields(session.world, names, async () => {
-      const lead = await fetchLeadFields(session);
-      for (const file of files)
-        sources.push({
-          ...(await openSource(session, file, { thread, keep: { names, isTyped } })),
-          lead: lead ?? sources[0]?.fields,
-        });
-      return [
-        ...(surveyed ? [surveyed] : []),
-        ...sources.map((source) => describeKept(source, names)),
-      ];
-    });
-    const total = sumBy(
-      sources.flatMap(({ chunks }) => chunks),
-      (chunk) => chunk.rows,
-    );
+  const read = (path: string, rows: number, { sources, fields, total }: OpenedSources) => {
     if (total !== rows) throw unmatchedRowsError(path, total, rows);
     for (const { name, isFound, conflict } of fields) {
       if (!isFound) throw missingColumnError(sources[0]!, name);
       const text = msg`${path}: "${name}" is ${conflict} in different files; --keep writes it as a string`;
-      if (conflict !== undefined && isTyped) session.notify({ text, doubt: true });
+      if (conflict !== undefined && isTyped) parsed!.session.notify({ text, doubt: true });
     }
-    const { read, close } = openCursor(
-      sources,
-      isTyped ? fields : fields.map(allowMixedValues),
-      isTyped,
-    );
-    cleanups.unshift(close);
-    return read;
+    const cursor = openCursor(sources, isTyped ? fields : fields.map(allowMixedValues), isTyped);
+    cleanups.unshift(cursor.close);
+    return cursor.read;
+  };
+  /** `rows`: the size of the loaded data. `names`: if the load has chosen them. @throws ERR_CONFIG, ERR_DATA if the columns cannot be copied */
+  const open = async (path: string, rows: number, names = keep.names): Promise<ReadKept> => {
+    if (parsed === undefined) throw notTableError(path);
+    return read(path, rows, await openSources(parsed, { ...keep, names }, module));
+  };
+  /** Like `open`, for the row IDs. Undefined if only the load's texts have them: in plain text, or inside a map. */
+  const openIds = async (path: string, rows: number, name: string) => {
+    const hasOriginal = ({ probe }: ParsedFile) => probe.typed ?? probe.savedText ?? probe.values;
+    if (!parsed?.files.some(hasOriginal)) return undefined;
+    const opened = await openSources(parsed, { ...keep, names: [name] }, module);
+    return opened.fields[0]!.isFound && opened.total === rows
+      ? read(path, rows, opened)
+      : undefined;
   };
   const close = async (): Promise<void> => {
     for (const cleanup of cleanups) await cleanup();
   };
   /** Waits until all hosts have written their rows: they may read this host's temporary files, which `close` removes. */
   const finish = () => collective(parsed!.session.world, 'kept', () => Promise.resolve());
-  return { observer, open, finish, close };
+  return { observer, open, openIds, finish, close };
 }

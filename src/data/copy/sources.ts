@@ -5,16 +5,14 @@ import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { ExactField } from '../cells/exact-values.ts';
-import { readColumnCell } from '../columns/cells.ts';
-import { withColumnReader } from '../columns/read.ts';
 import { openRecordFinder } from '../convert/saved-text.ts';
-import { formatPlainCell } from '../convert/tables/cells.ts';
 import type { Session } from '../load/session.ts';
 import type { LoaderThread } from '../parse/thread.ts';
 import { listHeadings, type CsvShape, type Probe } from '../probe/shapes.ts';
 import { readDeclaredText } from '../read/declared-values.ts';
 import type { ParseTask } from '../tasks.ts';
 import { findField, toStringFields, type ExactRows } from './exact-table.ts';
+import { listTextFields, parseTextCell } from './converted.ts';
 import { readDelimitedRows } from './delimited.ts';
 import { openJsonRecords, scanJsonRecords } from './json.ts';
 import { fetchSavedBytes, listSavedBatches } from './saved.ts';
@@ -45,23 +43,7 @@ export type Source = FileFields & {
   }[];
 };
 
-/** Reads a chunk of a NumPy array as strings. */
-const readArrayRows = ({ source: { path: place, typed } }: ParseTask, wanted: readonly number[]) =>
-  withColumnReader({ path: typed!.name, place }, typed!, async (reader) => {
-    const batches: ExactRows[] = [];
-    for await (const { rows, columns } of reader.read(typed!.chunk, (column) =>
-      wanted.includes(column),
-    )) {
-      const read = (column: number) =>
-        upTo(rows).map(
-          (row) => formatPlainCell(readColumnCell(columns[column]!, row), '.') || null,
-        );
-      batches.push({ rows, columns: wanted.map(read) });
-    }
-    return batches;
-  });
-
-/** The original of a Parquet or Arrow file that the load converted to text. */
+/** The original of a Parquet, Arrow or NumPy file that the load converted to text. */
 async function openOriginal(
   { files }: Session,
   { probe: { path }, tasks }: ParsedFile,
@@ -200,32 +182,37 @@ export async function openSource(
           files.runFetched(chunk.task, async () => read(chunk, columns)),
       }));
   };
-  if (typed !== undefined && typed.format !== 'npy') {
+  const isUnnamed =
+    shape?.kind === 'csv' && !shape.hasHeader && shape.fields === file.headings.length;
+  if (typed !== undefined) {
     const { first, last } = typed.metadata!;
     const source = { path, place: await files.fetchFile(path, last, first), format: typed.format };
     const chunks = listChunks(({ task }, columns) =>
       readTypedRows(source, columns, task.source.typed!.chunk),
     );
-    return { path, fields: (await readSchema(source))!.fields, chunks };
+    const { fields } = (await readSchema(source))!;
+    const rename = (field: ExactField, at: number) => ({ ...field, name: file.headings[at]! });
+    return { path, fields: isUnnamed ? fields.map(rename) : fields, chunks };
   }
   const original = texts.of(path).table && (await openOriginal(session, file));
   if (original) return original;
   if (shape?.kind !== 'csv' && shape?.kind !== 'ratings') throw notTableError(path);
-  const isUnnamed =
-    shape.kind === 'csv' && !shape.hasHeader && shape.fields === file.headings.length;
   const names = isUnnamed
     ? file.headings
     : shape.kind === 'csv'
       ? (shape.stored ?? shape).headings
       : shape.names;
   const headings = names.length > 0 ? names : upTo(shape.fields).map(String);
-  const fields = toStringFields(headings);
   const saved = await openDeclared(session, file, { keep, headings });
   if (saved) return saved;
-  const chunks = listChunks(async ({ task, ...lines }, columns) => {
-    if (typed) return readArrayRows(task, columns);
+  const scans = keep.isTyped === true && file.probe.savedText?.file.rank === session.world.rank;
+  const fields = listTextFields(file.probe, headings, scans);
+  const chunks = listChunks(async ({ task, ...lines }, wanted) => {
     const findRecord = await findChunkRecords(session, file.probe, lines);
-    return [readDelimitedRows(thread, { task, shape, findRecord }, columns)];
+    const { rows, columns } = readDelimitedRows(thread, { task, shape, findRecord }, wanted);
+    const parse = (cells: readonly unknown[], i: number) =>
+      cells.map((cell) => parseTextCell(cell as string | null, fields[wanted[i]!]!.type));
+    return [{ rows, columns: columns.map(parse) }];
   });
   return { path, fields, chunks };
 }

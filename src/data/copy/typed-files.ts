@@ -1,4 +1,4 @@
-// Opens Parquet and Arrow files as exact tables.
+// Opens Parquet, Arrow and NumPy files as exact tables.
 import type { RemoteFiles } from '../../base/files/address.ts';
 import {
   openBuffered,
@@ -28,6 +28,7 @@ async function openTable(
 ): Promise<ExactTable | undefined> {
   const kind = format ?? matchSignature(file.read(0, HEAD_BYTES));
   if (kind === 'parquet') return (await import('./parquet.ts')).openExactParquet({ path, file });
+  if (kind === 'npy') return (await import('./npy.ts')).openExactNpy({ path, file });
   return kind === 'arrow' ? (await import('./arrow.ts')).openExactArrow({ path, file }) : undefined;
 }
 

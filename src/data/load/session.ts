@@ -369,7 +369,7 @@ export async function withSession<R>(
       ...createTaskRunner({ pool, files, control: controls.control, spill }, signal),
       comm,
       spill,
-      opening: { encoding, sheet, tidy: options.tidy },
+      opening: { encoding, sheet, tidy: options.tidy, hasDecimalCommas: options.hasDecimalCommas },
       profiles: options.profiles,
       observer: options.observer,
       tableStart: options.tableStart,

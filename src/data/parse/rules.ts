@@ -121,6 +121,8 @@ export type ColumnRules = LineFormat & {
   readonly needs: Uint8Array;
   /** The texts that mark a missing cell in some field, although they may be numbers or dates. */
   readonly codes: readonly string[];
+  /** For each field, 1 if an infinite number is unreadable, as its text is. Elsewhere it is missing. */
+  readonly finite?: Uint8Array | undefined;
 };
 
 /** Rules for profiling the columns of a table: no values are kept (assembly/parse/profile.ts). */

@@ -32,7 +32,13 @@ import type { ColumnRules } from './rules.ts';
 import { createCellSegmenter } from './segment-words.ts';
 import { isCancelled } from './stream.ts';
 import { callParseKernel, createOutputAllocator } from './thread.ts';
-import { mayBeCode, readBatches, type BatchSlice, type TypedBatch } from './typed-batches.ts';
+import {
+  hasInfinity,
+  mayBeCode,
+  readBatches,
+  type BatchSlice,
+  type TypedBatch,
+} from './typed-batches.ts';
 import { isSkipped } from './skip-rules.ts';
 
 type Job = Omit<LineBatch, 'begin' | 'end'> & { readonly rules: ColumnRules };
@@ -154,6 +160,8 @@ function stageColumn(job: Job, column: SimpleColumn, field: number, to: ColumnPl
     const areDates = column.type === 'dates';
     arena.f64.set(values, to.cells / 8);
     entries = Math.sign(kernels.column_from_values(values.length, Number(areDates), to.cells));
+    if (entries > 0 && !areDates && hasInfinity(job.rules, values, field))
+      return stageColumn(job, spellCodes(column, ['Infinity', '-Infinity']), field, to);
     type = !areDates ? NUMBER_VALUES : column.isInstant ? INSTANT_VALUES : DATE_VALUES;
   }
   if (column.type === 'strings') {

@@ -2,6 +2,7 @@
 // kernel transposes it: in a wide table, an object for each column of each batch would cost more than its cells.
 import { findIndices } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
+import type { NumberColumn } from '../columns/batch.ts';
 import { readFields, type FieldRows } from '../columns/read.ts';
 import { countBatchRows, type ColumnReader, type FloatMatrix } from '../columns/source.ts';
 import { sliceColumn, type SimpleColumn } from '../columns/transform.ts';
@@ -31,6 +32,12 @@ type Context = { readonly thread: LoaderThread; readonly rules: ColumnRules };
 
 export const mayBeCode = (need: number, codes: readonly string[]): boolean =>
   (need & fieldNeed.spelled) !== 0 && codes.length > 0;
+
+/** True if the pass must be given the texts of infinite values: see `ColumnRules.finite`. */
+export const hasInfinity = (rules: ColumnRules, values: NumberColumn['values'], field?: number) =>
+  rules.finite !== undefined &&
+  (field === undefined || rules.finite[field] === 1) &&
+  (values.includes(Infinity) || values.includes(-Infinity));
 
 const decidesSkips = ({ skipRules = [] }: ColumnRules, field: number) =>
   skipRules.some((rule) => 'field' in rule && rule.field === field);
@@ -72,8 +79,10 @@ function* readMatrixBatches(
       slice(first, last) {
         const values = read(start + first, last - first);
         const fields = new Array<SimpleColumn | undefined>(width);
-        for (const field of others) fields[field] = gatherColumn(values, width, field);
-        return { rows: last - first, fields, matrix: { values, selected, count } };
+        const matrix = !hasInfinity(rules, values) && { matrix: { values, selected, count } };
+        for (const field of matrix ? others : fields.keys())
+          fields[field] = gatherColumn(values, width, field);
+        return { rows: last - first, fields, ...matrix };
       },
       readCell: (row, field) => gatherColumn(read(start + row, 1), width, field),
     };

@@ -1,4 +1,5 @@
 // Results of a probe: the format of a file, and the structure of its lines.
+import type { LogicalType } from '../cells/logical-types.ts';
 import type { SavedText, SavedValues, TypedTable } from '../columns/source.ts';
 import type { SkippedRows } from '../../base/row-counts.ts';
 import type { Message } from '../../base/message.ts';
@@ -173,6 +174,8 @@ export type Probe = {
   readonly values?: SavedValues | undefined;
   /** What the input said before its conversion, if the load keeps columns. */
   readonly savedText?: SavedText | undefined;
+  /** The type of each column of a converted NumPy file, if the load keeps columns. */
+  readonly arrayTypes?: readonly LogicalType[] | undefined;
   /** Columns of a typed file that have no values, and that other files may have as nested columns. */
   readonly emptyColumns?: readonly string[] | undefined;
   /** Set if the text was converted from JSON, and still has a line for each record. */

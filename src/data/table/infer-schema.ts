@@ -265,7 +265,7 @@ export async function applySchema(
   const file = {
     schema,
     table,
-    typed: session.texts.of(first.path).table !== undefined,
+    isConverted: session.texts.of(first.path).table !== undefined,
     probe: first,
   };
   const features = listSchemaColumns(schema).flatMap((feature, i): FieldMapping['features'] => {

@@ -199,7 +199,7 @@ export async function inferTable(
   const table = { ...options.table, ...rules, keepsPositions: session.keepsPositions };
   const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);
-  const template = openTemplate(session, first, options);
+  const template = openTemplate(first, options);
   const initial = await profileParsedColumns(session, probes, codes, template);
   let { profiled, distinctMax } = initial;
   const uses = { ...resolveColumnOptions(profiled.columns, asCsvShape(first), options), template };

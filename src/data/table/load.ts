@@ -113,7 +113,11 @@ export async function planRows(
   const { fields } = asCsvShape(probes[0]);
   const { id = -1, group = -1 } = placing;
   const cells = encodePlan(fields, placing);
+  const finite = new Uint8Array(fields);
+  for (const { feature, field, needed } of placing.features)
+    if (feature.kind === 'number' && !feature.part && !needed) finite[field] = 1;
   const planRules = {
+    ...(rows.gaps !== 'plain' && { finite }),
     records: assignRecords(fields, placing).count,
     plan: allocateIntegers(session.arena, cells),
     known: await session.ask(buildKnownTask(fields, placing)),

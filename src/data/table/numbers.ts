@@ -231,17 +231,14 @@ function inferNumberFormat(column: ColumnStats, all: number, locale: TableLocale
   return { form: { decimal, ...(unit !== undefined && { unit }) }, cells };
 }
 
-/** The currency or percent sign of a column: the one that nearly all cells with a sign have. A unit alone allows none. */
-export function inferSign(
-  { texts, samples }: ColumnStats,
-  { unit }: CellFormat = {},
-): string | undefined {
+/** The currency or percent sign of a column: the one that nearly all cells with a sign have, or '' if none has one. */
+export function inferSign({ texts, samples }: ColumnStats): string | undefined {
   const counts = new Map<string, number>();
   for (const [text, cells] of [...texts, ...samples.map((sample) => [sample, 1] as const)]) {
     const sign = findSign(text);
     if (sign !== undefined) incrementCount(counts, sign, cells);
   }
-  if (counts.size === 0 && unit !== undefined) return '';
+  if (counts.size === 0) return '';
   const all = sumBy([...counts.values()]);
   return [...counts].find(([, cells]) => cells >= (1 - MAX_INVALID_SHARE) * all)?.[0];
 }
@@ -327,7 +324,7 @@ export function inferNumberType(
   const isOpen = form.times === undefined && options.decimal === undefined;
   const ambiguous = isOpen ? findAmbiguousCell(column, all) : undefined;
   const missing = markers.texts.length > 0 && { missing: markers.texts };
-  const sign = options.ignoresSigns ? undefined : inferSign(column, form);
+  const sign = options.ignoresSigns ? undefined : inferSign(column);
   const limits = `${formatColumnName(column)}: censored values such as <0.1 are read as their limit (${column.limits} cells)`;
   return {
     type: { kind: 'number', form: { ...form, ...missing, ...(sign !== undefined && { sign }) } },

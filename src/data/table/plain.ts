@@ -153,7 +153,7 @@ export function inferPlainSchema(
         to,
         ...offsets.get(to),
         ...mean,
-        form: { decimal: '.' },
+        form: { decimal: '.', ...(!options.ignoresSigns && { sign: '' }) },
       };
     }),
   };

@@ -72,6 +72,7 @@ import {
 import type { TableLocale, ColumnType } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
 import { findSourceLine } from '../convert/record-lines.ts';
+import { padFraction } from '../convert/tables/cells.ts';
 import { hasOtherSign } from '../cells/numbers.ts';
 import { createClassFinder } from '../cells/answers.ts';
 
@@ -396,6 +397,14 @@ function listAnswers(classes: readonly string[]): (readonly [string, number])[] 
   return all.filter(([, index]) => index >= 0);
 }
 
+/** The spellings of categories, with their indices. A conversion may have padded a number. */
+function listCategoryTexts(categories: readonly string[]): ReadonlyMap<string, number> {
+  const indices = new Map(indexCategories(categories));
+  for (const [text, i] of indices)
+    if (!indices.has(padFraction(text))) indices.set(padFraction(text), i);
+  return indices;
+}
+
 /** Builds the task for the table of known texts. Each entry makes a text set one output column to a value. */
 export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask {
   const { features, label, codes, noLabels, noRows, texts: read, locale } = placing;
@@ -441,7 +450,7 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
     else if (kind === 'truth')
       for (const [text, value] of booleanWords) add(text, record, to, value);
     else if (kind === 'category' || kind === 'code') {
-      for (const [text, i] of indexCategories(feature.categories)) {
+      for (const [text, i] of listCategoryTexts(feature.categories)) {
         if (kind === 'code') add(trimInvisible(text), record, to, i);
         else add(trimInvisible(text), record, to + i, 1);
       }

@@ -33,7 +33,7 @@ export function createTablePlans(
   });
 }
 
-type ProfileOptions = Pick<ProfileRules, 'counting'> & {
+type ProfileOptions = Pick<ProfileRules, 'counting' | 'finite'> & {
   readonly asTexts: readonly number[];
   /** Columns whose cells are not examined. They count as missing. */
   readonly skipped?: readonly number[];

@@ -25,16 +25,13 @@ import { SystemError } from '../../base/errors.ts';
 type PredictionFile = {
   readonly schema: Schema;
   readonly table: TableOptions;
-  /** The source has typed numbers (workbook, Parquet, JSON), so the decimal separator is always a point. */
-  readonly typed: boolean;
   readonly probe: Probe;
 };
 
-function overrideForm(form: CellFormat, { table, typed }: PredictionFile): CellFormat {
+function overrideForm(form: CellFormat, { table }: PredictionFile): CellFormat {
   const { decimal, dayFirst } = table;
   return {
     ...form,
-    ...(form.decimal !== undefined && typed && { decimal: '.' as const }),
     ...(form.decimal !== undefined && decimal !== undefined && { decimal }),
     ...(form.dayFirst !== undefined && dayFirst !== undefined && { dayFirst }),
   };
@@ -191,11 +188,11 @@ function describeDateConflicts(readings: readonly ColumnReading[]): Message[] {
 export function checkFormatChanges(
   mapping: FieldMapping,
   columns: readonly ColumnStats[],
-  { table, typed, probe }: PredictionFile,
+  { table, isConverted, probe }: PredictionFile & { readonly isConverted: boolean },
 ): void {
   const readings = listReadings(mapping, columns);
   // The numbers of a typed source have no separator.
-  const isOpen = table.decimal === undefined && !typed && probe.typed === undefined;
+  const isOpen = table.decimal === undefined && !isConverted && probe.typed === undefined;
   const [conflict] = [
     ...(isOpen ? describeDecimalConflicts(readings) : []),
     ...(table.dayFirst === undefined ? describeDateConflicts(readings) : []),

@@ -59,15 +59,22 @@ function listSkipRules(
 export function profileAllRows(
   session: Session,
   probes: Probes,
-  { mapping, allColumns }: TableSchemaPlan,
+  { mapping, columns, allColumns }: TableSchemaPlan,
 ) {
-  if (allColumns || asCsvShape(probes[0]).skipRules === undefined) return allColumns;
+  const { fields, skipRules } = asCsvShape(probes[0]);
+  // Other profiles of a typed table count an infinite number as missing.
+  const mayHideInfinity =
+    probes.some(({ typed }) => typed) &&
+    mapping.features.some(
+      ({ field }) => allColumns?.[field]!.missing !== columns?.[field]!.missing,
+    );
+  if ((allColumns && !mayHideInfinity) || skipRules === undefined) return allColumns;
   const all = probes.map((probe) => {
     const { skipRules: _rules, rowIndices: _indices, ...shape } = asCsvShape(probe);
     return { ...probe, shape };
   }) as unknown as Probes;
   const options = { asTexts: [], distinctMax: MAX_STRAYS + 1, codes: mapping.codes, unlimited: [] };
-  return profileTable(session, all, options);
+  return profileTable(session, all, { ...options, finite: new Uint8Array(fields).fill(1) });
 }
 
 /** The plan that `examine` makes of the rows that are used, and the files as that plan reads them. */

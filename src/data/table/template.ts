@@ -3,7 +3,6 @@
 import { groupBy } from '../../base/lists.ts';
 import { sourceColumnName, type FeatureColumn } from '../../engine/dataset/schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
-import type { Session } from '../load/session.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { ColumnStats } from './column-stats.ts';
 import type { ColumnType, TypeInference } from './column-type.ts';
@@ -80,7 +79,7 @@ function readType(
 }
 
 /** Matches the file with the template, if there is one. @throws ERR_DATA if the file lacks one of its features */
-export function openTemplate({ texts }: Session, probe: Probe, options: SamplesOptions) {
+export function openTemplate(probe: Probe, options: SamplesOptions) {
   const schema = findTemplate(options);
   if (schema === undefined) return undefined;
   const { fields, notes, doubts } = matchSchema(probe, schema);
@@ -88,7 +87,7 @@ export function openTemplate({ texts }: Session, probe: Probe, options: SamplesO
   const features = groupBy(schema.features, (feature) => fieldByFeature.get(feature)!);
   const reasons = new Map(schema.leftOut.map(({ name, why }) => [name, why]));
   const { table = {} } = options;
-  const file = { schema, table, typed: texts.of(probe.path).table !== undefined, probe };
+  const file = { schema, table, probe };
   /** Undefined for a new column that `columns` names. @throws ERR_DATA if a numeric column has only texts */
   const findType = (column: ColumnStats): TypeInference | undefined => {
     const own = features.get(column.at);

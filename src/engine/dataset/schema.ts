@@ -222,10 +222,10 @@ export function uniqueBySourceColumn(features: readonly FeatureColumn[]): readon
 /** The cell format of a column. Falls back to the conventions of the whole table. */
 export function getCellFormat(
   column: FeatureColumn | Schema['label'] | undefined,
-  { decimal, dayFirst }: Pick<Schema, 'decimal' | 'dayFirst'>,
+  { decimal, dayFirst, recordsStrays }: Pick<Schema, 'decimal' | 'dayFirst' | 'recordsStrays'>,
 ): CellFormat {
   const form = column && 'form' in column ? column.form : undefined;
-  return form ?? { decimal, dayFirst };
+  return form ?? { decimal, dayFirst, ...(recordsStrays && { sign: '' }) };
 }
 
 export const getDecimalSeparator = (...column: Parameters<typeof getCellFormat>): ',' | '.' =>

@@ -159,32 +159,39 @@ async function predictBatches(
   return sumRowCounts(counts);
 }
 
-/** Adds the types of the kept columns to the job, so that all parts get the same schema. `paths`: this host's files. */
+/** Adds the types of the kept columns or row IDs to the job, so that all parts get the same schema. `paths`: this host's files. */
 async function surveyInput(
   { job, applied, hooks }: Context,
   paths: readonly string[],
+  files: readonly SizedFile[],
 ): Promise<PredictJob> {
-  if (job.keep === undefined) return job;
-  const keep = { names: job.keep.names, isTyped: isBinaryFormat(job.as) };
-  const { describeTextFile, surveyKeptFields } = await import('../../data/copy/copier.ts');
-  const { host, session } = applied;
+  const { host, session, trained } = applied;
+  const [isTyped, { schema }] = [isBinaryFormat(job.as), trained.facts];
+  if (job.keep === undefined && !(isTyped && schema)) return job;
+  const copier = await import('../../data/copy/copier.ts');
   const options = createReadOptions({
     hooks: { ...hooks, onEvent: () => undefined },
     input: job.input,
   });
-  const survey = (pool?: LoaderPool) =>
-    surveyKeptFields(paths, keep.names, {
+  const survey = async (pool?: LoaderPool) => {
+    const probing = pool && { host: { arena: host.arena, pool }, options };
+    const bySize = files.toSorted((a, b) => b.bytes - a.bytes).map(({ path }) => path);
+    const findId = () => copier.findTypedIdName(bySize, schema!, probing!);
+    const names = job.keep?.names ?? [(await broadcast(session.world, findId)) ?? []].flat();
+    if (names.length === 0) return job;
+    const fields = await copier.surveyKeptFields(paths, names, {
       world: session.world,
       remote: hooks.remote,
       describeText:
-        pool &&
+        probing &&
         ((path) =>
-          describeTextFile(path, keep, { host: { arena: host.arena, pool }, options }).finally(() =>
-            hooks.remote?.get(path)?.evict?.(),
-          )),
+          copier
+            .describeTextFile(path, { names, isTyped }, probing)
+            .finally(() => hooks.remote?.get(path)?.evict?.())),
     });
-  const fields = await (keep.isTyped ? withLoaders(host, survey, paths) : survey());
-  return { ...job, keep: { ...keep, fields } };
+    return job.keep || fields[0]!.isFound ? { ...job, keep: { names, fields } } : job;
+  };
+  return isTyped ? withLoaders(host, survey, paths) : survey();
 }
 
 /** Returns the counts of all hosts. All hosts must call this. */
@@ -214,6 +221,7 @@ export async function predictParts(
     const surveyed = await surveyInput(
       context,
       own.flatMap(([, { paths }]) => paths),
+      files,
     );
     // Positions in --keep refer to the table's first part.
     const needsLead = job.keep?.names.some((name) => /^\d+$/.test(name)) === true;

@@ -396,16 +396,16 @@ const createRowReader =
   (watch: WatchEscapes | undefined): ReadRows =>
   async (job, { applied, hooks, tableStart }, use) => {
     const copier =
-      job.keep &&
+      (job.keep ?? (job.as && applied.trained.facts.schema)) &&
       (await import('../../data/copy/copier.ts')).createColumnCopier(
-        { ...job.keep, isTyped: isBinaryFormat(job.as) },
+        { names: [], ...job.keep, isTyped: isBinaryFormat(job.as) },
         applied.host.module,
       );
     const { session, trained, host } = applied;
     const { as = 'lines', raw = false, probabilities } = job;
     const readOptions = {
       hooks,
-      ids: isDetailed(job) && !copier,
+      ids: isDetailed(job) && !job.keep,
       observer: copier?.observer,
       tableStart,
       values: 'ignored' as const,
@@ -413,7 +413,11 @@ const createRowReader =
       ...selectTableOptions({ ...applied.model, groupBy }, trained.facts),
     };
     return withRows(job, applied, readOptions, async ({ data }) => {
-      const readKept = await copier?.open(job.data[0]!, countRecords(data));
+      const [path, rows] = [job.data[0]!, countRecords(data)];
+      const { ids } = data as Partial<Samples>;
+      const readKept = await (job.keep
+        ? copier?.open(path, rows)
+        : ids && copier?.openIds(path, rows, ids.column));
       if (!isFolderPath(job.out)) warnAboutSpreadsheets(job, data, session);
       const result = await use(data, async (own, share, sink) => {
         const format = { as, gzip: parseOutputName(job.out).gzip, threads: host.threads } as const;
@@ -430,7 +434,7 @@ const createRowReader =
         });
         return writer.countRows();
       });
-      await copier?.finish();
+      if (readKept) await copier?.finish();
       return result;
     }).finally(copier?.close);
   };

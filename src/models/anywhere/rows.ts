@@ -59,9 +59,10 @@ function createNumberWriter(
     const isEmpty = text === '' || codes.has(text) || (part !== undefined && isMissing(text));
     return isEmpty ? NaN : read(text);
   };
-  const checked = parsesCells(feature) && knowsStrays(schema, feature) ? feature : undefined;
-  const checkMissing = (text: string) => {
-    if (checked === undefined || codes.has(text) || isKnownMissing(checked, text)) return;
+  const checked = parsesCells(feature) && knowsStrays(schema, feature) && feature;
+  const checkMissing = (cell: Cell) => {
+    const text = kind === 'number' && typeof cell === 'number' ? `${cell}` : toText(cell);
+    if (!checked || codes.has(text) || isKnownMissing(checked, text)) return;
     const rule = `row.${sourceColumnName(checked)} must be ${describeReadable(checked)}, or null`;
     throw new SystemError('ERR_DATA', `${rule}, got ${JSON.stringify(text.slice(0, 40))}`);
   };
@@ -72,7 +73,7 @@ function createNumberWriter(
     }
     if (offset !== undefined) value = subtractOffset(value, offset, toText(cell));
     const isFilled = !Number.isNaN(value);
-    if (!isFilled && cell !== null) checkMissing(toText(cell));
+    if (!isFilled) checkMissing(cell);
     if (!isFilled && 'unimputed' in feature)
       throw new SystemError(
         'ERR_DATA',

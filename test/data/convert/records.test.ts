@@ -103,7 +103,7 @@ test('records: numbers keep their value, and ids their digits', async () => {
     assert.equal(lines[1]?.split(',').slice(0, numbers.length), wanted, form.slice(0, 20));
   }
   const { lines } = await openLines('[0.30000000000000004, NaN, 1]', '[1, 2, -Infinity]');
-  assert.equal(lines, ['0.30000000000000004,,1', '1,2,']);
+  assert.equal(lines, ['0.30000000000000004,,1', '1,2,-Infinity']);
 });
 
 test('records: too many distinct keys are rejected', async () => {

@@ -9,7 +9,7 @@
 //   {0 4}                        wind speed is 4, play its first value
 import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
 import { withOutput } from '../output.ts';
-import type { Cell } from './cells.ts';
+import { padFraction, type Cell } from './cells.ts';
 import { forEachLine } from '../rewrite.ts';
 import type { ConversionResult, OpenTask } from '../../tasks.ts';
 
@@ -87,12 +87,14 @@ export async function convertArff(task: OpenTask): Promise<ConversionResult> {
   let isData = false;
   const lineError = (rule: string, line: string) =>
     positionedError(task.path, last, 1, rule, quoteExcerpt(line));
+  const padNumber = (cell: Cell, i: number) =>
+    attributes[i]!.usual === 0 && typeof cell === 'string' ? padFraction(cell) : cell;
   /** Parses a line. Returns a data row, the column names for `@data`, or undefined for any other line. */
   const parseLine = (line: string): readonly Cell[] | undefined => {
     if (line === '' || line.startsWith('%') || /^@(relation|end)\b/i.test(line)) return undefined;
     if (isData) {
       const row = parseRow(line, attributes);
-      if (row !== undefined) return row;
+      if (row !== undefined) return task.hasDecimalCommas ? row.map(padNumber) : row;
       throw lineError(`a row must have ${attributes.length} values, one per attribute`, line);
     }
     isData = /^@data\b/i.test(line);

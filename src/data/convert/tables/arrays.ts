@@ -57,6 +57,12 @@ export function openNpy(path: string, file: ByteReader): ColumnReader {
   };
 }
 
+/** What the text of some arrays, side by side, does not tell. */
+function describeArrays({ textFile }: OpenTask, arrays: readonly NumpyArray[]) {
+  const arrayTypes = textFile && arrays.flatMap((array) => upTo(array.width).map(array.findType));
+  return { content: 'table', original: { arrayTypes }, notes: [] } as const;
+}
+
 /** Converts a .npy file, which holds a single array. */
 export async function convertNpy(task: OpenTask, file: ByteReader): Promise<ConversionResult> {
   const array = readNumpyArray(task.path, file);
@@ -75,7 +81,7 @@ export async function convertNpy(task: OpenTask, file: ByteReader): Promise<Conv
     if (names.length > 0) output.row(names);
     for (const row of rows()) output.row(row);
   });
-  return { content: 'table', names: names.length > 0, was: 'npy', notes: [] };
+  return { ...describeArrays(task, [array]), names: names.length > 0, was: 'npy' };
 }
 
 type NamedArray = NumpyArray & { readonly name: string };
@@ -126,5 +132,5 @@ export async function convertNpz(task: OpenTask, zip: Zip): Promise<ConversionRe
       output.row(target === undefined ? row : [...row, ...target]);
     }
   });
-  return { content: 'table', names: true, was: 'npz', notes: [] };
+  return { ...describeArrays(task, labels ? [data, labels] : [data]), names: true, was: 'npz' };
 }

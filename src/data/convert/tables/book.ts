@@ -153,7 +153,7 @@ export async function openSheet(
   sheet: Sheet,
   book: Book & { readonly ignoresMerges?: boolean },
 ) {
-  const scan = await scanSheet(archive, sheet, book);
+  const scan = await scanSheet(archive, sheet, { ...book, mark: undefined });
   if (scan.columns[1] < 0) return undefined;
   const merges = book.ignoresMerges ? [] : scan.merges;
   const rows = readTableRows(archive.read(sheet.file), book, { ...scan, merges });

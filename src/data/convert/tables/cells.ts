@@ -34,21 +34,24 @@ export function formatPlainCell(cell: Cell, decimal: ',' | '.'): string {
   return decimal === '.' ? String(cell) : String(cell).replace('.', decimal);
 }
 
+/** 1.234 becomes 1.2340, which a column with decimal commas cannot take for 1234. */
+export const padFraction = (number: string): string =>
+  number.replace(/^-?[1-9]\d{0,2}\.\d{3}$/, '$&0');
+
 /** Formats a cell, quoted if it has a comma, a quote or outer whitespace, or starts with a comment sign. */
-function formatCsvCell(cell: Cell, decimal: ',' | '.'): string {
-  const text = formatPlainCell(cell, decimal);
-  if (typeof cell !== 'string' && decimal === '.') return text;
+function formatCsvCell(cell: Cell): string {
+  const text = formatPlainCell(cell, '.');
+  if (typeof cell !== 'string') return text;
   return /^[#\s%]|[",]|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-/**
- * Formats a row, without a line end. `decimals`: the decimal separator that the reader expects in each cell. A single
- * empty cell is written as "", because an empty line would be skipped.
- */
+/** Formats a row, without a line end. A single empty cell is written as "", because an empty line would be skipped. */
 export function formatCsvRow(
   cells: readonly Cell[],
-  decimals: readonly (',' | '.')[] = [],
+  formatNumber: (cell: number) => string = formatCsvCell,
 ): string {
-  const line = cells.map((cell, i) => formatCsvCell(cell, decimals[i] ?? '.')).join(',');
+  const line = cells
+    .map((cell) => (typeof cell === 'number' ? formatNumber(cell) : formatCsvCell(cell)))
+    .join(',');
   return line === '' ? '""' : line;
 }

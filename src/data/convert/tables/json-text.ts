@@ -28,14 +28,16 @@ export const markIntegerKey = (name: string): string => (/^\d+$/.test(name) ? MA
 export const formatMarkedJson = (value: object): string =>
   stripKeyMarks(stripLiteralMarks(JSON.stringify(value).replace(/(?<!\\)"\ufdd1(-?\d+)"/g, '$1')));
 
-/** Quotes integers that JavaScript would round, and replaces Python's NaN and Infinity by null. */
+/** Quotes integers that JavaScript would round, and gives Python's NaN and Infinity a valid spelling. */
 export function sanitizeJsonNumbers(text: string, mark: (digits: string) => string): string {
   if (!/(?<![.\d])\d{16}|NaN|Infinity/.test(text)) return text;
   const tokens =
     /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![.\dEe+-])-?\d{16,}(?![.\deE])|\bNaN\b|-?\bInfinity\b/gs;
   return text.replace(tokens, (token) => {
     if (token.startsWith('"')) return token;
-    return /\d/.test(token) ? `"${mark(token)}"` : 'null';
+    return /\d/.test(token)
+      ? `"${mark(token)}"`
+      : token.replace('NaN', 'null').replace('Infinity', '1e999');
   });
 }
 

@@ -2,10 +2,10 @@
 import { limits } from '../../../base/limits.ts';
 import { cellTypes } from '../../columns/batch.ts';
 import { buildColumn, type SimpleColumn } from '../../columns/transform.ts';
-import type { OutputWriter } from '../output.ts';
+import { createLineFormatter } from '../output.ts';
 import { withSavedText } from '../saved-text.ts';
 import { withTableOutput, type SaveBatch } from '../saved-values.ts';
-import { formatCsvRow, type Cell } from './cells.ts';
+import type { Cell } from './cells.ts';
 import { isLiteral, markLiteral, stripLiteralMarks } from './json-text.ts';
 import { readRecords } from './records.ts';
 import { chooseFlatteningRules } from './rows.ts';
@@ -40,7 +40,11 @@ function buildMarkedColumn(cells: readonly Cell[]): SimpleColumn {
   return { ...column, dictionary, entryTypes };
 }
 
-async function writeAndSave(rows: AsyncIterable<Cell[]>, output: OutputWriter, save: SaveBatch) {
+async function writeAndSave(
+  rows: AsyncIterable<Cell[]>,
+  write: (row: Cell[]) => string,
+  save: SaveBatch,
+) {
   let [batch, cells] = [[] as Cell[][], 0];
   const flush = () => {
     save(
@@ -50,8 +54,7 @@ async function writeAndSave(rows: AsyncIterable<Cell[]>, output: OutputWriter, s
     [batch, cells] = [[], 0];
   };
   for await (const row of rows) {
-    const line = `${stripLiteralMarks(formatCsvRow(row))}\n`;
-    output.text(line);
+    const line = write(row);
     batch.push(row);
     cells += row.length + line.length / 8;
     if (cells >= limits.batchCells) flush();
@@ -69,15 +72,17 @@ export async function convertJson(task: OpenTask): Promise<ConversionResult> {
       ...((task.valuesFile ?? task.textFile) && { mark: markLiteral }),
     };
     const { names, emptyColumns, recordLines, notes, rows } = await readRecords(json);
-    const hollowNames = new Set<string>();
+    const [hollowNames, formatLine] = [new Set<string>(), createLineFormatter(task)];
     const [values, text] = await withSavedText(task, { kind: 'records', names }, (saveText) =>
       withTableOutput(task, names, async (output, save) => {
         const all = rows(saveText && { save: saveText, hollowNames });
-        if (save) return writeAndSave(all, output, save);
-        for await (const row of all) {
-          if (saveText) output.text(`${stripLiteralMarks(formatCsvRow(row))}\n`);
-          else output.row(row);
-        }
+        const write = (row: Cell[]) => {
+          const line = stripLiteralMarks(formatLine(row));
+          output.text(line);
+          return line;
+        };
+        if (save) return writeAndSave(all, write, save);
+        for await (const row of all) write(row);
       }),
     );
     const savedText = text && { ...text, hollowNames: [...hollowNames] };

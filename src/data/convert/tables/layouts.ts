@@ -83,7 +83,8 @@ function createRowSaver({ savedText }: OpenTask, delimiter: string, save: SaveLi
         if (key !== '') spellings.set(key, [...(spellings.get(key) ?? []), cell]);
       }
     },
-    saveRow: (cells: readonly Cell[]) => save(formatSavedCells(cells.map(restore), cells)),
+    saveRow: (cells: readonly Cell[]) =>
+      save(formatSavedCells(cells.map(restore), savedText?.isMarked ? [] : cells)),
   };
 }
 
@@ -95,7 +96,8 @@ export async function convertLayout(task: OpenTask): Promise<ConversionResult> {
   const notes = layer.notes.map((text): LoadNote => ({ text: msg`${task.path}: ${text}`, doubt }));
   for (const text of tidying?.notes ?? [])
     notes.push({ text: msg`${task.path}: ${text}`, doubt: true });
-  const [, savedText] = await withSavedText(task, { kind: 'cells' }, (save) =>
+  const about = { kind: 'cells', isMarked: task.savedText?.isMarked } as const;
+  const [, savedText] = await withSavedText(task, about, (save) =>
     withOutput(task, async (output) => {
       const saver = save && createRowSaver(task, delimiter, save);
       const row = (cells: readonly Cell[]) => {

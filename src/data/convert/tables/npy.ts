@@ -1,11 +1,12 @@
 // Reads NumPy's .npy format: a header that is a Python literal, then the elements.
 import { unsupportedFormatError } from '../errors.ts';
-import { formatTimeCell, type Cell } from './cells.ts';
+import { formatPlainCell, formatTimeCell, type Cell } from './cells.ts';
 import { upTo } from '../../../base/lists.ts';
 import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Column } from '../../columns/batch.ts';
 import { buildColumn } from '../../columns/transform.ts';
+import type { LogicalType, TimeUnit } from '../../cells/logical-types.ts';
 import { DAY_MS } from '../../../base/format-day.ts';
 
 /** Bytes of a file, or of an entry of an archive. */
@@ -26,17 +27,26 @@ export type NumpyArray = {
   locateRows(rows: Range): Range;
   /** Some rows as typed columns; undefined for the unused ones. */
   readColumns(rows: Range, isUsed: (column: number) => boolean): (Column | undefined)[];
+  /** The type of a column, and its exact values (cells/exact-values.ts) in some rows. */
+  findType(column: number): LogicalType;
+  readExact(rows: Range, columns: readonly number[]): unknown[][];
   /** Yields the rows, with all dimensions after the first flattened. */
   rows(): Generator<readonly Cell[]>;
 };
 
 type CellReader = (bytes: DataView, at: number) => Cell;
-/** A field of an element. Alignment padding has no `read`. */
-type Field = { readonly name: string; readonly size: number; readonly read?: CellReader };
+/** A field of an element. Alignment padding has no `read`. Without a `type`, its exact value is its text. */
+type Field = {
+  readonly name: string;
+  readonly size: number;
+  readonly read?: CellReader;
+  readonly type?: LogicalType;
+  readonly readExact?: CellReader;
+};
 
 function decodeFloat16(bits: number): number {
   const [sign, exponent, fraction] = [bits >> 15 ? -1 : 1, (bits >> 10) & 31, bits & 1023];
-  if (exponent === 31) return NaN;
+  if (exponent === 31) return fraction === 0 ? sign * Infinity : NaN;
   return (
     sign * (exponent === 0 ? fraction * 2 ** -24 : (1 + fraction / 1024) * 2 ** (exponent - 15))
   );
@@ -86,6 +96,29 @@ function createTimeReader(kind: string, unit: string, little: boolean): CellRead
   };
 }
 
+function describeNumber(kind: string, bits: number): LogicalType {
+  if (kind === 'b') return { kind: 'boolean' };
+  return kind === 'f'
+    ? { kind: 'float', bits: Math.max(bits, 32) }
+    : { kind: 'integer', bits, isSigned: kind === 'i' };
+}
+
+/** The exact values of dates (M) and durations (m), if their unit is that of a logical type. */
+function describeTime(kind: string, unit: string, little: boolean): Partial<Field> {
+  const isDay = kind === 'M' && unit === 'D';
+  if (!isDay && !/^[mun]?s$/.test(unit)) return {};
+  const ticks = { unit: unit as TimeUnit };
+  const time: LogicalType =
+    kind === 'M'
+      ? { kind: 'timestamp', ...ticks, isInstant: false }
+      : { kind: 'duration', ...ticks };
+  const readExact: CellReader = (view, at) => {
+    const stored = view.getBigInt64(at, little);
+    return stored === MISSING ? null : isDay ? Number(stored) : stored;
+  };
+  return { type: isDay ? { kind: 'date', unit: 'day' } : time, readExact };
+}
+
 function readString(view: DataView, at: number, size: number): string {
   return Buffer.from(view.buffer, view.byteOffset + at, size)
     .toString()
@@ -99,10 +132,13 @@ function createField(name: string, type: string): Field | undefined {
   const little = order !== '>';
   const size = Number(digits);
   const number = numbers[kind + digits];
-  if (number !== undefined) return { name, size, read: (view, at) => number(view, at, little) };
+  if (number !== undefined) {
+    const read: CellReader = (view, at) => number(view, at, little);
+    return { name, size, read, type: describeNumber(kind, 8 * size), readExact: read };
+  }
   if (kind === 'M' || kind === 'm') {
     const read = createTimeReader(kind, unit, little);
-    return read && { name, size, read };
+    return read && { name, size, read, ...describeTime(kind, unit, little) };
   }
   if (kind === 'V' && name === '') return { name, size };
   if (kind === 'S') return { name, size, read: (view, at) => readString(view, at, size) };
@@ -210,10 +246,34 @@ function readElements({ bytes, start, size, step, offsets }: ArrayLayout, { firs
 /** The fields that are cells, with their offsets in an element. */
 function listCellReaders(fields: readonly Field[]) {
   let end = 0;
-  return fields.flatMap(({ read, size }) => {
+  return fields.flatMap(({ read, size, type = { kind: 'string' }, readExact }) => {
     end += size;
-    return read === undefined ? [] : [{ read, at: end - size }];
+    if (read === undefined) return [];
+    const readText: CellReader = (view, at) => {
+      const cell = read(view, at);
+      return typeof cell === 'string' ? cell : formatPlainCell(cell, '.') || null;
+    };
+    return [{ read, type, readExact: readExact ?? readText, at: end - size }];
   });
+}
+
+function createExactReader(
+  layout: ArrayLayout,
+  cells: ReturnType<typeof listCellReaders>,
+): Pick<NumpyArray, 'findType' | 'readExact'> {
+  const { size, step } = layout;
+  return {
+    findType: (column) => cells[column % cells.length]!.type,
+    readExact(range, columns) {
+      const elements = readElements(layout, range);
+      return columns.map((column) => {
+        const { view, first } = elements[Math.floor(column / cells.length)]!;
+        const { readExact, at } = cells[column % cells.length]!;
+        const read = (row: number) => readExact(view, (first + row * step) * size + at);
+        return upTo(range.last - range.first).map(read);
+      });
+    },
+  };
 }
 
 /** The dtypes that JavaScript has arrays for. */
@@ -276,6 +336,7 @@ export function readNumpyArray(path: string, bytes: ArrayBytes): NumpyArray {
     floatType: isByRow && typeof descr === 'string' ? floatTypes[descr] : undefined,
     width: offsets.length * cells.length,
     dataAt: start,
+    ...createExactReader(layout, cells),
     locateRows: ({ first, last }) =>
       isByRow
         ? { first: start + first * step * size, last: start + last * step * size }

@@ -17,6 +17,8 @@ export type Book = {
   readonly styles: readonly DisplayFormat[];
   /** Days count from 1904. */
   readonly date1904: boolean;
+  /** Applied to the texts of numbers, dates and truth values. */
+  readonly mark?: ((text: string) => string) | undefined;
 };
 
 /** Cells of a row by their columns, from 0. */
@@ -44,7 +46,7 @@ type Cell = {
   formula: boolean;
 };
 
-function formatCell({ path, texts, styles, date1904 }: Book, cell: Cell): string {
+function formatCell({ path, texts, styles, date1904, mark = String }: Book, cell: Cell): string {
   const { type, value, style, formula, reference } = cell;
   if (value === '' && formula && type !== 'str') {
     const rule = 'this cell has a formula but no cached value';
@@ -55,17 +57,17 @@ function formatCell({ path, texts, styles, date1904 }: Book, cell: Cell): string
     case 's':
       return texts[Number(value)] ?? '';
     case 'b':
-      return value === '1' ? 'TRUE' : 'FALSE';
+      return mark(value === '1' ? 'TRUE' : 'FALSE');
     // #N/A, #DIV/0! and the like: there is no value.
     case 'e':
       return '';
     case 'd':
-      return value.replace('T', ' ').replace(/ 00:00:00(\.0+)?$/, '');
+      return value && mark(value.replace('T', ' ').replace(/ 00:00:00(\.0+)?$/, ''));
     case 'str':
     case 'inlineStr':
       return unescapeXml(value);
     default:
-      return value === '' ? '' : formatSerial(styles[style] ?? 'number', Number(value), date1904);
+      return value && mark(formatSerial(styles[style] ?? 'number', Number(value), date1904));
   }
 }
 

@@ -5,6 +5,8 @@ import { withOutput } from '../output.ts';
 import { formatSavedCells, withSavedText } from '../saved-text.ts';
 import { readEntry, type Zip } from '../compression/zip.ts';
 import { openBook, openSheet, type Archive, type Sheet } from './book.ts';
+import { padFraction } from './cells.ts';
+import { markLiteral, stripLiteralMarks } from './json-text.ts';
 import type { ConversionResult, OpenTask } from '../../tasks.ts';
 import { formatTidyNote } from '../../tidy/findings.ts';
 import { selectTidyRules } from '#readers/data/tidy/stage';
@@ -30,7 +32,9 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
   const { book, sheets } = await openBook(archive, path);
   const sheet = selectSheet(path, sheets, task.sheet);
   const ignoresMerges = selectTidyRules(task) === undefined;
-  const rows = await openSheet(archive, sheet, { ...book, ignoresMerges });
+  const pad = task.hasDecimalCommas ? padFraction : String;
+  const mark = task.textFile ? (text: string) => text && markLiteral(pad(text)) : pad;
+  const rows = await openSheet(archive, sheet, { ...book, mark, ignoresMerges });
   if (rows === undefined) {
     const next = msg`choose another with --sheet`;
     throw new SystemError(
@@ -38,7 +42,7 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
       msg`${path}: the sheet "${sheet.name}" has no cells; ${next}`,
     );
   }
-  const [, savedText] = await withSavedText(task, { kind: 'cells' }, (save) =>
+  const [, savedText] = await withSavedText(task, { kind: 'cells', isMarked: true }, (save) =>
     withOutput(task, async (output) => {
       let line = 1;
       for await (const { number, texts } of rows) {
@@ -46,7 +50,7 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
         const padding = '\n'.repeat(Math.max(number - line, 0));
         line = Math.max(number, line) + 1;
         output.text(padding);
-        output.row(texts);
+        output.row(save ? texts.map(stripLiteralMarks) : texts);
         save?.(padding + formatSavedCells(texts));
       }
     }),
