@@ -15,11 +15,8 @@ export type ExplainTarget = {
   readonly model: Model<Samples>;
   readonly trained: TrainedModel<SampleFacts>;
 };
-/** `classIndex`: index of the class whose score is explained, 0 for regression. `isTimedOut`: true once the time, or this share of it, is up. */
-export type ExplainContext = ExplainTarget & {
-  readonly classIndex: number;
-  isTimedOut(share?: number): boolean;
-};
+/** `classIndex`: index of the class whose score is explained, 0 for regression. */
+export type ExplainContext = ExplainTarget & { readonly classIndex: number };
 
 /** Maximum points in the curve of a numeric column, and of a categorical one (most frequent categories first). */
 const numbersShown = 10;
@@ -38,7 +35,7 @@ export const computeMean = (values: ArrayLike<number>) => {
  * it is the margin of that class over the others.
  */
 export async function predictScores(
-  { session, model, trained, classIndex }: Omit<ExplainContext, 'isTimedOut'>,
+  { session, model, trained, classIndex }: ExplainContext,
   data: Samples,
 ): Promise<{ readonly unit: ScoreUnit; readonly values: Float64Array }> {
   const { arena } = session.host;

@@ -21,10 +21,15 @@ import type {
 import { describeFactors, readFactorVectors } from './factors.ts';
 import { getOffset, formatCell, formatShort, formatSubject, type Field } from './fields.ts';
 import { createPartialDependence, type Curves, type ExplainTarget } from './curves.ts';
-import { explainPredictions, notExplainableMessage } from './model-agnostic.ts';
+import {
+  countAffordableRows,
+  explainPredictions,
+  notExplainableMessage,
+} from './model-agnostic.ts';
 import { viewDenseRow, sampleDenseRows } from './sample.ts';
 import {
   computePermutationImportance,
+  shuffles,
   type PermutationImportance,
 } from './permutation-importance.ts';
 import { writeContributions } from '#node/models/explain/contributions';
@@ -144,18 +149,13 @@ function checkExplainable({ model, trained }: ExplainTarget, data: Samples | und
 /** Creates the model's own explainer, or else one that works from its predictions. */
 async function prepareExplainer(target: ExplainTarget, { data, row: number, label }: Request) {
   const { session, model, trained } = target;
-  const started = performance.now();
   if (model.explain === undefined) checkExplainable(target, data);
   const row =
     data && number !== undefined ? await predictRequestedRow(target, data, number) : undefined;
   const classIndex = chooseExplainedClass(trained, label, row);
   if (label !== undefined && trained.facts.classes.length === 0)
     throw new SystemError('ERR_CONFIG', msg`--class is for classifiers: remove it`);
-  const context = {
-    ...target,
-    classIndex,
-    isTimedOut: (share = 1) => performance.now() - started > share * limits.explainMs,
-  };
+  const context = { ...target, classIndex };
   const { features } = trained.facts;
   const maxRows = Math.min(
     limits.explainedRowsMax,
@@ -220,14 +220,15 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
   const curves = sample && (await createPartialDependence(context, sample, unit));
   const fields = explainer.fields.slice(0, Math.max(show, limits.explainedColumnsMax));
   const hasLabels = data !== undefined && data.unlabelled !== true;
+  const affordable = countAffordableRows(context, shuffles * fields.length);
+  const compared =
+    sample && explainer.isSampled && affordable < sample.rows
+      ? sampleDenseRows(session, sample, affordable)
+      : sample;
   const importance =
-    sample && hasLabels ? await computePermutationImportance(context, sample, fields) : undefined;
-  if (importance && importance.costs.length < fields.length) {
-    session.warn(
-      `time limit reached: permutation importance covers ${importance.costs.length} of ${fields.length} features`,
-      'TIME_LIMIT',
-    );
-  }
+    compared && hasLabels
+      ? await computePermutationImportance(context, compared, fields)
+      : undefined;
   const rows =
     sample &&
     Array.from({ length: sample.rows }, (_, i) => viewDenseRow(session.host.arena, sample, i));

@@ -13,7 +13,7 @@ import type { Field } from './fields.ts';
 import { withShuffledColumns } from './sample.ts';
 import { readTrueLabels } from '../core/prepare/read-labels.ts';
 
-const shuffles = 5;
+export const shuffles = 5;
 
 type Measurement = {
   readonly metric: 'accuracy' | 'rmse' | 'ndcg';
@@ -26,7 +26,7 @@ type Measurement = {
   readonly lossChange: string;
 };
 
-/** `costs`: the loss increase from shuffling each field. It covers only the fields that there was time for. */
+/** `costs`: the loss increase from shuffling each field. */
 export type PermutationImportance = NonNullable<
   Awaited<ReturnType<typeof computePermutationImportance>>
 >;
@@ -127,11 +127,10 @@ export async function computePermutationImportance(
   const baseline = await measure(context, sample);
   if (baseline.rows === 0) return undefined;
   const rawCosts: ReturnType<typeof computeCost>[] = [];
-  for (const { columns } of fields) {
-    if (context.isTimedOut()) break;
+  for (const field of fields) {
     const trials: Measurement[] = [];
     const { arena } = context.session.host;
-    await withShuffledColumns(arena, sample, { columns, repeats: shuffles }, async () => {
+    await withShuffledColumns(arena, sample, { fields: [field], repeats: shuffles }, async () => {
       trials.push(await measure(context, sample));
     });
     rawCosts.push(computeCost(baseline, trials));

@@ -9,6 +9,7 @@ import { allocateExactLabels, readExactLabels } from '../../data/exact-labels.ts
 import { takeOffsets } from '../../engine/dataset/rows/row-values.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
 import { listIndices, upTo } from '../../base/lists.ts';
+import type { Field } from './fields.ts';
 
 /** Length of the longest prefix of at most `maxRows` rows that ends at a group boundary, but at least one group. */
 function findGroupBoundary(groups: Int32Array, maxRows: number): number {
@@ -115,25 +116,34 @@ export function writeDenseColumn(
   for (let i = 0; i < rows; i++) f32[from + i * stride] = getValue(i);
 }
 
-/** Shuffles the cells of some columns, calls `body`, and repeats this `repeats` times; then restores the cells. */
+/** Shuffles the cells of each field on its own, calls `body`, and repeats this `repeats` times; then restores the cells. */
 export async function withShuffledColumns(
   arena: Arena,
   sample: Samples,
-  { columns, repeats }: { readonly columns: readonly number[]; readonly repeats: number },
+  {
+    fields,
+    repeats,
+  }: { readonly fields: readonly Pick<Field, 'columns'>[]; readonly repeats: number },
   body: () => Promise<void>,
 ): Promise<void> {
-  const before = columns.map((column) => readDenseColumn(arena, sample, column));
-  const put = (order: (row: number) => number) =>
-    columns.forEach((column, c) =>
-      writeDenseColumn(arena, sample, column, (row) => before[c]![order(row)]!),
-    );
+  const saved = fields.map(({ columns }) => {
+    const before = columns.map((column) => readDenseColumn(arena, sample, column));
+    const put = (order?: ArrayLike<number>) =>
+      columns.forEach((column, c) =>
+        writeDenseColumn(arena, sample, column, (row) => before[c]![order?.[row] ?? row]!),
+      );
+    return {
+      put,
+      orders: drawShuffles(sample.rows, { seed: 1, column: columns[0] ?? 0, repeats }),
+    };
+  });
   try {
-    for (const order of drawShuffles(sample.rows, { seed: 1, column: columns[0] ?? 0, repeats })) {
-      put((row) => order[row]!);
+    for (let i = 0; i < repeats; i++) {
+      for (const { put, orders } of saved) put(orders.next().value as ArrayLike<number>);
       await body();
     }
   } finally {
-    put((row) => row);
+    for (const { put } of saved) put();
   }
 }
 
