@@ -77,6 +77,7 @@ export type ReadingRules = Pick<
   | 'ignoresSigns'
   | 'imputesUnreadable'
   | 'keepsUnixTimes'
+  | 'keepsUnnamedParts'
   | 'manyCategories'
   | 'distinctValuesMax'
   | 'hasRatingIds'

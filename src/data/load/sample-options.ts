@@ -81,6 +81,8 @@ export type SamplesOptions = LoadOptions &
     readonly keepsLabelTexts?: boolean | undefined;
     /** A numeric column reads amounts with any currency or percent sign. */
     readonly ignoresSigns?: boolean | undefined;
+    /** Without a header, derived features do not name their columns, and days are counted from the first feature. */
+    readonly keepsUnnamedParts?: boolean | undefined;
     /** An unreadable cell is imputed, even if missing values drop their row or are an error. */
     readonly imputesUnreadable?: boolean | undefined;
     /** Unix times are numbers, not dates. Default: if the model compares rows, and has no labels. */

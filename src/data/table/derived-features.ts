@@ -20,6 +20,7 @@ import {
   toColumnRef,
   featureWidth,
   type CellFormat,
+  type ColumnRef,
   type FeatureColumn,
   type NumberColumn,
   type Schema,
@@ -77,7 +78,11 @@ export function computeDateRange(column: ColumnStats, form: CellFormat) {
   return { least, largest, hasTimes: ![sum, least, largest].every(Number.isInteger) };
 }
 
+/** What the names of derived features call a column: its name, or its position in a table without a header. */
+export type NameColumn = (column: ColumnRef) => string;
+
 type DateContext = {
+  readonly nameColumn: NameColumn;
   /** Categories become numbers, and missing cells stay NaN: see CodeColumn. */
   readonly coded: boolean;
   readonly others: readonly FeatureColumn[];
@@ -91,7 +96,7 @@ type DateContext = {
 export function deriveDateFeatures(
   date: NumberColumn,
   column: ColumnStats,
-  { coded, others, chosen, isIncremental }: DateContext,
+  { nameColumn, coded, others, chosen, isIncremental }: DateContext,
 ): readonly FeatureColumn[] {
   const { form = {}, name, at } = date;
   const { least, largest, hasTimes } = computeDateRange(column, form);
@@ -105,15 +110,15 @@ export function deriveDateFeatures(
     const isCovered = isIncremental === true || (largest - least >= days && column.rows >= rows);
     const isUseful = isCovered && (of !== 'hour' || hasTimes);
     if (!(chosen?.includes(of) ?? isUseful)) continue;
-    const base = { name: `${of} of ${name}`, at, to, part: { column: name, of, form } };
+    const base = { name: `${of} of ${nameColumn(date)}`, at, to, part: { column: name, of, form } };
     if (!coded) add({ kind: 'category', ...base, categories: values });
     else if (of === 'weekday') add({ kind: 'code', ...base, categories: values });
     else add({ kind: 'number', ...base });
   }
   const dates = others.filter(({ kind, part }) => kind === 'date' && part === undefined);
-  for (const { name: since } of dates.length < DATES ? dates : dates.slice(-1)) {
+  for (const since of (dates.length < DATES ? dates : dates.slice(-1)).map(nameColumn)) {
     const part = { column: name, of: 'days' as const, form, since };
-    const base = { name: `days from ${since} to ${name}`, at, to, part };
+    const base = { name: `days from ${since} to ${nameColumn(date)}`, at, to, part };
     add({ kind: 'number', ...base, ...(!coded && { mean: 0 }) });
   }
   return derived;
@@ -191,16 +196,15 @@ export function inferChoices({
 export function createPartFeatures(
   column: ColumnStats,
   type: Extract<ColumnType, { readonly kind: 'numbers' | 'choices' }>,
-  to: number,
-  coded: boolean,
+  { to, coded, nameColumn }: Pick<DateContext, 'coded' | 'nameColumn'> & { readonly to: number },
 ): readonly FeatureColumn[] {
-  const { name } = column;
+  const [{ name }, title] = [column, nameColumn(column)];
   const base = { ...toColumnRef(column), ...(!coded && { mean: 0 }) };
   if (type.kind === 'numbers') {
     const { count, form } = type;
     return Array.from({ length: count }, (_, nth) => {
       const part = { column: name, of: 'number' as const, nth };
-      return { kind: 'number', ...base, name: `${name} ${nth + 1}`, to: to + nth, form, part };
+      return { kind: 'number', ...base, name: `${title} ${nth + 1}`, to: to + nth, form, part };
     });
   }
   const { choices, separator, list } = type;
@@ -210,7 +214,7 @@ export function createPartFeatures(
       kind: 'truth',
       ...base,
       ...(list && { mean: 0 }),
-      name: `${name}: ${choice}`,
+      name: `${title}: ${choice}`,
       to: to + i,
       part,
     };

@@ -209,6 +209,7 @@ export async function inferSchema(
     coded,
     manyCategories,
     isIncremental,
+    keepsUnnamedParts: options.keepsUnnamedParts,
     gaps: uses.roles,
   };
   const { schema: featuresOnly, warnings: offsetWarnings } = fitTableOffsets(

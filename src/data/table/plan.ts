@@ -10,7 +10,7 @@ import type { KnownTask } from '../tasks.ts';
 import type { ColumnUses } from './column-options.ts';
 import { numberRange, type ColumnStats } from './column-stats.ts';
 import { listMissingEntries, createKnownTask, type KnownText } from './codes.ts';
-import { deriveDateFeatures, createPartFeatures } from './derived-features.ts';
+import { deriveDateFeatures, createPartFeatures, type NameColumn } from './derived-features.ts';
 import { selectCodedCategories } from './many-categories.ts';
 import { describeDroppedColumns, suggestEncoding } from './reasons.ts';
 import { listTransitions } from './time-zones.ts';
@@ -97,6 +97,7 @@ type EncodingOptions = {
   readonly coded?: SamplesOptions['coded'] | undefined;
   readonly manyCategories?: SamplesOptions['manyCategories'];
   readonly isIncremental?: boolean | undefined;
+  readonly keepsUnnamedParts?: boolean | undefined;
   /** The numeric fields whose missing cells stay NaN. */
   readonly gaps: { has(field: number): boolean };
   /** The vocabulary of each text column, with the inverse document frequencies (`rarity`). */
@@ -150,9 +151,9 @@ function createFeatures(
   column: ColumnStats,
   type: Exclude<ColumnType, { readonly kind: 'out' }>,
   others: readonly FeatureColumn[],
-  encoding: EncodingOptions,
+  { nameColumn, ...encoding }: EncodingOptions & { readonly nameColumn: NameColumn },
 ): readonly FeatureColumn[] {
-  const coded = encoding.coded === true;
+  const [coded, { isIncremental }] = [encoding.coded === true, encoding];
   const last = others.at(-1);
   const to = last === undefined ? 0 : last.to + featureWidth(last);
   if (type.kind === 'words') {
@@ -161,11 +162,11 @@ function createFeatures(
     ];
   }
   if (type.kind === 'numbers' || type.kind === 'choices') {
-    return createPartFeatures(column, type, to, coded);
+    return createPartFeatures(column, type, { to, coded, nameColumn });
   }
   const feature = createFeature(column, type, to, encoding);
   if (feature.kind !== 'date' || type.kind !== 'date') return [feature];
-  const context = { coded, others, chosen: type.parts, isIncremental: encoding.isIncremental };
+  const context = { nameColumn, coded, others, chosen: type.parts, isIncremental };
   return [feature, ...deriveDateFeatures(feature, column, context)];
 }
 
@@ -196,6 +197,8 @@ export function buildSchema(
   encoding: EncodingOptions,
 ): Schema {
   const shape = probe.shape as CsvShape;
+  const nameColumn: NameColumn = ({ name, at }) =>
+    shape.hasHeader || encoding.keepsUnnamedParts ? name : String(at);
   const features: FeatureColumn[] = [];
   const leftOut: IgnoredColumn[] = [];
   for (const column of columns) {
@@ -207,7 +210,7 @@ export function buildSchema(
       const hints = { ...(usableAs && { usableAs }), ...(declaredAs && { declaredAs }) };
       leftOut.push({ ...toColumnRef(column), why: type.why, ...hints });
     } else {
-      const created = createFeatures(column, type, features, encoding);
+      const created = createFeatures(column, type, features, { ...encoding, nameColumn });
       const ragged = isRaggedItem(column, columns) && { ragged: true as const };
       features.push(...created.map((feature) => ({ ...feature, ...ragged })));
     }
@@ -277,8 +280,10 @@ function encodePartCells(
   if (part?.of === 'number') return [AS_TEXT, to, 0, -1, PARSED];
   if (part?.of === 'choice') return [AS_TEXT, to, 0, -1];
   if (part?.of === 'days') {
-    const since = features.find(({ feature }) => feature.name === part.since)?.field ?? field;
-    return [AS_SINCE, to, since, -1, 0, field];
+    const since =
+      features.find(({ feature }) => feature.name === part.since) ??
+      features.find(({ feature }) => String(feature.at) === part.since);
+    return [AS_SINCE, to, since?.field ?? field, -1, 0, field];
   }
   const zoned = part!.form.zone === undefined ? 0 : ZONED;
   return [AS_PART, to, datePart[part!.of], -1, zoned | (kind === 'category' ? ONE_HOT : 0)];

@@ -17,7 +17,7 @@ export type DerivedPart = {
   /** `form`: how the dates are written. */
   (
     | { readonly of: 'weekday' | 'month' | 'hour'; readonly form: CellFormat }
-    /** Days since the date of another column, which is a feature, too. */
+    /** Days since the date of another column, which is a feature, too. `since`: its name, or without a header its position. */
     | { readonly of: 'days'; readonly form: CellFormat; readonly since: string }
     /** One of several numbers in a cell: 120/80. */
     | { readonly of: 'number'; readonly nth: number }

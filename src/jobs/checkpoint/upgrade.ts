@@ -38,6 +38,8 @@ const readingChanges = [
   'unreadableCells',
   // Models that compare rows read Unix times as numbers.
   'unixTimes',
+  // Without a header, derived features refer to their columns by position.
+  'numberedParts',
 ] as const;
 
 export type Change = (typeof trainingChanges | typeof readingChanges)[number];
@@ -70,6 +72,7 @@ function upgradeReading(
     ...(predates('labelTexts') && { keepsLabelTexts: true }),
     ...(predates('unreadableCells') && { ignoresSigns: true, imputesUnreadable: true }),
     ...(predates('unixTimes') && { keepsUnixTimes: false }),
+    ...(predates('numberedParts') && { keepsUnnamedParts: true }),
     ...(predates('skipRules') && { examinesSkippedRows: true }),
   };
 }

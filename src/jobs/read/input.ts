@@ -111,6 +111,7 @@ export type ReadContext = Pick<
   | 'ignoresSigns'
   | 'imputesUnreadable'
   | 'keepsUnixTimes'
+  | 'keepsUnnamedParts'
   | 'several'
 > &
   Pick<RatingsOptions, 'values' | 'repeated' | 'keepsEvents' | 'everyLine'> & {

@@ -6,8 +6,10 @@ function nameFeature(feature: FeatureColumn, first: FeatureColumn): FeatureColum
   const { part } = feature;
   const column = String(feature.at);
   if (part === undefined) return { ...feature, name: column };
-  // Without names, the loader counts days from the first feature, and gives 0 if that is no date.
-  const since = part.of === 'days' && { since: first.kind === 'date' ? String(first.at) : column };
+  // Before format 9, days were counted from the first feature, and were 0 if that is no date.
+  const since = part.of === 'days' && {
+    since: part.since || (first.kind === 'date' ? String(first.at) : column),
+  };
   return { ...feature, part: { ...part, column, ...since } };
 }
 

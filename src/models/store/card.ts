@@ -62,12 +62,17 @@ const needsFormat8 = ({
   ((combiner ?? baseMargin ?? quantiles ?? hnsw) !== undefined || metric === 'inner-product') &&
   program === undefined;
 
-/** True if a reader of format 8 would clip a stack's log odds at another probability, or ignore a range factor or remainders. */
+/**
+ * True if a reader of format 8 would clip a stack's log odds at another probability, ignore a range factor or remainders, or
+ * find no date to count days from.
+ */
 function needsFormat9(facts: AnyFacts): boolean {
   if (facts.program !== undefined) return false;
   const members = facts['combiner'] === undefined ? [] : (facts as EnsembleFacts).members;
   return (
     (facts['rangeFactor'] ?? facts['hasRangeFactors'] ?? facts.hasRemainders) !== undefined ||
+    (facts.schema?.named === false &&
+      facts.schema.features.some(({ part }) => part?.of === 'days' && part.since !== '')) ||
     members.some(({ inputs }) => inputs?.some((input) => 'minProbability' in input)) ||
     [...members, ...(facts.targets ?? [])].some((part) => needsFormat9(part.facts))
   );

@@ -28,7 +28,7 @@ const completeRow = { ...row, income: 3100 };
 const files = [
   ['anywhere.js', 39_800, 'neighbours'],
   ['anywhere-nets.js', 24_600, 'dnn'],
-  ['anywhere-tables.js', 23_700, 'logistic'],
+  ['anywhere-tables.js', 23_800, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {

@@ -26,6 +26,7 @@ import { describeTensor } from './file.ts';
 import { types, type Graph } from './graph.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import type { ColumnFacts, SharedFacts } from '../../core/model/facts.ts';
+import { nameByPosition } from '../../anywhere/positions.ts';
 import { listMissingCodes } from '../inputs.ts';
 
 export type InputMetadata = Pick<ColumnFacts, 'features' | 'scale'> &
@@ -227,7 +228,8 @@ function createMatrixInput(graph: Graph, facts: InputMetadata): Columns {
 }
 
 /** An input for each column of the table. */
-function createColumnInputs(graph: Graph, schema: Schema, exposure: number | undefined): Columns {
+function createColumnInputs(graph: Graph, saved: Schema, exposure: number | undefined): Columns {
+  const schema = nameByPosition(saved);
   const features = schema.features.map((feature) =>
     feature.name === '' ? { ...feature, name: String(feature.at) } : feature,
   );
