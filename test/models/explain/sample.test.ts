@@ -17,7 +17,7 @@ test('shuffled cells are restored, also after a failure', () =>
     const sample = sampleDenseRows(createTestSession(host), data, 30);
     const read = () => Array.from(readDenseColumn(host.arena, sample, 1));
     const before = read();
-    const shuffled = { columns: [1], repeats: 2 };
+    const shuffled = { fields: [{ columns: [1] }], repeats: 2 };
     const failed = await withShuffledColumns(host.arena, sample, shuffled, () => {
       assert.not.equal(read(), before);
       return Promise.reject(new Error('it was ended'));
