@@ -3,6 +3,7 @@
 //   label           the predicted class, a text; for clusters the number of the cluster
 //   probabilities   of all classes, in the order of the metadata; for svm only if it is calibrated
 //   prediction      the predicted number
+import { chooseCautiousFactor } from '../../core/prepare/range-factor.ts';
 import type { Tensors } from '../../store/tensors.ts';
 import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
 import type { TrainedModel } from '../../core/model.ts';
@@ -184,8 +185,14 @@ function writeClusters(
   find: Find,
 ) {
   const { node, constant } = graph;
-  const scales = find.floats('scales');
-  const centres = find.floats('centres').map((x, i) => x * scales[i % features]!);
+  const [stored, ownScales] = [find.floats('centres'), find.floats('scales')];
+  // The graph squares distances in float32.
+  const points = stored.map((x, i) => x * ownScales[i % features]!);
+  const factor = chooseCautiousFactor({
+    spread: points.reduce((max, x, i) => Math.max(max, Math.abs(x - points[i % features]!)), 0),
+    size: points.reduce((max, x) => Math.max(max, Math.abs(x)), 0),
+  });
+  const [scales, centres] = [ownScales.map((x) => factor * x), points.map((x) => factor * x)];
   const scaled = node('Mul', [rows, constant(scales)]);
   const to = uniqueName('label', names);
   const squared = distances(graph, scaled, { centres, features });
