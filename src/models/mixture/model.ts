@@ -123,6 +123,10 @@ const usualRegCovar = 1e-6;
 /** Below this variance, `usualRegCovar` would blur the components. */
 const minUsualVariance = 1e-3;
 
+/** The unit of `usualRegCovar`: the variance of tiny data. It rises to 1 between `minUsualVariance` and ten times that. */
+const chooseRegCovarUnit = (variance: number): number =>
+  Math.min(1, variance * Math.max(1, variance / minUsualVariance) ** 2);
+
 /** Returns the scaling of the columns, with their range factor applied. */
 async function resolveRegCovar(
   session: Session,
@@ -141,7 +145,9 @@ async function resolveRegCovar(
     ) ** 2;
   const isUsual =
     standardize || variance === 0 || (variance >= minUsualVariance && rangeFactor === 1);
-  const own = isUsual ? usualRegCovar : roundToDigits(usualRegCovar * variance, 2);
+  const unit = rangeFactor === 1 ? chooseRegCovarUnit(variance) : variance;
+  const own =
+    standardize || variance === 0 ? usualRegCovar : roundToDigits(usualRegCovar * unit, 2);
   resolver.applyRule('mixture-reg-covar', {
     regCovar: from ? (from.facts.regCovar ?? usualRegCovar) : own,
   });

@@ -392,6 +392,23 @@ test('defaults with a unit follow tiny and huge data', async () => {
   }
 });
 
+test('the default of regCovar has no jump that blurs tight components', async () => {
+  // The first column has the variance 1.
+  const tight = classes.map((k) =>
+    [[0, 0.04, 2.14][k]!, 0].map((x) => x + 0.005 * drawNormal(prng)),
+  );
+  const score = async (variance: number) => {
+    const X = tight.map((row) => row.map((x) => x * Math.sqrt(variance)));
+    const model = await new P.GaussianMixture({ nComponents: 3, threads: 1 }).fit(X);
+    const densities = await model.scoreSamples(X);
+    return densities.reduce((sum, x) => sum + x) / X.length + Math.log(variance);
+  };
+  for (const variance of [1e-3, 1e-2]) {
+    const [below, above] = [await score(0.97 * variance), await score(1.03 * variance)];
+    assert.ok(Math.abs(below - above) < 0.1, `${below} and ${above} at ${variance}`);
+  }
+});
+
 test('neighbours of tiny rows are found beside a constant column, and beside an outlier', async () => {
   const tiny = scaleMatrix(1e-25);
   const wild = (X: number[][], value: number) => [...X, upTo(12).map(() => value)];
