@@ -80,4 +80,10 @@ test('an explicit tolerance that float32 cannot meet is reported', async () => {
   assert.is(summary.converged, false);
 });
 
+test('GaussianNB says what to do about heavy tails', async () => {
+  const { X, binary } = drawAwkwardTable('heavy tails', 1);
+  const { summary } = await new library.GaussianNB({ threads: 1 }).fit(X, binary);
+  assert.match(String(summary.notes), /worse than a constant.*logarithm/);
+});
+
 test.run();

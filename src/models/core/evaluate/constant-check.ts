@@ -145,6 +145,13 @@ async function compareOnSample(session: Session, fitted: Fitted, count: number) 
   return runCooperatively(compareNumbers(sample, fitted), undefined);
 }
 
+function chooseRemedy({ trained, options }: Fitted) {
+  if (options['learning-rate'] !== undefined) return msg`lower --learning-rate`;
+  return Reflect.get(trained.facts, 'distribution') === 'gaussian'
+    ? 'it assumes normal, independent features: take the logarithm of those with heavy tails, drop redundant ones, or use trees'
+    : 'try other options or another model';
+}
+
 /** `subject`: how the message names the model. */
 async function checkTarget(session: Session, fitted: Fitted, subject: string): Promise<void> {
   const { model, trained, data } = fitted;
@@ -157,9 +164,7 @@ async function checkTarget(session: Session, fitted: Fitted, subject: string): P
   const { name, own, constant } = comparison!;
   const [ownText, constantText] = [own, constant].map((value) => Number(value.toPrecision(3)));
   const finding = `${subject} is worse than a constant on its training rows: ${name} ${ownText} against ${constantText}`;
-  const hasRate = fitted.options['learning-rate'] !== undefined;
-  const remedy = hasRate ? msg`lower --learning-rate` : 'try other options or another model';
-  session.warn(msg`${finding}; ${remedy}`, 'WORSE_THAN_CONSTANT');
+  session.warn(msg`${finding}; ${chooseRemedy(fitted)}`, 'WORSE_THAN_CONSTANT');
 }
 
 /** All hosts must call this. */
