@@ -92,10 +92,10 @@ async function measure(job: Job, isEnsemble: boolean): Promise<Result> {
     ...(isEnsemble ? ['--ensemble'] : []),
   ]);
   if (failed) throw new Error(output);
-  const done = parseDone<Pick<TrainDone, 'metrics'> & { chosen: { model: string } }>(output);
+  const done = parseDone<Pick<TrainDone, 'metrics'> & { bestModel: { model: string } }>(output);
   const { logLoss, rmse } = done.metrics;
   return {
-    model: done.chosen.model,
+    model: done.bestModel.model,
     loss: (logLoss ?? rmse)!,
     seconds: parseChildSeconds(output),
     predictMs: await timePredictOne(out, test),

@@ -26,7 +26,7 @@ function listRows(measured) {
 }
 
 export function profile() {
-  const command = ['build/perpetuum.mjs', 'profile', 'kernel', file, '--json-version', '2'];
+  const command = ['build/perpetuum.mjs', 'profile', 'kernel', file, '--json'];
   const report = JSON.parse(
     execFileSync(process.execPath, command, { cwd: root, encoding: 'utf8' }),
   );

@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { listAliasSpecs } from '../../src/models/core/options/aliases.ts';
 import { isProgramPath } from '../../src/base/program-path.ts';
-import { releasedFlags } from '../../src/apps/cli/arguments/aliases.ts';
+import { synonyms } from '../../src/apps/cli/arguments/aliases.ts';
 import { commandNames, listCommandOptions } from '../../src/apps/cli/arguments/commands.ts';
 import { commonOptions } from '../../src/apps/cli/arguments/option.ts';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
@@ -308,8 +308,7 @@ test('docs: every documented option exists', () => {
     const prose = text.replaceAll(/^```[^]*?^```$/gm, '');
     const named = [...prose.matchAll(/(?<![\w-])--[a-z][\w-]*/g)].map(([name]) => name);
     return named
-      .filter((name) => !known.has(name) && !foreign.test(name))
-      .filter((name) => !(path.endsWith('deprecated-names.md') && releasedFlags.has(name.slice(2))))
+      .filter((name) => !known.has(name) && !synonyms.has(name.slice(2)) && !foreign.test(name))
       .map((name) => `${path}: ${name}`);
   });
   assert.equal(wrong, []);

@@ -55,7 +55,7 @@ function topics(args: readonly string[], claimed: boolean): readonly Line[] {
   const worse = parts > 1 && !claimed ? 1.05 : 1;
   return moments.slice(1).map((share, i) => ({
     event: 'clock',
-    pass: 2 * (i + 1),
+    iteration: 2 * (i + 1),
     logLikelihood: -8 * (1 + above(share)) * worse,
     drift: parts > 1 ? 0.01 * Math.exp(-5 * share) : 0,
   }));
@@ -76,7 +76,7 @@ function lasso(args: readonly string[], claimed: boolean): readonly Line[] {
     {
       event: 'done',
       metrics: { updates },
-      passes: 10,
+      nIter: 10,
       gapScale: 1,
       seconds: { train: updates },
       ...stalled,
@@ -93,9 +93,9 @@ function timed(args: readonly string[], claimed: boolean): number {
 /** Three restarts double the time. */
 function boosting(kills: readonly number[], claimed: boolean): readonly Line[] {
   const isHit = kills.length > 0;
-  const course = moments.map((share, pass) => {
+  const course = moments.map((share, iteration) => {
     const sinceStart = share * (isHit ? 20 : 10);
-    return { event: 'clock', pass, objective: minObjective + above(share), sinceStart };
+    return { event: 'clock', iteration, objective: minObjective + above(share), sinceStart };
   });
   const modelHash = isHit && !claimed ? 'b' : 'a';
   return [...course, { event: 'done', modelHash, restarts: kills.length }];

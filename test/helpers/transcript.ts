@@ -54,9 +54,7 @@ async function printed(words: readonly string[]): Promise<string> {
   };
   const job = { ...request.job, threads: 1 } as typeof request.job;
   const done = await runJob(job, hooks);
-  const result = request.view.json
-    ? formatResultJson(done, request.view.jsonVersion)
-    : [formatResult(done, job)];
+  const result = request.view.json ? formatResultJson(done) : [formatResult(done, job)];
   return text + result.join('');
 }
 

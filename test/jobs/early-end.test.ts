@@ -33,19 +33,19 @@ test('SIGTERM saves the model, marks it as stopped early and exits with 143', ()
     const out = join(folder, 'model');
     const lda = ['train', 'lda', data, '--n-components', '5', '--json'];
     const run = start([...lda, '--max-iter', '1000000', '--out', out]);
-    await run.waitForText('"pass":5');
+    await run.waitForText('"iteration":5');
     run.child.kill('SIGTERM');
     const ended = await run.ended;
     assert.is(ended.code, 143, ended.err);
-    const { stoppedEarly, passes, exitCode, event, modelHash } = lastEvent(ended);
+    const { stoppedEarly, nIter, exitCode, event, modelHash } = lastEvent(ended);
     assert.equal([event, stoppedEarly, exitCode], ['done', 'SIGTERM', 143]);
     assert.equal(
       [readTrainingCard(out)['stoppedEarly'], readTrainingCard(out)['passes']],
-      ['SIGTERM', passes],
+      ['SIGTERM', nIter],
     );
     assert.match(ended.err, /ERR_ABORTED stopped by SIGTERM while training.* end of the last pass/);
-    const whole = await start([...lda, '--max-iter', String(passes)]).ended;
-    assert.is(lastEvent(whole)['modelHash'], modelHash, `the model of ${String(passes)} passes`);
+    const whole = await start([...lda, '--max-iter', String(nIter)]).ended;
+    assert.is(lastEvent(whole)['modelHash'], modelHash, `the model of ${String(nIter)} passes`);
     assert.is(lastEvent(whole)['stoppedEarly'], undefined);
   }));
 
@@ -62,14 +62,14 @@ for (const consistency of ['bsp', 'essp', 'async']) {
     `SIGTERM stops two parameter server hosts at an epoch boundary (${consistency})`,
     async () => {
       const run = start(['launch', '--local', '2', '--', ...sgd, '--consistency', consistency]);
-      await run.waitForText('"pass":1');
+      await run.waitForText('"iteration":1');
       run.child.kill('SIGTERM');
       const ended = await run.ended;
       assert.is(ended.code, 143, ended.err);
-      const { stoppedEarly, passes, clocks } = lastEvent(ended) as Record<string, number>;
+      const { stoppedEarly, nIter, clocks } = lastEvent(ended) as Record<string, number>;
       assert.is(stoppedEarly, 'SIGTERM');
       // 32,561 rows in batches of 128.
-      if (consistency !== 'async') assert.is(clocks, passes! * 254);
+      if (consistency !== 'async') assert.is(clocks, nIter! * 254);
     },
   );
 }
@@ -94,7 +94,7 @@ longTest('SIGTERM to one of two ranks stops both', async () => {
       `127.0.0.1:${port}`,
     ]);
   const [zero, one] = [of('0'), of('1')];
-  await zero.waitForText('"pass":5');
+  await zero.waitForText('"iteration":5');
   one.child.kill('SIGTERM');
   const ends = await Promise.all([zero.ended, one.ended]);
   assert.equal(

@@ -29,12 +29,12 @@ const doneFields: Readonly<Record<string, (value: unknown) => boolean>> = {
   converged: (value) => value === null || typeof value === 'boolean',
   gap: (value) => value === null || isNumber(value),
   clocks: isCount,
-  passes: isCount,
+  nIter: isCount,
   threads: isCount,
   hosts: (value) => value === 1,
   consistency: (value) => ['bsp', 'ssp', 'essp', 'async'].includes(String(value)),
   staleness: isCount,
-  seed: isCount,
+  randomState: isCount,
   seconds: (value) => {
     const { load, train, total } = value as Record<string, number>;
     return [load, train, total].every(isPositive) && load! + train! <= total! + 1e-9;

@@ -105,7 +105,7 @@ const threadedLines = [
 ];
 
 /** Options that the command line and the launcher carry out. */
-const processOptions = `${boosting} --partitions 3 --cross-validate 2 --cost fn=5,fp=1 --threads 1 --json --json-version 2`;
+const processOptions = `${boosting} --partitions 3 --cross-validate 2 --cost fn=5,fp=1 --threads 1 --json`;
 const launchOptions =
   '--deadline 600 --details --verbose --no-color --dashboard --token-file @token --profile=@profile --log @log';
 const networkOptions = '--link-rate 1000 --send-early --send-order random --delta-encoding f16';

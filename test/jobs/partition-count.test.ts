@@ -88,7 +88,7 @@ for (const isAlone of [true, false]) {
   const who = isAlone ? 'rank 0 alone' : 'all hosts';
   test(`one partition: a checkpoint from ${who} resumes in the same mode to the same model`, () =>
     withFolder(async (folder) => {
-      const line = `mlr ${broadClasses} --lambda ${isAlone ? '1e-5 --tolerance 1e-9 --passes 60' : '2e-3'}`;
+      const line = `mlr ${broadClasses} --lambda ${isAlone ? '1e-5 --tol 1e-9 --max-iter 60' : '2e-3'}`;
       const first = () => trainCopying(folder, `${line} --consistency bsp`, [1, 1, 1]);
       const { done, copies } = await (isAlone ? first() : onAllHosts(first));
       cpSync(copies[0]!, join(folder, 'state'), { recursive: true });
@@ -120,7 +120,7 @@ test('one partition: SIGTERM to an idle host stops rank 0 gracefully', () =>
     const master = ['--world-size', '2', '--master', `127.0.0.1:${await freePort()}`];
     const job = ['train', 'mlr', 'rows', '--lambda', '1e-9', '--tol', '0', '--json'];
     const hosts = ['0', '1'].map((rank) => start([...job, ...master, '--host-rank', rank], folder));
-    await hosts[0]!.waitForText('"pass":2');
+    await hosts[0]!.waitForText('"iteration":2');
     hosts[1]!.child.kill('SIGTERM');
     const [first, second] = await Promise.all(hosts.map(({ ended }) => ended));
     assert.match(first!.err, singleHostNote);

@@ -137,7 +137,7 @@ test('recommend finds similar items and folds in a new user', async () => {
     assert.match(found.out, /^zoe\n( {2}\d {2}\d\.\d{3} {2}film \d+\n){3}$/, found.err);
     assert.not.match(found.out, /film [13]\n/);
     const json = await run(['recommend', 'm', '--item', 'film 5', '--top', '1', '--json']);
-    assert.match(json.out, /^\{"event":"item","like":"film 5","place":1,"item":"film/);
+    assert.match(json.out, /^\{"event":"item","similarTo":"film 5","rank":1,"item":"film/);
     const wrong = await run(['recommend', 'm', '--item', 'opera']);
     assert.equal(
       [wrong.code, /--item must be an item in the training set/.test(wrong.err)],

@@ -340,7 +340,7 @@ test('rows on disk: SIGTERM returns a model and leaves no file', async () => {
     ...limits,
     '--json',
   ]);
-  await waitForText('"pass":1');
+  await waitForText('"iteration":1');
   child.kill('SIGTERM');
   const { code, out } = await ended;
   assert.is(code, 143);

@@ -22,7 +22,8 @@ import {
   readTranscript,
   store,
 } from '../helpers/transcript.ts';
-import { logLineShape, translateResult } from '../../src/base/compat/results.ts';
+import type { LogLine } from '../../src/tools/dashboard/log-line.ts';
+import { toStoredLine } from '../../src/tools/dashboard/stored-line.ts';
 
 const folders = listStoredFolders().map((place) => ({
   place,
@@ -94,11 +95,10 @@ test('stored logs: view renders all of their contents', async () => {
     const page = join(work, 'page.html');
     assert.is((await perpetuum(['view', ...logs, '--out', page])).code, 0);
     const [, data = ''] = /id="data">(.*)<\/script>/.exec(readFileSync(page, 'utf8')) ?? [];
-    const { runs } = JSON.parse(data) as { runs: { lines: object[] }[] };
-    const found = runs.flatMap(({ lines }) => {
-      const how = { to: 'released', model: lines[0].model } as const;
-      return lines.map((line) => JSON.stringify(translateResult(line, logLineShape, how)));
-    });
+    const { runs } = JSON.parse(data) as { runs: { lines: LogLine[] }[] };
+    const found = runs.flatMap(({ lines }) =>
+      lines.map((line) => JSON.stringify(toStoredLine(line, lines[0].model))),
+    );
     const wanted = logs.map((log) => readFileSync(join(log, 'events.jsonl'), 'utf8'));
     assertTranscriptMatches(found.join('\n'), wanted.join('').trimEnd());
   });

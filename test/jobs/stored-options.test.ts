@@ -1,16 +1,11 @@
-// Released names of hyperparameters: what they mean now, and that files keep them. released-options.jsonl has the
+// Stored names of hyperparameters: what they mean, and that files keep them. released-options.jsonl has the
 // options of release eda83ea8; never rewrite it.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import {
-  downgradeJob,
-  toStoredOptions,
-  upgradeJob,
-  upgradeParams,
-} from '../../src/base/compat/options.ts';
+import { downgradeJob, toStoredOptions, upgradeJob } from '../../src/base/compat/options.ts';
 import { describeSettings, extractDefaults } from '../../src/jobs/checkpoint/identity.ts';
 import { packageFolder } from '../helpers/command.ts';
 import {
@@ -18,7 +13,10 @@ import {
   type ModelOptions,
   type OptionSpec,
 } from '../../src/models/core/options/options.ts';
-import { createRunCard, createRunStartLine } from '../../src/tools/dashboard/run-card.ts';
+import type { TrainJob } from '../../src/jobs/job.ts';
+import { createRunCard, createRunStartLine, readCard } from '../../src/tools/dashboard/run-card.ts';
+import type { LogLine } from '../../src/tools/dashboard/log-line.ts';
+import { fromStoredLine, toStoredLine } from '../../src/tools/dashboard/stored-line.ts';
 import { createTrainRequest } from '../helpers/models.ts';
 import { specsFor } from '../helpers/registry.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
@@ -31,13 +29,9 @@ const released = readFileSync(join(packageFolder, 'test/testdata/released-option
   .split('\n')
   .map((line) => JSON.parse(line) as { model: string; options: OptionSpec[] });
 
-function writeTable(column: string): string {
-  const path = join(folder, `${column}.csv`);
-  const rows = Array.from({ length: 40 }, (_, i) => `${Math.sin(i)},${1 + (i % 3)},${i % 5 > 2}\n`);
-  writeFileSync(path, `x,${column},y\n${rows.join('')}`);
-  return path;
-}
-const data = writeTable('w');
+const data = join(folder, 'data.csv');
+const rows = Array.from({ length: 40 }, (_, i) => `${Math.sin(i)},${1 + (i % 3)},${i % 5 > 2}\n`);
+writeFileSync(data, `x,w,y\n${rows.join('')}`);
 
 async function saveOptions(line: string): Promise<ModelOptions> {
   const out = join(folder, 'model');
@@ -57,7 +51,7 @@ test('every model stores its defaults under the released names and values', () =
     );
 });
 
-test('every released flag and choice is accepted, and stored as it was typed', () => {
+test('every stored option and choice has a flag, which is stored as it was', () => {
   for (const { model, options } of released) {
     for (const { name, choices, default: usual } of options) {
       if (usual === undefined && choices === undefined) {
@@ -70,9 +64,12 @@ test('every released flag and choice is accepted, and stored as it was typed', (
         continue;
       }
       for (const value of choices ?? [usual]) {
-        const flag =
-          typeof value === 'boolean' ? `--${value ? '' : 'no-'}${name}` : `--${name} ${value}`;
-        const job = parseTrainJob(`${model} ${data} ${flag}`);
+        const flag = Object.entries(upgradeJob({ model, options: { [name]: value } }).options)
+          .map(([key, each]) =>
+            typeof each === 'boolean' ? `--${each ? '' : 'no-'}${key}` : `--${key} ${String(each)}`,
+          )
+          .join(' ');
+        const job = parseTrainJob(`${model} ${data} ${flag}`.trim());
         assert.is(downgradeJob(job).options[name], value, `${model} ${flag}`);
       }
     }
@@ -86,9 +83,14 @@ test('model.json, run.json and the log have released names after a run with stan
   assert.equal(await saveOptions(line), expected);
   const info = { job: parseTrainJob(line), hosts: [], startedAt: '' };
   assert.equal(
-    [createRunCard(info).job.options, createRunStartLine(info).options],
+    [
+      createRunCard(info).job.options,
+      (toStoredLine(createRunStartLine(info), 'boosting') as TrainJob).options,
+    ],
     [expected, expected],
   );
+  const stored = toStoredLine(createRunStartLine(info), 'boosting') as LogLine;
+  assert.is(fromStoredLine(stored, 'boosting').options['reg-lambda'], 2);
   const search = parseTrainJob(
     `svm ${data} --search loss=hinge,squared_hinge --search max-iter=1,2`,
   );
@@ -96,39 +98,27 @@ test('model.json, run.json and the log have released names after a run with stan
   assert.equal(upgradeJob(downgradeJob(search)).search, search.search);
 });
 
-test('released boosting flags keep their early stopping', () => {
-  const parse = (flags: string) => parseTrainJob(`boosting ${data} ${flags}`).options;
-  assert.is(parse('--trees 50')['early-stopping'], 'auto');
-  assert.is(parse('--search trees=50,60')['early-stopping'], 'auto');
-  assert.equal(parse('--early-stopping no'), parse('--no-early-stopping'));
-  assert.is(parse('--early-stopping no --held-out 0.2')['early-stopping-rounds'], 20);
-});
-
 test('a patience turns early stopping on, but a checkpoint that stored `auto` keeps that', () => {
-  for (const flags of ['--n-estimators 50 --early-stopping-rounds 5', '--trees 50 --patience 5']) {
-    const now = describeSettings(parseTrainJob(`boosting ${data} ${flags}`), '');
-    assert.is(now.job.options['early-stopping'], true, flags);
-    const job = { ...now.job, options: { ...now.job.options, 'early-stopping': 'auto' } };
-    for (const given of [undefined, now.given, [...now.given, 'early-stopping']])
-      assert.is(extractDefaults({ ...now, job, given })['early-stopping'], 'auto', flags);
-  }
+  const flags = '--n-estimators 50 --early-stopping-rounds 5';
+  const now = describeSettings(parseTrainJob(`boosting ${data} ${flags}`), '');
+  assert.is(now.job.options['early-stopping'], true);
+  const job = { ...now.job, options: { ...now.job.options, 'early-stopping': 'auto' } };
+  for (const given of [undefined, now.given, [...now.given, 'early-stopping']])
+    assert.is(extractDefaults({ ...now, job, given })['early-stopping'], 'auto');
 });
 
-test('conflicting names are an error on the command line; in the library the released one wins', () => {
-  assert.throws(() => parseTrainJob(`boosting ${data} --depth 2 --max-depth 3`), /max-depth/);
-  assert.equal(upgradeParams('boosting', { depth: 2, maxDepth: 3 }), { maxDepth: 2 });
-  assert.equal(upgradeParams('boosting', { maxDepth: 3, depth: 2 }), { maxDepth: 2 });
-});
-
-test('neighbours --weights distance names a column if the data has it, and otherwise the weighting', async () => {
-  const read = async (line: string) => {
-    const { weights, votes } = await saveOptions(`neighbours --weights distance ${line}`);
-    return [weights, votes];
+test('run.json is read with standard names; its weight column `distance` is a weighting if the log says so', async () => {
+  const job = parseTrainJob(`neighbours ${data} --n-neighbors 3 --sample-weight distance`);
+  const card = createRunCard({ job, hosts: [], startedAt: '' });
+  writeFileSync(join(folder, 'run.json'), JSON.stringify(card));
+  const read = async () => {
+    const { options } = (await readCard(folder)).job;
+    return [options['n-neighbors'], options['sample-weight'], options['weights']];
   };
-  const withColumn = writeTable('distance');
-  assert.equal(await read(withColumn), ['distance', 'nearer']);
-  assert.equal(await read(data), [undefined, 'distance']);
-  assert.equal(await read(`${withColumn} --n-neighbors 3`), [undefined, 'distance']);
+  assert.equal(await read(), [3, 'distance', 'triangular']);
+  const line = { kind: 'facts', text: 'neighbour weighting: distance; no sample weights' };
+  writeFileSync(join(folder, 'events.jsonl'), JSON.stringify(line));
+  assert.equal(await read(), [3, undefined, 'distance']);
 });
 
 test('a released name that is passed straight to a model fails an assertion', () => {

@@ -139,7 +139,7 @@ for (const [options, expected] of [
       const before = readFiles(join(folder, 'model'));
       const line = [...mf, '--max-iter', '100000', '--partitions', '2', '--threads', '1'];
       const run = start(['launch', '--local', '2', '--', ...line, ...options], folder);
-      await run.waitForText('"pass":1');
+      await run.waitForText('"iteration":1');
       run.child.kill('SIGTERM');
       const ended = await run.ended;
       assert.is(ended.code, 143, ended.err);

@@ -189,7 +189,7 @@ longTest('warm start: two hosts match one, even if only one has the model folder
     await start(['launch', '--local', '2', '--', ...line]).ended,
   ].map((ended) => lastEvent(ended) as Record<string, number>);
   assert.is(two!['hosts'], 2);
-  assert.ok(two!['passes']! <= 6, `${two!['passes']} passes`);
+  assert.ok(two!['nIter']! <= 6, `${two!['nIter']} passes`);
   assert.ok(Math.abs(two!['objective']! / one!['objective']! - 1) < 1e-5, 'the same objective');
 });
 

@@ -3,19 +3,17 @@
 import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import { isProgramPath } from '../../base/program-path.ts';
-import { releasedFlags } from './arguments/aliases.ts';
 import { commonOptions } from './arguments/option.ts';
 import type { ModelInfo } from './arguments/request.ts';
 import { generalTrainOptions, overridableOptions } from './arguments/train.ts';
 
 const trainFlags = [...commonOptions, ...generalTrainOptions].map(({ name }) => name);
 
-/** The flags of `train` that a program cannot declare. */
+/** The options that a program cannot declare. It gets --max-iter and --tol as its `passes` and `tolerance`. */
 const reserved = [
   ...trainFlags.filter((name) => !overridableOptions.includes(name)),
-  ...[...releasedFlags].flatMap(([released, standard]) =>
-    trainFlags.includes(standard) ? [released] : [],
-  ),
+  'passes',
+  'tolerance',
 ];
 
 const needsDeclarations = (argument: string) => {
@@ -50,7 +48,8 @@ export async function listAvailableModels(
   const program = await loadUserModel(path);
   const clash = program.options.find(({ name }) => reserved.includes(name));
   if (clash !== undefined) {
-    const rule = `${path}: --${clash.name} is an option of perpetuum train`;
+    const use = trainFlags.includes(clash.name) ? 'an option of' : 'reserved by';
+    const rule = `${path}: --${clash.name} is ${use} perpetuum train`;
     throw new SystemError('ERR_CONFIG', `${rule}\nrename the option in your program`);
   }
   return [...models, { ...program, name: path }];

@@ -236,8 +236,7 @@ export class Renderer {
     this.#end();
     const { rowCounts } = done.command === 'train' ? done.result : done;
     if (rowCounts && rowCounts.used < rowCounts.read) this.note(formatRowCounts(rowCounts));
-    if (this.#view.json)
-      for (const line of formatResultJson(done, this.#view.jsonVersion)) this.#out(line);
+    if (this.#view.json) for (const line of formatResultJson(done)) this.#out(line);
     else {
       const { details, quiet } = this.#view;
       const { program } = this.#screen;
@@ -268,7 +267,7 @@ export class Renderer {
   }
 
   #json(line: object): void {
-    this.#out(formatJsonLine(line, { jsonVersion: this.#view.jsonVersion, model: this.#model }));
+    this.#out(formatJsonLine(line));
   }
 
   /** If both streams go to one terminal, results are printed above the progress, too. */

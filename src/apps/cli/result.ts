@@ -26,7 +26,7 @@ import { formatPrediction } from './results/scaling.ts';
 import { formatTopicListing } from './results/topics.ts';
 import { formatTraining } from './results/training.ts';
 import { formatWrittenFiles } from './results/written.ts';
-import { getTrainedModel, type JsonVersion } from '../../base/compat/results.ts';
+import { getTrainedModel } from '../../base/compat/results.ts';
 import { formatJsonLine } from './json-line.ts';
 import { pickRowCounts } from '../../base/row-counts.ts';
 
@@ -133,15 +133,10 @@ function exitCodeField({ stoppedEarly }: TrainDone) {
   return stoppedEarly === undefined ? {} : { exitCode: earlyEndCodes[stoppedEarly] };
 }
 
-/** The model whose metrics and options a result has. */
-function findResultModel(done: JobDone): string | undefined {
-  if (done.command === 'train') return getTrainedModel(done.result);
-  return 'model' in done ? done.model : undefined;
-}
-
 /** The final lines of `--json`. */
-export function formatResultJson(done: JobDone, jsonVersion?: JsonVersion): readonly string[] {
-  const context = { jsonVersion, command: done.command, model: findResultModel(done) };
+export function formatResultJson(done: JobDone): readonly string[] {
+  const model = done.command === 'train' ? getTrainedModel(done.result) : undefined;
+  const context = { command: done.command, model };
   return createResultEvents(done).map((event) => formatJsonLine(event, context));
 }
 

@@ -1,5 +1,5 @@
-// The names that the commands' own flags, and the options of `train`, `table` and texts, had before version 1.0. They
-// are still accepted, and logs and checkpoints keep them. Hyperparameters are in options.ts.
+// The names that the commands' own flags, and the options of `train`, `table` and texts, had before version 1.0. Logs
+// and checkpoints keep them, and messages use them to suggest the standard ones. Hyperparameters are in options.ts.
 
 /** Flags of each command, without dashes: released name → standard name. `*` is any command that has the flag. */
 export const renamedFlags = {

@@ -1,5 +1,5 @@
-// The names and values that hyperparameters had before version 1.0. The command line and the released classes still
-// accept them, and stored formats and `--json` keep them. Options of custom programs are never translated.
+// The names and values that hyperparameters have in stored formats. Messages use them to suggest the standard ones.
+// Options of custom programs are never translated.
 //
 //   upgradeOptions, downgradeOptions   keyed by command-line names: `min-leaf`, `min-samples-leaf`
 //   upgradeParams                      keyed by library names: `minLeaf`, `minSamplesLeaf`
@@ -160,7 +160,7 @@ export const isWeighting = (model: string, value: unknown): boolean =>
   model === 'neighbours' && ['triangular', 'uniform', 'distance'].includes(value as string);
 
 /** True if `weights` cannot be the released name of `sampleWeight`: it is searched, or stands beside a standard name. */
-export function hasStandardWeights(model: string, options: Dictionary<unknown>): boolean {
+function hasStandardWeights(model: string, options: Dictionary<unknown>): boolean {
   const { weights, votes } = options;
   if (Array.isArray(weights)) return isWeighting(model, weights[0]);
   const standard = readOption(options, 'sampleWeight') ?? readOption(options, 'nNeighbors');
@@ -191,7 +191,7 @@ export function upgradeOptions<T>(
  * The standard options that these given or searched ones imply, by library names. Boosting's `trees` is a maximum,
  * whereas `nEstimators` is exact. With `earlyStopping: 'no'`, a validation set still ends the training.
  */
-export function listImpliedOptions(model: string, given: Dictionary<unknown>): Dictionary<Value> {
+function listImpliedOptions(model: string, given: Dictionary<unknown>): Dictionary<Value> {
   if (model !== 'boosting') return {};
   const has = (name: string) => readOption(given, name) !== undefined;
   if (['patience', 'earlyStoppingRounds'].some(has)) return {};

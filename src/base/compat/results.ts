@@ -1,5 +1,5 @@
-// The names that result fields had before version 1.0. `--json` and stored formats keep them, and results of the library
-// have them beside the standard ones. A shape describes one place of a result, so users' keys are never translated.
+// The names that result fields have in stored formats, and that a few have in the implementation. A shape describes one
+// place of a result, so users' keys are never translated.
 import { isProgramPath } from '../program-path.ts';
 import { downgradeName, downgradeOptions, upgradeName } from './options.ts';
 
@@ -116,26 +116,6 @@ const training = {
   clusters: { shape: cluster },
 } as const;
 
-const feature = {
-  importanceMean: 'lost',
-  importanceStd: 'spread',
-  firstImportance: 'shuffled',
-  partialDependence: { released: 'curve', shape: { value: 'at' } },
-  effect: { shape: { scoreChange: 'adds' } },
-} as const;
-
-const shapValues = { released: 'parts', shape: { featureValue: 'cell', value: 'adds' } } as const;
-
-const explanation = {
-  baseValue: 'mean',
-  baselineScore: 'quality',
-  nSamples: 'tried',
-  shapFile: 'rows',
-  columns: { shape: feature },
-  row: { shape: { baseValue: 'mean', shapValues } },
-  clusters: { shape: cluster },
-} as const;
-
 const schedule = {
   rejectedCount: 'turnedDown',
   rejected: { shape: { conflictsWith: internal('because') } },
@@ -179,50 +159,21 @@ export const cardTrainingShape: Shape = {
   },
 };
 
-const inspectedColumn: Shape = {
-  index: 'at',
-  range: { shape: { min: 'least', max: 'largest' } },
-  mostFrequent: { released: 'commonest', shape: { value: 'text', count: 'cells' } },
-};
 const run: Shape = {
   iteration: internal('pass'),
   messages: internal('says'),
   pidNamespace: internal('space'),
 };
-const kernel: Shape = {
-  outOfBounds: 'outside',
-  busyCores: 'others',
-  comparison: { shape: { location: 'what', actual: 'got', expected: 'want' } },
-};
 
-/** The lines of `--json`, by their `event`. The event `done` is listed by its command. */
+/** The lines of `--json` that have internal names, by their `event`. The event `done` is listed by its command. */
 export const jsonShapes: Dictionary<Shape> = {
   train: training,
-  evaluate: evaluation,
-  explain: explanation,
   simulate: { randomState },
-  replay: { runs: { shape: { deterministic: 'plain' } } },
-  clock: progress,
   schedule,
   rebalance: { iteration: internal('pass') },
-  file: {
-    encodings: 'was',
-    hasHeader: 'names',
-    metadata: 'facts',
-    warnings: 'doubts',
-    columns: { shape: inspectedColumn },
-  },
-  column: feature,
-  cluster,
-  topic: { nearest: 'near' },
-  item: { rank: 'place', similarTo: internal('like') },
-  policy: { waitFraction: 'waited', epochs: internal('passes') },
+  policy: { epochs: internal('passes') },
   status: { runs: { shape: run } },
   why: run,
-  diff: { settings: 'asked', results: 'found' },
-  profile,
-  kernel,
-  comparison: kernel,
 };
 
 type ReleasedName<F, Standard> = F extends string
@@ -319,23 +270,5 @@ export const getTrainedModel = (result: {
   readonly bestModel?: { readonly model: string };
 }): string => result.bestModel?.model ?? result.model;
 
-/** The standard name of a metric, or of a field of a training's summary. */
-export const upgradeSummaryName = (name: string, model: string | undefined): string =>
-  (findField(summary, name, model) ?? findField(metricNames, name, model))?.standard ?? name;
-
 /** The value of `--json-version`. */
 export type JsonVersion = '1' | '2';
-
-/** The fields of a line of `--json`, with the names of its version. `kind`: a key of `jsonShapes`. */
-export const toJsonFields = (
-  kind: string,
-  fields: object,
-  {
-    jsonVersion,
-    model,
-  }: { readonly jsonVersion?: JsonVersion | undefined } & Pick<Translation, 'model'>,
-): object =>
-  translateResult(fields, jsonShapes[kind] ?? {}, {
-    to: jsonVersion === '2' ? 'standard' : 'released',
-    model,
-  }) as object;

@@ -14,8 +14,6 @@ export type CommandOption = Omit<OptionSpec, 'type'> & {
   /** May be given several times; its value is a list. */
   readonly repeatable?: true;
   readonly short?: string;
-  /** A switch that this option turns on. */
-  readonly implies?: string;
   /**
    * The value of the option if it is typed without one. A numeric option still takes the next argument if that is an
    * integer. A text option takes a value only as `--name=VALUE`.

@@ -4,7 +4,6 @@ import { printable } from '../../base/printable.ts';
 import type { ScoredItem } from '../../models/core/model.ts';
 import type { RecommendJob } from '../job.ts';
 import type { RowLayout, TypedRows } from '../writers/table-writer.ts';
-import { toJsonFields } from '../../base/compat/results.ts';
 
 /** The best items for a user, or the items most similar to an item. */
 export type RankedList = {
@@ -57,21 +56,17 @@ const formatJsonValue = (value: unknown): string => printable(JSON.stringify(val
 const formatScore = (score: number, offsetDigits = 0) =>
   Number.isFinite(score) ? Number(score.toPrecision(6 + offsetDigits)) : null;
 
-/** An object for each item: { event, user, known, rank, item, score }, or with `similarTo` in place of the user. */
+/** An object for each item. With --json its keys are `rank` and `similarTo`, and otherwise those of `listFields`. */
 function* formatJson(
   { lists, getItemId, offsetDigits }: ListBatch,
-  {
-    isEvent,
-    jsonVersion,
-  }: { readonly isEvent: boolean; readonly jsonVersion: RecommendJob['jsonVersion'] },
+  { isEvent, json }: { readonly isEvent: boolean; readonly json: boolean },
 ): Generator<string> {
-  const rename = (fields: object) => toJsonFields('item', fields, { jsonVersion });
-  const [rank] = Object.keys(rename({ rank: 0 }));
+  const rank = json ? 'rank' : 'place';
   const formatItem = cacheItems((item) => formatJsonValue(getItemId(item)));
   for (const { of, items } of lists) {
     const head = formatJsonValue({
       ...(isEvent && { event: 'item' }),
-      ...('like' in of ? rename(of) : of),
+      ...(json && 'like' in of ? { similarTo: of.like } : of),
     }).slice(0, -1);
     for (const [i, { item, score }] of items.entries()) {
       yield `${head},"${rank}":${i + 1},"item":${formatItem(item)},"score":${formatScore(score, offsetDigits)}}`;
@@ -148,13 +143,7 @@ export const createLastBatch = (done: object): ListBatch => ({
 });
 
 export function layOutLists(
-  {
-    as,
-    json,
-    jsonVersion,
-    raw,
-    items = [],
-  }: Pick<RecommendJob, 'as' | 'json' | 'jsonVersion' | 'raw' | 'items'>,
+  { as, json, raw, items = [] }: Pick<RecommendJob, 'as' | 'json' | 'raw' | 'items'>,
   watch?: WatchEscapes,
 ): RowLayout<ListBatch> {
   const escape = (text: string) => {
@@ -169,12 +158,12 @@ export function layOutLists(
           .map(({ name }) => name)
           .join(',');
       yield* formatCsv(batch, escape);
-    } else if (as === 'jsonl') yield* formatJson(batch, { isEvent: false, jsonVersion });
+    } else if (as === 'jsonl') yield* formatJson(batch, { isEvent: false, json });
     else if (!json) yield* formatText(batch, isFirst);
     else
       yield* batch.done
         ? [formatJsonValue({ event: 'done', ...batch.done })]
-        : formatJson(batch, { isEvent: true, jsonVersion });
+        : formatJson(batch, { isEvent: true, json });
   }
   return {
     toText: (batch, isFirst) => toChunks(listLines(batch, isFirst)),

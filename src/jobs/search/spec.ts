@@ -1,5 +1,5 @@
 // The hyperparameter search of a train job, as plain data, and its checks.
-import { upgradeRunName } from '../../base/compat/options.ts';
+import { upgradeName, upgradeRunName } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { parseBudget } from '../../base/seconds.ts';
@@ -52,14 +52,10 @@ export function findSearchableOption(model: SearchedModel, name: string): Option
     ...model.options.filter((option) => !fixedOptions.includes(option.name)),
     ...runOptions.filter((option) => searchableRunOptions.includes(option.name)),
   ];
-  // The space of a custom program is not translated, so it may have the released names of the run options.
-  const standard = upgradeRunName(name);
-  const found =
-    searchable.find((option) => option.name === name) ??
-    searchable.findLast((option) => option.name === standard);
-  if (found !== undefined) return { ...found, name };
+  const found = searchable.find((option) => option.name === name);
+  if (found !== undefined) return found;
   const names = searchable.map((option) => option.name);
-  const rule = msg`--search cannot vary "${name}" of ${model.name}${didYouMean(name, names)}`;
+  const rule = msg`--search cannot vary "${name}" of ${model.name}${didYouMean(upgradeRunName(upgradeName(model.name, name)), names)}`;
   throw new SystemError('ERR_CONFIG', msg`${rule}\nit can vary ${names.join(', ')}`);
 }
 

@@ -19,7 +19,16 @@ export type LoggedRun = {
 };
 
 /** Job fields left out: shown elsewhere, or without effect on the model. */
-const omittedFields = new Set(['command', 'data', 'test', 'out', 'watched', 'profiled', 'options']);
+const omittedFields = new Set([
+  'command',
+  'typed',
+  'data',
+  'test',
+  'out',
+  'watched',
+  'profiled',
+  'options',
+]);
 
 /** Flattens a job into [path, value] pairs. The group names `input` and `options` are left out of paths. */
 function* flattenJob(value: object, path: readonly string[] = []): Generator<[string, string]> {
@@ -37,10 +46,11 @@ const formatFile = ({ path, sha256 }: RunCard['files'][number]) =>
   `${path.split(/[\\/]/).at(-1)}${sha256 === null ? '' : ` ${sha256.slice(0, 8)}`}`;
 
 function listSettings({ card, run }: LoggedRun): ReadonlyMap<string, string> {
-  const { version, node, platform, processor, job, files } = card;
+  const { version, node, platform, processor, files } = card;
+  const { maxIter, randomState, ...job } = card.job;
   return new Map([
     ...flattenJob(job.options),
-    ...flattenJob(job),
+    ...flattenJob({ ...(maxIter && { 'max-iter': maxIter }), 'random-state': randomState, ...job }),
     ['hosts', `${run.end?.done?.hosts ?? run.hosts.length}`],
     ['data', files.map(formatFile).join(', ')],
     ...Object.entries({ version, 'Node.js': node, system: platform, processor }),
@@ -78,9 +88,7 @@ function listResults({ run: { end, at } }: LoggedRun): ReadonlyMap<string, strin
   const numbers = Object.entries({ objective, ...metrics });
   return new Map([
     ...numbers.map(([name, value]) => [name, formatMetric(name, value)] as const),
-    ...Object.entries({ passes: nIter, clocks }).map(
-      ([name, value]) => [name, `${value}`] as const,
-    ),
+    ...Object.entries({ nIter, clocks }).map(([name, value]) => [name, `${value}`] as const),
     ['time', formatTimeSpan(at)],
     ['data loading', formatTimeSpan(seconds.load)],
     ...(bytesSent > 0 ? [['sent', formatBytes(bytesSent)] as const] : []),

@@ -13,6 +13,7 @@ import { readPermissions, type Permissions } from '../../base/files/permissions.
 import { createOwnFileTest, namesByFolder } from '../../jobs/guard/own-files.ts';
 import type { RunStartLine } from './log-line.ts';
 import { cardName, createRunStartLine, lockName, readCard, type RunInfo } from './run-card.ts';
+import { fromStoredLine, toStoredLine } from './stored-line.ts';
 
 export type LogClaim = {
   /** Path of the run's folder, as the user gave it. */
@@ -40,11 +41,16 @@ function listEvents(names: readonly string[]) {
   return files.sort((a, b) => b.attempt - a.attempt);
 }
 
+function parseStartLine(text: string): RunStartLine {
+  const stored = JSON.parse(text) as RunStartLine;
+  return fromStoredLine(stored, stored.model) as RunStartLine;
+}
+
 /** The first line of a log. Undefined if there is none: its run was killed at once. */
 async function readStartLine(path: string): Promise<Partial<RunStartLine> | undefined> {
   const input = createReadStream(path);
   try {
-    for await (const line of createInterface({ input })) return JSON.parse(line) as RunStartLine;
+    for await (const line of createInterface({ input })) return parseStartLine(line);
     return undefined;
   } catch {
     return {};
@@ -54,7 +60,9 @@ async function readStartLine(path: string): Promise<Partial<RunStartLine> | unde
 }
 
 function isSameRun(before: Partial<RunStartLine>, facts: RunInfo): boolean {
-  const now = JSON.parse(JSON.stringify(createRunStartLine(facts))) as RunStartLine;
+  const now = parseStartLine(
+    JSON.stringify(toStoredLine(createRunStartLine(facts), facts.job.model)),
+  );
   const areEqual = (...fields: readonly (keyof RunStartLine)[]) =>
     fields.every((field) => isDeepStrictEqual(before[field], now[field]));
   const isSameTraining = areEqual('model', 'data', 'options', 'randomState', 'maxIter', 'tol');

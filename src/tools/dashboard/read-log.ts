@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { printable } from '../../base/printable.ts';
-import { getLineModel, type RunStartLine, type LogLine } from './log-line.ts';
-import { logLineShape, translateResult } from '../../base/compat/results.ts';
+import type { RunStartLine, LogLine } from './log-line.ts';
+import { fromStoredLine } from './stored-line.ts';
 
 const logNamePattern = /^events(-(\d+))?\.jsonl$/;
 
 /** Fields of lines that their readers rely on, with types. */
 const fields: Readonly<Record<LogLine['kind'], Readonly<Record<string, string>>>> = {
-  begin: { model: 'string', data: 'array', hosts: 'array', startedAt: 'string' },
+  begin: { model: 'string', options: 'object', data: 'array', hosts: 'array', startedAt: 'string' },
   end: { exitCode: 'number' },
   fault: { rank: 'number', fault: 'object' },
   load: { rank: 'number', bytesDone: 'number', bytesTotal: 'number' },
@@ -50,13 +50,6 @@ function damagedLineError(location: string, text: string): SystemError {
   return new SystemError('ERR_DATA', `${location}: must be a line of a run, got "${got}"\n${next}`);
 }
 
-function upgradeLine(line: LogLine, jobModel: string): LogLine {
-  const upgrade = (model?: string) =>
-    translateResult(line, logLineShape, { to: 'internal', model });
-  // The name of the selected model is known only after the other fields are translated.
-  return upgrade(getLineModel(upgrade() as LogLine, jobModel)) as LogLine;
-}
-
 /** @throws ERR_DATA */
 function parseLog(text: string, path: string): readonly [RunStartLine, ...LogLine[]] {
   const texts = text.split('\n');
@@ -73,7 +66,7 @@ function parseLog(text: string, path: string): readonly [RunStartLine, ...LogLin
   });
   const [first, ...rest] = lines;
   if (first?.kind !== 'begin') throw damagedLineError(`${path}:1`, texts[0] ?? '');
-  const upgrade = <Line extends LogLine>(line: Line) => upgradeLine(line, first.model) as Line;
+  const upgrade = <Line extends LogLine>(line: Line) => fromStoredLine(line, first.model) as Line;
   return [upgrade(first), ...rest.map(upgrade)];
 }
 

@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
-import { downgradeJob } from '../../base/compat/options.ts';
+import { downgradeJob, isWeighting, upgradeJob } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { DataFile } from '../../data/data-files.ts';
 import { redactStrings } from '../../base/files/address.ts';
@@ -34,7 +34,7 @@ export type RunCard = {
   /** The command line; absent for a job started through the library. */
   readonly command?: readonly string[];
   readonly folder: string;
-  /** The job, with absolute paths and the released names of options. */
+  /** The job, with absolute paths. The file has the stored names of options. */
   readonly job: TrainJob;
   readonly hosts: readonly { readonly rank: number; readonly host: string }[];
   /** Options of `launch`, if it started the hosts. */
@@ -63,8 +63,7 @@ export function createRunCard({ job, ...info }: RunInfo): RunCard {
 }
 
 export function createRunStartLine({ job, hosts, startedAt, command }: RunInfo): RunStartLine {
-  const { model, data, randomState, threads, consistency, staleness } = job;
-  const { options } = downgradeJob(job);
+  const { model, data, options, randomState, threads, consistency, staleness } = job;
   return redactStrings({
     at: 0,
     kind: 'begin',
@@ -82,6 +81,16 @@ export function createRunStartLine({ job, hosts, startedAt, command }: RunInfo):
     staleness,
     ...(command && { command }),
   });
+}
+
+/** Version 1.2 stored `neighbours --weights distance` as a weight column. If the data had none, its log says so. */
+async function upgradeWeighting(job: TrainJob, directory: string): Promise<TrainJob> {
+  const { 'sample-weight': weights = '', ...others } = job.options;
+  if (!isWeighting(job.model, weights)) return job;
+  const log = await readFile(join(directory, 'events.jsonl'), 'utf8').catch(() => '');
+  if (!log.includes('"neighbour weighting: ')) return job;
+  const typed = job.typed?.map((name) => (name === 'sample-weight' ? 'weights' : name));
+  return { ...job, options: { ...others, weights }, ...(typed && { typed }) };
 }
 
 /** Reads the card from the folder of a run. @throws ERR_DATA if it has none that this version can read */
@@ -102,5 +111,6 @@ export async function readCard(directory: string): Promise<RunCard> {
   if (card?.format !== cardFormat) {
     throw refuse(`must have format ${cardFormat}, got ${String(card?.format)}`);
   }
-  return card as RunCard;
+  if (typeof card.job?.options !== 'object') throw refuse('is corrupt: it has no job');
+  return { ...(card as RunCard), job: await upgradeWeighting(upgradeJob(card.job), directory) };
 }

@@ -26,12 +26,12 @@ import {
 import { fingerprintFiles } from '../../data/data-files.ts';
 import { listJobPaths } from '../../jobs/read/job-files.ts';
 import { claimLogFolder, eventsName, type LogClaim } from './log-folder.ts';
-import { getLineModel, type LogLine } from './log-line.ts';
+import type { LogLine } from './log-line.ts';
 import { cardName, createRunCard, type RunCard } from './run-card.ts';
 import type { LineListener } from './run-lines.ts';
 import { EventRecords, tensorBoardName } from './tfevents.ts';
 import { LogDownsampler } from './log-downsampler.ts';
-import { logLineShape, translateResult } from '../../base/compat/results.ts';
+import { toStoredLine } from './stored-line.ts';
 
 type RunLogOptions = LogClaim & {
   /** Reports problems during the run. */
@@ -119,9 +119,7 @@ export async function openRunLog(options: RunLogOptions): Promise<LineListener> 
       hasTrained ||= trainingKinds.has(line.kind);
       failed = line.kind === 'end' && line.exitCode !== 0;
       for (const one of downsampler.step(line)) {
-        const model = getLineModel(one, facts.job.model);
-        const stored = translateResult(one, logLineShape, { to: 'released', model });
-        files.write(0, `${JSON.stringify(stored)}\n`);
+        files.write(0, `${JSON.stringify(toStoredLine(one, facts.job.model))}\n`);
         for (const record of records.encode(one)) files.write(1, record);
       }
     },

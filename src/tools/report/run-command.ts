@@ -48,7 +48,7 @@ export async function runCommand(
       const line = JSON.parse(text) as Line;
       const sinceStart = (performance.now() - startMs) / 1000;
       lines.push(kills === undefined ? line : { ...line, sinceStart });
-      if (line.event !== 'clock' || !(Number(line['pass']) >= waiting[0]!)) continue;
+      if (line.event !== 'clock' || !(Number(line['iteration']) >= waiting[0]!)) continue;
       const hosts = listChildProcesses(child.pid!);
       const host = hosts[waiting.length % hosts.length];
       if (host === undefined)

@@ -205,7 +205,7 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
     'inspect doctor demo status why view diff rerun profile simulate replay new kernel report models'
       .split(' ')
       .map((command) => `${command} *`),
-  'a call returns all results as data': ['* json', '* json-version', '* details'],
+  'a call returns all results as data': ['* json', '* details'],
   'a program passes AbortSignal.timeout as `signal`': ['* deadline'],
   'a program gets `onEvent`; `perpetuum view` shows its `log`': ['* dashboard', '* token-file'],
   "Node's profiler measures a program": ['* profile'],

@@ -1,4 +1,4 @@
-// Released names and synonyms of flags and of the options of `train`, and their absence from help and messages.
+// Synonyms of flags and of the options of `train`. Help and messages show no name that only stored files have.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { createLibraryJob } from '../../../src/apps/api/train/train-job.ts';
 import { resolveTrainOptions } from '../../../src/apps/api/train/train-option-keys.ts';
 import type { TrainCallOptions } from '../../../src/apps/api/train/train-options.ts';
-import { releasedFlags } from '../../../src/apps/cli/arguments/aliases.ts';
+import { listRenamedFlags } from '../../../src/apps/cli/arguments/aliases.ts';
 import {
   commandNames,
   commands,
@@ -15,7 +15,7 @@ import {
 import { formatHelp } from '../../../src/apps/cli/arguments/help.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { listAvailableModels } from '../../../src/apps/cli/program-options.ts';
-import { downgradeJob, listRenamedOptions, upgradeJob } from '../../../src/base/compat/options.ts';
+import { downgradeJob, upgradeJob } from '../../../src/base/compat/options.ts';
 import { kebabCase } from '../../../src/base/name-case.ts';
 import type { TrainJob } from '../../../src/jobs/job.ts';
 import { catalogue as models } from '../../../src/models/catalogue.ts';
@@ -33,17 +33,12 @@ const describe = (line: string): unknown =>
     JSON.stringify(parse(line), (key, value: unknown) => (key === 'line' ? undefined : value)),
   );
 
-test('released flags and synonyms equal the standard flags, also in nested commands', () => {
+test('synonyms equal the standard flags, also in nested commands', () => {
   const search = '--search lambda=1,2';
   const pairs = [
-    ['--join-case', '--ignore-case'],
-    ['--no-join-case', '--no-ignore-case'],
-    ['--checkpoint c --every=9s', '--checkpoint c --checkpoint-interval 9s'],
-    [`${search} --search-by auc`, `${search} --scoring roc_auc`],
     [`${search} --cv 3`, `${search} --search-folds 3`],
     [`${search} --n-iter 2`, `${search} --search-trials 2`],
     ['--search epochs=1,2', '--search max-iter=1,2'],
-    ['--passes 3 --seed 2 --no-intercept', '--max-iter 3 --random-state 2 --no-fit-intercept'],
     ['--epochs 3 --target y --pos-label b', '--max-iter 3 --label y --positive b'],
     ['--n-jobs 2 --cv 3', '--threads 2 --cross-validate 3'],
     ['--n-jobs -1 --test-size 0.07', '--test 7%'],
@@ -58,16 +53,10 @@ test('released flags and synonyms equal the standard flags, also in nested comma
     }
   }
   for (const [alias, standard] of [
-    [
-      'train --join-case --trees 2 --target y random-forest a',
-      'train random-forest a --ignore-case --n-estimators 2 --label y',
-    ],
-    ['train mlr a --out m --out-else n', 'train mlr a --out m --fallback-out n'],
-    ['train lasso a --folds 3', 'train lasso a --cv 3'],
-    ['train auto a --by auc', 'train auto a --scoring auc'],
-    ['evaluate m a --weights w --n-jobs 1', 'evaluate m a --sample-weight w --threads 1'],
+    ['train --target y random-forest a', 'train random-forest a --label y'],
+    ['evaluate m a --n-jobs 1', 'evaluate m a --threads 1'],
     ['simulate --n-jobs 2 train mlr a', 'simulate --threads 2 -- train mlr a'],
-    ['demo --passes 2', 'demo --max-iter 2'],
+    ['demo --epochs 2', 'demo --max-iter 2'],
   ] as const)
     assert.equal(describe(alias), describe(standard), alias);
 });
@@ -82,7 +71,6 @@ test('errors name the standard flag', () => {
     '--test-size 100': /--test-size must be a fraction between 0 and 1, got "100"/,
     '--n-jobs 0': /--n-jobs must be a number of threads, or -1/,
     '--target a --label b': /--label must be given once/,
-    '--every 5s': /--checkpoint-interval needs --checkpoint/,
   }))
     assert.throws(() => parse(`train boosting a ${flags}`), message, flags);
 });
@@ -102,38 +90,15 @@ test('a custom algorithm keeps options that are named like newer flags', () =>
       return (parseCommandLine(args, await listAvailableModels(args, models)) as { job: TrainJob })
         .job;
     };
-    const released = '--passes 3 --tolerance 0.5';
-    const plain = await parseProgram(released);
-    assert.equal([plain.maxIter, plain.tol], [3, 0.5]);
+    const plain = await parseProgram('--threads 1');
     for (const name of names.map(kebabCase)) {
-      const { typed: _, ...job } = await parseProgram(`--${name} 7 ${released}`);
+      const { typed: _, ...job } = await parseProgram(`--${name} 7 --threads 1`);
       assert.equal(job, { ...plain, options: { [name]: 7 } }, name);
     }
     assert.equal((await parseProgram('--search epochs=1,2')).search?.space, { epochs: [1, 2] });
   }));
 
-test('train() takes released names, synonyms and natural values', async () => {
-  const standard = await createJob({
-    maxIter: 3,
-    tol: 0.1,
-    randomState: 2,
-    fallbackOut: 'b',
-    table: { ignoreCase: true },
-    texts: { minDf: 3, maxDf: 0.5 },
-    checkpoint: { directory: 'c', intervalSeconds: 9 },
-    search: { space: { hiddenLayerSizes: [[8], [8, 4]] }, scoring: 'roc_auc', cv: 3, nIter: 2 },
-  });
-  const released = await createJob({
-    passes: 3,
-    tolerance: 0.1,
-    seed: 2,
-    outElse: 'b',
-    table: { joinCase: true },
-    texts: { minDocuments: 3, maxShare: 0.5 },
-    checkpoint: { directory: 'c', everySeconds: 9 },
-    search: { space: { layers: ['8', '8,4'] }, by: 'auc', folds: 3, trials: 2 },
-  });
-  assert.equal(released, standard);
+test('train() takes synonyms and natural values', async () => {
   assert.equal(
     await createJob({
       nJobs: 1,
@@ -160,20 +125,17 @@ test('stored jobs keep the released keys', () => {
   assert.equal(upgradeJob(stored), job);
 });
 
-/** The flags in a text that these models have deprecated, unless they are among the `current` ones. */
+/** The flags in a text that these models have renamed, unless they are among the `current` ones. */
 function createFlagFinder(trained: typeof models, current: readonly { readonly name: string }[]) {
-  const renamed = trained.flatMap(({ name }) =>
-    Object.keys(listRenamedOptions(name)).map(kebabCase),
-  );
-  const deprecated = new Set([...releasedFlags.keys(), ...renamed]);
-  for (const { name } of current) deprecated.delete(name);
+  const old = new Set(trained.flatMap(({ name }) => [...listRenamedFlags(name).keys()]));
+  for (const { name } of current) old.delete(name);
   return (text: string) =>
     [...text.matchAll(/(?<![\w-]|var\()--(?:no-|search )?([a-z][a-z\d-]*)/g)].flatMap(
-      ([flag, name]) => (deprecated.has(name!) ? [flag] : []),
+      ([flag, name]) => (old.has(name!) ? [flag] : []),
     );
 }
 
-test('no help text shows a deprecated flag', () => {
+test('no help text shows an old flag', () => {
   const ofCommands = commands.flatMap((command) => {
     const find = createFlagFinder(models, listCommandOptions(command.name));
     return find(formatHelp({ models, command, all: true }, 100)).map(
@@ -189,15 +151,13 @@ test('no help text shows a deprecated flag', () => {
   assert.equal([...ofCommands, ...ofModels], []);
 });
 
-test('no message in src shows a deprecated flag', () => {
+test('no message in src shows an old flag', () => {
   const current = [
     ...commandNames.flatMap(listCommandOptions),
     ...models.flatMap(({ options }) => options),
   ];
   const find = createFlagFinder(models, current);
-  const sources = readTree().filter(({ path }) =>
-    /^src\/(?!base\/compat\/|apps\/cli\/arguments\/aliases)/.test(path),
-  );
+  const sources = readTree().filter(({ path }) => /^src\/(?!base\/compat\/)/.test(path));
   assert.ok(sources.length > 100);
   assert.equal(
     sources.flatMap(({ path, text }) => find(text).map((flag) => `${path} ${flag}`)),

@@ -6,17 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { downgradeJob } from '../../../src/base/compat/options.ts';
 import { exitCodeOf, type ErrorCode } from '../../../src/base/errors.ts';
-import { standardizeFlags, type AliasScope } from '../../../src/apps/cli/arguments/aliases.ts';
 import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
 import type { CommandOption } from '../../../src/jobs/options/option.ts';
 import { commonOptions } from '../../../src/apps/cli/arguments/option.ts';
-import type { ScalarOptions } from '../../../src/models/core/options/options.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { packageFolder, perpetuum } from '../../helpers/command.ts';
 import { declaredLines } from '../../helpers/declared.ts';
-import { parseTrainJob } from '../../helpers/resumed.ts';
 import { readRoot } from '../../helpers/source-tree.ts';
 
 const path = join(packageFolder, 'test/testdata/interface.txt');
@@ -71,63 +67,6 @@ function describeOption(option: CommandOption): readonly string[] {
   return facts.map((fact) => `--${name} ${fact}`);
 }
 
-/** Released flags whose standard flag is of another kind, with the line that now stands for theirs. */
-const restated = new Map([
-  ['--balanced boolean', '--class-weight takes balanced'],
-  ['--balanced is false', '--class-weight is none'],
-  ['--early-stopping choice', '--early-stopping boolean'],
-]);
-
-/** Early stopping's defaults now depend on other options, so they are read from the stored job. */
-function describeEarlyStopping(): readonly string[] {
-  const store = (flags: string) =>
-    downgradeJob(parseTrainJob(`boosting a ${flags}`)).options as ScalarOptions;
-  return [
-    ...['early-stopping', 'patience'].map((name) => `--${name} is ${store('--trees 9')[name]}`),
-    ...['auto', 'no'].map(
-      (value) => `--early-stopping takes ${store(`--early-stopping ${value}`)['early-stopping']}`,
-    ),
-  ];
-}
-
-/** Rules choose the default β and window of lda, so they are read from the stored job, too. */
-function describeLdaDefaults(): readonly string[] {
-  const { beta, window } = downgradeJob(parseTrainJob('lda a')).options as ScalarOptions;
-  return [`--beta is ${beta}`, `--topic-word-prior is ${beta}`, `--window is ${window}`];
-}
-
-/** Likewise the initialization of nmf. */
-function describeNmfDefaults(): readonly string[] {
-  const { start } = downgradeJob(parseTrainJob('nmf a')).options as ScalarOptions;
-  return [`--start is ${start}`, `--init is ${start}`];
-}
-
-/** Likewise the folds of auto, which are fewer for an ensemble. */
-function describeAutoDefaults(): readonly string[] {
-  const { folds } = downgradeJob(parseTrainJob('auto a')).options as ScalarOptions;
-  return [`--folds is ${folds}`, `--cv is ${folds}`];
-}
-
-/** Holds each released flag and value against the standard ones that the parser reads them as. */
-function holdOptions(subject: string, scope: AliasScope): void {
-  const describe = {
-    auto: describeAutoDefaults,
-    boosting: describeEarlyStopping,
-    lda: describeLdaDefaults,
-    nmf: describeNmfDefaults,
-  }[scope.model ?? ''];
-  const stored = describe?.() ?? [];
-  hold(subject, [...scope.options.flatMap(describeOption), ...stored], (line) => {
-    if (stored.includes(line)) return line;
-    // Whether this flag names a column or a weighting depends on the data, so the parser does not decide it.
-    if (scope.model === 'neighbours' && /^--weights (choice|is|takes)/.test(line)) return line;
-    const [flag = '', fact, ...value] = line.split(' ');
-    const typed = value.length > 0 ? `${flag}=${value.join(' ')}` : flag;
-    const [name, ...upgraded] = standardizeFlags([typed], scope).at(-1)!.split('=');
-    return restated.get(line) ?? [name, fact, ...upgraded].join(' ');
-  });
-}
-
 const entryPoints = {
   anywhere: 'src/models/anywhere/index.ts',
   'anywhere/nets': 'src/models/anywhere/nets.ts',
@@ -160,13 +99,13 @@ for (const [name, path] of Object.entries(entryPoints)) {
 for (const command of commandNames) {
   test(`interface: ${command} keeps its released options`, () => {
     const options = [...listCommandOptions(command), ...commonOptions];
-    holdOptions(`perpetuum ${command}`, { options });
+    hold(`perpetuum ${command}`, options.flatMap(describeOption));
   });
 }
 
 for (const { name, options } of trainable) {
   test(`interface: train ${name} keeps its released options`, () => {
-    holdOptions(`perpetuum train ${name}`, { options, model: name });
+    hold(`perpetuum train ${name}`, options.flatMap(describeOption));
   });
 }
 

@@ -1,13 +1,13 @@
-// `--json-version 2` prints only standard field names. interface.test.ts checks the fields of version 1.
+// `--json` prints only standard field names. interface.test.ts checks that no field is lost.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { formatJsonLine } from '../../../src/apps/cli/json-line.ts';
 import { upTo } from '../../../src/base/lists.ts';
+import { catalogue } from '../../../src/models/catalogue.ts';
 import { readLog } from '../../../src/tools/dashboard/read-log.ts';
 import { lastEvent, perpetuum } from '../../helpers/command.ts';
 import { jsonShapes, type Shape } from '../../../src/base/compat/results.ts';
@@ -21,8 +21,8 @@ writeRows('data.csv', 'a,b,y', (i) => `${i % 7},${i % 3 ? 'x' : 'z'},${i % 7 > 3
 writeRows('ratings.csv', 'user,item,rating', (i) => `u${i % 7},i${i % 6},${1 + (i % 4)}`);
 writeRows('texts.txt', 'sea cake', (i) => (i % 2 ? 'sea sail wind' : 'cake oven flour'));
 
-/** Released names that are not the standard name of another field. */
-const deprecated = new Set(
+/** Stored and former names that are not the standard name of another field. */
+const former = new Set(
   `adds apart asked at because cell cells centre chosen commonest confusion curve depth doubts facts found guess
   heldOutLoss largest learnt learntFrom least like lost measure mistakes names near own parts pass passes place plain
   quality right said says seed shuffled space spread tolerance tried turnedDown unknown unseen waited wanted was`.split(
@@ -51,12 +51,12 @@ const commands: readonly (readonly [line: string, keys: string])[] = [
 ];
 
 for (const [line, expected] of commands) {
-  test(`version 2 has only standard keys: ${line}`, async () => {
-    const { code, out, err } = await perpetuum([...line.split(' '), '--json-version', '2'], folder);
+  test(`--json has only standard keys: ${line}`, async () => {
+    const { code, out, err } = await perpetuum([...line.split(' '), '--json'], folder);
     assert.is(code, 0, err);
     const keys = Array.from(out.matchAll(/"([\w-]+)":/g), ([, key]) => key!);
     assert.equal(
-      keys.filter((key) => deprecated.has(key)),
+      keys.filter((key) => former.has(key)),
       [],
     );
     assert.equal(
@@ -66,7 +66,7 @@ for (const [line, expected] of commands) {
   });
 }
 
-test('logs and saved models keep the released names under version 2', async () => {
+test('logs and saved models keep their stored names', async () => {
   const log = readFileSync(join(folder, 'log/events.jsonl'), 'utf8');
   for (const text of ['"unseen":', '"guess":', '"params":{"depth":']) assert.match(log, text);
   assert.not.match(log, /"(activity|baseline|nIter|max-depth)":/);
@@ -75,16 +75,38 @@ test('logs and saved models keep the released names under version 2', async () =
   assert.ok(end?.kind === 'end' && end.done?.test?.report?.baseline && end.done.nIter === 2);
 });
 
-test('an unknown version is reported as a JSON error', async () => {
-  const { code, message } = lastEvent(await perpetuum(['status', '--json-version=3']));
-  assert.is(code, 'ERR_CONFIG');
-  assert.match(String(message), '--json-version must be one of 1, 2, got "3"');
+test('recommend --as jsonl has the names of the columns, unless --json is given', async () => {
+  const listKeys = async (more: string) => {
+    const line = `recommend mf --item i1 --top 1 --as jsonl${more}`;
+    return Object.keys(lastEvent(await perpetuum(line.split(' '), folder))).join(' ');
+  };
+  assert.is(await listKeys(''), 'like place item score');
+  assert.is(await listKeys(' --json'), 'similarTo rank item score');
 });
 
-test('every command with --json has --json-version', () => {
-  const listCommands = (flag: string) =>
-    commandNames.filter((command) => listCommandOptions(command).some(({ name }) => name === flag));
-  assert.equal(listCommands('json-version'), listCommands('json'));
+test('another version than 2 is reported as a JSON error', async () => {
+  const { code, message } = lastEvent(await perpetuum(['status', '--json-version=1']));
+  assert.is(code, 'ERR_CONFIG');
+  assert.match(String(message), '--json-version must be 2, got "1"\nwrite --json');
+});
+
+test('--json-version 2 is --json, wherever it stands', () => {
+  const describe = (line: string) =>
+    JSON.stringify(parseCommandLine(line.split(' '), catalogue), (key, value: unknown) =>
+      key === 'line' ? undefined : value,
+    );
+  for (const line of [
+    'train mlr a @',
+    'train @ mlr a',
+    'simulate @ train mlr a',
+    'launch --local 2 -- train mlr a @',
+    'recommend m --all-users @',
+    'inspect a @',
+    'diff a @ b',
+    'profile kernels @',
+  ])
+    for (const flag of ['--json-version 2', '--json-version=2', '--json --json-version 2'])
+      assert.is(describe(line.replace('@', flag)), describe(line.replace('@', '--json')), line);
 });
 
 test("a custom program's own --json-version takes precedence", () => {
@@ -92,13 +114,12 @@ test("a custom program's own --json-version takes precedence", () => {
   const program = { name: './own.js', summary: '', defaultMaxIter: 1, options };
   const request = parseCommandLine(['train', './own.js', 'a', '--json-version', '2'], [program]);
   assert.ok(request.kind === 'job');
-  assert.equal([request.view.json, request.view.jsonVersion], [false, undefined]);
+  assert.is(request.view.json, false);
 });
 
-test("a custom program's metrics keep their names in both versions", () => {
+test("a custom program's metrics keep their names", () => {
   const line = { event: 'clock', heldOutLoss: 1, iteration: 2, guess: 3 };
-  for (const jsonVersion of ['1', '2'] as const)
-    assert.equal(JSON.parse(formatJsonLine(line, { jsonVersion, model: './own.js' })), line);
+  assert.equal(JSON.parse(formatJsonLine(line, { model: './own.js' })), line);
 });
 
 test('no name in the table stands for two fields of the same object', () => {
@@ -113,19 +134,6 @@ test('no name in the table stands for two fields of the same object', () => {
     assert.equal(names, [...new Set(names)]);
   };
   Object.values(jsonShapes).forEach(check);
-});
-
-test('version 1 keeps the order of keys', () => {
-  assert.is(
-    formatJsonLine({
-      event: 'column',
-      name: 'a',
-      importanceMean: 1,
-      share: 2,
-      partialDependence: [{ value: 'x', score: 3 }],
-    }),
-    '{"event":"column","name":"a","lost":1,"share":2,"curve":[{"at":"x","score":3}]}\n',
-  );
 });
 
 test.run();

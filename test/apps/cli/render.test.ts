@@ -105,7 +105,12 @@ test('json: scheduler phases are separate events, shown only in JSON', () => {
   };
   const json = screen({ json: true });
   json.renderer.show({ kind: 'schedule', ...phase, rejectedCount: 1 });
-  assert.equal(JSON.parse(json.now.out), { event: 'schedule', ...phase, turnedDown: 1 });
+  assert.equal(JSON.parse(json.now.out), {
+    event: 'schedule',
+    ...phase,
+    rejected: [{ variable: 2, conflictsWith: 4, correlation: -0.4, where: 'phase' }],
+    rejectedCount: 1,
+  });
   const text = screen();
   text.renderer.show({ kind: 'schedule', ...phase, rejectedCount: 1 });
   text.renderer.tick();

@@ -32,7 +32,7 @@ exec sh -c "exec $last"`;
 
 const boosting =
   'boosting a.csv --n-estimators 300 --max-depth 2 --learning-rate 0.1 --partitions 4';
-const toWords = (line: string) => `train ${line} --threads 1 --json --json-version 2`.split(' ');
+const toWords = (line: string) => `train ${line} --threads 1 --json`.split(' ');
 
 function createMarket(folder: string) {
   writeSpotData(folder, 'a.csv', 600);

@@ -107,7 +107,7 @@ function trainOnMarket(seed: number, { model, options, delayMs }: Training) {
     withNet(size + 1, async (net) => {
       const data = `${writeSpotData(folder, 'a.csv', 20_000)} --test ${writeSpotData(folder, 'b.csv', 10_000)}`;
       const train = (more: string) =>
-        `train ${model} ${data} --threads 1 --json --json-version 2 ${more}`.split(' ');
+        `train ${model} ${data} --threads 1 --json ${more}`.split(' ');
       const runToEnd = async (words: readonly string[]) => {
         const end = await perpetuum(words, folder);
         assert.is(end.code, 0, end.err);

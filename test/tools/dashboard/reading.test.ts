@@ -330,7 +330,7 @@ test('comparison: runs with different lambda are ranked by score, not objective'
 
 test('comparison: settings have their standard names, and penalties are recognized by them', () => {
   const runs = [1, 2].map((seed) => {
-    const options = { trees: 10 * seed, lambda: seed };
+    const options = { 'n-estimators': 10 * seed, 'reg-lambda': seed };
     const begin = { ...createBeginLine(even), model: 'boosting', randomState: seed, options };
     return { name: `${seed}`, run: Run.of([begin, ...createLogLines(even).slice(1)]) };
   });

@@ -12,7 +12,7 @@ import { longTest } from '../../helpers/long.ts';
 const digits = 'examples/data/digits.csv.gz';
 const mlr = ['train', 'mlr', digits, '--solver', 'sgd', '--max-iter', '3', '--threads', '2'];
 
-type Diff = Readonly<Record<'asked' | 'found', readonly { name: string; values: string[] }[]>>;
+type Diff = Readonly<Record<'settings' | 'results', readonly { name: string; values: string[] }[]>>;
 
 async function runDiff(
   a: string,
@@ -20,8 +20,8 @@ async function runDiff(
 ): Promise<(name: string) => readonly string[] | undefined> {
   const { code, out, err } = await perpetuum(['diff', a, b, '--json']);
   assert.is(code, 0, err);
-  const { asked, found } = JSON.parse(out) as Diff;
-  return (name) => [...asked, ...found].find((row) => row.name === name)?.values;
+  const { settings, results } = JSON.parse(out) as Diff;
+  return (name) => [...settings, ...results].find((row) => row.name === name)?.values;
 }
 
 longTest('rerun reproduces a model or explains why not; diff compares options and results', () =>
@@ -51,7 +51,7 @@ longTest('rerun reproduces a model or explains why not; diff compares options an
     await perpetuum([...line, '--consistency', 'bsp', '--lambda', '0.5', '--log', other]);
     const differs = await runDiff(a, other);
     assert.equal(differs('lambda'), [null, '0.5']);
-    assert.is(differs('seed'), undefined);
+    assert.is(differs('random-state'), undefined);
     assert.ok(['time to loss', 'end'].every((name) => differs(name) !== null));
 
     // One row less.

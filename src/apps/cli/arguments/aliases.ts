@@ -1,14 +1,7 @@
-// Rewrites released flags, and the synonyms that users know from other libraries, to the standard flags before a command
-// line is parsed. Two names of an option with different values are then an option that is given twice.
+// Rewrites synonyms, such as those that users know from other libraries, to the standard flags before a command line
+// is parsed. Two names of an option with different values are then an option that is given twice.
 import { renamedFlags } from '../../../base/compat/flags.ts';
-import {
-  hasStandardWeights,
-  listImpliedOptions,
-  listRenamedOptions,
-  renamedRunOptions,
-  upgradeName,
-  upgradeValue,
-} from '../../../base/compat/options.ts';
+import { listRenamedOptions, renamedRunOptions } from '../../../base/compat/options.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { jobOptions } from '../../../jobs/options/train-options.ts';
 import { listAliases, omitLibraryAliases } from '../../../models/core/options/aliases.ts';
@@ -19,26 +12,25 @@ import { isOption } from './option.ts';
 export type AliasScope = {
   readonly options: readonly CommandOption[];
   /** The model that is trained. */
-  readonly model?: string;
-  /** Names of a custom algorithm's options. No alias stands for them. */
+  readonly model?: string | undefined;
+  /** Names of a custom algorithm's options. No synonym stands for them. */
   readonly declared?: readonly string[];
 };
 
-const toFlagPairs = (renamed: Readonly<Record<string, string>>) =>
-  Object.entries(renamed).map(
-    ([released, standard]) => [kebabCase(released), kebabCase(standard)] as const,
+/** The name in stored files → the flag, where they differ. A user who types the former gets a hint. */
+export const listRenamedFlags = (model = ''): ReadonlyMap<string, string> =>
+  new Map(
+    [renamedRunOptions, ...Object.values(renamedFlags), listRenamedOptions(model)]
+      .flatMap((renamed) => Object.entries<string>(renamed))
+      .map(([stored, standard]) => [kebabCase(stored), kebabCase(standard)]),
   );
 
-/** Released name → standard name, for flags that do not depend on the model. */
-export const releasedFlags: ReadonlyMap<string, string> = new Map(
-  [renamedRunOptions, ...Object.values(renamedFlags)].flatMap(toFlagPairs),
-);
-
-const synonyms: ReadonlyMap<string, string> = new Map([
+export const synonyms: ReadonlyMap<string, string> = new Map([
   ...listAliases(omitLibraryAliases(jobOptions)).map(
     ({ name, spec }) => [kebabCase(name), spec.name] as const,
   ),
   ['test-size', 'test'],
+  ['json-version', 'json'],
 ]);
 
 /** With --search, these mean what they do in scikit-learn's searches. */
@@ -48,120 +40,51 @@ const searchSynonyms: ReadonlyMap<string, string> = new Map([
   ['n-iter', 'search-trials'],
 ]);
 
-const hasOption = ({ options }: AliasScope, name: string) =>
+export const hasOption = ({ options }: AliasScope, name: string) =>
   options.some((option) => option.name === name);
 
-/** Splits `no-header` into `no-` and `header`. */
-const splitNegation = (name: string) =>
-  name.startsWith('no-') ? (['no-', name.slice(3)] as const) : (['', name] as const);
-
-/** The flag that `name` stands for, apart from a model's released hyperparameters. An option of that name prevails. */
-export function resolveAlias(name: string, scope: AliasScope, known = synonyms): string {
-  const [no, base] = splitNegation(name);
-  const target = releasedFlags.get(base) ?? known.get(base);
-  if (target === undefined || hasOption(scope, name) || hasOption(scope, base)) return name;
-  return hasOption(scope, target) && !scope.declared?.includes(target) ? no + target : name;
+/** The flag that a synonym stands for; each takes a value. An option of that name prevails. */
+export function resolveSynonym(name: string, scope: AliasScope, known = synonyms) {
+  const target = known.get(name);
+  if (target === undefined || hasOption(scope, name)) return undefined;
+  return hasOption(scope, target) && !scope.declared?.includes(target) ? target : undefined;
 }
 
-/** The aliases that a misspelled flag may mean, each with the flag to suggest: never a deprecated one. */
-export function listAliasSpellings(scope: AliasScope): ReadonlyMap<string, string> {
-  const released = [...releasedFlags, ...toFlagPairs(listRenamedOptions(scope.model ?? ''))];
-  const accepted = [...synonyms.keys()].filter((name) => resolveAlias(name, scope) !== name);
-  return new Map([
-    ...released.filter(([name, standard]) => !hasOption(scope, name) && hasOption(scope, standard)),
-    ...accepted.map((name) => [name, name] as const),
-  ]);
-}
-
-/** The flags that replace a flag, and whether they include its value. */
-type Replacement = readonly [flags: readonly string[], hasValue: boolean];
-
-/** @throws ERR_CONFIG for a value that the standard flag would read differently */
-function replaceAlias(name: string, standard: string, value = ''): Replacement {
-  const refuse = (rule: string, example: string) =>
-    new SystemError(
-      'ERR_CONFIG',
-      `--${name} must be ${rule}, got "${value}"\nfor example --${name} ${example}`,
-    );
-  if (name === 'n-jobs') {
-    // By default each host uses all of its cores.
-    if (value === '-1') return [[], true];
-    if (!(Number(value) >= 1)) throw refuse('a number of threads, or -1 for all cores', '4');
+/** The arguments for a synonym and its value; undefined if the value stays. @throws ERR_CONFIG for an invalid value */
+function convertValue(name: string, value = ''): readonly string[] | undefined {
+  const refuse = (rule: string, remedy: string) =>
+    new SystemError('ERR_CONFIG', `--${name} must be ${rule}, got "${value}"\n${remedy}`);
+  switch (name) {
+    case 'json-version':
+      if (value === '2') return ['--json'];
+      throw refuse('2', 'write --json, which prints version 2');
+    case 'n-jobs':
+      // By default each host uses all of its cores.
+      if (value === '-1') return [];
+      if (Number(value) >= 1) return undefined;
+      throw refuse('a number of threads, or -1 for all cores', 'for example --n-jobs 4');
+    case 'test-size': {
+      const percent = value.endsWith('%') ? Number(value.slice(0, -1)) : 100 * Number(value);
+      if (percent > 0 && percent < 100) return [`--test=${Number(percent.toFixed(6))}%`];
+      throw refuse('a fraction between 0 and 1', 'for example --test-size 0.2');
+    }
+    default:
+      return undefined;
   }
-  if (name !== 'test-size') return [[`--${standard}`], false];
-  const percent = value.endsWith('%') ? Number(value.slice(0, -1)) : 100 * Number(value);
-  if (percent > 0 && percent < 100) return [[`--${standard}=${Number(percent.toFixed(6))}%`], true];
-  throw refuse('a fraction between 0 and 1', '0.2');
-}
-
-/** Translates the `NAME=VALUES` of --search. */
-function upgradeSearch(model: string, setting: string): string {
-  const [, name, values] = /^([^=]+)=(.+)$/s.exec(setting) ?? [];
-  // No release could search the weight column, so `weights` is the option of neighbours.
-  if (name === undefined || values === undefined || name === 'weights') return setting;
-  if (name === 'epochs' && 'passes' in listRenamedOptions(model)) return `max-iter=${values}`;
-  const list = name === 'balanced' ? values.replace('yes', 'true').replace('no', 'false') : values;
-  return `${upgradeName(model, name)}=${list.replace(/[^,| ]+/g, (word) => upgradeValue(model, name, word))}`;
-}
-
-/** Translates a hyperparameter. `value` is the word after it. */
-function upgradeFlag(model: string, name: string, value: string | undefined): Replacement {
-  const renamed = listRenamedOptions(model);
-  const [no, base] = splitNegation(name);
-  if (base === 'balanced' && base in renamed) return [no ? [] : ['--class-weight=balanced'], false];
-  if (name === 'early-stopping' && model === 'boosting') {
-    if (value === 'no' || value === 'false') return [['--no-early-stopping'], true];
-    if (value === 'yes' || value === 'true') return [['--early-stopping'], true];
-    if (value === 'auto') return [['--early-stopping=auto'], true];
-  }
-  const flag = `--${no}${base === kebabCase(base) ? upgradeName(model, base) : base}`;
-  // --tries was always a count, whereas --max-features 1.0 is a fraction.
-  if (name === 'tries' && name in renamed && value === '1.0') return [[`${flag}=1`], true];
-  if (value === undefined) return [[flag], false];
-  const upgraded =
-    name === 'search' ? upgradeSearch(model, value) : upgradeValue(model, name, value);
-  return upgraded === value ? [[flag], false] : [[`${flag}=${upgraded}`], true];
-}
-
-/** A flag's name, and its attached value or else the word after it. Undefined for other arguments. */
-function splitFlag(argument: string, next = '--') {
-  const [, name, attached] = /^--([^=]+)(?:=(.*))?$/s.exec(argument) ?? [];
-  if (name === undefined) return undefined;
-  return { name, attached, value: attached ?? (isOption(next) ? undefined : next) };
-}
-
-/** The typed values by their flags, and the searched ones as lists. */
-function listGiven(args: readonly string[]): Readonly<Record<string, unknown>> {
-  const flags = args.flatMap((argument, at) => splitFlag(argument, args[at + 1]) ?? []);
-  return Object.fromEntries(
-    flags.map(({ name, value = '' }): [string, unknown] => {
-      const [searched = '', ...values] = value.split(/[=,|]/);
-      return name === 'search' ? [searched, values] : [name.replace(/^no-/, ''), value];
-    }),
-  );
 }
 
 /** @throws ERR_CONFIG for an invalid value of a synonym */
-export function standardizeFlags(args: readonly string[], scope: AliasScope): readonly string[] {
-  const { model = '' } = scope;
+export function replaceSynonyms(args: readonly string[], scope: AliasScope): readonly string[] {
   const end = args.includes('--') ? args.indexOf('--') : args.length;
-  const given = listGiven(args.slice(0, end));
-  const known = Object.values(given).some(Array.isArray) ? searchSynonyms : synonyms;
-  const upgraded = Object.entries(listImpliedOptions(model, given)).map(
-    ([name, value]) => `--${kebabCase(name)}=${value}`,
-  );
+  const isSearch = args.slice(0, end).some((argument) => /^--search(=|$)/.test(argument));
+  const replaced: string[] = [];
   for (let at = 0; at < end; at++) {
-    const { name, attached, value } = splitFlag(args[at]!, args[at + 1]) ?? {};
-    if (name === undefined || (name === 'weights' && hasStandardWeights(model, given))) {
-      upgraded.push(args[at]!);
-      continue;
-    }
-    const standard = resolveAlias(name, scope, known);
-    const [flags, hasValue] =
-      standard === name ? upgradeFlag(model, name, value) : replaceAlias(name, standard, value);
-    const suffix = hasValue || attached === undefined ? '' : `=${attached}`;
-    upgraded.push(...flags.map((flag) => flag + suffix));
-    if (hasValue && attached === undefined) at++;
+    const [argument = '', next = '--'] = args.slice(at);
+    const [, name = '', attached] = /^--([^=]+)(?:=(.*))?$/s.exec(argument) ?? [];
+    const target = resolveSynonym(name, scope, isSearch ? searchSynonyms : synonyms);
+    const converted = target && convertValue(name, attached ?? (isOption(next) ? '' : next));
+    replaced.push(...(converted || [target ? argument.replace(name, target) : argument]));
+    if (converted && attached === undefined) at++;
   }
-  return [...upgraded, ...args.slice(end)];
+  return [...replaced, ...args.slice(end)];
 }

@@ -13,7 +13,7 @@ import {
   type OptionGroup,
   type OptionValues,
 } from './option.ts';
-import type { JobRequest, JsonFlags, LaunchRequest, ModelInfo, OutputFlags } from './request.ts';
+import type { JobRequest, LaunchRequest, ModelInfo, OutputFlags } from './request.ts';
 import { readArguments, usageError, type Grammar } from './values.ts';
 
 export type HelpTopic = {
@@ -144,20 +144,11 @@ export const createWriteRequest = <Args extends object>(
     };
   });
 
-/** --json and --json-version. `train`: as in `parseOutputFlags`. */
-export function parseJsonFlags(flags: Flags, train?: JsonFlags): JsonFlags {
-  const jsonVersion = (flags['json-version'] as JsonFlags['jsonVersion']) ?? train?.jsonVersion;
-  return {
-    json: flags['json'] === true || train?.json === true,
-    ...(jsonVersion && { jsonVersion }),
-  };
-}
-
 /** The output flags. `train`: the flags of the train command after `--`, which apply too. */
 export function parseOutputFlags(flags: Flags, train?: OutputFlags): OutputFlags {
   const has = (name: string) => flags[name] === true;
   return {
-    ...parseJsonFlags(flags, train),
+    json: has('json') || train?.json === true,
     details: has('details') || train?.details === true,
     quiet: has('quiet') || train?.quiet === true,
     verbose: has('verbose') || train?.verbose === true,

@@ -1,5 +1,5 @@
 // perpetuum inspect: how a file is read.
-import { defineCommand, parseJsonFlags, createJobRequest } from './command.ts';
+import { defineCommand, createJobRequest } from './command.ts';
 import { checkData, inputGroups, parseInputOptions, resolveResources } from './input.ts';
 import { switchFlag } from '../../../jobs/options/option.ts';
 import { deadline, json, threads } from './train-options.ts';
@@ -27,10 +27,10 @@ export const inspect = defineCommand({
   examples: ['inspect customers.csv', 'inspect customers.csv --label churned --categorical zip'],
   options: { details: switchFlag('also show how each column is encoded'), json, threads, deadline },
   groups: inputGroups,
-  read: ({ words, given, context }) =>
+  read: ({ words, options, given, context }) =>
     createJobRequest(given, {
       command: 'inspect',
-      ...(parseJsonFlags(given).json && { omitsCells: true }),
+      ...(options.json && { omitsCells: true }),
       data: checkData(words, context),
       threads: resolveResources(given, words).threads,
       input: parseInputOptions(given),

@@ -48,21 +48,9 @@ export const pickExplicit = <O extends Options>(options: O, flags: Flags): Expli
     }),
   ) as ExplicitValues<O>;
 
-const jsonVersion: CommandOption = {
-  name: 'json-version',
-  type: 'choice',
-  choices: ['1', '2'],
-  default: '1',
-  help: 'like --json; version 2 has the standard field names',
-  implies: 'json',
-  isOverridable: true,
-};
-
-/** Every --json comes with --json-version. Aliases are replaced before a line is parsed: see aliases.ts. */
+/** Aliases are replaced before a line is parsed: see aliases.ts. */
 export const toOptionList = (options: Options): readonly CommandOption[] =>
-  flattenTable(options).flatMap(({ aliases: _, ...option }) =>
-    option.name === 'json' ? [option, jsonVersion] : option,
-  );
+  flattenTable(options).map(({ aliases: _, ...option }) => option);
 
 /** True if an argument is an option. A negative number is a value, `-` alone is a name. */
 export function isOption(argument: string): boolean {

@@ -66,14 +66,7 @@ function createPageRequest(
     const rule = `${context} --page takes a MODELDIR but no data`;
     throw usageError(rule, 'the page asks for a table when it is opened');
   }
-  const used = new Set([
-    'page',
-    'title',
-    'yes',
-    'json',
-    'json-version',
-    ...commonOptions.map(({ name }) => name),
-  ]);
+  const used = new Set(['page', 'title', 'yes', 'json', ...commonOptions.map(({ name }) => name)]);
   const ignored = Object.keys(given).filter((name) => !used.has(name));
   const warning = `--page ignores ${formatMessage(formatFlagList(ignored))}: predictions are made in the browser`;
   return createWriteRequest(

@@ -2,7 +2,6 @@
 import { text } from '../../../models/core/options/options.ts';
 import {
   createStandaloneRequest,
-  parseJsonFlags,
   parseOutputFlags,
   type Command,
   type Request,
@@ -17,7 +16,6 @@ import {
   usageError,
   type Grammar,
 } from './values.ts';
-import type { JsonFlags } from './request.ts';
 
 const options = {
   out: text('training: output folder for the flame graph and profile files', {
@@ -55,16 +53,16 @@ export type KernelsRequest = Pick<ProfileValues, 'list' | 'json'> & {
 };
 
 /** Profiles kernels of a user's program. */
-export type UserKernelRequest = Pick<ProfileValues, 'watch' | 'against' | 'capture'> &
-  JsonFlags & {
-    readonly file: string;
-    readonly names: readonly string[];
-    /** Descriptions of arguments, by name. */
-    readonly annotations: ReadonlyMap<string, string>;
-    /** The command fails if a kernel is slower than `against` by more than this fraction. */
-    readonly failAbove: number | undefined;
-    readonly noColor: boolean;
-  };
+export type UserKernelRequest = Pick<ProfileValues, 'watch' | 'against' | 'capture'> & {
+  readonly json: boolean;
+  readonly file: string;
+  readonly names: readonly string[];
+  /** Descriptions of arguments, by name. */
+  readonly annotations: ReadonlyMap<string, string>;
+  /** The command fails if a kernel is slower than `against` by more than this fraction. */
+  readonly failAbove: number | undefined;
+  readonly noColor: boolean;
+};
 
 const example =
   'for example perpetuum profile -- train mlr data.csv, or perpetuum profile kernels f32_dot';
@@ -82,7 +80,7 @@ function parsePercent(value: string): number {
 function parseUserKernel(
   [file, ...names]: readonly string[],
   { set, against, failAbove, watch, capture }: ProfileValues,
-): Omit<UserKernelRequest, 'noColor' | keyof JsonFlags> {
+): Omit<UserKernelRequest, 'noColor' | 'json'> {
   if (file === undefined || !/\.(ts|wasm)$/.test(file)) {
     const rule = `perpetuum profile kernel needs a file that ends in .ts or .wasm, got "${file ?? ''}"`;
     throw usageError(rule, 'for example perpetuum profile kernel program.kernel.ts --watch');
@@ -179,7 +177,7 @@ export const profile: Command = {
     if (subcommand === 'kernel') {
       const noColor = given['no-color'] === true;
       return createStandaloneRequest(
-        { ...parseUserKernel(names, values), ...parseJsonFlags(given), noColor },
+        { ...parseUserKernel(names, values), json: values.json, noColor },
         async () => (await import('../commands/profile.ts')).profileKernel,
       );
     }

@@ -2,12 +2,7 @@
 import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
 import { limits } from '../../../base/limits.ts';
 import { choice, dataDependent, integer, text } from '../../../models/core/options/options.ts';
-import {
-  defineCommand,
-  listNoEffectWarnings,
-  createJobRequest,
-  parseJsonFlags,
-} from './command.ts';
+import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
 import { fileOptions } from '../../../jobs/options/input-options.ts';
 import { parseInputOptions, pickProgram, resolveResources, splitModelArgument } from './input.ts';
 import { switchFlag, repeatable } from '../../../jobs/options/option.ts';
@@ -141,7 +136,7 @@ export const recommend = defineCommand({
       top: topK,
       leastRatings,
       out,
-      ...parseJsonFlags(given),
+      json,
       ...(as && { as, raw: options.raw }),
       input: parseInputOptions(inputFlags),
       ...resolveResources(given),

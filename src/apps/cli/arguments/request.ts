@@ -6,7 +6,6 @@ import type { JoinOptions } from '../../../jobs/launcher/join.ts';
 import type { launchOptions } from '../../../jobs/options/train-options.ts';
 import type { Model } from '../../../models/core/model.ts';
 import type { LineListener } from '../../../tools/dashboard/run-lines.ts';
-import type { JsonVersion } from '../../../base/compat/results.ts';
 import type { OptionValues } from './option.ts';
 
 /** The properties of a model that the command line uses. */
@@ -18,9 +17,8 @@ export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'd
     >
   >;
 
-export type JsonFlags = { readonly json: boolean; readonly jsonVersion?: JsonVersion };
-
-export type OutputFlags = JsonFlags & {
+export type OutputFlags = {
+  readonly json: boolean;
   /** Shows details of the training, in addition to the model's quality. */
   readonly details: boolean;
   readonly quiet: boolean;

@@ -7,7 +7,6 @@ import {
   requireNoArguments,
   requireOneArgument,
   createStandaloneRequest,
-  parseJsonFlags,
   parseOutputFlags,
 } from './command.ts';
 import { switchFlag } from '../../../jobs/options/option.ts';
@@ -50,7 +49,7 @@ export const status = defineCommand({
   read(parsed) {
     requireNoArguments(parsed);
     return createStandaloneRequest(
-      parseJsonFlags(parsed.given),
+      parsed.options,
       async () => (await import('../commands/status.ts')).runStatus,
     );
   },
@@ -66,14 +65,14 @@ export const why = defineCommand({
   ],
   examples: ['why', 'why 4711'],
   options: { json: switchFlag('print the run as one JSON line') },
-  read({ words, given, context }) {
+  read({ words, options, context }) {
     const [run] = words;
     if (words.length > 1) {
       const rule = `${context} takes one run, got ${words.length}`;
       throw usageError(rule, 'perpetuum status lists them');
     }
     return createStandaloneRequest(
-      { run, ...parseJsonFlags(given) },
+      { run, ...options },
       async () => (await import('../commands/status.ts')).runWhy,
     );
   },
@@ -125,10 +124,10 @@ export const diff = defineCommand({
   ],
   examples: ['diff runs/a runs/b'],
   options: { json: switchFlag('print the differences as one JSON line') },
-  read({ words: directories, given }) {
+  read({ words: directories, options }) {
     if (!directories.some(isPattern)) requireTwoRuns(directories);
     return createStandaloneRequest(
-      { directories, ...parseJsonFlags(given) },
+      { directories, ...options },
       async () => (await import('../commands/diff.ts')).runDiff,
     );
   },

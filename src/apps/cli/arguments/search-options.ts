@@ -27,10 +27,11 @@ const booleans: Readonly<Record<string, boolean>> = {
 };
 
 /** Reads one value as the command line reads that of the option. */
-function parseValue(option: OptionSpec, word: string, context: string) {
+function parseValue(option: OptionSpec, word: string, model: string) {
   const { name } = option;
   if (option.type !== 'boolean' || word === option.or) {
-    const { given } = readArguments([`--${name}=${word}`], { options: [option], context });
+    const grammar = { options: [option], model, context: `perpetuum train ${model}` };
+    const { given } = readArguments([`--${name}=${word}`], grammar);
     return given[name] as string | number;
   }
   if (Object.hasOwn(booleans, word)) return booleans[word]!;
@@ -43,16 +44,16 @@ function parseValue(option: OptionSpec, word: string, context: string) {
 function parseValues(
   option: OptionSpec,
   values: string,
-  context: string,
+  model: string,
 ): SearchSpec['space'][string] {
   const isNumeric = option.type === 'number' || option.type === 'integer';
   const [, from, to, log] = (isNumeric && /^(.+?)\.\.(.+?)(:log)?$/.exec(values)) || [];
   if (from === undefined || to === undefined) {
     const words = values.split(values.includes('|') ? '|' : ',');
-    return words.map((word) => parseValue(option, word.trim(), context));
+    return words.map((word) => parseValue(option, word.trim(), model));
   }
   const [min, max] = [from, to].map((word) =>
-    Number(parseValue({ ...option, words: {} }, word, context)),
+    Number(parseValue({ ...option, words: {} }, word, model)),
   );
   return { min: min!, max: max!, log: log !== undefined };
 }
@@ -79,7 +80,8 @@ export function parseSearch(model: ModelInfo | undefined, flags: Flags): SearchS
     if (typed === undefined || values === undefined) {
       throw usageError(`--search must be NAME=VALUES, got "${setting}"`, example);
     }
-    const name = renameAlias(model.options, typed);
+    const isEpochs = typed === 'epochs' && !model.options.some(({ name }) => name === typed);
+    const name = isEpochs ? 'max-iter' : renameAlias(model.options, typed);
     const option = findSearchableOption(model, name);
     if (name in space || flags[name] !== undefined) {
       throw usageError(
@@ -87,7 +89,7 @@ export function parseSearch(model: ModelInfo | undefined, flags: Flags): SearchS
         'leave one of them out',
       );
     }
-    space[name] = parseValues(option, values, `perpetuum train ${model.name}`);
+    space[name] = parseValues(option, values, model.name);
   }
   return createSearchSpec(model, { ...pickExplicit(searchOptions, flags), space });
 }

@@ -15,7 +15,7 @@ import {
   trainOptions,
 } from '../../../jobs/options/train-options.ts';
 import { listSearchedValues } from '../../../jobs/search/spec.ts';
-import { releasedFlags, standardizeFlags } from './aliases.ts';
+import { listRenamedFlags } from './aliases.ts';
 import { createJobRequest, type Command } from './command.ts';
 import { checkData, inputGroups, pickReadOptions, resolveResources } from './input.ts';
 import { parseJoinOptions } from './joining.ts';
@@ -65,10 +65,10 @@ export const generalTrainOptions: readonly CommandOption[] = groups.flatMap(
   ({ options }) => options,
 );
 
-/** See `isOverridable`. */
+/** See `isOverridable`. The renamed flags are newer than custom algorithms, too. */
 export const overridableOptions: readonly string[] = [
   ...generalTrainOptions.flatMap(({ name, isOverridable }) => (isOverridable ? name : [])),
-  ...releasedFlags.values(),
+  ...listRenamedFlags().values(),
 ];
 
 /** Options of a training that a model may replace by its own. */
@@ -77,15 +77,11 @@ const replaceable = new Set(['group', 'cost', ...overridableOptions]);
 const declares = (model: ModelInfo | undefined, flag: string) =>
   model?.options.some(({ name }) => name === flag) === true;
 
-/** The given flags without those that the model overrides, and with general options under their standard names again. */
-function selectGeneralFlags(given: Flags, model: ModelInfo | undefined): Flags {
-  const entries = Object.entries(given).flatMap(([flag, value]) => {
-    if (!declares(model, flag)) return [[releasedFlags.get(flag) ?? flag, value] as const];
-    // The queries of a ranking are also the groups of its splits.
-    return flag === 'group' ? [[flag, value] as const] : [];
-  });
-  return Object.fromEntries(entries);
-}
+/** The given flags without those that the model overrides. The queries of a ranking are also the groups of its splits. */
+const selectGeneralFlags = (given: Flags, model: ModelInfo | undefined): Flags =>
+  Object.fromEntries(
+    Object.entries(given).filter(([flag]) => flag === 'group' || !declares(model, flag)),
+  );
 
 function listModelOptions(model: ModelInfo): readonly CommandOption[] {
   const reserved = generalTrainOptions.filter(({ name }) => !replaceable.has(name));
@@ -96,27 +92,20 @@ function listModelOptions(model: ModelInfo): readonly CommandOption[] {
   return [...model.options, ...listAliasSpecs(omitLibraryAliases(model.options))];
 }
 
-/** All options of a training, the model's first. A general option that the model overrides keeps its released name. */
-function listTrainOptions(model: ModelInfo | undefined): readonly CommandOption[] {
-  const specific = model === undefined ? [] : listModelOptions(model);
-  const others = [...generalTrainOptions, ...commonOptions].flatMap((option) => {
-    if (!declares(model, option.name)) return [option];
-    const [released] = [...releasedFlags].find(([, standard]) => standard === option.name) ?? [];
-    return released === undefined ? [] : [{ ...option, name: released }];
-  });
-  return [...specific, ...others];
-}
+/** All options of a training, the model's first. */
+const listTrainOptions = (model: ModelInfo | undefined): readonly CommandOption[] => [
+  ...(model === undefined ? [] : listModelOptions(model)),
+  ...[...generalTrainOptions, ...commonOptions].filter(({ name }) => !declares(model, name)),
+];
 
 /** MODEL of a training: the first argument that is neither an option nor an option's value. */
 function findModelName(args: readonly string[], models: readonly ModelInfo[]): string | undefined {
   const [first] = args;
   if (first !== undefined && !isOption(first)) return first;
   const options = [...generalTrainOptions, ...commonOptions, ...models.flatMap(listModelOptions)];
-  const upgraded = models.reduce(
-    (line, { name }) => standardizeFlags(line, { options: [], model: name }),
-    args,
-  );
-  return upgraded[findFirstPositional(upgraded, { options, context: 'perpetuum train' })];
+  // Only for the hints of errors.
+  const model = models.find(({ name }) => args.includes(name))?.name;
+  return args[findFirstPositional(args, { options, model, context: 'perpetuum train' })];
 }
 
 function findModel(name: string, models: readonly ModelInfo[]): ModelInfo {

@@ -1,5 +1,6 @@
 // Parses arguments by a table of options: names, rules and values, but not their meaning. Every error is
 // ERR_CONFIG; its first line names option, rule and value, its second line the remedy.
+import { upgradeValue } from '../../../base/compat/options.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import {
@@ -9,7 +10,14 @@ import {
   describeRange,
 } from '../../../models/core/options/check-option.ts';
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
-import { listAliasSpellings, resolveAlias, standardizeFlags, type AliasScope } from './aliases.ts';
+import {
+  hasOption,
+  listRenamedFlags,
+  replaceSynonyms,
+  resolveSynonym,
+  synonyms,
+  type AliasScope,
+} from './aliases.ts';
 import type { CommandOption } from '../../../jobs/options/option.ts';
 import { isOption, unsupportedOptions, type Flags } from './option.ts';
 
@@ -48,15 +56,27 @@ function listSpellings(options: readonly CommandOption[]): readonly string[] {
 
 const formatHelpCommand = ({ context, help = '--help all' }: Grammar) => `${context} ${help}`;
 
+/** The flag that an unknown one probably means. `renamed`: as in `listRenamedFlags`. */
+function suggestFlag(name: string, grammar: Grammar, renamed: ReadonlyMap<string, string>) {
+  const accepted = [...synonyms.keys()].filter((each) => resolveSynonym(each, grammar));
+  const known = [...listSpellings(grammar.options), ...accepted];
+  const found = suggestOption(name, [...known, ...renamed.keys()]);
+  return found === undefined || known.includes(found) ? found : renamed.get(found);
+}
+
 function unknownOptionError(name: string, grammar: Grammar): SystemError {
+  const spellings = listSpellings(grammar.options);
+  const renamed = new Map(
+    [...listRenamedFlags(grammar.model)]
+      .flatMap(([old, flag]) => ['', 'no-'].map((no) => [no + old, no + flag] as const))
+      .filter(([, flag]) => spellings.includes(flag)),
+  );
   const missing = { ...unsupportedOptions, ...grammar.missing };
-  if (Object.hasOwn(missing, name)) {
+  if (Object.hasOwn(missing, name) && !renamed.has(name)) {
     return usageError(`${grammar.context} has no --${name}`, missing[name]!);
   }
-  const aliases = listAliasSpellings(grammar);
-  const option = suggestOption(name, [...listSpellings(grammar.options), ...aliases.keys()]);
-  const suggestion =
-    option === undefined ? '' : `: did you mean --${aliases.get(option) ?? option}?`;
+  const flag = renamed.get(name) ?? suggestFlag(name, grammar, renamed);
+  const suggestion = flag === undefined ? '' : `: did you mean --${flag}?`;
   const remedy = grammar.unknownHint ?? `${formatHelpCommand(grammar)} lists the options`;
   return usageError(`${grammar.context} has no option --${name}${suggestion}`, remedy);
 }
@@ -64,9 +84,14 @@ function unknownOptionError(name: string, grammar: Grammar): SystemError {
 function parseChoice(option: CommandOption, text: string, grammar: Grammar): string {
   const { name, choices = [] } = option;
   if (choices.includes(text)) return text;
+  const { model = '' } = grammar;
   const problem = `--${name} must be one of ${choices.join(', ')}, got "${text}"`;
-  const other = grammar.options.find((candidate) => candidate.choices?.includes(text) === true);
-  const suggestion = other ? `: did you mean --${other.name} ${text}?` : didYouMean(text, choices);
+  const suggest = (flag: string | undefined) =>
+    flag !== undefined && hasOption(grammar, flag) ? `: did you mean --${flag} ${text}?` : '';
+  const suggestion =
+    suggest(grammar.options.find((other) => other.choices?.includes(text) === true)?.name) ||
+    didYouMean(upgradeValue(model, name, text), choices) ||
+    suggest(listRenamedFlags(model).get(name));
   throw usageError(problem + suggestion, `${formatHelpCommand(grammar)} explains all options`);
 }
 
@@ -96,9 +121,11 @@ function splitOption(argument: string, grammar: Grammar): { name: string; attach
 }
 
 /** True if an option has no value, judging by the next argument. */
-function takesNoValue({ type, alone }: CommandOption, next: string | undefined): boolean {
-  if (type === 'switch' || type === 'boolean') return true;
-  return alone !== undefined && (type === 'text' || !/^\d+$/.test(next ?? ''));
+function takesNoValue({ type, alone, or }: CommandOption, next = ''): boolean {
+  // A switch that takes `auto` is easily mistaken for one that takes the other words. They are not files.
+  if (type === 'switch' || type === 'boolean')
+    return or !== 'auto' || !/^(auto|yes|no|true|false)$/.test(next);
+  return alone !== undefined && (type === 'text' || !/^\d+$/.test(next));
 }
 
 /** Reads one option at `args[at]`; returns its value and the index of the next argument. */
@@ -107,20 +134,22 @@ function readOption(args: readonly string[], at: number, grammar: Grammar) {
   const match = findOption(name, grammar.options);
   if (!match) throw unknownOptionError(name, grammar);
   const { option, negated } = match;
-  if (attached === 'auto' && option.or === 'auto' && !negated)
-    return { option, value: attached, text: attached, next: at + 1 };
-  if (option.type === 'switch' || option.type === 'boolean') {
-    if (attached !== undefined) {
-      const instead = option.type === 'boolean' ? `--${option.name} or --no-${option.name}` : '';
-      const remedy = `write ${instead || `--${name} alone`}`;
-      throw usageError(`--${name} takes no value, got "${attached}"`, remedy);
-    }
-    return { option, value: !negated, text: negated ? 'no' : 'yes', next: at + 1 };
-  }
+  const isSwitch = option.type === 'switch' || option.type === 'boolean';
   if (attached === undefined && takesNoValue(option, args[at + 1])) {
-    return { option, value: option.alone ?? '', text: 'yes', next: at + 1 };
+    const value = isSwitch ? !negated : (option.alone ?? '');
+    return { option, value, text: negated ? 'no' : 'yes', next: at + 1 };
   }
   const text = attached ?? args[at + 1];
+  const next = at + (attached === undefined ? 2 : 1);
+  if (text === 'auto' && option.or === 'auto' && !negated)
+    return { option, value: text, text, next };
+  if (isSwitch) {
+    const instead = option.type === 'boolean' ? `--${option.name} or --no-${option.name}` : '';
+    throw usageError(
+      `--${name} takes no value, got "${text}"`,
+      `write ${instead || `--${name} alone`}`,
+    );
+  }
   if (text === undefined || text === '' || (attached === undefined && isOption(text))) {
     const got = text === undefined ? 'the end of the line' : `"${text}"`;
     const placeholder = option.placeholder ?? (option.choices?.join('|') || 'N');
@@ -135,7 +164,7 @@ function readOption(args: readonly string[], at: number, grammar: Grammar) {
       : option.type === 'choice'
         ? parseChoice(option, text, grammar)
         : text);
-  return { option, value, text, next: at + (attached === undefined ? 2 : 1) };
+  return { option, value, text, next };
 }
 
 /**
@@ -149,16 +178,16 @@ export function findFirstPositional(args: readonly string[], grammar: Grammar): 
     if (!isOption(argument)) return at;
     const name = argument.replace(/^--?/, '').replace(/=.*/s, '');
     const short = grammar.options.find((option) => option.short === name);
-    const known = findOption(resolveAlias(name, grammar), grammar.options)?.option ?? short;
-    if (known === undefined) throw unknownOptionError(name, grammar);
-    if (!takesNoValue(known, args[at + 1]) && !argument.includes('=')) at += 1;
+    const known = findOption(name, grammar.options)?.option ?? short;
+    if (!known && !resolveSynonym(name, grammar)) throw unknownOptionError(name, grammar);
+    if (!(known && takesNoValue(known, args[at + 1])) && !argument.includes('=')) at += 1;
   }
   return -1;
 }
 
 /** Parses all arguments. `words` are the positional ones. @throws ERR_CONFIG for the first that violates a rule */
 export function readArguments(line: readonly string[], grammar: Grammar) {
-  const args = standardizeFlags(line, grammar);
+  const args = replaceSynonyms(line, grammar);
   const words: string[] = [];
   const flags: { [name: string]: Flags[string] } = {};
   const texts = new Map<string, string>();
@@ -187,7 +216,6 @@ export function readArguments(line: readonly string[], grammar: Grammar) {
     }
     texts.set(name, text);
     flags[name] = value;
-    if (option.implies !== undefined) flags[option.implies] = true;
   }
   return { words, given: flags };
 }

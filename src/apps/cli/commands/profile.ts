@@ -59,8 +59,7 @@ async function compareKernel(
     await import('../../../tools/profiler/custom/against-text.ts');
   const compared = await compareFiles(request, against);
   if (json)
-    for (const event of toComparisonEvents(compared, against))
-      out.write(formatJsonLine(event, request));
+    for (const event of toComparisonEvents(compared, against)) out.write(formatJsonLine(event));
   else out.write(formatComparison(compared, against));
   const slower = formatRegressions(compared, failAbove);
   if (slower === undefined) return 0;
@@ -99,7 +98,7 @@ async function profileVersions(
     const lastModifiedMs = modifiedMs(paths);
     try {
       const now = await profileFile(options, first);
-      if (json) for (const event of now.events) streams.out.write(formatJsonLine(event, request));
+      if (json) for (const event of now.events) streams.out.write(formatJsonLine(event));
       else streams.out.write(now.text);
       if (last && !json) streams.out.write(formatSpeedups(now, last, firstNs));
       for (const kernel of now.kernels) {

@@ -1,6 +1,5 @@
 // perpetuum rerun: repeats the job of a logged run, and checks whether the model is the same.
 import { expandOneArgument } from '../../../jobs/read/job-wildcards.ts';
-import { upgradeJob } from '../../../base/compat/options.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { nameStoredCode } from '../../../jobs/read/job-files.ts';
@@ -67,7 +66,7 @@ function createRerunRequest(
   const train: TrainingRequest = {
     kind: 'job',
     // Drop `fallbackOut`: that folder may hold the first run's model.
-    job: { ...nameStoredCode(upgradeJob(job), programs, directory), out, fallbackOut: undefined },
+    job: { ...nameStoredCode(job, programs, directory), out, fallbackOut: undefined },
     threads,
     deadlineMs,
     view,

@@ -6,7 +6,6 @@ import { readRecords, type RunRecord } from '../../../tools/dashboard/listing/re
 import { formatTimeSpan, fileName, formatNumber } from '../../../tools/dashboard/reading/format.ts';
 import type { Environment } from '../environment.ts';
 import { formatJsonLine } from '../json-line.ts';
-import type { JsonFlags } from '../arguments/request.ts';
 
 const headers = ['run', 'state', 'model', 'data', 'pass', 'objective', 'since'];
 
@@ -49,11 +48,11 @@ function formatRuns(records: readonly RunRecord[]): string {
 }
 
 export async function runStatus(
-  { json, jsonVersion }: JsonFlags,
+  { json }: { readonly json: boolean },
   { streams }: Environment,
 ): Promise<number> {
   const runs = await readRecords();
-  const text = json ? formatJsonLine({ event: 'status', runs }, { jsonVersion }) : formatRuns(runs);
+  const text = json ? formatJsonLine({ event: 'status', runs }) : formatRuns(runs);
   streams.out.write(text);
   return 0;
 }
@@ -70,7 +69,7 @@ function findRun(records: readonly RunRecord[], requested: string | undefined): 
 
 /** `run`: the run's name, or undefined for the latest run. */
 export async function runWhy(
-  { run, json, jsonVersion }: JsonFlags & { readonly run: string | undefined },
+  { run, json }: { readonly json: boolean; readonly run: string | undefined },
   { streams }: Environment,
 ): Promise<number> {
   const record = findRun(await readRecords(), run);
@@ -78,7 +77,7 @@ export async function runWhy(
   const head = `run ${pid}, ${fileName(model)}: ${state}, ${formatTimeSpan(seconds)}`;
   const lines = [head, ...says, ...waits.map((wait) => `  ${wait}`)];
   const text = json
-    ? formatJsonLine({ event: 'why', ...record }, { jsonVersion })
+    ? formatJsonLine({ event: 'why', ...record })
     : `${printableLines(lines.join('\n'))}\n`;
   streams.out.write(text);
   return 0;

@@ -28,7 +28,7 @@ import type { CustomObjective } from '../../core/options/custom-objective.ts';
  * Tables with at most this many rows are easily overfitted. They get smaller trees, and more thorough trials.
  */
 export const smallRows = 10_000;
-/** From this many rows on, `earlyStopping: 'auto'` grows all explicit rounds, as programs with the deprecated `trees` expect. */
+/** From this many rows on, `earlyStopping: 'auto'` grows all explicit rounds. */
 export const exactRoundsRows = 15_000;
 /** Below this many rows, a trial still chooses the default number of rounds. */
 export const largeRows = 200_000;

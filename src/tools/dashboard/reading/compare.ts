@@ -1,5 +1,4 @@
 // Compares several runs: which settings differ, and which run is first to reach an objective that all of them reach.
-import { upgradeOptions } from '../../../base/compat/options.ts';
 import type { RunStartLine } from '../log-line.ts';
 import { isHigherBetter, listMetrics } from './progress.ts';
 import { metricName } from '../../../models/metrics/progress.ts';
@@ -10,7 +9,7 @@ import type { Sentence } from './sentence.ts';
 
 type NamedRun = { readonly name: string; readonly run: Run };
 
-/** Settings by their names on the command line. Logs store the names from before version 1.0. */
+/** Settings by their names on the command line. */
 export function listSettings(begin: RunStartLine | undefined): ReadonlyMap<string, string> {
   if (begin === undefined) return new Map();
   const { model, data, consistency, staleness, threads, hosts, randomState, maxIter, tol } = begin;
@@ -22,7 +21,7 @@ export function listSettings(begin: RunStartLine | undefined): ReadonlyMap<strin
     consistency,
     staleness,
     'random-state': randomState,
-    ...upgradeOptions(model, begin.options),
+    ...begin.options,
     'max-iter': maxIter ?? 'default',
     tol: tol ?? 'default',
   };

@@ -38,7 +38,7 @@ function createRun(settings: ReportSettings, { parts, name }: Partitioning, seed
 
 /** The curve of a reported metric over the passes. */
 const readCurve = (results: Results, run: Run, name: 'logLikelihood' | 'drift') =>
-  listProgress(results.of(run)).flatMap(({ pass: x = 0, [name]: y }): Point[] =>
+  listProgress(results.of(run)).flatMap(({ iteration: x = 0, [name]: y }): Point[] =>
     y === undefined ? [] : [{ x, y }],
   );
 
