@@ -1,18 +1,20 @@
 // Out-of-core windows: how rows are divided into windows and mini-batches.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Range } from '../../src/base/ranges.ts';
 import {
   countRangeRows,
   createWindows,
   resolveSlot,
   findWindow,
   countWindows,
+  type RowRange,
 } from '../../src/engine/dataset/rows/windows.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
 
-const listRows = (ranges: readonly Range[]): readonly number[] =>
-  ranges.flatMap(({ first, last }) => Array.from({ length: last - first }, (_, i) => first + i));
+const listRows = (ranges: readonly RowRange[]): readonly number[] =>
+  ranges.flatMap(({ first, last, has = () => true }) =>
+    Array.from({ length: last - first }, (_, i) => first + i).filter(has),
+  );
 
 const inFile = (rows: number): Samples => ({
   kind: 'samples',
@@ -75,6 +77,20 @@ test('windows: each window is loaded before its steps run', () => {
   assert.equal(done, numbers(steps));
   const { spill: _, ...inMemory } = data;
   assert.equal(resolveSlot(inMemory, steps, 7), { step: 7 });
+});
+
+test('windows: a pass has each row once that a mask does not hold out, in windows of one size', () => {
+  for (const isHeld of [(row: number) => row % 7 < 2, (row: number) => row >= 3000]) {
+    const options = { rows: { first: 0, last: 5000 }, steps: 32, isHeld };
+    const { holdout, getRanges } = createWindows(inFile(5000), options);
+    assert.equal(listRows(holdout), numbers(5000).filter(isHeld));
+    const windows = numbers(16).map((window) => listRows(getRanges(1, window)));
+    assert.equal(
+      sorted(windows.flat()),
+      numbers(5000).filter((row) => !isHeld(row)),
+    );
+    for (const { length } of windows) assert.ok(Math.abs(length - windows.flat().length / 16) < 1);
+  }
 });
 
 test.run();

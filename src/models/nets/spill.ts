@@ -1,8 +1,13 @@
 // Rows in a file: the phases that read a window of rows into memory, and the evaluation of held-out rows.
 import { createPrng } from '../../base/prng.ts';
-import { splitRange, type Range } from '../../base/ranges.ts';
+import { splitRange } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { countRangeRows, splitRangesAt } from '../../engine/dataset/rows/windows.ts';
+import {
+  countRangeRows,
+  forEachRun,
+  splitRangesAt,
+  type RowRange,
+} from '../../engine/dataset/rows/windows.ts';
 import { weightsAddress } from '../core/parallel/rows.ts';
 import {
   rowWeightsAddress,
@@ -23,13 +28,14 @@ export function loadWindow(worker: WorkerContext, pass: number, window: number):
 }
 
 /** Copies the row weights in `ranges` to consecutive 16-byte records at `costs` (assembly/nets/losses.ts). */
-function loadRowWeights({ ctx }: WorkerContext, ranges: readonly Range[], costs: number): void {
+function loadRowWeights({ ctx }: WorkerContext, ranges: readonly RowRange[], costs: number): void {
   let to = costs;
-  for (const { first, last } of ranges) {
+  const load = ({ first, last }: RowRange) => {
     const weights = weightsAddress(ctx.data as Samples, first);
     ctx.kernels.weights_narrow(last - first, 1, 8, weights, 16, to + 12);
     to += (last - first) * 16;
-  }
+  };
+  for (const range of ranges) forEachRun(range, load);
 }
 
 /** Shuffles the rows of a window after all members have read their parts. */

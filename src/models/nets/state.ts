@@ -376,12 +376,14 @@ export function getSpillWindows({
   if (cached !== undefined) return cached;
   const reader = createRowReader(ctx, data, { directory: 0, grain: 1 });
   const { steps } = state;
+  const { heldMask } = options;
   const windows = {
     ...createWindows(data, {
       rows: workerGroup.rows,
       steps,
       holdoutFraction: options.held,
       heldFrom: options.heldFrom,
+      isHeld: heldMask === undefined ? undefined : (row) => ctx.arena.u8[heldMask + row] === 1,
     }),
     take: createRangeLoader(ctx, reader),
   };

@@ -412,12 +412,7 @@ async function addHoldout(
   options: NetOptions,
 ): Promise<NetOptions> {
   const { heldMask } = await planHoldout(session, data, { ...options, randomState });
-  if (heldMask === undefined) return options;
-  if (data.spill === undefined) return { ...options, heldMask };
-  session.warn(
-    msg`early stopping ignores --group and --time, because the rows are on disk: it may stop too late`,
-  );
-  return options;
+  return heldMask === undefined ? options : { ...options, heldMask };
 }
 
 /** Means and scales of the columns: from the model that training continues, or else from the data. */

@@ -1,7 +1,7 @@
 // Approximate shuffling of spilled rows, for mini-batch programs. A pass goes through windows, and one window's rows
 // are in memory at a time. A window is made of short blocks drawn from the whole file, and is then shuffled.
 //
-//   file     │ a │ b │ c │ d │ e │ f │ g │ h │ i │         the first rows of each block may be held out
+//   file     │ a │ b │ c │ d │ e │ f │ g │ h │ i │         the first rows of each block may be held out, or those of a mask
 //   pass     │ f  b  i │ a  h  d │ g  c  e │               three windows
 import { createPrng } from '../../../base/prng.ts';
 import { findPartIndex, splitRange, type Range } from '../../../base/ranges.ts';
@@ -71,33 +71,61 @@ export function resolveSlot(
   return { step: slot - next };
 }
 
+/** The rows of a range, or only those for which `has` is true. */
+export type RowRange = Range & { readonly has?: (row: number) => boolean };
+
+/** The longest run of the range's rows that begins at `first` or after it. It is empty if there is none. */
+function findRun({ last, has }: RowRange, first: number): Range {
+  if (has === undefined) return { first, last };
+  while (first < last && !has(first)) first += 1;
+  let end = first;
+  while (end < last && has(end)) end += 1;
+  return { first, last: end };
+}
+
+/** Visits the runs of consecutive rows that a range has. */
+export function forEachRun(range: RowRange, visit: (run: Range) => void): void {
+  for (let run = findRun(range, range.first); run.first < run.last; run = findRun(range, run.last))
+    visit(run);
+}
+
 /** Splits the concatenation of `ranges` at the ascending positions `boundaries`. The last one must be the total length. */
 export function splitRangesAt(
-  ranges: readonly Range[],
+  ranges: readonly RowRange[],
   boundaries: readonly number[],
-): readonly (readonly Range[])[] {
-  const parts = boundaries.map((): Range[] => []);
+): readonly (readonly RowRange[])[] {
+  const parts = boundaries.map((): RowRange[] => []);
   let [part, before] = [0, 0];
-  for (const { first, last } of ranges) {
-    for (let row = first; row < last;) {
-      while (boundaries[part]! <= before) part += 1;
-      const end = Math.min(last, row + boundaries[part]! - before);
-      parts[part]!.push({ first: row, last: end });
-      before += end - row;
-      row = end;
-    }
+  for (const range of ranges) {
+    let open: { part: number; piece: { first: number; last: number } } | undefined;
+    forEachRun(range, ({ first, last }) => {
+      for (let row = first; row < last;) {
+        while (boundaries[part]! <= before) part += 1;
+        const end = Math.min(last, row + boundaries[part]! - before);
+        if (open?.part !== part) {
+          open = { part, piece: { ...range, first: row } };
+          parts[part]!.push(open.piece);
+        }
+        open.piece.last = end;
+        before += end - row;
+        row = end;
+      }
+    });
   }
   return parts;
 }
 
-export const countRangeRows = (ranges: readonly Range[]): number =>
-  ranges.reduce((sum, { first, last }) => sum + last - first, 0);
+export function countRangeRows(ranges: readonly RowRange[]): number {
+  let count = 0;
+  for (const range of ranges) forEachRun(range, ({ first, last }) => (count += last - first));
+  return count;
+}
 
 export type Windows = {
   /** Rows that are held out, in order. */
-  readonly holdout: readonly Range[];
+  readonly holdout: readonly RowRange[];
   /** The row ranges of a window, in the pass that is shuffled with `seed`. */
-  getRanges(seed: number, window: number): readonly Range[];
+  getRanges(seed: number, window: number): readonly RowRange[];
 };
 
 type WindowOptions = {
@@ -107,12 +135,14 @@ type WindowOptions = {
   readonly holdoutFraction?: number;
   /** If given, the rows from this one on are held out instead of a fraction. */
   readonly heldFrom?: number | undefined;
+  /** If given, it chooses the held-out rows instead of a fraction. */
+  readonly isHeld?: ((row: number) => boolean) | undefined;
 };
 
 /** Splits the rows of a file into windows. */
 export function createWindows(
   data: Samples,
-  { rows, steps, holdoutFraction = 0, heldFrom }: WindowOptions,
+  { rows, steps, holdoutFraction = 0, heldFrom, isHeld }: WindowOptions,
 ): Windows {
   const windows = countWindows(data, steps);
   const count = (heldFrom ?? rows.last) - rows.first;
@@ -121,9 +151,16 @@ export function createWindows(
   const blocks = Math.min(count, Math.ceil(Math.max(preferred, bytes / blockBytes.max)));
   const countHoldoutBefore = (row: number) =>
     heldFrom !== undefined ? 0 : Math.floor(row * holdoutFraction);
-  const [holdoutRanges, trainRanges]: [Range[], Range[]] = [[], []];
+  const [holdoutRanges, trainRanges]: [RowRange[], RowRange[]] = [[], []];
+  const isTrained = (row: number) => !isHeld!(row);
   for (let i = 0; i < blocks; i++) {
     const { first, last } = splitRange(count, blocks, i);
+    if (isHeld !== undefined) {
+      const block = { first: rows.first + first, last: rows.first + last };
+      holdoutRanges.push({ ...block, has: isHeld });
+      trainRanges.push({ ...block, has: isTrained });
+      continue;
+    }
     const from = first + countHoldoutBefore(last) - countHoldoutBefore(first);
     if (from > first) holdoutRanges.push({ first: rows.first + first, last: rows.first + from });
     if (from < last) trainRanges.push({ first: rows.first + from, last: rows.first + last });
@@ -133,7 +170,9 @@ export function createWindows(
   const boundaries = Array.from({ length: windows }, (_, window) =>
     Math.floor((trainRows * splitRange(steps, windows, window).last) / steps),
   );
-  let cached: { readonly seed: number; readonly parts: readonly (readonly Range[])[] } | undefined;
+  let cached:
+    | { readonly seed: number; readonly parts: readonly (readonly RowRange[])[] }
+    | undefined;
   const shuffleBlocks = (seed: number) => {
     const prng = createPrng(seed);
     const order = [...trainRanges];
@@ -157,7 +196,7 @@ export function createWindows(
  * threads split the work, and each writes only its own entries.
  */
 export type RangeLoader = (
-  ranges: readonly Range[],
+  ranges: readonly RowRange[],
   at: number,
   share?: { readonly member: number; readonly members: number },
 ) => void;
@@ -168,13 +207,17 @@ export function createRangeLoader(
   reader: RowReader,
 ): RangeLoader {
   let leased: (() => void)[] = [];
-  const loadRange = (range: Range, at: number) => {
+  const loadRange = (range: RowRange, at: number) => {
     const source = reader.blocks(range);
+    let to = at;
     for (let i = 0; i < source.count; i++) {
       const { first, last, directory } = source.lease(i);
       leased.push(() => source.release(i));
-      const to = at + (first - range.first) * 16;
-      arena.u8.copyWithin(to, directory, directory + (last - first) * 16);
+      forEachRun({ ...range, first, last }, (run) => {
+        const [from, bytes] = [directory + (run.first - first) * 16, (run.last - run.first) * 16];
+        arena.u8.copyWithin(to, from, from + bytes);
+        to += bytes;
+      });
     }
   };
   return (ranges, at, { member, members } = { member: 0, members: 1 }) => {
@@ -184,7 +227,7 @@ export function createRangeLoader(
     let to = at;
     ranges.forEach((range, i) => {
       if (i >= localRanges.first && i < localRanges.last) loadRange(range, to);
-      to += (range.last - range.first) * 16;
+      to += countRangeRows([range]) * 16;
     });
   };
 }
