@@ -21,6 +21,8 @@ export type FoldPredictions = {
   readonly truth: TrueLabels;
   /** The rows' sample weights, if they have any. */
   readonly weights: Float64Array | undefined;
+  /** The rows' groups, or hashes that only copies share. */
+  readonly groups?: Float64Array | undefined;
 };
 
 function joinTruth(parts: readonly TrueLabels[]): TrueLabels {
@@ -34,7 +36,10 @@ function joinTruth(parts: readonly TrueLabels[]): TrueLabels {
 
 export function joinFolds(folds: readonly FoldPredictions[]): FoldPredictions {
   const weights = folds.flatMap((fold) => (fold.weights ? [fold.weights] : []));
+  const groups = folds.flatMap((fold) => (fold.groups ? [fold.groups] : []));
   return {
+    // The folds in a checkpoint may have none.
+    groups: groups.length < folds.length ? undefined : concatArrays(groups, Float64Array),
     predictions: folds.flatMap(({ predictions }) => predictions),
     truth: joinTruth(folds.map(({ truth }) => truth)),
     weights: weights.length === 0 ? undefined : concatArrays(weights, Float64Array),
@@ -65,12 +70,12 @@ function chooseOperatingPoint(
 
 function* createReport(
   reducer: Reducer,
-  { predictions, truth, weights }: FoldPredictions,
+  { predictions, truth, weights, groups }: FoldPredictions,
   point: OperatingPoint | undefined,
 ) {
   const rows = yield* reduceSum(reducer, [truth.length]);
   const { total } = yield* reduceWeights(reducer, weights, rows);
-  const evaluator = createEvaluator(truth, { weights, whole: { rows, total } });
+  const evaluator = createEvaluator(truth, { weights, groups, whole: { rows, total } });
   let first = 0;
   for (const batch of predictions) {
     evaluator.add(point === undefined ? batch : applyOperatingPoint(batch, point), first);

@@ -9,6 +9,7 @@
 import { isFloat64Array } from '../../base/built-ins.ts';
 import { forEachRange, runToCompletion, type Steps } from '../../base/steps.ts';
 import { unknownClassIndex } from '../../base/unknown-classes.ts';
+import { countIndependentRows, type RowGroups } from './group-margins.ts';
 import { proportionMargin } from './margins.ts';
 import { addExactly, mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 import { rankClasses, type Ranking } from './ranking.ts';
@@ -31,6 +32,10 @@ export type ScoredRows = {
   /** Class index of each row; −1 without a label, and below that for an unknown class (base/unknown-classes.ts). */
   readonly truth: Int32Array;
   readonly weights?: RowWeights;
+  /** For rows in groups: the group of each, and 1 if it was predicted rightly. */
+  readonly grouped?:
+    | { readonly groups: ArrayLike<number>; readonly isRight: Uint8Array }
+    | undefined;
   /** Rows × classes, row-major. */
   readonly probabilities?: Floats;
   /** Scores that are not probabilities: the larger, the likelier. */
@@ -132,7 +137,7 @@ export type PredictedRows = ScoredRows & PredictionBatch;
 /** Adds a batch of predictions to the sums. The batch starts at row `first` of `truth`. */
 function addRows(
   { counts, totals }: Sums,
-  { classes: { length: K }, truth, weights }: ScoredRows,
+  { classes: { length: K }, truth, weights, grouped }: ScoredRows,
   { best, probabilities }: PredictionBatch,
   first: number,
 ): void {
@@ -143,6 +148,7 @@ function addRows(
     const label = isKnown ? target : K + unknownClassIndex(target);
     const cell = label * K + predicted;
     const weight = weights?.[first + row] ?? 1;
+    if (grouped) grouped.isRight[first + row] = Number(label === predicted);
     const count = counts.get(cell);
     if (count === undefined) counts.set(cell, [weight]);
     else addExactly(count, weight);
@@ -247,6 +253,20 @@ function computeClassMetrics(
   });
 }
 
+function* computeMargin(
+  reducer: Reducer,
+  { truth, weights, grouped }: ScoredRows,
+  accuracy: number,
+  effectiveRows: number,
+) {
+  const getDeviation = (row: number) =>
+    truth[row] === -1 ? NaN : grouped!.isRight[row]! - accuracy;
+  const rows = grouped
+    ? yield* countIndependentRows(reducer, { ...grouped, weights, getDeviation }, effectiveRows)
+    : effectiveRows;
+  return rows !== undefined && { margin: proportionMargin(accuracy, rows) };
+}
+
 function* buildClassReport(
   scored: ScoredRows,
   sums: Sums,
@@ -286,7 +306,7 @@ function* buildClassReport(
     ...(weights && { weighted: true }),
     unknownClassRows: rows - known,
     accuracy,
-    margin: proportionMargin(accuracy, effectiveRows),
+    ...(yield* computeMargin(reducer, scored, accuracy, effectiveRows)),
     baseline: { label: majority.label, accuracy: majority.support / total },
     classes,
     ...(wanted >= 0 && { positiveClass: labels[wanted]! }),
@@ -326,9 +346,22 @@ export function createClassEvaluator(
   {
     maxBytes = Infinity,
     rows = truth.length,
-  }: { readonly maxBytes?: number | undefined; readonly rows?: number } = {},
+    groups,
+  }: {
+    readonly maxBytes?: number | undefined;
+    readonly rows?: number;
+    readonly groups?: RowGroups;
+  } = {},
 ): ClassEvaluator {
-  const base = { classes, unknownClasses, truth, weights, ...(wanted !== undefined && { wanted }) };
+  const grouped = groups && { groups, isRight: new Uint8Array(truth.length) };
+  const base = {
+    classes,
+    unknownClasses,
+    truth,
+    weights,
+    grouped,
+    ...(wanted !== undefined && { wanted }),
+  };
   const sums: Sums = {
     counts: new Map(),
     totals: {

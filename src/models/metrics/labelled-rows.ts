@@ -7,6 +7,8 @@
 //                                                                   with the next digit
 import { forEachRange, sortInSteps, type Steps, cellCost } from '../../base/steps.ts';
 import { addExactly, type ExactSum } from '../../base/exact-sum.ts';
+import { countIndependentRows, type RowGroups } from './group-margins.ts';
+import { meanMargin } from './margins.ts';
 import { localReducer, reduceSum, type Reducer } from './reducer.ts';
 import type { ScoreList } from './sorted-scores.ts';
 import { reduceWeights, type RowWeights } from './weights.ts';
@@ -17,14 +19,15 @@ export type RowValue = (row: number) => number;
 export type LabelledRows = {
   readonly reducer: Reducer;
   readonly count: number;
-  /** See `summarizeWeights`. */
+  /** The sum of the weights. */
   readonly total: number;
-  readonly effectiveRows: number;
   readonly getWeight: RowValue;
   /** Visits this host's rows. Counts, sums and order statistics are those of all hosts. */
   each(call: (row: number) => void): Steps;
   /** Σ weight · getValue(row). */
   sum(getValue: RowValue): Steps<number>;
+  /** The margin of the mean of the values, given that mean and the mean of their squares. */
+  margin(getValue: RowValue, mean: number, squares: number): Steps<{ readonly margin?: number }>;
   /** The values at these indices of the sorted order. `ranks` must be ascending. Ignores the weights. */
   sortedAt(getValue: RowValue, ranks: readonly number[]): Steps<readonly number[]>;
   /** The values just below and just above this fraction of the total weight. */
@@ -126,7 +129,10 @@ function* selectBySorting(reducer: Reducer, list: ScoreList, ranks: readonly num
 export function* createLabelledRows(
   numbers: ArrayLike<number>,
   allWeights: RowWeights,
-  reducer = localReducer,
+  {
+    reducer = localReducer,
+    groups,
+  }: { readonly reducer?: Reducer | undefined; readonly groups?: RowGroups } = {},
 ): Steps<LabelledRows> {
   const weights = allWeights?.map((weight, row) => (Number.isNaN(numbers[row]!) ? 0 : weight));
   const getWeight: RowValue = weights ? (row) => weights[row]! : () => 1;
@@ -143,6 +149,17 @@ export function* createLabelledRows(
   yield* each(() => localCount++);
   const count = yield* reduceSum(reducer, [localCount]);
   const { total, effectiveRows } = yield* reduceWeights(reducer, weights, count);
+  function* margin(getValue: RowValue, mean: number, squares: number) {
+    if (groups === undefined) return { margin: meanMargin(mean, squares, effectiveRows) };
+    const getDeviation = (row: number) =>
+      Number.isNaN(numbers[row]!) ? NaN : getValue(row) - mean;
+    const rows = yield* countIndependentRows(
+      reducer,
+      { groups, weights, getDeviation },
+      effectiveRows,
+    );
+    return rows === undefined ? {} : { margin: meanMargin(mean, squares, 2) / Math.sqrt(rows) };
+  }
   function* sortedAt(getValue: RowValue, ranks: readonly number[]) {
     if (reducer.hosts === 1) return yield* select({ each }, getValue, ranks);
     const scores = new Float64Array(localCount);
@@ -163,5 +180,5 @@ export function* createLabelledRows(
     const ranks = [Math.max(0, level - justBelow) * total, level * total];
     return selectBySorting(reducer, { scores, weights: weights.filter(hasWeight) }, ranks);
   }
-  return { reducer, count, total, effectiveRows, getWeight, bracket, each, sum, sortedAt };
+  return { reducer, count, total, margin, getWeight, bracket, each, sum, sortedAt };
 }

@@ -8,7 +8,6 @@
 
 import type { Steps } from '../../base/steps.ts';
 import type { LabelledRows, RowValue } from './labelled-rows.ts';
-import { meanMargin } from './margins.ts';
 import type { LossReport } from './loss-report.ts';
 
 export type RegressionLoss =
@@ -93,11 +92,12 @@ export function* evaluateLoss(
     );
   }
   const prediction = (row: number) => predicted[row]!;
+  const getLoss = (row: number) => computeRowLoss(loss, truth(row), prediction(row));
   const value = yield* mean(prediction);
   return {
     name: lossNames[loss.kind],
     value,
-    margin: meanMargin(value, yield* mean(prediction, 2), rows.effectiveRows),
+    ...(yield* rows.margin(getLoss, value, yield* mean(prediction, 2))),
     baseline: yield* mean((row) => baseline * exposure(row)),
   };
 }

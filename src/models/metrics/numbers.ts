@@ -7,7 +7,7 @@ import { addExactly } from '../../base/exact-sum.ts';
 import { mix } from '../../base/mix.ts';
 import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
 import { evaluateLoss, type RegressionLoss } from './losses.ts';
-import { meanMargin } from './margins.ts';
+import type { RowGroups } from './group-margins.ts';
 import { reduceSums, type Reducer } from './reducer.ts';
 import type { Decile, IntervalReport, RegressionReport } from './report.ts';
 import type { RowWeights } from './weights.ts';
@@ -101,6 +101,7 @@ type EvaluationExtras = {
   readonly loss?: RegressionLoss | undefined;
   readonly exposures?: ArrayLike<number> | undefined;
   readonly weights?: RowWeights;
+  readonly groups?: RowGroups;
   /** Prediction interval of each row. */
   readonly ends?: Intervals | undefined;
   /** The numbers are days since 1970. */
@@ -134,13 +135,14 @@ function* buildNumberReport(
     loss,
     exposures,
     weights,
+    groups,
     ends,
     dated,
     reducer,
   }: EvaluationExtras & { readonly reducer?: Reducer | undefined } = {},
 ): Steps<RegressionReport | undefined> {
-  const labelled = yield* createLabelledRows(numbers, weights, reducer);
-  const { count: rows, total, effectiveRows, sum } = labelled;
+  const labelled = yield* createLabelledRows(numbers, weights, { reducer, groups });
+  const { count: rows, total, sum } = labelled;
   if (total === 0) return undefined;
   const truth = (row: number) => numbers[row]!;
   const error = (row: number) => predicted[row]! - truth(row);
@@ -155,7 +157,7 @@ function* buildNumberReport(
     ...(weights && { weighted: true }),
     rmse: Math.sqrt(squares / total),
     meanAbsoluteError,
-    margin: meanMargin(meanAbsoluteError, squares / total, effectiveRows),
+    ...(yield* labelled.margin(size, meanAbsoluteError, squares / total)),
     medianAbsoluteError: yield* computeMedian(labelled, size),
     r2: totalSquares > 0 ? 1 - squares / totalSquares : null,
     baseline: {
@@ -177,7 +179,7 @@ export const evaluateNumbers = (
   ...args: Parameters<typeof buildNumberReport>
 ): RegressionReport | undefined => runToCompletion(buildNumberReport(...args));
 
-type PredictionBatch = Omit<EvaluationExtras, 'loss' | 'weights'> & {
+type PredictionBatch = Omit<EvaluationExtras, 'loss' | 'weights' | 'groups'> & {
   readonly values: ArrayLike<number>;
 };
 
@@ -201,12 +203,14 @@ export function createNumberEvaluator(
   }: PredictionBatch & Pick<EvaluationExtras, 'loss'>,
   truth: ArrayLike<number>,
   weights?: RowWeights,
+  groups?: RowGroups,
 ): NumberEvaluator {
   const numbers = () => new Float64Array(truth.length);
   const values = isFloat32Array(firstValues) ? new Float32Array(truth.length) : numbers();
   const all = {
     loss,
     weights,
+    groups,
     dated,
     exposures: exposures && numbers(),
     ends: ends && { percent: ends.percent, low: numbers(), high: numbers() },

@@ -6,6 +6,9 @@ import {
   meanMargin,
   proportionMargin,
 } from '../../../src/models/metrics/margins.ts';
+import { upTo } from '../../../src/base/lists.ts';
+import { runToCompletion } from '../../../src/base/steps.ts';
+import { createEvaluator } from '../../../src/models/core/evaluate/evaluate.ts';
 import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
 import { formatHeadline } from '../../../src/models/metrics/format.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
@@ -31,6 +34,42 @@ test('confidence intervals cover the true accuracy, even near 100%', () => {
     });
     assert.ok(held > 0.93, `${accuracy} of ${rows} rows: ${held}`);
     assert.ok(held < 0.99 || accuracy > 0.9, `${accuracy} of ${rows} rows: ${held}, too wide`);
+  }
+});
+
+test('confidence intervals cover the true score of rows in groups, however alike a group is', () => {
+  const { uniform, below } = createTestPrng(3);
+  const draw = () => Math.abs(uniform());
+  for (const [count, size, alike] of [
+    [100, 3, 1],
+    [40, 10, 0.6],
+    [8, 20, 0.3],
+    [40, 10, 0],
+  ] as const) {
+    const covered = { classes: 0, numbers: 0 };
+    for (let run = 0; run < 400; run++) {
+      const sizes = upTo(count).map(() => size - 2 + below(5));
+      const groups = sizes.flatMap((rows, group) => upTo(rows).map(() => group));
+      const shared = sizes.map(draw);
+      const values = Float64Array.from(groups, (group) =>
+        draw() < alike ? shared[group]! : draw(),
+      );
+      const best = Int32Array.from(values, (value) => Number(value < 0.7));
+      for (const [predictions, truth] of [
+        [{ kind: 'classes', classes: ['a', 'b'], best }, best.map(() => 1)],
+        [{ kind: 'numbers', values }, values.map(() => 0)],
+      ] as const) {
+        const { add, end } = createEvaluator(truth, { groups });
+        add(predictions, 0);
+        const { report } = runToCompletion(end())!;
+        const error =
+          report.kind === 'classes' ? report.accuracy - 0.7 : report.meanAbsoluteError - 0.5;
+        covered[report.kind] += Number(Math.abs(error) <= report.margin!) / 400;
+      }
+    }
+    // Three standard errors of the simulation are 0.033.
+    for (const share of Object.values(covered))
+      assert.ok(share > 0.917 && share < 0.995, `${count} groups, ${alike} alike: ${share}`);
   }
 });
 

@@ -32,6 +32,7 @@ type Scoring = {
   /** The labels and weights of this host's rows. */
   readonly truth: TrueLabels;
   readonly weights: RowWeights;
+  readonly groups: Int32Array | undefined;
   predict(session: Session, part: Samples | Corpus): Promise<Predictions>;
 };
 
@@ -87,7 +88,13 @@ export async function evaluateShards(
     ];
     const { total } = await run(reduceWeights(reducer, weights, rows));
     const { unknownClasses } = data;
-    const evaluator = createEvaluator(truth, { weights, unknownClasses, whole: { rows, total } });
+    const groups = labelled.groups?.subarray(0, share);
+    const evaluator = createEvaluator(truth, {
+      weights,
+      groups,
+      unknownClasses,
+      whole: { rows, total },
+    });
     let last = documents;
     if (share > 0 && data.kind === 'samples') {
       // Hosts have different numbers of parts, so each predicts without the others.

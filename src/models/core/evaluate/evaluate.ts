@@ -16,6 +16,8 @@ import {
   type NumberCurves,
 } from '../../metrics/curves.ts';
 import { createNumberEvaluator, type NumberEvaluator } from '../../metrics/numbers.ts';
+import type { RowGroups } from '../../metrics/group-margins.ts';
+import { findCopyGroups } from '../holdout/inner-splits.ts';
 import { applyThreshold } from '../../metrics/operating-point.ts';
 import {
   extractMetrics,
@@ -53,6 +55,7 @@ type Evaluator = {
 
 type EvaluatorOptions = {
   readonly weights?: RowWeights;
+  readonly groups?: RowGroups;
   /** If the rows are one host's share: the number and the total weight of all rows. */
   readonly whole?: Readonly<Record<'rows' | 'total', number>>;
   readonly maxBytes?: number | undefined;
@@ -65,7 +68,7 @@ type EvaluatorOptions = {
  */
 export function createEvaluator(
   truth: TrueLabels,
-  { maxBytes, unknownClasses, weights: given, whole }: EvaluatorOptions = {},
+  { maxBytes, unknownClasses, weights: given, groups, whole }: EvaluatorOptions = {},
 ): Evaluator {
   const rows = whole?.rows ?? truth.length;
   const meanWeight = (whole ?? summarizeWeights(given, rows)).total / rows;
@@ -77,12 +80,13 @@ export function createEvaluator(
     add(predictions, first) {
       if (!isInt32Array(truth)) {
         if (predictions.kind !== 'numbers') return;
-        numbers ??= createNumberEvaluator(predictions, truth, weights);
+        numbers ??= createNumberEvaluator(predictions, truth, weights, groups);
         numbers.add(predictions, first);
       } else if (predictions.kind === 'classes' && rows > 0 && predictions.classes.length > 0) {
         classes ??= createClassEvaluator({ ...predictions, unknownClasses, weights }, truth, {
           maxBytes,
           rows,
+          groups,
         });
         classes.add(predictions, first);
       }
@@ -207,6 +211,8 @@ export type Evaluation = {
 type EvaluationHooks = {
   /** Only on a single host. Receives the report and curves for an HTML page, if the predictions are classes or numbers. */
   readonly onCurves?: (result: ReportWithCurves) => void;
+  /** The report is shown, so its margin must allow for groups and copies. */
+  readonly isShown?: boolean;
   /** Memory limit in bytes for ranking the rows (AUC, average precision). */
   readonly maxBytes?: number;
 };
@@ -224,19 +230,23 @@ async function computeReport(
   session: Session,
   data: Samples | Corpus,
   predict: (session: Session, part: Samples | Corpus) => Promise<Predictions>,
-  { maxBytes, onCurves }: EvaluationHooks,
+  { maxBytes, onCurves, isShown }: EvaluationHooks,
 ): Promise<Report | undefined> {
   const { host, world } = session;
   const truth = readTrueLabels(host.arena, data);
   await yieldIfDue();
   const weights = data.kind === 'samples' ? countWeights(host.arena, data) : undefined;
   await yieldIfDue();
+  const groups =
+    isShown && data.kind === 'samples'
+      ? (data.groups ?? (await findCopyGroups(session, data)))
+      : undefined;
   let result;
   if (world.size > 1) {
     const { evaluateShards } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
-    result = await evaluateShards(session, data, { truth, weights, predict });
+    result = await evaluateShards(session, data, { truth, weights, groups, predict });
   } else {
-    const options = { maxBytes, weights, unknownClasses: data.unknownClasses };
+    const options = { maxBytes, weights, groups, unknownClasses: data.unknownClasses };
     const { add, end } = await runCooperatively(openEvaluator(truth, options), session.signal);
     const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];
     for (const [first, part] of parts)
