@@ -34,6 +34,64 @@ for (const split of ['--test 30%', '--cross-validate 3']) {
   });
 }
 
+write(
+  'sparse.svm',
+  upTo(600).map((row) => {
+    const [a, b, y] = flips[row % 200]!.split(',');
+    return `${Number(y === 'yes')} ${1 + (row % 20)}:${a} 30:${b}`;
+  }),
+);
+// Each patient has nearly equal rows, and one label.
+write('visits.csv', [
+  'patient,day,w,a,b,y',
+  ...upTo(600).map((row) => {
+    const [a, b, y] = flips[row % 30]!.split(',');
+    return [`p${row % 30}`, row, 1 + (row % 3), Number(a) + uniform() / 1e3, b, y].join();
+  }),
+]);
+const visits = '@visits.csv --label y --sample-weight w';
+
+for (const line of [
+  `${tree} --cross-validate 3`,
+  'boosting @sparse.svm --n-estimators 20 --validation-fraction 0.2 --test 30%',
+  `decision-tree ${visits} --group patient --drop day --test 30%`,
+  `decision-tree ${visits} --time day --drop patient --cross-validate 2`,
+]) {
+  test(`rows on disk are split like those in memory: ${line}`, async () => {
+    const { scores, hash } = await train(line);
+    assert.ok(scores.report);
+    for (const threads of [[1], three]) {
+      const onDisk = await train(`${line} --spill @spill`, threads);
+      assert.equal([onDisk.scores, onDisk.hash], [scores, hash]);
+    }
+  });
+}
+
+test('copies are found by a single column of measurements', async () => {
+  const { metrics } = (await train(`${tree} --drop b --cross-validate 3`)).scores;
+  assert.ok(metrics!['accuracy']! < 0.7, `${metrics!['accuracy']}`);
+});
+
+test('the margin of a report counts 200 rows and their copies, or 30 patients, as no more than that', async () => {
+  for (const [line, units] of [
+    [`${tree} --cross-validate 3`, 200],
+    [`${tree} --test @copied.csv --max-depth 1`, 200],
+    [`decision-tree ${visits} --group patient --drop day --cross-validate 3`, 30],
+  ] as const) {
+    const { report, metrics: { accuracy = NaN } = {} } = (await train(line)).scores;
+    const ratio = report!.margin! / (1.96 * Math.sqrt((accuracy * (1 - accuracy)) / units));
+    assert.ok(ratio > 0.8 && ratio < 1.3, `${line}: ${ratio}`);
+  }
+});
+
+test('a network whose rows are on disk stops before it has memorized the groups', async () => {
+  const line = `dnn ${visits} --group patient --drop day --validation-fraction 0.3 --test @visits.csv`;
+  for (const threads of [[1], [1, 1]]) {
+    const { scores, warnings } = await train(`${line} --max-iter 60 --spill @spill`, threads);
+    assert.ok(scores.metrics!['accuracy']! < 0.8, `${scores.metrics!['accuracy']}`);
+  }
+});
+
 const formatDay = (day: number) => new Date(Date.UTC(2021, 0, 1 + day)).toISOString().slice(0, 10);
 // The latest fifth of the days has another level. Some rows lack the label, the feature or their weight.
 const days = upTo(300).map((row) => (row * 77) % 300);

@@ -109,7 +109,7 @@ for (const model of ['fm', 'dnn']) {
   );
 }
 
-test('holdout of rows on disk: hosts that cut a block hold out the segments of one host', () =>
+test('holdout of rows on disk: hosts that cut a block hold out the rows of one host', () =>
   withLimits({ chunkBytes: 2 ** 16 }, async () => {
     const line = bayes(`@many.csv ${weighted} --spill @spill --test 20%`);
     assert.equal((await train(line, three)).scores, (await train(line, one)).scores);

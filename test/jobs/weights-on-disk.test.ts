@@ -139,9 +139,7 @@ test('weights and offsets follow their rows into parts, and into segments of spi
   const read = ({ weights, offsets }: Partial<typeof data>) =>
     [weights!.at, offsets!].map((from) => arena.f64[from / 8]);
   for (const [first, part] of iterateParts(host, data, 2)) assert.equal(read(part), [first, first]);
-  const taken = runToCompletion(
-    createSplitUnits(arena, { ...data, spill: { path: '', bytes: 0 } }).take([3, 5]),
-  );
+  const taken = runToCompletion(createSplitUnits(arena, data).take([3, 5]));
   assert.equal([...read(taken), taken.weights!.sum], [3, 3, 8]);
 });
 

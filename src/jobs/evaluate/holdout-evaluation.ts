@@ -62,10 +62,7 @@ function findDataBlocker(
   if (request.from !== undefined) return warmStartBlocker;
   if (model.skipsTest?.(data as Samples, request.options, world.size))
     return 'the program caches rows of a table that is sharded across the hosts, so it cannot score them';
-  if (data.spill !== undefined) {
-    if (data.kind !== 'samples') return 'the data is on disk';
-    if (data.groups ?? data.times) return msg`--group and --time need the rows in memory`;
-  }
+  if (data.spill !== undefined && data.kind !== 'samples') return 'the data is on disk';
   const count = countRecords(data);
   return count < limits.holdoutRowsMin ? `there are only ${count}` : undefined;
 }
@@ -318,7 +315,9 @@ export async function evaluateTraining(
   const point = result?.operatingPoint ?? saved;
   const facts = { ...outcome.trained.facts, ...(point && { operatingPoint: point }) };
   const trained = { ...outcome.trained, facts };
-  const evaluation = await evaluateModel(session, input.model, trained, testData as Samples);
+  const evaluation = await evaluateModel(session, input.model, trained, testData as Samples, {
+    isShown: true,
+  });
   return addExtreme({
     from: 'files',
     ...(leakedRows !== undefined && { overlapRows: leakedRows }),

@@ -25,6 +25,8 @@ import { sumInOrder } from '../../models/core/parallel/host-scan.ts';
 import { withGivenPartitions } from '../../models/core/parallel/partition-count.ts';
 import { openDivision, type DividedTraining } from '../../models/core/holdout/division.ts';
 import type { ChosenFold } from '../../models/core/holdout/nested-choice.ts';
+import { hashRows } from '../../models/core/holdout/duplicate-rows.ts';
+import { findCopyGroups } from '../../models/core/holdout/inner-splits.ts';
 import { createSplitUnits } from '../../models/core/holdout/subset.ts';
 import {
   createDivision,
@@ -104,9 +106,8 @@ export async function drawSplits(
   isLabelled: boolean,
 ) {
   const { how, attributes, request } = trial;
-  const { isCoarse, split, take } = await divideRows(session, trial, isLabelled);
-  // Spilled data gets a single split by default. It is split by pieces, so it looks small, but it has many rows.
-  const spec = isCoarse || !isLabelled ? { share: defaultShare, ...how } : how;
+  const { split, take } = await divideRows(session, trial, isLabelled);
+  const spec = isLabelled ? how : { share: defaultShare, ...how };
   const splits = await split((rows) =>
     createSplits({ ...rows, ...attributes }, spec, request.randomState),
   );
@@ -162,7 +163,7 @@ export async function measureHoldout(
           test.kind === 'ratings' ? await fetchLocalModel(scoring, model, sharded, test) : sharded;
         const evaluation = await evaluateModel(scoring, model, trained, test);
         // Takes the rows again, because mf reorders its ratings.
-        const seen = await take(split.train);
+        const seen = test.kind === 'ratings' ? await take(split.train) : test;
         const ranked = await model.ranking?.(scoring, trained, { data: test, seen, top: 10 });
         const baseline =
           seen.kind === 'ratings' && (await computeBaselineRmse(scoring, seen, test as Ratings));
@@ -176,7 +177,11 @@ export async function measureHoldout(
   return { metrics: averageMetrics(scores), folds: splits.length, ...single };
 }
 
-type Scoring = { readonly model: Model<Samples>; readonly trained: TrainedModel };
+type Scoring = {
+  readonly model: Model<Samples>;
+  readonly trained: TrainedModel;
+  readonly hasCopies?: boolean;
+};
 
 /**
  * Predictions for each target; undefined if they are neither classes nor numbers. They are copied, because spilled rows
@@ -184,7 +189,7 @@ type Scoring = { readonly model: Model<Samples>; readonly trained: TrainedModel 
  */
 async function predictLocalRows(
   session: Session,
-  { model, trained }: Scoring,
+  { model, trained, hasCopies }: Scoring,
   rows: Samples,
 ): Promise<readonly FoldPredictions[] | undefined> {
   const { arena } = session.host;
@@ -200,18 +205,22 @@ async function predictLocalRows(
       (targets[t] ??= []).push(copied);
     }
   }
+  const groups = hasCopies
+    ? runToCompletion(hashRows(arena, rows)).keys
+    : rows.groups && Float64Array.from(rows.groups);
   return targets.map((predictions, t) => {
     const target = rows.targets?.[t];
     const truth = readTrueLabels(arena, target === undefined ? rows : withTarget(rows, target));
-    return { predictions, truth, weights: countWeights(arena, rows) };
+    return { predictions, truth, groups, weights: countWeights(arena, rows) };
   });
 }
 
 /** `predictLocalRows` for this host's share of the rows. */
-async function predictOwnRows(session: Session, { model, trained }: Scoring, rows: Samples) {
-  if (session.world.size === 1) return predictLocalRows(session, { model, trained }, rows);
+async function predictOwnRows(session: Session, given: Scoring, rows: Samples) {
+  if (session.world.size === 1) return predictLocalRows(session, given, rows);
+  const { model, trained } = given;
   const { predictShard } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
-  const scoring = { model, trained: await fetchLocalModel(session, model, trained, rows) };
+  const scoring = { ...given, trained: await fetchLocalModel(session, model, trained, rows) };
   return predictShard(session, rows, (local, own) => predictLocalRows(local, scoring, own));
 }
 
@@ -245,6 +254,8 @@ export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, '
   const { data } = request;
   const quiet = muteSession(session);
   const splits = await listFolds(session, trial, true);
+  const hasCopies =
+    !how.isTuning && !data.groups && (await findCopyGroups(session, data)) !== undefined;
   const sharded =
     session.world.size > 1 && (await import('#node-lazy/jobs/evaluate/sharded-folds'));
   const folds: (readonly FoldPredictions[])[] = [];
@@ -252,7 +263,7 @@ export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, '
     const run = (own: Session) =>
       withFoldModel(own, split, split, (trained, test) => {
         const rows = grouping ? maskCategories(session.host.arena, test, grouping) : test;
-        return predictOwnRows(quiet, { model: split.model, trained }, rows);
+        return predictOwnRows(quiet, { model: split.model, trained, hasCopies }, rows);
       });
     const name = nameFold(how, fold);
     const parts = await (sharded

@@ -20,7 +20,7 @@ export type RowCells = {
   readonly cost: number;
   /** A 53-bit hash of a row's features. */
   hash(row: number): number;
-  /** Calls `visit` with the number of each column that the row has, and with 32 bits that stand for its cell. */
+  /** Calls `visit` with the number of each column that the row has, and with its cell: 16 bits that stand for it, and 16 for a number's trailing digits. */
   visit(row: number, visit: (column: number, cell: number) => void): void;
   /** A number for each row, which is equal for equal labels. */
   readLabels(): Steps<ArrayLike<number>>;

@@ -21,8 +21,8 @@ import { singleHostPeers, type Peers } from './peers.ts';
 const probeFactor = 20;
 /** The probability of a match is estimated on about this many distinct rows. */
 const sampleRows = 1000;
-/** The columns are dealt into this many sets. */
-const columnSets = 64;
+/** The halves of the columns are dealt into this many sets. */
+const columnSets = 128;
 /** Beyond this number, unrelated rows share a group, because the splitter has an object for each group. */
 const groupsMax = 2 ** 17;
 
@@ -78,10 +78,17 @@ function* mapRows(values: ArrayLike<number>, convert: (value: number) => number)
   return converted;
 }
 
-/** For each set of columns, a hash of the row's cells in it. */
+/**
+ * For each set of columns, a hash of the row's cells in it. The leading and the trailing digits of a number count as two
+ * columns: a measurement varies in both, so it can tell rows apart on its own, which a category or a count cannot.
+ */
 function hashColumnSets(cells: RowCells, row: number): Uint32Array {
   const hashes = new Uint32Array(columnSets);
-  cells.visit(row, (column, cell) => (hashes[column % columnSets]! += mix(mix(1, column), cell)));
+  cells.visit(row, (column, cell) => {
+    const set = (2 * column) % columnSets;
+    hashes[set]! += mix(mix(1, column), cell >>> 16);
+    if (cell << 16 !== 0) hashes[set + 1]! += mix(mix(1, column), cell << 16);
+  });
   return hashes;
 }
 

@@ -10,6 +10,7 @@ export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCh
   const byRow: Samples = {
     ...data,
     ...(old.predates('storedSettings') && { ignoresCopies: true }),
+    ...(old.predates('copiesOnDisk') && data.spill && { ignoresCopies: true }),
     ...(old.predates('copyBags') && { bagsIgnoreCopies: true }),
   };
   if (!old.predates('innerSplits')) return byRow;

@@ -29,6 +29,8 @@ export const trainingChanges = [
   'copyBags',
   // A search and auto leave out the rows of the evaluation. Before, only a search did, and only for --test N%.
   'reservedTests',
+  // Rows on disk are searched for copies.
+  'copiesOnDisk',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

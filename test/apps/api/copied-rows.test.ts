@@ -24,6 +24,8 @@ const oneHot = (index: number, length: number) => upTo(length).map((i) => Number
 /** Rows that are hardly ever equal by chance. */
 const spacious: Record<string, Draw> = {
   'two numbers': ({ uniform }) => ({ a: uniform(), b: uniform() }),
+  'one number': ({ uniform }) => ({ a: uniform() }),
+  'a price and a flag': ({ below }) => ({ price: 1000 + below(900_000), isNew: below(2) }),
   integers: ({ below }) => ({
     age: below(60),
     sex: below(2),
@@ -44,6 +46,8 @@ const spacious: Record<string, Draw> = {
 const crowded: Record<string, Draw> = {
   categories: ({ below }) => ({ a: `a${below(5)}`, b: `b${below(6)}`, c: `c${below(7)}` }),
   'one column': ({ below }) => ({ city: `c${below(60)}` }),
+  'one count': ({ below }) => ({ floor: below(200) }),
+  'tenths of degrees': ({ below }) => ({ heat: below(100) / 10 }),
   'one-hot': ({ below }) => upTo(5).flatMap(() => oneHot(below(3), 3)),
   'names and their codes': ({ below }) => {
     const [city, shop] = [below(25), below(8)];

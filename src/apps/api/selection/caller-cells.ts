@@ -17,8 +17,8 @@ import { countRows, measureRowCost, type Data } from '../inputs/selection.ts';
 import { createRowReader } from '../tables/chunk.ts';
 import { isDataTable, tableInternals, type DataTable } from '../tables/data-table.ts';
 
-type Visit = RowCells['visit'];
-type VisitCell = Parameters<Visit>[1];
+type VisitCell = (column: number, cell: unknown) => void;
+type Visit = (row: number, visit: VisitCell) => void;
 
 const float = new Float64Array(1);
 const floatWords = new Int32Array(float.buffer);
@@ -48,14 +48,23 @@ function hashValue(value: unknown, depth = 0): number {
   return items.reduce((hash: number, item) => mix(hash, hashValue(item, depth + 1)), 1);
 }
 
+/** A cell as `RowCells.visit` has it. A number's leading digits are those of the upper half of a float32. */
+function hashHalves(cell: unknown): number {
+  const number = typeof cell === 'string' ? toNumber(cell) : cell;
+  if (typeof number !== 'number' || Number.isNaN(number)) return hashValue(cell) << 16;
+  float[0] = number || 0;
+  const [low, high] = [floatWords[0]!, floatWords[1]!];
+  return (mix(0, high >>> 13) << 16) | (mix(mix(0, low), high << 19) >>> 16);
+}
+
 /** Visits a cell as the column `column`; a list or a text as several. */
 function visitValue(column: number, cell: unknown, visit: VisitCell): void {
   if (isList(cell)) {
-    for (let i = 0; i < cell.length; i++) visit(mix(column, 1) + i, hashValue(cell[i], 1));
+    for (let i = 0; i < cell.length; i++) visit(mix(column, 1) + i, cell[i]);
     return;
   }
   const words = typeof cell === 'string' && cell.includes(' ') ? cell.split(' ') : [];
-  if (words.length < textWordsMin) visit(column, hashValue(cell));
+  if (words.length < textWordsMin) visit(column, cell);
   else for (const word of words) visit(mix(column, hashText(word)), 1);
 }
 
@@ -154,14 +163,14 @@ function openMatrix(X: Numbers) {
   const visit: Visit = (row, visitCell) => {
     if (isSparse(X)) {
       for (let at = X.rowStart[row]!; at < X.rowStart[row + 1]!; at++)
-        if (X.value[at] !== 0) visitCell(X.index[at]!, hashNumber(X.value[at]!));
+        if (X.value[at] !== 0) visitCell(X.index[at]!, X.value[at]);
       return;
     }
     // A fit reports rows that are no lists of numbers.
     const values = readDenseRow(X, row) ?? [];
     for (let column = 0; column < values.length; column++) {
       const value = values[column]!;
-      if (value !== 0) visitCell(column, hashValue(value));
+      if (value !== 0) visitCell(column, value);
     }
   };
   return { cost: cellCost * (1 + countStoredNumbers(X) / (countRows(X) || 1)), visit };
@@ -178,13 +187,14 @@ export function* openCallerCells(
     : openMatrix(X);
   // Sums, because the keys of objects come in any order.
   let [high, low] = [0, 0];
-  const add: VisitCell = (column, cell) => {
+  const add: VisitCell = (column, value) => {
+    const cell = hashValue(value);
     high = (high + mix(mix(1, column), cell)) >>> 0;
     low = (low + mix(mix(2, cell), column)) >>> 0;
   };
   return {
     cost,
-    visit,
+    visit: (row, visitCell) => visit(row, (column, cell) => visitCell(column, hashHalves(cell))),
     hash(row) {
       high = low = 0;
       visit(row, add);

@@ -261,12 +261,41 @@ export async function transformBlocks(
   return changed.map(({ rows, nonzeros }, i) => ({ ...data.blocks[i]!, rows, nonzeros }));
 }
 
-/** Like `arena.copy`, but the source may be in the spill file. */
-export const createLocationCopier =
-  (arena: Arena, spill: SampleFile | undefined): Arena['copy'] =>
-  (address, source, bytes) => {
-    if (!isInFile(source)) return arena.copy(address, source, bytes);
-    withSpill(arena, { spill: spill!, mode: 'read' }, (file) =>
-      file.read({ fileOffset: toFileOffset(source), address, bytes }),
-    );
+/** Bytes that are read ahead of a single row. */
+const readAheadBytes = 1 << 15;
+
+/** Like `arena.copy`, but the source may be in the spill file, which must not change there meanwhile. `to`: another memory. */
+export function createLocationCopier(
+  arena: Arena,
+  spill: SampleFile | undefined,
+  to?: Pick<Arena, 'u8'>,
+): Arena['copy'] {
+  const access = { spill: spill!, mode: 'read' } as const;
+  // A sparse row has two arrays. The buffer that was used last comes first.
+  const buffers = [0, 1].map(() => ({
+    u8: new Uint8Array(spill ? readAheadBytes : 0),
+    first: 0,
+    last: 0,
+  }));
+  return (address, source, bytes) => {
+    if (!isInFile(source))
+      return to
+        ? to.u8.set(arena.u8.subarray(source, source + bytes), address)
+        : arena.copy(address, source, bytes);
+    const fileOffset = toFileOffset(source);
+    if (bytes > readAheadBytes)
+      return void withSpill(to ?? arena, access, (file) =>
+        file.read({ fileOffset, address, bytes }),
+      );
+    const has = ({ first, last }: Range) => first <= source && source + bytes <= last;
+    if (!has(buffers[0]!)) buffers.reverse();
+    const buffer = buffers[0]!;
+    if (!has(buffer)) {
+      const extent = { fileOffset, address: 0, bytes: readAheadBytes };
+      buffer.first = source;
+      buffer.last = source + withSpill(buffer, access, (file) => file.read(extent, bytes));
+    }
+    const start = source - buffer.first;
+    (to ?? arena).u8.set(buffer.u8.subarray(start, start + bytes), address);
   };
+}

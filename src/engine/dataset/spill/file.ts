@@ -24,8 +24,8 @@ export type Extent = {
 type SpillHandle = { readonly path: string; readonly descriptor?: number };
 
 export type SpillIo = {
-  /** @throws ERR_DATA if the file is too short */
-  read(extent: Extent): void;
+  /** Returns the number of bytes read. @throws ERR_DATA if the file has less than `minBytes`, by default all */
+  read(extent: Extent, minBytes?: number): number;
   write(extent: Extent): void;
 };
 
@@ -69,10 +69,11 @@ function toSpillError(path: string, mode: keyof typeof modes, cause: Error): Sys
 
 function createSpillIo(file: number, path: string, { u8 }: Pick<Arena, 'u8'>): SpillIo {
   return {
-    read({ fileOffset, address, bytes }) {
+    read({ fileOffset, address, bytes }, minBytes = bytes) {
       const bytesRead = readInto(file, u8.subarray(address, address + bytes), fileOffset);
-      if (bytesRead < bytes)
+      if (bytesRead < minBytes)
         throw toSpillError(path, 'read', new Error(`it ends at byte ${fileOffset + bytesRead}`));
+      return bytesRead;
     },
     write({ fileOffset, address, bytes }) {
       for (let done = 0; done < bytes;) {

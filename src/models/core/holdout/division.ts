@@ -12,8 +12,6 @@ export type CreateSplits = (attributes: RowAttributes) => Steps<readonly Split[]
 
 /** All hosts must call its functions. Indices count the units of this host. */
 export type Division<Data> = {
-  /** True if rows are split in ranges, because some are on disk. */
-  readonly isCoarse: boolean;
   split(create: CreateSplits): Promise<readonly Split[]>;
   take(indices: ArrayLike<number>): Promise<Data>;
 };
@@ -34,7 +32,6 @@ export async function openDivision<Data extends Dataset>(
   if (world.size === 1 || model.whole === true) {
     const { facts, take } = listUnits(data);
     return {
-      isCoarse: data.spill !== undefined,
       split: (create) => runCooperatively(create(facts), undefined),
       take: (indices) => runCooperatively(take(indices), undefined),
     };

@@ -6,7 +6,7 @@ import { runCheckpointedTrial } from '../train/checkpoint-hooks.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { findRowCells } from './row-cells.ts';
-import { createSplitUnits, takeSubset, type SplitUnits } from './subset.ts';
+import { takeSubset, type SplitUnits } from './subset.ts';
 import type { Split } from '../../splits/attributes.ts';
 
 /** The session of a trial: it reports no progress or warnings, and saves nothing. */
@@ -39,10 +39,6 @@ const trialOptions = ({ options }: Pick<TrainRequest<Dataset>, 'options'>): Mode
 /** Prepares rows, ratings or documents for splitting, without stratifying by label. */
 export function createDivision<Data extends Dataset>(arena: Arena, data: Data): SplitUnits<Data> {
   const all: Dataset = data;
-  if (all.kind === 'samples' && all.spill !== undefined) {
-    // TypeScript cannot know that the data has the kind that the model reads.
-    return createSplitUnits(arena, all) as SplitUnits<Dataset> as SplitUnits<Data>;
-  }
   const dependence = all.kind === 'samples' && { groups: all.groups, times: all.times };
   const cells = all.kind === 'ratings' ? undefined : findRowCells(arena, all);
   return {

@@ -1,7 +1,8 @@
 // The cells of loaded rows and documents as hashes, by which splits find the copies of a row (splits/copies.ts).
 import { lowerBound } from '../../../base/lists.ts';
 import { cellCost, toSteps } from '../../../base/steps.ts';
-import type { Corpus, Samples } from '../../../engine/dataset/dataset.ts';
+import type { Corpus, SampleFile, Samples } from '../../../engine/dataset/dataset.ts';
+import { createLocationCopier } from '../../../engine/dataset/rows/file-blocks.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { RowCells } from '../../splits/attributes.ts';
@@ -20,11 +21,27 @@ function hashWords(words: Int32Array, count: number, first: number, second: numb
   return (a >>> 0) * 2 ** 21 + (b >>> 11);
 }
 
-/** The cells of this host's rows, which must be in memory. Of several targets, the first is the label. */
+/** Returns a function that copies the arrays of a spilled row to word 0 of its result, and to word `count`. */
+function createRowLoader(arena: Arena, spill: SampleFile) {
+  const row = { u8: new Uint8Array(0), i32: new Int32Array(0) };
+  const copy = createLocationCopier(arena, spill, row);
+  return (count: number, first: number, second: number) => {
+    if (row.i32.length < 2 * count)
+      row.u8 = new Uint8Array((row.i32 = new Int32Array(4 * count)).buffer);
+    copy(0, 4 * first, 4 * count);
+    if (second !== 0) copy(4 * count, 4 * second, 4 * count);
+    return row.i32;
+  };
+}
+
+/** The cells of this host's rows. Of several targets, the first is the label. */
 export function createRowCells(arena: Arena, data: Samples | Corpus): RowCells {
-  const isDense = data.kind === 'samples' && data.storage !== 'csr';
-  const isBytes = isDense && data.storage === 'u8';
-  const width = isDense ? data.stride / (isBytes ? 4 : 1) : 0;
+  // Rows that are scaled on reading are compared as they are stored.
+  const layout = data.kind === 'samples' ? (data.spill?.scaled ?? data) : undefined;
+  const isDense = layout !== undefined && layout.storage !== 'csr';
+  const isBytes = isDense && layout.storage === 'u8';
+  const width = isDense ? layout.stride / (isBytes ? 4 : 1) : 0;
+  const load = data.spill && createRowLoader(arena, data.spill);
   const blocks =
     data.kind === 'samples'
       ? data.blocks
@@ -39,10 +56,12 @@ export function createRowCells(arena: Arena, data: Samples | Corpus): RowCells {
     const b = lowerBound(lastRows, row);
     const [block, { i32 }] = [blocks[b]!, arena];
     const at = row - (lastRows[b]! + 1 - block.rows);
-    if (isDense) return use(i32, width, block.x / 4 + at * width, 0);
-    const from = i32[block.rowStart / 4 + at]!;
-    const count = i32[block.rowStart / 4 + at + 1]! - from;
-    return use(i32, count, block.index / 4 + from, block.value / 4 + from);
+    const from = isDense ? 0 : i32[block.rowStart / 4 + at]!;
+    const count = isDense ? width : i32[block.rowStart / 4 + at + 1]! - from;
+    const first = isDense ? block.x / 4 + at * width : block.index / 4 + from;
+    const second = isDense ? 0 : block.value / 4 + from;
+    if (load === undefined) return use(i32, count, first, second);
+    return use(load(count, first, second), count, 0, isDense ? 0 : count);
   }
   const target = data.kind === 'samples' && data.targets?.[0];
   return {
@@ -51,7 +70,11 @@ export function createRowCells(arena: Arena, data: Samples | Corpus): RowCells {
     visit: (row, visit) =>
       readRow(row, (words, count, first, second) => {
         for (let i = 0; i < (isBytes ? 4 * count : count); i++) {
-          if (isDense) visit(i, isBytes ? arena.u8[4 * first + i]! : words[first + i]!);
+          if (isDense)
+            visit(
+              i,
+              isBytes ? (words[first + (i >> 2)]! >>> (8 * (i & 3))) << 24 : words[first + i]!,
+            );
           else visit(words[first + i]!, words[second + i]!);
         }
       }),
@@ -59,8 +82,8 @@ export function createRowCells(arena: Arena, data: Samples | Corpus): RowCells {
   };
 }
 
-/** `createRowCells`, unless the rows are on disk, or their splits must ignore copies. */
+/** `createRowCells`, unless the splits must ignore copies, or the documents are on disk. */
 export const findRowCells = (arena: Arena, data: Samples | Corpus): RowCells | undefined =>
-  data.spill !== undefined || (data.kind === 'samples' && data.ignoresCopies)
+  (data.kind === 'samples' ? data.ignoresCopies : data.spill)
     ? undefined
     : createRowCells(arena, data);

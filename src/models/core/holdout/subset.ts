@@ -1,4 +1,5 @@
-// Takes a subset of a data set's rows as a new data set. Rows are copied, but segments of spilled rows stay on disk.
+// Takes a subset of a data set's rows as a new data set. Rows are copied: spilled ones to the end of their file, where
+// the next subset of the same data set replaces them.
 import type {
   Corpus,
   Dataset,
@@ -7,22 +8,15 @@ import type {
   Samples,
   Target,
 } from '../../../engine/dataset/dataset.ts';
-import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { upTo } from '../../../base/lists.ts';
-import { splitRange, type Range } from '../../../base/ranges.ts';
+import { sumBy } from '../../../base/lists.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 import { findRowCells } from './row-cells.ts';
+import { storeBlock } from './store-block.ts';
 import type { RowAttributes } from '../../splits/attributes.ts';
 import { takeGroupsAndTimes, takeOffsets } from '../../../engine/dataset/rows/row-values.ts';
-import { createLocationCopier } from '../../../engine/dataset/rows/file-blocks.ts';
-import {
-  cellCost,
-  forEachInSteps,
-  runToCompletion,
-  toSteps,
-  type Steps,
-} from '../../../base/steps.ts';
+import { createLocationCopier, leasedRows } from '../../../engine/dataset/rows/file-blocks.ts';
+import { cellCost, forEachInSteps, runToCompletion, type Steps } from '../../../base/steps.ts';
 
 /** Some rows of a list of blocks. `visit` gets each row's block, its index there, and its index among these rows. */
 type RowLocations<Block> = {
@@ -157,11 +151,7 @@ function takeRowValues(arena: Arena, data: Samples, rows: ArrayLike<number>): Pa
 export const takeSamples = (arena: Arena, data: Samples, rows: ArrayLike<number>): Samples =>
   runToCompletion(takeSamplesInSteps(arena, data, rows));
 
-export function* takeSamplesInSteps(
-  arena: Arena,
-  data: Samples,
-  rows: ArrayLike<number>,
-): Steps<Samples> {
+function* takeBlock(arena: Arena, data: Samples, rows: ArrayLike<number>): Steps<SampleBlock> {
   const copy = createLocationCopier(arena, data.spill);
   const count = rows.length;
   // Kernels read dense rows 16 bytes at a time.
@@ -182,13 +172,48 @@ export function* takeSamplesInSteps(
   }
   const exact = yield* takeExactLabels({ ...arena, copy }, locations);
   const remainders = yield* takeRemainders(arena, data, locations);
+  return { ...own, ...exact, ...remainders, rows: count, x, value: values };
+}
+
+const withBlocks = (
+  arena: Arena,
+  data: Samples,
+  rows: ArrayLike<number>,
+  blocks: readonly SampleBlock[],
+): Samples => ({
+  ...data,
+  rows: rows.length,
+  first: 0,
+  nonzeros: sumBy(blocks, (block) => block.nonzeros),
+  blocks,
+  ...takeRowValues(arena, data, rows),
+});
+
+export function* takeSamplesInSteps(
+  arena: Arena,
+  data: Samples,
+  rows: ArrayLike<number>,
+): Steps<Samples> {
+  return withBlocks(arena, data, rows, [yield* takeBlock(arena, data, rows)]);
+}
+
+/** Copies spilled rows through the memory, a block at a time. */
+function* takeSpilledRows(arena: Arena, data: Samples, rows: ArrayLike<number>): Steps<Samples> {
+  const store = { arena, data, fileBytes: data.spill!.bytes };
+  const [blocks, step]: [SampleBlock[], number] = [[], leasedRows(data, 1)];
+  for (let first = 0; first < rows.length; first += step) {
+    const part = new Int32Array(Math.min(step, rows.length - first)).map(
+      (_, i) => rows[first + i]!,
+    );
+    const mark = arena.mark();
+    const block = yield* takeBlock(arena, data, part);
+    const copy = arena.u8.slice(mark, arena.mark());
+    arena.release(mark);
+    blocks.push(storeBlock(store, copy, block, mark));
+  }
   return {
-    ...data,
-    rows: count,
-    first: 0,
-    nonzeros: own.nonzeros,
-    blocks: [{ ...own, ...exact, ...remainders, rows: count, x, value: values }],
-    ...takeRowValues(arena, data, rows),
+    ...withBlocks(arena, data, rows, blocks),
+    spill: { ...data.spill!, bytes: store.fileBytes },
   };
 }
 
@@ -241,7 +266,8 @@ export function takeSubset<Data extends Dataset>(
   const all: Dataset = data;
   // TypeScript cannot infer the type of the data from its kind.
   const take = (): Steps<Dataset> => {
-    if (all.kind === 'samples') return takeSamplesInSteps(arena, all, indices);
+    if (all.kind === 'samples')
+      return (all.spill ? takeSpilledRows : takeSamplesInSteps)(arena, all, indices);
     return all.kind === 'ratings'
       ? takeRatings(arena, all, indices)
       : takeDocuments(arena, all, indices);
@@ -249,77 +275,13 @@ export function takeSubset<Data extends Dataset>(
   return take() as Steps<Data>;
 }
 
-/**
- * Minimum number of segments that spilled rows are divided into. It is large, so that a random sample of the segments has
- * rows from all over the file.
- */
-const segmentsMin = 4096;
-
-/** The rows of each segment, given the rows of each block that a single host has. */
-export function listSegmentRanges(blockRows: readonly number[]): readonly Range[] {
-  const each = Math.ceil(segmentsMin / blockRows.length);
-  let end = 0;
-  return blockRows.flatMap((rows) => {
-    const [start, parts] = [(end += rows) - rows, Math.min(each, rows)];
-    return upTo(parts).map((i) => {
-      const { first, last } = splitRange(rows, parts, i);
-      return { first: start + first, last: start + last };
-    });
-  });
-}
-
-/** Consecutive rows of a block. `first`: the index of the first one among this host's rows. */
-type Segment = { readonly first: number; readonly block: SampleBlock };
-
-function splitIntoSegments(arena: Arena, data: Samples): readonly Segment[] {
-  let [index, first] = [0, 0];
-  return listSegmentRanges(data.blocks.map(({ rows }) => rows)).map((range) => {
-    while (first + data.blocks[index]!.rows <= range.first) first += data.blocks[index++]!.rows;
-    const [block] = sliceSamples(arena, { ...data, blocks: [data.blocks[index]!], first }, range);
-    return { first: range.first, block: block! };
-  });
-}
-
-/** Makes a data set from some segments. Their values stay in the file. */
-function takeSegments(arena: Arena, data: Samples, segments: readonly Segment[]): Samples {
-  const sum = (select: (block: SampleBlock) => number) =>
-    segments.reduce((all, { block }) => all + select(block), 0);
-  const rows = sum((block) => block.rows);
-  const listRows = () => {
-    const list = new Int32Array(rows);
-    let at = 0;
-    for (const { first, block } of segments)
-      for (let i = 0; i < block.rows; i++) list[at++] = first + i;
-    return list;
-  };
-  const hasRowValues = (data.targets ?? data.weights ?? data.offsets) !== undefined;
-  return {
-    ...data,
-    rows,
-    first: 0,
-    nonzeros: sum((block) => block.nonzeros),
-    blocks: segments.map(({ block }) => block),
-    ...(hasRowValues && takeRowValues(arena, data, listRows())),
-  };
-}
-
-/** The units that a data set is split by: rows, or segments of a spill file. `take` makes a data set from some. */
+/** What a data set is split by. `take` makes a data set from some of its rows. */
 export type SplitUnits<Data> = {
   readonly facts: RowAttributes;
   take(indices: ArrayLike<number>): Steps<Data>;
 };
 
-export function createSplitUnits(arena: Arena, data: Samples): SplitUnits<Samples> {
-  if (data.spill === undefined) {
-    return {
-      facts: readRowAttributes(arena, data),
-      take: (indices) => takeSamplesInSteps(arena, data, indices),
-    };
-  }
-  const segments = splitIntoSegments(arena, data);
-  const at = (indices: ArrayLike<number>) => Array.from(indices, (segment) => segments[segment]!);
-  return {
-    facts: { rows: segments.length },
-    take: (indices) => toSteps(takeSegments(arena, data, at(indices))),
-  };
-}
+export const createSplitUnits = (arena: Arena, data: Samples): SplitUnits<Samples> => ({
+  facts: readRowAttributes(arena, data),
+  take: (indices) => takeSubset(arena, data, indices),
+});

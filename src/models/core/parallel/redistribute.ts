@@ -10,15 +10,14 @@ import { allocateRowValues, interleaveColumns } from '../../../engine/dataset/ro
 import type { SampleBlock, Samples, Target } from '../../../engine/dataset/dataset.ts';
 import { rowBytes } from '../../../engine/dataset/rows/file-blocks.ts';
 import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
-import { withSpill } from '#node/engine/dataset/spill/file';
-import { toFileLocation } from '../../../engine/dataset/spill/locations.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
 import { readExactLabels } from '../../../data/exact-labels.ts';
 import type { Session } from '../model.ts';
 import { countLocalRows, localSamples } from './rows.ts';
-import { takeSamples, takeSamplesInSteps } from '../holdout/subset.ts';
+import { storeBlock, type BlockStore } from '../holdout/store-block.ts';
+import { takeSamples, takeSubset } from '../holdout/subset.ts';
 import { cellCost, forEachInSteps, STEP_NUMBERS, type Steps } from '../../../base/steps.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 
@@ -38,29 +37,10 @@ function pickNumbers(numbers: Float64Array, rows: Int32Array): Float64Array {
   return picked;
 }
 
-/** A block whose memory has moved by `shift` bytes. Addresses that its storage does not use stay 0. */
-function relocateBlock({ storage }: Samples, block: SampleBlock, shift: number): SampleBlock {
-  const move = (name: 'x' | 'rowStart' | 'index' | 'value') =>
-    (name === 'x') === (storage === 'csr') ? 0 : block[name] + shift;
-  return {
-    ...block,
-    ...(block.exact !== undefined && { exact: block.exact + shift }),
-    target: block.target + shift,
-    x: move('x'),
-    rowStart: move('rowStart'),
-    index: move('index'),
-    value: move('value'),
-  };
-}
-
-type Exchange = {
-  readonly arena: Arena;
+type Exchange = BlockStore & {
   readonly comm: Communicator;
   readonly rank: number;
-  readonly data: Samples;
   readonly numbers: Batch['numbers'];
-  /** The size of the spill file so far. */
-  fileBytes: number;
 };
 
 /** A block, and the address at which its memory began on the sender. */
@@ -78,32 +58,6 @@ function packRows({ arena, data, numbers }: Exchange, rows: Int32Array) {
   );
   const header = new TextEncoder().encode(JSON.stringify({ block, mark } satisfies Header));
   return { header, copy, values: new Uint8Array(picked.buffer) };
-}
-
-/** Stores the `copy` of a block that has arrived, and returns its new addresses. */
-function storeBlock(
-  exchange: Exchange,
-  copy: Uint8Array,
-  block: SampleBlock,
-  mark: number,
-): SampleBlock {
-  const { arena, data, fileBytes: fileOffset } = exchange;
-  const keep = (from: number, bytes: number) => {
-    const at = arena.allocate(bytes + 16);
-    arena.u8.set(copy.subarray(from - mark, from - mark + bytes), at);
-    return at;
-  };
-  if (data.spill === undefined) return relocateBlock(data, block, keep(mark, copy.length) - mark);
-  withSpill({ u8: copy }, { spill: data.spill, mode: 'write' }, (file) =>
-    file.write({ fileOffset, address: 0, bytes: copy.length }),
-  );
-  exchange.fileBytes += copy.length;
-  const { rows, target, rowStart } = block;
-  return {
-    ...relocateBlock(data, block, toFileLocation(fileOffset) - mark),
-    target: keep(target, 4 * rows),
-    ...(data.storage === 'csr' && { rowStart: keep(rowStart, 4 * rows + 4) }),
-  };
 }
 
 /** Sends each host its list of rows, and returns the batches that this host has received. */
@@ -156,19 +110,19 @@ const slicesMax = 256;
 function* selectBlocks(
   arena: Arena,
   data: Samples,
-  { rows, maxSlices }: { readonly rows: Int32Array; readonly maxSlices: number },
-): Steps<readonly SampleBlock[]> {
+  { rows, copies }: { readonly rows: Int32Array; readonly copies: boolean },
+): Steps<Pick<Samples, 'blocks' | 'spill'>> {
   const runs: { first: number; last: number }[] = [];
+  const maxSlices = copies ? 0 : data.spill ? Infinity : slicesMax;
   for (let i = 0; i < rows.length; i++) {
     if (i % STEP_NUMBERS === 0) yield;
     const row = rows[i]!;
     const run = runs[runs.length - 1];
     if (run?.last === row) run.last += 1;
-    else if (runs.push({ first: row, last: row + 1 }) > maxSlices && !data.spill) {
-      return (yield* takeSamplesInSteps(arena, data, rows)).blocks;
-    }
+    else if (runs.push({ first: row, last: row + 1 }) > maxSlices)
+      return yield* takeSubset(arena, data, rows);
   }
-  return runs.flatMap((run) => sliceSamples(arena, data, run));
+  return { ...data, blocks: runs.flatMap((run) => sliceSamples(arena, data, run)) };
 }
 
 /** The weights, offsets, targets, groups, times and numbers of this host's rows. */
@@ -235,7 +189,7 @@ type RowOrder = {
   readonly positions: Float64Array;
   /** The positions that each host gets. */
   readonly shards: readonly Range[];
-  /** Rows in memory are always copied, so that the result may be changed in place. */
+  /** Rows are always copied, so that the result may be changed in place. */
   readonly copies?: boolean;
 };
 
@@ -267,18 +221,18 @@ export function redistributeRows(
     });
     await runCooperatively(ordering, undefined);
     const blocks = batches.flatMap((batch) => batch.blocks);
-    const joined = { ...local, blocks, rows: sumBy(blocks, (block) => block.rows) };
+    const grown = data.spill && { spill: { ...data.spill, bytes: fileBytes } };
+    const joined = { ...local, ...grown, blocks, rows: sumBy(blocks, (block) => block.rows) };
+    const selecting = selectBlocks(arena, joined, { rows: order, copies });
+    const { blocks: selected, spill } = await runCooperatively(selecting, undefined);
     const moved = values.map((list) => pickNumbers(list, order));
     return {
       ...local,
       rows: data.rows,
       first,
-      ...(data.spill && { spill: { ...data.spill, bytes: fileBytes } }),
+      ...(spill && { spill }),
       ...storeRowValues(arena, data, moved),
-      blocks: await runCooperatively(
-        selectBlocks(arena, joined, { rows: order, maxSlices: copies ? 0 : slicesMax }),
-        undefined,
-      ),
+      blocks: selected,
     };
   });
 }
