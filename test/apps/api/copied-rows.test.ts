@@ -143,6 +143,33 @@ test('cross-validation ignores dropped columns, and obeys a splitter and shuffle
   assert.ok((await count({ shuffle: false })).every((shared) => shared > 0));
 });
 
+test('cross-validation ignores columns that are dropped by number, and the weights in a matrix', async () => {
+  const matrix = tripled.map(({ a, b, noise }) => [a, 2 + noise, b]);
+  const labels = tripled.map(({ y }) => y);
+  for (const [X, y, options] of [
+    [tripled, 'y', { table: { drop: ['3'] } }],
+    [tripled, 'y', { table: { columns: ['0', '1'] } }],
+    [matrix, labels, { sampleWeight: '1' }],
+  ] as const) {
+    const model = new RandomForestClassifier({ nEstimators: 1, threads: 1, ...options });
+    const { indices, estimator } = await crossValidate(model, X, y, {
+      cv: 2,
+      returnIndices: true,
+      returnEstimator: true,
+    });
+    assert.is(countShared(origins, indices.train[0]!, indices.test[0]!), 0);
+    const other =
+      X === matrix
+        ? matrix.map(([a, , b]) => [a, 9, b])
+        : tripled.map((row) => ({ ...row, noise: 9 }));
+    assert.equal(
+      await estimator[0].predict(other),
+      await estimator[0].predict(X),
+      'the fit ignores it too',
+    );
+  }
+});
+
 const copied = origins.map((origin) => flips[origin]!);
 
 test('more folds than distinct rows leave one of these out', async () => {

@@ -1,7 +1,7 @@
 // The cells of a caller's rows as hashes, by which splits find the copies of a row (models/splits/copies.ts). A split comes
 // before any fit, so the columns that a fit would drop are left out here.
 import { isDate } from '../../../base/built-ins.ts';
-import { foldName } from '../../../base/column-names.ts';
+import { findColumnIndex, foldName } from '../../../base/column-names.ts';
 import { lowerBound } from '../../../base/lists.ts';
 import { mix } from '../../../base/mix.ts';
 import { cellCost, forEachInSteps, mapInSteps, type Steps } from '../../../base/steps.ts';
@@ -133,22 +133,30 @@ function findTableOption(estimator: unknown): TableChoice | undefined {
 /** `omitted`: the options that name the label, or columns of other roles. */
 type ColumnChoice = { readonly omitted: readonly unknown[]; readonly estimator?: unknown };
 
-function* openRecords(X: DataTable | readonly unknown[], { omitted, estimator }: ColumnChoice) {
+/** Returns whether a fit uses a column. `names`: those of all columns, in the order of their numbers. */
+function createColumnTest(names: readonly string[], { omitted, estimator }: ColumnChoice) {
   const table = findTableOption(estimator);
+  const createTest = (list: unknown) => {
+    const prefixes = [list]
+      .flat(2)
+      .filter((text) => typeof text === 'string')
+      .map((text) => `${foldName(names[findColumnIndex(names, text)] ?? text)}.`);
+    return (name: string) => prefixes.some((prefix) => `${foldName(name)}.`.startsWith(prefix));
+  };
+  const [isOmitted, isListed] = [createTest([omitted, table?.drop]), createTest(table?.columns)];
+  return (name: string) => !isOmitted(name) && (table?.columns === undefined || isListed(name));
+}
+
+function* openRecords(X: DataTable | readonly unknown[], choice: ColumnChoice) {
   const readRow = isDataTable(X) ? openTable(X) : (row: number) => X[row];
-  const cost = 4 * measureRowCost([Object(X.length > 0 && readRow(0)) as object]);
+  const first = Object(X.length > 0 && readRow(0)) as object;
+  const cost = 4 * measureRowCost([first]);
   const ids = yield* findIdColumns(readRow, X.length, cost);
-  const isAmong = (name: string, names: unknown) =>
-    [names]
-      .flat()
-      .some(
-        (own) => typeof own === 'string' && `${foldName(name)}.`.startsWith(`${foldName(own)}.`),
-      );
-  const isUsed = (name: string) =>
-    !ids.has(name) &&
-    !isAmong(name, omitted) &&
-    !isAmong(name, table?.drop) &&
-    (table?.columns === undefined || isAmong(name, table.columns));
+  const isChosen = createColumnTest(
+    isDataTable(X) ? X.columns : Object.keys(toRecord(first)),
+    choice,
+  );
+  const isUsed = (name: string) => !ids.has(name) && isChosen(name);
   /** The number of each column; −1 if it is not used. */
   const numbers = new Map<string, number>();
   const visit: Visit = (row, visitCell) =>
@@ -159,18 +167,21 @@ function* openRecords(X: DataTable | readonly unknown[], { omitted, estimator }:
   return { cost, visit };
 }
 
-function openMatrix(X: Numbers) {
+function openMatrix(X: Numbers, choice: ColumnChoice) {
+  const [isChosen, known] = [createColumnTest([], choice), new Map<number, boolean>()];
+  const isUsed = (column: number) =>
+    known.get(column) ?? known.set(column, isChosen(`${column}`)).get(column);
   const visit: Visit = (row, visitCell) => {
     if (isSparse(X)) {
       for (let at = X.rowStart[row]!; at < X.rowStart[row + 1]!; at++)
-        if (X.value[at] !== 0) visitCell(X.index[at]!, X.value[at]);
+        if (X.value[at] !== 0 && isUsed(X.index[at]!)) visitCell(X.index[at]!, X.value[at]);
       return;
     }
     // A fit reports rows that are no lists of numbers.
     const values = readDenseRow(X, row) ?? [];
     for (let column = 0; column < values.length; column++) {
       const value = values[column]!;
-      if (value !== 0) visitCell(column, value);
+      if (value !== 0 && isUsed(column)) visitCell(column, value);
     }
   };
   return { cost: cellCost * (1 + countStoredNumbers(X) / (countRows(X) || 1)), visit };
@@ -184,7 +195,7 @@ export function* openCallerCells(
   const isRecords = isDataTable(X) || isRows(X) || (Array.isArray(X) && !isList(X[0]));
   const { cost, visit } = isRecords
     ? yield* openRecords(X as DataTable | readonly unknown[], choice)
-    : openMatrix(X);
+    : openMatrix(X, choice);
   // Sums, because the keys of objects come in any order.
   let [high, low] = [0, 0];
   const add: VisitCell = (column, value) => {
