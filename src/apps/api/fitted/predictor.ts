@@ -383,7 +383,7 @@ export class Predictor<P> {
           : `y must have the ${labels === 'class' ? 'labels' : 'numbers'}`;
         throw configError(rule, 'neither');
       }
-      return evaluateModel(session, this.#model, trained, data);
+      return evaluateModel(session, this.#model, trained, data, { isShown: true });
     });
   }
 
