@@ -40,7 +40,6 @@ import type { ScalingPrediction } from './scaling/prediction.ts';
 import type { SearchSummary } from '../models/search/tune.ts';
 import type { SearchSpec } from './search/spec.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './evaluate/holdout-types.ts';
-import type { JsonVersion } from '../base/compat/results.ts';
 import type { RowCounts } from '../base/row-counts.ts';
 import { formatMessage, type Message, type Wording } from '../base/message.ts';
 import type { SettingMap, Settings } from '../models/core/settings/settings.ts';
@@ -280,7 +279,6 @@ export type RecommendJob = ScoringJob & {
   /** File to write; undefined is standard output. */
   readonly out: string | undefined;
   readonly json: boolean;
-  readonly jsonVersion?: JsonVersion;
   /** Output format. By default: text for people, or with `json` JSON events. */
   readonly as?: TableFormat | undefined;
   /** For csv: do not escape cells that a spreadsheet would evaluate as formulas. */

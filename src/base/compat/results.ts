@@ -269,6 +269,3 @@ export const getTrainedModel = (result: {
   readonly model: string;
   readonly bestModel?: { readonly model: string };
 }): string => result.bestModel?.model ?? result.model;
-
-/** The value of `--json-version`. */
-export type JsonVersion = '1' | '2';
