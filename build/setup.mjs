@@ -104,8 +104,19 @@ export function setup() {
   install(root);
 }
 
-/** Installs the packages of the tests: 300 MB that a build does not need. */
+/** Hides the machine's AWS identity from child processes. Without keys, the SDK would ask the instance metadata service. */
+function isolateAws() {
+  const { env } = process;
+  for (const name of Object.keys(env)) if (name.startsWith('AWS_')) delete env[name];
+  const home = join(root, 'build/test/no-home');
+  env.AWS_EC2_METADATA_DISABLED = 'true';
+  env.AWS_CONFIG_FILE = `${home}/config`;
+  env.AWS_SHARED_CREDENTIALS_FILE = `${home}/credentials`;
+}
+
+/** Prepares tests and benchmarks, and installs their packages: 300 MB that a build does not need. */
 export function setupTests() {
+  isolateAws();
   install(join(root, 'test'));
   // Programs of tests import the package by its name.
   const link = join(root, 'node_modules/perpetuum');

@@ -10,6 +10,7 @@ import { isTempName } from '../../src/base/files/temp-name.ts';
 import { createFileRendezvous } from '../../src/jobs/launcher/file-rendezvous.ts';
 import { built, withFolder } from '../helpers/command.ts';
 import { applySmallLimits } from '../helpers/small-parts.ts';
+import { isolatedAwsVariables } from '../helpers/aws-variables.ts';
 
 applySmallLimits();
 
@@ -57,7 +58,7 @@ test('status works for a user without a name or home directory', () =>
     const nameless = ['--user', '--map-user=54321', '--map-group=54321'];
     if (spawnSync('unshare', [...nameless, 'true']).status !== 0) return;
     const command = [...nameless, process.execPath, built('cli.js'), 'status'];
-    const env = { PATH: process.env['PATH'], TMPDIR: folder };
+    const env = { ...isolatedAwsVariables, PATH: process.env['PATH'], TMPDIR: folder };
     const { status, stderr } = spawnSync('unshare', command, { env, encoding: 'utf8' });
     assert.is(status, 0, stderr);
   }));

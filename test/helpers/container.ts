@@ -7,6 +7,7 @@ import { basename, join, posix } from 'node:path';
 import * as assert from 'uvu/assert';
 import { quoteForShell } from '../../src/base/format.ts';
 import { packageFolder } from './command.ts';
+import { isolatedAwsVariables } from './aws-variables.ts';
 
 export type Image = {
   readonly root: string;
@@ -59,7 +60,7 @@ function createCommand(root: string, container: Container): readonly [string, ..
     ['exec', 'chroot', root, 'setpriv', '--reuid', uid, '--regid', gid, '--clear-groups']
       .concat(privileges, 'env', '-i', '-C', workingDir, path)
       .concat(
-        Object.entries(variables).map((pair) => pair.join('=')),
+        Object.entries({ ...isolatedAwsVariables, ...variables }).map((pair) => pair.join('=')),
         command,
       ),
   ];

@@ -12,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProcessResult } from './command.ts';
 import { installFromCondaForge } from './conda-forge.ts';
 import type { NetHost } from './namespaces.ts';
+import { isolatedAwsVariables } from './aws-variables.ts';
 
 export type ControlPlane = {
   kubectl(line: string, input?: string): ProcessResult;
@@ -72,7 +73,12 @@ export async function withControlPlane(
 ): Promise<void> {
   const [enter = '', ...within] = host.within;
   const toWords = (name: string, line: string) => [...within, join(bin, name), ...line.split(' ')];
-  const env = { PATH: process.env['PATH'], HOME: folder, KUBECONFIG: join(folder, 'kubeconfig') };
+  const env = {
+    ...isolatedAwsVariables,
+    PATH: process.env['PATH'],
+    HOME: folder,
+    KUBECONFIG: join(folder, 'kubeconfig'),
+  };
   const servers: ChildProcess[] = [];
   const serve = (name: string, line: string) => {
     const log = openSync(join(folder, `${name}.log`), 'w');

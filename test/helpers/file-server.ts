@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
+import { emptyHome, isolatedAwsVariables } from './aws-variables.ts';
 
 export type Request = {
   readonly method: string;
@@ -91,6 +92,8 @@ const readBody = (message: IncomingMessage) => buffer(message).catch(() => undef
 
 /** The variables that point the library at the bucket server at `url`, and at no other. */
 export const createBucketVariables = (url: string) => ({
+  ...isolatedAwsVariables,
+  HOME: emptyHome,
   AWS_ENDPOINT_URL_S3: url,
   AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: 'false',
   AWS_ACCESS_KEY_ID: 'AKIDEXAMPLE',

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createManifests } from '../../src/jobs/launcher/kubernetes.ts';
 import { built, freePort } from './command.ts';
+import { isolatedAwsVariables } from './aws-variables.ts';
 
 type Rule = {
   readonly action: 'Ignore' | 'FailJob';
@@ -99,7 +100,7 @@ export async function startJob({
       [...isolation, process.execPath, built('pod-cli.js'), ...words],
       {
         cwd: folder,
-        env: { ...system, ...variables, ...declared, ...address },
+        env: { ...isolatedAwsVariables, ...system, ...variables, ...declared, ...address },
         stdio: ['ignore', 'ignore', 'pipe'],
       },
     );

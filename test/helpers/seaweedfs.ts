@@ -9,6 +9,7 @@ import { AwsClient } from 'aws4fetch';
 import { freePort } from './command.ts';
 import { installFromCondaForge } from './conda-forge.ts';
 import { createBucketVariables } from './file-server.ts';
+import { isolatedAwsVariables } from './aws-variables.ts';
 
 /** The program, or undefined if there is none. `folder`: where it may be installed. */
 export function findSeaweedFs(folder: string): string | undefined {
@@ -53,7 +54,7 @@ export async function withSeaweedFs(
   }
   const child = spawn(program, options, {
     cwd: folder,
-    env: { HOME: folder },
+    env: { ...isolatedAwsVariables, HOME: folder },
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   let log = '';

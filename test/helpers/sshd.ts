@@ -3,6 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from './command.ts';
+import { isolatedAwsVariables } from './aws-variables.ts';
 
 const daemon = '/usr/sbin/sshd';
 
@@ -46,6 +47,7 @@ async function startDaemon(folder: string, daemonAt: Daemon): Promise<() => Prom
   const { address, port, within = [], tmp } = daemonAt;
   const file = (name: string) => join(folder, name);
   const config = file(`sshd_config-${address}`);
+  const variables = Object.entries({ ...isolatedAwsVariables, ...(tmp && { TMPDIR: tmp }) });
   put(config, [
     `Port ${port}`,
     `ListenAddress ${address}`,
@@ -56,7 +58,7 @@ async function startDaemon(folder: string, daemonAt: Daemon): Promise<() => Prom
     'PasswordAuthentication no',
     'PermitRootLogin yes',
     `PidFile ${file(`pid-${address}`)}`,
-    ...(tmp === undefined ? [] : [`SetEnv TMPDIR=${tmp}`]),
+    `SetEnv ${variables.map(([name, value]) => `"${name}=${value}"`).join(' ')}`,
   ]);
   // It wants this folder for those that it does not trust yet.
   if (!existsSync('/run/sshd')) mkdirSync('/run/sshd', { mode: 0o755 });

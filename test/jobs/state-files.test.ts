@@ -31,7 +31,7 @@ import { planLayout } from '../../src/engine/memory/layout.ts';
 import type { WeightsDestination } from '../../src/models/store/model-folder.ts';
 import type { LocalSlice } from '../../src/engine/program/passes.ts';
 import { withFolder } from '../helpers/command.ts';
-import { serveFiles } from '../helpers/file-server.ts';
+import { createBucketVariables, serveFiles } from '../helpers/file-server.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 
 const layout = planLayout(1, 16 * 2 ** 20);
@@ -239,9 +239,7 @@ test('sharded checkpoints work in a bucket, and older ones are pruned', async ()
   const server = await serveFiles();
   const before = { ...process.env };
   Object.assign(process.env, {
-    AWS_ENDPOINT_URL_S3: server.url,
-    AWS_ACCESS_KEY_ID: 'AKIDEXAMPLE',
-    AWS_SECRET_ACCESS_KEY: 'secret',
+    ...createBucketVariables(server.url),
     AWS_REGION: 'eu-west-1',
   });
   const directory = 's3://bucket/state';

@@ -23,7 +23,7 @@ import type { JobHooks, TrainJob } from '../../src/jobs/job.ts';
 import { createModelSaver } from '../../src/jobs/save/model-saver.ts';
 import { withLimits } from '../helpers/filled-model.ts';
 import { withFolder } from '../helpers/command.ts';
-import { serveFiles } from '../helpers/file-server.ts';
+import { createBucketVariables, serveFiles } from '../helpers/file-server.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 import { readSafetensors } from '../oracle/safetensors.ts';
 
@@ -143,9 +143,7 @@ test(
   inParts(async () => {
     const server = await serveFiles();
     const own = {
-      AWS_ENDPOINT_URL_S3: server.url,
-      AWS_ACCESS_KEY_ID: 'AKIDEXAMPLE',
-      AWS_SECRET_ACCESS_KEY: 'secret',
+      ...createBucketVariables(server.url),
       AWS_REGION: 'eu-west-1',
     };
     const before = { ...process.env };
