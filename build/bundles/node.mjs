@@ -30,6 +30,8 @@ export const bundleInputs = [
   'tsconfig.json',
 ];
 
+const awsPackages = 'src/data/remote/aws-packages.ts';
+
 /** Sources with a file of their own. They have copies of what they import, so they must share no state or classes. */
 const separate = [
   // Large packages, which every thread would otherwise keep in memory.
@@ -37,6 +39,7 @@ const separate = [
   'src/data/convert/tables/arrow-packages.ts',
   'src/data/convert/tables/parquet-packages.ts',
   'src/jobs/writers/writer-packages.ts',
+  awsPackages,
   // The profiler recognizes its own frames by their file.
   'src/engine/runtime/meter/thread-meter.ts',
 ].map((path) => ({ in: resolveSource(path), out: basename(path, '.ts') }));
@@ -109,7 +112,12 @@ export const bundleCommand = (options) =>
     bundleScripts(options),
     build({ ...asEsModule(options), entryPoints: modules }),
     build({ ...asCommonJs(options), entryPoints: actors }),
-    build({ ...asCommonJs(withNodeGlobals(options)), entryPoints: separate }),
+    // Jest runs these files too, and has no `import()`.
+    build({
+      ...asCommonJs(withNodeGlobals(options)),
+      entryPoints: separate,
+      supported: { 'dynamic-import': false },
+    }),
     ...['worker', 'scheduler', 'mailbox'].map((role) => bundleThreadEntry(options, role)),
   ]);
 
@@ -117,12 +125,22 @@ export const bundleCommand = (options) =>
 const markRuntimeImports = (code) =>
   code.replace(/\bawait import\((?!\s*["'`])/g, '$&/* webpackIgnore: true */ /* @vite-ignore */');
 
-/** Bundles the library as an ES module. It contains the separate files, since bundlers would not follow a `require`. */
+/** esbuild: the library imports the AWS SDK from a module beside it, so that only users of buckets parse it. */
+const awsModulePlugin = {
+  name: 'aws-module',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\/aws-packages\.ts$/ }, () => ({
+      path: './aws-packages.js',
+      external: true,
+    }));
+  },
+};
+
+/** Bundles the library as an ES module. It contains the other separate files, since bundlers would not follow a `require`. */
 export async function bundleLibrary(options) {
-  const entryPoints = ['src/index.ts'];
   const { outputFiles } = await build({
-    ...asEsModule(withNodeGlobals(options)),
-    entryPoints,
+    ...asEsModule(withNodeGlobals({ ...options, plugins: [...options.plugins, awsModulePlugin] })),
+    entryPoints: { index: 'src/index.ts', 'aws-packages': awsPackages },
     write: false,
   });
   mkdirSync(options.outdir, { recursive: true });

@@ -26,9 +26,11 @@ export const recordPackages = {
 function readPackage(folder) {
   const read = (name) => readFileSync(join(folder, name), 'utf8');
   const { name, version, license, main } = JSON.parse(read('package.json'));
-  const file = readdirSync(folder).find((entry) => /^licen[cs]e/i.test(entry));
+  // Some packages of the AWS SDK lack the licence file that the others have.
+  const owner = name.startsWith('@aws-sdk/') ? '../core' : '.';
+  const file = readdirSync(join(folder, owner)).find((entry) => /^licen[cs]e/i.test(entry));
   // Without a licence file, the code itself names its author.
-  const licence = file ? read(file) : /\/\*![^]*?\*\//.exec(read(main))[0];
+  const licence = file ? read(join(owner, file)) : /\/\*![^]*?\*\//.exec(read(main))[0];
   // Sources that a module was compiled from have their own licences.
   const codec = 'codec/LICENSE.codec.md';
   const others = existsSync(join(folder, codec)) ? [read(codec)] : [];

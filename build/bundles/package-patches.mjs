@@ -31,19 +31,39 @@ const patches = [
         .replace(/if\(import\.meta\.url===undefined\)\{[^}]*\}/, '')
         .replace('import.meta.url', '""'),
   ],
+  // On Node 20 the AWS SDK warns that its later versions need a newer Node, which is not our users' concern.
+  [
+    /@aws-sdk.*emitWarningIfUnsupportedVersion\.js$/,
+    (source) => source.replace('warningEmitted: false', 'warningEmitted: true'),
+  ],
+  // The AWS command line also knows this name.
+  [
+    /@smithy.*getProfileName\.js$/,
+    (source) => source.replace('|| DEFAULT_PROFILE', '|| process.env.AWS_DEFAULT_PROFILE $&'),
+  ],
+  // A user in a container may have no home.
+  [
+    /@smithy.*getHomeDir\.js$/,
+    (source) => source.replace(/^.* = homedir\(\);$/m, 'try {$&} catch { return sep; }'),
+  ],
 ];
 
 export const packagePatches = {
   name: 'package-patches',
   setup({ onLoad }) {
     const filter = /node_modules.(hyparquet|@jsquash|@uwdata|@msgpack|comlink|fflate).*\.m?js$/;
-    onLoad({ filter }, ({ path }) => {
+    const edit = ({ path }) => {
       const source = readFileSync(path, 'utf8');
       const patch = patches.find(([file]) => file.test(path))?.[1];
       const patched = patch?.(source) ?? source;
       if (patch && patched === source) throw new Error(`${path} has changed: review its patch`);
       const contents = acceptEveryRealm(patched);
       return contents === source ? undefined : { contents };
-    });
+    };
+    onLoad({ filter }, edit);
+    onLoad(
+      { filter: /(@aws-sdk.*UnsupportedVersion|@smithy.*get(ProfileName|HomeDir))\.js$/ },
+      edit,
+    );
   },
 };

@@ -149,9 +149,13 @@ export const limits = {
   completePartTries: 16,
   /** Times that a load starts over because a save has replaced the model meanwhile. */
   reloadsMax: 100,
-  /** Timeout of a renewal of temporary credentials that are still valid. */
-  credentialsRenewalMs: 5000,
-  /** Bytes that are read of an error response or of temporary credentials. */
+  /** Timeout of one request for temporary credentials. */
+  credentialsRequestMs: 5000,
+  /** Longest wait for credentials. A program that gives them may ask its user to sign in. */
+  credentialsWaitMs: 180_000,
+  /** Pause after a search that found no instance role. */
+  instanceRoleRetryMs: 60_000,
+  /** Bytes that are read of an error response. */
   remoteErrorBodyBytes: 16 * KiB,
   /** Maximum images per data set, pixels per image, and length of an image's longer side. */
   imagesMax: 1_000_000,

@@ -1,11 +1,11 @@
-// The host names of Amazon's S3 and token service, and of a bucket on any server, by the SDKs' endpoint rules. Pure.
+// The host names of Amazon's S3, and of a bucket on any server, by the SDKs' endpoint rules. Pure.
 import { isIP } from 'node:net';
 import { SystemError } from '../../base/errors.ts';
 
 export const defaultRegion = 'us-east-1';
 
-/** Which of a service's endpoints is wanted. `isLegacy`: the global one, in the regions that have it. */
-export type HostVariant = Partial<
+/** Which of Amazon's endpoints is wanted. `isLegacy`: the global one, in us-east-1. */
+type HostVariant = Partial<
   Readonly<Record<'isFips' | 'isDualStack' | 'isAccelerated' | 'isLegacy', boolean>>
 >;
 
@@ -17,43 +17,24 @@ export type Endpoint = {
   readonly addressing?: 'path' | 'virtual' | undefined;
 };
 
-/** The start of a partition's regions, its domain, and that of its dual-stack endpoints. */
+/** The start of a partition's regions, and its domain. */
 const partitions = [
-  ['cn-', 'amazonaws.com.cn', 'api.amazonwebservices.com.cn'],
-  ['eusc-', 'amazonaws.eu', 'api.amazonwebservices.eu'],
-  ['us-iso-', 'c2s.ic.gov', 'api.aws.ic.gov'],
-  ['us-isob-', 'sc2s.sgov.gov', 'api.aws.scloud'],
-  ['us-isof-', 'csp.hci.ic.gov', 'api.aws.hci.ic.gov'],
-  ['eu-isoe-', 'cloud.adc-e.uk', 'api.cloud-aws.adc-e.uk'],
-  ['', 'amazonaws.com', 'api.aws'],
+  ['cn-', 'amazonaws.com.cn'],
+  ['eusc-', 'amazonaws.eu'],
+  ['us-iso-', 'c2s.ic.gov'],
+  ['us-isob-', 'sc2s.sgov.gov'],
+  ['us-isof-', 'csp.hci.ic.gov'],
+  ['eu-isoe-', 'cloud.adc-e.uk'],
+  ['', 'amazonaws.com'],
 ] as const;
-
-const findPartition = (region: string) => partitions.find(([start]) => region.startsWith(start))!;
-
-const LEGACY_STS_REGION =
-  /^(us-(east|west)-[12]|eu-west-[123]|ap-southeast-[12]|(ap-northeast|ap-south|ca-central|eu-central|eu-north|sa-east)-1)$/;
-
-/** Amazon's token service, and the region that its requests are signed for. */
-export function locateTokenService(region: string, { isFips, isDualStack, isLegacy }: HostVariant) {
-  if (isLegacy && !isFips && !isDualStack && LEGACY_STS_REGION.test(region))
-    return { endpoint: 'https://sts.amazonaws.com', region: defaultRegion };
-  const [, domain, dualStackDomain] = findPartition(region);
-  // GovCloud's plain endpoints are its FIPS ones.
-  const name = isFips && (isDualStack || !region.startsWith('us-gov-')) ? 'sts-fips' : 'sts';
-  return {
-    endpoint: `https://${name}.${region}.${isDualStack ? dualStackDomain : domain}`,
-    region,
-  };
-}
 
 function formatS3Host(region: string, variant: HostVariant): string {
   const { isFips, isDualStack, isAccelerated, isLegacy } = variant;
   const name = isAccelerated ? 's3-accelerate' : isFips ? 's3-fips' : 's3';
   const isGlobal =
     isAccelerated || (isLegacy && !isFips && !isDualStack && region === defaultRegion);
-  return [name, isDualStack && 'dualstack', !isGlobal && region, findPartition(region)[1]]
-    .filter(Boolean)
-    .join('.');
+  const [, domain] = partitions.find(([start]) => region.startsWith(start))!;
+  return [name, isDualStack && 'dualstack', !isGlobal && region, domain].filter(Boolean).join('.');
 }
 
 /** A certificate does not cover a bucket with a dot in its name. */

@@ -5,12 +5,13 @@ import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
 import https from 'node:https';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { onAbort } from '../../base/abort.ts';
 import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
+import { redactAddress } from '../../base/files/address.ts';
 import { limits } from '../../base/limits.ts';
 import { abortedError } from '../parse/stream.ts';
-import type { AwsKeys } from './aws-config.ts';
-import { readAwsAccount } from './credentials.ts';
+import { readProxyOptions, type AwsIdentity, type AwsKeys } from './credentials.ts';
 import {
   isExpired,
   isMisconfigured,
@@ -21,8 +22,7 @@ import {
   RetriesExhausted,
 } from './failure.ts';
 import { createRetryPolicy, type RetryPolicy, type RetryTimes } from './retry.ts';
-import { createTokenTarget, resolveTarget, type RemoteTarget } from './target.ts';
-import { assumeRole, expireKeys, type PostForm } from './role-sessions.ts';
+import { resolveTarget, type RemoteTarget } from './target.ts';
 
 export type HttpReply = {
   readonly status: number;
@@ -31,14 +31,12 @@ export type HttpReply = {
 };
 
 export type HttpRequest = {
-  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  readonly method: 'GET' | 'PUT' | 'DELETE';
   readonly headers?: Readonly<Record<string, string>>;
   /** Return a 404 or 410 response to the caller instead of throwing. */
   readonly allowsMissing?: boolean;
   /** Query of a ListObjectsV2 request, which goes to the bucket of the address. */
   readonly listing?: URLSearchParams;
-  /** The body, if it is not a file. */
-  readonly text?: string;
   /** File to upload. */
   readonly content?: { readonly place: string; readonly bytes: number };
 };
@@ -62,6 +60,9 @@ export type Connection = {
 
 /** The servers that have answered this process. If one of them refuses a connection, it is restarting. */
 const knownServers = new Set<string>();
+
+/** The servers that have accepted the role of the container or instance. */
+const privateServers = new Set<string>();
 
 const chooseErrorCode = ({ method }: HttpRequest) => (method === 'GET' ? 'ERR_DATA' : 'ERR_CONFIG');
 
@@ -88,9 +89,7 @@ function toRetryableError(thrown: unknown, signal: AbortSignal): Error {
 
 /** The error for a request that is not retried any more. */
 function createNetworkError(name: string, failed: HttpRequest, error: Error): SystemError {
-  const done = { GET: 'read', POST: 'asked for credentials', PUT: 'written', DELETE: 'written' }[
-    failed.method
-  ];
+  const done = failed.method === 'GET' ? 'read' : 'written';
   const problem = `${name}: cannot be ${done}: ${error.message}`;
   return new SystemError(chooseErrorCode(failed), `${problem}\ncheck the address and the network`, {
     cause: new RetriesExhausted(error.message),
@@ -105,7 +104,7 @@ type Transport = {
 
 /** Sends one request, and resolves when the response headers arrive. */
 async function request(
-  { method, headers = {}, content, text, listing }: HttpRequest,
+  { method, headers = {}, content, listing }: HttpRequest,
   target: RemoteTarget,
   { agents, signal, silenceMs, keys }: Transport & { readonly keys: AwsKeys | undefined },
 ): Promise<HttpReply> {
@@ -125,6 +124,7 @@ async function request(
       agent: agents[isPlain ? 'http:' : 'https:'],
       signal,
       timeout: silenceMs,
+      ca: target.ca,
     };
     const sent = (isPlain ? http : https).request(signed.url, options, (body) =>
       resolve({ status: body.statusCode ?? 0, headers: body.headers, body }),
@@ -133,16 +133,14 @@ async function request(
     sent.on('timeout', () => sent.destroy(new Error(`no data received for ${seconds} s`)));
     sent.on('response', () => knownServers.add(target.server));
     sent.on('error', reject);
-    if (content === undefined) sent.end(text);
+    if (content === undefined) sent.end();
     else pipeline(createReadStream(content.place), sent).catch(reject);
   });
 }
 
-function createAgents({ ca }: RemoteTarget): Transport['agents'] {
-  // With --use-env-proxy or NODE_USE_ENV_PROXY, Node gives the proxy variables only to its global agent.
-  const { proxyEnv } = https.globalAgent.options as { readonly proxyEnv?: NodeJS.ProcessEnv };
-  const settings = { keepAlive: true, maxSockets: limits.remoteConnections, proxyEnv };
-  return { 'http:': new http.Agent(settings), 'https:': new https.Agent({ ...settings, ca }) };
+function createAgents(): Transport['agents'] {
+  const settings = { keepAlive: true, maxSockets: limits.remoteConnections, ...readProxyOptions() };
+  return { 'http:': new http.Agent(settings), 'https:': new https.Agent(settings) };
 }
 
 /** How long to retry a failure, if that is shorter than usual; 0 if it is final. */
@@ -151,75 +149,84 @@ function limitRetries(error: Error, { server, firstContactMs }: RemoteTarget): n
   return isMisconfigured(error) ? 0 : isServerAbsent(error) ? firstContactMs : undefined;
 }
 
+/** The SDK takes no signal, and a credentials program may wait for its user. */
+function awaitKeys(identity: AwsIdentity, signal: AbortSignal): Promise<AwsKeys | undefined> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const giveUp = () => {
+      const problem = `${identity.label} gave no credentials within ${limits.credentialsWaitMs / 1000} s`;
+      reject(new SystemError('ERR_CONFIG', `${problem}\ncheck whether it waits for a sign-in`));
+    };
+    const timer = setTimeout(giveUp, limits.credentialsWaitMs).unref();
+    const stopListening = onAbort(signal, () => reject(abortedError()));
+    void identity
+      .getKeys()
+      .then(resolve, reject)
+      .finally(() => {
+        clearTimeout(timer);
+        stopListening();
+      });
+  });
+}
+
+/**
+ * Sends a request and follows redirects. A role that no setting names signs a read only after a refusal: a public bucket
+ * then needs neither its permission nor the search for it. Returns the response, or the refusal with its remedy.
+ */
+async function sendWithRedirects(
+  httpRequest: HttpRequest,
+  target: RemoteTarget,
+  transport: Transport,
+): Promise<HttpReply | { readonly cause: ResponseError; readonly remedy: string }> {
+  const { identity, server } = target;
+  const findKeys = async () => identity && awaitKeys(identity, transport.signal);
+  let isTrial = identity?.isAmbient && httpRequest.method === 'GET' && !privateServers.has(server);
+  let keys = isTrial ? undefined : await findKeys();
+  for (let redirects = 0; ; redirects++) {
+    const reply = await request(httpRequest, target, { ...transport, keys });
+    const { status, headers, body } = reply;
+    if (status < 300 && keys && identity?.isAmbient) privateServers.add(server);
+    if (status < 300 || status === 416) return reply;
+    if (redirects < limits.remoteRedirects && target.applyRedirect(reply, keys !== undefined)) {
+      body.resume();
+      continue;
+    }
+    if (isMissingStatus(status) && httpRequest.allowsMissing === true) return reply;
+    const retryAfterMs = 1000 * (Number(headers['retry-after']) || 0);
+    const cause = new ResponseError(status, await readErrorCode(body), retryAfterMs);
+    if (isTransient(cause)) throw cause;
+    if (isMissingStatus(status)) return { cause, remedy: 'check the address' };
+    if (isExpired(cause)) return { cause, remedy: 'the credentials have expired: renew them' };
+    if (!isTrial || (keys = await findKeys()) === undefined)
+      return { cause, remedy: target.suggestRemedy(keys !== undefined) };
+    isTrial = false;
+  }
+}
+
 export function openConnection(
   address: string,
   signal: AbortSignal,
   times: RetryTimes = limits,
+  agents = createAgents(),
 ): Connection {
-  return connect(resolveTarget(address, readAwsAccount), signal, times);
-}
-
-/** Returns a function that posts forms to the token service of a bucket. */
-const createTokenClient =
-  ({ ca }: RemoteTarget, signal: AbortSignal): PostForm =>
-  async (role, form, { keys, isOptional }) => {
-    const text = form.toString();
-    const once = { ...limits, remoteStallMs: 0, remoteSilenceMs: limits.credentialsRenewalMs };
-    const connection = connect(
-      createTokenTarget(role, { keys, body: text, ca }),
-      signal,
-      isOptional ? once : limits,
-    );
-    const headers = { 'content-type': 'application/x-www-form-urlencoded' };
-    try {
-      return await connection.send(
-        () => ({ method: 'POST', headers, text }),
-        ({ body }) => readShortBody(body),
-      );
-    } catch (thrown) {
-      // Other connections may be waiting for this exchange. They retry a plain error.
-      throw signal.aborted ? new Error('the request for credentials was cancelled') : thrown;
-    } finally {
-      connection.close();
-    }
-  };
-
-function chooseRemedy(error: ResponseError, { remedy }: RemoteTarget): string {
-  if (isExpired(error)) return 'the credentials have expired: renew them';
-  return isMissingStatus(error.status) ? 'check the address' : remedy;
-}
-
-function connect(
-  target: RemoteTarget,
-  signal: AbortSignal,
-  times: RetryTimes,
-  agents = createAgents(target),
-): Connection {
-  const { name, role, reloadKeys } = target;
+  const name = redactAddress(address);
   const transport = { agents, signal, silenceMs: times.remoteSilenceMs };
+  let resolved: Promise<RemoteTarget> | undefined;
+  const getTarget = () => (resolved ??= resolveTarget(address));
 
-  /** Sends a request and follows redirects, with new keys if they have expired. Throws on an error status. */
-  async function sendWithRedirects(httpRequest: HttpRequest): Promise<HttpReply> {
-    for (let redirects = 0; ; redirects++) {
-      const keys = role && (await assumeRole(role, createTokenClient(target, signal), Date.now()));
-      const reply = await request(httpRequest, target, { ...transport, keys });
-      const { status, headers, body } = reply;
-      if (status < 300 || status === 416) return reply;
-      if (redirects < limits.remoteRedirects && target.applyRedirect(reply)) {
-        body.resume();
-        continue;
+  /** Sends a request, with new credentials if they have expired. Throws on an error status. */
+  async function sendWithRenewal(httpRequest: HttpRequest): Promise<HttpReply> {
+    for (let attempts = 1; ; attempts++) {
+      const target = await getTarget();
+      const outcome = await sendWithRedirects(httpRequest, target, transport);
+      if ('body' in outcome) return outcome;
+      const { cause, remedy } = outcome;
+      if (!target.expire || !isExpired(cause) || attempts === limits.remoteAttemptsMin) {
+        const message = `${name}: ${cause.message}\n${remedy}`;
+        throw new SystemError(chooseErrorCode(httpRequest), message, { cause });
       }
-      if (isMissingStatus(status) && httpRequest.allowsMissing === true) return reply;
-      const retryAfterMs = 1000 * (Number(headers['retry-after']) || 0);
-      const cause = new ResponseError(status, await readErrorCode(body), retryAfterMs);
-      if (isTransient(cause)) throw cause;
-      if (reloadKeys && isExpired(cause) && redirects < limits.remoteAttemptsMin) {
-        expireKeys(keys);
-        reloadKeys();
-        continue;
-      }
-      const message = `${name}: ${cause.message}\n${chooseRemedy(cause, target)}`;
-      throw new SystemError(chooseErrorCode(httpRequest), message, { cause });
+      target.expire();
+      resolved = undefined;
     }
   }
 
@@ -230,14 +237,14 @@ function connect(
       for (;;) {
         const attempt = nextRequest();
         try {
-          return await use(await sendWithRedirects(attempt), retry);
+          return await use(await sendWithRenewal(attempt), retry);
         } catch (thrown) {
           const error = toRetryableError(thrown, signal);
           const pauseMs = retry.nextDelay({
             nowMs: performance.now(),
             jitter: randomInt(1000) / 1000,
             retryAfterMs: error instanceof ResponseError ? error.retryAfterMs : undefined,
-            withinMs: limitRetries(error, target),
+            withinMs: limitRetries(error, await getTarget()),
           });
           if (pauseMs === undefined) throw createNetworkError(name, attempt, error);
           await sleep(pauseMs, undefined, { signal }).catch((stopped) => {
@@ -246,8 +253,7 @@ function connect(
         }
       }
     },
-    openSibling: (address) =>
-      connect(resolveTarget(address, readAwsAccount), signal, times, agents),
+    openSibling: (sibling) => openConnection(sibling, signal, times, agents),
     close() {
       for (const agent of Object.values(agents)) agent.destroy();
     },

@@ -1,158 +1,201 @@
-// Finds S3 credentials: in environment variables, then in the profile in ~/.aws, then by a web identity token. No
-// metadata service is queried; the other sources in aws-settings.ts need `aws configure export-credentials`.
-import { existsSync, readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
-import { advice } from '../../base/platform-advice.ts';
-import { attempt } from '../../base/attempt.ts';
+// Who signs requests to S3. The AWS SDK's providers fetch and renew the credentials. This file chooses among them,
+// because the SDK's whole chain prefers AWS_PROFILE to keys in the environment, and passes from a profile that fails
+// to the machine's role, which may see other data.
+import https from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { SystemError } from '../../base/errors.ts';
-import { defaultRegion, type Endpoint } from './amazon-hosts.ts';
-import { parseAwsConfig, type AwsKeys, type Section } from './aws-config.ts';
-import {
-  listHalfSettings,
-  listUnsupportedSources,
-  listUnsupportedValues,
-  listUnusedIdentities,
-  readKeys,
-  readSetting,
-  type Environment,
-} from './aws-settings.ts';
-import { resolveEndpoint } from './endpoint.ts';
-import { findProfileRole, findWebIdentity, type Role, type RoleSettings } from './roles.ts';
+import { limits } from '../../base/limits.ts';
+import { advice } from '../../base/platform-advice.ts';
+import type * as packages from './aws-packages.ts';
+import { findSetting, nameBoth, readChoice, type AwsSettings } from './aws-settings.ts';
+import { findCustomEndpoint } from './endpoint.ts';
+import { isTransient, ResponseError } from './failure.ts';
 
-export type AwsAccount = Endpoint & {
-  /** Without keys or a role, requests are not signed, as public buckets allow. */
-  readonly keys: AwsKeys | undefined;
-  readonly role?: Role | undefined;
-  /** Names the settings that are not honoured. */
-  readonly warning?: string | undefined;
-  readonly region: string | undefined;
-  /** PEM certificates to trust instead of Node's. */
-  readonly ca?: string | undefined;
-  /** Shell command that exports credentials from other sign-in methods as environment variables. */
-  readonly exportCommand: string;
+export type AwsSdk = typeof packages;
+
+export type AwsKeys = {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
 };
 
-/** Paths of the AWS config and credentials files. The defaults are omitted if the home folder is unknown. */
-function listProfileFiles(env: Environment): readonly string[] {
-  const home = env['HOME'] || env['USERPROFILE'];
-  const files = [
-    readSetting('configFile', { env }) ?? '~/.aws/config',
-    readSetting('credentialsFile', { env }) ?? '~/.aws/credentials',
-  ];
-  return files.flatMap((path) => {
-    if (!/^~[\\/]/.test(path)) return [path];
-    return home ? [join(home, path.slice(2))] : [];
-  });
-}
+export type AwsIdentity = {
+  /** The source of the credentials, as messages name it. */
+  readonly label: string;
+  /** No setting names it: it is the role of the container or instance, if there is one. */
+  readonly isAmbient: boolean;
+  /** @throws ERR_CONFIG; a plain error if another attempt may succeed */
+  getKeys(): Promise<AwsKeys | undefined>;
+};
 
-type ReadFile = (path: string) => string;
+type Server = Readonly<Record<'endpoint' | 'ca', string | undefined>> & { readonly region: string };
 
-/** @throws ERR_CONFIG if the bundle has no certificate */
-function readCaBundle(path: string | undefined, read: ReadFile): string | undefined {
-  if (!path) return undefined;
-  const text = read(path);
-  if (text.includes('CERTIFICATE-----')) return text;
-  const rule = `AWS_CA_BUNDLE or ca_bundle must name a file of PEM certificates, got "${path}"`;
-  throw new SystemError('ERR_CONFIG', `${rule}\ncheck the path, or unset it`);
-}
+/** The SDK would write to the console, and its texts may hold secrets. */
+const ignore = () => undefined;
+const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
-type Identity = Pick<AwsAccount, 'keys' | 'role'> & { readonly notes: readonly string[] };
+/** With --use-env-proxy or NODE_USE_ENV_PROXY, Node gives the proxy variables only to its global agent. */
+export const readProxyOptions = () => ({
+  proxyEnv: (https.globalAgent.options as { readonly proxyEnv?: NodeJS.ProcessEnv }).proxyEnv,
+});
 
-/** The first identity that the settings give. `notes` name those that an AWS tool might have preferred. */
-function chooseIdentity(name: string, settings: RoleSettings): Identity {
-  const { env, profile, envKeys } = settings;
-  // As in the AWS command line, keys in the environment come first: they may be the exported ones of this role.
-  if (envKeys && readSetting('credentialSource', { profile }) !== 'Environment') {
-    const arn = readSetting('role', { profile });
-    const note = `role_arn ${arn} of the AWS profile is not assumed: AWS_ACCESS_KEY_ID takes precedence`;
-    return { keys: envKeys, notes: arn ? [note] : [] };
-  }
-  const role = findProfileRole(name, settings);
-  if (role) return { keys: undefined, role, notes: [] };
-  const keys = envKeys ?? readKeys({ profile });
-  const web = findWebIdentity(settings);
-  if (!keys && typeof web === 'object')
-    return { keys, role: web, notes: listUnsupportedSources({ profile }) };
-  const notes = [
-    ...listUnusedIdentities({ profile }),
-    // Containers and instances come last in every SDK.
-    ...(keys ? listHalfSettings({ env }) : listUnusedIdentities({ env })),
-    ...(web && keys
-      ? ['AWS_ROLE_ARN is not assumed: the keys of the AWS profile take precedence']
-      : []),
-    ...(typeof web === 'string' && !keys ? [web] : []),
-  ];
-  return { keys, notes };
-}
-
-/**
- * `read` returns the text of a file, or '' if it does not exist.
- * @throws ERR_CONFIG for an unknown profile, or a setting that is not understood
- */
-export function resolveAwsAccount(env: Environment, read: ReadFile): AwsAccount {
-  const named = readSetting('profile', { env });
-  const files = listProfileFiles(env);
-  const parsed = files.map((path) => parseAwsConfig(read(path)));
-  const merge = (...names: readonly string[]): Section | undefined => {
-    const found = parsed.flatMap((file) => names.map((name) => file.get(name))).filter(Boolean);
-    return found.length === 0 ? undefined : (Object.assign({}, ...found) as Section);
+function createProviderOptions(settings: AwsSettings, { endpoint, region, ca }: Server) {
+  const agent = { keepAlive: false, ...readProxyOptions() };
+  const requestHandler = {
+    httpAgent: agent,
+    httpsAgent: { ...agent, ca },
+    requestTimeout: limits.credentialsRequestMs,
+    throwOnRequestTimeout: true,
   };
-  const findProfile = (name: string) => merge(name, `profile ${name}`);
-  const profile = findProfile(named ?? 'default');
-  const envKeys = readKeys({ env });
-  // A misspelt profile may be the one that names the endpoint.
-  const needsProfile = envKeys === undefined || !readSetting('s3Endpoint', { env });
-  if (needsProfile && named && profile === undefined) {
-    const rule = `AWS_PROFILE must name a profile in ${files.join(' or ')}, got "${named}"`;
-    throw new SystemError('ERR_CONFIG', `${rule}\naws configure list-profiles names them`);
-  }
-  const profileFlag = named ? ` --profile ${named}` : '';
-  const exportCommand = advice.exportCredentials(`aws configure export-credentials${profileFlag}`);
-  const sources = {
-    env,
-    profile,
-    services: merge(`services ${readSetting('services', { profile })}`),
+  const generation = readChoice(settings, nameBoth('sts_regional_endpoints'), [
+    'regional',
+    'legacy',
+  ]);
+  // A token goes to Amazon only if the data does: a private store needs its token service named.
+  const hasTokenService =
+    endpoint === undefined || findCustomEndpoint('sts', settings) !== undefined;
+  const refuse = () => {
+    const rule = 'the role cannot be assumed: the token service of this store is unknown';
+    throw new SystemError('ERR_CONFIG', `${rule}\nset it in AWS_ENDPOINT_URL_STS`);
   };
-  const region = readSetting('region', sources)?.replace(/^aws-global$/, defaultRegion);
-  const { notes: unused, ...endpoint } = resolveEndpoint(sources);
-  const { notes, ...identity } = chooseIdentity(named ?? 'default', {
-    ...sources,
-    isAmazon: endpoint.endpoint === undefined,
-    region: region ?? defaultRegion,
-    envKeys,
-    exportCommand,
-    findProfile,
-  });
   return {
-    ...identity,
-    ...endpoint,
-    region,
-    warning: [...notes, ...unused, ...listUnsupportedValues(sources)].join('\n') || undefined,
-    ca: readCaBundle(readSetting('caBundle', sources), read),
-    exportCommand,
+    profile: settings.profileName,
+    logger,
+    clientConfig: { requestHandler, useGlobalEndpoint: generation === 'legacy' },
+    parentClientConfig: { requestHandler, region },
+    ...(!hasTokenService && { roleAssumer: refuse, roleAssumerWithWebIdentity: refuse }),
   };
 }
 
-/** @throws ERR_CONFIG if the file exists but cannot be read: it may name an endpoint */
-function readSettings(path: string): string {
-  try {
-    return existsSync(path) ? readFileSync(path, 'utf8') : '';
-  } catch (cause) {
-    const problem = `${path} cannot be read: ${(cause as Error).message}`;
-    throw new SystemError('ERR_CONFIG', `${problem}\ncheck its permissions`, { cause });
-  }
+type SdkError = NodeJS.ErrnoException & {
+  readonly $metadata?: { readonly httpStatusCode?: number };
+};
+
+/** Takes from the SDK's error only what cannot hold a secret: it quotes servers, programs and files after a colon. */
+function translateError(thrown: SdkError, label: string, remedy: string): Error {
+  if (thrown instanceof SystemError) return thrown;
+  const { name, message, code, syscall, path, $metadata } = thrown;
+  const status = $metadata?.httpStatusCode;
+  const response = status && new ResponseError(status, /^[A-Z]\w{0,99}$/.test(name) ? name : '', 0);
+  const isOwnText = name === 'CredentialsProviderError';
+  const reason = response
+    ? response.message
+    : isOwnText
+      ? message.replace(/^Error: /, '').split(/: |\n/)[0]
+      : [code ?? name, path].filter(Boolean).join(' ');
+  const problem = `${label} gave no credentials: ${reason}`;
+  const isUnreachable = name === 'TimeoutError' || (syscall !== undefined && path === undefined);
+  if (response ? isTransient(response) : isUnreachable)
+    return Object.assign(new Error(problem), { code });
+  return new SystemError('ERR_CONFIG', `${problem}\n${remedy}`);
 }
 
-let lastWarning: string | undefined;
+type Provider = () => Promise<AwsKeys>;
 
-/** The account of this process. Services often run without HOME, and a user in a container may have no home at all. */
-export function readAwsAccount(): AwsAccount {
-  const account = resolveAwsAccount(
-    { ...process.env, HOME: process.env['HOME'] || attempt(homedir) },
-    readSettings,
+/** The token may just have been rotated, or its issuer was not reached. */
+const isStaleToken = ({ name }: SdkError) => /^(InvalidIdentity|Expired)Token/.test(name);
+
+/** A provider that has failed is replaced, since it would remember the error. */
+function createIdentity(label: string, create: () => Provider, remedy: string): AwsIdentity {
+  let current: Provider | undefined;
+  async function getKeys(attempts = 1): Promise<AwsKeys> {
+    const provide = (current ??= create());
+    return provide().catch(async (thrown: SdkError) => {
+      if (current === provide) current = undefined;
+      if (attempts === limits.remoteAttemptsMin || !isStaleToken(thrown))
+        throw translateError(thrown, label, remedy);
+      await sleep(attempts * limits.remotePauseMinMs);
+      return getKeys(attempts + 1);
+    });
+  }
+  return { label, isAmbient: false, getKeys };
+}
+
+/** Off EC2, each search for an instance role waits for a timeout. So a search that finds none is not repeated at once. */
+function createInstanceIdentity(provide: Provider): AwsIdentity {
+  let absentUntilMs = 0;
+  const noteAbsence = () => void (absentUntilMs = performance.now() + limits.instanceRoleRetryMs);
+  const getKeys = async () =>
+    performance.now() < absentUntilMs ? undefined : provide().catch(noteAbsence);
+  return { label: 'the instance role', isAmbient: true, getKeys };
+}
+
+/** What gives a profile an identity, apart from access keys. */
+const identityKey = /^(role_arn|credential_process|login_session|sso_\w+)$/;
+
+/** @throws ERR_CONFIG for a role that the SDK cannot assume, or would pass over */
+function checkRole({ profile, profileName }: AwsSettings): void {
+  const { role_arn: role, source_profile: parent, credential_source: source } = profile;
+  const rule = `role_arn ${role} of the AWS profile "${profileName}" cannot be assumed`;
+  if (role && profile['mfa_serial']) {
+    const command = advice.exportCredentials(
+      `aws configure export-credentials --profile ${profileName}`,
+    );
+    throw new SystemError('ERR_CONFIG', `${rule}: mfa_serial needs a prompt\nrun ${command}`);
+  }
+  const hasToken = profile['web_identity_token_file'] && !profile['aws_access_key_id'];
+  if (!role || (parent ? !source : source || hasToken)) return;
+  const remedy = 'give it one of source_profile, credential_source and web_identity_token_file';
+  throw new SystemError('ERR_CONFIG', `${rule}: it needs exactly one source\n${remedy}`);
+}
+
+/** Settings that give an identity only together. */
+const pairs = [
+  ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'],
+  ['aws_access_key_id', 'aws_secret_access_key'],
+  ['AWS_ROLE_ARN', 'AWS_WEB_IDENTITY_TOKEN_FILE'],
+] as const;
+
+/** True if both are set. One alone gets a note. */
+function hasPair(settings: AwsSettings, names: readonly [string, string]): boolean {
+  const [first, second] = names.map((name) => findSetting(settings, name));
+  if (!first !== !second)
+    settings.notes.add(`${(first ?? second)!.label} has no effect without ${names[first ? 1 : 0]}`);
+  return Boolean(first && second);
+}
+
+/** The first of: keys in the environment, the profile, a web identity, the role of the container or instance. */
+export function chooseIdentity(sdk: AwsSdk, settings: AwsSettings, server: Server): AwsIdentity {
+  const { env, profile, profileName, notes } = settings;
+  const [hasEnvKeys, hasProfileKeys, hasWebIdentity] = pairs.map((pair) => hasPair(settings, pair));
+  // As in the AWS command line, keys in the environment come first: they may be the exported ones of the profile's role.
+  if (hasEnvKeys && profile['credential_source'] !== 'Environment') {
+    if (profile['role_arn'])
+      notes.add(
+        `role_arn ${profile['role_arn']} of the AWS profile is not assumed: AWS_ACCESS_KEY_ID takes precedence`,
+      );
+    const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_SESSION_TOKEN: token } = env;
+    const keys = {
+      accessKeyId: id!,
+      secretAccessKey: secret!,
+      ...(token && { sessionToken: token }),
+    };
+    return { label: 'AWS_ACCESS_KEY_ID', isAmbient: false, getKeys: () => Promise.resolve(keys) };
+  }
+  const options = createProviderOptions(settings, server);
+  const sources = Object.keys(profile).filter((key) => identityKey.test(key));
+  if (hasProfileKeys || sources.length > 0) {
+    checkRole(settings);
+    const label = `the AWS profile "${profileName}"`;
+    if (hasWebIdentity) notes.add(`AWS_ROLE_ARN is not assumed: ${label} takes precedence`);
+    const remedy = sources.some((key) => key.startsWith('sso_'))
+      ? `run aws sso login --profile ${profileName}`
+      : `for details, run aws sts get-caller-identity --profile ${profileName}`;
+    return createIdentity(label, () => sdk.fromIni(options), remedy);
+  }
+  const createChain = () => sdk.defaultProvider(options);
+  if (hasWebIdentity) {
+    const remedy =
+      'check AWS_WEB_IDENTITY_TOKEN_FILE, and that the role trusts this service account';
+    const identity = createIdentity(`the role ${env['AWS_ROLE_ARN']}`, createChain, remedy);
+    // The role of a pod need not be meant for a private store.
+    return { ...identity, isAmbient: options.roleAssumer !== undefined };
+  }
+  const container = findSetting(
+    settings,
+    ...['RELATIVE', 'FULL'].map((kind) => `AWS_CONTAINER_CREDENTIALS_${kind}_URI`),
   );
-  if (account.warning !== undefined && account.warning !== lastWarning)
-    process.emitWarning((lastWarning = account.warning), 'PerpetuumWarning');
-  return account;
+  if (container === undefined) return createInstanceIdentity(createChain());
+  const remedy = `check ${container.label} and its authorization token`;
+  return { ...createIdentity('the container role', createChain, remedy), isAmbient: true };
 }

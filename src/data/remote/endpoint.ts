@@ -6,14 +6,15 @@
 // signatures meant for a private server are never sent there.
 import { SystemError } from '../../base/errors.ts';
 import { redactAddress } from '../../base/files/address.ts';
-import type { Endpoint, HostVariant } from './amazon-hosts.ts';
-import type { Section } from './aws-config.ts';
+import type { Endpoint } from './amazon-hosts.ts';
 import {
   findSetting,
-  hasValue,
-  readSetting,
-  type SettingValue,
-  type SettingSources,
+  isEnabled,
+  nameBoth,
+  readChoice,
+  type AwsSettings,
+  type Section,
+  type Setting,
 } from './aws-settings.ts';
 
 /** Variables of other S3 clients, and misspellings. */
@@ -27,14 +28,14 @@ function endpointError(problem: string): SystemError {
 }
 
 /** @throws ERR_CONFIG unless `value` is the URL of a server */
-function checkUrl({ label, value }: SettingValue): string {
+function checkUrl({ label, value }: Setting): string {
   if (/^https?:\/\/[^\s/?#@][^\s?#@]*$/i.test(value) && URL.canParse(value)) return value;
   const rule = `${label} must be an http:// or https:// URL without a user or query`;
   throw endpointError(`${rule}, got "${redactAddress(value)}"`);
 }
 
 /** @throws ERR_CONFIG if a setting seems to name an endpoint; only called if none of the known ones does */
-function rejectForeignSettings({ env = {}, profile = {}, services = {} }: SettingSources): void {
+function rejectForeignSettings({ env, profile, services = {} }: AwsSettings): void {
   const findKey = (section: Section) => Object.keys(section).find((key) => foreignKey.test(key));
   const variable = Object.keys(env).find((name) => env[name] && foreignVariable.test(name));
   const [inProfile, inServices] = [findKey(profile), findKey(services)];
@@ -48,50 +49,52 @@ function rejectForeignSettings({ env = {}, profile = {}, services = {} }: Settin
 
 /** The custom endpoint of a service. @throws ERR_CONFIG if it is no URL */
 export function findCustomEndpoint(
-  key: 's3Endpoint' | 'stsEndpoint',
-  sources: SettingSources,
+  service: 's3' | 'sts',
+  settings: AwsSettings,
 ): string | undefined {
-  if (hasValue('ignoreEndpoints', sources)) return undefined;
-  const section = readSetting('services', sources);
-  const variable = findSetting(key, { env: sources.env ?? {} });
-  if (variable === undefined && section !== undefined && sources.services === undefined) {
+  if (isEnabled(settings, nameBoth('ignore_configured_endpoint_urls'))) return undefined;
+  const variable = findSetting(
+    settings,
+    `AWS_ENDPOINT_URL_${service.toUpperCase()}`,
+    'AWS_ENDPOINT_URL',
+  );
+  const section = settings.profile['services'];
+  if (variable === undefined && section !== undefined && settings.services === undefined) {
     const problem = `the AWS profile names [services ${section}], which is not in the config file`;
     throw endpointError(problem);
   }
-  const found = findSetting(key, sources);
-  if (found === undefined && key === 's3Endpoint') rejectForeignSettings(sources);
+  const found =
+    variable ?? findSetting(settings, `services.${service}.endpoint_url`, 'endpoint_url');
+  if (found === undefined && service === 's3') rejectForeignSettings(settings);
   return found && checkUrl(found);
 }
 
-/** The settings that choose among Amazon's endpoints. */
-const variantKeys = ['fips', 'dualStack', 's3DualStack', 'accelerate'] as const;
-
-/** `notes`: the settings that have no effect. @throws ERR_CONFIG for an endpoint setting that is not understood */
-export function resolveEndpoint(
-  sources: SettingSources,
-): Endpoint & { readonly notes: readonly string[] } {
-  const endpoint = findCustomEndpoint('s3Endpoint', sources);
-  const addressing = (['path', 'virtual'] as const).find((style) =>
-    hasValue('addressing', sources, style),
-  );
-  if (endpoint !== undefined) {
-    const notes = variantKeys
-      .filter((key) => hasValue(key, sources))
-      .map((key) => `${findSetting(key, sources)!.label} has no effect with a custom endpoint`);
-    return { endpoint, addressing, notes };
-  }
-  const variant: HostVariant = {
-    isFips: hasValue('fips', sources),
-    isDualStack: hasValue(
-      readSetting('s3DualStack', sources) ? 's3DualStack' : 'dualStack',
-      sources,
-    ),
-    isAccelerated: hasValue('accelerate', sources),
-    isLegacy: hasValue('s3Generation', sources, 'legacy'),
+/** @throws ERR_CONFIG for an endpoint setting that is not understood */
+export function resolveEndpoint(settings: AwsSettings): Endpoint {
+  const endpoint = findCustomEndpoint('s3', settings);
+  const style = readChoice(settings, ['s3.addressing_style'], ['auto', 'path', 'virtual']);
+  const isOn = (...names: readonly string[]) => {
+    if (!isEnabled(settings, names)) return false;
+    if (endpoint === undefined) return true;
+    settings.notes.add(
+      `${findSetting(settings, ...names)!.label} has no effect with a custom endpoint`,
+    );
+    return false;
+  };
+  const generation = [
+    ...nameBoth('s3_us_east_1_regional_endpoint'),
+    's3.us_east_1_regional_endpoint',
+  ];
+  const variant = {
+    isFips: isOn(...nameBoth('use_fips_endpoint')),
+    isDualStack: isOn('s3.use_dualstack_endpoint', ...nameBoth('use_dualstack_endpoint')),
+    isAccelerated: isOn('s3.use_accelerate_endpoint'),
+    isLegacy: readChoice(settings, generation, ['regional', 'legacy']) === 'legacy',
   };
   if (variant.isFips && variant.isAccelerated) {
-    const rule = `use_accelerate_endpoint cannot be combined with ${findSetting('fips', sources)!.label}`;
+    const rule =
+      'use_accelerate_endpoint cannot be combined with use_fips_endpoint or AWS_USE_FIPS_ENDPOINT';
     throw new SystemError('ERR_CONFIG', `${rule}\nremove one of them`);
   }
-  return { endpoint, variant, addressing, notes: [] };
+  return { endpoint, variant, addressing: style === 'auto' ? undefined : style };
 }

@@ -24,7 +24,7 @@ const transientCodes = new Set([
   'RequestTimeoutException',
   'PriorRequestNotComplete',
   'InternalError',
-  'IDPCommunicationError',
+  'IDPCommunicationErrorException',
   // Throttling
   'BandwidthLimitExceeded',
   'LimitExceededException',
@@ -69,14 +69,6 @@ export function isMissingFile(thrown: unknown): boolean {
 
 export const isExpired = ({ code }: ResponseError): boolean =>
   /^(ExpiredToken(Exception)?|TokenRefreshRequired)$/.test(code);
-
-/** True if the token service has refused a token that may just have been rotated. */
-export function isStaleToken(thrown: unknown): boolean {
-  const cause = findCause(thrown);
-  return (
-    cause instanceof ResponseError && (isExpired(cause) || cause.code === 'InvalidIdentityToken')
-  );
-}
 
 /** True if the request failed without a final answer from the server. */
 export const isUnreachable = (thrown: unknown): boolean =>

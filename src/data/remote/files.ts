@@ -29,15 +29,10 @@ export async function openRemoteFiles(addresses: readonly string[], signal: Abor
   const either = AbortSignal.any([signal, closing.signal]);
   // Each request in flight listens to it.
   setMaxListeners(0, either);
-  // Addresses share their sockets: a job may name thousands. Buckets may have certificates of their own.
-  const connections = new Map<boolean, Connection>();
-  const connect = (address: string) => {
-    const first = connections.get(isS3(address));
-    if (first !== undefined) return first.openSibling(address);
-    const connection = openConnection(address, either);
-    connections.set(isS3(address), connection);
-    return connection;
-  };
+  // Addresses share their sockets: a job may name thousands.
+  let first: Connection | undefined;
+  const connect = (address: string) =>
+    first?.openSibling(address) ?? (first = openConnection(address, either));
   const open = async ([address, name]: readonly [string, string]) => {
     const to = await scratch.create();
     if (isS3(address)) return openBucketAddress(name, { connect, to });
@@ -45,7 +40,7 @@ export async function openRemoteFiles(addresses: readonly string[], signal: Abor
   };
   const close = async () => {
     closing.abort();
-    for (const connection of connections.values()) connection.close();
+    first?.close();
     await scratch.close();
   };
   const files = await awaitAllSettled([...names].map(open)).catch(async (error: unknown) => {

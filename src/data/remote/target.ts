@@ -5,28 +5,24 @@ import { advice } from '../../base/platform-advice.ts';
 import { SystemError } from '../../base/errors.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
 import { limits } from '../../base/limits.ts';
-import { defaultRegion, formatBucketUrl } from './amazon-hosts.ts';
-import type { AwsKeys } from './aws-config.ts';
-import type { AwsAccount } from './credentials.ts';
-import type { Role } from './roles.ts';
+import { forgetAwsAccount, readAwsAccount, type AwsAccount } from './account.ts';
+import { formatBucketUrl } from './amazon-hosts.ts';
+import type { AwsIdentity, AwsKeys } from './credentials.ts';
 
 type Headers = Readonly<Record<string, string>>;
 type Refusal = { readonly status: number; readonly headers: IncomingHttpHeaders };
 
 export type RemoteTarget = {
-  /** The address as shown in messages. */
-  readonly name: string;
   /** Identifies the server. */
   readonly server: string;
   /** How long to retry a server that refuses connections and has never answered. */
   readonly firstContactMs: number;
   /** Certificates to trust instead of Node's. */
   readonly ca?: string | undefined;
-  /** If present, `sign` needs the temporary keys of this role. */
-  readonly role?: Role | undefined;
-  /** Reads the keys again, which another program may have renewed in ~/.aws. */
-  readonly reloadKeys?: () => void;
-  /** URL and headers of the next request. With `listing`, it goes to the bucket, with this query. */
+  readonly identity?: AwsIdentity;
+  /** Drops the credentials, so that the next target has new ones. */
+  readonly expire?: () => void;
+  /** URL and headers of the next request. With `listing`, it goes to the bucket, with this query. `keys` sign it. */
   sign(
     method: string,
     headers: Headers,
@@ -34,9 +30,9 @@ export type RemoteTarget = {
     keys?: AwsKeys,
   ): Promise<{ readonly url: URL; readonly headers: Headers }>;
   /** Applies the redirect, or the corrected region or time, from a response. True if the request should be repeated. */
-  applyRedirect(refusal: Refusal): boolean;
+  applyRedirect(refusal: Refusal, isSigned: boolean): boolean;
   /** Advice after a refusal to read or write. */
-  readonly remedy: string;
+  suggestRemedy(isSigned: boolean): string;
 };
 
 /** Allows plain HTTP only to this machine. Over a network, the data could be tampered with unnoticed. */
@@ -55,7 +51,6 @@ function createWebTarget(address: string): RemoteTarget {
   requireSecureUrl(original, name);
   let url = original;
   return {
-    name,
     server: original.origin,
     firstContactMs: 0,
     sign: (_, headers) => Promise.resolve({ url, headers }),
@@ -75,7 +70,7 @@ function createWebTarget(address: string): RemoteTarget {
       url = original;
       return wasRedirected && status >= 400 && status < 500;
     },
-    remedy: 'a file behind a login needs a signed URL; or download it first',
+    suggestRemedy: () => 'a file behind a login needs a signed URL; or download it first',
   };
 }
 
@@ -108,44 +103,33 @@ const encodeSegment = (name: string) =>
     (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
   );
 
-export const objectUrl = (
+const objectUrl = (
   bucket: string,
   key: string,
   server: Parameters<typeof formatBucketUrl>[1],
 ): URL =>
   new URL(`${formatBucketUrl(bucket, server)}/${key.split('/').map(encodeSegment).join('/')}`);
 
-function suggestRemedy({ keys, role, exportCommand, endpoint, addressing }: AwsAccount): string {
-  if (role !== undefined) return `check the permissions of the role ${role.role}`;
-  if (keys === undefined) {
-    const rule = 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
-    return `${rule}, name a profile in AWS_PROFILE, or for an instance role and other sources run ${exportCommand}`;
-  }
-  const remedy = 'check the permissions and the region of these credentials';
+function suggestRemedy({ identity, endpoint, addressing }: AwsAccount, isSigned: boolean): string {
+  if (!isSigned)
+    return 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a profile in AWS_PROFILE';
+  const remedy = `check the permissions and the region of ${identity.label}`;
   if (endpoint === undefined || addressing !== undefined) return remedy;
   return `${remedy}, and whether the store needs addressing_style = virtual in the AWS profile`;
 }
 
 /** An object in Amazon S3 or an S3-compatible store. */
-function createS3Target(address: string, readAccount: () => AwsAccount): RemoteTarget {
-  const account = readAccount();
-  const name = redactAddress(address);
-  const [, bucket = '', key = ''] = /^[^:]+:\/\/([^/]+)\/([^]+)$/.exec(name) ?? [];
-  if (key === '' || key.endsWith('/')) {
-    throw new SystemError('ERR_CONFIG', `${name}: must name a file, as in s3://bucket/data.csv`);
-  }
-  const { endpoint, ca, role } = account;
-  let ownKeys = account.keys;
-  let region = account.region ?? defaultRegion;
+function createS3Target(bucket: string, key: string, account: AwsAccount): RemoteTarget {
+  const { endpoint, ca, identity } = account;
+  let { region } = account;
   const server = endpoint ?? `s3://${bucket}`;
   return {
-    name,
     server,
     firstContactMs: limits.remoteFirstContactMs,
     ca,
-    role,
-    reloadKeys: () => void (ownKeys = readAccount().keys),
-    async sign(method, headers, listing, keys = ownKeys) {
+    identity,
+    expire: () => forgetAwsAccount(account),
+    async sign(method, headers, listing, keys) {
       const url = objectUrl(bucket, listing ? '' : key, { ...account, region });
       if (listing) {
         url.pathname = url.pathname.replace(/\/$/, '');
@@ -164,51 +148,28 @@ function createS3Target(address: string, readAccount: () => AwsAccount): RemoteT
       const signed = await signer.sign();
       return { url, headers: Object.fromEntries(signed.headers) };
     },
-    applyRedirect(refusal) {
-      if ((account.keys ?? role) && correctClock(server, refusal)) return true;
+    applyRedirect(refusal, isSigned) {
+      if (isSigned && correctClock(server, refusal)) return true;
       const bucketRegion = refusal.headers['x-amz-bucket-region'];
       if (typeof bucketRegion !== 'string' || bucketRegion === region || endpoint !== undefined)
         return false;
       region = bucketRegion;
       return true;
     },
-    remedy: [account.warning, suggestRemedy(account)].filter(Boolean).join('\n'),
+    suggestRemedy: (isSigned) => `${account.warning}\n${suggestRemedy(account, isSigned)}`.trim(),
   };
 }
 
-/** The token service of a role, for the form `body`. Redirects are not followed, since the form may hold a secret. */
-export function createTokenTarget(
-  { endpoint, role, region = defaultRegion }: Role,
-  { keys, body, ca }: Pick<AwsAccount, 'keys' | 'ca'> & { readonly body: string },
-): RemoteTarget {
-  return {
-    name: endpoint,
-    server: endpoint,
-    ca,
-    firstContactMs: limits.remoteFirstContactMs,
-    async sign(method, headers) {
-      const url = new URL(endpoint);
-      if (keys === undefined) return { url, headers };
-      const scope = { region, service: 'sts', datetime: formatSigningTime(endpoint) };
-      const signed = await new AwsV4Signer({
-        ...keys,
-        ...scope,
-        method,
-        url: url.href,
-        headers,
-        body,
-      }).sign();
-      return { url, headers: Object.fromEntries(signed.headers) };
-    },
-    applyRedirect: (refusal) => keys !== undefined && correctClock(endpoint, refusal),
-    remedy: `check that the role ${role} trusts ${keys ? 'the source of this role_arn' : 'this service account'}`,
-  };
-}
-
-/** `account` is called only for S3 addresses. @throws ERR_CONFIG for an invalid or unsupported address */
-export function resolveTarget(address: string, account: () => AwsAccount): RemoteTarget {
-  if (isS3(address)) return createS3Target(address, account);
+/** @throws ERR_CONFIG for an invalid or unsupported address */
+export async function resolveTarget(address: string): Promise<RemoteTarget> {
   if (/^https?:/i.test(address) && URL.canParse(address)) return createWebTarget(address);
-  const rule = `${redactAddress(address)}: an address begins with https:// or s3://`;
-  throw new SystemError('ERR_CONFIG', `${rule}\ndownload the file, and pass that`);
+  const name = redactAddress(address);
+  if (!isS3(address)) {
+    const rule = `${name}: an address begins with https:// or s3://`;
+    throw new SystemError('ERR_CONFIG', `${rule}\ndownload the file, and pass that`);
+  }
+  const [, bucket = '', key = ''] = /^[^:]+:\/\/([^/]+)\/([^]+)$/.exec(name) ?? [];
+  if (key === '' || key.endsWith('/'))
+    throw new SystemError('ERR_CONFIG', `${name}: must name a file, as in s3://bucket/data.csv`);
+  return createS3Target(bucket, key, await readAwsAccount());
 }
