@@ -41,6 +41,7 @@ export function withWindowsNode(timeoutMs, body) {
   const env = {
     PATH: process.env.PATH,
     HOME: folder,
+    AWS_EC2_METADATA_DISABLED: 'true',
     LANG: 'C.UTF-8',
     NO_COLOR: '1',
     WINEPREFIX: join(folder, 'prefix'),
