@@ -16,29 +16,30 @@ function writeCsv(header: string, row: (i: number) => string): string {
   return path;
 }
 
-async function refusal(data: string): Promise<{ code?: string; message: string }> {
-  return trainOn('logistic', { data }).then(
-    () => ({ message: 'nothing was refused' }),
-    (error: Error) => error,
-  );
+/** The notes and warnings of logistic about a table. */
+async function listRemarks(data: string): Promise<string> {
+  const said: string[] = [];
+  await trainOn('logistic', {
+    data,
+    maxIter: 1,
+    onEvent: (event) => 'text' in event && said.push(formatMessage(event.text)),
+  });
+  return said.join('\n');
 }
 
-test("an unusable target's error explains its selection, and suggests binary columns", async () => {
-  const data = writeCsv('left,vip,days', (i) => `${i % 3 === 0 ? 'yes' : 'no'},${i % 2},${i}.5`);
-  const { code, message } = await refusal(data);
-  assert.is(code, 'ERR_DATA');
-  assert.match(
-    message,
-    '"days" has 40 distinct values\nit was chosen because it is the last column',
+test('logistic names a guessed target, and warns if its classes are numbers', async () => {
+  const said = await listRemarks(
+    writeCsv('left,vip,days', (i) => `${i % 3 === 0 ? 'yes' : 'no'},${i % 2},${i}.5`),
   );
-  assert.match(message, 'columns with two values: --label left, --label vip');
+  assert.match(said, /predicts "days", the last column.*override with --label/);
+  assert.match(said, /"days": the labels are 40 numbers.*for regression/);
 });
 
-test('the error for labels that differ only in case suggests --ignore-case', async () => {
-  const { message } = await refusal(
+test('the warning of labels that differ only in case suggests --ignore-case', async () => {
+  const said = await listRemarks(
     writeCsv('days,left', (i) => `${i % 7},${['Ham', 'ham', 'SPAM', 'spam'][i % 4]}`),
   );
-  assert.match(message, '--ignore-case makes them 2');
+  assert.match(said, '--ignore-case makes them 2');
 });
 
 /** Output of a model for classes and numbers about a table. */

@@ -19,6 +19,7 @@ import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { Checkpoint, ResumeInfo } from '../checkpoint/checkpoint.ts';
 import { resolveTraining } from '../resolve/resolve.ts';
 import { explainInheritedOptions, markInherited } from '../resolve/warm-start.ts';
+import { switchToVariant } from './variant.ts';
 import { inheritOptions } from './update-job.ts';
 import { createResolveContext, createTrainingRequest, updateJob } from './resolve-context.ts';
 import { choosePartitionCount } from '../read/partition-count.ts';
@@ -157,9 +158,10 @@ async function openWarmStart(
 ): Promise<WarmStartModel | undefined> {
   if (warmStart === undefined) return undefined;
   const { openWarmStartModel } = await import('../apply/saved-model.ts');
-  return openWarmStartModel(warmStart, context, (trained) =>
-    checkWarmStart(model, options, trained),
-  );
+  return openWarmStartModel(warmStart, context, (trained) => {
+    const variant = model.variants?.find(({ name }) => name === trained.model);
+    checkWarmStart(variant ?? model, options, trained);
+  });
 }
 
 /** The requested threshold or costs for two classes; undefined without a request. */
@@ -198,11 +200,15 @@ async function prepareJob(
     continued.settings === undefined
       ? undefined
       : await readReplaySource(continued.settings, world, hooks);
-  const { model, job: located } = await collective(world, 'model', async (comm) => {
+  const { model: requested, job: located } = await collective(world, 'model', async (comm) => {
     const isReplayedAuto = source !== undefined && continued.model === 'auto';
     if (isReplayedAuto && isProgramPath(source.model)) checkReplayedModel('auto', source.model);
-    const resolved = await resolveModel(isReplayedAuto ? source.model : continued.model);
-    const settled = source ? applyReplay(continued, resolved, source) : continued;
+    const found = await resolveModel(isReplayedAuto ? source.model : continued.model);
+    const { job, model: resolved } = switchToVariant(
+      { job: continued, model: found },
+      source?.model,
+    );
+    const settled = source ? applyReplay(job, resolved, source) : job;
     folders.push(...(await reserveFolders(settled, world)));
     return {
       model: resolved,
@@ -210,14 +216,15 @@ async function prepareJob(
     };
   });
   if (located.cluster !== undefined && world.size > 1)
-    await verifyHosts(world, located, { model, hooks });
-  const named = await resolveNeighbourWeights(host, model, { job: located, hooks, world });
+    await verifyHosts(world, located, { model: requested, hooks });
+  const named = await resolveNeighbourWeights(host, requested, { job: located, hooks, world });
   const { onEvent } = filterHooks(world, hooks);
-  const from = await openWarmStart(named, model, { world, arena: host.arena, onEvent });
+  const from = await openWarmStart(named, requested, { world, arena: host.arena, onEvent });
   checkHoldoutAllowed(named.heldBack, from);
   // A resumed training has its options from the checkpoint.
   const inherits = from && requestedJob.warmStart !== undefined && !resumed?.states.length;
-  const { job, inherited } = inheritOptions(named, model, inherits ? from : undefined);
+  const { job: switched, model } = switchToVariant({ job: named, model: requested }, from?.model);
+  const { job, inherited } = inheritOptions(switched, model, inherits ? from : undefined);
   await checkSpill(job, model);
   return { job, resumed, world, model, from, inherited, userNames: listUserNames(requestedJob) };
 }
@@ -231,9 +238,10 @@ type PreparedJob = Awaited<ReturnType<typeof prepareJob>> & {
 async function finishLoading(
   host: JobHost,
   { hooks: allHooks, startMs }: LoadRequest,
-  { job, resumed, world, model, from, inherited, userNames, pooled }: PreparedJob,
+  { resumed, world, from, inherited, userNames, pooled, ...requested }: PreparedJob,
   read: TrainingData,
 ): Promise<LoadedTraining> {
+  const { job, model } = switchToVariant(requested, read.data);
   const hooks = filterHooks(world, allHooks);
   const session = createSession(host, hooks, world);
   const timeWarning = formatUnusedTimeWarning(job, from);

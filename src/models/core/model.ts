@@ -22,6 +22,12 @@ export type * from './model/distribution.ts';
 export type * from './model/facts.ts';
 export * from './model/training.ts';
 
+/**
+ * `source`: the training data, or the kind of the saved model that is continued or replayed. `given`: the command-line
+ * names of the user's options. @throws ERR_CONFIG if the variant lacks one of them
+ */
+export type VariantRule = (source: Samples | string, given: readonly string[]) => Model<Samples>;
+
 /** `Facts` types the methods of a definition. Everywhere else a model takes any saved model of its name. */
 export type Model<Data extends Dataset, Facts extends AnyFacts = AnyFacts> = Description &
   DataRules<Data> &
@@ -35,6 +41,9 @@ export type Model<Data extends Dataset, Facts extends AnyFacts = AnyFacts> = Des
      * user sets one of a group, a replay takes none of it.
      */
     readonly linkedSettings?: readonly (readonly string[])[];
+    /** The models that are trained and saved in its place, and the rule that selects one. */
+    readonly variants?: readonly Model<Samples>[];
+    readonly selectVariant?: VariantRule;
     /** Options that a warm start cannot change. Maps command-line names to reasons, which begin with "because". */
     keptOptions?(options: ModelOptions): Readonly<Record<string, Message | false>>;
     /** Defaults that a warm start has in place of the usual ones. */

@@ -343,11 +343,11 @@ test('logistic on a9a: matches the optima of an independent solver', async () =>
   }
 });
 
-test('logistic: rejects labels with one class or three', async () => {
+test('logistic: the binary solver rejects labels with one class or three', async () => {
   await withHost(1, async (host) => {
     for (const [classes, words] of [
-      [1, /logistic needs 2 classes, the labels have only "class0"/],
-      [3, /the labels have 3: use mlr/],
+      [1, /logistic needs at least 2 classes, the labels have only "class0"/],
+      [3, /is for two classes, but the labels have 3/],
     ] as const) {
       const shape = { storage: 'f32', columns: 1, classes, scale: 1 } as const;
       const targets = Array.from({ length: classes }, (_, k) => k);

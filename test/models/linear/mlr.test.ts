@@ -478,8 +478,6 @@ test('mlr warns of a continuous target and logistic rejects it; both suggest oth
         warnings.join(),
         /labels are 60 numbers.*for regression, use lasso or elastic-net/,
       );
-      const { message } = await failure(trainOn('logistic', { data }));
-      assert.match(message, /has 60 distinct values[^]*: for regression, use lasso or elastic-net/);
     },
   );
 });

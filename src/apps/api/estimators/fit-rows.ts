@@ -9,7 +9,6 @@ import type { Defined } from '../../../models/core/define.ts';
 import { rejectNumericLabels } from '../../../models/core/prepare/labels.ts';
 import type { Session, TrainedModel, TrainOutcome } from '../../../models/core/model.ts';
 import {
-  camelCase,
   toModelOptions,
   type ModelOptions,
   type OptionTable,
@@ -60,13 +59,10 @@ import { isShort } from '../inputs/row-list.ts';
 import { hasUserCode, listCodeModules } from '../../../base/program-path.ts';
 import { numberRows } from '../../../engine/dataset/rows/row-values.ts';
 import { copyOptions } from '../options/resolve-options.ts';
+import { toVariantOptions } from '../../../models/core/options/variant-options.ts';
 
 /** A model, with what an estimator class decides only when it has the data. */
 export type Learner = Defined<Samples, OptionTable> & {
-  /** The models that are trained in its place. A warm start continues with its own. */
-  readonly variants?: readonly Learner[];
-  /** `given`: the command-line names of the caller's options. @throws ERR_CONFIG */
-  selectVariant?(data: Samples, given: readonly string[]): Learner;
   /** Defaults that apply to a matrix, but not to a table. */
   readonly matrixDefaults?: (y: unknown, options: object) => object;
 };
@@ -91,19 +87,38 @@ function checkTask(
   rejectNumericLabels(data, `${classPrefix}Regressor`);
 }
 
+const listGivenNames = ({ table }: Learner | Chooser, fit: ClassFitOptions) =>
+  Object.keys(toModelOptions(table, fit));
+
+/** The model of a replay, or the variant that a warm start continues; else the class's own. @throws ERR_CONFIG */
+function keepSavedVariant(
+  learner: Learner | Chooser,
+  params: ClassFitOptions,
+  replayed?: Pick<Learner, 'name'>,
+) {
+  const saved = replayed ?? learner.variants?.find(({ name }) => findWarmStart(params, name));
+  if (saved === undefined) return learner;
+  try {
+    return (learner.selectVariant?.(saved.name, listGivenNames(learner, params)) ?? saved) as
+      | Learner
+      | Chooser;
+  } catch (thrown) {
+    throw applyWording(thrown, libraryWording);
+  }
+}
+
 /** The variant of a class's model that suits the rows, with its options. */
 function selectVariant(
-  learner: Learner | Chooser,
+  model: Learner | Chooser,
   fit: ClassFitOptions,
   options: ModelOptions,
   data: Samples,
 ) {
-  const given = Object.keys(toModelOptions(learner.table, fit));
-  if (data.offsets !== undefined) given.push('base-margin');
-  const model = fit.replay ? undefined : (learner as Partial<Learner>).selectVariant?.(data, given);
-  if (model === undefined) return { model: learner, options };
-  const own = Object.entries(options).filter(([name]) => camelCase(name) in model.table);
-  return { model, options: withDefaults(model.options, Object.fromEntries(own)) };
+  if (model.selectVariant === undefined) return { model, options };
+  const given = listGivenNames(model, fit);
+  const variant = model.selectVariant(data, given) as Learner;
+  const own = toVariantOptions(options, { model, variant, given });
+  return { model: variant, options: withDefaults(variant.options, own) };
 }
 
 /** The cluster of each training row; undefined if rows were dropped, or would have to be read from disk again. */
@@ -273,10 +288,10 @@ async function loadAndFit(
   labels: Labelling,
   earlier?: ReadingRules,
 ): Promise<Fitted> {
-  const { variants, matrixDefaults } = learner as Partial<Learner>;
+  const { matrixDefaults } = learner as Partial<Learner>;
   const replay = applyReplay(params, listReplayable(learner, params), labels);
   const [own, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
-  const model = replay.model ?? variants?.find(({ name }) => findWarmStart(own, name)) ?? learner;
+  const model = keepSavedVariant(learner, params, replay.model);
   const fit = earlier ? own : inheritOptions(own, model, Object.keys(omitUndefined({ ...roles })));
   if (fit.baseMargin && !('baseMargin' in model.table)) refuseBaseMargin(model.name);
   if (given) checkTakesValidation(model, fit);

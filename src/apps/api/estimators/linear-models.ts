@@ -3,7 +3,6 @@
 import { throwConfigError } from '../../../base/errors.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import { isList } from '../../../data/cells/values.ts';
-import { msg } from '../../../base/message.ts';
 import {
   choice,
   flag,
@@ -80,7 +79,7 @@ type WithDual = {
 
 /** Options of `LogisticRegression`. */
 export type LogisticRegressionOptions = ClassifierOptions<typeof mlr, 'solver'> &
-  Omit<NaturalSettings<typeof logistic>, 'baseMargin'> &
+  NaturalSettings<typeof logistic> &
   WithPenalty &
   WithDual & {
     /** `'sgd'` trains by mini-batches. All other names select the same batch solver, which never regularizes the intercept. Default: `'batch'`. */
@@ -96,16 +95,8 @@ const logisticRegression: Learner = {
   table: logisticTable,
   options: toOptionSpecs(logisticTable),
   mustNotSpill: (options) => logistic.mustNotSpill?.(options),
-  variants: [logistic, mlr],
-  selectVariant(data, given) {
-    const hasMany = (data.targets ?? [data]).some(({ classes }) => classes.length > 2);
-    const findForeign = ({ options }: Learner) =>
-      given.find((name) => !options.some((option) => option.name === name));
-    if (!hasMany && findForeign(logistic) === undefined) return logistic;
-    const name = findForeign(mlr);
-    if (name === undefined) return mlr;
-    return throwConfigError(msg`--${name} needs two classes and the default solver: remove it`);
-  },
+  variants: logistic.variants,
+  selectVariant: logistic.selectVariant,
 };
 
 /**

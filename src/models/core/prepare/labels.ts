@@ -1,14 +1,11 @@
 // Messages about labels that a model cannot use, or that are probably of another kind.
 import { SystemError } from '../../../base/errors.ts';
-import { joinMessages, msg, type Message } from '../../../base/message.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
-import type { FeatureColumn } from '../../../engine/dataset/schema.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
 import { inferLabelKind } from './label-shape.ts';
 import { countLabelValues } from './label-values.ts';
 import type { Session } from '../model.ts';
 import { describeSimilarLabels } from '../../../data/load/classes.ts';
-import { formatColumnArgument } from '../../../base/column-names.ts';
 
 type Labelled = Pick<Samples, 'classes' | 'rows'>;
 
@@ -60,63 +57,15 @@ export async function warnIfNumericLabels(
   warn(`${what}, and ${model} treats each as a separate class; ${regressionHint}`);
 }
 
-/** Maximum number of columns named in a message. */
-const namedMax = 3;
-
-function hasTwoNumbers({ u8, f32 }: Arena, data: Samples, column: number): boolean {
-  const { storage, stride, blocks } = data;
-  if (storage === 'csr') return false;
-  const [values, bytes] = storage === 'u8' ? [u8, 1] : [f32, 4];
-  const seen = new Set<number>();
-  for (const { x, rows } of blocks) {
-    for (let row = 0; row < rows; row++) {
-      seen.add(values[x / bytes + row * stride + column] ?? NaN);
-      if (seen.size > 2) return false;
-    }
-  }
-  return seen.size === 2;
-}
-
-/** Names of the first few columns with exactly two values, written as arguments for --label. */
-function findBinaryColumns(arena: Arena, data: Samples): readonly string[] {
-  const isBinary = (feature: FeatureColumn): boolean => {
-    if (feature.part !== undefined) return false;
-    if (feature.kind === 'truth') return true;
-    if ('categories' in feature) return feature.categories.length === 2;
-    return feature.kind === 'number' && hasTwoNumbers(arena, data, feature.to);
-  };
-  const binary = (data.schema?.features ?? []).filter(isBinary).slice(0, namedMax);
-  return binary.map(formatColumnArgument);
-}
-
-/** @throws ERR_DATA with the likely remedy, if the data does not have exactly two classes */
-export function requireTwoClasses(
-  model: string,
-  { host: { arena } }: Pick<Session, 'host'>,
-  data: Samples,
-): void {
-  const { classes, label } = data;
+/** For a binary model, which gets more classes only if a saved model has fixed its kind. @throws ERR_DATA */
+export function requireTwoClasses(model: string, data: Samples): void {
+  const { classes } = data;
+  requireClasses(model, data);
   if (classes.length === 2) return;
-  const refuse = (text: Message) => {
-    throw new SystemError('ERR_DATA', msg`${model} needs 2 classes, ${text}`);
-  };
-  if (classes.length < 2) refuse(`the labels have ${describeTooFewClasses(classes)}`);
-  const similar = describeSimilarLabels(classes);
-  if (similar !== undefined) refuse(msg`the labels have ${classes.length}: ${similar}`);
-  const other = hasNumericClasses(data) ? regressionHint : 'use mlr';
-  if (label?.isGuessed !== true) refuse(`the labels have ${classes.length}: ${other}`);
-  const others = findBinaryColumns(arena, data).map((name) => msg`--label ${name}`);
+  const rule = `the saved model is for two classes, but the labels have ${classes.length}`;
   const remedy =
-    others.length === 0
-      ? msg`choose another target with --label`
-      : msg`columns with two values: ${joinMessages(others, ', ')}`;
-  const reason = label?.notLast === true ? msg`no --label was given` : 'it is the last column';
-  const lines = [
-    `${model} is a binary classifier, but ${labelName(data)} has ${classes.length} distinct values`,
-    msg`it was chosen because ${reason}; ${remedy}`,
-    `to predict ${labelName(data)}: ${other}`,
-  ];
-  throw new SystemError('ERR_DATA', joinMessages(lines, '\n'));
+    describeSimilarLabels(classes) ?? msg`train from scratch, without --warm-start or --settings`;
+  throw new SystemError('ERR_DATA', msg`${rule}\n${remedy}`);
 }
 
 export function labellingForTask(task: string): Labelling | 'either' {

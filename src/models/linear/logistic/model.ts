@@ -1,4 +1,5 @@
-// logistic: binary logistic regression with L1, L2 or both (elastic net), dense and sparse.
+// logistic: binary logistic regression with L1, L2 or both (elastic net), dense and sparse. For more classes, mlr is
+// trained in its place (variant.ts).
 //
 //   objective   `formula` below
 //   gap         (objective − dual) / objective: an upper bound on the relative distance from the optimum
@@ -23,6 +24,8 @@ import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { requireTwoClasses } from '../../core/prepare/labels.ts';
 import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
+import { mlr } from '../mlr/model.ts';
+import { createVariantRule } from './variant.ts';
 import { logisticOptions } from './options.ts';
 import { checkLogisticState } from '../stored.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
@@ -151,7 +154,7 @@ async function trainScheduled(
 
 async function train(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
   const { data, options } = request;
-  requireTwoClasses('logistic', session, data);
+  requireTwoClasses('logistic', data);
   checkLambdas(options);
   if (request.from !== undefined && options.path > 0) session.warn(pathIgnoresWarmStart);
   if (options.updates === 'independent') {
@@ -179,18 +182,21 @@ async function train(session: Session, request: Request): Promise<FitResult<Clas
   };
 }
 
-export const logistic = defineModel<
-  'samples',
-  typeof logisticOptions,
-  ColumnFacts & ClassifierFacts
->({
+/** Memory and partitions are planned before the variant is selected. */
+const describeObjective = ({ classes }: Samples, alpha: number) => ({
+  loss: classes.length > 2 ? ({ kind: 'softmax' } as const) : loss,
+  alpha,
+});
+
+const binary = defineModel<'samples', typeof logisticOptions, ColumnFacts & ClassifierFacts>({
   name: 'logistic',
-  summary: 'logistic regression (binary classification)',
+  summary: 'logistic regression, for any number of classes',
   traits: { duration: 'short' },
   formula: [
     '(1/n) Σ_i c_i ln(1 + exp(−y_i z_i)) + λ (α ‖w‖₁ + (1 − α)/2 ‖w‖²)',
     'z = w·x + b, b is not regularized; y = −1 for the first class, 1 for the second',
     'c_i: sample weight times class weight',
+    'more than two classes: mlr is trained instead, with its defaults',
   ].join('\n'),
   purpose: 'column',
   everyday: ['standardize', 'classWeight', 'sampleWeight', 'C', 'l1Ratio'],
@@ -212,11 +218,13 @@ export const logistic = defineModel<
     return updates === 'independent' ? msg`--updates independent keeps rows` : undefined;
   },
   needs: (estimate, options) =>
-    estimateLinearBytes(estimate, { loss, alpha: options.l1Ratio }, options),
+    estimateLinearBytes(estimate, describeObjective(estimate.data, options.l1Ratio), options),
   spreads: canShardVectors,
   countPartitions: countRowPartitions,
   choosePartitions: (data, { l1Ratio, updates }, hosts) =>
-    updates === 'joint' ? chooseLinearPartitions(data, { loss, alpha: l1Ratio }, hosts) : undefined,
+    updates === 'joint'
+      ? chooseLinearPartitions(data, describeObjective(data, l1Ratio), hosts)
+      : undefined,
   state: checkLogisticState,
   axes: linearAxes,
   perColumn: {},
@@ -232,3 +240,9 @@ export const logistic = defineModel<
   explain: explainLinearClassifier,
   predict: predictClasses,
 });
+
+export const logistic = {
+  ...binary,
+  variants: [binary, mlr],
+  selectVariant: createVariantRule(binary, mlr),
+};

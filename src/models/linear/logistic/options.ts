@@ -1,6 +1,6 @@
 // The options of logistic.
 import { flag, number } from '../../core/options/options.ts';
-import { baseMarginOption } from '../../core/prepare/base-margin.ts';
+import { classMarginsOption } from '../../core/prepare/base-margin.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { classWeightOptions } from '../../core/prepare/class-weights.ts';
 import { maxAllowedLambda, pathOptions } from '../shared/lambdas.ts';
@@ -29,7 +29,7 @@ export const logisticOptions = {
   ...standardizeOption,
   ...classWeightOptions,
   ...weightsOption,
-  ...baseMarginOption,
+  ...classMarginsOption,
   ...scheduleOption,
   ...independentOptions,
 };

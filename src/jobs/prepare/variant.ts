@@ -1,0 +1,26 @@
+// Continues a job as if it had asked for the model that stands in for its own, as mlr does for logistic.
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import type { LooseModel } from '../../models/core/model.ts';
+import { listDefaults } from '../../models/core/options/options.ts';
+import { toVariantOptions } from '../../models/core/options/variant-options.ts';
+import type { TrainJob } from '../job.ts';
+
+/** `source`: the data, or the kind of the saved model that the job continues or replays. @throws ERR_CONFIG */
+export function switchToVariant<Model extends LooseModel>(
+  { job, model }: { readonly job: TrainJob; readonly model: Model },
+  source: Dataset | string | undefined,
+): { readonly job: TrainJob; readonly model: Model } {
+  if (model.selectVariant === undefined || source === undefined) return { job, model };
+  const { typed = [], options } = job;
+  const defaults = listDefaults(model.options);
+  const given = model.options
+    .map(({ name }) => name)
+    .filter((name) => typed.includes(name) || (options[name] ?? defaults[name]) !== defaults[name]);
+  // TypeScript cannot know that the data has the kind that the model reads.
+  const variant = model.selectVariant(source as Samples | string, given);
+  const changed = variant.name !== model.name && {
+    model: variant.name,
+    options: toVariantOptions(options, { model, variant, given }),
+  };
+  return { job: { ...job, ...changed }, model: variant as unknown as Model };
+}
