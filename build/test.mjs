@@ -64,7 +64,8 @@ if (options.all) setupLongTests();
 const { buildKernels } = await import('./kernels/modules.mjs');
 const { bundlePackage } = await import('./bundles/dist.mjs');
 const { writeDeclarations } = await import('./bundles/declarations.mjs');
-const { bundleTests, listTestArguments, probePackage } = await import('./tests/bundle.mjs');
+const { bundleTests, listLeanFlags, listTestArguments, probePackage } =
+  await import('./tests/bundle.mjs');
 const { recordCoverage } = await import('./tests/coverage.mjs');
 const { findNeeds, listBenchmarks, listTests, usesNpm } = await import('./tests/files.mjs');
 const { importSource } = await import('./bundles/import-source.mjs');
@@ -130,7 +131,7 @@ async function runCheck(name, arguments_) {
 
 async function runFile(test) {
   const { name } = test;
-  const arguments_ = [...v8Flags, ...listTestArguments(test)];
+  const arguments_ = [...v8Flags, ...listLeanFlags(test), ...listTestArguments(test)];
   const environment = { ...test.environment, ...probes?.start(name) };
   const result = await (options.all
     ? runNode(name, arguments_, 20 * fileTimeoutMs, { ...environment, TEST_ALL: '1' })

@@ -19,6 +19,7 @@ import {
 import { hashInputs, runStep } from '../incremental.mjs';
 import { root } from '../setup.mjs';
 import { collectHelpers, findPrograms, readWithHelpers } from './files.mjs';
+import { leanFlags, measuresResources } from './lean-flags.mjs';
 
 const outdir = join(root, 'build/test');
 
@@ -33,6 +34,9 @@ export const listTestArguments = (test) => [
   join(outdir, importsCompiler(test) ? `${test.name}.test.js` : 'run-test.cjs'),
   test.name,
 ];
+
+export const listLeanFlags = (test) =>
+  importsCompiler(test) || measuresResources(test.name, readWithHelpers([test])) ? [] : leanFlags;
 
 async function bundleLoader(options) {
   await build({ ...asCommonJs(options), entryPoints: ['build/tests/run-bundle.mjs'] });

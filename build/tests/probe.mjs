@@ -2,7 +2,10 @@
 // all processes and threads of a test file share. A first call writes its byte at once, since a process may be killed.
 /* global PROBE_COUNT */
 const { closeSync, openSync, readFileSync, writeSync } = process.getBuiltinModule('node:fs');
-const path = process.env.TEST_PROBES;
+const { getEnvironmentData, setEnvironmentData } = process.getBuiltinModule('node:worker_threads');
+// Threads that run built-in code get no environment variables.
+const path = process.env.TEST_PROBES ?? getEnvironmentData('TEST_PROBES');
+setEnvironmentData('TEST_PROBES', path);
 
 function readProbes() {
   try {

@@ -5,7 +5,7 @@ import { durations, sumSeconds, takeCheapest } from './durations.mjs';
  * The share of all recorded time that `npm test` gets: with the build and the static checks, two minutes on two cores. A
  * share selects the same files if the record is from a slow or busy machine.
  */
-const quickShare = 0.04;
+const quickShare = 0.035;
 
 /** Files that `npm test` runs whatever they take, by what they protect. A name that ends in a hyphen stands for all that begin so. */
 const essential = Object.values({

@@ -18,12 +18,12 @@ const shapes = `${src}/shapes.ts`;
 const record = `${tests}/coverage.tsv`;
 const importShapes = `import * as shapes from '../${shapes}';`;
 
-/** Calls one function in a thread, and another in a process that is killed. */
+/** Calls one function in a thread without an environment, and another in a process that is killed. */
 const spreading = `${importShapes} import { Worker, isMainThread } from 'node:worker_threads';
   import { spawnSync } from 'node:child_process';
   if (!isMainThread) shapes.inThread();
   else if (process.argv[2] === 'child') { shapes.inChild(); process.kill(process.pid, 'SIGKILL'); }
-  else { new Worker(__filename); spawnSync(process.execPath, [__filename, 'child']); }`;
+  else { new Worker(__filename, { env: {} }); spawnSync(process.execPath, [__filename, 'child']); }`;
 
 const files = {
   [shapes]: `import { sides } from './sizes.ts'; import { later } from './later.ts';
@@ -145,7 +145,7 @@ test('--record: recording one file leaves the lines of the others alone', () => 
 });
 
 test('npm test: the same files are quick if all times were recorded on a slower machine', () => {
-  const seconds = { 'jobs-end-to-end': 2, a: 0.5, b: 1, c: 1.5, d: 95 };
+  const seconds = { 'jobs-end-to-end': 2, a: 0.4, b: 1, c: 1.6, d: 95 };
   for (const factor of [1, 3]) {
     const scaled = Object.entries(seconds).map(([name, time]) => [name, time * factor]);
     write('test/durations.json', JSON.stringify(Object.fromEntries(scaled)));

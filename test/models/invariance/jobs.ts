@@ -183,8 +183,14 @@ export async function evaluate(
   return evaluations.get(line)!;
 }
 
-const parseOptions = (variant: Variant) =>
-  parseTrainJob(`${variant.model.name} rows.csv ${variant.options}`).options;
+/** Every property asks about every variant, and parsing is slow. */
+const parsedOptions = new Map<string, ReturnType<typeof parseTrainJob>['options']>();
+
+function parseOptions(variant: Variant) {
+  const line = `${variant.model.name} rows.csv ${variant.options}`;
+  if (!parsedOptions.has(line)) parsedOptions.set(line, parseTrainJob(line).options);
+  return parsedOptions.get(line)!;
+}
 
 export const takesWarmStart = (variant: Variant): boolean =>
   variant.model.refuseWarmStart?.(parseOptions(variant)) === undefined;
