@@ -86,13 +86,8 @@ export { load } from './apps/api/fitted/load.ts';
 export { toBytes } from './apps/api/fitted/model-bytes.ts';
 export type { FitTargets, TargetLists } from './apps/api/estimators/fit-targets.ts';
 export type { ExplainOptions, ShapOptions } from './apps/api/fitted/explain-request.ts';
-export type {
-  JobEvent,
-  LogLine,
-  PathPoint,
-  SearchColumns,
-  TrainResult,
-} from './apps/api/results.ts';
+export type { JobEvent, LogLine, SearchColumns, TrainResult } from './apps/api/results.ts';
+export type { PathPoint } from './models/core/options/options.ts';
 export type { ClassificationReport, RegressionReport } from './models/metrics/report.ts';
 export type { Explanation } from './models/explain/explanation.ts';
 export type { RowCounts } from './base/row-counts.ts';

@@ -29,8 +29,6 @@ const cleanSource = (text) =>
     .replaceAll(/^ *(\/\*[^]*?\*\/|\/\/.*)\n/gm, '')
     .replaceAll(/\/\*[^]*?\*\/ ?| \/\/.*/g, '')
     .replaceAll(/readonly (?=\w+\??:)/g, '')
-    // This wrapper only changes the types of some fields.
-    .replaceAll(/\bRetype<(?:\w+\.)?(\w+), [^<>]*>/g, '$1')
     .replace(/^export /, '');
 
 /** Source text of a node on one line. */

@@ -381,7 +381,7 @@ export type JobEvent<Text = Message> =
   | {
       readonly kind: 'rebalance';
       /** Finished passes; 0 while the data is loading. */
-      readonly pass: number;
+      readonly iteration: number;
       /** The speed of a thread of each host, relative to the fastest. */
       readonly speeds: readonly number[];
       /** Each host's fraction of the rows before the move. */
@@ -506,11 +506,13 @@ export type SimulatedPolicy = Policy &
      */
     readonly objectives: readonly ObjectivePoint[];
     /** End time of each pass, and its mean loss at the parameter values that the workers read. */
-    readonly passes: readonly { readonly seconds: number; readonly loss: number }[];
+    readonly epochs: readonly { readonly seconds: number; readonly loss: number }[];
     readonly modelHash: string;
   };
 
-export type SimulateDone = Pick<SimulateJob, 'hosts' | 'threads' | 'seed'> & {
+export type SimulateDone = Pick<SimulateJob, 'hosts' | 'threads'> & {
+  /** The seed of the simulation. */
+  readonly randomState: number;
   readonly model: string;
   /** The target objective; null if the program has no objective. */
   readonly target: number | null;

@@ -26,7 +26,7 @@ test('temporary files do not collide with those of a process with the same PID',
 
 for (const [where, other] of Object.entries({
   machine: { boot: 'other' },
-  container: { space: 'other' },
+  container: { pidNamespace: 'other' },
 })) {
   test(`locks: liveness in another ${where} depends on the heartbeat, not the PID`, () =>
     withFolder(async (folder) => {
@@ -45,7 +45,7 @@ test('rendezvous: ranks find a rank 0 in another PID namespace', () =>
     const zero = createFileRendezvous(options);
     await zero.announce(1);
     const [file] = readdirSync(directory, { recursive: true }).slice(-1) as string[];
-    const holder = { ...createLockHolder(), space: 'other', pid: 2 ** 30 };
+    const holder = { ...createLockHolder(), pidNamespace: 'other', pid: 2 ** 30 };
     writeFileSync(join(directory, file!), JSON.stringify({ ...holder, port: 7, secret: '00' }));
     const found = await createFileRendezvous(options)
       .find()

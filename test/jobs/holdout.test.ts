@@ -208,7 +208,7 @@ test('an explicit threshold is saved without a validation set', async () => {
   const { facts } = JSON.parse(card) as { readonly facts: Readonly<Record<string, unknown>> };
   const point = { label: 'low', threshold: 0.2 };
   assert.equal([facts['operatingPoint'], holdout?.operatingPoint], [point, point]);
-  assert.is(holdout?.from, 'files');
+  assert.is(holdout?.source, 'files');
 });
 
 /** For each model a metric that it has on other data. */
@@ -229,7 +229,7 @@ const lines: readonly (readonly [string, string])[] = [
 for (const [line, metric] of lines) {
   test(`holdout: scores a split, then fits all rows: train ${line}`, async () => {
     const { test: holdout, modelHash } = await train(line);
-    assert.is(holdout?.from, 'held back');
+    assert.is(holdout?.source, 'holdout');
     assert.ok(Number.isFinite(holdout?.metrics[metric]), JSON.stringify(holdout?.metrics));
     // The model has learnt from all rows, as without it.
     const plain = line.replace(/ --(test|cross-validate) \S+/, '');

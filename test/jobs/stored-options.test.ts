@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { downgradeJob, toStoredOptions, upgradeJob } from '../../src/base/compat/options.ts';
+import { downgradeJob, toStoredOptions, upgradeJob } from '../../src/base/stored-names/options.ts';
 import { describeSettings, extractDefaults } from '../../src/jobs/checkpoint/identity.ts';
 import { packageFolder } from '../helpers/command.ts';
 import {

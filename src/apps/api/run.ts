@@ -122,7 +122,6 @@ function withProgramHost<T>(
   const hostOptions = {
     ...options,
     isCustomProgram: !here,
-    hasCustomMetrics: true,
     ...(here && { threads: 1 }),
   };
   // Arrays are captured already. Row objects are read only when the job starts; a copy of many would take long.

@@ -26,7 +26,6 @@ import { formatPrediction } from './results/scaling.ts';
 import { formatTopicListing } from './results/topics.ts';
 import { formatTraining } from './results/training.ts';
 import { formatWrittenFiles } from './results/written.ts';
-import { getTrainedModel } from '../../base/compat/results.ts';
 import { formatJsonLine } from './json-line.ts';
 import { pickRowCounts } from '../../base/row-counts.ts';
 
@@ -48,7 +47,7 @@ function formatReplay({ model, hosts, objective, modelHash, runs }: ReplayDone):
 }
 
 function formatSimulation(done: SimulateDone): string {
-  const { hosts, threads, seed, target, policies, pushMs, measuredPushMs, traceHash } = done;
+  const { hosts, threads, randomState, target, policies, pushMs, measuredPushMs, traceHash } = done;
   const threadsText = `${threads} ${threads === 1 ? 'thread' : 'threads'}`;
   const predicted = done.prediction && formatPrediction(done.prediction, threadsText);
   // No policy changes a program with a schedule, so there is nothing to compare.
@@ -74,7 +73,7 @@ function formatSimulation(done: SimulateDone): string {
   const goal = target === null ? 'no losses reported' : `to ${what} of ${formatNumber(target)}`;
   const real = `${formatNumber(Number(measuredPushMs.toPrecision(3)))} ms`;
   return [
-    `${done.model} on ${hosts} simulated hosts × ${threadsText}, seed ${seed}, ${goal}\n`,
+    `${done.model} on ${hosts} simulated hosts × ${threadsText}, seed ${randomState}, ${goal}\n`,
     formatTable([[...head, 'waited', 'sent per host'], ...rows]),
     `  times are virtual: a push takes ${formatNumber(pushMs)} ms, measured here: ${real}\n`,
     `  trace ${traceHash}\n`,
@@ -135,9 +134,7 @@ function exitCodeField({ stoppedEarly }: TrainDone) {
 
 /** The final lines of `--json`. */
 export function formatResultJson(done: JobDone): readonly string[] {
-  const model = done.command === 'train' ? getTrainedModel(done.result) : undefined;
-  const context = { command: done.command, model };
-  return createResultEvents(done).map((event) => formatJsonLine(event, context));
+  return createResultEvents(done).map(formatJsonLine);
 }
 
 const isStandardOutput = (out: string | null) =>

@@ -17,7 +17,7 @@ export type LockHolder = {
   readonly started: string | null;
   readonly machine: string;
   /** PID namespace: containers on one machine do not see each other's processes. */
-  readonly space: string | null;
+  readonly pidNamespace: string | null;
   /** Boot id of the kernel: machines may share a host name, and number their namespaces alike. Null except on Linux. */
   readonly boot?: string | null;
 };
@@ -33,7 +33,7 @@ export const createLockHolder = (): LockHolder => ({
   pid: process.pid,
   started: readStartTime(process.pid),
   machine: hostname(),
-  space: readPidNamespace(),
+  pidNamespace: readPidNamespace(),
   boot: attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()) ?? null,
 });
 
@@ -67,8 +67,13 @@ async function hasHeartbeat(path: string): Promise<boolean> {
 async function isHolderAlive(path: string, holder: Partial<LockHolder>): Promise<boolean> {
   const self = createLockHolder();
   // Earlier releases wrote no boot id.
-  const { pid, started, machine, space, boot = self.boot } = holder;
-  if (pid !== undefined && machine === self.machine && space === self.space && boot === self.boot) {
+  const { pid, started, machine, pidNamespace, boot = self.boot } = holder;
+  if (
+    pid !== undefined &&
+    machine === self.machine &&
+    pidNamespace === self.pidNamespace &&
+    boot === self.boot
+  ) {
     if (!isRunning(pid)) return false;
     const now = readStartTime(pid);
     if (now !== null && typeof started === 'string') return now === started;

@@ -15,7 +15,7 @@ import type { Correlations } from './correlations.ts';
 export type Rejection = {
   readonly variable: number;
   /** The conflicting variable that caused the rejection; `correlation` is the correlation between the two. */
-  readonly because: number;
+  readonly conflictsWith: number;
   readonly correlation: number;
   /** Location of the conflicting variable: in the same `phase`, or in an earlier phase that is still in `active`. */
   readonly where: 'phase' | 'flight';
@@ -64,9 +64,9 @@ function filterCandidates(
       ['phase', accepted],
     ] as const;
     for (const [where, set] of others) {
-      for (const because of set) {
-        const correlation = findConflict(correlations, because, variable);
-        if (correlation !== undefined) return { variable, because, correlation, where };
+      for (const conflictsWith of set) {
+        const correlation = findConflict(correlations, conflictsWith, variable);
+        if (correlation !== undefined) return { variable, conflictsWith, correlation, where };
       }
     }
     return undefined;

@@ -1,6 +1,6 @@
 // Gives each run of a job the state that it resumes from, and takes its new ones. Runs are told apart by their numbers.
 import { forgetStoredCode } from '../../base/program-path.ts';
-import { renamedTrialFields, upgradeKeys } from '../../base/compat/flags.ts';
+import { upgradeTrialResult } from '../../base/stored-names/results.ts';
 import { createValueDecoder, createValueEncoder } from '../../base/message-pack.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
@@ -44,7 +44,7 @@ function decodeResult(text: string): unknown {
   const { result } = createValueDecoder().decode(Buffer.from(text, 'base64')) as {
     result?: unknown;
   };
-  return upgradeKeys(result, renamedTrialFields);
+  return upgradeTrialResult(result);
 }
 
 type Job = {

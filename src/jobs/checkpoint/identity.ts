@@ -7,7 +7,7 @@ import {
   toStoredOptions,
   upgradeJob,
   upgradeOptions,
-} from '../../base/compat/options.ts';
+} from '../../base/stored-names/options.ts';
 import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import { forgetStoredCode, isProgramPath } from '../../base/program-path.ts';

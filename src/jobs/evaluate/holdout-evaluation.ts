@@ -206,7 +206,7 @@ async function evaluateLabelled(
     canAffordMore && report
       ? await evaluateHarderSplits(session, { ...trial, randomSplit: report })
       : undefined;
-  return { from: 'held back', ...result, ...(harderSplit && { harderSplit }) };
+  return { source: 'holdout', ...result, ...(harderSplit && { harderSplit }) };
 }
 
 /** True for ratings and labelled documents that train quickly. Other data is held out only on request. */
@@ -262,7 +262,7 @@ async function evaluateOnHoldout(
     if (!how.asked && !isQuickToEvaluate(input)) return undefined;
     const model = input.model as unknown as Model<Samples>;
     const trial = { model, request: request as unknown as TrainRequest<Samples>, how, chosenFolds };
-    return { from: 'held back', ...(await measureHoldout({ ...session, checkpointer }, trial)) };
+    return { source: 'holdout', ...(await measureHoldout({ ...session, checkpointer }, trial)) };
   } catch (error) {
     session.signal.throwIfAborted();
     if (!(error instanceof SystemError && (isAlone || sharedErrors.includes(error.code))))
@@ -319,7 +319,7 @@ export async function evaluateTraining(
     isShown: true,
   });
   return addExtreme({
-    from: 'files',
+    source: 'files',
     ...(leakedRows !== undefined && { overlapRows: leakedRows }),
     ...(names !== undefined && { files: names }),
     ...evaluation,

@@ -19,7 +19,8 @@ export type HoldoutSpec = {
 
 /** The evaluation of a model on unseen rows, and where these came from. */
 export type HoldoutEvaluation = Evaluation & {
-  readonly from: 'files' | 'held back';
+  /** Where the test rows came from. */
+  readonly source: 'files' | 'holdout';
   /** Names of the test files, if they were found in a folder. */
   readonly files?: readonly string[];
   /** For held-out rows: the number of folds, the main metric, and its value on each fold. */
@@ -38,7 +39,7 @@ export type HoldoutEvaluation = Evaluation & {
   readonly harderSplit?: HarderSplitResult;
 };
 
-export type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'overlapRows'> & {
+export type HoldoutResult = Omit<HoldoutEvaluation, 'source' | 'files' | 'overlapRows'> & {
   readonly folds: number;
 };
 

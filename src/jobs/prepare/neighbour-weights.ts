@@ -1,6 +1,6 @@
 // Decides what `train neighbours --weights distance` means. Before version 1.0, --weights named the column of sample
 // weights, and it still does if the data has that column. Otherwise it selects the weighting of neighbours.
-import { isWeighting } from '../../base/compat/options.ts';
+import { isWeighting } from '../../base/stored-names/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { World } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';

@@ -18,7 +18,7 @@ import {
 import type { JobHooks, TrainJob } from '../job.ts';
 import { editMessage } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
-import { isWeighting } from '../../base/compat/options.ts';
+import { isWeighting } from '../../base/stored-names/options.ts';
 import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
 
 /** The options about the input, in one flat record. */

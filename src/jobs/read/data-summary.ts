@@ -6,7 +6,8 @@ import type { TrainedModel } from '../../models/core/model.ts';
 type TargetSummary = {
   /** Name of the predicted column; empty if the file has no names. */
   readonly name: string;
-  readonly at: number;
+  /** Position of the column in the file, from 0. */
+  readonly index: number;
   /** The classes; absent if numbers are predicted. */
   readonly classes?: readonly string[];
   /** The class of interest, if there is one. */
@@ -24,8 +25,13 @@ export type DataSummary = {
 };
 
 const summarizeTarget = ({ name, at, categories: classes }: TargetColumn): TargetSummary => {
-  return { name, at, ...(classes !== undefined && { classes }) };
+  return { name, index: at, ...(classes !== undefined && { classes }) };
 };
+
+const renamePosition = <Column extends { readonly at: number }>({ at, ...column }: Column) => ({
+  ...column,
+  index: at,
+});
 
 /** Undefined if the data is not a table. The model's schema takes precedence, because it may have dropped columns. */
 export function summarizeData(
@@ -42,7 +48,7 @@ export function summarizeData(
     ...(targets && { targets: targets.map(summarizeTarget) }),
     ...(hasLabel && {
       label: {
-        ...label,
+        ...renamePosition(label),
         ...(labels !== 'number' && { classes }),
         ...(wanted !== undefined && { positiveClass: wanted }),
       },

@@ -15,9 +15,9 @@ export function describeMove(
   const [before, shares, { speeds }] = [toFractions(move.before), toFractions(move.shares), move];
   const changes = shares.map((share, rank) => Math.abs(Math.log(share / before[rank]!)));
   const rank = changes.indexOf(Math.max(...changes));
-  const pass = state?.pass ?? 0;
+  const iteration = state?.pass ?? 0;
   const cause = `rank ${rank} runs at ${percent(speeds[rank]!)} of the fastest host's speed`;
   const effect = `its share of the rows goes from ${percent(before[rank]!)} to ${percent(shares[rank]!)}`;
-  const text = `rebalancing ${state ? `after pass ${pass}` : 'while loading'}: ${cause}; ${effect}`;
-  return { kind: 'rebalance', pass, speeds, before, shares, text };
+  const text = `rebalancing ${state ? `after pass ${iteration}` : 'while loading'}: ${cause}; ${effect}`;
+  return { kind: 'rebalance', iteration, speeds, before, shares, text };
 }

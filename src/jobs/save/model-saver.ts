@@ -56,7 +56,7 @@ export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
     ...(stoppedEarly !== undefined && { stoppedEarly }),
     ...(stoppedEarly === undefined &&
       job.launch?.isKubernetesJob && { kubernetesJob: job.launch.id }),
-    ...(test !== undefined && { unseen: { from: test.from, metrics: test.metrics } }),
+    ...(test !== undefined && { test: { source: test.source, metrics: test.metrics } }),
   };
 }
 
@@ -240,12 +240,12 @@ export function addHoldoutResults(
   evaluation: HoldoutEvaluation | undefined,
 ): TrainOutcome {
   if (evaluation === undefined) return outcome;
-  const { operatingPoint, metrics, from } = evaluation;
+  const { operatingPoint, metrics, source } = evaluation;
   const { trained } = outcome;
   const facts = operatingPoint === undefined ? {} : { operatingPoint };
   return {
     ...outcome,
     trained: { ...trained, facts: { ...trained.facts, ...facts } },
-    ...(from === 'files' && { metrics: { ...outcome.metrics, ...metrics } }),
+    ...(source === 'files' && { metrics: { ...outcome.metrics, ...metrics } }),
   };
 }

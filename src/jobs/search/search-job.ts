@@ -5,7 +5,7 @@
 //
 // The rows that will test a winner take no part in its search (models/core/holdout/nested-choice.ts).
 import { runToCompletion } from '../../base/steps.ts';
-import { downgradeName, upgradeRunName } from '../../base/compat/options.ts';
+import { downgradeName } from '../../base/stored-names/options.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
@@ -75,7 +75,7 @@ function applyCandidate(
   const [options, limits] = [{ ...job.options }, { maxIter: job.maxIter, tol: job.tol }];
   for (const [name, value] of Object.entries(candidate)) {
     if (model.options.some((option) => option.name === name)) options[name] = value;
-    else limits[upgradeRunName(name) === 'tol' ? 'tol' : 'maxIter'] = Number(value);
+    else limits[name === 'tol' ? 'tol' : 'maxIter'] = Number(value);
   }
   return { ...job, ...limits, options };
 }

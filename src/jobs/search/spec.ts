@@ -1,5 +1,5 @@
 // The hyperparameter search of a train job, as plain data, and its checks.
-import { upgradeName, upgradeRunName } from '../../base/compat/options.ts';
+import { upgradeName, upgradeRunName } from '../../base/stored-names/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { parseBudget } from '../../base/seconds.ts';

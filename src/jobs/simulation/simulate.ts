@@ -197,7 +197,7 @@ function createPolicyRow(
     objectives,
     waitFraction,
     bytesSentPerHost: bytesSent,
-    passes: passes.map((pass) => ({ seconds: pass.seconds, loss: pass.loss / pass.rows })),
+    epochs: passes.map((pass) => ({ seconds: pass.seconds, loss: pass.loss / pass.rows })),
     modelHash: done.modelHash,
     traceHash,
   };
@@ -221,7 +221,7 @@ function addTimeToTarget(row: SimulatedPolicy, target: number | null): Simulated
   if (row.objectives.length > 0) {
     return { ...row, secondsToObjective: findCrossingTime(row.objectives, target) };
   }
-  const pass = row.passes.find(({ loss }) => loss <= target);
+  const pass = row.epochs.find(({ loss }) => loss <= target);
   const end = row.objective <= target ? row.seconds : null;
   return { ...row, secondsToObjective: pass?.seconds ?? end };
 }
@@ -229,7 +229,7 @@ function addTimeToTarget(row: SimulatedPolicy, target: number | null): Simulated
 /** Slightly above the objective that bsp reaches. */
 function computeDefaultTarget(rows: readonly SimulatedPolicy[]): number | null {
   const bsp = rows.find(({ consistency }) => consistency === 'bsp');
-  const last = bsp?.objectives.at(-1)?.objective ?? bsp?.passes.at(-1)?.loss;
+  const last = bsp?.objectives.at(-1)?.objective ?? bsp?.epochs.at(-1)?.loss;
   return last === undefined || Number.isNaN(last) ? null : targetShare * last;
 }
 
@@ -284,7 +284,7 @@ export async function simulateJob(job: SimulateJob, hooks: JobHooks): Promise<Si
     model: job.train.model,
     hosts: job.hosts,
     threads: job.threads,
-    seed: job.seed,
+    randomState: job.seed,
     target,
     pushMs: cluster.pushMs,
     measuredPushMs: median(pushesMs),

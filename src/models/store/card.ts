@@ -1,9 +1,9 @@
 // model.json, the card of a saved model: its metadata (`facts`) and how it was trained. A checksum covers the whole card, and
 // `modelHash` covers the weights. Cards saved by older versions have no checksum.
 import { createHash } from 'node:crypto';
-import { upgradeGivenParams } from '../../base/compat/estimators.ts';
-import { toStoredOptions, upgradeOptions } from '../../base/compat/options.ts';
-import { cardTrainingShape, translateResult } from '../../base/compat/results.ts';
+import { upgradeGivenParams } from '../../base/stored-names/estimators.ts';
+import { toStoredOptions, upgradeOptions } from '../../base/stored-names/options.ts';
+import { cardTrainingShape, translateResult } from '../../base/stored-names/results.ts';
 import { redactStrings } from '../../base/files/address.ts';
 import { forgetStoredCode } from '../../base/program-path.ts';
 import { attempt } from '../../base/attempt.ts';
@@ -128,7 +128,7 @@ function redactProgramCard({ options, training, facts }: Omit<ModelCard, 'format
 /** Files have the names that the fields of `training` had in the first release. */
 function translateTraining<Card extends Pick<ModelCard, 'model' | 'facts' | 'training'>>(
   card: Card,
-  to: 'released' | 'internal',
+  to: 'released' | 'standard',
 ): Card {
   const model = 'program' in card.facts ? undefined : card.model;
   return { ...card, training: translateResult(card.training, cardTrainingShape, { to, model }) };
@@ -138,9 +138,11 @@ function translateTraining<Card extends Pick<ModelCard, 'model' | 'facts' | 'tra
 export type MemberCard = Pick<ModelCard, 'version' | 'options' | 'training'>;
 
 export function toMemberCard(card: MemberCard & Pick<ModelCard, 'model' | 'facts'>): MemberCard {
-  const { version, options, training } = translateTraining(card, 'internal');
+  const { version, options, training } = translateTraining(card, 'released');
   return { version, options: toStoredOptions(card.model, options), training };
 }
+
+export const fromMemberCard = (card: ModelCard): ModelCard => translateTraining(card, 'standard');
 
 /** Gives the class that fitted a model, and the options that it got, their standard names; also in the members. */
 function upgradeEstimators<Card extends MemberCard>(card: Card): Card {
@@ -222,7 +224,7 @@ export function parseCard(
   }
   const named = 'program' in facts! ? card : forgetStoredCode(card);
   return {
-    card: upgradeEstimators(translateTraining(named as ModelCard, 'internal')),
+    card: upgradeEstimators(translateTraining(named as ModelCard, 'standard')),
     sealed: checksum !== undefined,
   };
 }

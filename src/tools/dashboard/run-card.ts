@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
-import { downgradeJob, isWeighting, upgradeJob } from '../../base/compat/options.ts';
+import { downgradeJob, isWeighting, upgradeJob } from '../../base/stored-names/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { DataFile } from '../../data/data-files.ts';
 import { redactStrings } from '../../base/files/address.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
-import { listRenamedOptions, renamedOptions } from '../../../src/base/compat/options.ts';
+import { listRenamedOptions, renamedOptions } from '../../../src/base/stored-names/options.ts';
 import * as library from '../../../src/index.ts';
 import { packageFolder, withFolder } from '../../helpers/command.ts';
 import { assertRefused } from '../../helpers/refused-calls.ts';

@@ -15,7 +15,7 @@ import {
 import { formatHelp } from '../../../src/apps/cli/arguments/help.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { listAvailableModels } from '../../../src/apps/cli/program-options.ts';
-import { downgradeJob, upgradeJob } from '../../../src/base/compat/options.ts';
+import { downgradeJob, upgradeJob } from '../../../src/base/stored-names/options.ts';
 import { kebabCase } from '../../../src/base/name-case.ts';
 import type { TrainJob } from '../../../src/jobs/job.ts';
 import { catalogue as models } from '../../../src/models/catalogue.ts';

@@ -5,12 +5,10 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
-import { formatJsonLine } from '../../../src/apps/cli/json-line.ts';
 import { upTo } from '../../../src/base/lists.ts';
 import { catalogue } from '../../../src/models/catalogue.ts';
 import { readLog } from '../../../src/tools/dashboard/read-log.ts';
 import { lastEvent, perpetuum } from '../../helpers/command.ts';
-import { jsonShapes, type Shape } from '../../../src/base/compat/results.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-json-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -115,25 +113,6 @@ test("a custom program's own --json-version takes precedence", () => {
   const request = parseCommandLine(['train', './own.js', 'a', '--json-version', '2'], [program]);
   assert.ok(request.kind === 'job');
   assert.is(request.view.json, false);
-});
-
-test("a custom program's metrics keep their names", () => {
-  const line = { event: 'clock', heldOutLoss: 1, iteration: 2, guess: 3 };
-  assert.equal(JSON.parse(formatJsonLine(line, { model: './own.js' })), line);
-});
-
-test('no name in the table stands for two fields of the same object', () => {
-  const check = (shape: Shape): void => {
-    const names = Object.keys(shape);
-    for (const field of Object.values(shape)) {
-      const { released, shape: inner = {} } =
-        typeof field === 'string' ? { released: field } : field;
-      if (released !== undefined) names.push(released);
-      check(inner);
-    }
-    assert.equal(names, [...new Set(names)]);
-  };
-  Object.values(jsonShapes).forEach(check);
 });
 
 test.run();

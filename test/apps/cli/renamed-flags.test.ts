@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
-import { listRenamedOptions } from '../../../src/base/compat/options.ts';
+import { listRenamedOptions } from '../../../src/base/stored-names/options.ts';
 import { kebabCase } from '../../../src/base/name-case.ts';
 import type { TrainJob } from '../../../src/jobs/job.ts';
 import { catalogue } from '../../../src/models/catalogue.ts';

@@ -101,7 +101,7 @@ test('json: scheduler phases are separate events, shown only in JSON', () => {
     picked: [4, 1],
     priorities: [0.5, 0.25],
     skipped: 3,
-    rejected: [{ variable: 2, because: 4, correlation: -0.4, where: 'phase' as const }],
+    rejected: [{ variable: 2, conflictsWith: 4, correlation: -0.4, where: 'phase' as const }],
   };
   const json = screen({ json: true });
   json.renderer.show({ kind: 'schedule', ...phase, rejectedCount: 1 });

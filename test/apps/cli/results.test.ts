@@ -37,7 +37,7 @@ const done: TrainDone = {
   eventLoopLagP99Ms: 0,
   out: 'churn',
 };
-const label = { name: 'churned', at: 8, classes: ['no', 'yes'] };
+const label = { name: 'churned', index: 8, classes: ['no', 'yes'] };
 
 function train(changes: Partial<TrainDone>, line = 'train mlr a', details = false): string {
   const request = parseCommandLine(line.split(' '), fakeModels);
@@ -59,7 +59,7 @@ function createReport(classes: readonly string[], counts: readonly (readonly num
 }
 
 const createHoldout = (report: Report): HoldoutEvaluation => {
-  return { from: 'held back', metrics: extractMetrics(report), report, folds: 1 };
+  return { source: 'holdout', metrics: extractMetrics(report), report, folds: 1 };
 };
 
 const churned = createReport(
@@ -237,7 +237,7 @@ test("train: warns if times or groups inflate a random split's score", () => {
 });
 
 test('train: warns if the test set contains training rows', () => {
-  const holdout = { ...createHoldout(churned), from: 'files' as const, overlapRows: 700 };
+  const holdout = { ...createHoldout(churned), source: 'files' as const, overlapRows: 700 };
   const text = train({ training: { rows: 4000, columns: 7, label }, test: holdout });
   assert.match(text, '700 test rows are also in the training set');
 });
@@ -308,7 +308,7 @@ test('train: reports per-fold scores, test files, interruption and non-convergen
   };
   assert.match(train({ test: folds }), 'Per-fold accuracy: 70.0% to 76.0%');
   assert.match(train({ test: folds }), '5-fold cross-validation on 800 rows.');
-  const files = { ...createHoldout(churned), from: 'files' as const };
+  const files = { ...createHoldout(churned), source: 'files' as const };
   assert.match(train({ test: files }, 'train mlr a --test b.csv'), 'Test set: 800 rows of b.csv.');
   assert.match(train({ stoppedEarly: 'SIGTERM' }), 'Stopped by SIGTERM after 9 iterations.');
   const open = train({ converged: false });
@@ -346,7 +346,7 @@ test('train: a regressor is compared with the mean baseline', () => {
     truth,
     truth.map((value, i) => value + (i % 2 === 0 ? 2 : -1)),
   )!;
-  const price = { name: 'price', at: 3 };
+  const price = { name: 'price', index: 3 };
   const text = train({
     model: 'lasso',
     training: { rows: 400, columns: 3, label: price },
@@ -386,7 +386,7 @@ test('results: a simulated program without a loss has no objective, and no NaN',
     objectives: [],
     waitFraction: 0,
     bytesSentPerHost: 0,
-    passes: [],
+    epochs: [],
     modelHash: '',
     traceHash: '',
   } as const;
@@ -394,7 +394,7 @@ test('results: a simulated program without a loss has no objective, and no NaN',
     model: 'own',
     hosts: 2,
     threads: 1,
-    seed: 1,
+    randomState: 1,
     target: null,
     pushMs: 5,
     measuredPushMs: 1,

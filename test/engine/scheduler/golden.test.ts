@@ -44,8 +44,8 @@ function createScheduleMachine() {
     return [
       `phase ${number}: ${picked.join(' ')}${by}`,
       ...rejected.map(
-        ({ variable, because, correlation, where }) =>
-          `  not ${variable}: ${correlation} with ${because} in ${where}`,
+        ({ variable, conflictsWith, correlation, where }) =>
+          `  not ${variable}: ${correlation} with ${conflictsWith} in ${where}`,
       ),
     ];
   };

@@ -223,11 +223,11 @@ test('no two variables in flight have |corr| ≥ ρ, for any kind, depth and sch
             assert.ok(Math.abs(correlation(j, k)) < 0.3, `${j} and ${k}`);
           }
         });
-        for (const { variable, because, correlation: said, where } of phase.rejected) {
-          assert.ok(Math.abs(said - correlation(variable, because)) < 1e-12);
+        for (const { variable, conflictsWith, correlation: said, where } of phase.rejected) {
+          assert.ok(Math.abs(said - correlation(variable, conflictsWith)) < 1e-12);
           const set = where === 'phase' ? [phase] : others;
           assert.ok(
-            set.some(({ picked }) => picked.includes(because)),
+            set.some(({ picked }) => picked.includes(conflictsWith)),
             'the reason is there',
           );
         }

@@ -144,7 +144,7 @@ test('fm, which has a partition for each worker, splits them to move rows', asyn
   const moved = await train(`${line} --rebalance`);
   assert.equal(moved.moves[0]?.before, [8 / 24, 16 / 24]);
   assert.equal(moved.moves[0]?.shares, [1 / 24, 23 / 24]);
-  assert.ok(moved.moves[0]!.pass > 0, 'during the training');
+  assert.ok(moved.moves[0]!.iteration > 0, 'during the training');
   const listPasses = ({ events }: typeof still) =>
     events.flatMap((event) => (event.kind === 'progress' ? event.values['iteration']! : []));
   assert.equal(listPasses(moved), listPasses(still));
@@ -214,7 +214,7 @@ test('a stop request during rebalancing still produces a model', async () => {
     (host) => host.endEarly('SIGTERM'),
   );
   assert.equal([moves.length, stoppedEarly], [1, 'SIGTERM']);
-  assert.ok(nIter <= moves[0]!.pass + 1, `${nIter} passes`);
+  assert.ok(nIter <= moves[0]!.iteration + 1, `${nIter} passes`);
 });
 
 test.run();

@@ -120,7 +120,7 @@ test('simulate: the objective of a custom program is its loss at the global mode
       `${there.map(({ objective }) => objective).join(' ')}, not ${end.objective}`,
     );
     // The losses that pushes saw on their way were higher than that of the final model.
-    assert.ok(end.objective < short.passes.at(-1)!.loss || short.passes.length === 0);
+    assert.ok(end.objective < short.epochs.at(-1)!.loss || short.epochs.length === 0);
   });
 });
 

@@ -247,7 +247,7 @@ test('verdict: starts with the score, preferring held-out data', () => {
   const truth = Int32Array.from({ length: 100 }, (_, row) => (row < 30 ? 1 : 0));
   const best = truth.map((label, row) => (row % 10 === 0 ? 1 - label : label));
   const report = evaluateAllClasses({ classes: ['no', 'yes'], truth, best })!;
-  const holdout = { from: 'held back', metrics: { accuracy: 0.9 }, report } as const;
+  const holdout = { source: 'holdout', metrics: { accuracy: 0.9 }, report } as const;
   const metrics = { trainAccuracy: 0.99 };
   assert.match(
     describeResult({ metrics, test: holdout }),

@@ -49,7 +49,7 @@ test('run page: the headline prefers the test score, then validation, then train
   const [truth, best] = [Int32Array.of(0, 0, 1, 1), Int32Array.of(0, 0, 1, 0)];
   const report = evaluateAllClasses({ classes: ['a', 'b'], truth, best })!;
   const targets = [{ name: 'plan', metrics: {}, report }];
-  const holdout = { from: 'files', metrics: {}, targets } as const;
+  const holdout = { source: 'files', metrics: {}, targets } as const;
   assert.match(writeHeadline({ metrics: { trainAccuracy: 1 }, test: holdout }), /^plan: .* 75\.0%/);
 });
 

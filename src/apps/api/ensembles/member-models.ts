@@ -6,7 +6,12 @@ import type { SampleFacts } from '../../../models/core/model.ts';
 import { assembleEnsemble } from '../../../models/ensemble/assemble.ts';
 import { splitMembers, type MemberRole } from '../../../models/ensemble/stored.ts';
 import { findModel } from '../../../models/registry.ts';
-import { toMemberCard, type MemberCard, type ModelCard } from '../../../models/store/card.ts';
+import {
+  fromMemberCard,
+  toMemberCard,
+  type MemberCard,
+  type ModelCard,
+} from '../../../models/store/card.ts';
 import type { DummyClassifierModel } from '../estimators/dummy-classifier.ts';
 import {
   createModelCard,
@@ -177,7 +182,7 @@ export function listMemberSources(name: string, ensemble: Fitted): readonly Mode
   const models = splitMembers(ensemble);
   return cards.map((stored, m) => {
     const contents = models[m]!;
-    const card = { ...stored, ...contents } as unknown as ModelCard;
+    const card = fromMemberCard({ ...stored, ...contents } as unknown as ModelCard);
     const { training } = card;
     const parts = () => listMemberSources(name, { ...ensemble, ...contents, training });
     return {

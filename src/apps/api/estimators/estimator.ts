@@ -25,7 +25,6 @@ import { formatForLibrary } from '../options/option-names.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
 import { emitWarning } from '../options/emit-warning.ts';
 import { toOptionKeys, type OptionKeys } from '../options/resolve-options.ts';
-import { toPublicResult } from '../results.ts';
 
 /** The common part of all fitted and loaded models. */
 type FittedModel = { readonly summary: object; save(directory: string): Promise<void> };
@@ -126,7 +125,6 @@ export function runOnSharedHost<D, T>(
   job: 'fit' | 'predict',
   options: FitOptions & {
     readonly isCustomProgram?: boolean;
-    readonly hasCustomMetrics?: boolean;
     readonly isInline?: boolean;
   },
   data: D,
@@ -143,13 +141,7 @@ export function runOnSharedHost<D, T>(
   };
   return withCallbacks(options.signal, (signal, call) => {
     const reportProgress = (values: Metrics) =>
-      call(() =>
-        callOption(
-          options,
-          'onProgress',
-          options.hasCustomMetrics ? values : toPublicResult('progress', values, 'built-in'),
-        ),
-      );
+      call(() => callOption(options, 'onProgress', values));
     let [snapshot, hasStarted] = [data, false];
     const result = sharedHostPool.use(hostRequest, signal, (host) => {
       hasStarted = true;

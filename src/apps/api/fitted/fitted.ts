@@ -39,7 +39,7 @@ import { formatForLibrary } from '../options/option-names.ts';
 import { warnOnce } from '../options/resolve-options.ts';
 import { toStoredParams, type GivenParams } from '../options/saved-params.ts';
 import type { LoadedSamples } from '../../../data/load/sample-options.ts';
-import { toPublicResult, type FitSummary } from '../results.ts';
+import type { FitSummary } from '../results.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import { addSignal, checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
@@ -50,35 +50,22 @@ declare const PERPETUUM_VERSION: string;
 
 export type { FitSummary };
 
-type StoredSummary = Pick<
-  TrainOutcome,
-  'objective' | 'metrics' | 'converged' | 'gap' | 'tol' | 'nIter' | 'clocks' | 'settings'
->;
+type StoredSummary = Omit<FitSummary, 'notes'>;
 
-/** Undefined for a custom program, whose name may be that of a built-in model. */
-const findBuiltInName = ({ model, facts }: Pick<Fitted, 'model' | 'facts'>): string | undefined =>
-  'program' in facts ? undefined : model;
-
-const createSummary = (
-  { objective, metrics, converged, gap, tol, nIter, clocks, settings }: StoredSummary,
-  notes: readonly string[],
-  trained: Pick<Fitted, 'model' | 'facts'>,
-): FitSummary =>
-  toPublicResult(
-    'summary',
-    {
-      objective,
-      metrics,
-      converged,
-      gap,
-      tol,
-      nIter,
-      clocks,
-      notes,
-      ...(settings && { settings }),
-    },
-    findBuiltInName(trained),
-  );
+function createSummary(outcome: StoredSummary, notes: readonly string[]): FitSummary {
+  const { objective, metrics, converged, gap, tol, nIter, clocks, settings } = outcome;
+  return {
+    objective,
+    metrics,
+    converged,
+    gap,
+    tol,
+    nIter,
+    clocks,
+    notes,
+    ...(settings && { settings }),
+  };
+}
 
 export type Fitted<Facts extends AnyFacts = AnyFacts> = {
   readonly model: string;
@@ -145,7 +132,7 @@ export async function extractFitted(
       Object.entries(options).map(([name, value]) => [name, toOptionText(value)]),
     ),
     ...(typeof options['loss'] === 'object' && { objective: options['loss'] }),
-    summary: createSummary(outcome, notes, outcome.trained),
+    summary: createSummary(outcome, notes),
     trials: outcome.trials?.map(({ name }) => name),
     training: {
       randomState: fit.randomState ?? 1,
@@ -385,7 +372,7 @@ export function restoreFitted(
     ...contents,
     ...(code && { code }),
     options: readCardOptions(card),
-    summary: createSummary(summary, summary.notes ?? [], contents),
+    summary: createSummary(summary, summary.notes ?? []),
     ...('history' in training && { history: training['history'] as TrainingHistory }),
     training,
   };

@@ -44,7 +44,7 @@ import {
   readOobScore,
   readSetting,
 } from './attributes.ts';
-import { toPathPoint, type PathPoint } from '../results.ts';
+import { addAlphas, type PathPoint } from '../../../models/core/options/options.ts';
 import type { Explanation } from '../../../models/explain/explanation.ts';
 import type { RegressionReport } from '../../../models/metrics/report.ts';
 import {
@@ -184,8 +184,8 @@ export class RegressionModel {
 
   /** The regularization path of a lasso or an elastic net, the largest λ first. */
   get path(): readonly PathPoint[] {
-    const { facts, model } = this.#predictor.fitted;
-    return (facts['path'] as readonly PathPoint[])?.map((point) => toPathPoint(point, model));
+    const path = this.#predictor.fitted.facts['path'] as readonly PathPoint[];
+    return path && addAlphas(path);
   }
 
   /**

@@ -1,5 +1,5 @@
 // The options of an estimator class: how they are checked, translated for the model, merged and restored.
-import { listRenamedOptions } from '../../../base/compat/options.ts';
+import { listRenamedOptions } from '../../../base/stored-names/options.ts';
 import { listAliases } from '../../../models/core/options/aliases.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {

@@ -25,7 +25,7 @@ import { createLibraryJob } from './train-job.ts';
 import type { TrainCallOptions } from './train-options.ts';
 import { emitWarning } from '../options/emit-warning.ts';
 import { resolveTrainOptions } from './train-option-keys.ts';
-import { toPublicResult, toTrainResult, type TrainResult } from '../results.ts';
+import type { TrainResult } from '../results.ts';
 import { readAbortOptions, addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { toPath } from '../options/paths.ts';
 
@@ -111,8 +111,7 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
   const runTraining = async (signal: AbortSignal, call: SafeCall) => {
     const onEvent = (event: JobEvent) => {
       emitProcessWarning(event);
-      const shown = () => toPublicResult('event', formatEvent(event, wording), request.model);
-      call(() => callOption(options, 'onEvent', shown()));
+      call(() => callOption(options, 'onEvent', formatEvent(event, wording)));
     };
     const run = {
       job: await expandJobWildcards(await createLibraryJob(request)),
@@ -124,7 +123,7 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
     });
     const result = await (request.hosts === undefined ? trainHere : launchTraining)(request, run);
     if (result.stoppedEarly === undefined) warnIfUnconverged(request.model, result);
-    return toTrainResult(result);
+    return result;
   };
   return withCallerStack(() => withCallbacks(request.signal, runTraining, wording));
 }

@@ -1,5 +1,5 @@
 // Checks the options of `train`, and reads its hyperparameters and its search for the job.
-import { upgradeName } from '../../../base/compat/options.ts';
+import { upgradeName } from '../../../base/stored-names/options.ts';
 import { configError } from '../../../base/errors.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { isDataTable } from '../tables/data-table.ts';

@@ -1,7 +1,7 @@
 // Rewrites synonyms, such as those that users know from other libraries, to the standard flags before a command line
 // is parsed. Two names of an option with different values are then an option that is given twice.
-import { renamedFlags } from '../../../base/compat/flags.ts';
-import { listRenamedOptions, renamedRunOptions } from '../../../base/compat/options.ts';
+import { renamedFlags } from '../../../base/stored-names/flags.ts';
+import { listRenamedOptions, renamedRunOptions } from '../../../base/stored-names/options.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { jobOptions } from '../../../jobs/options/train-options.ts';
 import { listAliases, omitLibraryAliases } from '../../../models/core/options/aliases.ts';

@@ -1,6 +1,6 @@
 // Parses arguments by a table of options: names, rules and values, but not their meaning. Every error is
 // ERR_CONFIG; its first line names option, rule and value, its second line the remedy.
-import { upgradeValue } from '../../../base/compat/options.ts';
+import { upgradeValue } from '../../../base/stored-names/options.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import {

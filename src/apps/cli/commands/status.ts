@@ -18,7 +18,7 @@ function formatRunName(record: RunRecord, all: readonly RunRecord[]): string {
 }
 
 function toCells(record: RunRecord, all: readonly RunRecord[]): readonly string[] {
-  const { state, model, data, pass, objective, startedAt, restarts = 0 } = record;
+  const { state, model, data, iteration, objective, startedAt, restarts = 0 } = record;
   const now = restarts > 0 ? `${state}, restart ${restarts}` : state;
   const value = objective && `${objective.name} ${formatNumber(objective.value ?? NaN)}`;
   const since = new Date(startedAt).toLocaleString('sv-SE').slice(0, 16);
@@ -28,7 +28,7 @@ function toCells(record: RunRecord, all: readonly RunRecord[]): readonly string[
     now,
     fileName(model),
     files,
-    `${pass ?? ''}`,
+    `${iteration ?? ''}`,
     value ?? '',
     since,
   ];
@@ -73,9 +73,9 @@ export async function runWhy(
   { streams }: Environment,
 ): Promise<number> {
   const record = findRun(await readRecords(), run);
-  const { pid, model, state, seconds, says, waits } = record;
+  const { pid, model, state, seconds, messages, waits } = record;
   const head = `run ${pid}, ${fileName(model)}: ${state}, ${formatTimeSpan(seconds)}`;
-  const lines = [head, ...says, ...waits.map((wait) => `  ${wait}`)];
+  const lines = [head, ...messages, ...waits.map((wait) => `  ${wait}`)];
   const text = json
     ? formatJsonLine({ event: 'why', ...record })
     : `${printableLines(lines.join('\n'))}\n`;

@@ -128,11 +128,11 @@ function formatDetails(done: TrainDone): string {
 
 /** Describes the rows that a model was tested on. */
 function describeTestRows(
-  { from, files, folds = 1 }: HoldoutEvaluation,
+  { source, files, folds = 1 }: HoldoutEvaluation,
   { test }: TrainJob,
   rows: number,
 ): string {
-  if (from === 'files')
+  if (source === 'files')
     return `Test set: ${formatRowCount(rows)} of ${(files ?? test).join(' and ')}`;
   if (folds > 1) return `${folds}-fold cross-validation on ${formatRowCount(rows)}`;
   return `Test set: ${formatCount(rows)} held-out ${rows === 1 ? 'row' : 'rows'}`;
@@ -177,7 +177,7 @@ function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
 function formatHoldoutMetrics(done: TrainDone, job: TrainJob): string {
   const { test, metrics } = done;
   if (test === undefined) return '';
-  const where = test.from === 'files' ? 'Test set' : 'Held-out test set';
+  const where = test.source === 'files' ? 'Test set' : 'Held-out test set';
   const others = Object.entries(withoutRanking(test.metrics));
   // Implicit-feedback models only rank items, so their errors against the counts are meaningless.
   const isRankingOnly = 'ndcg10' in test.metrics && !('trainRmse' in metrics) && !isCustom(job);
@@ -212,7 +212,7 @@ const needsRows = (model: string, { options }: TrainJob) =>
 function createExplainStep(model: string, { training }: TrainDone, job: TrainJob): NextStep {
   const target = training?.targets?.[0];
   const labelFlag =
-    target === undefined ? '' : `--label ${quoteForShell(target.name || String(target.at))}`;
+    target === undefined ? '' : `--label ${quoteForShell(target.name || String(target.index))}`;
   if (!needsRows(model, job)) return ['explain', labelFlag, 'feature importance'];
   return ['explain', labelFlag === '' ? 'FILE' : `${labelFlag} FILE`, 'permutation importance'];
 }
@@ -259,8 +259,8 @@ function formatPositiveClass({ positiveClass, classes = [] }: Partial<Predicted>
   return ` Positive class: ${printable(positiveClass)}${remedy}.`;
 }
 
-function formatLabel({ name, at, classes }: Predicted): string {
-  const column = name === '' ? `column ${at}` : printable(name);
+function formatLabel({ name, index, classes }: Predicted): string {
+  const column = name === '' ? `column ${index}` : printable(name);
   if (classes === undefined) return `${column} (regression)`;
   const many = `${formatCount(classes.length)} classes`;
   return `${column} (${classes.length > 5 ? many : classes.map(printable).join(', ')})`;

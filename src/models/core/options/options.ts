@@ -314,6 +314,8 @@ export type Metrics = Readonly<Record<string, number>>;
 export type PathPoint = {
   /** The regularization strength. */
   readonly lambda: number;
+  /** The same, by its name in lasso and elastic net. */
+  readonly alpha?: number;
   /** The value of the objective function. */
   readonly objective: number;
   /** The duality gap. */
@@ -325,6 +327,9 @@ export type PathPoint = {
   /** The standard error of `error`. */
   readonly standardError?: number;
 };
+
+export const addAlphas = (path: readonly PathPoint[]): PathPoint[] =>
+  path.map((point) => ({ alpha: point.lambda, ...point }));
 
 /** A λ path, largest λ first, and the index of the chosen one. */
 export type Path = { readonly values: readonly PathPoint[]; readonly bestIndex: number };

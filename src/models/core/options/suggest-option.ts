@@ -1,5 +1,5 @@
 // Finds the option that an unknown name probably means, for messages of the command line and the API.
-import { listSuccessors } from '../../../base/compat/options.ts';
+import { listSuccessors } from '../../../base/stored-names/options.ts';
 import { findNearestWord } from '../../../base/suggest.ts';
 
 /**

@@ -14,7 +14,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { checkTargets } from '../../core/options/regression-loss.ts';
-import type { OptionValues } from '../../core/options/options.ts';
+import { addAlphas, type OptionValues } from '../../core/options/options.ts';
 import { resolveThenTrain, type Resolver } from '../../core/settings/resolver.ts';
 import { muteSession } from '../../core/holdout/fold-model.ts';
 import { estimateResidualDeviation, searchDelta } from '../../core/prepare/huber-delta.ts';
@@ -106,7 +106,7 @@ async function solve(
     facts: { intercept, lambda: chosen.lambda, alpha, nonzeros, path: values, loss },
     tensors: splitWeights(at, data),
     metrics: { alpha: chosen.lambda, nonzeros },
-    ...(values.length > 1 && { path: { values, bestIndex: values.length - 1 } }),
+    ...(values.length > 1 && { path: { values: addAlphas(values), bestIndex: values.length - 1 } }),
   };
 }
 

@@ -11,7 +11,12 @@ import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import { msg, type Message } from '../../../base/message.ts';
 import { defaultPartitionCount, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { number, type PathPoint, type OptionValues } from '../../core/options/options.ts';
+import {
+  addAlphas,
+  number,
+  type PathPoint,
+  type OptionValues,
+} from '../../core/options/options.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { sumGivenWeights } from '../../core/prepare/sample-weights.ts';
 import { countEntries, run } from '../../core/train/run.ts';
@@ -345,7 +350,9 @@ async function train(
     metrics: { alpha: lambda, nonzeros, trainRmse: rmse, ...solved.metrics },
     ...(stalled !== undefined && { stalled }),
     ...(values.length > 1 &&
-      asksForPath(request) && { path: { values, bestIndex: values.indexOf(chosen) } }),
+      asksForPath(request) && {
+        path: { values: addAlphas(values), bestIndex: values.indexOf(chosen) },
+      }),
   };
 }
 

@@ -50,10 +50,10 @@ function toRecord(
     data: begin?.data.slice(0, 10) ?? [],
     hosts: begin?.hosts.length ?? 1,
     seconds: at,
-    pass: readIteration(last?.values) ?? null,
+    iteration: readIteration(last?.values) ?? null,
     restarts: restarts.count,
     objective: name === undefined ? null : { name: metricName(name), value: value ?? null },
-    says: [
+    messages: [
       ...(restarts.count > 0 ? [`Restarts: ${restarts.text.replace('\n', '; ')}.`] : []),
       ...[progress, bottleneck].flatMap((sentence) => (sentence ? [toPlainText(sentence)] : [])),
     ],

@@ -7,7 +7,7 @@ import { limits } from '../../../base/limits.ts';
 import { ensurePrivateFolder } from '../../../base/private-folder.ts';
 import { isLockHeld, type LockHolder } from '../../../base/files/lock.ts';
 
-const formatVersion = 1;
+const formatVersion = 2;
 
 export type RunRecord = LockHolder & {
   readonly format: number;
@@ -21,13 +21,13 @@ export type RunRecord = LockHolder & {
   readonly page: string | null;
   readonly state: string;
   readonly seconds: number;
-  readonly pass: number | null;
+  readonly iteration: number | null;
   /** Number of restarts after a host was lost. */
   readonly restarts?: number;
   /** The main metric that the model reports: its name and latest value. */
   readonly objective: { readonly name: string; readonly value: number | null } | null;
   /** Sentences on the progress of the run, and on the cause of delays. */
-  readonly says: readonly string[];
+  readonly messages: readonly string[];
   /** One line for each waiting worker, saying what it waits for. */
   readonly waits: readonly string[];
   readonly exitCode: number | null;
@@ -85,5 +85,5 @@ export async function readRecords(): Promise<readonly RunRecord[]> {
 const markKilled = (record: RunRecord): RunRecord => ({
   ...record,
   state: 'killed',
-  says: ['It was killed before it could record a reason.', ...record.says],
+  messages: ['It was killed before it could record a reason.', ...record.messages],
 });

@@ -46,8 +46,8 @@ export function listScores({ end }: Run): Readonly<Record<string, number>> {
 /** Undefined for a model that reports only its objective. */
 export function resultSentence(run: Run): Sentence | undefined {
   const { test, objective } = run.end?.done ?? {};
-  const { from, folds = 1, report, targets = [] } = test ?? {};
-  const which = from === 'files' || folds === 1 ? 'of the test set' : 'in cross-validation';
+  const { source, folds = 1, report, targets = [] } = test ?? {};
+  const which = source === 'files' || folds === 1 ? 'of the test set' : 'in cross-validation';
   const describe = (one: Report): Sentence => {
     const [summary = '', baseline = ''] = formatHeadline(one, which).map(withNoBreakSpaces);
     return [{ text: summary, tone: 'good' }, `; ${baseline}.`];

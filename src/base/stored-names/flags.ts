@@ -31,9 +31,6 @@ export const renamedJobFields = {
   input: { table, corpus: renamedTextOptions },
 } as const;
 
-/** Fields of the results of trials, in checkpoints of earlier releases. */
-export const renamedTrialFields = { passes: 'nIter', heldOutLoss: 'validationLoss' } as const;
-
 /** `minDocuments` is always a count and `maxShare` a fraction, whereas `minDf` and `maxDf` can be either. */
 function upgradeTextValue(name: string, value: unknown): unknown {
   if (typeof value !== 'number') return value;

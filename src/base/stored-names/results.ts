@@ -1,5 +1,5 @@
-// The names that result fields have in stored formats, and that a few have in the implementation. A shape describes one
-// place of a result, so users' keys are never translated.
+// The names that result fields have in logs, cards and checkpoints. A shape describes one place of a result, so users' keys
+// are never translated.
 import { isProgramPath } from '../program-path.ts';
 import { downgradeName, downgradeOptions, upgradeName } from './options.ts';
 
@@ -10,8 +10,6 @@ type Field = {
   readonly released?: string;
   /** The fields of the value, or of each item of a list. */
   readonly shape?: Shape;
-  /** The implementation has the released name, too: it is a key of stored files, or a term of the engine. */
-  readonly isInternal?: true;
   /** The models that have the field. Custom programs choose the names of their metrics. */
   readonly models?: 'built-in' | readonly string[];
   /** The value is the name of one of the model's options, or options by their names. */
@@ -21,14 +19,12 @@ type Field = {
 };
 
 /** Fields by their standard names. A string is the released name. */
-export type Shape = { readonly [standard: string]: string | Field };
+type Shape = { readonly [standard: string]: string | Field };
 
-const internal = <Name extends string>(released: Name) => ({ released, isInternal: true }) as const;
 const builtIn = (released: string): Field => ({ released, models: 'built-in' });
 
 const alpha = { released: 'lambda', models: ['lasso', 'elastic-net'] } as const;
 const options = { namesOptions: true } as const;
-const randomState = internal('seed');
 
 const validationMetrics = [
   'Loss',
@@ -83,18 +79,16 @@ const evaluation = { ...scored, targets: { shape: scored } } as const;
 
 const holdout = {
   ...evaluation,
-  source: { ...internal('from'), values: { holdout: 'held back' } },
+  source: { released: 'from', values: { holdout: 'held back' } },
   overlapRows: 'learntFrom',
   harderSplit: { released: 'others', shape: { report: { shape: report } } },
 } as const;
 
-const target = { shape: { index: internal('at'), positiveClass: 'wanted' } } as const;
+const target = { shape: { index: 'at', positiveClass: 'wanted' } } as const;
 const cluster = { center: { released: 'centre', shape: { zScore: 'apart' } } } as const;
 const summary = { nIter: 'passes', tol: 'tolerance', metrics } as const;
-const pathPoint = { alpha: { ...alpha, isInternal: true } } as const;
 
 const search = {
-  bestEstimator: 'model',
   bestParams: { released: 'params', ...options },
   scoring: 'by',
   bestScore: 'score',
@@ -112,41 +106,23 @@ const training = {
     released: 'tried',
     shape: { option: options, metric: 'measure', bestValue: 'chosen' },
   },
-  path: { shape: { values: { shape: pathPoint }, bestIndex: 'chosen' } },
+  path: { shape: { bestIndex: 'chosen' } },
   clusters: { shape: cluster },
 } as const;
 
-const schedule = {
-  rejectedCount: 'turnedDown',
-  rejected: { shape: { conflictsWith: internal('because') } },
-} as const;
-const profile = { kernels: { shape: { isCustom: 'own' } } } as const;
 const thread = { shape: { activity: 'doing' } } as const;
-
-const event = {
-  ...schedule,
-  ...profile,
-  values: { shape: progress } as Field,
-  workers: thread,
-  scheduler: thread,
-  waits: { shape: { target: 'whom' } },
-} as const;
-
-/** The results of the library. */
-export const resultShapes = {
-  training,
-  event,
-  progress,
-  summary,
-  pathPoint,
-} as const;
 
 /** The lines of a run's log. */
 export const logLineShape = {
-  ...event,
   maxIter: 'passes',
   tol: 'tolerance',
   randomState: 'seed',
+  iteration: 'pass',
+  rejectedCount: 'turnedDown',
+  rejected: { shape: { conflictsWith: 'because' } },
+  values: { shape: progress } as Field,
+  workers: thread,
+  scheduler: thread,
   done: { shape: training },
 } as const;
 
@@ -154,27 +130,11 @@ export const logLineShape = {
 export const cardTrainingShape: Shape = {
   ...summary,
   randomState: 'seed',
-  get members() {
-    return { shape: { training: { shape: cardTrainingShape } } };
-  },
+  test: { released: 'unseen', shape: holdout },
 };
 
-const run: Shape = {
-  iteration: internal('pass'),
-  messages: internal('says'),
-  pidNamespace: internal('space'),
-};
-
-/** The lines of `--json` that have internal names, by their `event`. The event `done` is listed by its command. */
-export const jsonShapes: Dictionary<Shape> = {
-  train: training,
-  simulate: { randomState },
-  schedule,
-  rebalance: { iteration: internal('pass') },
-  policy: { epochs: internal('passes') },
-  status: { runs: { shape: run } },
-  why: run,
-};
+/** The result of a trial in a checkpoint. */
+const trialShape: Shape = { nIter: 'passes', validationLoss: 'heldOutLoss', metrics };
 
 type ReleasedName<F, Standard> = F extends string
   ? F
@@ -194,8 +154,8 @@ export type Released<T, S> = T extends readonly (infer Item)[]
     };
 
 type Translation = {
-  /** The names to write. `internal`: those of the implementation. */
-  readonly to: 'standard' | 'released' | 'internal';
+  /** The names to write. */
+  readonly to: 'standard' | 'released';
   /** The model that the result belongs to. Without a built-in one, metrics and options are not translated. */
   readonly model?: string | undefined;
   /** Below a released name, options have their released names, too. */
@@ -257,15 +217,15 @@ export function translateResult(result: unknown, shape: Shape, how: Translation)
   const entries = Object.entries(result).map(([name, value]): [string, unknown] => {
     const field = findField(shape, name, model);
     if (field === undefined) return [name, value];
-    const isReleased = to === 'released' || (to === 'internal' && field.isInternal === true);
+    const isReleased = to === 'released';
     const translated = translateField(value, field, how, isReleased);
     return [isReleased ? field.released : field.standard, translated];
   });
   return Object.fromEntries(entries);
 }
 
-/** The model whose metrics and options the result of a training has: for `auto`, the one that it selected. */
-export const getTrainedModel = (result: {
-  readonly model: string;
-  readonly bestModel?: { readonly model: string };
-}): string => result.bestModel?.model ?? result.model;
+/** The result of a trial in a checkpoint, by the standard names. Earlier releases stored the others. */
+export const upgradeTrialResult = <T>(result: T): T =>
+  Array.isArray(result) || ArrayBuffer.isView(result)
+    ? result
+    : (translateResult(result, trialShape, { to: 'standard', model: 'built-in' }) as T);
