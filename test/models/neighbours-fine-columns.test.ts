@@ -136,10 +136,88 @@ test('DBSCAN finds them in a file on two hosts, also beside rows of weight 0', a
   assert.equal(await model.predict(rows), labelByDbscan(X, 20.5));
 });
 
-test('DBSCAN refuses times that it cannot resolve, beside too many columns', async () => {
-  const X = drawEvents(0, 1).map((row) => [...row, ...upTo(64).fill(0)]);
-  const error = await new P.DBSCAN({ eps: 20 }).fit(X).catch((thrown: unknown) => thrown);
-  assert.is((error as P.SystemError).code, 'ERR_DATA');
+const events = drawEvents(1, 1);
+/** The times are in column 70. */
+const wide = events.map((row, i) => [...upTo(70).map((j) => (j === i % 70 ? 0.001 : 0)), ...row]);
+const toSparse = (X: number[][]) => {
+  const entries = X.map((row) => [...row.entries()].filter(([, x]) => x !== 0));
+  return {
+    columns: X[0]!.length,
+    rowStart: upTo(X.length + 1).map((i) => entries.slice(0, i).flat().length),
+    index: entries.flat().map(([j]) => j),
+    value: entries.flat().map(([, x]) => x),
+  };
+};
+const toWideRecords = (X: number[][]) =>
+  X.map((row) => Object.fromEntries(row.map((x, j) => [`x${j}`, x])));
+const wideForms = { matrix: (X: number[][]) => X, sparse: toSparse, table: toWideRecords };
+
+for (const [form, convert] of Object.entries(wideForms)) {
+  test(`times keep their digits beside many columns (${form})`, async () => {
+    const rows = convert(wide) as number[][];
+    const dbscan = await new P.DBSCAN({ eps: 20.5, minSamples: 3 }).fit(rows);
+    assert.equal(dbscan.labels, labelByDbscan(wide, 20.5));
+    assert.equal(await dbscan.predict(rows), dbscan.labels);
+    const near = await new P.NearestNeighbors({ ...unscaled, nNeighbors: 2 }).fit(rows);
+    const { distances } = await near.kneighbors(rows);
+    wide.forEach((a, row) => {
+      const [, nearest] = wide.map((b) => measure(a, b)).sort((p, q) => p - q);
+      assert.ok(Math.abs(distances[row]![1]! - nearest!) < 1e-3);
+    });
+  });
+}
+
+const toLibsvm = (X: number[][], base: number) =>
+  X.map((row, i) => {
+    const pairs = row.flatMap((x, j) => (x === 0 ? [] : `${j + base}:${x}`));
+    return `${i % 9 ? '' : '# 1:2\r\n\r\n'}0 ${pairs.join(' ')} # ${70 + base}:5\r`;
+  });
+const files = [
+  ['wide.csv', wide, [upTo(72).map((j) => `x${j}`), ...wide], toWideRecords],
+  ['wide.svm', wide, toLibsvm(wide, 1), toSparse],
+  ['narrow.svm', events, toLibsvm(events, 0), toSparse],
+] as const;
+
+for (const [name, X, lines, convert] of files) {
+  test(`DBSCAN finds the clusters of ${name}, on two hosts`, async () => {
+    const [path, directory] = [join(folder, name), join(folder, `${name}-model`)];
+    writeFileSync(path, `${lines.join('\n')}\n`);
+    const job = parseTrainJob(`dbscan ${path} --eps 20.5 --min-samples 3 --out ${directory}`);
+    await trainOnSite(job, { threads: [1, 1], makeHost }, () => ({}));
+    const model = await P.load(directory, P.DBSCAN);
+    assert.equal(await model.predict(convert(X) as number[][]), labelByDbscan(X, 20.5));
+  });
+}
+
+const nearest = () => new P.KNeighborsRegressor({ ...unscaled, nNeighbors: 1 });
+const times = drawEvents(0, 1);
+const ranks = upTo(times.length).map((row) => row + 0.5);
+
+test('several targets keep the digits of times', async () => {
+  const Y = ranks.map((y) => [y, 1e9 - y]);
+  assert.equal(await (await nearest().fit(times, Y)).predict(times), Y);
+  const rows = times.map(([x], i) => ({ x: x! - 1.5e9, a: Y[i]![0]!, b: Y[i]![1]! }));
+  const model = await nearest().fitTargets(rows, ['a', 'b']);
+  assert.equal(
+    await model.predict(rows),
+    rows.map(({ a, b }) => ({ a, b })),
+  );
+});
+
+test('a member of an ensemble keeps the digits of times', async () => {
+  for (const rows of [times, times.map(([x]) => ({ x: x! - 1.5e9 }))] as number[][][]) {
+    const estimators = [
+      ['near', nearest()],
+      ['ridge', new P.Ridge()],
+    ] as const;
+    const model = await new P.VotingRegressor({ estimators, weights: [1, 1e-9] }).fit(rows, ranks);
+    const directory = join(folder, `voting-${Array.isArray(rows[0])}`);
+    await model.save(directory);
+    for (const each of [model, await P.load(directory, P.VotingRegressor)]) {
+      const predicted = [...(await each.predict(rows)), each.predictOne(rows[0]!)];
+      predicted.forEach((y, i) => assert.ok(Math.abs(y - ranks[i % ranks.length]!) < 0.01));
+    }
+  }
 });
 
 test.run();

@@ -3,6 +3,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import { describeLostDigits, fitOffset, losesDigits } from '../offsets/fit.ts';
 import { listOffsets } from '../offsets/saved.ts';
 import type { Probe } from '../probe/shapes.ts';
+import type { CoarseColumns } from './coarse-columns.ts';
 import { listRowColumnNames, type SamplesOptions } from './sample-options.ts';
 
 /** An offset for the entries with this index in the file. */
@@ -36,6 +37,16 @@ export function chooseIndexOffsets(
     );
   return { offsets: [], warnings };
 }
+
+/** The indices whose remainders are kept, each with its offset. */
+export const listCoarseIndices = (
+  { columns, base }: CoarseColumns,
+  offsets: readonly IndexOffset[],
+) =>
+  columns.map(
+    (column) =>
+      offsets.find(({ index }) => index === column + base) ?? { index: column + base, offset: 0 },
+  );
 
 /** Copies the offsets into the arena, as `parse_libsvm` reads them. */
 export function allocateIndexOffsets(arena: Arena, offsets: readonly IndexOffset[]) {

@@ -17,7 +17,8 @@ import {
   UNLABELLED,
   UNSORTED,
 } from '../../engine/memory/bindings/parse/libsvm.ts';
-import { chooseIndexOffsets, allocateIndexOffsets } from './libsvm-offsets.ts';
+import { loadWithCoarseColumns, type CoarseColumns } from './coarse-columns.ts';
+import { chooseIndexOffsets, allocateIndexOffsets, listCoarseIndices } from './libsvm-offsets.ts';
 import { createOnesPool } from '../../engine/dataset/shared-ones.ts';
 
 /** Keeps only the sizes and addresses of a parsed block. */
@@ -86,10 +87,14 @@ export const baseSizeEstimate = (
 });
 
 /** Loads libsvm files. Indices are 0-based if any index is 0, else 1-based. */
-export async function loadLibsvm(
+export const loadLibsvm = (session: Session, probes: readonly Probe[], options: SamplesOptions) =>
+  loadWithCoarseColumns(session, options, (coarse) => readLibsvm(session, probes, options, coarse));
+
+async function readLibsvm(
   initialSession: Session,
   probes: readonly Probe[],
   options: SamplesOptions,
+  coarse?: CoarseColumns,
 ): Promise<LoadedSamples> {
   const { like, labels = 'class', group } = options;
   const path = probes[0]?.path ?? '';
@@ -99,6 +104,7 @@ export async function loadLibsvm(
   const rules = {
     kind: 'libsvm' as const,
     ...allocateIndexOffsets(initialSession.arena, offsets),
+    coarse: coarse && listCoarseIndices(coarse, offsets),
     base: like === undefined ? (-1 as const) : like.base === 0 ? (0 as const) : (1 as const),
     columns: isTraining ? limits.columnsMax + 1 : like!.columns,
     labels,
@@ -129,6 +135,7 @@ export async function loadLibsvm(
   return {
     ...sampleDefaults,
     ...(offsets.length > 0 && { columnOffsets }),
+    ...(coarse && { remainderColumns: coarse.columns }),
     format: 'libsvm',
     rowCounts: parsed.rowCounts,
     storage: 'csr',

@@ -16,6 +16,7 @@ import {
 import type { ParseRules, TripleRules } from './rules.ts';
 import { storeNumbers, writeToSpill } from './steps.ts';
 import { callParseKernel, copyToArena, type LoaderThread } from './thread.ts';
+import { storeLibsvmRemainders } from './libsvm-remainders.ts';
 import { runParser } from './lines.ts';
 import { upTo } from '../../base/lists.ts';
 import { areOnes, borrowOnes, pointToOnes } from '../../engine/dataset/shared-ones.ts';
@@ -111,7 +112,13 @@ export function storeBlock(
   const labels = exact !== 0 && { exact: store(exact, exactCount * rows * 8) };
   const stored = { ...shared, ...fields, ...labels, target: copyToArena(thread, target, rows * 4) };
   if (dense !== undefined) return { ...stored, ...storeDense(lines, rows, value, dense) };
-  return { ...stored, rowStart: copyToArena(thread, rowStart, (rows + 1) * 4), ...numbers() };
+  const coarse = rules.kind === 'libsvm' && rules.coarse;
+  return {
+    ...stored,
+    rowStart: copyToArena(thread, rowStart, (rows + 1) * 4),
+    ...numbers(),
+    ...(coarse && { remainders: storeLibsvmRemainders(lines, coarse, rows) }),
+  };
 }
 
 /** Passes `n` matrix entries to the task's sink, which counts them or writes them to preallocated memory. */

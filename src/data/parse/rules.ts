@@ -15,6 +15,8 @@ export type LibsvmRules = {
   /** Number of columns with an offset, and the address of their list: see assembly/parse/libsvm.ts. */
   readonly shifted: number;
   readonly offsets: number;
+  /** The indices whose remainders are kept, with their offsets. */
+  readonly coarse?: readonly Readonly<Record<'index' | 'offset', number>>[] | undefined;
   /** If given, blocks whose values are all 1 do not store them. */
   readonly ones?: OnesPool | undefined;
 };
@@ -176,7 +178,7 @@ export type TableRules = ColumnRules &
     readonly groups: boolean;
     /** Number of labels that are also kept in f64: 1 for a numeric label, or the number of targets, the last columns. */
     readonly exactCount: number;
-    /** The ascending output columns whose remainders are kept (engine/dataset/rows/remainders.ts). Not with several targets. */
+    /** The ascending output columns whose remainders are kept (engine/dataset/rows/remainders.ts). */
     readonly remainderColumns?: readonly number[] | undefined;
   };
 export type ParseRules =

@@ -83,8 +83,8 @@ const LEADING_SLOTS = 2;
 /** The output columns that `table_encode` also writes in f64. */
 function chooseExactRange({ columns, exactCount, remainderColumns }: TableRules) {
   const last = remainderColumns?.at(-1);
-  if (last !== undefined)
-    return { exactFrom: -LEADING_SLOTS, exactCount: LEADING_SLOTS + last + 1 };
+  const end = exactCount > 1 ? columns : last! + 1;
+  if (last !== undefined) return { exactFrom: -LEADING_SLOTS, exactCount: LEADING_SLOTS + end };
   return { exactFrom: exactCount > 1 ? columns - exactCount : columns, exactCount };
 }
 
@@ -139,7 +139,10 @@ function encodeBatch(batch: StagedBatch, rules: TableRules): void {
   const tallies = readTallies(batch, buffers.tallies, records);
   if (state.rows === 0 && !hasCells(tallies)) return;
   const groups = rules.groups ? buffers.ids + rows * 8 : 0;
-  const labels = { exact: rules.exactCount && buffers.exact, exactCount: rules.exactCount };
+  // Several targets are the last arrays, and a single label is the first.
+  const skipped = rules.exactCount > 1 ? buffers.exactCount - rules.exactCount : 0;
+  const exact = rules.exactCount && buffers.exact + 8 * skipped * state.rows;
+  const labels = { exact, exactCount: rules.exactCount };
   const output = { ...buffers, ...labels, names: rules.ids ? buffers.ids : 0, groups };
   const block = storeBlock(batch, output, state.rows, state.entries);
   const kept = block.isStored && rules.remainderColumns;

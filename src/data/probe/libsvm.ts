@@ -1,4 +1,5 @@
 // Detects libsvm from its first lines: `label index:value …`, with optional spaces around the colons.
+import { readEntries } from '../parse/libsvm-remainders.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import { isDateOrTime } from './cells.ts';
 import { readFirstAndLastLines, readHeadLines, type FileHead, type HeadLine } from './head.ts';
@@ -82,12 +83,6 @@ export function detectLibsvm(head: FileHead): string | null | undefined {
 /** Lines at each end of a file that offsets are fitted to. */
 const FITTED_LINES = 100;
 
-/** The values of a line, by index. */
-function readEntries(line: HeadLine): ReadonlyMap<number, number> {
-  const pairs = line.text.replace(/#.*/, '').matchAll(/(?:^|\s)(\d+)\s*:\s*(\S+)/g);
-  return new Map(Array.from(pairs, ([, index, value]) => [Number(index), Number(value)]));
-}
-
 /** The indices whose values need an offset, judging by the first and the last lines. */
 function findFarColumns(head: FileHead, dataAt: number): readonly FieldRange[] {
   const sampled =
@@ -97,7 +92,7 @@ function findFarColumns(head: FileHead, dataAt: number): readonly FieldRange[] {
   const all = sampled.filter(({ text }) => /^[^#]*\d\s*:/.test(text));
   const lines = all.filter((_, i) => i < FITTED_LINES || i >= all.length - FITTED_LINES);
   const parsed: ReadonlyMap<number, number>[] = [];
-  const readRow = (row: number) => (parsed[row] ??= readEntries(lines[row]!));
+  const readRow = (row: number) => (parsed[row] ??= readEntries(lines[row]!.text));
   if (lines.length === 0) return [];
   const indices = new Set([...readRow(0).keys(), ...readRow(lines.length - 1).keys()]);
   return [...indices]

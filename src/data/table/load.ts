@@ -21,6 +21,7 @@ import {
   baseSizeEstimate,
   toSampleBlock,
 } from '../load/text-samples.ts';
+import { loadWithCoarseColumns } from '../load/coarse-columns.ts';
 import { listRemainderColumns } from '../../engine/dataset/rows/remainders.ts';
 import { isMissingLabel } from '../missing.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
@@ -299,15 +300,26 @@ function examineTable(session: Session, files: Probes, options: SamplesOptions) 
  * which skips profiling. @throws ERR_DATA also for cells that do not fit `presumed`
  */
 export async function loadTable(
-  initialSession: Session,
+  session: Session,
   files: Probes,
-  baseOptions: SamplesOptions,
+  options: SamplesOptions,
   presumed?: TableSchemaPlan,
 ): Promise<LoadedSamples> {
-  const known = baseOptions.like?.schema;
-  const { probes, plan: training } = presumed
+  const { probes, plan } = presumed
     ? { probes: files, plan: presumed }
-    : await examineTable(initialSession, files, baseOptions);
+    : await examineTable(session, files, options);
+  return loadWithCoarseColumns(session, options, (coarse) =>
+    readRows(session, probes, plan, { ...options, coarseColumns: coarse?.columns }),
+  );
+}
+
+async function readRows(
+  initialSession: Session,
+  probes: Probes,
+  training: TableSchemaPlan,
+  baseOptions: SamplesOptions & { readonly coarseColumns: readonly number[] | undefined },
+): Promise<LoadedSamples> {
+  const known = baseOptions.like?.schema;
   const [first] = probes;
   const { mapping, plain, labels = baseOptions.labels ?? 'class' } = training;
   const { targets } = training.schema;

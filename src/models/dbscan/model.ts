@@ -9,7 +9,7 @@ import { findIndices, upTo } from '../../base/lists.ts';
 import { SystemError } from '../../base/errors.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { msg } from '../../base/message.ts';
-import { MAX_REMAINDER_COLUMNS } from '../../engine/dataset/rows/remainders.ts';
+import { NARROW_COLUMNS } from '../../engine/dataset/rows/remainders.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
@@ -171,7 +171,7 @@ function refuseCoarseColumn(
   data: Samples,
   { eps, metric, standardize }: Options,
 ) {
-  const isChecked = data.storage === 'f32' || data.columns <= MAX_REMAINDER_COLUMNS;
+  const isChecked = data.storage === 'f32' || data.columns <= NARROW_COLUMNS;
   if (!isChecked || metric === 'cosine' || standardize === true) return;
   const { arena } = session.host;
   const count = Math.min(data.rows, CHECKED_ROWS);
@@ -189,8 +189,10 @@ function refuseCoarseColumn(
     if (step <= Math.max(1, COARSE_SHARE * eps) || sizes[0] === sizes.at(-1)) continue;
     const name = data.columnNames[column] ?? `column ${column + data.base}`;
     const rule = msg`32-bit floats round ${name} to steps of about ${Number(step.toPrecision(3))}, too coarse for --eps ${eps}`;
-    const remedy = `pass a table or matrix of at most ${MAX_REMAINDER_COLUMNS} numeric columns`;
-    throw new SystemError('ERR_DATA', msg`${rule}; ${remedy}, or raise --eps`);
+    throw new SystemError(
+      'ERR_DATA',
+      msg`${rule}; pass a table, a matrix or a LibSVM file, or raise --eps`,
+    );
   }
   arena.release(mark);
 }

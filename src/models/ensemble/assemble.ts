@@ -107,6 +107,7 @@ export function assembleEnsemble<T extends { readonly name: string } = Tensor>({
   }
   const facts: EnsembleFacts = {
     ...(columns ?? describeSharedColumns(members, classes.length)),
+    ...(members.some(({ facts }) => facts.hasRemainders) && { hasRemainders: true }),
     task: classes.length > 0 ? 'classification' : 'regression',
     classes,
     ...omitUndefined({ wanted }),

@@ -127,6 +127,16 @@ function routeColumns(
   return routes;
 }
 
+/** The member's column for each of these shared numeric columns; −1 for one that it lacks. */
+export function findMemberColumns(
+  ensemble: SampleFacts,
+  member: StoredMember,
+  shared: readonly number[],
+): number[] {
+  const routes = routeColumns(ensemble, member, listInputColumns(member, ensemble.classes.length));
+  return shared.map((j) => routes.scalars[routes.scalarIndices[j]!]?.to ?? routes.columns[j] ?? -1);
+}
+
 /** Applies the weights of anywhere/words.ts. `entries`: the member's column and the count of each word, in turn. */
 function writeTfIdf({ to, rarity }: WordsColumn, entries: number[], write: ColumnWriter): void {
   let squares = 0;

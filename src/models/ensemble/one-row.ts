@@ -19,12 +19,12 @@ export type OutputFunction = (x: ArrayLike<number>) => RowOutput;
 /** Opens a member that is a model of the registry. */
 type MemberOpener<T> = (saved: ModelWith<T>, needs: ReadonlySet<OutputKind>) => OutputFunction;
 
-function listEntries(x: ArrayLike<number>, scale: number) {
+function listEntries(x: ArrayLike<number>, { scale, hasRemainders }: EnsembleFacts) {
   const [indices, values]: [number[], number[]] = [[], []];
   for (let j = 0; j < x.length; j++) {
     if (x[j] === 0) continue;
     indices.push(j);
-    values.push(Math.fround(x[j]! * scale));
+    values.push(hasRemainders ? x[j]! * scale : Math.fround(x[j]! * scale));
   }
   return { indices, values };
 }
@@ -45,13 +45,13 @@ export function createEnsemblePredictor<T extends { readonly name: string }>(
     const compute = isEnsemble(model)
       ? createEnsemblePredictor(model, open, own.has('scores'))
       : (plainMembers[model.model]?.(model.facts) ?? open(model, own));
-    const x = new Float32Array(member.facts.features);
+    const x = new (member.facts.hasRemainders ? Float64Array : Float32Array)(member.facts.features);
     const encode = createMemberEncoder(facts, member, (column, value) => (x[column] = value));
     return { x, encode, compute, readInputs: createInputReader(facts, member) };
   });
   const combine = createCombiner(facts);
   return (row) => {
-    const entries = listEntries(row, facts.scale);
+    const entries = listEntries(row, facts);
     const outputs: RowOutput[] = [];
     const readOutput = (m: number) => outputs[m]!;
     for (const [m, member] of members.entries()) {

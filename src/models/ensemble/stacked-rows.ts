@@ -1,27 +1,36 @@
 // Stores the rows of a member, which are derived from those that its ensemble has read.
 import { sumBy } from '../../base/lists.ts';
 import { omitUndefined } from '../../base/optional-fields.ts';
+import { computeRemainder } from '../../base/remainder.ts';
 import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
+import { iterateExactRows } from '../../engine/dataset/rows/remainders.ts';
 import { sampleRows, type SampleRow } from '../../engine/dataset/rows/samples.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleFacts } from '../core/model/facts.ts';
 import { countLocalRows } from '../core/parallel/rows.ts';
-import { createMemberEncoder, type ColumnWriter } from './member-columns.ts';
+import {
+  createMemberEncoder,
+  findMemberColumns,
+  type ColumnWriter,
+  type Entries,
+} from './member-columns.ts';
 import type { StoredMember } from './stored.ts';
 
 type Derivation = {
   readonly columns: number;
   readonly isSparse: boolean;
+  /** The new columns that keep their remainders. */
+  readonly remainderColumns: readonly number[] | undefined;
   /** Returns the function that writes a row. `index` counts this host's rows. */
-  createEncoder(write: ColumnWriter): (row: SampleRow, index: number) => void;
+  createEncoder(write: ColumnWriter): (row: Entries, index: number) => void;
 };
 
 type BlockWriter = {
   readonly write: ColumnWriter;
   start(rows: number): void;
   endRow(): void;
-  end(): Pick<SampleBlock, 'x' | 'nonzeros' | 'rowStart' | 'index' | 'value'>;
+  end(): Pick<SampleBlock, 'x' | 'nonzeros' | 'rowStart' | 'index' | 'value' | 'remainders'>;
 };
 
 function createDenseWriter(arena: Arena, stride: number): BlockWriter {
@@ -71,27 +80,47 @@ function createSparseWriter(arena: Arena, columns: number): BlockWriter {
   };
 }
 
+/** A writer that also keeps the remainders of some columns. */
+function addRemainders(arena: Arena, writer: BlockWriter, columns: readonly number[]): BlockWriter {
+  const [places, width] = [new Map(columns.map((column, i) => [column, i])), columns.length];
+  const remainders = createDenseWriter(arena, width);
+  return {
+    write(column, value) {
+      writer.write(column, value);
+      if (places.has(column)) remainders.write(places.get(column)!, computeRemainder(value));
+    },
+    start: (rows) => [writer, remainders].forEach((each) => each.start(rows)),
+    endRow: () => [writer, remainders].forEach((each) => each.endRow()),
+    end: () => ({ ...writer.end(), remainders: { at: remainders.end().x, width } }),
+  };
+}
+
 /** New features for the rows of `data`, which are in memory. Labels, weights, groups and times stay. */
 function* deriveSamples(arena: Arena, data: Samples, derivation: Derivation): Steps<Samples> {
-  const { columns, isSparse } = derivation;
+  const { columns, isSparse, remainderColumns } = derivation;
   const stride = isSparse ? 0 : 4 * Math.ceil(columns / 4);
-  const writer = isSparse ? createSparseWriter(arena, columns) : createDenseWriter(arena, stride);
+  const plain = isSparse ? createSparseWriter(arena, columns) : createDenseWriter(arena, stride);
+  const writer = remainderColumns ? addRemainders(arena, plain, remainderColumns) : plain;
+  const exactRows = remainderColumns && iterateExactRows(arena, data);
   const encode = derivation.createEncoder(writer.write);
   const range = { first: data.first, last: data.first + countLocalRows(data) };
   const rows = sampleRows(arena, data, range)[Symbol.iterator]();
   const cost = 4 * cellCost + 4 * (stride + data.stride + data.nonzeros / (data.rows || 1));
   const blocks: SampleBlock[] = [];
   let index = 0;
-  for (const { ones: _, ...block } of data.blocks) {
+  for (const { ones: _, remainders: __, ...block } of data.blocks) {
     writer.start(block.rows);
     yield* forEachInSteps(block.rows, cost, () => {
-      encode(rows.next().value as SampleRow, index++);
+      const row = rows.next().value as SampleRow;
+      const exact = exactRows?.next().value as Float64Array | undefined;
+      const values = exact && Array.from(row.indices, (j) => exact[j]!);
+      encode(values ? { indices: row.indices, values } : row, index++);
       writer.endRow();
     });
     blocks.push({ ...block, ...writer.end() });
   }
   const { schema: _schema, columnOffsets: _offsets, image: _image, ...rest } = data;
-  const { weightColumn: _weights, allColumns: _all, ...kept } = rest;
+  const { weightColumn: _weights, allColumns: _all, remainderColumns: _fine, ...kept } = rest;
   const nonzeros = sumBy(blocks, (block) => block.nonzeros);
   const storage = isSparse ? 'csr' : 'f32';
   return { ...kept, storage, columns, stride, nonzeros, scale: 1, columnNames: [], blocks };
@@ -111,7 +140,10 @@ export function* deriveMemberSamples(
   { shared, member, readInputs = () => [] }: MemberRowsSpec,
 ): Steps<Samples> {
   const { features, storage, columnNames, schema, columnOffsets, image } = member.facts;
+  const fine = member.facts.hasRemainders && data.remainderColumns;
+  const remainderColumns = fine && findMemberColumns(shared, member, fine);
   const rows = yield* deriveSamples(arena, data, {
+    remainderColumns,
     columns: features,
     isSparse: storage === 'csr',
     createEncoder(write) {
@@ -119,5 +151,9 @@ export function* deriveMemberSamples(
       return (row, index) => encode(row, readInputs(index));
     },
   });
-  return { ...rows, columnNames, ...omitUndefined({ schema, columnOffsets, image }) };
+  return {
+    ...rows,
+    columnNames,
+    ...omitUndefined({ schema, columnOffsets, image, remainderColumns }),
+  };
 }

@@ -114,8 +114,11 @@ function* planMatrix(input: MatrixInput, options: InputOptions) {
     targets,
     classes: names,
   };
-  const hasRemainders = keepsRemainders(options);
-  return { plan, read, kind, all, single, classes, unknownClasses, hasRemainders } as const;
+  const remainders = {
+    hasRemainders: keepsRemainders(options),
+    isTraining: !options.like?.hasRemainders,
+  };
+  return { plan, read, kind, all, single, classes, unknownClasses, ...remainders } as const;
 }
 
 type Planned = ReturnType<typeof planMatrix> extends Steps<infer T> ? T : never;
@@ -131,7 +134,7 @@ function* copyLabelledMatrix(
   const copy =
     spilled ?? (yield* shareMatrixOnes(host, yield* copyMatrixToArena(host, X, plan), plan));
   const data = planned.hasRemainders
-    ? yield* addRemainders(host.arena, copy, { ...plan, X })
+    ? yield* addRemainders(host.arena, copy, { ...plan, X, isTraining: planned.isTraining })
     : copy;
   if (!isMultiTarget) {
     const labelling =

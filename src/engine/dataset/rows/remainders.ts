@@ -5,12 +5,20 @@ import { sampleRows, type SampleRow } from './samples.ts';
 import type { Schema } from '../schema.ts';
 import type { Arena } from '../../memory/arena.ts';
 
-/** Data with more numeric columns gets no remainders: they would double its size, and seldom matter in a sum of so many. */
-export const MAX_REMAINDER_COLUMNS = 64;
+/** Up to this many numeric columns all get remainders. In wider data, where they would double its size, only coarse ones do. */
+export const NARROW_COLUMNS = 64;
+/** Rows in which a training looks for coarse values. */
+export const SAMPLED_ROWS = 64;
+
+/** True for an f32 that keeps fewer than four decimals, unless it is an integer that has evidently not been rounded. */
+export const isCoarse = (value: number): boolean =>
+  Math.abs(value) >= 2 ** 12 && (!Number.isInteger(value) || Math.abs(value) >= 2 ** 22);
 
 type Reading = {
   readonly comparesRows?: boolean | undefined;
   readonly needsOrigin?: string | undefined;
+  /** Set if an earlier load has found them. */
+  readonly coarseColumns?: readonly number[] | undefined;
   readonly like?: { readonly hasRemainders?: true } | undefined;
 };
 
@@ -19,11 +27,11 @@ export const keepsRemainders = ({ like, comparesRows, needsOrigin }: Reading): b
   like?.hasRemainders === true || (comparesRows === true && needsOrigin === undefined);
 
 /** The columns of a table that get remainders, if any. */
-export function listRemainderColumns({ features, targets }: Schema, reading: Reading) {
-  if (!keepsRemainders(reading) || targets !== undefined) return undefined;
+export function listRemainderColumns({ features }: Schema, reading: Reading) {
+  if (!keepsRemainders(reading)) return undefined;
   const numeric = features.filter(({ kind }) => kind === 'number' || kind === 'date');
-  const isNarrow = numeric.length > 0 && numeric.length <= MAX_REMAINDER_COLUMNS;
-  return isNarrow ? numeric.map(({ to }) => to).sort((a, b) => a - b) : undefined;
+  const isNarrow = numeric.length > 0 && numeric.length <= NARROW_COLUMNS;
+  return isNarrow ? numeric.map(({ to }) => to).sort((a, b) => a - b) : reading.coarseColumns;
 }
 
 /** The rows of data in memory, with their remainders added. Each is valid until the next. */
