@@ -48,6 +48,18 @@ export const listCoarseIndices = (
       offsets.find(({ index }) => index === column + base) ?? { index: column + base, offset: 0 },
   );
 
+/** The fields of a data set that say which columns have offsets and remainders. */
+export const describeExactColumns = (
+  offsets: readonly IndexOffset[],
+  base: number,
+  coarse?: CoarseColumns,
+) => ({
+  ...(offsets.length > 0 && {
+    columnOffsets: offsets.map(({ index, offset }) => ({ column: index - base, offset })),
+  }),
+  ...(coarse && { remainderColumns: coarse.columns }),
+});
+
 /** Copies the offsets into the arena, as `parse_libsvm` reads them. */
 export function allocateIndexOffsets(arena: Arena, offsets: readonly IndexOffset[]) {
   if (offsets.length === 0) return { shifted: 0, offsets: 0 };

@@ -18,7 +18,12 @@ import {
   UNSORTED,
 } from '../../engine/memory/bindings/parse/libsvm.ts';
 import { loadWithCoarseColumns, type CoarseColumns } from './coarse-columns.ts';
-import { chooseIndexOffsets, allocateIndexOffsets, listCoarseIndices } from './libsvm-offsets.ts';
+import {
+  chooseIndexOffsets,
+  allocateIndexOffsets,
+  describeExactColumns,
+  listCoarseIndices,
+} from './libsvm-offsets.ts';
 import { createOnesPool } from '../../engine/dataset/shared-ones.ts';
 
 /** Keeps only the sizes and addresses of a parsed block. */
@@ -131,11 +136,9 @@ async function readLibsvm(
     shifted.map(({ nonzeros: n, index: x }) => ({ op: 'i32_shift', n, delta: 1, x })),
   );
   const blocks = local.blocks.map(toSampleBlock);
-  const columnOffsets = offsets.map(({ index, offset }) => ({ column: index - base, offset }));
   return {
     ...sampleDefaults,
-    ...(offsets.length > 0 && { columnOffsets }),
-    ...(coarse && { remainderColumns: coarse.columns }),
+    ...describeExactColumns(offsets, base, coarse),
     format: 'libsvm',
     rowCounts: parsed.rowCounts,
     storage: 'csr',

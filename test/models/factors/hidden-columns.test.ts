@@ -1,10 +1,16 @@
 // A factorization goes on until its small columns are fitted, although the large ones hide them in float32 sums.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { close, DictionaryLearning, NMF } from '../../../src/index.ts';
+import { resumeTraining, takeAllCheckpoints } from '../../helpers/resumed.ts';
 
+const folder = mkdtempSync(join(tmpdir(), 'perpetuum-hidden-columns-'));
+test.after(() => rmSync(folder, { recursive: true }));
 test.after(close);
 process.removeAllListeners('warning');
 
@@ -53,5 +59,17 @@ for (const batchSize of [0, 32]) {
     assert.is(model.summary.converged, true);
   });
 }
+
+test('nmf resumes before and among the precise passes, also on two hosts', async () => {
+  const path = join(folder, 'rows.csv');
+  writeFileSync(path, ['a,b,c,d,e,f', ...scaleFirst(1e4)].join('\n'));
+  const line = `nmf ${path} --n-components 4 --max-iter 12`;
+  const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
+  assert.ok(states.length >= 12, `${states.length} states`);
+  for (const [turn, state] of [states.at(-11)!, states.at(-3)!].entries()) {
+    const resumed = await resumeTraining(line, { threads: turn ? [1, 1] : [1] }, state);
+    assert.is(resumed.modelHash, done.modelHash);
+  }
+});
 
 test.run();

@@ -55,6 +55,13 @@ function recordPass(
   state.pass += 1;
 }
 
+/** If a training has stopped only because rounding hides its gains, it goes on with precise passes. */
+function raisePrecision(state: State, squares: number, options: FactorizeOptions): void {
+  if (state.isPrecise || !hasConverged(state, options.tol)) return;
+  if (isHiddenByRounding(state.value, squares, options))
+    Object.assign(state, { isPrecise: true, value: Infinity, fall: 1, isSmall: false });
+}
+
 /** Registers the codes. Sums x², x, the negative values, the missing values, and the row weights of the missing values. */
 const measureData = solver.task(
   'extent',
@@ -266,12 +273,7 @@ export const factorizeRows = solver.program(['parts', 'results'], function* (ctx
     },
     *pass(state) {
       const { pass } = state;
-      if (
-        !state.isPrecise &&
-        hasConverged(state, tol) &&
-        isHiddenByRounding(state.value, squares, options)
-      )
-        Object.assign(state, { isPrecise: true, value: Infinity, fall: 1, isSmall: false });
+      raisePrecision(state, squares, options);
       if (pass >= maxIter || hasConverged(state, tol) || ctx.ending) return true;
       const update = {
         H,
