@@ -18,12 +18,12 @@ const shapes = `${src}/shapes.ts`;
 const record = `${tests}/coverage.tsv`;
 const importShapes = `import * as shapes from '../${shapes}';`;
 
-/** Calls one function in a thread without an environment, and another in a process that is killed. */
+/** Calls one function in a thread that lacks the probes' variable, and another in a process that is killed. */
 const spreading = `${importShapes} import { Worker, isMainThread } from 'node:worker_threads';
   import { spawnSync } from 'node:child_process';
   if (!isMainThread) shapes.inThread();
   else if (process.argv[2] === 'child') { shapes.inChild(); process.kill(process.pid, 'SIGKILL'); }
-  else { new Worker(__filename, { env: {} }); spawnSync(process.execPath, [__filename, 'child']); }`;
+  else { spawnSync(process.execPath, [__filename, 'child']); delete process.env.TEST_PROBES; new Worker(__filename); }`;
 
 const files = {
   [shapes]: `import { sides } from './sizes.ts'; import { later } from './later.ts';
@@ -62,7 +62,7 @@ function recordTests(pattern: string): void {
     for (const { name, path } of tests.filter(({ name }) => /${pattern}/.test(name))) {
       const options = { entryPoints: [path], bundle: true, platform: 'node', outfile: 'out.cjs', plugins: [] };
       await (await import('esbuild')).build(probes.addTo(options));
-      child_process.execFileSync(process.execPath, ['out.cjs'], { env: probes.start(name) });
+      child_process.execFileSync(process.execPath, ['out.cjs'], { env: { ...process.env, ...probes.start(name) } });
       measured.set(name, probes.read(name));
     }
     fs.rmSync('out.cjs');
