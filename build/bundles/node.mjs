@@ -36,6 +36,7 @@ const awsPackages = 'src/data/remote/aws-packages.ts';
 const separate = [
   // Large packages, which every thread would otherwise keep in memory.
   'src/data/images/codecs.ts',
+  'src/data/convert/encoding/decoders.ts',
   'src/data/convert/tables/arrow-packages.ts',
   'src/data/convert/tables/parquet-packages.ts',
   'src/jobs/writers/writer-packages.ts',

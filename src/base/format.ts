@@ -1,4 +1,5 @@
 // Numbers as people read them.
+import stringWidth from 'fast-string-width';
 
 /** 6 significant digits, without trailing zeros. */
 export function formatNumber(value: number): string {
@@ -40,8 +41,12 @@ export function formatMetric(name: string, value: number): string {
     : formatNumber(value);
 }
 
-/** Number of visible letters. */
-export const textWidth = (text: string) => [...text].length;
+/** Number of columns that a text takes in a terminal. */
+export const textWidth = (text: string): number => stringWidth(text);
+
+/** `padEnd` by the columns of a terminal. */
+export const padText = (text: string, width: number): string =>
+  text + ' '.repeat(Math.max(0, width - textWidth(text)));
 
 /** Lines with aligned columns. Columns in `left` (by default the first) are left-aligned, the others right-aligned. */
 export function alignColumns(

@@ -207,12 +207,8 @@ export type ExcerptTask = Pick<ProbeTask, 'path' | 'place' | 'text' | 'sparse'> 
 
 /** The format that a file must be unwrapped from before parsing. Detected by its first bytes, never by its name. */
 export type Wrapping =
-  /** Text with anomalies (text-flags.ts), or in an encoding that was named. */
+  /** Text with anomalies (text-flags.ts), or in another encoding than UTF-8. */
   | 'text'
-  | 'utf-16le'
-  | 'utf-16be'
-  | 'utf-32le'
-  | 'utf-32be'
   | 'gzip'
   | PackedFormat
   | 'json'
@@ -251,7 +247,7 @@ export type Wrapped = {
 
 /** The user's options for opening files. */
 export type OpenOptions = {
-  /** Encoding of text that is not UTF-8; detected when absent. */
+  /** Encoding of text without a byte order mark; UTF-8 when absent. */
   readonly encoding?: string | undefined;
   /** Name or number, from 1, of the sheet of a workbook; the first one when absent. */
   readonly sheet?: string | undefined;
@@ -265,8 +261,6 @@ export type OpenOptions = {
 export type OpenTask = Wrapped &
   OpenOptions & {
     readonly kind: 'open';
-    /** A guessed encoding is returned as `guess`, without a note or an error. */
-    readonly defersGuess?: boolean | undefined;
     readonly arrays?: IdxArrays | undefined;
     /** What the file is read as: samples, ratings or a corpus. */
     readonly purpose?: string | undefined;
@@ -286,18 +280,6 @@ export type OpenTask = Wrapped &
 /** A guess that is reported to the user. `doubt` is true if another guess would have been plausible. */
 export type LoadNote = { readonly text: Message; readonly doubt: boolean };
 
-/** The likeliest encoding of one part of a table. The other parts may overrule it: see encoding/settle-parts.ts. */
-export type PartEncoding = {
-  readonly encoding: string;
-  readonly words: readonly string[];
-  /** For each possible encoding: its note, and whether it gives the same text. */
-  readonly readings: Readonly<
-    Record<string, { readonly note: LoadNote; readonly isSame: boolean }>
-  >;
-  /** The error message, if the part alone is ambiguous. */
-  readonly ambiguity?: Message;
-};
-
 /** The result of an `open` task: the bytes of another file, plain text, or a table as comma-separated values. */
 export type ConversionResult = {
   readonly content: 'bytes' | 'text' | 'table';
@@ -312,7 +294,6 @@ export type ConversionResult = {
   >;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
-  readonly guess?: PartEncoding | undefined;
   readonly notes: readonly LoadNote[];
 };
 

@@ -73,10 +73,15 @@ for (const [name, write] of Object.entries(writings)) {
     await fuzzAsync({ seeds: SEEDS, quickSeeds: 2, seconds: 1 }, async (seed) => {
       const table = drawTable(createPrng(seed));
       const path = put(host, write(table));
-      const train = await loadPlainSamples(host, [path]);
+      const opening = name === 'Windows-1252' ? { encoding: name } : {};
+      const train = await loadPlainSamples(host, [path], opening);
       const schema = train.schema!;
-      const later = await loadPlainSamples(host, [path], { labels: 'none', like: train });
-      const { rows, columns = [] } = await inspectFile(path, {}, host);
+      const later = await loadPlainSamples(host, [path], {
+        ...opening,
+        labels: 'none',
+        like: train,
+      });
+      const { rows, columns = [] } = await inspectFile(path, opening, host);
       assert.equal([train.rows, later.rows, rows], Array(3).fill(table.length), `seed ${seed}`);
 
       const findRole = (at: number) =>

@@ -178,23 +178,25 @@ test('texts: an empty line is an empty document, and the final newline is option
   assert.equal(got.warnings, ['2 of 4 documents have no words; keeping them as empty documents']);
 });
 
-test('texts: the encoding is detected per file in a folder', async () => {
+test('texts: in a folder, a byte order mark overrides the encoding', async () => {
   const folder = join(host().folder, 'pages');
   mkdirSync(folder);
   const texts: readonly (readonly [string, BufferEncoding])[] = [
     ['une crème brûlée très sucrée à la crème', 'latin1'],
-    ['une crème brûlée très sucrée à la crème'.normalize('NFD'), 'utf8'],
+    ['\ufeffune crème brûlée très sucrée à la crème'.normalize('NFD'), 'utf8'],
     ['\ufeffune crème brûlée très sucrée à la crème', 'utf16le'],
   ];
   texts.forEach(([text, encoding], i) => writeFileSync(join(folder, `${i}`), text, encoding));
-  const notes: string[] = [];
-  const onNote = ({ text }) => void notes.push(formatMessage(text));
-  const got = await loadPlainCorpus(host(), [folder], { ...all, onNote });
+  const refused = await captureLoadError(host(), () => loadPlainCorpus(host(), [folder], all));
+  assert.match(refused.message, /0:1: this line is not valid UTF-8/);
+  const named = { ...all, encoding: 'windows-1252' };
+  const got = await loadPlainCorpus(host(), [folder], named);
   assert.is(new Set(readable(got)).size, 1);
   assert.ok(got.vocabulary.includes('brûlée'));
-  assert.match(notes[0] ?? '', /^1 documents are not UTF-8; .*--encoding/);
   writeFileSync(join(folder, '3'), '%PDF-1.7\n');
-  const { message } = await captureLoadError(host(), () => loadPlainCorpus(host(), [folder], all));
+  const { message } = await captureLoadError(host(), () =>
+    loadPlainCorpus(host(), [folder], named),
+  );
   assert.match(message, /a PDF; extract its text/);
 });
 
@@ -319,6 +321,18 @@ test('texts: a column named label with too many values is left out, unless an op
     const { message } = await captureLoadError(host(), () => read({ label: 'label' }));
     assert.match(message, /at most 4096 classes are supported/);
   }
+});
+
+test('texts: a file of stop words is decoded like the data', async () => {
+  const stopWords = put(host(), Buffer.from('und\nfür\n', 'latin1'));
+  const load = (encoding?: string) =>
+    loadPlainCorpus(host(), [put(host(), '\ufeffgrüße für köln\n')], {
+      ...all,
+      stopWords,
+      encoding,
+    });
+  assert.match((await captureLoadError(host(), load)).message, /:2: this line is not valid UTF-8/);
+  assert.equal((await load('windows-1252')).vocabulary.toSorted(), ['grüße', 'köln']);
 });
 
 test.run();

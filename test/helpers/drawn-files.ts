@@ -22,15 +22,14 @@ export const spellCell = (cell: Cell): string =>
 const listRows = (table: Table) =>
   table[0]!.cells.map((_, row) => table.map(({ cells }) => cells[row]!));
 
-function drawCsvWriter(prng: Prng, all: Table): Writer {
+function drawCsvWriter(prng: Prng): Writer {
   const delimiter = pick(prng, [',', ',', ',', ';', '\t', '|']);
   const newline = pick(prng, ['\n', '\r\n']);
-  const narrow = /[^\0-\xff]/.test(JSON.stringify(all)) ? 'utf8' : 'latin1';
-  const encoding = pick(prng, ['utf8', 'utf8', 'utf8', 'utf8', narrow, 'utf16le'] as const);
+  const encoding = pick(prng, ['utf8', 'utf8', 'utf8', 'utf8', 'utf16be', 'utf16le'] as const);
   const [quotesStrings, hasOneHeader, isGzipped, isUnterminated, hasBom] = upTo(5).map(
     () => prng.below(5) === 0,
   );
-  const bom = encoding === 'utf16le' || (encoding === 'utf8' && hasBom) ? '\ufeff' : '';
+  const bom = encoding !== 'utf8' || hasBom ? '\ufeff' : '';
   const format = (cell: Cell) =>
     typeof cell === 'string' && (quotesStrings || cell.includes(delimiter) || /["\r\n]/.test(cell))
       ? `"${cell.replaceAll('"', '""')}"`
@@ -43,7 +42,8 @@ function drawCsvWriter(prng: Prng, all: Table): Writer {
         (cells) => cells.map(format).join(delimiter) + newline,
       );
       const text = lines.join('').slice(0, isUnterminated ? -newline.length : undefined);
-      const bytes = Buffer.from(bom + text, encoding);
+      const bytes = Buffer.from(bom + text, encoding === 'utf8' ? 'utf8' : 'utf16le');
+      if (encoding === 'utf16be') bytes.swap16();
       return isGzipped ? gzipSync(bytes) : bytes;
     },
   };

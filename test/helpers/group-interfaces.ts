@@ -221,7 +221,7 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/data/load/session.ts': ['src/jobs/read/input.ts'],
   'src/data/offsets/fit.ts': ['src/apps/api/inputs/matrix-offsets.ts'],
-  'src/data/convert/encoding/decoders.ts': ['src/jobs/read/file-options.ts'],
+  'src/data/convert/encoding/names.ts': ['src/jobs/read/file-options.ts'],
   'src/data/convert/normalize-lines.ts': ['src/apps/tab/page/text.ts'],
   'src/data/convert/splits.ts': ['src/jobs/prepare/split-folder.ts'],
   'src/data/convert/part-files.ts': ['src/jobs/prepare/split-folder.ts'],

@@ -166,4 +166,22 @@ test('a training that began with all columns keeps those that occur in no row', 
     assert.ok((await measureState()) > 4 * 20_000);
   }));
 
+test('a training whose encoding was guessed resumes with --encoding, and no other does', () =>
+  withFolder(async (folder) => {
+    const [path, directory] = [join(folder, 'a.csv'), join(folder, 'states')];
+    writeFileSync(
+      path,
+      upTo(40)
+        .map((i) => `${i % 7},${i % 2 ? 'Köln' : 'Oslo'}\n`)
+        .join(''),
+      'latin1',
+    );
+    const line = `boosting ${path} --n-estimators 4 --encoding windows-1252`;
+    await interrupt(line, directory);
+    editHeaders(directory, (text) => text.replace(/"opening":\{.*?\},?/, '').replace(',}', '}'));
+    assert.match(await resume(line, directory).then(() => '', String), 'a different training run');
+    editHeaders(directory, (text) => text.replace('"namedEncodings":true', '"other":true'));
+    assert.match((await resume(line, directory)).said, 'resuming');
+  }));
+
 test.run();

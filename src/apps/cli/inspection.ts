@@ -4,7 +4,7 @@
 //   signed_up      date      2021-01-01 to 2024-10-30
 //   plan           category  pro, free, basic and 1 more
 //   monthly_spend  number    0 to 223, mean 49.8                          232
-import { formatNumber, quoteForShell, textWidth } from '../../base/format.ts';
+import { formatNumber, padText, quoteForShell, textWidth } from '../../base/format.ts';
 import type { InspectedColumn, Inspection } from '../../data/inspect.ts';
 import { formatCount, formatSignificant } from '../../models/metrics/format.ts';
 import { truncate, wrapHanging, formatDefinitions, wrapText } from './results/text-layout.ts';
@@ -72,9 +72,9 @@ function formatColumns(columns: readonly InspectedColumn[], width: number): stri
   const valueWidth = Math.min(valueWidthMax, Math.max(6, ...values.map(textWidth)));
   const line = (cells: readonly [string, string, string], missing: string) => {
     const [name, kind, value] = cells;
-    const start = `${gap}${name.padEnd(nameWidth)}${gap}${kind.padEnd(kindWidth)}${gap}`;
-    const blanks = ' '.repeat(Math.max(0, valueWidth - textWidth(value)));
-    const text = missing === '' ? value : value + blanks + gap + missing.padStart(missingWidth);
+    const start = `${gap}${padText(name, nameWidth)}${gap}${kind.padEnd(kindWidth)}${gap}`;
+    const text =
+      missing === '' ? value : padText(value, valueWidth) + gap + missing.padStart(missingWidth);
     return `${(start + text).trimEnd()}\n`;
   };
   const rows = columns.map((column, i) => {

@@ -84,10 +84,6 @@ export async function runConversion(task: OpenTask): Promise<ConversionResult> {
     case 'labelled':
       return (await import('./tables/fasttext.ts')).convertFastText(task);
     case 'text':
-    case 'utf-16le':
-    case 'utf-16be':
-    case 'utf-32le':
-    case 'utf-32be':
       return (await import('./rewrite.ts')).rewriteText(task);
   }
 }

@@ -7,15 +7,8 @@ import type { SavedText, TypedSource } from '../columns/source.ts';
 import type { ColumnTable } from '../columns/store.ts';
 import type { Session } from '../load/session.ts';
 import { hasNoRows, type CsvShape, type Probe, type FileFormatOptions } from '../probe/shapes.ts';
-import type {
-  PartEncoding,
-  ProbeTask,
-  TaskResult,
-  Wrapped,
-  Wrapping,
-  ConversionResult,
-} from '../tasks.ts';
-import { loadTextFlags, textFlag, resetTextFlags } from './text-flags.ts';
+import type { ProbeTask, TaskResult, Wrapped, Wrapping, ConversionResult } from '../tasks.ts';
+import { loadTextFlags, textFlag, resetTextFlags, type TextState } from './text-flags.ts';
 import { listKnownColumns } from './nested-parts.ts';
 import { isFolder } from './paths.ts';
 import { isPipe, copyPipe } from '#node/data/convert/pipe';
@@ -37,7 +30,6 @@ export type FileInspection = {
   readonly known: number;
   /** See `TextState`. */
   readonly table?: FileFormatOptions | undefined;
-  readonly guess?: PartEncoding;
   /** See `PartColumns`. */
   readonly omitsMissing?: boolean;
 };
@@ -62,6 +54,10 @@ const labelledTexts = [TEXT_FOLDER, 'fastText'];
 
 const holdsRecords = ({ wrapping }: Wrapped) => /^(json|parquet|arrow)$/.test(wrapping);
 
+/** Text that we have written is UTF-8, whatever the original encoding. */
+const findEncoding = ({ opening }: Session, { table, cell }: TextState) =>
+  table !== undefined || loadTextFlags(cell) & textFlag.plain ? undefined : opening.encoding;
+
 /** Redirects `path` to the rewritten file at `localPath`, and records the layer that was removed. */
 function redirect(
   { files, texts, notify }: Session,
@@ -73,7 +69,6 @@ function redirect(
   const text = texts.of(path);
   files.alias(path, localPath);
   text.was.add(was);
-  text.guess ??= opened.guess;
   const typed = (!opened.isReport || text.table?.tidy === false) && { tidy: false as const };
   if (content === 'table')
     text.table = { delimiter: ',', ...(header !== undefined && { header }), ...typed };
@@ -92,7 +87,7 @@ async function planSavedText(
   { wrapping }: Wrapped,
   earlier: SavedText | undefined,
 ) {
-  const isText = /^(text|utf-)/.test(wrapping);
+  const isText = wrapping === 'text';
   // Records are found by their number and their keys, and text by its lines, which normalizing leaves in place.
   const stays = earlier !== undefined && (isText || earlier.names !== undefined);
   if (stays) return { kept: earlier };
@@ -116,9 +111,7 @@ export async function convertFile(
   const localPath = files.resolvePath(path);
   const to = await files.scratch.create();
   const text = texts.of(path);
-  // Text that we have already rewritten is UTF-8, whatever the original encoding.
-  const encoding =
-    loadTextFlags(text.cell) & textFlag.plain ? 'utf-8' : (opening.encoding ?? text.encoding);
+  const encoding = findEncoding(session, text);
   const task = { ...layer, ...opening, encoding, path, place: localPath, to, control };
   const { kept, ...saving } = await planSavedText(session, layer, text.original?.savedText);
   const savesValues = session.savesValues || (session.observer && layer.wrapping !== 'json');
@@ -131,7 +124,6 @@ export async function convertFile(
     ...saving,
     valuesFile,
     kind: 'open',
-    defersGuess: text.defersGuess,
   });
   redirect(session, path, to, result);
   if (session.observer)
@@ -272,7 +264,7 @@ function describeInspection(
   probe: Probe,
   known: number,
 ): FileInspection {
-  const { was, table, original, guess } = texts.of(probe.path);
+  const { was, table, original } = texts.of(probe.path);
   const place = files.resolvePath(probe.path);
   const isTexts = labelledTexts.some((format) => was.has(format));
   const packing = compressions.find((name) => [...was].join() === name);
@@ -283,7 +275,6 @@ function describeInspection(
     omitsMissing: was.has('JSON'),
     ...(place !== files.originalPath(probe.path) && { place }),
     ...(packing && { packing }),
-    ...(guess && { guess }),
   };
 }
 
@@ -334,7 +325,7 @@ export async function detectFormat(
       kind: 'probe',
       path,
       place: localPath,
-      encoding: opening.encoding ?? text.encoding,
+      encoding: findEncoding(session, text),
       known,
     });
     const mayHaveLists = purpose === 'samples' && result.kind !== 'probe' && holdsRecords(result);

@@ -1,5 +1,6 @@
 // Recognises the wrapping of a file by its first bytes. A parser reads only unwrapped files.
 import { isUtf8 } from 'node:buffer';
+import { invalidTextError, resolveEncoding } from '../../base/text-decoder.ts';
 import { readHeadLines, looksLikeIdx, type FileHead } from '../probe/head.ts';
 import { isBinary } from '../probe/reject.ts';
 import type { ProbeTask, Wrapping } from '../tasks.ts';
@@ -11,24 +12,12 @@ import { looksLikeJson } from './tables/json-text.ts';
 
 type FileStart = Pick<FileHead, 'path' | 'text' | 'mark' | 'whole'>;
 
-const BYTE_ORDER_MARKS: readonly (readonly [Wrapping, ...number[]])[] = [
-  ['utf-32le', 0xff, 0xfe, 0, 0],
-  ['utf-32be', 0, 0, 0xfe, 0xff],
-  ['utf-16le', 0xff, 0xfe],
-  ['utf-16be', 0xfe, 0xff],
-];
-
-/** Detects UTF-16 without a BOM: ASCII characters give zero bytes at only even, or only odd, offsets. */
-function detectUtf16(text: Buffer): Wrapping | undefined {
-  const counts = [0, 0];
-  for (let at = text.indexOf(0); at >= 0; at = text.indexOf(0, at + 1)) {
-    const character = text[at ^ 1] ?? 32;
-    if (character < 9) return undefined;
-    counts[at % 2]! += 1;
-  }
-  const [even = 0, odd = 0] = counts;
-  if (Math.max(even, odd) * 20 < text.length || Math.min(even, odd) > 0) return undefined;
-  return odd > 0 ? 'utf-16le' : 'utf-16be';
+/** @throws ERR_DATA for UTF-16 without a byte order mark, which would be reported as binary data */
+function rejectUnmarkedUtf16({ path, text }: FileStart): void {
+  if (!/^\0?([\t-\xff]\0){3}/.test(text.toString('latin1', 0, 7))) return;
+  const cause = 'this line is not UTF-8; it looks like UTF-16 without a byte order mark';
+  const example = text[0] === 0 ? 'utf-16be' : 'utf-16le';
+  throw invalidTextError({ path }, { line: 1, cause, example });
 }
 
 /** True if the text is not valid UTF-8, or has lines that end in a lone CR. */
@@ -71,15 +60,12 @@ export function detectWrapping(head: FileStart, task: ProbeTask): Wrapping | und
   if (typeof signature === 'object') throw unsupportedFormatError(path, signature);
   if (signature !== undefined) return signature;
   if (format === 'idx' || looksLikeIdx(head)) return undefined;
-  const marked = BYTE_ORDER_MARKS.find(([, ...bytes]) =>
-    bytes.every((byte, i) => text[i] === byte),
-  );
-  if (marked !== undefined && mark === 0) return marked[0];
-  const wide = detectUtf16(text);
-  if (wide !== undefined) return wide;
+  const stated = mark === 0 ? resolveEncoding(text, encoding) : 'utf-8';
+  if (/^utf[-_]?(16|32)/i.test(stated)) return 'text';
+  rejectUnmarkedUtf16(head);
   // Leave binary data to the probe.
   if (isBinary(text)) return undefined;
-  return encoding !== undefined || needsRewrite(head) ? 'text' : detectTable();
+  return stated !== 'utf-8' || needsRewrite(head) ? 'text' : detectTable();
 }
 
 /** Number of lines scanned for \" escapes and for line breaks inside quotes. Such breaks are common in headers. */

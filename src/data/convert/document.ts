@@ -4,11 +4,18 @@ import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { SystemError } from '../../base/errors.ts';
 import { isGzip } from '../../base/packed-formats.ts';
+import { decodeText, type TextSource } from '../../base/text-decoder.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import { isBinary } from '../probe/reject.ts';
+import type { LoadNote } from '../tasks.ts';
 import { detectWrapping } from './detect-wrapping.ts';
+import { loadEncoding, warnOfUtf8 } from './encoding/encoding.ts';
 import { toDamagedFileError, unsupportedFormatError } from './errors.ts';
 import { formatReadError } from './unreadable.ts';
+
+type TextFile = Pick<TextSource, 'path' | 'encoding'> & {
+  readonly notify?: (note: LoadNote) => void;
+};
 
 /** Reads the file at `localPath`, and inflates it if it is gzipped. `path`: its name in messages. @throws ERR_DATA */
 export async function readFileBytes(path: string, localPath: string): Promise<Buffer> {
@@ -28,26 +35,18 @@ const MAIL =
 const isMail = (bytes: Buffer) =>
   MAIL.test(bytes.toString('latin1', 0, 4096).replace(/^From [^\n]*\n/, ''));
 
-export type Document = {
-  readonly text: string;
-  /** True if the text's encoding was guessed. */
-  readonly isGuessed: boolean;
-};
+/** Decodes a whole file. `notify` gets a warning about the encoding. @throws ERR_DATA */
+export async function decodeFile(bytes: Buffer, { notify, ...file }: TextFile): Promise<string> {
+  const source = await loadEncoding(file, bytes);
+  warnOfUtf8(source, bytes).forEach((note) => notify?.(note));
+  return decodeText(bytes, source);
+}
 
-/**
- * Reads the document at `localPath`. `encoding` applies to text that is not UTF-8; by default it is guessed from the words.
- * @throws ERR_DATA for a file that is not text
- */
-export async function readDocument(
-  path: string,
-  localPath: string,
-  encoding: string | undefined,
-): Promise<Document> {
+/** Reads the document at `localPath`. @throws ERR_DATA for a file that is not text */
+export async function readDocument(localPath: string, file: TextFile): Promise<string> {
+  const { path, encoding } = file;
   const bytes = await readFileBytes(path, localPath);
-  if (isMail(bytes)) {
-    const { extractMailText } = await import('./mail.ts');
-    return { text: extractMailText(bytes), isGuessed: false };
-  }
+  if (isMail(bytes)) return (await import('./mail.ts')).extractMailText(bytes, { path, encoding });
   const head = { path, text: bytes, mark: 0, whole: true };
   const task = { kind: 'probe', path, purpose: 'corpus', format: 'text', encoding } as const;
   const wrapping = detectWrapping(head, task);
@@ -55,14 +54,11 @@ export async function readDocument(
     const rule = 'expected a text document, found binary data; extract its text first';
     throw positionedError(path, 1, 1, rule, quoteExcerpt(bytes.toString('utf8', 0, 20)));
   }
-  if (wrapping === undefined) return { text: bytes.toString(), isGuessed: false };
-  if (wrapping !== 'text' && !wrapping.startsWith('utf-')) {
+  if (wrapping !== undefined && wrapping !== 'text') {
     throw unsupportedFormatError(path, {
       description: `not text but ${wrapping}`,
       remedy: 'unpack the files of a folder',
     });
   }
-  const name = wrapping === 'text' ? encoding : wrapping;
-  const { decodeText } = await import('./encoding/encoding.ts');
-  return { text: decodeText(bytes, name), isGuessed: name === undefined };
+  return decodeFile(bytes, file);
 }

@@ -1,6 +1,7 @@
 // Errors for files that are not converted: formats that another program must convert first, and damaged files.
 import { isError } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
+import { quoteForShell } from '../../base/format.ts';
 
 export type UnsupportedFormat = {
   readonly description: string;
@@ -8,18 +9,12 @@ export type UnsupportedFormat = {
   readonly remedy: string;
 };
 
-/** Double quotes serve the shells of every system, unless these would expand a character in them. */
-function quotePath(path: string): string {
-  if (/^[\w@%+=:,./-]+$/.test(path)) return path;
-  return /["$`!]/.test(path) ? `'${path.replaceAll("'", `'\\''`)}'` : `"${path}"`;
-}
-
 export function unsupportedFormatError(
   path: string,
   { description, remedy }: UnsupportedFormat,
 ): SystemError {
   const advice = remedy.replace(/"FILE"|FILE/g, (word) =>
-    word === 'FILE' ? quotePath(path) : JSON.stringify(path),
+    word === 'FILE' ? quoteForShell(path) : JSON.stringify(path),
   );
   return new SystemError('ERR_DATA', `${path}: this is ${description}; ${advice}`);
 }

@@ -46,7 +46,7 @@ function holdsCounts(path: string): boolean {
 function describeRecords(found: Probe | Wrapped | undefined): string | undefined {
   if (found === undefined) return undefined;
   // An encoding says nothing about the content.
-  if ('wrapping' in found) return /^(text|utf)/.test(found.wrapping) ? undefined : 'wrapped';
+  if ('wrapping' in found) return found.wrapping === 'text' ? undefined : 'wrapped';
   if (hasNoRows(found)) return undefined;
   const { format, shape } = found;
   if (format === 'libsvm') return format;

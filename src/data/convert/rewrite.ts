@@ -1,10 +1,11 @@
 // Decodes a text file of any encoding and normalizes it for the parsers (normalize-lines.ts). The result is written to a new
 // file, or passed to a callback line by line.
-import { attempt } from '../../base/attempt.ts';
+import { isAscii } from 'node:buffer';
+import { readFirstBytes } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
-import { msg } from '../../base/message.ts';
-import { readFileChunks } from '../parse/stream.ts';
-import { resolveEncoding } from './encoding/encoding.ts';
+import { createTextDecoder } from '../../base/text-decoder.ts';
+import { isCancelled, readFileChunks } from '../parse/stream.ts';
+import { loadEncoding, warnOfUtf8 } from './encoding/encoding.ts';
 import { createLineNormalizer } from './normalize-lines.ts';
 import { withOutput } from './output.ts';
 import { withSavedText, type SaveLines } from './saved-text.ts';
@@ -18,25 +19,21 @@ async function streamText(
   onText: (text: string) => void,
   save: SaveLines | undefined,
 ) {
-  const { path, place, control } = task;
-  const { name, decoder, notes, guess } = await resolveEncoding(task);
+  const { path, place, control, encoding } = task;
+  const head = readFirstBytes(place, 4);
+  const source = await loadEncoding({ path, encoding }, head);
+  const decode = createTextDecoder(source, head);
   const normalizer = createLineNormalizer(path, delimiter, save);
-  let lines = 0;
-  /** Decodes strictly: invalid bytes are an error, since replacement characters would make different texts equal. */
-  const decode = (chunk?: Uint8Array) => {
-    const decoded = attempt(() => (chunk === undefined ? decoder.end() : decoder.decode(chunk)));
-    if (decoded === undefined) {
-      const rule = msg`the text is not valid in the given or detected encoding: override it with --encoding`;
-      throw positionedError(path, lines + 1, 1, rule, 'invalid bytes');
-    }
-    const text = normalizer.push(decoded);
-    for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) lines += 1;
-    onText(text);
-  };
-  for await (const chunk of readFileChunks({ path: place, control })) decode(chunk);
-  decode();
+  let notes: readonly LoadNote[] | undefined;
+  for await (const chunk of readFileChunks({ path: place, control })) {
+    if (notes === undefined && !isAscii(chunk))
+      notes = warnOfUtf8(source, chunk.subarray(0, chunk.lastIndexOf(10) + 1 || undefined));
+    onText(normalizer.push(decode(chunk, false)));
+  }
+  // A cancelled read may end inside a character.
+  if (!isCancelled(control)) onText(normalizer.push(decode(new Uint8Array(), true)));
   onText(normalizer.end());
-  return { was: name, notes, guess };
+  return { was: source.encoding, notes: notes ?? [] };
 }
 
 export async function rewriteText(task: OpenTask): Promise<ConversionResult> {
@@ -59,7 +56,7 @@ export async function forEachLine(
 ): Promise<readonly LoadNote[]> {
   let number = 0;
   const { notes } = await streamText(
-    { ...task, wrapping: 'text', defersGuess: false },
+    task,
     delimiter,
     (text) => {
       const lines = text.split('\n');

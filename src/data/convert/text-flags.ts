@@ -4,13 +4,7 @@
 import { parseErrorCode, type Violation } from '../parse/codes.ts';
 import type { ParseRules } from '../parse/rules.ts';
 import type { LoaderThread } from '../parse/thread.ts';
-import {
-  controlCell,
-  type ChunkSource,
-  type ConversionResult,
-  type ParseTask,
-  type PartEncoding,
-} from '../tasks.ts';
+import { controlCell, type ChunkSource, type ConversionResult, type ParseTask } from '../tasks.ts';
 import { convertBackslashQuotes } from './quotes.ts';
 import type { Communicator } from '../../base/collective.ts';
 import { BARE_CR, MAYBE_NOT_NFC, NOT_UTF8 } from '../../engine/memory/bindings/parse/text-flags.ts';
@@ -120,11 +114,6 @@ export type TextState = {
   /** The table was converted from a format other than delimited text. */
   isConverted?: boolean;
   original?: ConversionResult['original'];
-  /** The file is one of several, and can be decoded again. Its `guess` then waits for the evidence of all. */
-  defersGuess?: boolean;
-  guess?: PartEncoding | undefined;
-  /** The encoding that has overruled the guess. */
-  encoding?: string;
   /** The last probe of the file. */
   last?: Probe;
   /** Anomalies that the last attempt found. */

@@ -16,8 +16,7 @@ import { expandPaths, type NamedFile } from './paths.ts';
 import type { Cell } from './tables/cells.ts';
 import { positionedError } from '../parse/codes.ts';
 import type { LoadNote, OpenTask } from '../tasks.ts';
-import { formatTruncatedList } from '../../base/lists.ts';
-import { msg } from '../../base/message.ts';
+import { awaitAllSettled, formatTruncatedList } from '../../base/lists.ts';
 
 /** Files that are not texts, but data or a program. */
 const nonTextExtensions =
@@ -92,32 +91,29 @@ function checkLength(path: string, text: string): void {
 /** Number of files that are read at the same time. */
 const CONCURRENT_READS = 16;
 
-/** Writes a table with a row for each text. Returns notes on guessed encodings, and on files that are left out. */
+/** Writes a table with a row for each text. Returns notes on the encoding, and on files that are left out. */
 export async function writeTexts(
   { files: resolver, opening, control }: Session,
   task: Pick<OpenTask, 'path' | 'to'>,
   { names, files, skipped }: TextFiles,
 ): Promise<LoadNote[]> {
-  let guessed = 0;
+  const notes: LoadNote[] = [];
+  // One file is enough of an example.
+  const notify = (note: LoadNote) => void (notes[0] ??= note);
   const read = async ({ path }: { path: string }) =>
-    readDocument(path, await resolver.fetchFile(path), opening.encoding);
+    readDocument(await resolver.fetchFile(path), { path, encoding: opening.encoding, notify });
   await withOutput({ ...task, control }, async (output) => {
     output.row([textColumn, ...names]);
     for (let at = 0; at < files.length; at += CONCURRENT_READS) {
       const batch = files.slice(at, at + CONCURRENT_READS);
-      for (const [i, { text, isGuessed }] of (await Promise.all(batch.map(read))).entries()) {
+      for (const [i, text] of (await awaitAllSettled(batch.map(read))).entries()) {
         const { path, cells } = batch[i]!;
         checkLength(path, text);
         output.row([text.replace(/\s+/g, ' ').trim(), ...cells]);
-        if (isGuessed) guessed += 1;
       }
     }
   });
-  const each = msg`the encoding of each was detected; override with --encoding`;
-  return [
-    ...(guessed > 0 ? [msg`${guessed} documents are not UTF-8; ${each}`] : []),
-    ...(skipped.length > 0
-      ? [`skipped files that are not text: ${formatTruncatedList(skipped)}`]
-      : []),
-  ].map((text) => ({ text, doubt: true }));
+  if (skipped.length === 0) return notes;
+  const text = `skipped files that are not text: ${formatTruncatedList(skipped)}`;
+  return [...notes, { text, doubt: true }];
 }

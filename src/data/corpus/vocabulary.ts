@@ -2,19 +2,25 @@
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
-import { readFileBytes } from '#node/data/convert/document';
+import { decodeFile, readFileBytes } from '#node/data/convert/document';
 import type { Session } from '../load/session.ts';
 import { upTo } from '../../base/lists.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 
 /** Splits a word list into trimmed lines, ignoring trailing empty lines. */
 function splitWordLines(text: string): string[] {
-  const lines = text.replace(/^\uFEFF/, '').replace(/\s+$/, '');
+  const lines = text.replace(/\s+$/, '');
   return lines === '' ? [] : lines.split('\n').map((line) => line.trim());
 }
 
-async function readWords(path: string, localPath: string): Promise<readonly string[]> {
-  const words = splitWordLines((await readFileBytes(path, localPath)).toString('utf8'));
+async function readWords(
+  { files, opening, notify }: Session,
+  path: string,
+): Promise<readonly string[]> {
+  const bytes = await readFileBytes(path, await files.fetchFile(path));
+  const words = splitWordLines(
+    await decodeFile(bytes, { path, encoding: opening.encoding, notify }),
+  );
   const seen = new Map<string, number>();
   for (const [i, word] of words.entries()) {
     const lineError = (rule: string) => positionedError(path, i + 1, 1, rule, quoteExcerpt(word));
@@ -32,7 +38,7 @@ async function readWords(path: string, localPath: string): Promise<readonly stri
 /** The file's words, the same on all hosts: rank 0 reads them. */
 export async function readVocabulary(session: Session, path?: string): Promise<readonly string[]> {
   if (path === undefined) return [];
-  return session.broadcast(async () => readWords(path, await session.files.fetchFile(path)));
+  return session.broadcast(() => readWords(session, path));
 }
 
 /** For files with another vocabulary: allocates a map from their word indices to indices in `known`. */

@@ -98,7 +98,7 @@ async function readTableRows(
   options: SamplesOptions,
   find: ImageFinder,
 ): Promise<{ readonly rows: readonly TableRow[]; readonly note?: Message }> {
-  const { text } = await readDocument(path, path, options.encoding);
+  const text = await readDocument(path, { path, encoding: options.encoding });
   const plain = (delimiter?: string) => {
     const { push, end } = createLineNormalizer(path, delimiter);
     return (push(text) + end()).split('\n');

@@ -28,15 +28,12 @@ export type PartShare = {
 };
 
 /** Undefined for a blank part. */
-function describeLead(
-  { texts }: Session,
-  { probe, guess, table }: FileInspection,
-): TableLead | undefined {
+function describeLead({ texts }: Session, { probe, table }: FileInspection): TableLead | undefined {
   if (probe.bytes === 0) return undefined;
   const isReshaped = table !== undefined && texts.of(probe.path).isConverted !== true;
   // The chunks of a typed table would be sent to all hosts.
   const { typed: _, ...lines } = probe;
-  return { words: guess?.words ?? [], ...(!isReshaped && { probe: lines }) };
+  return isReshaped ? {} : { probe: lines };
 }
 
 /** Probes the parts before `paths` until one is the lead, once for all loads of a job. */
@@ -45,12 +42,11 @@ export async function findEarlierLead(
   paths: readonly string[],
   request: ProbeRequest,
 ): Lead {
-  const { tableStart: start, texts } = session;
+  const { tableStart: start } = session;
   if (start === undefined) return undefined;
   const quiet = { ...session, notify: () => undefined };
   for (const path of start.paths) {
     if (start.lead !== undefined || paths.includes(path)) break;
-    texts.of(path).defersGuess = true;
     start.lead = describeLead(
       session,
       await detectFormat(quiet, path, { ...request, mayBeEmpty: true }),
@@ -104,43 +100,4 @@ export async function detectShare(
   const inspections = awaitAllSettled(all);
   await awaitAllSettled<unknown>([received ?? exchange(columns, lead), inspections]);
   return inspections;
-}
-
-/**
- * Decides the guessed encodings of all hosts' parts. Returns true if some were wrong: this host's are then reset, and
- * must be detected again. All hosts call this.
- */
-export async function reviseEncodings(
-  session: Session,
-  share: PartShare,
-  inspections: readonly FileInspection[],
-): Promise<boolean> {
-  const { files, texts, world, notify } = session;
-  const guessed = inspections.filter(({ guess }) => guess !== undefined);
-  if (guessed.length === 0) return false;
-  const { settleEncodings } = await import('../convert/encoding/settle-parts.ts');
-  const readings = settleEncodings(
-    guessed.map(({ guess }) => guess!),
-    (await share.findEarlierLead?.())?.words ?? [],
-  );
-  const own = new Set(share.paths);
-  for (const [i, { encoding, note, isSame }] of readings.entries()) {
-    const {
-      probe: { path },
-      guess,
-    } = guessed[i]!;
-    if (world.rank === 0) notify(note);
-    if (isSame || !own.has(path)) continue;
-    await files.scratch.drop(files.resolvePath(path));
-    files.alias(path, files.originalPath(path));
-    texts.forget(path);
-    // Its words remain evidence if the load restarts.
-    const settled = {
-      encoding,
-      words: guess!.words,
-      readings: { [encoding]: { note, isSame: true } },
-    };
-    Object.assign(texts.of(path), { encoding, guess: settled });
-  }
-  return readings.some(({ isSame }) => !isSame);
 }

@@ -24,17 +24,16 @@ import { requireSameSize } from '../input-copies.ts';
 import { hasNoRows } from '../probe/shapes.ts';
 import type { LoadNote } from '../tasks.ts';
 import { decodeDeltas, encodeDeltas } from './deltas.ts';
-import { detectShare, findEarlierLead, reviseEncodings } from './detect-parts.ts';
+import { detectShare, findEarlierLead } from './detect-parts.ts';
 import { statFileSize } from './file-resolver.ts';
 import type { Session } from './session.ts';
 import { assignHosts } from './shared-tasks.ts';
 import { limits } from '../../base/limits.ts';
 
-/** `path` is rank 0's name of the file. `copy`: this host's, if it has the file. `isFile`: not a pipe. */
+/** `path` is rank 0's name of the file. `copy`: this host's, if it has the file. */
 type OwnedPart = Pick<PartFile, 'path'> & {
   readonly owner: number;
   readonly copy: string | undefined;
-  readonly isFile: boolean;
 };
 
 /** The files of a load, by path. One that is named twice is examined once. */
@@ -72,7 +71,6 @@ async function assignOwners(
     return {
       path,
       owner,
-      isFile: typeof sizes[i] === 'number',
       copy: sizes[i] === 'none' ? undefined : copies[i],
     };
   });
@@ -137,7 +135,7 @@ async function detectParts(
   { parts, areParts }: { readonly parts: OwnedParts; readonly areParts: boolean },
   request: ProbeRequest,
 ) {
-  const { world, texts, tableStart } = session;
+  const { world, tableStart } = session;
   const own = [...parts.values()].filter(({ owner }) => owner === world.rank);
   const paths = own.map(({ path }) => path);
   const share = {
@@ -146,14 +144,9 @@ async function detectParts(
     findEarlierLead: once(() => findEarlierLead(session, paths, request)),
   };
   if (tableStart?.needsLead) await share.findEarlierLead();
-  for (const { path, isFile } of own)
-    texts.of(path).defersGuess = isFile && (parts.size > 1 || tableStart !== undefined);
-  const detect = () =>
-    gatherInspections(session, parts, (host) =>
-      detectShare(host, share, { ...request, mayBeEmpty: parts.size > 1 }),
-    );
-  const detected = await detect();
-  return (await reviseEncodings(session, share, [...detected.values()])) ? detect() : detected;
+  return gatherInspections(session, parts, (host) =>
+    detectShare(host, share, { ...request, mayBeEmpty: parts.size > 1 }),
+  );
 }
 
 /** Probes the parts again that have read a list differently from the rest. */

@@ -30,11 +30,16 @@ export async function readUserList(
   {
     isUser,
     signal,
-  }: { readonly isUser: (id: string) => Promise<boolean>; readonly signal: AbortSignal },
+    encoding,
+  }: {
+    readonly isUser: (id: string) => Promise<boolean>;
+    readonly signal: AbortSignal;
+    readonly encoding?: string | undefined;
+  },
 ): Promise<readonly string[]> {
-  const { text } = await withSession(host, { signal }, async (session) => {
+  const text = await withSession(host, { signal }, async (session) => {
     await receivePipe(session, path);
-    return readDocument(path, await session.files.fetchFile(path), undefined);
+    return readDocument(await session.files.fetchFile(path), { path, encoding });
   });
   const lines = text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
   const header = lines[0]?.trim() ?? '';

@@ -225,8 +225,8 @@ export type TableStart = {
   lead?: TableLead | undefined;
 };
 
-/** `probe`: absent if the part was reshaped. `words`: its evidence of an encoding. */
-export type TableLead = { readonly probe?: Probe; readonly words: readonly string[] };
+/** `probe`: absent if the part was reshaped. */
+export type TableLead = { readonly probe?: Probe };
 
 /** True for a file that is blank, or a table that has only a header or a schema. */
 export function hasNoRows({ format, typed, dataAt, bytes }: Probe): boolean {

@@ -1,8 +1,8 @@
 // Lists the objects of a bucket, with ListObjectsV2. Older servers answer with version 1, which pages by marker.
 import { text as readText } from 'node:stream/consumers';
+import { decodeXML } from 'entities/decode';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { decodeEntities } from '../convert/tables/xml.ts';
 import type { Connection } from './connection.ts';
 import { RetriesExhausted } from './failure.ts';
 
@@ -19,7 +19,7 @@ export function splitAddress(address: string) {
 }
 
 const readElement = (xml: string, name: string): string =>
-  decodeEntities(new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml)?.[1] ?? '');
+  decodeXML(new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml)?.[1] ?? '');
 
 /** One page of the objects whose keys begin with `prefix`. `next`: the query of the following page, if there is one. @throws ERR_DATA */
 export async function listPage(

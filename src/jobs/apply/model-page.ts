@@ -82,6 +82,7 @@ The page works offline, and your data never leaves this computer.</p></header>
 <div class="drop"><input type="file" id="file" accept=".csv,.tsv,.txt,.xlsx,.json,.jsonl,.ndjson,.gz" aria-label="A table: CSV, TSV, Excel or JSON">
 <p>CSV, TSV, Excel or JSON. You can also drop the file here, or paste cells from a spreadsheet.</p></div>
 <p id="said" role="status"></p>
+<div id="encodings"></div>
 <div id="result"></div>
 <details class="holds"><summary>What is in this file?</summary><p>${escapeHtml(describeContents(card))}</p>
 <p>“Top features” shows each value's effect: the prediction minus the prediction with that value missing.</p></details>

@@ -40,7 +40,12 @@ import {
   type StateFile,
 } from './state-files.ts';
 import { extractDefaults, diffIdentities, prepareIdentity, type Identity } from './identity.ts';
-import { listMissedChanges, upgradeCheckpoint, type CheckpointUpgrade } from './upgrade.ts';
+import {
+  listMissedChanges,
+  omitNewEncoding,
+  upgradeCheckpoint,
+  type CheckpointUpgrade,
+} from './upgrade.ts';
 
 export type Checkpoint = {
   readonly checkpointer: Checkpointer;
@@ -200,7 +205,7 @@ export function loadResumeInfo(
 
 /** @throws ERR_CONFIG if the states belong to a different training */
 function checkIdentity(directory: string, before: Identity, now: Identity): void {
-  const differences = diffIdentities(before, now);
+  const differences = diffIdentities(before, omitNewEncoding(before, now));
   if (differences.length === 0) return;
   const rule = msg`--checkpoint ${directory} is from a different training run`;
   const next = msg`use the original options to resume it, or start over with --fresh`;

@@ -9,6 +9,7 @@ import { trainingChanges } from '../../models/upgrade/upgrade.ts';
 import type { ReadingRules, TrainJob } from '../job.ts';
 import type { Trainable } from '../read/training-data.ts';
 import { hasAutoTrials, listFinishedTrials, type SharedState } from './checkpointer.ts';
+import type { Identity } from './identity.ts';
 
 /** The changes to the reading of data, oldest first, by the keys that mark them in an identity. */
 const readingChanges = [
@@ -40,6 +41,8 @@ const readingChanges = [
   'unixTimes',
   // Without a header, derived features refer to their columns by position.
   'numberedParts',
+  // Encodings are not guessed.
+  'namedEncodings',
 ] as const;
 
 export type Change = (typeof trainingChanges | typeof readingChanges)[number];
@@ -51,6 +54,18 @@ export const listMissedChanges = (state: { readonly identity: object }): readonl
   ...trainingChanges.filter((change) => (state as Marks)[change] !== true),
   ...readingChanges.filter((change) => (state.identity as Marks)[change] !== true),
 ];
+
+/** `now`, as it is compared with `before`. A training whose encoding was guessed needs --encoding to resume. */
+export function omitNewEncoding(before: Identity, now: Identity): Identity {
+  const readInput = ({ job }: Identity) => job['input'] as TrainJob['input'] | undefined;
+  const { opening: { encoding, ...opening } = {}, ...input } = readInput(now) ?? {};
+  const wasGuessed =
+    listMissedChanges({ identity: before }).includes('namedEncodings') &&
+    readInput(before)?.opening?.encoding === undefined;
+  if (!wasGuessed || encoding === undefined) return now;
+  const others = Object.keys(opening).length > 0 && { opening };
+  return { ...now, job: { ...now.job, input: { ...input, ...others } } };
+}
 
 function upgradeReading(
   predates: (change: Change) => boolean,

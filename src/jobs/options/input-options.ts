@@ -20,10 +20,10 @@ export const fileOptions = {
     defaultText: 'detected',
   }),
   header: toggle('the first line is a header', 'detected'),
-  /** Text encoding, such as `'windows-1252'`, `'shift_jis'` or `'utf-16le'`. Default: detected. */
+  /** Text encoding, such as `'windows-1252'`, `'shift_jis'` or `'utf-16le'`. Default: UTF-8. A byte order mark overrides it. */
   encoding: text('text encoding, such as windows-1252, shift_jis or utf-16le', {
     placeholder: 'NAME',
-    defaultText: 'detected',
+    defaultText: 'utf-8',
   }),
   sheet: text('worksheet to read, by name or number', {
     placeholder: 'NAME',

@@ -2,7 +2,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 
-export { parseEncoding } from '../../data/convert/encoding/decoders.ts';
+export { parseEncoding } from '../../data/convert/encoding/names.ts';
 
 export function parseDelimiter(value: string): string {
   const character = value === 'tab' || value === '\\t' ? '\t' : value;

@@ -151,10 +151,11 @@ async function listUsers(
   }
   const isUser = async (id: string) => (await findIds(host, pool, [id], side))[0]! >= 0;
   const { usersFile } = job;
+  const encoding = job.input.opening?.encoding;
   const listed =
     usersFile === undefined
       ? []
-      : await readUserList(usersFile, { arena: host.arena, pool }, { isUser, signal });
+      : await readUserList(usersFile, { arena: host.arena, pool }, { isUser, signal, encoding });
   const ids = [...new Set([...job.users, ...listed])];
   return { ids, rows: await findIds(host, pool, ids, side) };
 }

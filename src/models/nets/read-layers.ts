@@ -1,12 +1,13 @@
 // Reads --layers or --hidden-layer-sizes: the description of the layers or the name of a file with it.
 import { readFileSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
+import { decodeSettings } from '../../base/text-decoder.ts';
 
 /** The file's contents if `option` names a .txt file, else `option` itself. */
 function readDescription(option: string): string {
   if (!option.endsWith('.txt')) return option;
   try {
-    return readFileSync(option, 'utf8');
+    return decodeSettings(readFileSync(option), option);
   } catch (cause) {
     const rule = `the layer file ${option} cannot be read`;
     throw new SystemError('ERR_CONFIG', `${rule}: ${(cause as Error).message}`, { cause });

@@ -118,6 +118,7 @@ test("readTable takes Python's names of encodings, as train does", () =>
   withFolder(async (folder) => {
     const path = join(folder, 'cities.csv');
     writeFileSync(path, 'city,n\nKöln,1\nMünchen,2\n', 'latin1');
+    assert.match(await P.readTable(path).then(() => '', String), "encoding: 'windows-1252'");
     const table = await P.readTable(path, { encoding: 'latin-1' });
     assert.equal(table.column('city'), ['Köln', 'München']);
   }));

@@ -77,8 +77,8 @@ test('readTable keeps ids, leading zeros, dates and missing values', async () =>
 
 /** Each file, its label, and whether a process checks the other direction. */
 const files: Readonly<Record<string, readonly [path: string, label?: string, predicts?: true]>> = {
-  'gzipped Latin-1 CSV with a title and decimal commas': [
-    write('de.csv.gz', gzipSync(Buffer.from(german, 'latin1'))),
+  'gzipped UTF-16 CSV with a title and decimal commas': [
+    write('de.csv.gz', gzipSync(Buffer.from(`\ufeff${german}`, 'utf16le'))),
     'churned',
     true,
   ],

@@ -145,6 +145,12 @@ const lines = [
   ...Array.from({ length: 12 }, (_, i) => `${40 + 7 * i};${'ab'[i % 2]}`),
 ];
 const sheet = lines.map((line) => `<row>${line.split(';').map(cell).join('')}</row>`).join('');
+test('table page: text that is not UTF-8 asks for its encoding', async () => {
+  const { last } = await learn('a.csv', Buffer.from('size;place\n1;Köln\n', 'latin1'));
+  assert.ok(last.kind === 'failed' && last.isInvalidText);
+  assert.match(last.message, /^a.csv:2: /);
+});
+
 const tables: Readonly<Record<string, string | Uint8Array>> = {
   'a workbook': createWorkbook({ Sheet: sheet }),
   'UTF-16': new Uint8Array(Buffer.from(`\ufeff${lines.join('\r\n')}`, 'utf16le')),

@@ -9,6 +9,7 @@ import {
   closeShares,
   getTestHost,
   loadShares,
+  reasons,
   values,
 } from '../../helpers/shares.ts';
 import { closeHosts, host } from '../../helpers/ways.ts';
@@ -40,15 +41,11 @@ const forms: Readonly<Record<string, Uint8Array>> = {
   'UTF-8 with a BOM': Buffer.from(`\ufeff${plain}`),
   'UTF-16 with a BOM': utf16(`\ufeff${plain}`, false),
   'UTF-16BE with a BOM': utf16(`\ufeff${plain}`, true),
-  'UTF-16 without a BOM': utf16(plain, false),
-  'UTF-16BE without a BOM': utf16(plain, true),
   'UTF-32 with a BOM': utf32(`\ufeff${plain}`),
-  'windows-1252': Buffer.from(plain, 'latin1'),
   'decomposed accents': Buffer.from(plain.normalize('NFD')),
   'CR LF': Buffer.from(plain.replaceAll('\n', '\r\n')),
   'CR CR LF': Buffer.from(plain.replaceAll('\n', '\r\r\n')),
   'CR alone': Buffer.from(plain.replaceAll('\n', '\r')),
-  'CR alone in windows-1252': Buffer.from(plain.replaceAll('\n', '\r'), 'latin1'),
   'mixed line ends': Buffer.from(`${HEAD}${ROWS[0]}\r${ROWS[1]}\n${ROWS[2]}\r\n${ROWS[3]}`),
 };
 
@@ -79,7 +76,6 @@ for (const [name, bytes] of Object.entries(forms)) {
 
 test('text: an unusual encoding or line break late in the file is handled', async () => {
   const cases: readonly (readonly [string, string | Uint8Array])[] = [
-    [`${far}3,4,Möhre\n`, Buffer.from(`${far}3,4,Möhre\n`, 'latin1')],
     [`${far}3,4,Möhre\n`, `${far}3,4,Möhre\n`.normalize('NFD')],
     [`${far}3,4,x\n5,6,y\n`, `${far}3,4,x\r5,6,y\r\n`],
     [`${far}3,4,"y z"\n\n5,6,x\n`, `${far}3,4,"y\nz"\n5,6,x\n`],
@@ -111,24 +107,36 @@ test('text: rank 0 rewrites the text, and other hosts fetch it from there', asyn
         put(getTestHost(), good),
       ]);
       const path = put(getTestHost(), odd);
-      const shares = await loadShares(cast, () => [path], {}, { chunkBytes: 5000 });
+      const shares = await loadShares(
+        cast,
+        () => [path],
+        { encoding: 'windows-1252' },
+        { chunkBytes: 5000 },
+      );
       assertShares(values(shares), whole, cast, 'windows-1252');
     }
   }
 });
 
-test('text: a detected encoding is reported once, and an explicit one is used', async () => {
-  const bytes = Buffer.from(plain, 'latin1');
-  const guessed = await loadWithNotes(bytes);
-  assert.equal(guessed.notes, ['FILE: read as windows-1252 ("länge"); override with --encoding']);
-  const named = await loadWithNotes(bytes, { encoding: 'windows-1251' });
-  assert.equal(named.notes, []);
-  assert.equal(named.data.columnNames, ['lдnge', 'breite']);
-  const marked = await loadWithNotes(`\ufeff${plain}`, { encoding: 'windows-1251' });
-  assert.equal(marked.data.columnNames, ['länge', 'breite']);
-  const wrong = () => loadWithNotes(bytes, { encoding: 'utf-8' });
-  const { code, message } = await captureLoadError(host(), wrong);
-  assert.match(`${code} ${message}`, /^ERR_DATA file\d+:1:1: .*--encoding/);
+test('text: an encoding applies unless a byte order mark overrides it', async () => {
+  const encoding = 'windows-1251';
+  const named = await loadWithNotes(Buffer.from(plain, 'latin1'), { encoding });
+  assert.equal([named.notes, named.data.columnNames], [[], ['lдnge', 'breite']]);
+  const marked = await loadWithNotes(`\ufeff${plain}`, { encoding });
+  assert.equal([marked.notes, marked.data.columnNames], [[], ['länge', 'breite']]);
+  const unmarked = await loadWithNotes(plain, { encoding });
+  assert.equal(unmarked.data.columnNames, ['lГ¤nge', 'breite']);
+  assert.is(unmarked.notes.length, 1, 'it warns that the file looks like UTF-8');
+});
+
+test('text: UTF-16 without a byte order mark must be named', async () => {
+  const wanted = await loadWithNotes(plain);
+  for (const encoding of ['utf-16le', 'utf-16be']) {
+    const bytes = utf16(plain, encoding === 'utf-16be');
+    const { message } = await captureLoadError(host(), () => loadWithNotes(bytes));
+    assert.match(message, `--encoding ${encoding}`);
+    assert.equal(await loadWithNotes(bytes, { encoding }), wanted);
+  }
 });
 
 test('text: an explicit encoding also applies to files that need conversion', async () => {
@@ -143,51 +151,50 @@ test('text: an explicit encoding also applies to files that need conversion', as
   assert.equal(labelled.data.classes, ['groß', 'klein']);
 });
 
-test('text: JSON and ARFF encodings are detected wherever non-ASCII first appears', async () => {
-  const row = (city: string, i: number) => `{"size": ${i % 7}, "city": "${city}"}\n`;
-  const pickCity = (i: number) => (i < 5000 ? 'Oslo' : 'Köln');
-  const json = Array.from({ length: 5004 }, (_, i) => row(pickCity(i), i)).join('');
-  const read = await loadWithNotes(Buffer.from(json, 'latin1'));
-  assert.equal(read.data.classes, ['Köln', 'Oslo']);
-  assert.equal(read.notes, ['FILE: read as windows-1252 ("Köln"); override with --encoding']);
-  const stray = await loadWithNotes(
-    Buffer.concat([Buffer.from(json), Buffer.from(row('Köln', 1), 'latin1')]),
-  );
-  assert.equal(stray.data.classes, ['Köln', 'Oslo']);
-  const arff = `@relation r\n@attribute a numeric\n@attribute city {Oslo,K}\n@data\n${'1,Oslo\n'.repeat(20_000)}`;
-  const cities = await loadWithNotes(Buffer.from(`${arff}${'2,Köln\n'.repeat(3)}`, 'latin1'));
-  assert.equal(cities.data.classes, ['Köln', 'Oslo']);
-});
+/** A head, and the line of row `i` with a class. */
+const formats: Readonly<Record<string, readonly [string, (i: number, name: string) => string]>> = {
+  CSV: ['a,city\n', (i, name) => `${i % 7},${name}\n`],
+  'CSV with CR alone': ['a,city\r', (i, name) => `${i % 7},${name}\r`],
+  JSON: ['', (i, name) => `{"a": ${i % 7}, "city": "${name}"}\n`],
+  LibSVM: ['', (i, name) => `${name} 1:${i % 7} 2:1\n`],
+  fastText: ['', (i, name) => `__label__${name} word${i % 7} more\n`],
+  ARFF: [
+    '@relation r\n@attribute a numeric\n@attribute city {Oslo,K}\n@data\n',
+    (i, name) => `${i % 7},${name}\n`,
+  ],
+};
 
-test('text: stray bytes in UTF-8 are decoded as windows-1252', async () => {
-  const odd = Buffer.concat([Buffer.from(plain), Buffer.from('1,2,Möhre\n', 'latin1')]);
-  const { data, notes } = await loadWithNotes(odd);
-  assert.equal(data.classes, ['Kürbis', 'Möhre', 'Süßkartoffel']);
-  assert.equal(notes, ['FILE: 1 byte is not UTF-8, from line 6 on; read as windows-1252']);
-});
+for (const [format, [head, write]] of Object.entries(formats)) {
+  test(`text: ${format} in a code page is refused at its line, and read when named`, async () => {
+    for (const at of [3, 20_011]) {
+      const rows = Array.from({ length: at + 9 }, (_, i) =>
+        write(i, i < at ? 'Oslo' : 'K\xf6ln\x80'),
+      );
+      const bytes = Buffer.from(head + rows.join(''), 'latin1');
+      const line = head.split(/[\r\n]/).length + at;
+      for (const content of [bytes, gzipSync(bytes)]) {
+        const { code, message } = await captureLoadError(host(), () =>
+          loadWithNotes(content, {}, 5000),
+        );
+        const rule = `^ERR_DATA file\\d+:${line}: this line is not valid UTF-8\\n.*--encoding windows-1252$`;
+        assert.match(`${code} ${message}`, new RegExp(rule));
+      }
+      const { data, notes } = await loadWithNotes(bytes, { encoding: 'cp1252' });
+      assert.equal([data.classes, notes], [['Köln€', 'Oslo'], []]);
+    }
+  });
+}
 
-test('text: a few units or names are enough for windows-1252', async () => {
-  for (const name of [
-    '°C',
-    'T [°F]',
-    'Temp°C',
-    'µg/m³',
-    'kg·m',
-    'Acme®',
-    'Zoë',
-    'Zoë Müller Søren',
-  ]) {
-    const { data } = await loadWithNotes(Buffer.from(`${name}|b|y\n1.5|2|a\n3.5|4|b\n`, 'latin1'));
-    assert.is(data.columnNames[0], name);
-  }
-});
-
-test('text: an ambiguous encoding stops the load', async () => {
-  const odd = Buffer.from('1,2,é\n3,4,a\n', 'latin1');
-  const { code, message } = await captureLoadError(host(), () => loadWithNotes(odd));
-  const rule =
-    /^ERR_DATA file\d+:1:5: the text is not UTF-8, .*--encoding; found ".+" in \S+, ".+" in/;
-  assert.match(`${code} ${message}`, rule);
+test('text: a file in two encodings is refused, also on several hosts', async () => {
+  const mixed = Buffer.concat([
+    Buffer.from(`${far}1,2,Möhre\n`),
+    Buffer.from('1,2,Möhre\n', 'latin1'),
+  ]);
+  const rule = /:503: this line is not valid UTF-8, though the text before it is/;
+  assert.match((await captureLoadError(host(), () => loadWithNotes(mixed))).message, rule);
+  const path = put(getTestHost(), mixed);
+  const shares = await loadShares([1, 2], () => [path], {}, { chunkBytes: 5000 });
+  for (const reason of await reasons(shares)) assert.match(reason, rule);
 });
 
 test('quotes: errors keep source line numbers and locate an unclosed quote', async () => {

@@ -87,7 +87,9 @@ const wrapped: Readonly<Record<string, string | Uint8Array>> = {
     '__MACOSX/._table.csv': 'x',
   }),
   'stored in a zip': createZip({ 'data/': '', 'table.csv': plain }),
-  'zip of gzip of windows-1252': createZip({ 'a.gz': gzipSync(Buffer.from(plain, 'latin1')) }),
+  'zip of gzip of UTF-16': createZip({
+    'a.gz': gzipSync(Buffer.from(`\ufeff${plain}`, 'utf16le')),
+  }),
   'bzip2 in gzip': gzipSync(bzip2),
   workbook,
   'a workbook in gzip': gzipSync(workbook),
@@ -194,7 +196,8 @@ for (const [name, content, rule] of refused) {
 test('advice quotes the path for the shell, or for Python', () => {
   const remedy = 'read("FILE"), or unpack FILE';
   const { message } = unsupportedFormatError('a b\\c', { description: 'odd', remedy });
-  assert.match(message, 'read("a b\\\\c"), or unpack "a b\\c"');
+  const quote = process.platform === 'win32' ? '"' : "'";
+  assert.match(message, `read("a b\\\\c"), or unpack ${quote}a b\\c${quote}`);
 });
 
 test('rows are found inside a JSON envelope object', async () => {

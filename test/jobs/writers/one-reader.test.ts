@@ -47,8 +47,9 @@ for (const [name, encode] of Object.entries(encoders)) {
     const parts = ['', 'id;°C;x\n', ...lines.slice(0, 21), '', lines.slice(21).join('')];
     const table = writeParts(parts.map(encode));
     const expected = upTo(24).map((i) => `"Zoë ${i}, a b",12:30,${i % 7}`);
+    const encoding = name.endsWith('1252') ? ' --encoding windows-1252' : '';
     for (const hosts of [1, 3])
-      assert.equal((await predict(`./m ${table} --keep id,°C`, hosts)).rows, expected);
+      assert.equal((await predict(`./m ${table} --keep id,°C${encoding}`, hosts)).rows, expected);
   });
 }
 
@@ -73,11 +74,17 @@ test('names and positions follow reordered, renamed and duplicate columns', asyn
   assert.equal((await predict(`./m ${twice} --keep id,id.1`)).rows, ['" a "," b""",1', ',"",2']);
 });
 
-test('a part with little evidence takes the encoding of its table', async () => {
+test('the encoding applies to all parts, and a part that needs it is named', async () => {
   const parts = ['id,x\nDvo\xf8\xe1k m\xecsto \xc8ern\xfd,1\n', 'Plze\xf2,2\n'.repeat(3)];
   const table = writeParts(parts.map((text) => Buffer.from(text, 'latin1')));
-  for (const hosts of [1, 2])
-    assert.is((await predict(`./m ${table} --keep id`, hosts)).rows[1], 'Plzeň,2');
+  for (const hosts of [1, 2]) {
+    const line = `./m ${table} --keep id`;
+    assert.match(
+      await predict(line, hosts).then(() => '', String),
+      /:[12]: this line is not valid UTF-8/,
+    );
+    assert.is((await predict(`${line} --encoding windows-1250`, hosts)).rows[1], 'Plzeň,2');
+  }
 });
 
 test('ratings keep their cells, and recommend warns of escaped ids', async () => {

@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { isInvalidText } from '../../../src/base/text-decoder.ts';
 import { openAny } from '../../../src/models/anywhere/all-models.ts';
 import {
   predictionHeaders,
@@ -58,7 +59,6 @@ const files: Readonly<Record<string, Uint8Array>> = {
   'UTF-16, big-endian': toBytes('\ufeffplan\tmonths\nfrée\t2\n', 'utf16le').map(
     (_, at, all) => all[at ^ 1]!,
   ),
-  'Windows code page': toBytes('plan,months\r\nfrée,2\r\n', 'latin1'),
   'Macintosh format': toBytes('plan,months\rfrée,2\r'),
   'different case and punctuation': toBytes('PLAN,Months \nfrée,2\n'),
   JSON: toBytes('[{"plan": "frée", "months": 2}]'),
@@ -78,6 +78,15 @@ for (const [name, bytes] of Object.entries(files)) {
     assert.equal(table, { names: columns, rows: [['frée', '2']] });
   });
 }
+
+test('page: a code page is read only when it is chosen', async () => {
+  const file = { name: 'table', bytes: gzipSync(toBytes('plan,months\r\nfrée,2\r\n', 'latin1')) };
+  const error: unknown = await readLines(file, new Set(columns)).catch((thrown) => thrown);
+  assert.ok(isInvalidText(error));
+  assert.match(String(error), 'table:2: this line is not valid UTF-8');
+  const lines = await readLines({ ...file, encoding: 'windows-1251' }, new Set(columns));
+  assert.equal(lines[1], ['frйe', '2']);
+});
 
 test('page: skips a totals row at the end of a table', () => {
   const rows = Array.from({ length: 5 }, (_, i) => ['free', `${i + 1}`]);

@@ -39,7 +39,8 @@ export function createLibraryWording(spellings: Spellings = []): Wording {
       return `testSize${value === 'N%' ? '' : `: ${parseFloat(value) / 100}`}${rest}`;
     if (ARGUMENTS.includes(name)) return value + rest!;
     if (/^-?\d[\d.]*(e-?\d+)?$/.test(value)) return `${key}: ${value}${rest}`;
-    return isChoice(name, value) ? `${key}: '${value}'${rest}` : key + following;
+    const isEncoding = name === 'encoding' && /[\d_]/.test(value);
+    return isEncoding || isChoice(name, value) ? `${key}: '${value}'${rest}` : key + following;
   };
 }
 

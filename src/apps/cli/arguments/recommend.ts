@@ -18,7 +18,7 @@ export const top = integer('number of items per user', {
 });
 
 /** Options for reading the files of --exclude-known and --ratings. */
-const { format, delimiter, header, tidy } = fileOptions;
+const { format, delimiter, header, encoding, tidy } = fileOptions;
 
 export const recommend = defineCommand({
   name: 'recommend',
@@ -87,6 +87,7 @@ export const recommend = defineCommand({
     format,
     delimiter,
     header,
+    encoding,
     tidy,
   },
   read({ words, options, given, context }) {
@@ -141,7 +142,7 @@ export const recommend = defineCommand({
       input: parseInputOptions(inputFlags),
       ...resolveResources(given),
     } as const;
-    const files = ['format', 'delimiter', 'header', 'tidy'];
+    const files = ['format', 'delimiter', 'header', 'tidy', ...(usersFile ? [] : ['encoding'])];
     const hasNone = ratings.length + excludeKnown.length === 0;
     const reason = 'without --ratings and --exclude-known';
     const ignored = hasNone ? listNoEffectWarnings(given, files, reason) : [];

@@ -27,12 +27,13 @@ import { createScreen, type Environment } from '../environment.ts';
 import { formatCommand } from './demo.ts';
 import { redactArgument } from '../../../base/files/address.ts';
 import { quoteForShell } from '../../../base/format.ts';
+import { decodeSettings } from '../../../base/text-decoder.ts';
 import { Renderer } from '../render.ts';
 import { attachWatchers, type WatchedRun } from '../watching.ts';
 
 function readHosts(path: string): string {
   try {
-    return readFileSync(path, 'utf8');
+    return decodeSettings(readFileSync(path), path);
   } catch (cause) {
     const reason = isError(cause) ? cause.message : String(cause);
     const next = 'expected one host per line: name slots=N';

@@ -1,13 +1,26 @@
-// Tables and paragraphs for terminals, measured in visible letters instead of bytes.
-import { metricLabel, formatMetric, formatTable, textWidth } from '../../../base/format.ts';
+// Tables and paragraphs for terminals, measured in their columns instead of bytes.
+import {
+  metricLabel,
+  formatMetric,
+  formatTable,
+  padText,
+  textWidth,
+} from '../../../base/format.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 
 /** Longest line: longer ones are hard to read. */
 export const widthMax = 100;
 
-/** Shortens a text to at most `max` letters. */
-export const truncate = (text: string, max: number) =>
-  textWidth(text) > max ? `${[...text].slice(0, max - 1).join('')}…` : text;
+/** Shortens a text to at most `max` columns. */
+export function truncate(text: string, max: number): string {
+  if (textWidth(text) <= max) return text;
+  let kept = '';
+  for (const letter of text) {
+    if (textWidth(kept + letter) >= max) break;
+    kept += letter;
+  }
+  return `${kept}…`;
+}
 
 /** Texts are never shortened below this length. */
 const truncatedMin = 8;
@@ -95,8 +108,8 @@ export function formatDefinitions(
 
 /** Aligned `name value` lines, indented. */
 export function formatPairs(rows: readonly (readonly [string, string])[]): string {
-  const width = Math.max(...rows.map(([name]) => name.length), 12) + 2;
-  return rows.map(([name, value]) => `  ${name.padEnd(width)}${value}\n`).join('');
+  const width = Math.max(...rows.map(([name]) => textWidth(name)), 12) + 2;
+  return rows.map(([name, value]) => `  ${padText(name, width)}${value}\n`).join('');
 }
 
 export function metricRows(metrics: Metrics): (readonly [string, string])[] {

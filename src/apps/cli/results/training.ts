@@ -92,6 +92,7 @@ function inputArguments(input: InputOptions): string[] {
     ...(format === undefined ? [] : ['--format', format]),
     ...(delimiter === undefined ? [] : ['--delimiter', delimiter === '\t' ? 'tab' : delimiter]),
     ...(header === undefined ? [] : [header ? '--header' : '--no-header']),
+    ...column('encoding', input.opening?.encoding),
     ...(input.opening?.tidy === false ? ['--no-tidy'] : []),
     ...column('documents', corpus?.documents),
     ...column('text-column', corpus?.textColumn),

@@ -1,7 +1,12 @@
 // The page "drop your table, get a model": a worker trains on the table, and the page shows the results. The worker's
 // script is embedded in the page, which makes no network requests.
 import { openAny } from '../../../models/anywhere/all-models.ts';
-import { download, onTable } from '../../../models/anywhere/page/files.ts';
+import {
+  download,
+  offerEncodings,
+  onTable,
+  resetEncodings,
+} from '../../../models/anywhere/page/files.ts';
 import { listRequiredColumns, findTable } from '../../../models/anywhere/page/predictions.ts';
 import { readLines, type TableFile } from '../../../models/anywhere/page/read-table.ts';
 import { showPredictions } from '../../../models/anywhere/page/view.ts';
@@ -209,6 +214,7 @@ function startTraining(task: Task): void {
       case 'warning':
         return warnings.append(h('li', {}, message.text));
       case 'failed':
+        if (message.isInvalidText) offerEncodings(task, onNewTable);
         return setStatus(message.message.split('\n')[0]!, true);
       case 'done':
         return void show(message.outcome, task).catch((error: Error) =>
@@ -224,9 +230,10 @@ function startTraining(task: Task): void {
   result.replaceChildren();
 }
 
-function onNewTable({ name, bytes }: TableFile): void {
+function onNewTable(file: TableFile): void {
+  resetEncodings(file);
   table.replaceChildren();
-  startTraining({ name, bytes, label: undefined, without: [], predicts: 'auto' });
+  startTraining({ ...file, label: undefined, without: [], predicts: 'auto' });
 }
 
 onTable(onNewTable);

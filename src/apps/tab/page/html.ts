@@ -14,6 +14,7 @@ your browser: it works offline, and your data never leaves this computer.</p></h
 <p>CSV, TSV, Excel or JSON, up to 50,000 rows. You can also drop the file here, or paste cells from a spreadsheet.</p>
 <p><button type="button" id="sample" class="more">Try a sample: 2,000 customers</button></p></div>
 <p id="said" role="status"></p>
+<div id="encodings"></div>
 <ul id="warnings"></ul>
 <div id="table"></div>
 <div id="result"></div>

@@ -1,5 +1,6 @@
 // Data that the page gets from the build, and messages between the page and its worker.
 import type { Inspection } from '../../../data/inspect.ts';
+import type { TableFile } from '../../../models/anywhere/page/read-table.ts';
 import type { ModelFiles } from '../../../models/store/weights.ts';
 
 export type PageData = {
@@ -10,9 +11,7 @@ export type PageData = {
 };
 
 /** A table to learn from. */
-export type Task = {
-  readonly name: string;
-  readonly bytes: Uint8Array;
+export type Task = TableFile & {
   /** The column to predict; the last one when absent. */
   readonly label: string | undefined;
   /** Columns to leave out, by their numbers in the file. */
@@ -56,4 +55,5 @@ export type WorkerMessage =
   | { readonly kind: 'step'; readonly text: string }
   | { readonly kind: 'warning'; readonly text: string }
   | { readonly kind: 'done'; readonly outcome: Outcome }
-  | { readonly kind: 'failed'; readonly message: string };
+  /** `isInvalidText`: the table may be in another encoding. */
+  | { readonly kind: 'failed'; readonly message: string; readonly isInvalidText: boolean };

@@ -1,4 +1,5 @@
 // The worker of the page: takes one task, and ends with its outcome.
+import { isInvalidText } from '../../../base/text-decoder.ts';
 import type { WorkerMessage, Task } from './messages.ts';
 import { trainOnTable } from './train.ts';
 
@@ -7,6 +8,7 @@ const post = (message: WorkerMessage) => globalThis.postMessage(message);
 globalThis.addEventListener('message', ({ data }: MessageEvent<Task>) => {
   trainOnTable(data, post).then(
     (outcome) => post({ kind: 'done', outcome }),
-    (error: Error) => post({ kind: 'failed', message: error.message }),
+    (error: Error) =>
+      post({ kind: 'failed', message: error.message, isInvalidText: isInvalidText(error) }),
   );
 });

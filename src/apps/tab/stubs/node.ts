@@ -15,7 +15,7 @@ export const { replaceFiles } = stubModule<typeof import('../../../base/files/st
 export const { writeUnfinishedFile } =
   stubModule<typeof import('../../../base/files/unfinished-path.ts')>();
 export const { mapToSource } = stubModule<typeof import('../../../base/files/source-map.ts')>();
-export const { readDocument, readFileBytes } =
+export const { decodeFile, readDocument, readFileBytes } =
   stubModule<typeof import('../../../data/convert/document.ts')>();
 export const { copyPipe, isPipe } = stubModule<typeof import('../../../data/convert/pipe.ts')>();
 export const { readImageList } = stubModule<typeof import('../../../data/images/table.ts')>();

@@ -62,7 +62,7 @@ async function writeAndSave(
   if (batch.length > 0) flush();
 }
 
-/** Converts JSON to a table. A file that is not valid UTF-8 is only transcoded, and then probed again. */
+/** Converts JSON to a table. @throws ERR_DATA with the line of invalid UTF-8, which `rewriteText` finds */
 export async function convertJson(task: OpenTask): Promise<ConversionResult> {
   try {
     const json = {

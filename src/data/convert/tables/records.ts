@@ -3,7 +3,6 @@
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { quoteExcerpt, positionedError } from '../../parse/codes.ts';
-import { unsupportedFormatError } from '../errors.ts';
 import type { Cell } from './cells.ts';
 import { COLUMNS_MAX, type RecordVisitor } from './columns.ts';
 import { decodeExtendedJson } from '../../cells/extended-json.ts';
@@ -129,12 +128,12 @@ function createRecordSplitter(path: string) {
 
 /** The error for a single object that is too long to search, or that has several lists of records. */
 function notRowsError(path: string): SystemError {
-  const python = 'in Python pandas.read_json("FILE").to_csv("data.csv", index=False)';
+  const python = `in Python pandas.read_json(${JSON.stringify(path)}).to_csv("data.csv", index=False)`;
   const remedy = `write its rows: ${python}, or jq -c ".NAME[]" FILE > data.jsonl`;
-  return unsupportedFormatError(path, {
-    description: 'one JSON object, not a list of rows',
-    remedy,
-  });
+  return new SystemError(
+    'ERR_DATA',
+    `${path}: this is one JSON object, not a list of rows; ${remedy}`,
+  );
 }
 
 function parse(

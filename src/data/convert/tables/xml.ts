@@ -1,76 +1,56 @@
-// A minimal XML tokenizer for the parts of a workbook: yields each tag with the text that follows it.
-
+// The parts of a workbook as XML tags, each with the text that follows it.
+import { Parser } from 'htmlparser2';
 import { limits } from '../../../base/limits.ts';
 
 export type XmlTag = {
   /** Name of the tag, without the prefix of its namespace; `/row` closes an element, `row/` is an empty one. */
-  readonly name: string;
-  readonly attributes: string;
+  name: string;
+  readonly attributes: Readonly<Record<string, string>>;
   /** Text up to the next tag. */
-  readonly text: string;
+  text: string;
 };
 
-/** Named character entities of XML and HTML. */
-export const entities: Readonly<Record<string, string>> = {
-  lt: '<',
-  gt: '>',
-  amp: '&',
-  quot: '"',
-  apos: "'",
-};
-
-/** Decodes named and numeric entities: `&amp;`, `&#10;`, `&#xA;`. */
-export function decodeEntities(text: string): string {
-  return text.includes('&')
-    ? text.replace(
-        /&(?:#x([\da-f]+)|#(\d+)|(\w+));/gi,
-        (all, hex?: string, digits?: string, name?: string) => {
-          if (name !== undefined) return entities[name] ?? all;
-          const code = hex === undefined ? Number(digits) : parseInt(hex, 16);
-          return code < 0x110000 ? String.fromCodePoint(code) : all;
-        },
-      )
+/** Decodes the `_x000D_` form that spreadsheets use. */
+export const unescapeXml = (text: string): string =>
+  text.includes('_x')
+    ? text.replace(/_x([\dA-F]{4})_/gi, (_, hex: string) => String.fromCharCode(parseInt(hex, 16)))
     : text;
-}
 
-/** Decodes entities, and the `_x000D_` form that spreadsheets use. */
-export function unescapeXml(text: string): string {
-  const plain = decodeEntities(text);
-  if (!plain.includes('_x')) return plain;
-  return plain.replace(/_x([\dA-F]{4})_/gi, (_, hex: string) =>
-    String.fromCharCode(parseInt(hex, 16)),
-  );
-}
+const dropPrefix = (name: string) => name.slice(name.indexOf(':') + 1);
 
-const patterns = new Map<string, RegExp>();
-
+/** The value of an attribute, in any namespace. */
 export function readAttribute({ attributes }: XmlTag, name: string): string | undefined {
-  const pattern =
-    patterns.get(name) ?? new RegExp(`(?:^|[\\s:])${name}\\s*=\\s*(?:"([^"]*)"|'([^']*)')`);
-  patterns.set(name, pattern);
-  const match = pattern.exec(attributes);
-  const value = match?.[1] ?? match?.[2];
-  return value === undefined ? undefined : unescapeXml(value);
+  for (const key in attributes)
+    if (key.endsWith(name) && dropPrefix(key) === name) return unescapeXml(attributes[key]!);
+  return undefined;
 }
 
 /** Tokenizes a stream of XML bytes, and yields its tags in batches. */
 export async function* tokenizeXml(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<readonly XmlTag[]> {
-  const decoder = new TextDecoder();
-  const tags = (text: string): XmlTag[] =>
-    Array.from(text.matchAll(/<(\/?)(?:[\w.-]+:)?([\w.-]+)([^>]*?)(\/?)>([^<]*)/g), (match) => {
-      const [, closes = '', name = '', attributes = '', empty = '', following = ''] = match;
-      return { name: closes + name + empty, attributes, text: following };
-    });
-  let rest = '';
+  const tags: XmlTag[] = [{ name: '', attributes: {}, text: '' }];
+  const add = (name: string, attributes = {}) => void tags.push({ name, attributes, text: '' });
+  const parser = new Parser(
+    {
+      onopentag: (name, attributes) => add(dropPrefix(name), attributes),
+      onclosetag(name, isEmpty) {
+        if (isEmpty) tags.at(-1)!.name += '/';
+        else add(`/${dropPrefix(name)}`);
+      },
+      ontext: (text) => void (tags.at(-1)!.text += text),
+    },
+    { xmlMode: true },
+  );
+  const decoder = new TextDecoder('utf-8', { fatal: true });
+  let unfinished = 0;
   for await (const chunk of chunks) {
-    const text = rest + decoder.decode(chunk, { stream: true });
-    const end = Math.max(text.lastIndexOf('<'), 0);
-    rest = text.slice(end);
-    if (rest.length > limits.lineBytesMax)
+    parser.write(decoder.decode(chunk, { stream: true }));
+    unfinished = tags.length > 1 ? 0 : unfinished + chunk.length;
+    if (unfinished > limits.lineBytesMax)
       throw new RangeError('it contains a string that is too long');
-    yield tags(text.slice(0, end));
+    // The text of the last tag may continue.
+    yield tags.splice(0, tags.length - 1);
   }
-  yield tags(rest);
+  yield tags;
 }

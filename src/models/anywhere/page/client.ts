@@ -1,9 +1,10 @@
 // Script of a model's page: takes a table, and shows and saves predictions. The model is embedded; there is no server.
 import { byId } from '../../../base/page/dom.ts';
+import { isInvalidText } from '../../../base/text-decoder.ts';
 import { readPositiveClass } from '../../metrics/positive-class.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import { openAny } from '../all-models.ts';
-import { onTable } from './files.ts';
+import { offerEncodings, onTable, resetEncodings } from './files.ts';
 import { findTable } from './predictions.ts';
 import { readLines, type TableFile } from './read-table.ts';
 import { showPredictions } from './view.ts';
@@ -46,12 +47,17 @@ async function handleTable(file: TableFile): Promise<void> {
   const setStatus = (text: string) => (status.textContent = text);
   status.className = '';
   result.replaceChildren();
+  resetEncodings(file);
   try {
     const table = findTable(await readLines(file, names), columns);
     setStatus(await showPredictions(view, table, result, setStatus));
   } catch (error) {
     status.className = 'wrong';
-    setStatus((error as Error).message);
+    const { message } = error as Error;
+    if (!isInvalidText(error)) return void setStatus(message);
+    // The second line has advice for the command line.
+    setStatus(message.split('\n')[0]!);
+    offerEncodings(file, (table) => void handleTable(table));
   }
 }
 

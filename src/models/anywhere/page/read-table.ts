@@ -1,5 +1,6 @@
-// Reads tables in a browser: delimited text (in the encodings that spreadsheets write), workbooks, and JSON.
+// Reads tables in a browser: delimited text, workbooks, and JSON.
 import { isGzip, detectPackedFormat } from '../../../base/packed-formats.ts';
+import { decodeText } from '../../../base/text-decoder.ts';
 import { openBook, openSheet } from '../../../data/convert/tables/book.ts';
 import { formatPlainCell } from '../../../data/convert/tables/cells.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
@@ -8,8 +9,12 @@ import { selectListCells } from '../../../data/cells/integer-tags.ts';
 import { readRecords } from '../../../data/convert/tables/records.ts';
 import { readZipArchive, gunzip } from './archive.ts';
 
-/** Name and content of a file, or of pasted cells. */
-export type TableFile = { readonly name: string; readonly bytes: Uint8Array };
+/** Name and content of a file, or of pasted cells. `encoding`: the one that the user has chosen. */
+export type TableFile = {
+  readonly name: string;
+  readonly bytes: Uint8Array;
+  readonly encoding?: string | undefined;
+};
 export type Lines = readonly (readonly string[])[];
 
 /** The cells of each line; a quoted cell may have line breaks and the delimiter in it. */
@@ -37,17 +42,6 @@ export function parseDelimited(text: string, delimiter: string): string[][] {
 
 const delimiters = [',', ';', '\t', '|'];
 const sniffLength = 20_000;
-
-/** Decodes text: UTF-16 with a byte order mark, UTF-8, or else Windows-1252. */
-function decodeText(bytes: Uint8Array): string {
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return new TextDecoder('utf-16le').decode(bytes);
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) return new TextDecoder('utf-16be').decode(bytes);
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch {
-    return new TextDecoder('windows-1252').decode(bytes);
-  }
-}
 
 /** The delimiter that yields the most known column names. Ties go to the one that yields the most cells. */
 export function detectDelimiter(text: string, names: ReadonlySet<string>): string {
@@ -90,17 +84,17 @@ async function readJsonLines(path: string, text: string, rules: FlatteningRules)
  * @throws RangeError for a zip file that is not a workbook, Error for compressed formats other than gzip
  */
 export async function readLinesOrText(
-  { name, bytes }: TableFile,
+  { name, bytes, encoding }: TableFile,
   rules: FlatteningRules = {},
 ): Promise<Lines | string> {
-  if (isGzip(bytes)) return readLinesOrText({ name, bytes: await gunzip(bytes) }, rules);
+  if (isGzip(bytes)) return readLinesOrText({ name, encoding, bytes: await gunzip(bytes) }, rules);
   const format = detectPackedFormat(String.fromCharCode(...bytes.subarray(0, 16)));
   if (format === 'zip') return readSheetLines(bytes);
   if (format !== undefined) {
     const rule = `${name} is in ${format} format, which this page cannot read`;
     throw new Error(`${rule}: export it as CSV, or use npx perpetuum`);
   }
-  const text = decodeText(bytes);
+  const text = decodeText(bytes, { path: name, encoding });
   return looksLikeJson(text) ? readJsonLines(name, text, rules) : text;
 }
 

@@ -2,6 +2,7 @@
 // zero-based row indices per line.
 import { readFile } from 'node:fs/promises';
 import { SystemError } from '../../../base/errors.ts';
+import { decodeSettings } from '../../../base/text-decoder.ts';
 import { createPrng, type Prng } from '../../../base/prng.ts';
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -114,11 +115,12 @@ export async function readPairs(session: Session, path: string, rows: number): P
   const { world } = session;
   const indices = await collective(world, 'pairs', async (comm) => {
     const read = () =>
-      readFile(path, 'utf8').catch((cause: unknown) => {
+      readFile(path).catch((cause: unknown) => {
         const { message } = cause as Error;
         throw new SystemError('ERR_CONFIG', `${path} cannot be read: ${message}`, { cause });
       });
-    const localIndices = world.rank === 0 ? parsePairs(path, await read(), rows) : [];
+    const localIndices =
+      world.rank === 0 ? parsePairs(path, decodeSettings(await read(), path), rows) : [];
     return (await comm.allGather(localIndices))[0]!;
   });
   return allocatePairs(session, indices);
