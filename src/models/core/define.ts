@@ -313,9 +313,7 @@ async function finishTraining<Data extends Dataset>(
 /** Wraps a model of samples in what all of them share. */
 function wrapSamples(model: Defined<Samples, OptionTable>) {
   const scaled = withLabelScaling(addShuffling(model));
-  return withSharedMetrics(
-    'baseMargin' in model.table ? withBaseMargins(scaled, model.table) : scaled,
-  );
+  return withSharedMetrics('baseMargin' in model.table ? withBaseMargins(scaled) : scaled);
 }
 
 function assembleDefinition<Kind extends Dataset['kind'], const O extends OptionTable>({

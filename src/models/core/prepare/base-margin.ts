@@ -17,7 +17,7 @@ import type { Explainer } from '../../explain/explanation.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
 import type { BaseMargin, SharedFacts } from '../model/facts.ts';
 import { isUserCode } from '../options/forms.ts';
-import { text, withForm, type OptionTable } from '../options/options.ts';
+import { text, withForm } from '../options/options.ts';
 import { hasLogLink } from '../options/regression-loss.ts';
 import { shiftNumbers } from '../predict/predictions.ts';
 import { storeFloats, viewOffsets } from './row-columns.ts';
@@ -115,11 +115,7 @@ function applyMargins(
 }
 
 /** @throws ERR_CONFIG unless the rows have a margin for each raw score of the model */
-function checkWidth(
-  name: string,
-  table: OptionTable,
-  { classes, offsetWidth: width = 1 }: Samples,
-): void {
+function checkWidth({ classes, offsetWidth: width = 1 }: Samples): void {
   if (classes.length <= 2) {
     if (width === 1) return;
     const task = classes.length === 0 ? 'a numeric target' : `the classes ${classes.join(' and ')}`;
@@ -130,10 +126,6 @@ function checkWidth(
         : msg`${rule}: give the log odds of the second class, or ${absentClassRemedy}`,
     );
   }
-  if (table['baseMargin'] !== classMarginsOption.baseMargin)
-    throwConfigError(
-      msg`--base-margin of ${name} needs two classes, got ${classes.length}: use mlr or boosting`,
-    );
   if (width === classes.length) return;
   const rule = msg`--base-margin needs a number for each of the ${classes.length} classes of the training rows`;
   const remedy =
@@ -188,13 +180,13 @@ function checkWarmStart({ baseMargin: saved }: SharedFacts, given: BaseMargin | 
     );
 }
 
-function wrapTraining(model: Model<Samples>, table: OptionTable): Model<Samples>['train'] {
+function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
   return async (session, request) => {
     const baseMargin = describeMargins(request);
     if (request.from !== undefined) checkWarmStart(request.from.facts, baseMargin);
     if (baseMargin === undefined) return model.train(session, request);
     checkTraining(request);
-    checkWidth(model.name, table, request.data);
+    checkWidth(request.data);
     const [{ arena }, { arrived }] = [session.host, session];
     const prepare = async (rows: Samples, subject?: string) => {
       const margins = await loadBaseMargins(arena, rows, baseMargin, subject);
@@ -236,7 +228,7 @@ async function explainClassMargins(
   return changes;
 }
 
-export function withBaseMargins<M extends Model<Samples>>(model: M, table: OptionTable): M {
+export function withBaseMargins<M extends Model<Samples>>(model: M): M {
   const prepare = async (
     { host: { arena } }: Session,
     { facts: { baseMargin } }: TrainedModel,
@@ -250,7 +242,7 @@ export function withBaseMargins<M extends Model<Samples>>(model: M, table: Optio
     };
   };
   const wrapped: Pick<Model<Samples>, 'train' | 'predict' | 'evaluate' | 'explain'> = {
-    train: wrapTraining(model, table),
+    train: wrapTraining(model),
     async predict(session, trained, data, options) {
       const { rows, shifts } = await prepare(session, trained, data);
       const predictions = await model.predict(session, trained, rows, options);
