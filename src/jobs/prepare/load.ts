@@ -1,6 +1,5 @@
 // Prepares a training on all hosts: connects them, finds the model and any checkpoint to resume from, and reads the
 // data in the form that the model needs.
-import { resolveNeighbourWeights } from './neighbour-weights.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { importsUserCode, isProgramPath } from '../../base/program-path.ts';
@@ -217,13 +216,12 @@ async function prepareJob(
   });
   if (located.cluster !== undefined && world.size > 1)
     await verifyHosts(world, located, { model: requested, hooks });
-  const named = await resolveNeighbourWeights(host, requested, { job: located, hooks, world });
   const { onEvent } = filterHooks(world, hooks);
-  const from = await openWarmStart(named, requested, { world, arena: host.arena, onEvent });
-  checkHoldoutAllowed(named.heldBack, from);
+  const from = await openWarmStart(located, requested, { world, arena: host.arena, onEvent });
+  checkHoldoutAllowed(located.heldBack, from);
   // A resumed training has its options from the checkpoint.
   const inherits = from && requestedJob.warmStart !== undefined && !resumed?.states.length;
-  const { job: switched, model } = switchToVariant({ job: named, model: requested }, from?.model);
+  const { job: switched, model } = switchToVariant({ job: located, model: requested }, from?.model);
   const { job, inherited } = inheritOptions(switched, model, inherits ? from : undefined);
   await checkSpill(job, model);
   return { job, resumed, world, model, from, inherited, userNames: listUserNames(requestedJob) };

@@ -18,7 +18,6 @@ import {
 import type { JobHooks, TrainJob } from '../job.ts';
 import { editMessage } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
-import { isWeighting } from '../../base/stored-names/options.ts';
 import { describeEarlyStop } from '../../models/core/save/early-stop.ts';
 
 /** The options about the input, in one flat record. */
@@ -40,9 +39,6 @@ export function listUserNames(job: TrainJob): readonly string[] {
   const names = Object.entries(flattenInput(job)).flatMap(([name, value]) =>
     value === undefined ? [] : name,
   );
-  // See neighbour-weights.ts.
-  const column = job.options['sample-weight'];
-  if (typeof column === 'string' && isWeighting(job.model, column)) names.push('weights');
   return [...typed.map(camelCase), ...names];
 }
 
