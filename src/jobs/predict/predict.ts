@@ -238,6 +238,7 @@ export function evaluateJob(job: EvaluateJob, allHooks: JobHooks): Promise<JobDo
         const loaded = await preloadTables(session, { trained, data, memory: job.memory });
         let report: ReportWithCurves | undefined;
         const listeners = {
+          isShown: true,
           maxBytes: computeRankingBudget(host, job, rows),
           ...(job.page && { onCurves: (charts: ReportWithCurves) => (report = charts) }),
         };

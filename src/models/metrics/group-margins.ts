@@ -13,7 +13,7 @@ import type { RowWeights } from './weights.ts';
 export type RowGroups = ArrayLike<number> | undefined;
 
 /** Beyond this number, unrelated groups are merged. That bounds the memory, and does not bias the variance. */
-const groupsMax = 2 ** 16;
+const groupsMax = 2 ** 12;
 
 /** The 97.5 % quantile of Student's t, within 2 %. */
 const computeQuantile = (freedom: number) =>

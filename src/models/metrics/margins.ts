@@ -21,16 +21,18 @@ export const meanMargin = (mean: number, squares: number, rows: number): number 
 
 /**
  * True if the model is not significantly better than always predicting the most frequent label. Both are scored on the
- * same rows, so only rows where exactly one of them is right count (McNemar 1947).
+ * same rows, so only rows where exactly one of them is right count (McNemar 1947). Weights, groups and copies widen
+ * this margin by the same factor as that of the accuracy.
  */
-export function isNoBetterThanBaseline({
-  classes,
-  baseline,
-}: Pick<ClassificationReport, 'classes' | 'baseline'>): boolean {
+export function isNoBetterThanBaseline(report: ClassificationReport): boolean {
+  const { classes, baseline, accuracy, rows, margin = Infinity } = report;
   let [gained, lost] = [0, 0];
   for (const { label, support, truePositives } of classes) {
     if (label === baseline.label) lost += support - truePositives;
     else gained += truePositives;
   }
-  return gained - lost <= Z_95 * Math.sqrt(gained + lost);
+  return (
+    gained === lost ||
+    gained - lost <= Z_95 * Math.sqrt(gained + lost) * (margin / proportionMargin(accuracy, rows))
+  );
 }

@@ -71,7 +71,7 @@ export function* sumGroups(attributes: RowAttributes): Steps<GroupTotals> {
       const id = ids[row]!;
       let group = byId.get(id);
       if (group === undefined)
-        byId.set(id, (group = { id, rows: 0, start: Infinity, classes: [] }));
+        byId.set(id, (group = { id, rows: 0, start: Infinity, classes: [[index, 0]] }));
       if (group.classes.at(-1)?.[0] !== index) group.classes.push([index, 0]);
       group.classes.at(-1)![1] += 1;
       group.rows += 1;

@@ -73,6 +73,17 @@ test('confidence intervals cover the true score of rows in groups, however alike
   }
 });
 
+test('copies do not make a small gain over the baseline significant', () => {
+  const truth = Int32Array.from(upTo(1000), (row) => row % 2);
+  const best = truth.map((label, row) => (row % 100 < 55 ? label : 1 - label));
+  const judge = (groups?: number[]) => {
+    const { add, end } = createEvaluator(truth, { groups });
+    add({ kind: 'classes', classes: ['a', 'b'], best }, 0);
+    return isNoBetterThanBaseline(runToCompletion(end())!.report);
+  };
+  assert.equal([judge(), judge(upTo(1000).map((row) => row % 100))], [false, true]);
+});
+
 test('confidence intervals cover the true mean error', () => {
   const { uniform } = createTestPrng(2);
   const held = measureShare(() => {

@@ -201,15 +201,19 @@ export function* takeSamplesInSteps(
 function* takeSpilledRows(arena: Arena, data: Samples, rows: ArrayLike<number>): Steps<Samples> {
   const store = { arena, data, fileBytes: data.spill!.bytes };
   const [blocks, step]: [SampleBlock[], number] = [[], leasedRows(data, 1)];
+  // One buffer serves all blocks: garbage would exceed the memory limit.
+  let copy = new Uint8Array(0);
   for (let first = 0; first < rows.length; first += step) {
     const part = new Int32Array(Math.min(step, rows.length - first)).map(
       (_, i) => rows[first + i]!,
     );
     const mark = arena.mark();
     const block = yield* takeBlock(arena, data, part);
-    const copy = arena.u8.slice(mark, arena.mark());
+    const taken = arena.u8.subarray(mark, arena.mark());
+    if (copy.length < taken.length) copy = new Uint8Array(2 * taken.length);
+    copy.set(taken);
     arena.release(mark);
-    blocks.push(storeBlock(store, copy, block, mark));
+    blocks.push(storeBlock(store, copy.subarray(0, taken.length), block, mark));
   }
   return {
     ...withBlocks(arena, data, rows, blocks),
