@@ -16,7 +16,7 @@ export const downgradeFlag = (name: string): string =>
 export type Renames = { readonly [name: string]: string | Renames };
 
 const table = { joinCase: 'ignoreCase' } as const;
-export const renamedTextOptions = { minDocuments: 'minDf', maxShare: 'maxDf' } as const;
+const renamedTextOptions = { minDocuments: 'minDf', maxShare: 'maxDf' } as const;
 const saving = { outElse: 'fallbackOut' } as const;
 
 /** Options of estimators and `run` for reading tables and texts. */

@@ -84,7 +84,7 @@ const squared = { loss: { squared: 'squared_error' } } as const;
 const balanced = { balanced: { true: 'balanced', false: 'none' } } as const;
 
 /** Values of each model's options: released name → released value → standard value. */
-export const renamedValues = {
+const renamedValues = {
   'elastic-net': squared,
   'random-forest': balanced,
   boosting: { ...squared, ...balanced, earlyStopping: { no: false } },
