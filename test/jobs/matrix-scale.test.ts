@@ -134,6 +134,14 @@ for (const subject of penalized) {
   });
 }
 
+test('LinearSVR reaches targets of any scale', async () => {
+  for (const s of [1e-20, 1e3, 1e6, 1e20]) {
+    const y = targets.numbers.map((x) => x * s);
+    const model = await new P.LinearSVR({ threads: 1 }).fit(matrix, y);
+    assert.ok(P.r2Score(y, await model.predict(matrix)) > 0.9, `at ${s}`);
+  }
+});
+
 test('rare columns stay regularized', async () => {
   // Each added column has one value, by which a model could memorize its row.
   const toRows = (s: number) =>

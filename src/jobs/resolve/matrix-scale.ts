@@ -15,9 +15,14 @@ type Context = Omit<DefaultsContext<unknown>, 'reload' | 'readAlone'>;
 
 /**
  * `minLength`: of the vector of the columns' standard deviations; it is 1 for normalized rows. Data is huge if all
- * deviations exceed `maxSmallest`, or one exceeds `maxLargest`.
+ * deviations exceed `maxSmallest`, or one exceeds `maxLargest`. A target with a deviation of up to `maxTarget` is always ordinary.
  */
-const ordinary = { minLength: 2 ** -3, maxSmallest: 2 ** 10, maxLargest: 2 ** 28 } as const;
+const ordinary = {
+  minLength: 2 ** -3,
+  maxSmallest: 2 ** 10,
+  maxLargest: 2 ** 28,
+  maxTarget: 2 ** 7,
+} as const;
 
 /** `octaves`: how far the scale is beyond the ordinary range. `unit`: the deviation nearest to 1. All hosts must call this. */
 async function measureScale({ session }: Context, data: Samples, isNeeded: boolean) {
@@ -47,19 +52,41 @@ async function measureScale({ session }: Context, data: Samples, isNeeded: boole
   };
 }
 
-/** The penalty for standardized columns. Empty if that is the default, or follows the scale by itself. */
-async function convertPenalty(
+type Training = { readonly data: Samples; readonly options: ModelOptions };
+
+/** The default penalty of a table. Undefined if an option sets the penalty, or if it follows the scale by itself. */
+async function findTablePenalty(
   { session, model, request, classRules }: Context,
-  { data, options }: { readonly data: Samples; readonly options: ModelOptions },
-  { octaves, unit }: Readonly<Record<'octaves' | 'unit', number>>,
-): Promise<ModelOptions> {
+  { data, options }: Training,
+) {
   const labels =
     data.labels === 'number' && (await measureLabelScale(session, { ...request, data, options }));
   const training = { data: { ...data, ...labels }, options, isWarmStart: false, isRescaled: true };
   const defaults = (classRules?.scalePenalty ?? model.scalePenalty)?.(training, 1) ?? {};
   const name = ['C', 'alpha'].find((each) => each in defaults);
-  if (name === undefined) return {};
-  const ofTable = Number(defaults[name]);
+  return name === undefined ? undefined : { name, value: Number(defaults[name]) };
+}
+
+/** With `LinearSVR`'s C = 1, each row pulls a weight by about 1 at most, which cannot reach targets of a larger spread. */
+async function reachTargets(context: Context, training: Training) {
+  const { data, options } = training;
+  const hasFixedPull =
+    options['loss'] === 'epsilon_insensitive' && context.classRules?.deriveOptions;
+  const table = hasFixedPull && (await findTablePenalty(context, training));
+  const excess = table ? table.value / Math.max(ordinary.maxTarget, data.rows / 4) : 0;
+  if (!table || excess <= 1) return undefined;
+  return { C: Number((table.value ** Math.min(1, Math.log2(excess))).toPrecision(3)) };
+}
+
+/** The penalty for standardized columns. Empty if it stays as it is. */
+async function convertPenalty(
+  context: Context,
+  training: Training,
+  { octaves, unit }: Readonly<Record<'octaves' | 'unit', number>>,
+): Promise<ModelOptions> {
+  const table = await findTablePenalty(context, training);
+  if (table === undefined) return {};
+  const [{ name, value: ofTable }, { classRules }, { options }] = [table, context, training];
   const usual = classRules?.deriveOptions ? 1 : ofTable;
   const power = (2 - Number(options['l1-ratio'] ?? 0)) * (name === 'C' ? 1 : -1);
   const share = Math.min(1, octaves);
@@ -71,15 +98,15 @@ async function convertPenalty(
 /** The options that suit the scale of the data; undefined if it is used as it is. `isOpen`: no option sets the penalty. */
 export async function chooseMatrixScaling(
   context: Context,
-  training: { readonly data: Samples; readonly options: ModelOptions },
+  training: Training,
   isOpen: boolean,
 ): Promise<ModelOptions | undefined> {
   const { from } = context.request;
   // A warm start keeps the scaling of its model.
-  if (from && from.options?.['standardize'] !== true) return undefined;
+  if (from && from.options?.['standardize'] !== true) return reachTargets(context, training);
   if (!from && !isOpen && context.classRules?.isUnregularized !== true) return undefined;
   const scale = await measureScale(context, training.data, from !== undefined);
-  if (!from && scale.octaves === 0) return undefined;
+  if (!from && scale.octaves === 0) return reachTargets(context, training);
   const penalty = await convertPenalty(context, training, scale);
   const scalesNonzeros = !from || from.options?.['scales-nonzeros'] === true;
   return { standardize: true, 'scales-nonzeros': scalesNonzeros, ...penalty };
