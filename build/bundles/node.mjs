@@ -30,7 +30,16 @@ export const bundleInputs = [
   'tsconfig.json',
 ];
 
-const awsPackages = 'src/data/remote/aws-packages.ts';
+const awsPackages = { in: resolveSource('src/data/remote/aws-packages.ts'), out: 'aws-packages' };
+
+/** The package has this file twice, and none of our code is in it. Jest runs it too, and has no `import()`. */
+const bundleAwsPackages = (options) =>
+  build({
+    ...options,
+    entryPoints: [awsPackages],
+    minify: true,
+    supported: { 'dynamic-import': false },
+  });
 
 /** Sources with a file of their own. They have copies of what they import, so they must share no state or classes. */
 const separate = [
@@ -40,7 +49,6 @@ const separate = [
   'src/data/convert/tables/arrow-packages.ts',
   'src/data/convert/tables/parquet-packages.ts',
   'src/jobs/writers/writer-packages.ts',
-  awsPackages,
   // The profiler recognizes its own frames by their file.
   'src/engine/runtime/meter/thread-meter.ts',
 ].map((path) => ({ in: resolveSource(path), out: basename(path, '.ts') }));
@@ -48,9 +56,10 @@ const separate = [
 const separateFilesPlugin = {
   name: 'separate-files',
   setup({ onResolve, onLoad }) {
-    const filter = new RegExp(`/(${separate.map(({ out }) => out).join('|')})\\.ts$`);
+    const entries = [...separate, awsPackages];
+    const filter = new RegExp(`/(${entries.map(({ out }) => out).join('|')})\\.ts$`);
     onResolve({ filter }, ({ path, importer }) => {
-      const match = separate.find((entry) => entry.in === resolveImport(path, importer));
+      const match = entries.find((entry) => entry.in === resolveImport(path, importer));
       return match && { path: match.out, namespace: 'separate' };
     });
     onLoad({ filter: /./, namespace: 'separate' }, ({ path }) => ({
@@ -113,12 +122,8 @@ export const bundleCommand = (options) =>
     bundleScripts(options),
     build({ ...asEsModule(options), entryPoints: modules }),
     build({ ...asCommonJs(options), entryPoints: actors }),
-    // Jest runs these files too, and has no `import()`.
-    build({
-      ...asCommonJs(withNodeGlobals(options)),
-      entryPoints: separate,
-      supported: { 'dynamic-import': false },
-    }),
+    build({ ...asCommonJs(withNodeGlobals(options)), entryPoints: separate }),
+    bundleAwsPackages(asCommonJs(withNodeGlobals(options))),
     ...['worker', 'scheduler', 'mailbox'].map((role) => bundleThreadEntry(options, role)),
   ]);
 
@@ -139,9 +144,10 @@ const awsModulePlugin = {
 
 /** Bundles the library as an ES module. It contains the other separate files, since bundlers would not follow a `require`. */
 export async function bundleLibrary(options) {
+  await bundleAwsPackages(asEsModule(withNodeGlobals(options)));
   const { outputFiles } = await build({
     ...asEsModule(withNodeGlobals({ ...options, plugins: [...options.plugins, awsModulePlugin] })),
-    entryPoints: { index: 'src/index.ts', 'aws-packages': awsPackages },
+    entryPoints: ['src/index.ts'],
     write: false,
   });
   mkdirSync(options.outdir, { recursive: true });
