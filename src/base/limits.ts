@@ -233,14 +233,10 @@ export const limits = {
   savedScalerColumns: 4096,
   /** Columns of a PCA's covariance or precision matrix, which is on the JavaScript heap: 128 MiB. */
   covarianceColumns: 4096,
-  /**
-   * Limits for explaining a model by its predictions: rows, cells, columns and time. If the time runs out, the result
-   * says how many columns were explained.
-   */
+  /** Limits for explaining a model by its predictions: rows, cells and columns. */
   explainedRowsMax: 4_000,
   explainedCellsMax: 2_000_000,
   explainedColumnsMax: 100,
-  explainMs: 60_000,
   /** Most clusters that are described. */
   clustersShown: 100,
   /** Feature values that a decision tree keeps beside their bins. */

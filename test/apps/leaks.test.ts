@@ -57,8 +57,12 @@ function listNewFiles(directory = folder): readonly string[] {
   });
 }
 
-/** A table of predictions names each row by its ID, which is what it is asked for. */
-const allowed = new Set([`predicted.parquet: ${canaryPrefix}passport`]);
+const allowed = new Set([
+  // A table of predictions names each row by its ID, which is what it is asked for.
+  `predicted.parquet: ${canaryPrefix}passport`,
+  // The speeches of the demo mention the Canary Islands.
+  'demo/model.json: canary',
+]);
 
 function assertNoLeak(output: unknown): void {
   const bytes = output instanceof Uint8Array ? output : JSON.stringify(output ?? '');

@@ -5,13 +5,10 @@ import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { countLocalRows } from '../../models/core/parallel/rows.ts';
 import type { Session, TrainRequest } from '../../models/core/model.ts';
 import { hashModel } from '../../models/store/weights.ts';
-import type { ReadingRules, TrainJob } from '../job.ts';
+import type { TrainJob } from '../job.ts';
 import { loadResumeInfo, openCheckpoint } from './checkpoint.ts';
 import type { DataHash } from './data-hash.ts';
-import { readStates } from './files.ts';
 import { describeSettings, type Identity } from './identity.ts';
-import { withStates } from './storage.ts';
-import { listMissedChanges, upgradeCheckpoint } from './upgrade.ts';
 
 /** Adds bytes of the host's memory to the hash of one of a data set's arrays, so that its blocks do not matter. */
 type Add = (array: string, at: number, bytes: number) => void;
@@ -79,21 +76,6 @@ async function identify(session: Session, { model, request, typed }: Fit): Promi
       .concat(warmStart ?? []),
     program: [],
   };
-}
-
-/** How the fit of the states in a folder read its rows. Undefined unless an earlier release began that fit. */
-export async function findEarlierReading({
-  directory,
-  fresh,
-}: Fit['checkpoint']): Promise<ReadingRules | undefined> {
-  if (fresh) return undefined;
-  const hooks = { onSkip: () => undefined, replace: () => Promise.resolve(false) };
-  const [state] = await withStates(directory, { needsContent: true }, (folder) =>
-    readStates(folder, hooks),
-  );
-  const missed = state ? listMissedChanges(state) : [];
-  if (missed.length === 0) return undefined;
-  return upgradeCheckpoint({ options: {} }, { missed, states: [] }).reading;
 }
 
 /**

@@ -1,14 +1,18 @@
 // Checkpoints that `fit` of a release wrote, on rows that are read differently today, resume to that release's objective.
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SystemError } from '../../../src/base/errors.ts';
+import { upTo } from '../../../src/base/lists.ts';
 import {
   close,
   GradientBoostingClassifier,
   GradientBoostingRegressor,
+  LatentDirichletAllocation,
   load,
+  MatrixFactorization,
   UMAP,
 } from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
@@ -85,6 +89,16 @@ test('an amount in another currency stays a number', async () => {
   assertObjective(model, 1462.4288183016517);
 });
 
+test('a stream is read by the old rules too', async () => {
+  const rows = readRows('dollars.csv');
+  for (const stream of [rows.values(), Readable.from(rows)]) {
+    const model = await resume('other-currency', 0, (options) =>
+      new GradientBoostingRegressor({ ...shape, ...options }).fit(stream, 'y'),
+    );
+    assertObjective(model, 1462.4288183016517);
+  }
+});
+
 test('a row with a word among numbers is not dropped', async () => {
   const table = { missing: 'drop' } as const;
   const model = await resume('missing-drop-word', 0, (options) =>
@@ -106,6 +120,35 @@ test('a warm start inherits no options', async () => {
     ),
   );
   assertObjective(model, 132.27366697416596);
+});
+
+test('nor does a warm start of mf', async () => {
+  const warmStart = await load(join(stored, 'data/mf-als'), MatrixFactorization);
+  const ratings = upTo(120).map((i) => ({
+    user: `u${(i + 5) % 12}`,
+    item: `i${((i + 5) * 7 + Math.floor(i / 12)) % 13}`,
+    rating: 1 + (((i + 5) * i) % 5),
+  }));
+  const model = await resume('mf-warm-start', 6, (options) =>
+    new MatrixFactorization({ ...options, warmStart, nComponents: 4, maxIter: 300 }).fit(ratings),
+  );
+  assertObjective(model, 228.37766038132162);
+});
+
+test('nor does a warm start of lda', async () => {
+  const warmStart = await load(join(stored, 'data/lda-prior'), LatentDirichletAllocation);
+  const words = 'river bridge water stone boat market price money bank trade'.split(' ');
+  const texts = upTo(20).map((i) =>
+    upTo(8)
+      .map((j) => words[5 * (i % 2) + (((i + 3) * j + j * j) % 5)])
+      .join(' '),
+  );
+  const model = await resume('lda-warm-start', 3, (options) =>
+    new LatentDirichletAllocation({ ...options, warmStart, nComponents: 2, maxIter: 300 }).fit(
+      texts,
+    ),
+  );
+  assertObjective(model, -2.264757450031922);
 });
 
 test('other rows are still refused', async () => {

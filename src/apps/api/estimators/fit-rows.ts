@@ -27,7 +27,8 @@ import { tableName } from '../tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import type { ReadingRules } from '../../../jobs/job.ts';
-import { retryAsEarlierRelease } from './earlier-release.ts';
+import { findEarlierReading } from '#node/jobs/checkpoint/earlier-reading';
+import { isStream } from '../tables/sources.ts';
 import { fitInMemory } from './fit-in-memory.ts';
 import { declareClasses, placeClasses } from './partial-fit.ts';
 import { recordHistory } from './history.ts';
@@ -353,13 +354,19 @@ async function loadAndFit(
 }
 
 /** @throws ERR_CONFIG for invalid shapes or values, ERR_ABORTED when the signal fires */
-export function fitRows(
+export async function fitRows(
   learner: Learner | Chooser,
   params: ClassFitOptions,
   input: FitInput,
   labels: Labelling,
 ): Promise<Fitted> {
-  return retryAsEarlierRelease(params, input, (earlier) =>
-    loadAndFit(learner, params, input, labels, earlier),
-  );
+  // A stream may lose rows if nobody listens to it at once.
+  const earlier = findEarlierReading(params.checkpoint, !isStream(input.X));
+  if (!(earlier instanceof Promise)) return loadAndFit(learner, params, input, labels, earlier);
+  const captured = {
+    ...captureInput(input, params),
+    validation: input.validation && captureInput(input.validation, params),
+    roles: captureRowOptions(input.roles ?? {}),
+  };
+  return loadAndFit(learner, captureRowOptions(params), captured, labels, await earlier);
 }

@@ -47,6 +47,7 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { cachePerModel, countIterations } from '../fitted/attributes.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
+import { findEarlierReading } from '#node/jobs/checkpoint/earlier-reading';
 import { inheritOptions } from '../options/inherit.ts';
 import { applyReplay } from '../options/replay.ts';
 import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
@@ -223,7 +224,9 @@ async function fitLda(
   params: LatentDirichletAllocationOptions,
   texts: Documents,
 ): Promise<TopicModel> {
-  const fit = inheritOptions(applyReplay(params, [lda]).params, lda);
+  const own = applyReplay(params, [lda]).params;
+  const earlier = own.checkpoint && (await findEarlierReading(own.checkpoint));
+  const fit = earlier ? own : inheritOptions(own, lda);
   const { stopWords, minDf, maxDf, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);
   const words = { stopWords, minDf, maxDf, minLength, phrases };

@@ -73,6 +73,7 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
 import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
+import { findEarlierReading } from '#node/jobs/checkpoint/earlier-reading';
 import { inheritOptions } from '../options/inherit.ts';
 import { applyReplay } from '../options/replay.ts';
 import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';
@@ -348,9 +349,10 @@ async function fitMf(
   given: MatrixFactorizationOptions,
   ratings: Ratable,
 ): Promise<MatrixFactorizationModel> {
-  const params = inheritOptions(applyReplay(given, [mf]).params, mf);
+  const own = applyReplay(given, [mf]).params;
+  const arrays = await readRatings(ratings, { ...own, withRatings: true });
+  const params = (await findEarlierReading(own.checkpoint)) ? own : inheritOptions(own, mf);
   const options = resolveModelOptions(mf, params);
-  const arrays = await readRatings(ratings, { ...params, withRatings: true });
   checkLengths(arrays);
   const events = arrays.ratings === undefined;
   return runOnSharedHost('fit', params, undefined, async (host, session) => {

@@ -7,6 +7,7 @@ import type * as fm from '../../../models/factors/fm/migrate.ts';
 import type * as pca from '../../../models/factors/pca/lanczos/migrate.ts';
 import { stubModule } from './create.ts';
 
+export const findEarlierReading = (): undefined => undefined;
 export const createPassCheckpointer: typeof passes.createPassCheckpointer = () => undefined;
 export const needsPauseToSave: typeof passes.needsPauseToSave = () => false;
 export const describeSavedState: typeof passes.describeSavedState = () => undefined;
