@@ -271,3 +271,26 @@ export function mapColumns(saved: Schema, extended: Schema, columns: number): In
   }
   return mapping;
 }
+
+function nameFeature(feature: FeatureColumn, first: FeatureColumn): FeatureColumn {
+  const { part } = feature;
+  const column = String(feature.at);
+  if (part === undefined) return { ...feature, name: column };
+  // Before format 9, days were counted from the first feature, and were 0 if that is no date.
+  const since = part.of === 'days' && {
+    since: part.since || (first.kind === 'date' ? String(first.at) : column),
+  };
+  return { ...feature, part: { ...part, column, ...since } };
+}
+
+/** The schema by which row objects are read. The columns of a file without a header are named by their positions. */
+export function nameByPosition(schema: Schema): Schema {
+  const { named, features, label, leftOut } = schema;
+  if (named || features.every(({ name }) => name !== '')) return schema;
+  return {
+    ...schema,
+    features: features.map((feature) => nameFeature(feature, features[0]!)),
+    leftOut: leftOut.map((column) => ({ ...column, name: String(column.at) })),
+    label: label && { ...label, name: String(label.at) },
+  };
+}

@@ -4,7 +4,7 @@ import { msg } from '../../base/message.ts';
 import { formatDay } from '../../base/format-day.ts';
 import { softmax } from '../../base/softmax.ts';
 import { findWeightColumn } from '../../data/preprocessing.ts';
-import { predictsDates, type Schema } from '../../engine/dataset/schema.ts';
+import { nameByPosition, predictsDates, type Schema } from '../../engine/dataset/schema.ts';
 import { createTensorLookup, type Tensors } from '../store/tensors.ts';
 import { applyThreshold } from '../metrics/operating-point.ts';
 import { calibrateScores, explainUncalibrated } from '../linear/svm/calibrated.ts';
@@ -18,7 +18,7 @@ import {
   type SavedModel,
 } from './row-model.ts';
 import { readClassLabels } from './labels.ts';
-import { keyByPosition, nameByPosition } from './positions.ts';
+import { keyByPosition } from './positions.ts';
 import { createRowEncoder } from './rows.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';

@@ -27,7 +27,7 @@ import { tableName } from '../tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import type { ReadingRules } from '../../../jobs/job.ts';
-import { findEarlierReading } from '#node/jobs/checkpoint/earlier-reading';
+import { findEarlierReading } from '#node/jobs/resolve/earlier-reading';
 import { isStream } from '../tables/sources.ts';
 import { fitInMemory } from './fit-in-memory.ts';
 import { declareClasses, placeClasses } from './partial-fit.ts';

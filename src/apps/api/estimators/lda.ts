@@ -47,7 +47,7 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { cachePerModel, countIterations } from '../fitted/attributes.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
-import { findEarlierReading } from '#node/jobs/checkpoint/earlier-reading';
+import { findEarlierReading } from '#node/jobs/resolve/earlier-reading';
 import { inheritOptions } from '../options/inherit.ts';
 import { applyReplay } from '../options/replay.ts';
 import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';

@@ -73,7 +73,7 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
 import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
-import { findEarlierReading } from '#node/jobs/checkpoint/earlier-reading';
+import { findEarlierReading } from '#node/jobs/resolve/earlier-reading';
 import { inheritOptions } from '../options/inherit.ts';
 import { applyReplay } from '../options/replay.ts';
 import { declareAbortable, addSignal, type AbortOptions } from '../options/abort-options.ts';

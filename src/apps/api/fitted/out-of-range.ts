@@ -3,14 +3,13 @@ import { configError, SystemError } from '../../../base/errors.ts';
 import { findCellConverter } from '../../../data/cells/typed-values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
-import type { FeatureColumn, Schema } from '../../../engine/dataset/schema.ts';
+import { nameByPosition, type FeatureColumn, type Schema } from '../../../engine/dataset/schema.ts';
 import {
   createUnknownCategoryTest,
   isNumberArray,
   readCell,
   type Row,
 } from '../../../models/anywhere/cells.ts';
-import { nameByPosition } from '../../../models/anywhere/positions.ts';
 import { createRowEncoder } from '../../../models/anywhere/rows.ts';
 import { toRowInput } from '../../../models/anywhere/samples.ts';
 import type { AnyFacts, FeatureRanges } from '../../../models/core/model/facts.ts';

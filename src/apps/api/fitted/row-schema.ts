@@ -1,12 +1,12 @@
 // Input validation for services: a JSON Schema of a model's rows.
 import { configError } from '../../../base/errors.ts';
 import {
+  nameByPosition,
   sourceColumnName,
   uniqueBySourceColumn,
   type FeatureColumn,
   type Schema,
 } from '../../../engine/dataset/schema.ts';
-import { nameByPosition } from '../../../models/anywhere/positions.ts';
 import type { ColumnFacts, SharedFacts } from '../../../models/core/model/facts.ts';
 import { findFitted } from './fitted.ts';
 import { checkExtraArguments } from '../options/resolve-options.ts';

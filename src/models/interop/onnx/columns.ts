@@ -12,6 +12,7 @@
 import { throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import {
+  nameByPosition,
   sourceColumnName,
   uniqueBySourceColumn,
   type CategoryColumn,
@@ -26,7 +27,6 @@ import { describeTensor } from './file.ts';
 import { types, type Graph } from './graph.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
 import type { ColumnFacts, SharedFacts } from '../../core/model/facts.ts';
-import { nameByPosition } from '../../anywhere/positions.ts';
 import { listMissingCodes } from '../inputs.ts';
 
 export type InputMetadata = Pick<ColumnFacts, 'features' | 'scale'> &

@@ -8,7 +8,7 @@ import { readFirstBytes } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import type { ReadingRules } from '../job.ts';
 import { resolveCheckpoint } from '../options/shared-fields.ts';
-import { listMissedChanges, upgradeCheckpoint } from './upgrade.ts';
+import { listMissedChanges, upgradeCheckpoint } from '../checkpoint/upgrade.ts';
 
 function readMissedChanges(path: string) {
   const head = readFirstBytes(path, limits.lineBytesMax);
@@ -39,7 +39,7 @@ export function findEarlierReading(
   if (checkpoint === undefined || checkpoint.fresh) return undefined;
   const { directory } = checkpoint;
   if (!isS3(directory) || !canWait) return readFolder(directory);
-  return import('./storage.ts')
+  return import('../checkpoint/storage.ts')
     .then(({ withStates }) =>
       withStates(directory, { needsContent: true }, async (folder) => readFolder(folder)),
     )
