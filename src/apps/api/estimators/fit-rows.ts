@@ -50,6 +50,7 @@ import { muteSession } from '../../../models/core/holdout/fold-model.ts';
 import { inheritOptions } from '../options/inherit.ts';
 import { explainInheritedOptions } from '../../../jobs/resolve/warm-start.ts';
 import { applyWording } from '../../../base/errors.ts';
+import { isPromise } from '../../../base/built-ins.ts';
 import { libraryWording } from '../options/option-names.ts';
 import { omitUndefined } from '../../../base/optional-fields.ts';
 import { applyReplay, type ResolvedParams } from '../options/replay.ts';
@@ -362,7 +363,7 @@ export async function fitRows(
 ): Promise<Fitted> {
   // A stream may lose rows if nobody listens to it at once.
   const earlier = findEarlierReading(params.checkpoint, !isStream(input.X));
-  if (!(earlier instanceof Promise)) return loadAndFit(learner, params, input, labels, earlier);
+  if (!isPromise(earlier)) return loadAndFit(learner, params, input, labels, earlier);
   const captured = {
     ...captureInput(input, params),
     validation: input.validation && captureInput(input.validation, params),
