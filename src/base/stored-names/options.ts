@@ -246,6 +246,15 @@ export function toStoredOptions<T>(model: string, options: Dictionary<T>): Dicti
   return { ...stored, balanced: false };
 }
 
+/** The inverse, for a card. Boosting's has a patience even if nothing could stop the training. */
+export function fromStoredOptions<T>(model: string, stored: Dictionary<T>): Dictionary<T> {
+  const { patience, ...others } = stored;
+  const hasHoldout = Number(stored['held-out']) > 0 || 'validation' in stored;
+  const isUnused =
+    stored['early-stopping'] === 'no' && patience === releasedPatience && !hasHoldout;
+  return upgradeOptions(model, isUnused ? others : stored);
+}
+
 /** The fields of a train job that name options. */
 type Job = {
   readonly model: string;

@@ -2,7 +2,7 @@
 // `modelHash` covers the weights. Cards saved by older versions have no checksum.
 import { createHash } from 'node:crypto';
 import { upgradeGivenParams } from '../../base/stored-names/estimators.ts';
-import { toStoredOptions, upgradeOptions } from '../../base/stored-names/options.ts';
+import { fromStoredOptions, toStoredOptions } from '../../base/stored-names/options.ts';
 import { cardTrainingShape, translateResult } from '../../base/stored-names/results.ts';
 import { redactStrings } from '../../base/files/address.ts';
 import { forgetStoredCode } from '../../base/program-path.ts';
@@ -169,7 +169,7 @@ export function serializeCard(standard: Omit<ModelCard, 'format'>): string {
 
 /** The options of a card, by their standard names. */
 export const readCardOptions = ({ model, facts, options = {} }: ModelCard): ModelCard['options'] =>
-  'program' in facts ? options : upgradeOptions(model, options);
+  'program' in facts ? options : fromStoredOptions(model, options);
 
 /** The facts of a card, with those that earlier releases left implicit. */
 export function readCardMetadata({ facts, options, version }: ModelCard): AnyFacts {
