@@ -39,17 +39,10 @@ test.after(() => {
   writeFileSync(path, sections.join('\n'));
 });
 
-/** Members of arguments that have become optional, because a standard name may be given instead. */
-const nowOptional = new Map([['Passes.keeps', 'Passes.keeps?']]);
-
-function hold(
-  subject: string,
-  found: readonly string[],
-  upgrade = (line: string) => nowOptional.get(line) ?? line,
-): void {
+function hold(subject: string, found: readonly string[]): void {
   today.set(subject, found);
   const present = new Set(found);
-  const missing = (released.get(subject) ?? []).filter((line) => !present.has(upgrade(line)));
+  const missing = (released.get(subject) ?? []).filter((line) => !present.has(line));
   assert.equal(missing, [], `${subject}: programs rely on these`);
 }
 
@@ -76,15 +69,7 @@ const entryPoints = {
 const declared = declaredLines(['src/index.ts', ...Object.values(entryPoints)]);
 
 test('interface: released exports and their members still exist', () => {
-  const lines = declared.get('src/index.ts')!;
-  // A placeholder that only threw was a plain value, and may have become a class or a function.
-  const isPlaceholder = (line: string) => /^\w+ value$/.test(line) && !lines.includes(line);
-  hold('exports', lines, (line) =>
-    isPlaceholder(line)
-      ? (lines.find((each) => new RegExp(`^${line.split(' ')[0]} (class|function)$`).test(each)) ??
-        line)
-      : (nowOptional.get(line) ?? line),
-  );
+  hold('exports', declared.get('src/index.ts')!);
 });
 
 for (const [name, path] of Object.entries(entryPoints)) {
