@@ -119,7 +119,7 @@ test('search: a candidate that diverges does not end the search', async () => {
     label: 'x',
     maxIter: 10,
     threads: 1,
-    options: { layers: '4', optimizer: 'momentum', task: 'regression' },
+    options: { hiddenLayerSizes: '4', optimizer: 'momentum', task: 'regression' },
     search: { space: { learningRate: [1e6, 0.01] }, cv: 2 },
   });
   assert.equal(search!.bestParams, { 'learning-rate': 0.01 });

@@ -93,7 +93,7 @@ test('explain: rows without a label are not counted as wrong', async () => {
 });
 
 test('explain: coefficients are in original units, even for standardized columns', async () => {
-  const fitted = { ...options, lambda: 1e-4, standardize: true };
+  const fitted = { ...options, alpha: 1e-4, standardize: true };
   const { columns, intercept, score, baseValue } = await (
     await new Lasso(fitted).fit(flats, 'price')
   ).explain();

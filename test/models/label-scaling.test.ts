@@ -8,6 +8,7 @@ import { createPrng } from '../../src/base/prng.ts';
 import { fitLabelScaling } from '../../src/data/label-scaling.ts';
 import * as library from '../../src/index.ts';
 import { createNpy } from '../helpers/archives.ts';
+import { PlainSvr } from '../helpers/model-classes.ts';
 import { runOnnx } from '../helpers/onnx-runtimes.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 import { runLine } from '../helpers/run-line.ts';
@@ -31,12 +32,12 @@ function assertNear(found: number, expected: number, tolerance: number, what = '
   assert.ok(Math.abs(found - expected) <= tolerance, `${what} ${found}, not ${expected}`);
 }
 
-const { GradientBoostingRegressor, MLPRegressor, ElasticNet, Lasso, LinearSVR } = library;
+const { GradientBoostingRegressor, MLPRegressor, ElasticNet, Lasso } = library;
 const oneThread = { threads: 1 };
 const trees = { ...oneThread, nEstimators: 15 };
 const robust = {
   'elastic-net huber': new ElasticNet({ ...oneThread, loss: 'huber' }),
-  'svr hinge': new LinearSVR({ ...oneThread, loss: 'epsilon_insensitive' }),
+  'svr hinge': new PlainSvr({ ...oneThread, loss: 'epsilon_insensitive' }),
   'boosting huber': new GradientBoostingRegressor({ ...trees, loss: 'huber' }),
   'dnn huber': new MLPRegressor({ ...oneThread, loss: 'huber', maxIter: 20 }),
 };

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { PlainSvr } from '../helpers/model-classes.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { sortWeighted } from '../../src/base/weighted-quantile.ts';
 import { rescaleWeights } from '../../src/engine/dataset/rows/weight-scale.ts';
@@ -109,7 +110,7 @@ test('sample weights: act as repeated rows in bins, quantiles, neighbors and def
     (more: object) =>
       new P.GradientBoostingRegressor({ ...trees, nEstimators: 2, quantile: 0.7771, ...more }),
     (more: object) => new P.KNeighborsRegressor({ nNeighbors: 4, ...more }),
-    (more: object) => new P.LinearSVR({ tol: 1e-9, ...more }),
+    (more: object) => new PlainSvr({ tol: 1e-9, ...more }),
   ];
   for (const make of makers) {
     const weighted = await make({ threads: 1, sampleWeight: 'w' }).fit(table, 'y');

@@ -172,10 +172,9 @@ test('intercepts, explanations, centres and restored rows are in the units of th
     assert.ok(value === String(x) && Math.abs(x! - BASE) <= 10, value);
 
   const classes = await new LogisticRegression(oneThread).fit(X, y);
-  const score = (k: number, level: number) =>
-    classes.interceptFloat64[k]! + classes.coef[k]![1]! * level;
+  const score = (level: number) => classes.interceptFloat64[0]! + classes.coef[0]![1]! * level;
   assert.equal(
-    [BASE - 5, BASE + 5].map((level) => score(1, level) > score(0, level)),
+    [BASE - 5, BASE + 5].map((level) => score(level) > 0),
     [false, true],
   );
 

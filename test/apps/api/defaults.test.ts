@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { PlainLogistic } from '../../helpers/model-classes.ts';
 import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
 import * as estimators from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
@@ -104,7 +105,7 @@ for (const [name, Class] of Object.entries(estimators)) {
 }
 
 test('defaults: text gets TF-IDF and a matching penalty if a trial scores better', async () => {
-  const options = await compareSources(LogisticRegression as Estimator, posts);
+  const options = await compareSources(PlainLogistic as Estimator, posts);
   assert.is(options['C'], 100);
   const { summary } = await new LogisticRegression(run).fit(posts, 'y');
   assert.match(summary.notes.join('\n'), /TF-IDF.*table\.tfIdf: false disables it/);
@@ -118,13 +119,13 @@ test('defaults: explicit options keep their meaning', async () => {
   assert.equal(byDefault!.coef, scaled!.coef);
   assert.not.equal(unscaled!.coef, scaled!.coef);
   // A penalty is meant for the columns as they are.
-  const penalized = await fit({ lambda: 1 });
-  assert.equal(penalized.coef, (await fit({ lambda: 1, standardize: false })).coef);
+  const penalized = await fit({ alpha: 1 });
+  assert.equal(penalized.coef, (await fit({ alpha: 1, standardize: false })).coef);
   assert.match(penalized.summary.notes.join('\n'), /income has \d+ times the scale of age/);
   for (const options of [
     { table: { tfIdf: false } },
     { lambda: 0.01 },
-    { alphaRatio: 0.1, l1Ratio: 1 },
+    { lambdaRatio: 0.1, l1Ratio: 1 },
   ]) {
     const { summary } = await new LogisticRegression({ ...run, ...options }).fit(posts, 'y');
     assert.not.match(summary.notes.join('\n'), /tf-idf/);

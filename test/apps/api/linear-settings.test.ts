@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { PlainLogistic, PlainMlr } from '../../helpers/model-classes.ts';
 import { createRandom } from '../../../bench/quality/random.ts';
 import { upTo } from '../../../src/base/lists.ts';
 import * as P from '../../../src/index.ts';
@@ -31,8 +32,8 @@ const fit = (Class: unknown, options: object, rows: Rows) =>
 /** A class, its options and rows, and a setting with the rule or trial that must choose it. */
 const cases: readonly (readonly [unknown, object, Rows, string, string])[] = [
   [P.LogisticRegression, {}, toClasses(wide), 'C', 'penalty'],
-  [P.LogisticRegression, {}, toClasses(tall), 'C', 'default-c'],
-  [P.LogisticRegression, {}, three, 'C', 'default-c'],
+  [PlainLogistic, {}, toClasses(tall), 'C', 'default-c'],
+  [PlainMlr, {}, three, 'C', 'default-c'],
   [P.LogisticRegression, { solver: 'sgd', lambda: 3 }, three, 'learningRate', 'sgd-step'],
   [P.SVC, {}, toClasses(tall), 'gamma', 'rbf-grid'],
   [P.SVC, { gamma: 'auto' }, toClasses(tall), 'C', 'rbf-grid'],

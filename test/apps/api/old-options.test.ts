@@ -94,7 +94,9 @@ for (const [name, model, options, label = 'churned'] of commandLineModels) {
       const [loaded, rows] = [await library.load(out), await library.readTable(data)];
       assert.is(loaded.clone().constructor, library[name]);
       const warnings = await captureWarnings(async () => {
-        const again = await new library[name]({ ...loaded.getParams(), ...one }).fit(rows, label);
+        // JSON drops the mark that tells saved options from the caller's.
+        const params = JSON.parse(JSON.stringify(loaded.getParams()));
+        const again = await new library[name]({ ...params, ...one }).fit(rows, label);
         const [found, expected] = [await again.score(rows), await loaded.score(rows)];
         const metric = label === 'months' ? 'r2' : 'accuracy';
         assert.ok(Math.abs(found[metric] - expected[metric]) < 0.01);

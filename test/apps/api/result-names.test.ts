@@ -54,6 +54,7 @@ test('train has only the standard names in its result and its events, and lambda
       model: 'lasso',
       data,
       test: data,
+      options: { path: 4 },
       threads: 1,
       onEvent: (event) => events.push(event),
     });

@@ -65,8 +65,8 @@ test('cross-validation reads labels, groups and times from nested fields', async
   const flat = rows.map((row, i) => ({ x: row.x, kind: row.kind, from: i % 12, at: i }));
   const nested = flat.map(({ x, kind, from, at }) => ({ x, is: { kind, from, at } }));
   const model = new LogisticRegression(options);
-  for (const split of ['group', 'time'] as const) {
-    const [name, own] = split === 'group' ? ['from', 'is.from'] : ['at', 'is.at'];
+  for (const split of ['groups', 'time'] as const) {
+    const [name, own] = split === 'groups' ? ['from', 'is.from'] : ['at', 'is.at'];
     const expected = await crossValidate(model, flat, 'kind', { [split]: name, cv: 3 });
     const found = await crossValidate(model, nested, 'is.kind', { [split]: own, cv: 3 });
     assert.equal(found, expected, split);
@@ -74,9 +74,9 @@ test('cross-validation reads labels, groups and times from nested fields', async
 });
 
 test('grid search selects the best parameters and refits on all rows', async () => {
-  const grid = { alpha: [10, 1e-4], fitIntercept: [true] };
+  const grid = { lambda: [10, 1e-4], fitIntercept: [true] };
   const found = await gridSearch(new LogisticRegression(options), grid, rows, 'kind', { cv: 3 });
-  assert.equal(found.bestParams, { alpha: 1e-4, fitIntercept: true });
+  assert.equal(found.bestParams, { lambda: 1e-4, fitIntercept: true });
   assert.is(found.cvResults.length, 2);
   const [strong, weak] = found.cvResults;
   assert.ok(weak!.metrics['accuracy']! > strong!.metrics['accuracy']!);

@@ -39,7 +39,7 @@ test('linear models: absent categories and constant columns keep their effect, n
     flats(60, ['north', 'south', 'west'], 30),
   ];
   for (const Model of [P.Lasso, P.ElasticNet]) {
-    const options = { ...oneThread, lambda: 1e-3, standardize: true };
+    const options = { ...oneThread, alpha: 1e-3, standardize: true };
     const warmStart = await new Model(options).fit(first, 'price');
     for (const [b, batch] of batches.entries()) {
       const turned = batch.map(({ price, age, region, size }) => ({ price, age, region, size }));

@@ -50,7 +50,7 @@ test('tab: a pipeline with PCA is searched as in Node', async () => {
   const space = { 'step.nComponents': [1, 3] };
   const steps = 'tab.pipeline(new tab.PCA(), new tab.LogisticRegression())';
   const data = `${JSON.stringify(space)}, ${JSON.stringify(rows)}, 'left', { cv: 2 }`;
-  const params = await evaluate<object>(`(await tab.gridSearch(${steps}, ${data})).params`);
+  const params = await evaluate<object>(`(await tab.gridSearch(${steps}, ${data})).bestParams`);
   const own = library.pipeline(new library.PCA(), new library.LogisticRegression());
   const expected = await library.gridSearch(own, space, rows, 'left', { cv: 2 });
   assert.equal({ ...params }, expected.bestParams);

@@ -48,7 +48,7 @@ async function checkFixedPoint(X: readonly (readonly number[])[], options: KMean
   });
   centres.forEach((centre, k) => {
     const rows = X.filter((_, i) => found[i] === k);
-    for (let j = 0; j < d && rows.length > 0; j++) {
+    for (let j = 0; j < centre.length && rows.length > 0; j++) {
       const mean = rows.reduce((sum, row) => sum + row[j]!, 0) / rows.length;
       assert.ok(Math.abs(mean - centre[j]!) < 1e-4 * Math.max(1, Math.abs(mean)), `centre ${k}`);
     }

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { ElasticNet, LogisticRegression, LinearSVC, LinearSVR } from '../../../src/index.ts';
+import { ElasticNet, LogisticRegression } from '../../../src/index.ts';
+import { PlainSvm, PlainSvr } from '../../helpers/model-classes.ts';
 import { decodeSnapshot } from '../../../src/jobs/checkpoint/snapshot-codec.ts';
 import { chooseMethod } from '../../../src/models/linear/solvers/choose.ts';
 import type { State } from '../../../src/models/linear/solvers/primal/state.ts';
@@ -125,11 +126,11 @@ for (const [rows, columns] of [
       logistic: () => new LogisticRegression(options).fit(X, two),
       l1: () => new LogisticRegression({ ...options, l1Ratio: 1 }).fit(X, two),
       softmax: () => new LogisticRegression(options).fit(X, three),
-      'squared hinge': () => new LinearSVC(options).fit(X, two),
-      hinge: () => new LinearSVC({ ...options, loss: 'hinge' }).fit(X, two),
+      'squared hinge': () => new PlainSvm(options).fit(X, two),
+      hinge: () => new PlainSvm({ ...options, loss: 'hinge' }).fit(X, two),
       'Crammer–Singer': () =>
-        new LinearSVC({ ...options, multiClass: 'crammer_singer' }).fit(X, three),
-      'ε-insensitive': () => new LinearSVR({ ...options, epsilon: 0.1 }).fit(X, y),
+        new PlainSvm({ ...options, multiClass: 'crammer-singer' }).fit(X, three),
+      'ε-insensitive': () => new PlainSvr({ ...options, epsilon: 0.1 }).fit(X, y),
     };
     for (const [name, fit] of Object.entries(fits)) {
       const { converged, gap, nIter: passes } = (await fit()).summary;
@@ -145,7 +146,7 @@ for (const exponent of [-75, 65]) {
     const y = X.map((row) => dot(row, planted));
     const lambda = Math.min(1e15, 2e-9 * scale ** 2);
     const scaled = X.map((row) => row.map((x) => x * scale));
-    const model = await new LinearSVR({ lambda, tol: 1e-9, maxIter: 6, threads: 2 }).fit(scaled, y);
+    const model = await new PlainSvr({ lambda, tol: 1e-9, maxIter: 6, threads: 2 }).fit(scaled, y);
     assertClose(
       Array.from(model.coef, (w) => w * scale),
       planted,
@@ -205,12 +206,12 @@ test('svm and svr need no iteration when they start from their solution', async 
   const { X, y } = draw(400, 30);
   const classes = y.map((value) => Number(value > 0));
   const [svm, svr] = [
-    await new LinearSVC({ threads: 2 }).fit(X, classes),
-    await new LinearSVR({ threads: 2 }).fit(X, y),
+    await new PlainSvm({ threads: 2 }).fit(X, classes),
+    await new PlainSvr({ threads: 2 }).fit(X, y),
   ];
   assert.ok(svm.summary.nIter > 0 && svr.summary.nIter > 0);
-  assert.is((await new LinearSVC({ threads: 2, warmStart: svm }).fit(X, classes)).summary.nIter, 0);
-  assert.is((await new LinearSVR({ threads: 2, warmStart: svr }).fit(X, y)).summary.nIter, 0);
+  assert.is((await new PlainSvm({ threads: 2, warmStart: svm }).fit(X, classes)).summary.nIter, 0);
+  assert.is((await new PlainSvr({ threads: 2, warmStart: svr }).fit(X, y)).summary.nIter, 0);
 });
 
 test('dual ascent is preferred for text, and Newton’s method for tall or small data', () => {

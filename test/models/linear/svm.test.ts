@@ -2,7 +2,7 @@
 // thread-independent results.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { LinearSVC, LinearSVR } from '../../../src/index.ts';
+import { PlainSvm, PlainSvr } from '../../helpers/model-classes.ts';
 import type { Checkpointer, TrainOutcome } from '../../../src/models/core/model.ts';
 import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { svm } from '../../../src/models/linear/svm/model.ts';
@@ -222,8 +222,8 @@ test('svm: the multiclass default finds a middle class that one-vs-rest misses',
   const prng = createTestPrng(7);
   const rows = Array.from({ length: 300 }, () => [3 * prng.uniform()]);
   const labels = rows.map(([x = 0]) => (x < 1.3 ? 'low' : x < 1.7 ? 'middle' : 'high'));
-  const fitAccuracy = async (options: ConstructorParameters<typeof LinearSVC>[0]) =>
-    (await (await new LinearSVC(options).fit(rows, labels)).score(rows, labels)).accuracy ?? 0;
+  const fitAccuracy = async (options: ConstructorParameters<typeof PlainSvm>[0]) =>
+    (await (await new PlainSvm(options).fit(rows, labels)).score(rows, labels)).accuracy ?? 0;
   // The machine of the rare class in the middle has no line, and its score is low everywhere.
   const apart = await fitAccuracy({ multiClass: 'one-vs-rest' });
   assert.ok(apart < 0.9, `apart ${apart}`);
@@ -324,7 +324,7 @@ test('svr: reaches the reference optimum', async () => {
     for (const intercept of [true, false]) {
       for (const epsilon of [0, 0.2]) {
         const options = { lambda: 1e-2, loss, fitIntercept: intercept, epsilon, tol: 1e-6 };
-        const model = await new LinearSVR({ ...options, interceptScaling: Infinity }).fit(X, y);
+        const model = await new PlainSvr(options).fit(X, y);
         const problem: MarginProblem = {
           rows: X.map((row) => row.map((x, j) => [j, Math.fround(x)] as const)),
           columns: 3,
@@ -355,7 +355,7 @@ test('svr: is invariant to the unit of the target', async () => {
   const y = X.map(([a = 0, b = 0]) => 1 + a - b + prng.uniform() / 9);
   const [plain, large] = await Promise.all(
     [1, 1e5].map((unit) =>
-      new LinearSVR({ tol: 1e-7 }).fit(
+      new PlainSvr({ tol: 1e-7 }).fit(
         X,
         y.map((value) => unit * value),
       ),
@@ -371,7 +371,7 @@ test('svm: probabilities are calibrated on held-out folds', async () => {
   const rows = Array.from({ length: 900 }, () => [prng.uniform() * 4 - 2, prng.uniform()]);
   const probability = (x: number) => 1 / (1 + Math.exp(-3 * x));
   const labels = rows.map(([x = 0]) => (prng.uniform() < probability(x) ? 'yes' : 'no'));
-  const model = await new LinearSVC({ calibrationFolds: 5 }).fit(rows, labels);
+  const model = await new PlainSvm({ calibrationFolds: 5 }).fit(rows, labels);
   const places = [-1.5, -0.5, 0, 0.5, 1.5].map((x) => [x, 0.5]);
   const found = await model.predictProba(places);
   places.forEach(([x = 0, z = 0], i) => {
@@ -385,7 +385,7 @@ test('svm: probabilities are calibrated on held-out folds', async () => {
 
   const three = threeClasses('f32', 300, 4);
   for (const multiClass of ['one-vs-rest', 'crammer-singer'] as const) {
-    const more = await new LinearSVC({ calibrationFolds: 3, multiClass }).fit(
+    const more = await new PlainSvm({ calibrationFolds: 3, multiClass }).fit(
       three.values,
       three.targets,
     );
@@ -402,7 +402,7 @@ test('svm: probabilities are calibrated on held-out folds', async () => {
 test('svm: probabilities count a row of weight 9 like nine rows', async () => {
   const rows = Array.from({ length: 200 }, (_, i) => [(i * 7) % 10, i % 2 ? 9 : 1]);
   const labels = rows.map(([, weight]) => (weight === 9 ? 'often' : 'seldom'));
-  const model = await new LinearSVC({ sampleWeight: '1', calibrationFolds: 4 }).fit(rows, labels);
+  const model = await new PlainSvm({ sampleWeight: '1', calibrationFolds: 4 }).fit(rows, labels);
   const [[often = NaN] = []] = await model.predictProba([[5, 1]]);
   assert.ok(Math.abs(often - 0.9) < 0.02, `${often}`);
 });
@@ -411,12 +411,12 @@ longTest('svm: trains with 1,300 classes, more than fit in one message', async (
   const classes = 1300;
   const X = Array.from({ length: 2 * classes }, (_, i) => [(i % classes) / 7, (i * 37) % 11]);
   const y = X.map((_, i) => `c${i % classes}`);
-  const model = await new LinearSVC({ threads: 2, maxIter: 24 }).fit(X, y);
+  const model = await new PlainSvm({ threads: 2, maxIter: 24 }).fit(X, y);
   assert.is(model.classes.length, classes);
 });
 
 test('svm: an uncalibrated model explains how to enable probabilities', async () => {
-  const model = await new LinearSVC().fit([[0], [1], [2], [3]], [0, 0, 1, 1]);
+  const model = await new PlainSvm().fit([[0], [1], [2], [3]], [0, 0, 1, 1]);
   assert.is(model.predictOne([3]), 1);
   assert.throws(() => model.predictProbaOne([3]), /ERR_CONFIG|calibrationFolds: 5/);
   const told = await model.predictProba([[3]]).then(

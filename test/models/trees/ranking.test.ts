@@ -152,6 +152,7 @@ test('a validation file has groups of its own, and none of its rows is trained o
   const { summary } = await new GradientBoostingRanker({
     group: 'query',
     nEstimators: options['n-estimators'],
+    earlyStopping: true,
     validation,
   }).fit(known, 'grade');
   assert.is(summary.objective, done.objective);
