@@ -106,4 +106,14 @@ for (const [name, model, options, label = 'churned'] of commandLineModels) {
     }));
 }
 
+test('the clone of a multinomial model of two classes is multinomial', () =>
+  withFolder(async (out) => {
+    const options = { lambda: 0.5, standardize: true };
+    await library.train({ ...one, model: 'mlr', data, label: 'churned', options, out });
+    const loaded = await library.load(out);
+    const again = await loaded.clone(one).fit(await library.readTable(data), 'churned');
+    assert.is(again.coef.length, 2);
+    assert.ok(Math.abs(again.summary.objective / loaded.summary.objective - 1) < 1e-3);
+  }));
+
 test.run();

@@ -121,12 +121,15 @@ export const LogisticRegression = defineClassifier<LogisticRegressionOptions>(lo
     deriveOptions: addDefaultC,
   }),
   // A saved default that only one of the two models has would tie a clone to that model.
-  fromModelOptions: (saved) =>
-    Object.fromEntries(
+  fromModelOptions: (saved, { model, facts }) => ({
+    // With two classes, `lambda` has another meaning in mlr, so its clone must be tied.
+    ...(model === mlr.name && facts.classes?.length === 2 && { method: 'auto' }),
+    ...Object.fromEntries(
       Object.entries(saved).filter(
         ([name, value]) => name === 'standardize' || value !== logisticTable[name]?.default,
       ),
     ),
+  }),
 });
 export type LogisticRegression = InstanceType<typeof LogisticRegression>;
 
