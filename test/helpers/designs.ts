@@ -152,7 +152,7 @@ function createOptions(design: Design, ask: PhasesTestOptions): PhasesOptions {
   return {
     loss,
     lambda: l1 + l2,
-    alpha: l1 / (l1 + l2),
+    l1Ratio: l1 / (l1 + l2),
     lambdaRatio: 0,
     path: 0,
     pathRatio: 1,

@@ -20,7 +20,7 @@ import { rowWorkBytes } from '../../engine/memory/bindings/data.ts';
 
 export type LloydOptions = {
   readonly init: 'parallel' | 'k-means++' | 'random';
-  readonly restarts: number;
+  readonly nInit: number;
   readonly tol: number;
   readonly clusters: number;
   readonly batchSize: number;

@@ -147,7 +147,7 @@ async function findNearestCentres(
     means,
     centres: tensorAddress(trained, 'centres'),
   };
-  const singlePass = { restarts: 1, maxIter: 0, tol: 0, keepsEmpty: true };
+  const singlePass = { nInit: 1, maxIter: 0, tol: 0, keepsEmpty: true };
   const lloydOptions = {
     ...resolveOptions(options, {}),
     ...singlePass,
@@ -243,17 +243,17 @@ async function trainClusters(
   const reporting = withProgressUnit(session, 'inertia', rangeFactor ** -2);
   const inRange = multiplyFloats(arena, scales, data.columns, rangeFactor);
   const addresses = { scales: inRange, means, centres };
-  const restarts = values.nInit;
+  const { nInit } = values;
   const keepsEmpty = request.from !== undefined;
-  const lloydOptions = { ...values, clusters, restarts, keepsEmpty, ...limits, density, addresses };
+  const lloydOptions = { ...values, clusters, nInit, keepsEmpty, ...limits, density, addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, randomState, partitions, options: lloydOptions, stepNs };
   let runResult = await run(reporting, kmeansProgram, runRequest);
   const triesAfresh =
-    request.from && changesInitialization(request.from, { 'n-init': restarts, init: values.init });
-  if (triesAfresh && restarts > 1 && clusters <= data.rows && !(await hasEndedEarly(session))) {
+    request.from && changesInitialization(request.from, { 'n-init': nInit, init: values.init });
+  if (triesAfresh && nInit > 1 && clusters <= data.rows && !(await hasEndedEarly(session))) {
     const seeded = {
-      restarts: restarts - 1,
+      nInit: nInit - 1,
       keepsEmpty: false,
       addresses: { ...addresses, centres: 0 },
     };
@@ -331,7 +331,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     const options = {
       ...values,
       clusters,
-      restarts: 1,
+      nInit: 1,
       keepsEmpty: false,
       ...defaultLimits,
       density: 1,

@@ -110,7 +110,7 @@ function* moveEmptyClusters(ctx: Driver, state: RunState, sums: Float64Array): S
 
 /** Runs all restarts, each until it converges. */
 export const kmeansProgram = solver.program(['best', 'results'], function* (ctx) {
-  const { maxIter, tol, restarts, batchSize, addresses } = ctx.options;
+  const { maxIter, tol, nInit, batchSize, addresses } = ctx.options;
   const { centres, next, best, sums, counted, results } = ctx.buffers;
   const parts = Math.ceil(ctx.data.rows / (batchSize || ctx.data.rows));
   const random = ctx.prng.state();
@@ -143,7 +143,7 @@ export const kmeansProgram = solver.program(['best', 'results'], function* (ctx)
       if (inertia < state.found[0]!)
         state.found = [inertia, Math.min(pass, maxIter), state.fall, ...saveBest(ctx)];
       state.restart += 1;
-      if (state.restart >= restarts || addresses.centres > 0 || ctx.ending) return true;
+      if (state.restart >= nInit || addresses.centres > 0 || ctx.ending) return true;
       moved = Infinity;
       Object.assign(state, yield* beginRun(ctx, yield* resetRows(ctx, false), state.random));
       return false;

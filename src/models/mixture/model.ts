@@ -168,7 +168,7 @@ function toLloydOptions(
   { nComponents: clusters, initParams }: Values,
   { scales, means, density }: Pick<Scaling, 'scales' | 'means' | 'density'>,
 ) {
-  const run = { restarts: 1, tol: 1e-4, batchSize: 0, keepsEmpty: false };
+  const run = { nInit: 1, tol: 1e-4, batchSize: 0, keepsEmpty: false };
   const addresses = { scales, means, centres: 0 };
   return { ...initializations[initParams], ...run, clusters, density, addresses };
 }

@@ -80,14 +80,14 @@ function shuffleRows(worker: WorkerContext, pass: number): void {
 }
 
 /**
- * Keeps a copy of the weights if the last pass was the best so far. After `patience` passes without an improvement
+ * Keeps a copy of the weights if the last pass was the best so far. After `nIterNoChange` passes without an improvement
  * the learning rate falls to 0.
  */
 function trackBestPass({ ctx, workerGroup, partition }: WorkerContext, pass: number): void {
   const { options, arena, state } = ctx;
   const read = (row: number) => ctx.table(lossTable).get(row);
   const best = findBestPass(read, pass, options);
-  state.idle = findPlateauPass(read, pass, options.patience);
+  state.idle = findPlateauPass(read, pass, options.nIterNoChange);
   if (partition === 0) {
     const { seen } = state;
     const loss = meanLoss(read, pass - 1);
@@ -146,9 +146,9 @@ function restoreBestWeights(worker: WorkerContext): void {
 /** The first phase of a pass. */
 export function beginPass(worker: WorkerContext, pass: number): void {
   const { ctx, workerGroup } = worker;
-  const { patience, inPlace, maxIter } = ctx.options;
+  const { nIterNoChange, inPlace, maxIter } = ctx.options;
   const { seen } = ctx.state;
-  if (pass > 0 && patience > 0) {
+  if (pass > 0 && nIterNoChange > 0) {
     trackBestPass(worker, pass);
     // AdaRevision cannot restore the best weights: its tables would scale the difference like a gradient.
     if (ctx.state.idle === pass && ctx.options.optimizer !== 'adarevision')
@@ -267,7 +267,7 @@ export function evaluatePass(worker: WorkerContext, pass: number): void {
     ctx.poll();
     const part = { ...state.evaluation, first: 0, count, groups: undefined, group: 0, seed: 0 };
     const z = forward(tools, net, weights, part, loadInputs(ctx, part, directory));
-    if (options.stopBy !== undefined) {
+    if (options.evalMetric !== undefined) {
       storeOutputs(worker, { directory, count }, z);
       continue;
     }

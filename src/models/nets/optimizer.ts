@@ -18,7 +18,7 @@ export type OptimizerOptions = {
   readonly optimizer: (typeof optimizers)[number];
   readonly learningRate: number;
   readonly momentum: number;
-  readonly lambda: number;
+  readonly weightDecay: number;
   readonly schedule: (typeof schedules)[number];
   /** Share of all steps used for learning-rate warm-up. */
   readonly warmUp: number;

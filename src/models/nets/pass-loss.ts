@@ -34,34 +34,34 @@ export function meanLoss(read: ReadRow, pass: number): number {
 }
 
 /**
- * The pass with the smallest loss among the first `passes`; the earliest if several are equal. With `stopBy` it is the
+ * The pass with the smallest loss among the first `passes`; the earliest if several are equal. With `evalMetric` it is the
  * latest: a metric such as accuracy often stays the same while the probabilities still improve.
  */
 export function findBestPass(
   read: ReadRow,
   passes: number,
-  { stopBy }: { readonly stopBy?: string | undefined },
+  { evalMetric }: { readonly evalMetric?: string | undefined },
 ): number {
   let [best, minLoss] = [0, Infinity];
   for (let pass = 0; pass < passes; pass++) {
     const score = meanLoss(read, pass);
-    const isBest = stopBy === undefined ? score < minLoss : score <= minLoss;
+    const isBest = evalMetric === undefined ? score < minLoss : score <= minLoss;
     if (isBest) [best, minLoss] = [pass, score];
   }
   return best;
 }
 
-/** The first pass after `patience` passes without an improvement; undefined if there is none yet. */
+/** The first pass after `nIterNoChange` passes without an improvement; undefined if there is none yet. */
 export function findPlateauPass(
   read: ReadRow,
   passes: number,
-  patience: number,
+  nIterNoChange: number,
 ): number | undefined {
   let [best, minLoss] = [0, Infinity];
   for (let pass = 0; pass < passes; pass++) {
     const score = meanLoss(read, pass);
     if (score < minLoss) [best, minLoss] = [pass, score];
-    else if (pass - best >= patience) return pass + 1;
+    else if (pass - best >= nIterNoChange) return pass + 1;
   }
   return undefined;
 }

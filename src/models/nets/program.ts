@@ -119,7 +119,7 @@ export const netTrain = defineTypedProgram<NetOptions, NetBuffers, PartitionWork
   name: 'net-train',
 
   tables({ options }) {
-    const { net, localSteps, patience, maxIter, baseline } = options;
+    const { net, localSteps, nIterNoChange, maxIter, baseline } = options;
     const reducer = getReducer(options);
     const layers = net.layers.flatMap((layer, l): TableSpec[] => {
       const spec: TableSpec = {
@@ -136,7 +136,7 @@ export const netTrain = defineTypedProgram<NetOptions, NetBuffers, PartitionWork
       };
       return spec.rows === 0 ? [] : [spec];
     });
-    return patience > 0 ? [...layers, lossTableSpec(maxIter)] : layers;
+    return nIterNoChange > 0 ? [...layers, lossTableSpec(maxIter)] : layers;
   },
 
   buffers: netBuffers,

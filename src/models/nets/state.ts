@@ -50,13 +50,13 @@ export type NetOptions = OptimizerOptions &
     readonly batchSize: number;
     readonly maxIter: number;
     /** Passes without an improvement before training stops; 0: passes are not evaluated. */
-    readonly patience: number;
+    readonly nIterNoChange: number;
     /** True for a trial run that only finds the best number of passes. It ends as soon as patience runs out. */
     readonly isRehearsal?: true;
     /** If given, the network starts with these outputs for every row. Few steps would not unlearn random ones. */
     readonly baseline?: readonly number[] | undefined;
     /** Metric by which passes are compared; undefined: the loss. */
-    readonly stopBy: string | undefined;
+    readonly evalMetric: string | undefined;
     /** True if the threads of a host form a worker group. */
     readonly together: boolean;
     readonly turns: DutyCycle;
@@ -112,8 +112,8 @@ export function countSlots({ data, options }: NetSetup): number {
 
 /** Number of phases in a pass: the first, two for each slot, and those of the evaluation. */
 export function countPhases(setup: NetSetup): number {
-  const { patience, stopBy } = setup.options;
-  const evaluationPhases = patience === 0 ? 0 : stopBy === undefined ? 1 : 2;
+  const { nIterNoChange, evalMetric } = setup.options;
+  const evaluationPhases = nIterNoChange === 0 ? 0 : evalMetric === undefined ? 1 : 2;
   return 1 + 2 * countSlots(setup) + evaluationPhases;
 }
 
@@ -250,8 +250,8 @@ export function createTrainState(ctx: Context<NetOptions>) {
 }
 
 /** Number of passes in which the learning rate falls to 0 early. */
-export const cooldownPasses = ({ patience, schedule, isRehearsal }: NetOptions): number =>
-  schedule === 'constant' || isRehearsal ? 0 : Math.ceil(patience / 2);
+export const cooldownPasses = ({ nIterNoChange, schedule, isRehearsal }: NetOptions): number =>
+  schedule === 'constant' || isRehearsal ? 0 : Math.ceil(nIterNoChange / 2);
 
 /** The total number of steps and, once patience has run out, the steps in which the rate falls to 0. */
 export function getStepSchedule({ options, state }: WorkerContext['ctx']): StepSchedule {
@@ -469,4 +469,4 @@ export const outputBytes = ({ net }: Pick<NetOptions, 'net'>): number =>
 
 /** Bytes of the buffer for the outputs of all rows on this host. */
 const storedOutputBytes = (data: Samples, options: NetOptions): number =>
-  options.stopBy === undefined ? 0 : countLocalRows(data) * outputBytes(options);
+  options.evalMetric === undefined ? 0 : countLocalRows(data) * outputBytes(options);

@@ -43,7 +43,7 @@ function createBatchPart(worker: WorkerContext, first: number, count: number): B
 function createUpdater(worker: WorkerContext, t: number): UpdateRows {
   const { ctx } = worker;
   const { options, state } = ctx;
-  const { turns: dutyCycle, inPlace, net, lambda } = options;
+  const { turns: dutyCycle, inPlace, net, weightDecay } = options;
   const applyStep = createOptimizerStep(ctx.kernels, options, {
     t,
     ...getStepSchedule(ctx),
@@ -71,7 +71,7 @@ function createUpdater(worker: WorkerContext, t: number): UpdateRows {
       changes,
       inPlace,
       // The L2 penalty is on weights only, not on biases, shifts and gains.
-      decay: first < inputs || own !== undefined ? lambda / dutyCycle.active : 0,
+      decay: first < inputs || own !== undefined ? weightDecay / dutyCycle.active : 0,
     });
     ctx.poll();
     if (badRow >= 0) throw notFiniteError(ctx, l);

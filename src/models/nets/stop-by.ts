@@ -31,7 +31,7 @@ export function storeOutputs(
 export function recordStopMetric(worker: WorkerContext, pass: number): void {
   const { ctx, workerGroup } = worker;
   const { arena, options } = ctx;
-  if (workerGroup.member > 0 || options.stopBy === undefined) return;
+  if (workerGroup.member > 0 || options.evalMetric === undefined) return;
   const data = ctx.data as Samples;
   const { from, count } = evaluationRange(worker);
   const directory = worker.order + 16 * from;
@@ -49,6 +49,7 @@ export function recordStopMetric(worker: WorkerContext, pass: number): void {
   const weights = weighsStopMetric(data)
     ? new Float64Array(count).map((_, row) => readWeight(row))
     : undefined;
-  const cost = 1 - computeStoppingScore(data, labels, { name: options.stopBy, scores, weights });
+  const cost =
+    1 - computeStoppingScore(data, labels, { name: options.evalMetric, scores, weights });
   ctx.table(lossTable).inc(pass, lossRow(toLossUnits(cost), 1, ctx.partitions));
 }

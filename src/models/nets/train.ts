@@ -193,24 +193,24 @@ async function computeObjective(
   session: Session,
   trained: TrainedModel<NetFacts>,
   data: Samples,
-  lambda: number,
+  weightDecay: number,
 ) {
   const { loss, metrics } = await evaluateNet(session, trained, data);
-  return { objective: loss + computePenalty(session, trained, lambda), metrics };
+  return { objective: loss + computePenalty(session, trained, weightDecay), metrics };
 }
 
 /** λ/2 Σ ‖W‖² */
 function computePenalty(
   { host }: Session,
   trained: TrainedModel<NetFacts>,
-  lambda: number,
+  weightDecay: number,
 ): number {
   const { f32_sum_squares } = host.kernels;
   const weights = trained.tensors.filter(({ name }) => name.startsWith('weights'));
   const squares = weights.reduce((sum, { shape: [rows = 0, columns = 0], at }) => {
     return sum + f32_sum_squares(rows * columns, at);
   }, 0);
-  return (lambda / 2) * squares;
+  return (weightDecay / 2) * squares;
 }
 
 /** The rows of a training, with those of a validation file. */
@@ -246,10 +246,10 @@ function createProgramOptions(
   const { data, options, partitions, maxIter = settings.epochs, hosts, held, heldFrom } = input;
   if (maxIter > maxPasses)
     throwConfigError(msg`--max-iter must be at most ${maxPasses}, got ${maxIter}`);
-  const { optimizer, momentum, schedule, warmUp, weightDecay: lambda } = options;
+  const { optimizer, momentum, schedule, warmUp, weightDecay } = options;
   const net = createNet(facts, options);
   const batchSize = Math.min(heldFrom ?? data.rows, settings.batchSize);
-  const patience = settings.keepsBestEpoch ? options.nIterNoChange : 0;
+  const nIterNoChange = settings.keepsBestEpoch ? options.nIterNoChange : 0;
   const isHostWide = partitions === undefined;
   return {
     net,
@@ -258,9 +258,9 @@ function createProgramOptions(
     heldFrom,
     batchSize,
     optimizer,
-    lambda,
-    patience,
-    stopBy: patience === 0 ? undefined : stopMetric(options.evalMetric, options.task),
+    weightDecay,
+    nIterNoChange,
+    evalMetric: nIterNoChange === 0 ? undefined : stopMetric(options.evalMetric, options.task),
     momentum,
     schedule,
     warmUp,
@@ -437,13 +437,13 @@ async function prepareScaling(
 async function chooseBetterModel(
   session: Session,
   trained: TrainedModel<NetFacts>,
-  { data, from, lambda }: Pick<NetRequest, 'data' | 'from'> & { readonly lambda: number },
+  { data, from, weightDecay }: Pick<NetRequest, 'data' | 'from'> & { readonly weightDecay: number },
 ) {
   const { facts, tensors } = trained;
-  const fitted = await computeObjective(session, trained, data, lambda);
+  const fitted = await computeObjective(session, trained, data, weightDecay);
   // Compare both models by this training's loss: the warm-start model may have been trained with another.
   const warmModel = from && { ...from, facts };
-  const warmScore = warmModel && (await computeObjective(session, warmModel, data, lambda));
+  const warmScore = warmModel && (await computeObjective(session, warmModel, data, weightDecay));
   const isWorse = warmScore !== undefined && warmScore.objective <= fitted.objective;
   const { objective, metrics } = isWorse ? warmScore : fitted;
   return {
@@ -553,16 +553,16 @@ export async function trainNet(
   const runResult = finalRun ?? (await trainer.start(session, options));
   const trained = await exportNet(session, { ...trainer, facts }, runResult, options);
   const summary = { run: runResult, nIter: countPasses(runResult, options) };
-  const { lambda } = options;
+  const { weightDecay } = options;
   if (multiTargets)
     return {
       ...summary,
-      ...(await splitByTarget(session, trained, { data, multiTargets, lambda })),
+      ...(await splitByTarget(session, trained, { data, multiTargets, weightDecay })),
     };
   const { updateShare = 1 } = request.options;
   if (from && updateShare < 1)
     averageWithSaved(session.host.arena, { from, trained }, 1 - updateShare);
-  const better = await chooseBetterModel(session, trained, { ...request, lambda });
+  const better = await chooseBetterModel(session, trained, { ...request, weightDecay });
   const result = { ...summary, facts: { ...facts, ...addSeenWeight(request) }, ...better };
   if (!keepsHistory({ ...request, options })) return result;
   const adamSteps = (options.history?.steps ?? 0) + countSteps(data.rows, options);
@@ -589,12 +589,12 @@ async function splitByTarget(
   {
     data,
     multiTargets,
-    lambda,
-  }: { readonly data: Samples; readonly multiTargets: MultiTargets; readonly lambda: number },
+    weightDecay,
+  }: { readonly data: Samples; readonly multiTargets: MultiTargets; readonly weightDecay: number },
 ) {
   const { arena } = session.host;
   const models = separateNets(arena, trained, { targets: data.targets!, multiTargets });
-  let objective = computePenalty(session, trained, lambda);
+  let objective = computePenalty(session, trained, weightDecay);
   const scores: Metrics[] = [];
   for (const [t, { trained: targetModel }] of models.entries()) {
     const { loss, metrics } = await evaluateNet(

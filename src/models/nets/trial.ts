@@ -29,7 +29,7 @@ async function validate(session: Session, { start }: Trainer, options: NetOption
   const read = createLossReader(session, runResult)!;
   const all = countPasses(runResult, options);
   // Checkpoints of earlier releases may have more passes, whose learning rate was falling to 0.
-  const nIter = findPlateauPass(read, all, options.patience) ?? all;
+  const nIter = findPlateauPass(read, all, options.nIterNoChange) ?? all;
   const losses = [NaN, ...upTo(nIter).map((pass) => meanLoss(read, pass))];
   const steps = findBestPass(read, nIter, options) + 1;
   return { steps, loss: losses[steps]!, curves: [{ losses, rows: read(0)[2]! }] };
@@ -62,7 +62,7 @@ export async function findBestPassCount(
   trainer: Trainer,
   { options, replayed }: Pick<TrainRequest<Samples, NetOptions>, 'options' | 'replayed'>,
 ) {
-  const isCostly = trainer.shape.image !== undefined || options.stopBy !== undefined;
+  const isCostly = trainer.shape.image !== undefined || options.evalMetric !== undefined;
   const folds = isCostly
     ? 1
     : await countTrialFolds(session, { data: trainer.split.data, replayed });

@@ -218,7 +218,7 @@ test('dual ascent is preferred for text, and Newton’s method for tall or small
   const choose = (storage: string, rows: number, columns: number, nonzeros = rows * columns) =>
     chooseMethod(
       { kind: 'samples', storage, rows, columns, nonzeros, classes: ['a', 'b'] } as never,
-      { loss: { kind: 'squared-hinge' }, alpha: 0 },
+      { loss: { kind: 'squared-hinge' }, l1Ratio: 0 },
       1,
     );
   assert.equal(

@@ -261,12 +261,12 @@ test('dnn: rejects invalid training input with a remedy', async () => {
 
 test('the learning rate warms up, then decays to 0 on schedule', () => {
   const rates = (schedule: 'cosine' | 'linear' | 'constant') => {
-    const options = { learningRate: 1, momentum: 0, lambda: 0, warmUp: 0.2, schedule };
+    const options = { learningRate: 1, momentum: 0, weightDecay: 0, warmUp: 0.2, schedule };
     const rate = (t: number) => learningRateAt({ ...options, optimizer: 'adam' }, t, { steps: 10 });
     return [0, 1, 2, 6, 10].map((t) => Number(rate(t).toFixed(3)));
   };
   const early = { steps: 10, cooldown: { from: 6, count: 2 } };
-  const given = { learningRate: 1, momentum: 0, lambda: 0, warmUp: 0.2 };
+  const given = { learningRate: 1, momentum: 0, weightDecay: 0, warmUp: 0.2 };
   const falls = [5, 6, 7, 8, 9].map((t) => {
     return learningRateAt({ ...given, schedule: 'linear', optimizer: 'adam' }, t, early).toFixed(3);
   });
@@ -284,7 +284,7 @@ test('scores: a tie goes to the earliest epoch for the loss, and the latest for 
   const read = (pass: number) => rows[pass]!;
   assert.ok(Math.abs(meanLoss(read, 1) - 0.5) < 1e-6);
   assert.is(findBestPass(read, 4, {}), 1);
-  assert.is(findBestPass(read, 4, { stopBy: 'accuracy' }), 2, 'the latest for a metric');
+  assert.is(findBestPass(read, 4, { evalMetric: 'accuracy' }), 2, 'the latest for a metric');
   assert.equal(
     [1, 2, 3].map((patience) => findPlateauPass(read, 4, patience)),
     [3, 4, undefined],

@@ -37,8 +37,8 @@ test('forest: tables of 28 MB and 1 GB fit in memory with any number of threads'
     assert.is(room.forest, divideMemory(left, data, limit, 1).forest, label);
     const options = {
       trees: 100,
-      tries: 4,
-      depth: 0,
+      maxFeatures: 4,
+      maxDepth: 0,
       minLeaf: 1,
       columns: [],
       first: undefined,

@@ -13,14 +13,14 @@ const tall = {
   columns: 28,
   width: 28,
   outputs: 1,
-  depth: 6,
+  maxDepth: 6,
   leaves: 64,
   loss: { kind: 'logistic' },
 };
 const tables = {
   tall,
-  deep: { ...tall, depth: 14, leaves: 2 ** 14 },
-  quantiles: { ...tall, depth: 14, leaves: 1000, loss: { kind: 'quantile' } },
+  deep: { ...tall, maxDepth: 14, leaves: 2 ** 14 },
+  quantiles: { ...tall, maxDepth: 14, leaves: 1000, loss: { kind: 'quantile' } },
   images: { ...tall, rows: 60_000, columns: 784, width: 61, outputs: 10 },
   wide: { ...tall, rows: 50_000, columns: 12_000, width: 64 },
 };

@@ -83,13 +83,13 @@ async function solve(
     loss.kind === 'huber' &&
     options.alpha === undefined &&
     getReplayed(request, 'balancesPenalties') !== false;
-  const alpha = isBalanced ? balancePenalties(l1Ratio, estimateDeviation(data)) : l1Ratio;
+  const ratio = isBalanced ? balancePenalties(l1Ratio, estimateDeviation(data)) : l1Ratio;
   const gapScale = loss.kind === 'huber' ? await computeInlierFraction(session, data) : 1;
   const solved = await solveLinear(session, request, {
     ...options,
     loss: encodeLoss(loss),
     lambda: options.alpha,
-    alpha,
+    l1Ratio: ratio,
     lambdaRatio: alphaRatio,
     intercept,
     tol: tol * gapScale,
@@ -103,7 +103,7 @@ async function solve(
     ...solution,
     tol,
     ...(gapScale < 1 && { gapScale }),
-    facts: { intercept, lambda: chosen.lambda, alpha, nonzeros, path: values, loss },
+    facts: { intercept, lambda: chosen.lambda, alpha: ratio, nonzeros, path: values, loss },
     tensors: splitWeights(at, data),
     metrics: { alpha: chosen.lambda, nonzeros },
     ...(values.length > 1 && { path: { values: addAlphas(values), bestIndex: values.length - 1 } }),

@@ -32,12 +32,12 @@ export async function solveScheduled(
   request: TrainRequest<Samples, LassoValues>,
   options: LassoOptions,
 ): Promise<LassoSolution> {
-  const { alpha, lambda, lambdaRatio, path: values, pathRatio, folds, tol } = options;
+  const { l1Ratio, lambda, lambdaRatio, path: values, pathRatio, folds, tol } = options;
   if (folds > 0 || options.pathLength !== undefined) {
     const rule = msg`--updates independent does not support cross-validation, because all folds would share one schedule`;
     throw new SystemError('ERR_CONFIG', msg`${rule}: remove --cv, or use --updates joint`);
   }
-  const problem = { loss: 'square', alpha, lambda, lambdaRatio, tol } as const;
+  const problem = { loss: 'square', l1Ratio, lambda, lambdaRatio, tol } as const;
   const solved = await solveIndependent(session, request, {
     ...(options.from !== undefined && { from: { weights: options.from, intercept: 0 } }),
     ...problem,

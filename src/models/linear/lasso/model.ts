@@ -88,13 +88,10 @@ function choosePartitionCount(world: World, { data, partitions }: Request): numb
 
 type Request = TrainRequest<Samples, LassoValues>;
 
-function checkOptions(
-  options: LassoOptions,
-  { data, options: { updates, l1Ratio } }: Request,
-): void {
-  const kind = l1Ratio === undefined ? 'lasso' : 'elastic-net';
+function checkOptions(options: LassoOptions, { data, options: given }: Request): void {
+  const kind = given.l1Ratio === undefined ? 'lasso' : 'elastic-net';
   if (data.rows === 0) throw new SystemError('ERR_DATA', `${kind} needs at least 1 row, got 0`);
-  const { folds, path, alpha, lambda } = options;
+  const { folds, path, l1Ratio, lambda } = options;
   if (folds === 1 || folds > data.rows) {
     throwConfigError(msg`--cv must be 0, or 2 to the number of rows, ${data.rows}; got ${folds}`);
   }
@@ -103,14 +100,14 @@ function checkOptions(
       msg`--alpha sets a single value, but --path and --cv choose their own: remove one of them`,
     );
   }
-  if (alpha === 0 && lambda === undefined) {
+  if (l1Ratio === 0 && lambda === undefined) {
     throwConfigError(
       msg`--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --alpha`,
     );
   }
-  if (options.nonNegative && updates === 'independent')
+  if (options.nonNegative && given.updates === 'independent')
     throwConfigError(msg`--non-negative needs --updates joint`);
-  if (lambda === 0 && updates === 'independent')
+  if (lambda === 0 && given.updates === 'independent')
     throwConfigError(msg`--updates independent needs --alpha > 0: use --updates joint`);
 }
 
@@ -118,9 +115,9 @@ function checkOptions(
 function usesNewton(data: Samples, options: LassoOptions, hosts: number): boolean {
   if (options.nonNegative || options.pathLength !== undefined) return false;
   const { lambda, folds, standardize, schedule } = options;
-  const alpha = lambda === 0 ? 0 : options.alpha;
-  const isPlain = alpha === 0 || (folds === 0 && !standardize && schedule === 'dynamic');
-  return isPlain && chooseMethod(data, { loss: { kind: 'squared' }, alpha }, hosts) === 'primal';
+  const l1Ratio = lambda === 0 ? 0 : options.l1Ratio;
+  const isPlain = l1Ratio === 0 || (folds === 0 && !standardize && schedule === 'dynamic');
+  return isPlain && chooseMethod(data, { loss: { kind: 'squared' }, l1Ratio }, hosts) === 'primal';
 }
 
 /** Reads the solver's results for every λ. */
@@ -226,12 +223,12 @@ async function solveJointly(
 }
 
 /** Adjusts α to the scale of the labels. The squared loss uses their plain standard deviation. */
-async function balanceAlpha(session: Session, data: Samples, { alpha, lambda }: LassoOptions) {
-  if (alpha === 1 || lambda !== undefined) return alpha;
+async function balanceL1Ratio(session: Session, data: Samples, { l1Ratio, lambda }: LassoOptions) {
+  if (l1Ratio === 1 || lambda !== undefined) return l1Ratio;
   // Six digits, because the last digits depend on the number of hosts: each host rounds its own sums.
   const stdDev =
     Number((await computeLabelStdDev(session, data, { intercept: true })).toPrecision(6)) || 1;
-  return balancePenalties(alpha, stdDev);
+  return balancePenalties(l1Ratio, stdDev);
 }
 
 /** λ is reduced if RMSE / (standard deviation of the labels) is at most this. The default λ suits a ratio near 1. */
@@ -277,7 +274,7 @@ async function prepareSolver(session: Session, request: Request, values: LassoVa
     ...options,
     folds: folds.count,
     foldTable: folds.table,
-    alpha: await balanceAlpha(session, data, options),
+    l1Ratio: await balanceL1Ratio(session, data, options),
     ...(from !== undefined && { from: tensorAddress(from, 'weights') }),
   };
 }
@@ -345,7 +342,7 @@ async function train(
     tol: options.tol,
     converged,
     gapScale,
-    facts: { intercept, lambda, alpha: options.alpha, nonzeros, path: values },
+    facts: { intercept, lambda, alpha: options.l1Ratio, nonzeros, path: values },
     tensors: { weights: at },
     metrics: { alpha: lambda, nonzeros, trainRmse: rmse, ...solved.metrics },
     ...(stalled !== undefined && { stalled }),
@@ -371,7 +368,10 @@ function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: st
   if (loss !== 'squared_error' || usesNewton(data, options, hosts))
     return estimateLinearBytes(
       estimate,
-      { loss: { kind: loss === 'squared_error' ? 'squared' : 'deviance' }, alpha: options.alpha },
+      {
+        loss: { kind: loss === 'squared_error' ? 'squared' : 'deviance' },
+        l1Ratio: options.l1Ratio,
+      },
       options,
     );
   const partitions = chooseColumnPartitions(data);

@@ -148,7 +148,7 @@ export function toLassoSolverOptions(
     lambda: alpha,
     // Without a penalty, scaling changes only the measure of convergence.
     ...(options.nonNegative && alpha === 0 && { standardize: true }),
-    alpha: l1Ratio,
+    l1Ratio,
     lambdaRatio: alphaRatio,
     path: values,
     ...(best && { pathLength: 1 + (steps || 0) }),

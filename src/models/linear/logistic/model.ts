@@ -85,7 +85,7 @@ async function solve(session: Session, request: Request): Promise<LinearSolution
     { ...request, data },
     {
       loss,
-      alpha: options.l1Ratio,
+      l1Ratio: options.l1Ratio,
       ...describeLambdas(options),
       schedule: options.schedule,
       intercept: options.fitIntercept,
@@ -110,7 +110,7 @@ async function trainScheduled(
   request: Request,
 ): Promise<FitResult<ClassifierFacts>> {
   const { data, options, tol = defaultTol } = request;
-  const penalty = { alpha: options.l1Ratio, ...describeLambdas(options) };
+  const penalty = { l1Ratio: options.l1Ratio, ...describeLambdas(options) };
   const lossOptions = {
     loss: 'logistic',
     classWeights: resolveClassWeights(options, data),
@@ -183,9 +183,9 @@ async function train(session: Session, request: Request): Promise<FitResult<Clas
 }
 
 /** Memory and partitions are planned before the variant is selected. */
-const describeObjective = ({ classes }: Samples, alpha: number) => ({
+const describeObjective = ({ classes }: Samples, l1Ratio: number) => ({
   loss: classes.length > 2 ? ({ kind: 'softmax' } as const) : loss,
-  alpha,
+  l1Ratio,
 });
 
 const binary = defineModel<'samples', typeof logisticOptions, ColumnFacts & ClassifierFacts>({

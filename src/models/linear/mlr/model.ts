@@ -81,7 +81,7 @@ const describeObjective = (
   loss: {
     kind: classes.length === 2 && (method === 'auto' || l1Ratio > 0) ? 'logistic' : 'softmax',
   },
-  alpha: l1Ratio,
+  l1Ratio,
 });
 
 async function trainBatch(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
@@ -94,7 +94,7 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
       msg`${rule}, got ${lambda}: use --solver sgd for no regularization`,
     );
   }
-  const { loss, alpha } = describeObjective(data, request.options);
+  const { loss, l1Ratio } = describeObjective(data, request.options);
   const isBinary = loss.kind === 'logistic';
   const {
     at,
@@ -103,7 +103,7 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
     ...fit
   } = await solveLinear(session, request, {
     loss,
-    alpha,
+    l1Ratio,
     intercept,
     tol,
     maxIter,

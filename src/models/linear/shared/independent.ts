@@ -79,7 +79,7 @@ const defaultMaxIter = 1000;
 /** Few partitions: each has a sum for every variable, and for every pair of candidates. */
 const defaultPartitions = 4;
 
-type PenaltyKey = 'alpha' | 'lambda' | 'lambdaRatio' | 'path' | 'pathRatio';
+type PenaltyKey = 'l1Ratio' | 'lambda' | 'lambdaRatio' | 'path' | 'pathRatio';
 type IndependentProblem = Pick<
   PhasesOptions,
   'loss' | 'classWeights' | 'relativeTo' | 'from' | PenaltyKey

@@ -57,5 +57,5 @@ export function listLambdas(
  * Adjusts α to the standard deviation of the labels. λ and β both grow with it. The gradients of the loss and of the L1
  * penalty then grow linearly, but the L2 gradient λβ grows quadratically and would shrink a model of prices to near 0.
  */
-export const balancePenalties = (alpha: number, deviation: number): number =>
-  alpha / (alpha + (1 - alpha) / deviation);
+export const balancePenalties = (l1Ratio: number, deviation: number): number =>
+  l1Ratio / (l1Ratio + (1 - l1Ratio) / deviation);

@@ -18,8 +18,8 @@ import { canShardVectors, shouldShard } from './primal/solve.ts';
 
 export type Method = 'primal' | 'dual' | 'working-set';
 
-/** `alpha`: the fraction of L1 in the penalty. */
-export type Objective = { readonly loss: Loss; readonly alpha: number };
+/** `l1Ratio`: the fraction of L1 in the penalty. */
+export type Objective = { readonly loss: Loss; readonly l1Ratio: number };
 
 /** Newton's work in passes over the rows: with a diagonal preconditioner, or with factors where those cost less. */
 export function estimateNewtonPasses(data: Samples, loss: Loss): number {
@@ -63,15 +63,15 @@ const maxReplicatedWeights = 1 << 24;
 
 export function chooseMethod(
   data: Samples,
-  { loss, alpha }: Objective,
+  { loss, l1Ratio }: Objective,
   hosts: number,
   partitions = 1,
 ): Method {
   if (loss.kind === 'logistic' && Math.max(hosts, partitions) > 1) return 'primal';
   // Only Newton's method divides its vectors among the hosts. Out of core it may have no room to, and the working set reads least.
-  if (alpha > 0)
+  if (l1Ratio > 0)
     return loss.kind === 'squared' &&
-      (data.spill !== undefined || !shouldShard(data, { partitions: hosts, hosts, alpha }))
+      (data.spill !== undefined || !shouldShard(data, { partitions: hosts, hosts, l1Ratio }))
       ? 'working-set'
       : 'primal';
   const weights = data.columns * countOutputs(data, loss).classes;

@@ -10,10 +10,10 @@ import { canShardVectors, countPrimalPartitions, shardedColumns } from './primal
 import { countOutputs, isPiecewiseLinear } from './problem.ts';
 
 /** True if the hosts are used for their memory, even at a loss of speed. Other objectives would lose too much. */
-function isMemoryBound(data: Samples, { loss, alpha }: Objective): boolean {
+function isMemoryBound(data: Samples, { loss, l1Ratio }: Objective): boolean {
   const isHuge =
     canShardVectors(data) && Math.min(data.columns, data.nonzeros) >= shardedColumns.always;
-  return isHuge && alpha === 0 && !isPiecewiseLinear(loss) && loss.kind !== 'softmax';
+  return isHuge && l1Ratio === 0 && !isPiecewiseLinear(loss) && loss.kind !== 'softmax';
 }
 
 /** For `choosePartitions`. A step is a Hessian product or a pass of the dual ascent: both sum a vector of all weights. */
@@ -30,7 +30,7 @@ export function chooseLinearPartitions(
   if (isDual && loss.kind === 'logistic') return 1;
   const isSerial = isDual
     ? countReplicas(data, loss) === 1
-    : objective.alpha > 0 && data.columns > maxWorkingSet;
+    : objective.l1Ratio > 0 && data.columns > maxWorkingSet;
   const alone = preferSingleHost(data, hosts, {
     steps: isPiecewiseLinear(loss) ? 500 : 50,
     computeNs: (countEntries(data) * (3 + outputs)) / (data.storage === 'csr' ? 2 : 8),

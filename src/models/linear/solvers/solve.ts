@@ -15,7 +15,13 @@ import { estimateDualBytes, solveDual } from './dual/solve.ts';
 import { hasEndedEarly } from '../../core/train/run.ts';
 
 /** The L2 penalty with a single λ. */
-const defaults = { alpha: 0, lambdaRatio: 0, path: 0, pathRatio: 1, schedule: 'dynamic' } as const;
+const defaults = {
+  l1Ratio: 0,
+  lambdaRatio: 0,
+  path: 0,
+  pathRatio: 1,
+  schedule: 'dynamic',
+} as const;
 
 export type LinearProblem = Omit<PrimalProblem, keyof typeof defaults> &
   Partial<PrimalProblem> & {
@@ -51,7 +57,7 @@ export async function solveLinear(
   const problem = await applyMigration(job, request, {
     ...defaults,
     ...given,
-    ...(given.lambda === 0 && { alpha: 0 }),
+    ...(given.lambda === 0 && { l1Ratio: 0 }),
   });
   const session = shareCheckpoint(job);
   if (request.audit) session.warn(nothingToAudit);

@@ -73,7 +73,7 @@ function describeObjective(options: Request['options']): Objective {
   const kind = resolveLoss(options) === 'squared_hinge' ? 'squared-hinge' : 'hinge';
   return {
     loss: { kind: options.multiClass === 'crammer-singer' ? 'crammer-singer' : kind },
-    alpha: options.l1Ratio ?? 0,
+    l1Ratio: options.l1Ratio ?? 0,
   };
 }
 

@@ -11,7 +11,7 @@ export const defaultMaxIter = 1000;
 
 export type MarginProblem = Omit<Problem, 'tol' | 'maxIter'> & {
   /** The fraction of L1 in the penalty. */
-  readonly alpha?: number;
+  readonly l1Ratio?: number;
   readonly interceptScaling?: number | undefined;
 };
 

@@ -122,7 +122,7 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
   unused: () => lockStepOnly,
   countPartitions: countRowPartitions,
   choosePartitions: (data, options, hosts) =>
-    chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
+    chooseLinearPartitions(data, { loss: describeLoss(options), l1Ratio: 0 }, hosts),
   findSingleHostOption: ({ interval }) => (interval === undefined ? undefined : msg`--interval`),
   mustNotSpill({ interval, ...options }) {
     if (hasInterceptColumn(options)) return interceptColumnInMemory;
@@ -130,7 +130,7 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
   },
   needs: (estimate, options) =>
     estimateInterceptColumnBytes(estimate.data, options) +
-    estimateLinearBytes(estimate, { loss: describeLoss(options), alpha: 0 }, options),
+    estimateLinearBytes(estimate, { loss: describeLoss(options), l1Ratio: 0 }, options),
   perColumn: {},
   columnJudge: 'self',
   predictsMedian: (options) => !isSquared(resolveOptions(svrOptions, options)),

@@ -24,13 +24,13 @@ export const sumCells = ({ classes }: Samples): number => align(Math.max(classes
 /** The distance between the states of two growers. */
 export const growerBytes = align(Grower.bytes, 256);
 
-export const stopsByMetric = ({ stopBy, held }: BoostOptions): boolean =>
-  stopBy !== undefined && held > 0;
+export const stopsByMetric = ({ evalMetric, held }: BoostOptions): boolean =>
+  evalMetric !== undefined && held > 0;
 
 export function createStopMetric({ data, options }: Pick<Setup<BoostOptions>, 'data' | 'options'>) {
   const samples = data as Samples;
   const labels = { classes: samples.classes.length, positive: readPositiveClass(samples) };
-  return createMergeableMetric(options.stopBy as MergeableName, labels);
+  return createMergeableMetric(options.evalMetric as MergeableName, labels);
 }
 
 /** Largest possible numbers of trees, nodes and words. */
@@ -48,7 +48,7 @@ export function boostBuffers(setup: Setup<BoostOptions>) {
   const data = setup.data as Samples;
   const scores = countLocalRows(data) * options.outputs;
   const isCustom = options.loss.kind === 'custom';
-  const hasCustomMetric = typeof options.stopBy === 'object';
+  const hasCustomMetric = typeof options.evalMetric === 'object';
   return {
     scores: f32(scores),
     gradients: i32(2 * scores),

@@ -31,7 +31,7 @@ export function* applyMetric(
   metric: CustomMetric,
   { rows, result }: MetricCall,
 ): Steps {
-  const stop = options.stopBy as CustomStop;
+  const stop = options.evalMetric as CustomStop;
   const [{ labels }, width, offset] = [stop, countRowCells(data), getLabelOffset(data)];
   const list = <T>(read: (at: number) => T) =>
     mapInSteps(rows.length / width, cellCost * width, (row) => read(row * width));

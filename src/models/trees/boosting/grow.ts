@@ -29,7 +29,7 @@ const budget = 5_000_000;
 
 /** Samples a tree's columns, seeded by the tree's index, and returns them in ascending order. */
 function sampleColumns(
-  { columns, columnSample: share }: BoostOptions,
+  { columns, colsampleBytree: share }: BoostOptions,
   seed: number,
   tree: number,
 ): readonly number[] {

@@ -27,17 +27,17 @@ export type Capacity = ReturnType<typeof planCapacity>;
  * at a time. `trees` grow at once, and `maxFills` histograms are filled at once.
  */
 export function planCapacity(options: BoostOptions, isLocal: boolean) {
-  const { outputs, depth, leaves } = options;
-  const isBestFirst = leaves < 2 ** depth;
+  const { outputs, maxDepth, leaves } = options;
+  const isBestFirst = leaves < 2 ** maxDepth;
   const maxSpeculative = isLocal ? 0 : Math.min(3 * leaves, maxSpeculativeSplits);
-  const maxNodes = 2 * Math.min(2 ** depth, leaves + maxSpeculative + 1);
+  const maxNodes = 2 * Math.min(2 ** maxDepth, leaves + maxSpeculative + 1);
   const bytes = histogramBytes(options);
   const fitting = Math.min(Math.floor(treeBudgetBytes / bytes), isLocal ? Infinity : maxPoolSize);
-  const localNeed = isBestFirst ? leaves : depth;
-  const need = Math.max(2, isLocal ? localNeed : Math.min(2 ** (depth - 1), 3 * leaves));
-  const pool = Math.min(need, Math.max(fitting, isBestFirst ? minBestFirstPool : depth + 1));
+  const localNeed = isBestFirst ? leaves : maxDepth;
+  const need = Math.max(2, isLocal ? localNeed : Math.min(2 ** (maxDepth - 1), 3 * leaves));
+  const pool = Math.min(need, Math.max(fitting, isBestFirst ? minBestFirstPool : maxDepth + 1));
   // Depth first, each fill of a batch can leave a histogram behind on every level.
-  const fills = Math.min(leaves, Math.floor(pool / (pool < need && !isBestFirst ? depth : 2)));
+  const fills = Math.min(leaves, Math.floor(pool / (pool < need && !isBestFirst ? maxDepth : 2)));
   const treeBytes = pool * bytes + maxNodes * NODE_BYTES;
   const maxTrees = isLocal ? 1 : Math.max(1, Math.floor(treeBudgetBytes / treeBytes));
   const trees = Math.ceil(outputs / Math.ceil(outputs / maxTrees));

@@ -59,7 +59,7 @@ function describeRows(ctx: GroupContext): Fields {
 }
 
 function describeTrees({ arena, options }: GroupContext): Fields {
-  const { lambda, alpha = 0, gamma = 0, rate, loss, together } = options;
+  const { lambda, alpha = 0, gamma = 0, learningRate, loss, together } = options;
   const signs = options.signs.length === 0 ? 0 : allocateFilled(arena, options.offsets.length, 0);
   for (const [column, sign] of options.signs) arena.i32[signs / 4 + column] = sign;
   const groups = together?.flatMap((group) => [group.length, ...group]);
@@ -70,10 +70,10 @@ function describeTrees({ arena, options }: GroupContext): Fields {
     high: getMaxLeafValue(options),
     minGain: Math.max(gamma, getMinGain(loss)),
     smoothing: getCategorySmoothing(loss),
-    rate,
+    rate: learningRate,
     quantile: loss.shape,
     counters: countLeafCounters(loss),
-    maxDepth: options.depth,
+    maxDepth: options.maxDepth,
     maxLeaves: options.leaves,
     nodeSample: options.nodeSample,
     isDepthwise: options.isDepthwise,

@@ -82,7 +82,7 @@ export async function trainIntervalBounds(
   const boundOptions = {
     ...options,
     held,
-    stopBy: undefined,
+    evalMetric: undefined,
     // It may be in the unit of a log link.
     maxDeltaStep: undefined,
     from: 0,

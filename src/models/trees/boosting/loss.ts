@@ -63,17 +63,17 @@ export type Loss = {
  */
 export function getMaxLeafValue({
   loss: { kind, custom },
-  rate,
+  learningRate,
   maxDeltaStep,
 }: {
   readonly loss: Loss;
-  readonly rate: number;
+  readonly learningRate: number;
   readonly maxDeltaStep: number | undefined;
 }): number {
   if (maxDeltaStep !== undefined) return maxDeltaStep || Infinity;
   if (kind === 'squared' || kind === 'huber' || kind === 'quantile' || custom?.link === 'sum')
     return Infinity;
-  return Math.min(maxLogStep, 1.5 / rate) / rate;
+  return Math.min(maxLogStep, 1.5 / learningRate) / learningRate;
 }
 
 /** The counters with which a leaf is refitted to its residuals: assembly/trees/grower/leaves.ts. */

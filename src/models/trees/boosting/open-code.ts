@@ -112,7 +112,7 @@ export async function openUserCode(
     throwConfigError(msg`--task ranking takes no custom ${objective ? 'objective' : 'metric'}`);
   return {
     loss: objective && describeObjective(toObjective(objective.code), objective.url, request.data),
-    stopBy: metric && describeMetric(metric, request),
+    evalMetric: metric && describeMetric(metric, request),
     userModules: [objective?.url ?? [], metric?.url ?? []].flat(),
     userKernels: objective?.kernels,
     /** Answers a worker of the run with these rows and options. */

@@ -79,8 +79,8 @@ export async function prepareBoosting(
     top: task === 'ranking' ? given.top : undefined,
   });
   const width = chooseGroupWidth(data.columns);
-  const stopBy =
-    typeof given.evalMetric === 'object' ? code!.stopBy : stopMetric(given.evalMetric, task);
+  const evalMetric =
+    typeof given.evalMetric === 'object' ? code!.evalMetric : stopMetric(given.evalMetric, task);
   const turns = Math.min(given.nEstimators, maxIter);
   const { binned, columns } = await buildBinnedTable(session, data, {
     ...given,
@@ -111,12 +111,12 @@ export async function prepareBoosting(
     groups,
     bounds,
     width,
-    sample: given.subsample,
+    subsample: given.subsample,
     turns,
-    rate: given.learningRate,
+    learningRate: given.learningRate,
     maxDeltaStep: given.maxDeltaStep,
     ...holdout,
-    stopBy,
+    evalMetric,
     columns: columns.length > 0 ? columns : [0],
     nodeSample: toFeatureShare(given.maxFeatures ?? 'all', columns.length),
     isDepthwise: given.growPolicy === 'depthwise',
@@ -135,9 +135,9 @@ export async function prepareBoosting(
 export type BoostTable = Awaited<ReturnType<typeof prepareBoosting>>;
 
 /** The limits of a tree's size. */
-export const limitTreeSize = (depth: number, maxLeaves: number, rows: number) => ({
-  depth,
-  leaves: Math.min(maxLeaves || Infinity, 2 ** depth, rows + 1),
+export const limitTreeSize = (maxDepth: number, maxLeaves: number, rows: number) => ({
+  maxDepth,
+  leaves: Math.min(maxLeaves || Infinity, 2 ** maxDepth, rows + 1),
 });
 
 export function configureTrees(table: BoostTable, loss: Loss, settings: TreeOptions): BoostOptions {
@@ -148,8 +148,8 @@ export function configureTrees(table: BoostTable, loss: Loss, settings: TreeOpti
     loss,
     ...limitTreeSize(maxDepth, maxLeaves || (settings.leafLimit ?? 0), table.trainingRows),
     ...planLeafLimits(data, settings),
-    columnSample: settings.colsampleBytree,
-    patience: settings.earlyStoppingRounds,
+    colsampleBytree: settings.colsampleBytree,
+    earlyStoppingRounds: settings.earlyStoppingRounds,
     lambda: settings.regLambda,
     ...(regAlpha !== undefined && { alpha: regAlpha / unit }),
     ...(gamma !== undefined && { gamma: gamma / unit }),

@@ -253,7 +253,7 @@ function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
 
 /** Computes a round; returns true after the last one. */
 function* runRound(ctx: Ctx, state: State): Steps<boolean> {
-  const { turns, patience, sample, held, loss, rate } = ctx.options;
+  const { turns, earlyStoppingRounds, subsample, held, loss, learningRate } = ctx.options;
   const { turn, offset, delta, loss: lastLoss } = state;
   yield* measureGradients(ctx, state);
   const scales = computeScales(ctx.options, state);
@@ -263,10 +263,12 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const round = { turn, offset, delta, scales, hasBlocks, noise: estimateNoise(ctx, state) };
   // Trees without a split still move the scores, as after a shift of the target. Their leaves are worth another round while
   // they exceed a standard error, which is when the loss falls by more than this. An absolute error is about Huber's loss over δ.
-  const lossToBeat = lastLoss - (rate * round.noise) / (delta ?? 1);
+  const lossToBeat = lastLoss - (learningRate * round.noise) / (delta ?? 1);
   const isStalled = () => !state.grows && !(state.loss < lossToBeat);
   const stops = () =>
-    isLast || (patience > 0 && (isStalled() || (held > 0 && turn - state.best.turn >= patience)));
+    isLast ||
+    (earlyStoppingRounds > 0 &&
+      (isStalled() || (held > 0 && turn - state.best.turn >= earlyStoppingRounds)));
   // The trees share the clock of the gradients, unless the evaluation of the round must come first.
   const needsExtremes = loss.kind === 'quantile' || ctx.options.leafRows !== undefined;
   const grows = !stops() && !stopsByMetric(ctx.options) && !needsExtremes && !growsLocally(ctx);
@@ -284,7 +286,7 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const { sizes, grew } = addTrees(ctx, state.forest);
   if (hasBlocks) state.blocks = planBlockRound(ctx, plan, [state.forest.nodes, sizes.nodes]);
   state.forest = sizes;
-  state.grows = grew || sample < 1 || (plan !== undefined && !hasBlocks);
+  state.grows = grew || subsample < 1 || (plan !== undefined && !hasBlocks);
   if (delta !== undefined) state.delta = updateDelta(state.sizes[0] / state.sizes[1], loss.shape);
   state.turn += 1;
   if (state.changes) {
@@ -297,7 +299,8 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
 
 function finish(ctx: Ctx, state: State): void {
   const { best, turn, offset, objective, start = [0, 0], curve } = state;
-  const usesBest = ctx.options.held > 0 && ctx.options.patience > 0 && best.score < Infinity;
+  const usesBest =
+    ctx.options.held > 0 && ctx.options.earlyStoppingRounds > 0 && best.score < Infinity;
   endForest(ctx, (usesBest ? best.turn : turn) * ctx.options.outputs);
   const results = [
     usesBest ? best.turn : turn,

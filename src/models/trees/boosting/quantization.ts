@@ -49,12 +49,12 @@ export type GradientBounds = {
   readonly weight: number;
 };
 
-type Options = Pick<BoostOptions, 'loss' | 'wide' | 'leafRows' | 'rate' | 'maxDeltaStep'>;
+type Options = Pick<BoostOptions, 'loss' | 'wide' | 'leafRows' | 'learningRate' | 'maxDeltaStep'>;
 
 /** True if a log link measures its gradients before the round. Otherwise those of the previous round bound them. */
 export const needsDryRound = (options: Options, turn: number): boolean =>
   options.loss.kind === 'tweedie' &&
-  (turn === 0 || getMaxLeafValue(options) > maxLogStep / options.rate);
+  (turn === 0 || getMaxLeafValue(options) > maxLogStep / options.learningRate);
 
 /** Bounds on the |gradients| and the hessians of all rows together. With `maxWeight`, on those of any single row. */
 function boundGradients(

@@ -102,7 +102,7 @@ function copyHeldRows(ctx: WorkerContext, work: HoldoutPhase & Range): Float64Ar
 }
 
 export function evaluateHeldRows(ctx: WorkerContext, work: HoldoutPhase & Range): HoldoutReply {
-  if (typeof ctx.options.stopBy === 'object') return copyHeldRows(ctx, work);
+  if (typeof ctx.options.evalMetric === 'object') return copyHeldRows(ctx, work);
   const metric = createStopMetric(ctx);
   const partitions = rangeItems(work).map((p) => visitHeldRows(ctx, p, work.offset));
   if (work.totals === undefined) return partitions.map((rows) => metric.total(rows));
@@ -141,16 +141,16 @@ export function* computeHoldoutMetric(
   ctx: BoostScheduler,
   offset: number,
 ): ScheduleSteps<HoldoutWork, HoldoutReply, Record<'value' | 'signed', number>> {
-  const stopBy = ctx.options.stopBy!;
+  const evalMetric = ctx.options.evalMetric!;
   const run = (phase: HoldoutPhase) => onEveryPartition<HoldoutPhase, HoldoutReply>(ctx, phase);
   const replies = yield* run({ kind: 'holdout', offset });
-  if (typeof stopBy === 'object') {
-    const value = computeCustomMetric(ctx, stopBy, replies as readonly Float64Array[]);
-    return { value, signed: stopBy.greaterIsBetter ? value : -value };
+  if (typeof evalMetric === 'object') {
+    const value = computeCustomMetric(ctx, evalMetric, replies as readonly Float64Array[]);
+    return { value, signed: evalMetric.greaterIsBetter ? value : -value };
   }
   const metric = createStopMetric(ctx);
   const totals = mergeTotals(replies.flatMap((each) => each as readonly Totals[]));
   if (metric.cells > 0) yield* run({ kind: 'holdout', offset, totals });
   const value = metric.finish(totals, ctx.buffers.holdoutCounts);
-  return { value, signed: signedScore({ [stopBy]: value }, stopBy) };
+  return { value, signed: signedScore({ [evalMetric]: value }, evalMetric) };
 }

@@ -10,15 +10,15 @@ import type { BoostOptions } from './worker-group.ts';
 
 /** The rounds of the final run. A warm start fits `updateShare` of what all would: t rounds at the rate η fit 1 − (1 − η)^t. */
 function limitRounds(
-  { turns: most, rate, first }: BoostOptions,
+  { turns: most, learningRate, first }: BoostOptions,
   { rounds = most, updateShare = 1 }: BoostSettings,
 ) {
   const all = Math.min(most, Math.max(first ? 0 : 1, rounds));
   if (first === undefined || updateShare === 1) return { turns: all };
-  const left = 1 - updateShare * (1 - (1 - rate) ** all);
+  const left = 1 - updateShare * (1 - (1 - learningRate) ** all);
   if (left === 1) return { turns: 0 };
-  const turns = Math.max(1, Math.ceil(Math.log(left) / Math.log(1 - rate)));
-  return { turns, rate: 1 - left ** (1 / turns) };
+  const turns = Math.max(1, Math.ceil(Math.log(left) / Math.log(1 - learningRate)));
+  return { turns, learningRate: 1 - left ** (1 / turns) };
 }
 
 /** `objective`: the validation loss of a trial. */
@@ -31,9 +31,10 @@ export async function trainBoosting(
   const { data, task } = table;
   const trees = configureTrees(table, loss, { ...options, task });
   const grow = createTrainer(session, { ...request, data }, table);
-  const patience = trees.held > 0 || options.earlyStopping ? trees.patience : 0;
+  const earlyStoppingRounds =
+    trees.held > 0 || options.earlyStopping ? trees.earlyStoppingRounds : 0;
   const { run, nIter, ...fitted } = await grow(
-    { ...trees, ...limitRounds(trees, options), patience },
+    { ...trees, ...limitRounds(trees, options), earlyStoppingRounds },
     shared.objective === undefined ? undefined : 'trainLoss',
   );
   const facts = {
@@ -43,13 +44,13 @@ export async function trainBoosting(
     outputs: trees.outputs,
     link: inferLink(loss),
     ...lossMetadata(loss),
-    ...(typeof trees.stopBy === 'object' && { customMetric: trees.stopBy.name }),
+    ...(typeof trees.evalMetric === 'object' && { customMetric: trees.evalMetric.name }),
     ...(task === 'ranking' && { group: options.group ?? 'qid', top: options.top }),
     ...fitted.facts,
     ...addSeenWeight(request),
   };
   // On a validation set, the training is its own trial of the number of rounds.
-  const isOwnTrial = trees.held > 0 && patience > 0 && options.rounds === undefined;
+  const isOwnTrial = trees.held > 0 && earlyStoppingRounds > 0 && options.rounds === undefined;
   const rounds = { value: nIter, source: 'trial', by: 'boosting-trees' } as const;
   const objective = shared.objective ?? fitted.objective;
   // Only the objective itself can say whether a custom one has beaten the constant.

@@ -73,17 +73,21 @@ function averageCurves(folds: readonly FoldOutcome[]): Outcome {
 /** Returns the settings that win, and their validation loss. */
 export async function tuneTrees(session: Session, request: BoostRequest, tuning: Tuning) {
   const { table, loss, options, usual } = tuning;
-  const { turns, patience, rate, stopBy } = configureTrees(table, loss, usual);
+  const { turns, earlyStoppingRounds, learningRate, evalMetric } = configureTrees(
+    table,
+    loss,
+    usual,
+  );
   const folds =
-    stopBy === undefined ? await countTrialFolds(session, { ...request, data: table.data }) : 1;
+    evalMetric === undefined ? await countTrialFolds(session, { ...request, data: table.data }) : 1;
   // A round of the trial stands for this many rounds, and has that multiple of the learning rate.
   const speedup = isTunedThoroughly(options, table.data)
     ? 1
-    : Math.max(1, Math.min(maxSpeedup, maxTrialRate / rate));
+    : Math.max(1, Math.min(maxSpeedup, maxTrialRate / learningRate));
   const limits = {
     turns: Math.ceil(turns / speedup),
-    patience: Math.ceil(patience / Math.sqrt(speedup)),
-    rate: rate * speedup,
+    earlyStoppingRounds: Math.ceil(earlyStoppingRounds / Math.sqrt(speedup)),
+    learningRate: learningRate * speedup,
     held: trialShare,
   };
   const countRounds = ({ nIter }: Outcome) => Math.round(Math.min(turns, nIter * speedup));

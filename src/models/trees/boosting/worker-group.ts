@@ -33,12 +33,12 @@ export type BoostOptions = BinnedRows &
     readonly wide: Readonly<Record<'rows' | 'maxWeight', number>> | undefined;
     /** For the loss `rank`: the groups within which rows are ranked. */
     readonly groups: Groups | undefined;
-    /** Maximum number of rounds. `patience`: of rounds without an improvement on held-out rows; 0: all rounds are run. */
+    /** Maximum number of rounds. `earlyStoppingRounds`: of rounds without an improvement on held-out rows; 0: all rounds are run. */
     readonly turns: number;
-    readonly patience: number;
-    readonly depth: number;
+    readonly earlyStoppingRounds: number;
+    readonly maxDepth: number;
     readonly leaves: number;
-    readonly rate: number;
+    readonly learningRate: number;
     /** See `getMaxLeafValue`. */
     readonly maxDeltaStep: number | undefined;
     readonly lambda: number;
@@ -48,13 +48,13 @@ export type BoostOptions = BinnedRows &
     readonly alpha?: number;
     readonly gamma?: number;
     /** Metric of the held-out rows that picks the best round; if undefined, the loss does. */
-    readonly stopBy: MergeableName | CustomStop | undefined;
+    readonly evalMetric: MergeableName | CustomStop | undefined;
     /** Share of the rows sampled in each round. */
-    readonly sample: number;
+    readonly subsample: number;
     /** Columns that trees may split on. `width` columns are interleaved in memory. */
     readonly columns: readonly number[];
     /** Share of these columns that is drawn for each tree. */
-    readonly columnSample: number;
+    readonly colsampleBytree: number;
     /** Share of a tree's columns that is drawn for each node. */
     readonly nodeSample: number;
     /** With a limit on the leaves, they are split level by level. */
@@ -99,11 +99,11 @@ const phaseNs = 400_000;
 /** Slowdown of filling histograms in a group: its workers share caches and wait for the slowest. */
 const contentionFactor = 1.4;
 
-type TreeShape = Pick<BoostOptions, 'depth' | 'leaves'>;
+type TreeShape = Pick<BoostOptions, 'maxDepth' | 'leaves'>;
 
 /** Each level below the root fills only the smaller children's histograms, so it visits at most half the rows. */
-export const countFillPasses = ({ depth, leaves }: TreeShape): number =>
-  1 + Math.min(depth, leaves) / 2;
+export const countFillPasses = ({ maxDepth, leaves }: TreeShape): number =>
+  1 + Math.min(maxDepth, leaves) / 2;
 
 /** Estimated single-thread time to fill the histograms of one tree, from `values` binned values. */
 function estimateFillNs(rows: number, values: number, shape: TreeShape): number {
@@ -123,22 +123,22 @@ export function estimateRoundCost(data: Samples, values: number, shape: TreeShap
   return {
     steps: 100,
     computeNs: outputs * estimateFillNs(data.rows, values, shape),
-    roundTrips: 7 * Math.min(shape.depth, shape.leaves),
+    roundTrips: 7 * Math.min(shape.maxDepth, shape.leaves),
     bytes: 5 * outputs * cells,
   };
 }
 
 /** Estimated single-thread time of a step: one level of a tree, or with several outputs all trees of a round. */
 export function boostStepNs(input: Pick<Setup<BoostOptions>, 'data' | 'options'>): number {
-  const { outputs, depth } = input.options;
-  return outputs > 1 ? outputs * fillNs(input) : fillNs(input) / depth;
+  const { outputs, maxDepth } = input.options;
+  return outputs > 1 ? outputs * fillNs(input) : fillNs(input) / maxDepth;
 }
 
 /** True if it is faster for each worker to grow whole trees alone, as it is for small tables. */
 export function isFasterAlone(setup: Setup<BoostOptions>): boolean {
   const { options, workers } = setup;
-  const { outputs, depth, leaves } = options;
-  const levels = Math.min(depth, leaves);
+  const { outputs, maxDepth, leaves } = options;
+  const levels = Math.min(maxDepth, leaves);
   const fill = fillNs(setup);
   const cells = (histogramBytes(options) / 8) * leaves;
   const localNs = Math.ceil(outputs / workers) * (fill + findNs * cells);

@@ -168,7 +168,7 @@ function computeGradients(
 ): void {
   const { options, state } = ctx;
   const { seed, held } = state.draws;
-  const { outputs: K, loss, labels, weights, sample } = options;
+  const { outputs: K, loss, labels, weights, subsample } = options;
   const rows = rowRange(ctx, partitions);
   const hScale = scales[1] / 2 ** (options.leafRows?.bits ?? 0);
   if (loss.kind === 'rank' || loss.kind === 'custom') {
@@ -178,7 +178,7 @@ function computeGradients(
         last: rows.last,
         seed,
         turn: round,
-        sample: sample * 2 ** 32,
+        sample: subsample * 2 ** 32,
         gScale: scales[0],
         hScale,
         gradients: ctx.buffers.gradients.byteOffset + 8 * k * state.rows,
@@ -200,7 +200,7 @@ function computeGradients(
       seed,
       turn: round,
       held,
-      sample: sample * 2 ** 32,
+      sample: subsample * 2 ** 32,
       gScale: scales[0],
       hScale,
       base: offset,

@@ -49,7 +49,7 @@ import {
 export type GrowOptions = Sampling & {
   /** Number of trees of the finished forest. */
   readonly trees: number;
-  readonly depth: number;
+  readonly maxDepth: number;
   readonly minLeaf: number;
   readonly minWeightFraction: number | undefined;
   readonly minSplit: number | undefined;
@@ -59,7 +59,7 @@ export type GrowOptions = Sampling & {
   /** For numbers, it selects the Poisson deviance. */
   readonly isEntropy: boolean;
   readonly isRandom: boolean;
-  readonly tries: number;
+  readonly maxFeatures: number;
   /** How categories are ranked: see assembly/trees/job.ts. */
   readonly ranking: Readonly<Record<'minCategoryWeight' | 'scoringRounds', number>>;
   /** See `keepExactValues`. */
@@ -78,7 +78,10 @@ export type GrowOptions = Sampling & {
   readonly several: MultiTarget | undefined;
 };
 
-type Sizing = Pick<Setup<Omit<GrowOptions, 'room' | 'tries' | 'minLeaf'>>, 'data' | 'options'>;
+type Sizing = Pick<
+  Setup<Omit<GrowOptions, 'room' | 'maxFeatures' | 'minLeaf'>>,
+  'data' | 'options'
+>;
 
 /** `classes`: number of classes over all targets. `outputs`: length of a leaf's list of numbers or class shares. */
 function countOutputs({ data, options }: Sizing) {
@@ -120,9 +123,9 @@ const maxForestSize: TreeSize = { nodes: 40_000_000, words: 80_000_000 };
 /** Largest possible numbers of nodes and words of a tree. */
 function largestTree({ data, options }: Sizing): TreeSize {
   const { rows } = data as Samples;
-  const { depth, hasSets, several, maxLeaves } = options;
+  const { maxDepth, hasSets, several, maxLeaves } = options;
   const { outputs } = countOutputs({ data, options });
-  const leaves = Math.min(rows, 2 ** Math.min(depth || 30, 30), maxLeaves ?? rows);
+  const leaves = Math.min(rows, 2 ** Math.min(maxDepth || 30, 30), maxLeaves ?? rows);
   // Best first, a leaf may have had a split too.
   const sets = hasSets ? (maxLeaves ? 2 : 1) * leaves : 0;
   const maxWords = several === undefined ? 3 * rows : leaves + 2 * several.count * rows;
@@ -176,12 +179,20 @@ function shareOfForest({ data, options }: Setup<GrowOptions>, trees: number): Tr
 
 /** The job's fields that decide which splits a tree takes. */
 function describeLimits({ arena, options }: Worker, rows: number): FieldValues<typeof ForestJob> {
-  const { tries, depth, minLeaf, minSplit = 0, minDecrease = 0, isEntropy, isRandom } = options;
+  const {
+    maxFeatures,
+    maxDepth,
+    minLeaf,
+    minSplit = 0,
+    minDecrease = 0,
+    isEntropy,
+    isRandom,
+  } = options;
   const { ccpAlpha = 0 } = options;
   const maxLeaves = Math.min(options.maxLeaves ?? 0, rows);
   return {
-    tries,
-    depth: depth === 0 ? -1 : depth,
+    tries: maxFeatures,
+    depth: maxDepth === 0 ? -1 : maxDepth,
     minWeight: minLeaf,
     minWeightFraction: options.minWeightFraction ?? 0,
     minSplit,

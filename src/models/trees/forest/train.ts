@@ -86,7 +86,7 @@ async function growForest(
 ) {
   const { data, randomState, facts, encoded, isSharded } = request;
   const { partitions = defaultPartitionCount(session.world) } = request;
-  const treeNs = 10 * options.tries * data.rows * Math.log2(data.rows + 1);
+  const treeNs = 10 * options.maxFeatures * data.rows * Math.log2(data.rows + 1);
   const stepNs = (treeNs * options.trees) / partitions;
   const gathered = isSharded
     ? await gatherSamples(session, data, { options, randomState })
@@ -150,7 +150,7 @@ function describeRanking(data: Samples, options: ForestOptions) {
 function describeSplits(options: ForestOptions, rows: number, isNumber: boolean) {
   const { minSamplesSplit: minSplit } = options;
   return {
-    depth: options.maxDepth,
+    maxDepth: options.maxDepth,
     minWeightFraction: options.minWeightFractionLeaf,
     minSplit: minSplit !== undefined && minSplit < 1 ? Math.ceil(minSplit * rows) : minSplit,
     maxLeaves: options.maxLeafNodes,
@@ -247,7 +247,7 @@ export async function prepareForest(session: Session, request: ForestRequest) {
     ...encoded?.facts,
     ...(hasSameRows && { samplingHash }),
   } as const;
-  const unsized: Omit<GrowOptions, 'room' | 'tries' | 'minLeaf'> = {
+  const unsized: Omit<GrowOptions, 'room' | 'maxFeatures' | 'minLeaf'> = {
     ...binned,
     columns,
     ...describeSplits(userOptions, data.rows, isNumber),
@@ -267,7 +267,7 @@ export async function prepareForest(session: Session, request: ForestRequest) {
     growForest(own, table, {
       ...unsized,
       room,
-      tries: countSplitFeatures(shape.maxFeatures, columns.length),
+      maxFeatures: countSplitFeatures(shape.maxFeatures, columns.length),
       minLeaf: weighLeaf(session.host.arena, data, {
         ...userOptions,
         ...shape,

@@ -20,7 +20,7 @@ export type PathResult = Pick<PathPoint, 'lambda' | 'objective' | 'gap' | 'nonze
 export type PrimalOptions = Omit<Problem, 'lambda'> &
   LambdaOptions & {
     /** Fraction of the L1 penalty, for smooth losses. */
-    readonly alpha: number;
+    readonly l1Ratio: number;
     /** Chooses the features that join the working set of the L1 penalty. */
     readonly schedule: ScheduleKind;
     /** If given, the tolerance is relative to this value instead of the objective. */
@@ -65,7 +65,7 @@ export const maxWorkingSet = 4096;
 /** The largest Gram matrices that fit: over features, and over rows. */
 function planMatrices(
   data: Samples,
-  { loss, alpha, isSharded, maxCells }: PrimalOptions,
+  { loss, l1Ratio, isSharded, maxCells }: PrimalOptions,
   classes: number,
 ) {
   const { rows, columns } = data;
@@ -73,7 +73,7 @@ function planMatrices(
     ? 0
     : Math.min(maxCells, Math.max(matrixCells.min, 4 * countEntries(data)));
   const order = Math.floor(Math.sqrt(cells / classes));
-  if (alpha > 0)
+  if (l1Ratio > 0)
     return { maxFeatures: classes > 1 ? 0 : Math.min(columns, order, maxWorkingSet), maxRows: 0 };
   // Tall data has few rows with curvature only under a margin loss.
   const smaller = rows <= columns ? rows : hasMargin(loss) ? columns : 0;
@@ -95,11 +95,11 @@ type Sizes = {
 
 export function computeShape({ data, options, partitions, hosts }: Sizes) {
   const { rows, columns } = data;
-  const { loss, alpha, isSharded, path } = options;
+  const { loss, l1Ratio, isSharded, path } = options;
   const { classes, problems, outputs } = countOutputs(data, loss);
   const width = classes === 1 ? 1 : align(classes, 2);
   const rowEntries = countEntries(data) / Math.max(1, rows);
-  const hasMultipliers = hasMargin(loss) && alpha === 0;
+  const hasMultipliers = hasMargin(loss) && l1Ratio === 0;
   // Squares and a softmax rarely need a line search.
   const probesScores = loss.kind !== 'softmax' && !isQuadratic(loss);
   return {
@@ -115,9 +115,9 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
     undoLog: options.undoLog,
     ...planMatrices(data, options, classes),
     partitions,
-    hasL1: alpha > 0,
+    hasL1: l1Ratio > 0,
     canSweep:
-      alpha > 0 &&
+      l1Ratio > 0 &&
       classes === 1 &&
       columns > minNewFeatures &&
       hosts.length === 1 &&

@@ -55,7 +55,7 @@ function* computeMaxLambda(run: Run): Steps<number> {
   }
   yield* centreGradient(run);
   const lambda =
-    (yield* scanGradient(ctx, { l1: 0, l2: 0 })).largest / (ctx.shape.rows * ctx.options.alpha);
+    (yield* scanGradient(ctx, { l1: 0, l2: 0 })).largest / (ctx.shape.rows * ctx.options.l1Ratio);
   return Number.isFinite(lambda) ? lambda || 1 : 1;
 }
 

@@ -57,26 +57,26 @@ function countWholePartitions(data: Samples): number | undefined {
  */
 export function shouldShard(
   data: Samples,
-  { partitions, hosts, alpha }: Readonly<Record<'partitions' | 'hosts' | 'alpha', number>>,
+  { partitions, hosts, l1Ratio }: Readonly<Record<'partitions' | 'hosts' | 'l1Ratio', number>>,
 ): boolean {
   const { columns, nonzeros } = data;
   if (!canShardVectors(data)) return false;
-  if (alpha > 0) return hosts > 1 && 12 * columns > nonzeros;
+  if (l1Ratio > 0) return hosts > 1 && 12 * columns > nonzeros;
   return (
     columns >= shardedColumns.always || (partitions > 2 && 2 * partitions * columns > nonzeros)
   );
 }
 
-type Objective = Pick<PrimalProblem, 'loss' | 'alpha'>;
+type Objective = Pick<PrimalProblem, 'loss' | 'l1Ratio'>;
 type Layout = Pick<PrimalOptions, 'isSharded' | 'maxCells'> & { readonly partitions: number };
 
 function estimateLayoutBytes(
   estimate: SizeEstimate,
-  { loss, alpha }: Objective,
+  { loss, l1Ratio }: Objective,
   { partitions, isSharded, maxCells }: Layout,
 ): number {
   const { data, threads, hosts = 1 } = estimate;
-  const options = { loss, alpha, path: 0, isSharded, maxCells } as PrimalOptions;
+  const options = { loss, l1Ratio, path: 0, isSharded, maxCells } as PrimalOptions;
   const shape = computeShape({ data, options, partitions, hosts: { length: hosts } });
   const { width, columns } = shape;
   const sums = isSharded
@@ -94,7 +94,7 @@ export function estimatePrimalBytes(estimate: SizeEstimate, objective: Objective
   const count = (rule: typeof countPrimalPartitions) =>
     (hosts === 1 ? rule(data) : undefined) ?? estimateRowPartitions(estimate);
   const partitions = count(countPrimalPartitions);
-  const isSharded = shouldShard(data, { partitions, hosts, alpha: objective.alpha });
+  const isSharded = shouldShard(data, { partitions, hosts, l1Ratio: objective.l1Ratio });
   const maxCells = data.spill ? matrixCells.onDisk : matrixCells.max;
   const bytes = estimateLayoutBytes(estimate, objective, { partitions, isSharded, maxCells });
   if (data.spill === undefined) return bytes;
@@ -124,7 +124,7 @@ async function chooseLayout(
     : shouldShard(data, {
         partitions,
         hosts: checkpointer?.hosts ?? world.size,
-        alpha: objective.alpha,
+        l1Ratio: objective.l1Ratio,
       });
   const preferred: Layout = { partitions, isSharded, maxCells: matrixCells.max };
   if (data.spill === undefined) return preferred;

@@ -115,7 +115,7 @@ export const getProblem = ({ ctx, state }: Run): number =>
 
 export function getPenalty({ ctx, state }: Run): Readonly<Record<'l1' | 'l2', number>> {
   const strength = ctx.shape.rows * (state.lambdas[state.found.length] ?? 0);
-  return { l1: strength * ctx.options.alpha, l2: strength * (1 - ctx.options.alpha) };
+  return { l1: strength * ctx.options.l1Ratio, l2: strength * (1 - ctx.options.l1Ratio) };
 }
 
 export const isSmoothed = ({ state }: Run): boolean => state.progress.sharpness > 0;

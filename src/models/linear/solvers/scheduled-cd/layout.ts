@@ -29,7 +29,7 @@ export type PhaseSchedule = {
 export type PhasesOptions = LambdaOptions & {
   readonly loss: Loss;
   /** Penalty λ (α ‖w‖₁ + (1 − α)/2 ‖w‖²). */
-  readonly alpha: number;
+  readonly l1Ratio: number;
   /** Logistic loss: weight of a row of each class. `balanced`: the rows of each class weigh n/2 together. */
   readonly classWeights: ClassWeights;
   readonly intercept: boolean;

@@ -52,14 +52,14 @@ function* measureColumns(problem: Problem): Steps<void> {
 /** Returns the values of λ, the largest first. If no λ is given, they follow from the gradient at w = 0. */
 function* planLambdas(problem: Problem): Steps<Float64Array> {
   const { ctx } = problem;
-  const { alpha, lambda } = ctx.options;
+  const { l1Ratio, lambda } = ctx.options;
   if (lambda !== undefined) return Float64Array.of(lambda);
   yield* certify(problem);
   const { gradient } = ctx.buffers;
   const maxGradient =
     gradient.reduce((max, g) => Math.max(max, Math.abs(g)), 0) / problem.shape.rows;
   // If no column varies, every λ has the same solution.
-  return listLambdas(ctx.options, maxGradient / alpha || 1);
+  return listLambdas(ctx.options, maxGradient / l1Ratio || 1);
 }
 
 /** Starts from the weights of a trained model instead of 0. */

@@ -21,8 +21,8 @@ const program = phaseSolver.program(['out', 'coefficients'], solvePhases);
 export const scheduledCdProgram: typeof program = {
   ...program,
   ...createFlowSchedule(program),
-  tables({ options: { alpha, lambda } }) {
-    const isPenalized = lambda === undefined ? alpha > 0 : lambda > 0;
+  tables({ options: { l1Ratio, lambda } }) {
+    const isPenalized = lambda === undefined ? l1Ratio > 0 : lambda > 0;
     assert(isPenalized, 'without a penalty there is nothing to certify');
     return [];
   },

@@ -283,10 +283,10 @@ function saveIfBest(solver: SolverState, objective: number): void {
 /** Solves for one λ, from the current weights, in at most `passes` passes. */
 export function* solveLambda(solver: SolverState, lambda: number): Steps<void> {
   const { problem, flights, counts } = solver;
-  const { maxIter, certifyEvery, pipeline, alpha } = problem.ctx.options;
+  const { maxIter, certifyEvery, pipeline, l1Ratio } = problem.ctx.options;
   const { variables } = problem.shape;
-  problem.l1 = lambda * alpha;
-  problem.l2 = lambda * (1 - alpha);
+  problem.l1 = lambda * l1Ratio;
+  problem.l2 = lambda * (1 - l1Ratio);
   Object.assign(solver, { best: Infinity, dual: -Infinity, last: Infinity });
   const maxUpdates = counts.updates + maxIter * variables;
   const initialUpdates = counts.updates;

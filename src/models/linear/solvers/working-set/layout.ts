@@ -15,7 +15,7 @@ import { gramSumsBytes } from '../../../../engine/memory/bindings/linear/gram.ts
 
 export type LassoOptions = LambdaOptions & {
   /** Fraction of the L1 penalty: 1 is the lasso, 0 ridge regression. */
-  readonly alpha: number;
+  readonly l1Ratio: number;
   /** The number of λ values to solve, if the path ends early or late. */
   readonly pathLength?: number;
   /** Folds of cross-validation; 0: none. */
@@ -120,8 +120,8 @@ function countHostPartitions({ partitions, hosts }: Setup<unknown>): number {
 function getShape(setup: Setup<LassoOptions>): Shape {
   const data = setup.data as Samples;
   const { rows, columns } = data;
-  const { alpha, folds, slots: maxSlots } = setup.options;
-  const useful = alpha === 1 ? Math.max(minSlots, slotsPerRow * rows) : maxSlots;
+  const { l1Ratio, folds, slots: maxSlots } = setup.options;
+  const useful = l1Ratio === 1 ? Math.max(minSlots, slotsPerRow * rows) : maxSlots;
   const slots = align(Math.min(columns, maxSlots, useful), 4);
   const loaders = data.spill === undefined ? 0 : countLoaders(data, setup);
   const { partitions, hosts } = setup;

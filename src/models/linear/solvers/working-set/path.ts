@@ -46,7 +46,7 @@ export function* solveAll(ctx: Driver): Steps<void> {
   const solver = yield* startSolver(ctx, -1, skipsGradient ? 0 : 'all');
   checkFinite(solver);
   // If no column varies, every λ has the same solution.
-  const lambdaMax = (skipsGradient ? 0 : computeMaxSlope(solver)) / ctx.options.alpha || 1;
+  const lambdaMax = (skipsGradient ? 0 : computeMaxSlope(solver)) / ctx.options.l1Ratio || 1;
   const { chosen, blocks } = yield* walkPasses<LassoOptions, TaskCall, unknown, State>(ctx, {
     begin: () => begin(solver, lambdaMax),
     restored: (state) => void (state.solver.sweeping ||= state.solver.partial === true),

@@ -260,9 +260,9 @@ export function* solveLambda(
   onProgress?: ProgressCallback,
 ): Steps<LambdaSolution> {
   const { ctx } = solver;
-  const { alpha, maxIter: maxPasses } = ctx.options;
+  const { l1Ratio, maxIter: maxPasses } = ctx.options;
   solver.selector = createSelector(ctx);
-  const penalty = { l1: lambda * alpha, l2: lambda * (1 - alpha) };
+  const penalty = { l1: lambda * l1Ratio, l2: lambda * (1 - l1Ratio) };
   const forecastSupport = createSupportForecast(ctx, penalty);
   let survivors: Survivors = 'all';
   let damping = 0;
