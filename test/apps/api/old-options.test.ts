@@ -70,7 +70,7 @@ test('functions, fit and nested options name the successor of an old option', as
     ['scoring', () => train({ search: { space, by: 'auc' } })],
     ['nIter', () => train({ search: { space, trials: 2 } })],
   ];
-  for (const [name, call] of calls) await assertRefused(call, `did you mean ${name}?`);
+  for (const [name, call] of calls) await assertRefused(call, `did you mean ${String(name)}?`);
 });
 
 const commandLineModels = [
