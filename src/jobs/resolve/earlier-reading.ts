@@ -41,7 +41,9 @@ export function findEarlierReading(
   if (!isS3(directory) || !canWait) return readFolder(directory);
   return import('../checkpoint/storage.ts')
     .then(({ withStates }) =>
-      withStates(directory, { needsContent: true }, async (folder) => readFolder(folder)),
+      withStates(directory, { needsContent: true }, (folder) =>
+        Promise.resolve(readFolder(folder)),
+      ),
     )
     .catch(() => undefined);
 }
