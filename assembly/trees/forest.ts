@@ -123,15 +123,15 @@ function sumRoot(job: ForestJob, m: i32): void {
 }
 
 /**
- * Draws columns until `tries` of them vary in the node, and keeps the best split. If the first `tries` columns are all
- * constant, the node becomes a leaf: splitting a few rows that differ only in rare columns would fit noise. Returns the
+ * Draws columns until `maxFeatures` of them vary in the node, and keeps the best split. If the first `maxFeatures` columns
+ * are all constant, the node becomes a leaf: splitting a few rows that differ only in rare columns would fit noise. Returns the
  * number of examined columns.
  */
 function searchSplit(job: ForestJob, lo: i32, m: i32): i32 {
-  const d = job.columns, tries = job.tries, order = job.order;
+  const d = job.columns, maxFeatures = job.maxFeatures, order = job.order;
   job.score = -Infinity;
   let examined = 0, tried = 0;
-  for (let t = 0; t < d && tried < tries && (t < tries || tried > 0); t++) {
+  for (let t = 0; t < d && tried < maxFeatures && (t < maxFeatures || tried > 0); t++) {
     const a = order + (<usize>t << 2), b = a + (<usize>(uniform(job.random) * <f64>(d - t)) << 2), column = load<i32>(b);
     store<i32>(b, load<i32>(a));
     store<i32>(a, column);

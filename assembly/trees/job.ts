@@ -7,7 +7,7 @@ export class ForestJob {
   rows: i32;
   columns: i32;
   classes: i32;
-  tries: i32;
+  maxFeatures: i32;
   depth: i32;
   // The data: bins column by column, kinds and cuts (bins.ts), and the label and weight (`loadWeight`) of each row.
   bins: usize;

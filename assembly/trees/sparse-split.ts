@@ -97,11 +97,11 @@ function multiTargetCost(job: ForestJob, m: i32, columns: i32): i64 {
   return <i64>m * job.targetCount * columns;
 }
 
-/** Draws columns until `tries` of them vary in the node. If none of the first `tries` varies, the node becomes a leaf. */
+/** Draws columns until `maxFeatures` of them vary in the node. If none of the first `maxFeatures` varies, the node becomes a leaf. */
 function searchByColumn(job: ForestJob, lo: i32, m: i32): i64 {
-  const d = job.columns, tries = job.tries, order = job.order;
+  const d = job.columns, maxFeatures = job.maxFeatures, order = job.order;
   let examined: i64 = 0, tried = 0;
-  for (let t = 0; t < d && tried < tries && (t < tries || tried > 0); t++) {
+  for (let t = 0; t < d && tried < maxFeatures && (t < maxFeatures || tried > 0); t++) {
     const a = order + (<usize>t << 2), b = a + (<usize>(uniform(job.random) * <f64>(d - t)) << 2), column = load<i32>(b);
     store<i32>(b, load<i32>(a));
     store<i32>(a, column);
@@ -159,9 +159,9 @@ function tallyColumns(job: ForestJob, lo: i32, m: i32): i32 {
   return <i32>((to - varying) >>> 2);
 }
 
-/** Simulates drawing `tries` of d columns without replacement. True if the draw misses all `count` varying columns. */
-function missesAll(job: ForestJob, d: i32, tries: i32, count: i32): bool {
-  const few = min(tries, count), others = d - max(tries, count), drawn = uniform(job.random);
+/** Simulates drawing `maxFeatures` of d columns without replacement. True if the draw misses all `count` varying columns. */
+function missesAll(job: ForestJob, d: i32, maxFeatures: i32, count: i32): bool {
+  const few = min(maxFeatures, count), others = d - max(maxFeatures, count), drawn = uniform(job.random);
   if (few > others) return false;
   let probability: f64 = 1;
   for (let i = 0; i < few && probability > drawn; i++) probability *= <f64>(others - i) / <f64>(d - i);
@@ -170,7 +170,7 @@ function missesAll(job: ForestJob, d: i32, tries: i32, count: i32): bool {
 
 /** Draws the columns to try from `varying`, and groups the node's entries by them. Returns how many were drawn. */
 function listChosen(job: ForestJob, lo: i32, m: i32, count: i32): i32 {
-  const tallies = job.tallies, varying = job.varying, chosen = min(job.tries, count);
+  const tallies = job.tallies, varying = job.varying, chosen = min(job.maxFeatures, count);
   let to = job.listed;
   for (let t = 0; t < count; t++) {
     const a = varying + (<usize>t << 2);
@@ -199,7 +199,7 @@ function listChosen(job: ForestJob, lo: i32, m: i32, count: i32): i32 {
 /** Like searchByColumn, but reads the node's entries row by row. This avoids drawing constant columns one by one. */
 function searchByRow(job: ForestJob, lo: i32, m: i32): i64 {
   const count = tallyColumns(job, lo, m), tallies = job.tallies, varying = job.varying;
-  if (count == 0 || missesAll(job, job.columns, job.tries, count)) {
+  if (count == 0 || missesAll(job, job.columns, job.maxFeatures, count)) {
     for (let i: usize = 0; i < <usize>count; i++) store<u32>(tallies + (<usize>load<u32>(varying + (i << 2)) << 3), 0);
     return count;
   }
@@ -221,7 +221,7 @@ export function searchSparse(job: ForestJob, lo: i32, m: i32): i64 {
   const n = <f64>job.rows, d = <f64>job.columns;
   const entries = <f64>load<u32>(job.starts + (<usize>job.rows << 2)), nodeEntries = max(1, entries * <f64>m / n);
   // Estimated cost of searchByColumn. The factor d / nodeEntries accounts for drawn columns that have no entry in the node.
-  const drawn = <f64>job.tries * max(1, d / nodeEntries) * (4 + entries / d);
+  const drawn = <f64>job.maxFeatures * max(1, d / nodeEntries) * (4 + entries / d);
   // Once searchByRow is cheaper, it is cheaper in all descendants too. So this subtree need not keep `positions` up to date.
   const hasPositions = drawn < 3 * nodeEntries;
   job.hasPositions = i32(hasPositions);

@@ -13,7 +13,7 @@ import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
 const [n, d, width, bins, size] = [300, 5, 8, 9, 16];
 /** Gradients and curvatures are multiples of this. */
 const unit = 1 / 1024;
-const [lambda, minLeaf, rate, prior] = [0.5, 3, 0.3, 0.25];
+const [lambda, minLeaf, learningRate, prior] = [0.5, 3, 0.3, 0.25];
 
 type Row = { readonly codes: readonly number[]; readonly g: number; readonly h: number };
 
@@ -101,7 +101,7 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
       ...shape,
       lambda,
       minLeaf,
-      rate,
+      learningRate,
       width,
       offsets,
       outputs: 2,
@@ -160,7 +160,7 @@ function checkTrees(
   assert.is(count, 2 * expected.length - 1, 'nodes');
   const found = lab.f32(scores, 2 * n);
   const values = new Map(
-    expected.flatMap((leaf) => leaf.map((row) => [row, rate * leafValue(leaf)])),
+    expected.flatMap((leaf) => leaf.map((row) => [row, learningRate * leafValue(leaf)])),
   );
   const [words, numbers] = [lab.i32(grown + 8, 4 * count), lab.f32(grown + 8, 4 * count)];
   rows.forEach((row, i) => {

@@ -185,9 +185,9 @@ function grow(
   {
     K,
     isListed,
-    tries = d,
+    maxFeatures = d,
     seed = 5,
-  }: { K: number; isListed: boolean; tries?: number; seed?: number },
+  }: { K: number; isListed: boolean; maxFeatures?: number; seed?: number },
   own: ReturnType<typeof both> & { labels: number },
 ) {
   const { kernels } = lab;
@@ -201,7 +201,7 @@ function grow(
     n,
     d,
     K,
-    tries,
+    maxFeatures,
     -1,
     isListed ? 0 : bytes,
     kinds,
@@ -294,7 +294,7 @@ onEveryBuild(
 
 onEveryBuild('sparse forests: a node becomes a leaf if no sampled feature can split it', (lab) => {
   // One column has values, in 24 rows. 5 columns are looked up one by one, 15 among those of the rows.
-  for (const tries of [5, 15]) {
+  for (const maxFeatures of [5, 15]) {
     const seeds = 600;
     let leaves = 0;
     for (let seed = 1; seed <= seeds; seed++) {
@@ -304,11 +304,14 @@ onEveryBuild('sparse forests: a node becomes a leaf if no sampled feature can sp
         ...own,
         labels: lab.input(Int32Array.from({ length: n }, (_, row) => row % 2)),
       };
-      leaves += Number(grow(lab, { K: 2, isListed: true, tries, seed }, all).isLeaf);
+      leaves += Number(grow(lab, { K: 2, isListed: true, maxFeatures, seed }, all).isLeaf);
     }
-    const wanted = 1 - tries / d;
+    const wanted = 1 - maxFeatures / d;
     const error = Math.sqrt((wanted * (1 - wanted)) / seeds);
-    assert.ok(Math.abs(leaves / seeds - wanted) < 4 * error, `${tries}: ${leaves} of ${seeds}`);
+    assert.ok(
+      Math.abs(leaves / seeds - wanted) < 4 * error,
+      `${maxFeatures}: ${leaves} of ${seeds}`,
+    );
   }
 });
 

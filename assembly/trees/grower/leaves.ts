@@ -65,7 +65,7 @@ function visitLeaf(g: Grower, shard: i32, leaf: Node): i32 {
     const counters = locateCounters(g, shard, leaf.rank);
     if (g.delta > 0) store<i64>(counters, sumHuberWeights(rows.count, rows.start, gradientsOf(g, leaf), g.labels, g.scores, g.offset, g.delta));
     else boost_spread(rows.count, rows.start, gradientsOf(g, leaf), g.labels, g.scores, g.offset, leaf.value, g.bucketWidth, counters);
-  } else boost_add(rows.count, rows.start, <f32>(g.rate * leaf.value), g.outputs, g.firstOutput + leaf.tree, g.scores);
+  } else boost_add(rows.count, rows.start, <f32>(g.learningRate * leaf.value), g.outputs, g.firstOutput + leaf.tree, g.scores);
   return rows.count;
 }
 
@@ -133,7 +133,7 @@ export function writeTree(g: Grower, tree: i32): void {
     store<f32>(stats, <f32>node.H, 4);
     if (!node.isSplit) {
       store<i32>(to, -1);
-      store<f32>(to, <f32>(<f64><f32>(g.rate * node.value) + prior), 4);
+      store<f32>(to, <f32>(<f64><f32>(g.learningRate * node.value) + prior), 4);
       store<i64>(to, 0, 8);
       continue;
     }

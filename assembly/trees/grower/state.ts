@@ -16,7 +16,7 @@ export class Grower {
   high: f64;
   minGain: f64;
   smoothing: f64;
-  rate: f64;
+  learningRate: f64;
   // For refitting leaves (leaves.ts). `delta` is 0 without the Huber loss. `offset` is added to the scores.
   quantile: f64;
   delta: f64;

@@ -70,7 +70,7 @@ function describeTrees({ arena, options }: GroupContext): Fields {
     high: getMaxLeafValue(options),
     minGain: Math.max(gamma, getMinGain(loss)),
     smoothing: getCategorySmoothing(loss),
-    rate: learningRate,
+    learningRate,
     quantile: loss.shape,
     counters: countLeafCounters(loss),
     maxDepth: options.maxDepth,

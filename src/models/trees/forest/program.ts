@@ -191,7 +191,7 @@ function describeLimits({ arena, options }: Worker, rows: number): FieldValues<t
   const { ccpAlpha = 0 } = options;
   const maxLeaves = Math.min(options.maxLeaves ?? 0, rows);
   return {
-    tries: maxFeatures,
+    maxFeatures,
     depth: maxDepth === 0 ? -1 : maxDepth,
     minWeight: minLeaf,
     minWeightFraction: options.minWeightFraction ?? 0,

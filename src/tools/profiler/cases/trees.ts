@@ -10,7 +10,7 @@ import { callKernel } from '../../../models/core/solver/buffers.ts';
 /** Columns, and bins of each. */
 const [d, bins] = [16, 64];
 /** Levels of a tree, classes, and columns that are tried at a node. */
-const [depth, classes, tries] = [8, 2, 4];
+const [depth, classes, maxFeatures] = [8, 2, 4];
 /** Bytes of a column in a padded histogram, and in a packed one. */
 const [columnBytes, packedBytes] = [8 * 256, 8 * (bins + 1)];
 
@@ -23,7 +23,7 @@ function forestJob(lab: KernelLab, rows: number) {
     rows,
     columns: d,
     classes,
-    tries,
+    maxFeatures,
     depth,
     bins: lab.bytes(rows * d, () => lab.randomBelow(bins)),
     kinds: lab.integers(d, () => bins),

@@ -5,7 +5,7 @@ export const ForestJob = {
     rows: { type: 'i32', offset: 0 },
     columns: { type: 'i32', offset: 4 },
     classes: { type: 'i32', offset: 8 },
-    tries: { type: 'i32', offset: 12 },
+    maxFeatures: { type: 'i32', offset: 12 },
     depth: { type: 'i32', offset: 16 },
     bins: { type: 'u32', offset: 20 },
     kinds: { type: 'u32', offset: 24 },

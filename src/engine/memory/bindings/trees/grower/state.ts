@@ -13,7 +13,7 @@ export const Grower = {
     high: { type: 'f64', offset: 56 },
     minGain: { type: 'f64', offset: 64 },
     smoothing: { type: 'f64', offset: 72 },
-    rate: { type: 'f64', offset: 80 },
+    learningRate: { type: 'f64', offset: 80 },
     quantile: { type: 'f64', offset: 88 },
     delta: { type: 'f64', offset: 96 },
     deltaShare: { type: 'f64', offset: 104 },
