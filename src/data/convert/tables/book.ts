@@ -88,7 +88,8 @@ export async function openBook(
   let date1904 = false;
   for await (const tag of readTags(archive, workbook)) {
     if (/^workbookPr\/?$/.test(tag.name)) {
-      date1904 = /^(1|true)$/.test(readAttribute(tag, 'date1904') ?? '');
+      // Excel writes a second element of this name, without the attribute.
+      date1904 ||= /^(1|true)$/.test(readAttribute(tag, 'date1904') ?? '');
     }
     if (!/^sheet\/?$/.test(tag.name)) continue;
     const file = targets.get(readAttribute(tag, 'id') ?? '');
