@@ -28,12 +28,14 @@ export async function readFileBytes(path: string, localPath: string): Promise<Bu
   });
 }
 
-/** Matches the headers of a real mail. Forum posts have other headers, which are kept as text. */
+/** Matches the headers of a real mail in a file of any name. Forum posts have other headers, which are kept as text. */
 const MAIL =
   /^(?:[\w-]+:[^\n]*\n(?:[ \t][^\n]*\n)*)*?(?:received|mime-version|content-type|content-transfer-encoding):/i;
 
-const isMail = (bytes: Buffer) =>
-  MAIL.test(bytes.toString('latin1', 0, 4096).replace(/^From [^\n]*\n/, ''));
+function isMail(bytes: Buffer, path: string): boolean {
+  const head = bytes.toString('latin1', 0, 4096).replace(/^From [^\n]*\n/, '');
+  return (/\.eml(\.gz)?$/i.test(path) ? /^[\w-]+:/ : MAIL).test(head);
+}
 
 /** Decodes a whole file. `notify` gets a warning about the encoding. @throws ERR_DATA */
 export async function decodeFile(bytes: Buffer, { notify, ...file }: TextFile): Promise<string> {
@@ -46,7 +48,8 @@ export async function decodeFile(bytes: Buffer, { notify, ...file }: TextFile): 
 export async function readDocument(localPath: string, file: TextFile): Promise<string> {
   const { path, encoding } = file;
   const bytes = await readFileBytes(path, localPath);
-  if (isMail(bytes)) return (await import('./mail.ts')).extractMailText(bytes, { path, encoding });
+  if (isMail(bytes, path))
+    return (await import('./mail.ts')).extractMailText(bytes, { path, encoding });
   const head = { path, text: bytes, mark: 0, whole: true };
   const task = { kind: 'probe', path, purpose: 'corpus', format: 'text', encoding } as const;
   const wrapping = detectWrapping(head, task);

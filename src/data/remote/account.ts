@@ -85,6 +85,11 @@ export async function readAwsAccount(): Promise<AwsAccount> {
     const rule = `AWS_PROFILE must name a profile in ${paths.join(' or ')}, got "${profileName}"`;
     throw new SystemError('ERR_CONFIG', `${rule}\naws configure list-profiles names them`);
   }
+  const session = profile?.['sso_session'];
+  if (session && !profiles[`sso-session.${session}`] && !env['AWS_ACCESS_KEY_ID']) {
+    const rule = `${paths[0]} has no section [sso-session ${session}] for the profile "${profileName}"`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nrun aws configure sso --profile ${profileName}`);
+  }
   const services = profiles[`services.${profile?.['services']}`];
   const settings = { env, profileName, profile: profile ?? {}, services, notes: new Set<string>() };
   const account = resolveAccount(sdk, settings);

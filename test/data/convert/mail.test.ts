@@ -1,7 +1,11 @@
 // The text of a mail: its declared charset counts as stated, and HTML loses only its tags.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readDocument } from '../../../src/data/convert/document.ts';
 import { extractMailText } from '../../../src/data/convert/mail.ts';
+import { withFolder } from '../../helpers/command.ts';
 
 function read(subject: string, type: string, body: string, encoding?: string): string {
   const mail = `Subject: ${subject}\r\nContent-Type: ${type}\r\n\r\n${body}`;
@@ -33,5 +37,18 @@ test('mail: the entities of HTML are letters', () => {
   const html = '<p>Gr&uuml;&szlig;e &#128512; &lt;b&gt; &amp;lt; R&D</p>';
   assert.is(read('a', 'text/html', html), 'a\n Grüße 😀 <b> &lt; R&D ');
 });
+
+test('mail: a file named .eml needs no MIME headers, but a forum post keeps its own', () =>
+  withFolder(async (folder) => {
+    const readAs = (name: string, text: string) => {
+      const path = join(folder, name);
+      writeFileSync(path, text);
+      return readDocument(path, { path });
+    };
+    const mail = 'From: a@example.com\nSubject: =?utf-8?Q?caf=C3=A9?=\n\nbody';
+    assert.is(await readAs('a.EML', mail), 'café\nbody');
+    assert.is(await readAs('a.txt', mail), mail);
+    assert.is(await readAs('b.eml', 'no headers\n\nbody'), 'no headers\n\nbody');
+  }));
 
 test.run();

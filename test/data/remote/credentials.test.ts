@@ -109,6 +109,13 @@ test('credentials are shared by concurrent requests, and renewed with the rotate
     );
   }));
 
+test('a profile that names a missing sso-session is an error that names it', () =>
+  withAwsMock(async (mock) => {
+    mock.write('config', `[default]\n${ssoProfile.replace('session corp', 'session other')}`);
+    expectError(await mock.read(), /has no section \[sso-session corp\]/);
+    await expectRequests(mock, envKeys, 's3 ENV');
+  }));
+
 test('keys that another program renews in ~/.aws are read again, and expired keys are an error', () =>
   withAwsMock(async (mock) => {
     mock.write('credentials', `[default]\n${formatKeys('OLD')}`);
