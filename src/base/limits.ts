@@ -227,6 +227,9 @@ export const limits = {
   holdoutCellsMax: 10_000_000,
   holdoutMs: 30_000,
   crossValidationRows: 1_000,
+  /** The counts of an aggregated table are divided into slices only if the result has at most this many rows and cells. */
+  dividedRowsMax: 1_000_000,
+  dividedCellsMax: 20_000_000,
   /** Classes of `confusionMatrix`, whose cells then take 200 MB. More are probably numbers of a regression. */
   confusionClasses: 5000,
   /** Columns of a saved scaler, whose file has a square matrix: 64 MiB. */

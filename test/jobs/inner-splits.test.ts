@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
-import { upTo } from '../../src/base/lists.ts';
+import { sumBy, upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { formatMessage } from '../../src/base/message.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
@@ -62,6 +62,7 @@ const writePair = (name: string, count: number, drawFeatures: () => object) => {
 const [noise, doctors] = [writePair('noise', 60, drawNoise), writePair('doctors', 600, drawDoctor)];
 
 const logLoss = ({ metrics }: TrainDone) => metrics['logLoss']!;
+const heldOutLoss = ({ test: holdout }: TrainDone) => holdout!.metrics['logLoss']!;
 const squaredError = ({ metrics }: TrainDone) => metrics['rmse']! ** 2;
 function missRate({ test: holdout }: TrainDone) {
   const { interval, rows } = holdout!.report as RegressionReport;
@@ -263,6 +264,72 @@ test('inner splits: rows that are equal by chance stay on both sides', async () 
   for (const model of ['boosting', 'dnn --hidden-layer-sizes 8']) {
     const loss = logLoss(await runCommand(`train ${model} ${path} --test ${path}`));
     assert.ok(loss < 0.1, `${model}: ${loss}`);
+  }
+});
+
+/** Cities with their own rates, as a row for each city and label. `scale` multiplies the counts. The test file has the true rates. */
+function writeAggregated(name: string, { cities = 300, cases = 40, scale = 1 } = {}) {
+  const own = createPrng(cities + cases);
+  const rates = upTo(cities).map(() => 0.1 + 0.8 * own.uniform());
+  const listRows = (count: (rate: number) => number, total: number, unit: number) =>
+    rates.flatMap((rate, city) => {
+      const yes = count(rate);
+      return [total - yes, yes].map((n, y) => ({ city: `c${city}`, n: n * unit, y }));
+    });
+  const draw = (rate: number) =>
+    cases > 1000 ? Math.round(rate * cases) : sumBy(upTo(cases), () => +(own.uniform() < rate));
+  const truth = listRows((rate) => rate, 1, 1);
+  return {
+    line: `${write(`${name}.csv`, listRows(draw, cases, scale))} --label y --sample-weight n --categorical city`,
+    truth: write(`${name}-truth.csv`, truth),
+    best: -sumBy(truth, ({ n }) => n * Math.log(n)) / cities,
+  };
+}
+
+// A constant has a log loss of 0.69, and the true rates have one of about 0.58.
+for (const [model, table] of [
+  ['boosting', {}],
+  ['boosting', { cases: 1e6 }],
+  ['random-forest --n-estimators 31', {}],
+  ['logistic', {}],
+  ['logistic --search C=0.001,1', {}],
+  ['auto --budget 2s', { cities: 40 }],
+] as const) {
+  test(`aggregated tables: ${model} learns the rates, ${JSON.stringify(table)}`, async () => {
+    const { line, truth, best } = writeAggregated('aggregated', table);
+    const loss = logLoss(await runCommand(`train ${model} ${line} --test ${truth}`));
+    assert.ok(loss < best + 0.035, `${loss} for ${best}`);
+  });
+}
+
+test('aggregated tables: the test score is that of new cases', async () => {
+  const { line, best } = writeAggregated('tested');
+  for (const model of ['logistic', 'logistic --search C=0.001,1']) {
+    const loss = heldOutLoss(await runCommand(`train ${model} ${line} --test 20%`));
+    assert.ok(loss > best - 0.02 && loss < best + 0.04, `${model}: ${loss} for ${best}`);
+  }
+});
+
+test('aggregated tables: weights that are no counts give no model worse than a constant', async () => {
+  const { line, truth } = writeAggregated('fractions', { scale: 0.03 });
+  for (const model of ['boosting', 'random-forest --n-estimators 31']) {
+    const loss = logLoss(await runCommand(`train ${model} ${line} --test ${truth}`));
+    assert.ok(loss < 0.7, `${model}: ${loss}`);
+  }
+});
+
+test('aggregated tables: hosts change neither the model nor its score', async () => {
+  const { line } = writeAggregated('hosts', { cases: 8 });
+  for (const model of ['boosting --n-estimators 5', 'random-forest --n-estimators 5']) {
+    const job = parseTrainJob(`${model} ${line} --test 20% --partitions 4 --consistency bsp`, {
+      holdsOut: true,
+    });
+    const [one, two] = [
+      await trainOnSite(job, { threads: [1] }, () => ({})),
+      await trainOnSite(job, { threads: [1, 2] }, () => ({})),
+    ];
+    assert.is(two.modelHash, one.modelHash);
+    assert.is(heldOutLoss(two), heldOutLoss(one));
   }
 });
 

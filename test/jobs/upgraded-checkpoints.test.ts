@@ -137,6 +137,17 @@ async function beginBefore(change: Change, line: string, directory: string) {
   editHeaders(directory, (text) => dropProgress(text).replace(`,"${change}":true`, ''));
 }
 
+test('a training that began before counts were divided ends at the model of that release', () =>
+  withFolder(async (folder) => {
+    const [data, directory] = [join(folder, 'data.csv'), join(folder, 'state')];
+    const rows = upTo(60).map((i) => [i >> 1, 1 + ((i * 7) % 9), i % 2]);
+    writeFileSync(data, ['x,n,y', ...rows].join('\n'));
+    const line = `random-forest ${data} --sample-weight n --n-estimators 3 --consistency bsp`;
+    assert.is.not((await resume(line, directory)).modelHash.slice(0, 8), 'd7ab4d82');
+    await beginBefore('dividedCounts', line, directory);
+    assert.is((await resume(line, directory)).modelHash.slice(0, 8), 'd7ab4d82');
+  }));
+
 test('a training that began before inner splits followed groups keeps its split', () =>
   withFolder(async (folder) => {
     const data = join(folder, 'data.csv');

@@ -224,6 +224,8 @@ export type Samples = LabelScaling & {
     readonly unit?: number;
     /** Each row stands for a whole number of rows. */
     readonly areWhole?: boolean;
+    /** The rows of an aggregated table are split as they are. */
+    readonly areUndivided?: true;
     /** The weights are multiplied by class weights. */
     readonly byClass?: true;
     /**

@@ -109,6 +109,8 @@ export function upgradeCheckpoint(
     /** The trials that choose the saved model have all rows. */
     choosesOnAllRows:
       predates('reservedTests') && (job.search === undefined || job.heldBack?.share === undefined),
+    /** Trials and tests split the rows of an aggregated table as they are. */
+    keepsCounts: predates('dividedCounts'),
     /** The header of a new state, with its marks. */
     addMarks: <Header extends { readonly identity: object }>(header: Header): Header => ({
       ...header,

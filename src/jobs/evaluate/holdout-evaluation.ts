@@ -18,6 +18,7 @@ import type {
   TrainOutcome,
   TrainRequest,
 } from '../../models/core/model.ts';
+import { divideCounts } from '../../models/core/holdout/divide-counts.ts';
 import type { ChosenFold } from '../../models/core/holdout/nested-choice.ts';
 import type { Split } from '../../models/splits/attributes.ts';
 import { isProgramPath } from '../../base/program-path.ts';
@@ -192,7 +193,8 @@ async function evaluateLabelled(
   const request = input.request as unknown as TrainRequest<Samples>;
   const isLong = trainingMs > limits.holdoutMs || !isEvaluatedByDefault(input.model, request.data);
   if (!how.asked && isLong) return undefined;
-  const trial = { model: input.model as unknown as Model<Samples>, request };
+  const model = input.model as unknown as Model<Samples>;
+  const trial = { model, request: await divideCounts(session, model, request) };
   const result = await evaluateHoldout(
     { ...session, checkpointer },
     { ...trial, how, chosenFolds, wish: thresholdSpec },

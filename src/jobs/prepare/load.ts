@@ -9,6 +9,7 @@ import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import { catalogue } from '../../models/catalogue.ts';
+import { keepCounts } from '../../models/core/holdout/divide-counts.ts';
 import { checkWarmStart } from '../../models/core/warm-start/warm-start-checks.ts';
 import type { LooseModel } from '../../models/core/model.ts';
 import { reserveFolder, type ModelFolder } from '../../models/store/model-folder.ts';
@@ -237,8 +238,9 @@ async function finishLoading(
   host: JobHost,
   { hooks: allHooks, startMs }: LoadRequest,
   { resumed, world, from, inherited, userNames, pooled, ...requested }: PreparedJob,
-  read: TrainingData,
+  given: TrainingData,
 ): Promise<LoadedTraining> {
+  const read = resumed?.upgrade.keepsCounts ? { ...given, data: keepCounts(given.data) } : given;
   const { job, model } = switchToVariant(requested, read.data);
   const hooks = filterHooks(world, allHooks);
   const session = createSession(host, hooks, world);

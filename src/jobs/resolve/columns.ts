@@ -11,6 +11,7 @@ import {
   type Schema,
 } from '../../engine/dataset/schema.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
+import { planCounts } from '../../models/core/holdout/divide-counts.ts';
 import { findRowCells } from '../../models/core/holdout/row-cells.ts';
 import { groupCopies } from '../../models/splits/copies.ts';
 import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
@@ -27,6 +28,7 @@ import {
   formatGain,
   unlessRefused,
   type Losses,
+  type TrialRows,
   type WithData,
 } from './scorer.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
@@ -79,16 +81,16 @@ async function createJudge<Read extends WithData>(given: DefaultsContext<Read>, 
     (await import('../../models/auto/model.ts')).findLinearModel(data);
   const session = { ...muteSession(given.session), onTrial: () => undefined };
   const context = { ...given, session, ...(linear && { model: linear, typed: [] }) };
-  const measured = new Map<Read, { rows: Int32Array; losses: Losses | undefined }>();
-  return async (setup: TrainingSetup<Read>, rows: Int32Array) => {
+  const measured = new Map<Read, TrialRows & { losses: Losses | undefined }>();
+  return async (setup: TrainingSetup<Read>, trial: TrialRows) => {
     const known = measured.get(setup.read);
-    if (known?.rows.join() === rows.join()) return known.losses;
+    if (known?.rows.join() === trial.rows.join() && known.plan === trial.plan) return known.losses;
     const own = linear ? { ...setup, options: listDefaults(linear.options) } : setup;
     const { options, read } = await withScaling(context, own);
     // More columns may need a stronger penalty before they help.
     const training = { data: read.data as Samples, options };
-    const { best } = await tunePenalty(context, createScorer(context, rows, 5), training);
-    measured.set(read, { rows, losses: best?.score });
+    const { best } = await tunePenalty(context, createScorer(context, trial, 5), training);
+    measured.set(read, { ...trial, losses: best?.score });
     return best?.score;
   };
 }
@@ -121,10 +123,11 @@ export async function chooseColumns<Read extends WithData>(
     ) {
       // The candidate's columns decide which rows are copies of each other.
       const rows = await runCooperatively(pickTrialRows(arena, read.data), undefined);
+      const plan = await planCounts(session, { ...request, data: read.data });
       const standings = await runTrial<TrainingSetup<Read>, Losses>(session, {
         name: 'columns',
         candidates: () => [best, { ...extended, read }],
-        score: (_, setup) => judge(setup, rows),
+        score: (_, setup) => judge(setup, { rows, plan }),
         isCostly: () => true,
       });
       const [gain, column] = [formatGain(standings), formatColumnArgument({ name, at })];

@@ -2,6 +2,7 @@
 import { upTo } from '../../base/lists.ts';
 import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
+import { planCounts } from '../../models/core/holdout/divide-counts.ts';
 import { formatOptionFlags, type ModelOptions } from '../../models/core/options/options.ts';
 import { runTrial } from '../../models/core/settings/trial.ts';
 import { measureGain } from '../../models/core/settings/winner.ts';
@@ -75,7 +76,8 @@ export async function choosePenalty<Read extends WithData>(
   const { options, read } = setup;
   const { data } = read;
   if (!canRunTrial(context, data) || !needsPenaltyTrial(context, data, options)) return setup;
-  const score = createScorer(context, Int32Array.from(upTo(data.rows)), folds);
+  const plan = await planCounts(context.session, { ...context.request, data });
+  const score = createScorer(context, { rows: Int32Array.from(upTo(data.rows)), plan }, folds);
   const standings = await tunePenalty(context, score, { data, options });
   const gain = formatGain(standings);
   if (gain === undefined) return setup;

@@ -2,6 +2,7 @@
 // a program's data take this same way, so that a table gives one model from any source.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Choice, Chooser } from '../../models/auto/model.ts';
+import { applyCountPlan, planCounts } from '../../models/core/holdout/divide-counts.ts';
 import type { TestSplits } from '../../models/core/holdout/nested-choice.ts';
 import type { Model, TrialReport } from '../../models/core/model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
@@ -97,7 +98,10 @@ async function selectModel<Read extends WithData>(
   { choose }: Chooser,
   setup: TrainingSetup<Read>,
 ): Promise<Omit<ResolvedTraining<Read>, 'trials'>> {
-  const data = setup.read.data as Samples;
+  const given = { ...request, options: setup.options, data: setup.read.data as Samples };
+  const plan = await planCounts(session, given);
+  const data = await applyCountPlan(session, { model: {}, request: given }, plan);
+  const divided = new Map([[setup.read, Promise.resolve(data)]]);
   const readings = new Map<string, Promise<Read>>();
   const readFor = (model: Model<Samples>) => {
     const isCoded = model.coded === true && data.schema !== undefined;
@@ -107,6 +111,13 @@ async function selectModel<Read extends WithData>(
     if (!readings.has(form)) readings.set(form, readCoded(model, setup.table));
     return readings.get(form)!;
   };
+  const rowsFor = async (model: Model<Samples>) => {
+    const read = await readFor(model);
+    const own = { ...given, data: read.data as Samples, options: listDefaults(model.options) };
+    if (!divided.has(read))
+      divided.set(read, applyCountPlan(session, { model, request: own }, plan));
+    return divided.get(read)!;
+  };
   const { createTrialRunner } = await import('../search/auto-trials.ts');
   const testSplits = (await reserveTestRows?.(data)) ?? { splits: [], choosesOnAllRows: true };
   const checkpoint = await openCheckpoint?.(setup);
@@ -115,13 +126,14 @@ async function selectModel<Read extends WithData>(
     data,
     options: setup.options,
     testSplits,
-    rowsFor: async (model) => (await readFor(model)).data as Samples,
+    rowsFor,
     runTrials: createTrialRunner(session, { ...trialSite, checkpoint }),
   }).catch(async (thrown: unknown) => {
     await checkpoint?.suspend();
     throw thrown;
   });
   const { model } = chosen;
+  const isWhole = plan !== undefined && chosen.data.rows === data.rows;
   const options = { ...listDefaults(model.options), ...chosen.options };
   return {
     ...setup,
@@ -130,7 +142,8 @@ async function selectModel<Read extends WithData>(
     chosen,
     checkpoint,
     settings: { ...setup.settings, ...describeWinner('auto', chosen.options) },
-    read: { ...(await readFor(model)), data: chosen.data },
+    // The winner divides the counts of all rows itself.
+    read: { ...(await readFor(model)), ...(!isWhole && { data: chosen.data }) },
   };
 }
 

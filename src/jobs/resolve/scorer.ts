@@ -5,6 +5,7 @@ import { roundToDigits } from '../../base/decimal.ts';
 import { limits } from '../../base/limits.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { createRowLoss } from '../../models/core/evaluate/row-losses.ts';
+import { applyCountPlan, type CountPlan } from '../../models/core/holdout/divide-counts.ts';
 import { takeSamples } from '../../models/core/holdout/subset.ts';
 import type { Model } from '../../models/core/model.ts';
 import { resolveOptions, type ModelOptions } from '../../models/core/options/options.ts';
@@ -92,9 +93,12 @@ export const unlessRefused = <T>(attempt: Promise<T>): Promise<T | undefined> =>
 /** Measures options on data that has the rows of the trial. Undefined if the model refuses them. */
 export type Scorer = (data: Samples, options: ModelOptions) => Promise<Losses | undefined>;
 
+/** `plan`: that of an aggregated table. It applies if the trial has all rows. */
+export type TrialRows = { readonly rows: Int32Array; readonly plan: CountPlan | undefined };
+
 export function createScorer(
   context: DefaultsContext<unknown>,
-  rows: Int32Array,
+  { rows, plan }: TrialRows,
   folds: number,
 ): Scorer {
   const { session, classRules } = context;
@@ -110,7 +114,14 @@ export function createScorer(
     if (typeof options['C'] === 'number' && !context.typed.includes('C'))
       Object.assign(options, { C: (options['C'] * data.rows) / trainingRows });
     const derived = { ...options, ...classRules?.deriveOptions?.(data, options) };
-    const sample = count < data.rows ? takeSamples(arena, data, rows) : data;
+    const sample =
+      count < data.rows
+        ? takeSamples(arena, data, rows)
+        : await applyCountPlan(
+            session,
+            { model: {}, request: { ...request, data, options } },
+            plan,
+          );
     const parts = await unlessRefused(
       predictFolds(session, {
         model: context.model as unknown as Model<Samples>,

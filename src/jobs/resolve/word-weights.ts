@@ -2,6 +2,7 @@
 import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { sumGivenWeights, weightOf } from '../../models/core/prepare/sample-weights.ts';
+import { planCounts } from '../../models/core/holdout/divide-counts.ts';
 import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
 import { runTrial } from '../../models/core/settings/trial.ts';
 import { applyChoice } from './choice.ts';
@@ -66,7 +67,8 @@ export async function chooseWordWeighting<Read extends WithData>(
   if (!isPenaltyOpen(context, counts) || !canTryTfIdf(context, counts, data)) return counts;
   const { arena } = context.session.host;
   const rows = pickSampleRows(arena, data, Math.min(data.rows, trialRowsMax));
-  const score = createScorer(context, rows, 3);
+  const plan = await planCounts(context.session, { ...context.request, data });
+  const score = createScorer(context, { rows, plan }, 3);
   const options = { C: (tfIdfC * weightOf(data)) / sumGivenWeights(data) };
   const choice = { source: 'trial', by: 'tf-idf', options, table: { tfIdf: true } } as const;
   const weighted = applyChoice(counts, choice);

@@ -12,6 +12,7 @@ import { msg, type Message } from '../../base/message.ts';
 import type { World } from '../../base/world.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
+import { divideCounts } from '../../models/core/holdout/divide-counts.ts';
 import { createDivision } from '../../models/core/holdout/fold-model.ts';
 import type { LooseModel, Model, Session, TrainRequest } from '../../models/core/model.ts';
 import { formatOptionFlags, type ScalarOptions } from '../../models/core/options/options.ts';
@@ -198,6 +199,15 @@ async function searchLoaded(
   }
 }
 
+/** The training with data that can be split. */
+async function divideLoaded({ resumed, createRequest }: SearchContext, loaded: LoadedTraining) {
+  if (resumed?.upgrade.keepsCounts) return loaded;
+  const { host, hooks, world, model } = loaded;
+  const request = { ...createRequest(loaded), data: loaded.data };
+  const { data } = await divideCounts(createSession(host, hooks, world), model, request);
+  return { ...loaded, data };
+}
+
 /** The splits of the evaluation. */
 async function reserveRows(
   { resumed, createRequest }: SearchContext,
@@ -261,20 +271,22 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
   };
   const workAlone = <T>(body: () => Promise<T>) =>
     world.size === 1 ? body() : host.workAlone!(body);
-  const [loaded, tests, checkpoint] = await collective(world, 'search data', async () => {
+  const [loaded, divided, tests, checkpoint] = await collective(world, 'search data', async () => {
     const read = await workAlone(() =>
       load({ ...applyCandidate(job, model, candidates[0]!), reading }),
     );
+    const sliced = await workAlone(() => divideLoaded(context, read));
     return [
       read,
-      await workAlone(() => reserveRows(context, read)),
+      sliced,
+      await workAlone(() => reserveRows(context, sliced)),
       world.rank === 0 && context.resumed ? await openSearchCheckpoint(context, read) : undefined,
     ] as const;
   });
   let isComplete = false;
   try {
     const found = await workAlone(() =>
-      searchLoaded(context, loaded, { ...tests, candidates, checkpoint }),
+      searchLoaded(context, divided, { ...tests, candidates, checkpoint }),
     );
     const refit = async (): Promise<TrainDone> => {
       const { best: summary, winners } = found!;
@@ -282,7 +294,7 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
       const { timeShares: _, ...done } = await train({
         ...loaded,
         job: applyCandidate(loaded.job, model, summary.bestParams),
-        chosenFolds: listChosenFolds(context, loaded, { ...tests, winners }),
+        chosenFolds: listChosenFolds(context, divided, { ...tests, winners }),
         sources: {
           ...loaded.sources,
           resolved: {

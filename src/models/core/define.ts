@@ -34,6 +34,7 @@ import { listDeclaredTensors } from '../store/stored.ts';
 import type { StateRules } from '../store/stored-rules.ts';
 import type { SizeEstimate } from './train/size-estimate.ts';
 import type { Unused } from './options/unused.ts';
+import { divideCounts } from './holdout/divide-counts.ts';
 import { addShuffling } from './prepare/shuffling.ts';
 import { noMetrics, withSharedMetrics } from './evaluate/shared-metrics.ts';
 import { withFeatureRanges, withFeatureStats } from './prepare/feature-stats.ts';
@@ -313,7 +314,10 @@ async function finishTraining<Data extends Dataset>(
 /** Wraps a model of samples in what all of them share. */
 function wrapSamples(model: Defined<Samples, OptionTable>) {
   const scaled = withLabelScaling(addShuffling(model));
-  return withSharedMetrics('baseMargin' in model.table ? withBaseMargins(scaled) : scaled);
+  const whole = withSharedMetrics('baseMargin' in model.table ? withBaseMargins(scaled) : scaled);
+  const train: typeof model.train = async (session, request) =>
+    whole.train(session, await divideCounts(session, model, request));
+  return { ...whole, train };
 }
 
 function assembleDefinition<Kind extends Dataset['kind'], const O extends OptionTable>({

@@ -3,7 +3,7 @@
 //
 //   repeats in a sample? ─▶ hash all rows ─▶ many repeats with the same label? ─▶ too many values for chance? ─▶ copies
 import { concatArrays } from '../../base/concat.ts';
-import { incrementCount, sumBy, upTo } from '../../base/lists.ts';
+import { countOccurrences, incrementCount, sumBy, upTo } from '../../base/lists.ts';
 import { mix } from '../../base/mix.ts';
 import type { Range } from '../../base/ranges.ts';
 import { cellCost, forEachInSteps, mapInSteps, type Steps } from '../../base/steps.ts';
@@ -25,6 +25,8 @@ const sampleRows = 1000;
 const columnSets = 128;
 /** Beyond this number, unrelated rows share a group, because the splitter has an object for each group. */
 const groupsMax = 2 ** 17;
+/** If chance would give fewer equal rows the same label, their absence shows nothing. */
+const expectedMatchesMin = 4;
 
 /** Those of the rows in `own`, counted from its first, that show whether a table of `rows` rows has repeats. */
 export function drawProbeRows(rows: number, { first, last }: Range): Steps<Int32Array> {
@@ -132,8 +134,8 @@ function* areMatchesRare(sample: readonly Uint32Array[], distinct: number): Step
   return false;
 }
 
-/** The hashes of this host's rows, and their matches; undefined unless there are copies. A host without `cells` vetoes. */
-function* findCopies(attributes: RowAttributes) {
+/** The hashes of this host's rows, and their matches; undefined if few rows repeat. A host without `cells` vetoes. */
+function* matchRows(attributes: RowAttributes) {
   const { rows, cells } = attributes;
   const { peers: hosts, own } = findShard(attributes);
   const probed = yield* drawProbeRows(rows, own);
@@ -149,12 +151,46 @@ function* findCopies(attributes: RowAttributes) {
     return undefined;
   const keys = new Float64Array(count);
   yield* forEachInSteps(count, cells.cost, (row) => (keys[row] = cells.hash(row)));
-  const { copies, readFirsts } = yield* matchKeys({ peers, own }, keys, yield* cells.readLabels());
+  const labels = yield* cells.readLabels();
+  return {
+    peers,
+    cells,
+    probed,
+    keys,
+    labels,
+    ...(yield* matchKeys({ peers, own }, keys, labels)),
+  };
+}
+
+/** `matchRows`, if the equal rows are copies. */
+function* findCopies(attributes: RowAttributes) {
+  const matched = yield* matchRows(attributes);
+  if (matched === undefined) return undefined;
+  const [{ rows }, { peers, cells, keys, copies, readFirsts }] = [attributes, matched];
   const distinct = rows - copies.same - copies.other;
   // A table with so few distinct rows lists its cases, and each is a large share of any test set.
   if (!areSignificant(copies, rows) || distinct * negligibleShare <= 1) return undefined;
   const sample = yield* sampleDistinctRows(peers, cells, keys, distinct);
   return (yield* areMatchesRare(sample, distinct)) ? { keys, readFirsts, distinct } : undefined;
+}
+
+/**
+ * A group for each combination of features, if the table is aggregated: many rows repeat the features of another, but hardly
+ * any its label too, although chance would have made them.
+ */
+export function* groupAggregates(attributes: RowAttributes): Steps<Int32Array | undefined> {
+  const matched = yield* matchRows(attributes);
+  if (matched === undefined) return undefined;
+  const { peers, probed, labels, copies, readFirsts } = matched;
+  const sample = (yield* peers.gather(Array.from(probed, (row) => labels[row]!))).flat();
+  const pairs = sumBy([...countOccurrences(sample).values()], (count) => count * (count - 1));
+  const repeats = copies.same + copies.other;
+  const expected = (repeats * pairs) / (sample.length * (sample.length - 1));
+  const isAggregated =
+    repeats >= negligibleShare * attributes.rows &&
+    expected >= expectedMatchesMin &&
+    copies.same <= negligibleShare * expected;
+  return isAggregated ? yield* mapRows(yield* readFirsts(), (row) => row % groupsMax) : undefined;
 }
 
 /** A group for each of this host's rows, which its cells decide; undefined without copies. Checkpoints depend on these ids. */

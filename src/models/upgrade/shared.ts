@@ -1,5 +1,6 @@
 // What earlier releases did differently for all models of samples.
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import { keepCounts } from '../core/holdout/divide-counts.ts';
 import type { Session, TrainRequest } from '../core/model.ts';
 import { measureLabelScale } from '../core/prepare/label-scaling.ts';
 import type { OldCheckpoint, Upgrade } from './upgrade.ts';
@@ -8,7 +9,7 @@ import type { OldCheckpoint, Upgrade } from './upgrade.ts';
 export function upgradeRows({ data, options }: TrainRequest<Dataset>, old: OldCheckpoint): Dataset {
   if (data.kind !== 'samples') return data;
   const byRow: Samples = {
-    ...data,
+    ...(old.predates('dividedCounts') ? keepCounts(data) : data),
     ...(old.predates('storedSettings') && { ignoresCopies: true }),
     ...(old.predates('copiesOnDisk') && data.spill && { ignoresCopies: true }),
     ...(old.predates('copyBags') && { bagsIgnoreCopies: true }),

@@ -31,6 +31,8 @@ export const trainingChanges = [
   'reservedTests',
   // Rows on disk are searched for copies.
   'copiesOnDisk',
+  // The counts of an aggregated table are divided into slices.
+  'dividedCounts',
 ] as const;
 
 /** The changes to the rows that a model gets. The identity of a state marks them. */

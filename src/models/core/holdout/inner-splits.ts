@@ -11,7 +11,7 @@ import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { RowAttributes, Split } from '../../splits/attributes.ts';
-import { hashCopyGroups } from '../../splits/copies.ts';
+import { groupAggregates, hashCopyGroups } from '../../splits/copies.ts';
 import { numberItems, singleHostPeers, type Peers } from '../../splits/peers.ts';
 import { assignFolds, countUnits, markHoldout, splitAt } from '../../splits/splitter.ts';
 import type { Session } from '../model.ts';
@@ -60,6 +60,12 @@ export async function countDependentUnits(session: Session, data: Samples) {
 export const findCopyGroups = (session: Session, data: Samples) =>
   runSplitter(session, (peers) =>
     hashCopyGroups(describeLocalRows(peers, session.host.arena, data)),
+  );
+
+/** A group for each of this host's rows, by its features. Undefined unless the table is aggregated. All hosts must call this. */
+export const findAggregateGroups = (session: Session, data: Samples) =>
+  runSplitter(session, (peers) =>
+    groupAggregates(describeLocalRows(peers, session.host.arena, data)),
   );
 
 const readClasses = (arena: Arena, data: Samples) =>
