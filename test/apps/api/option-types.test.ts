@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import * as P from '../../../src/index.ts';
-import { withFolder } from '../../helpers/command.ts';
+import { packageFolder, withFolder } from '../../helpers/command.ts';
 import { all } from '../../helpers/long.ts';
 
 test.before(() => void process.removeAllListeners('warning'));
@@ -121,6 +121,22 @@ test("readTable takes Python's names of encodings, as train does", () =>
     assert.match(await P.readTable(path).then(() => '', String), "encoding: 'windows-1252'");
     const table = await P.readTable(path, { encoding: 'latin-1' });
     assert.equal(table.column('city'), ['Köln', 'München']);
+  }));
+
+test('where a function has no option encoding, the error leads to readTable', () =>
+  withFolder(async (folder) => {
+    const path = join(folder, 'cities.csv');
+    writeFileSync(path, `city,n\n${'Köln,1.5\nMünchen,2.5\n'.repeat(10)}`, 'latin1');
+    const table = await P.readTable(path, { encoding: 'windows-1252' });
+    const advice = "for example readTable(path, { encoding: 'windows-1252' })";
+    const refuse = (call: Promise<unknown>) => call.then(() => '', String);
+    const program = join(packageFolder, 'test/testdata/releases/7ae501fc3/program/line.mjs');
+    assert.match(await refuse(P.run(program, { data: path })), advice);
+    await P.run(program, { data: table, target: 'n' });
+    const boosting = new P.GradientBoostingRegressor({ validation: path, threads: 1 });
+    assert.match(await refuse(boosting.fit(table, 'n')), advice);
+    for (const call of [() => P.readTable(path), () => P.train({ model: 'lasso', data: path })])
+      assert.match(await refuse(call()), "for example encoding: 'windows-1252'");
   }));
 
 test.run();

@@ -40,6 +40,8 @@ export function createLibraryWording(spellings: Spellings = []): Wording {
     if (ARGUMENTS.includes(name)) return value + rest!;
     if (/^-?\d[\d.]*(e-?\d+)?$/.test(value)) return `${key}: ${value}${rest}`;
     const isEncoding = name === 'encoding' && /[\d_]/.test(value);
+    // Only the functions that take files have this option.
+    if (isEncoding && !keys.has(name)) return `readTable(path, { encoding: '${value}' })${rest}`;
     return isEncoding || isChoice(name, value) ? `${key}: '${value}'${rest}` : key + following;
   };
 }
