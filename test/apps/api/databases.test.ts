@@ -1,4 +1,6 @@
 // Tables from the real pg, DuckDB and apache-arrow give the models of the same rows as objects.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -7,6 +9,7 @@ import {
   Lasso,
   LogisticRegression,
   MatrixFactorization,
+  readTable,
   type ArrowTable,
 } from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
@@ -140,11 +143,13 @@ type Table = ArrowTable<Row> & {
   getChild(name: string): Vector & ArrayLike<boolean>;
 };
 type Arrow = Record<
+  | 'Binary'
   | 'Bool'
   | 'DateDay'
   | 'Decimal'
   | 'Dictionary'
   | 'Field'
+  | 'FixedSizeBinary'
   | 'FixedSizeList'
   | 'Float32'
   | 'Float64'
@@ -267,4 +272,50 @@ longTest('databases: the less common Arrow types are read', async () => {
 });
 
 test.after(close);
+longTest('databases: binary ids mean the same in an Arrow table, in its file, and as buffers', () =>
+  withFolder(async (folder) => {
+    const arrow = requireDriver('apache-arrow') as Arrow;
+    const rows = Array.from({ length: 60 }, (_, i) => ({
+      user: Buffer.alloc(16, 200 + (i % 10)),
+      item: Buffer.from(`item ${i % 6}`),
+      rating: 1 + ((i * i) % 5),
+    }));
+    const column = (name: keyof (typeof rows)[0], type: object) =>
+      arrow.vectorFromArray(
+        rows.map((row) => row[name]),
+        type,
+      );
+    const table = new arrow.Table({
+      user: column('user', new arrow.FixedSizeBinary(16)),
+      item: column('item', new arrow.Binary()),
+      rating: column('rating', new arrow.Int32()),
+    });
+    const path = join(folder, 'ratings.arrows');
+    writeFileSync(path, arrow.tableToIPC(table));
+    const file = await readTable(path);
+    const options = { nComponents: 2, threads: 1 };
+    // Buffers give the ids in base64, as stored models have them.
+    for (const [source, readers] of [
+      [table, [file, rows]],
+      [file, [table, rows]],
+      [rows, [table]],
+    ] as const) {
+      const model = await new MatrixFactorization(options).fit(source);
+      const expected = await model.predict(source);
+      assert.ok(new Set(expected).size > 5);
+      for (const reader of readers) {
+        assert.equal(await model.predict(reader), expected);
+        for await (const { items } of model.recommendAll({ exclude: reader }))
+          assert.is(items.length, 3);
+        const updated = await new MatrixFactorization({ ...options, warmStart: model }).fit(reader);
+        assert.is(updated.rowOf('users', rows[9]!.user), 9);
+        assert.is(
+          updated.rowOf('items', source === rows ? 'item 0' : rows[0]!.item.toString('base64')),
+          -1,
+        );
+      }
+    }
+  }),
+);
+
 test.run();

@@ -50,7 +50,13 @@ import {
   type Fitted,
   type FitSummary,
 } from '../fitted/fitted.ts';
-import { checkLengths, loadRatings, mapIdsToRows, buildIdLookups } from '../inputs/ratings.ts';
+import {
+  checkLengths,
+  loadRatings,
+  mapIdsToRows,
+  buildIdLookups,
+  spellId,
+} from '../inputs/ratings.ts';
 import {
   convertRating,
   readRatings,
@@ -130,7 +136,8 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
 
   /** Row of a user or an item in the tensors; −1 if the training data lacks it. */
   rowOf(side: 'users' | 'items', id: AnyId): number {
-    return this.#sides[side].rowOf(toCell(id) as Id);
+    const known = this.#sides[side];
+    return known.rowOf(spellId(id, known) as Id);
   }
 
   /**

@@ -3,17 +3,17 @@
 import { configError } from '../../../base/errors.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { toCell } from '../../../data/cells/values.ts';
 import {
   countBatchUsers,
   groupByUser,
   type PairBlock,
 } from '../../../models/core/predict/recommend-batches.ts';
-import { checkId, isId, type Id, type IdMaps } from '../../../models/factors/mf/ids.ts';
+import { checkId, isId, type Id, type IdMap, type IdMaps } from '../../../models/factors/mf/ids.ts';
 import { mf } from '../../../models/factors/mf/model.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { withModelOnHost, type Fitted } from './fitted.ts';
 import { readRatings, type AnyId, type AnyPairs, type Pairs } from '../inputs/rating-rows.ts';
+import { spellId } from '../inputs/ratings.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { addSignal } from '../options/abort-options.ts';
 import { limits } from '../../../base/limits.ts';
@@ -85,9 +85,9 @@ function* slicePairs({ users, items }: Pairs<unknown>): Generator<Pairs<unknown>
 }
 
 /** The plain id at position `index` of the list `name`. @throws ERR_CONFIG for a value that cannot be an id */
-function toId(value: unknown, name: string, index: number): Id | bigint {
+function toId(value: unknown, known: IdMap, name: string, index: number): Id | bigint {
   if (isId(value)) return value;
-  const id = toCell(value);
+  const id = spellId(value, known);
   checkId(id, `${name}[${index}]`);
   return id;
 }
@@ -107,8 +107,10 @@ function* indexExcluded(
   const indexBlock = ({ users, items }: Pairs<unknown>, first: number): PairBlock => {
     const block = { users: new Int32Array(users.length), items: new Int32Array(users.length) };
     for (let k = 0; k < users.length; k++) {
-      block.users[k] = numberUser(toId(users[k], 'the user of exclude', first + k));
-      block.items[k] = sides.items.rowOf(toId(items[k], 'the item of exclude', first + k));
+      block.users[k] = numberUser(toId(users[k], sides.users, 'the user of exclude', first + k));
+      block.items[k] = sides.items.rowOf(
+        toId(items[k], sides.items, 'the item of exclude', first + k),
+      );
     }
     return block;
   };
@@ -167,7 +169,7 @@ export async function* streamRecommendations<User, Item>(
       : users;
   let position = 0;
   const describeUser = (value: User) => {
-    const id = toId(value, 'users', position++);
+    const id = toId(value, sides.users, 'users', position++);
     const user = sides.users.rowOf(id);
     return { user, known: findExcluded(id, user) };
   };

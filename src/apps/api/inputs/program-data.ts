@@ -128,9 +128,8 @@ async function loadPairs(
     copy: false,
   });
   const warmStart =
-    from?.facts.legacyTypes === true
-      ? readIdMaps(await runCooperatively(copyModelFromHost(session.host, from), session.signal))
-      : undefined;
+    from &&
+    readIdMaps(await runCooperatively(copyModelFromHost(session.host, from), session.signal));
   const encoding = known ? { known: readIdMaps(known.fitted) } : { warmStart };
   const loaded = await loadRatings(session, arrays, encoding);
   const areEvents = known === undefined && arrays.ratings === undefined;

@@ -1,9 +1,10 @@
 // Ratings as a program passes them, parallel arrays or a table in any form, converted to parallel arrays.
 // The columns of a table are found by name, like the columns of a file: userId, movie_id, stars.
+import { isUint8Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
-import { toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
+import { toCell, toNumber, TypedValue, type DriverValue } from '../../../data/cells/values.ts';
 import { findRoleCandidates, isOpinionName } from '../../../data/load-ratings.ts';
 import type { Id } from '../../../models/factors/mf/ids.ts';
 import { concatArrays } from '../../../base/concat.ts';
@@ -121,6 +122,17 @@ function createValueList() {
   };
 }
 
+/** Returns a `toCell` that leaves binary values to `spellId`. Equal ones are stored once. */
+function createConverter() {
+  const kept = new Map<unknown, unknown>();
+  return (value: unknown): unknown => {
+    if (typeof value !== 'object') return value;
+    const cell = toCell(value);
+    if (!isUint8Array(value instanceof TypedValue ? value.stored : value)) return cell;
+    return kept.get(cell) ?? kept.set(cell, value).get(cell);
+  };
+}
+
 type ReadOptions = {
   readonly signal?: AbortSignal | undefined;
   readonly withRatings: boolean;
@@ -139,6 +151,7 @@ function createRatingReader({ signal, withRatings }: ReadOptions) {
     if (withRatings && !has(found[2]!)) warning = warnOfUnusedAmount(listKeys());
     return found;
   };
+  const context = { convert: createConverter() };
   const add = (read: (role: number) => unknown) => {
     for (let role = 0; role < keys!.length; role++) {
       const value = read(role);
@@ -158,7 +171,7 @@ function createRatingReader({ signal, withRatings }: ReadOptions) {
         () => Object.keys(toRecord(row)),
         (key) => lookUpColumn(row, key) !== undefined,
       );
-      return add((role) => lookUpColumn(row, keys![role]!));
+      return add((role) => lookUpColumn(row, keys![role]!, context));
     },
     addChunk({ rows, names, open }: ColumnChunk) {
       // A file without a header has the user, the item and the rating first.
@@ -170,7 +183,7 @@ function createRatingReader({ signal, withRatings }: ReadOptions) {
       const columns = keys.map((key) =>
         names.includes(key) ? open(names.indexOf(key)) : undefined,
       );
-      return forEachInTurn(rows, (row) => add((role) => toCell(columns[role]?.read(row))));
+      return forEachInTurn(rows, (row) => add((role) => context.convert(columns[role]?.read(row))));
     },
     finish(): RatingArrays {
       const [users, items, ratings] = lists.map((list) => list.toArray());

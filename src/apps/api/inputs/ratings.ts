@@ -1,10 +1,12 @@
 // Copies the caller's ratings (rating-rows.ts) into the memory of a host. Small integer ids are used
 // directly as row indices. String ids, and integers with large gaps, are numbered in order of appearance.
 import { forEachRange, type Steps } from '../../../base/steps.ts';
+import { isUint8Array } from '../../../base/built-ins.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
-import { toCell } from '../../../data/cells/values.ts';
+import { convertBinary } from '../../../data/cells/logical-types.ts';
+import { toCell, TypedValue } from '../../../data/cells/values.ts';
 import { fitRatingOffset } from '../../../data/preprocessing.ts';
 import { allocateIds } from '../../../data/load/ids.ts';
 import { maxIdSpan } from '../../../data/probe/id-span.ts';
@@ -13,6 +15,7 @@ import {
   checkId,
   createIntegerIdMap,
   createListedIdMap,
+  isId,
   roundId,
 } from '../../../models/factors/mf/ids.ts';
 import type { Id, IdMap, IdMaps } from '../../../models/factors/mf/ids.ts';
@@ -27,9 +30,24 @@ const directIdsMax = 4_194_304;
 /** Converting an id takes as long as copying this many numbers. */
 const idCost = 16;
 
+/**
+ * The cell of an id. Bytes have two spellings, and get the one that the model knows. Otherwise those of an Arrow table are
+ * spelled as in a file, and a buffer in base64.
+ */
+export function spellId(value: unknown, known: IdMap | undefined): unknown {
+  const isTyped = value instanceof TypedValue;
+  const bytes = isTyped ? value.stored : value;
+  if (typeof bytes !== 'object' || !isUint8Array(bytes)) return toCell(value);
+  const isKnown = (id: unknown) => known !== undefined && isId(id) && known.rowOf(id) >= 0;
+  const usual = toCell(isTyped ? value.logical : bytes);
+  if (known === undefined || isKnown(usual)) return usual;
+  const other = isTyped ? toCell(bytes) : convertBinary(bytes);
+  return isKnown(other) ? other : usual;
+}
+
 /** @throws ERR_CONFIG for a value that cannot be an id */
-function readId(ids: ArrayLike<unknown>, k: number, side: string): Id | bigint {
-  const id = toCell(ids[k]);
+function readId(value: unknown, known: IdMap | undefined, side: string, k: number): Id | bigint {
+  const id = spellId(value, known);
   // The usual ids skip `checkId`, whose message would cost more than the rest.
   if (typeof id === 'string' ? id !== '' : typeof id === 'number' && id >>> 0 === id)
     return id as Id;
@@ -50,7 +68,8 @@ function findHighestIndex(ids: ArrayLike<unknown>, first: number, last: number):
 }
 
 /** The distinct user ids or item ids of all ratings. `side` says which, for messages. */
-function* indexIds(ids: ArrayLike<unknown>, side: string, isRounded = false): Steps<IdMap> {
+function* indexIds(ids: ArrayLike<unknown>, side: string, saved: IdMap | undefined): Steps<IdMap> {
+  const isRounded = saved?.isRounded ?? false;
   let highest = 0;
   yield* forEachRange(ids.length, idCost, (first, last) => {
     const highestIndex = findHighestIndex(ids, first, last);
@@ -59,7 +78,7 @@ function* indexIds(ids: ArrayLike<unknown>, side: string, isRounded = false): St
       return;
     }
     for (let k = first; k < last; k++) {
-      const id = readId(ids, k, side);
+      const id = readId(ids[k], saved, side, k);
       highest = Math.max(highest, typeof id === 'number' ? id : Infinity);
     }
   });
@@ -69,7 +88,7 @@ function* indexIds(ids: ArrayLike<unknown>, side: string, isRounded = false): St
   const idByText = new Map<string, Id | bigint>();
   yield* forEachRange(ids.length, idCost, (first, last) => {
     for (let k = first; k < last; k++) {
-      const given = readId(ids, k, side);
+      const given = readId(ids[k], saved, side, k);
       const id = isRounded ? roundId(String(given)) : given;
       if (!idByText.has(String(id))) idByText.set(String(id), id);
     }
@@ -94,7 +113,9 @@ export function mapIdsToRows(
   const areRows =
     !known.texts && known.base === 0 && findHighestIndex(ids, first, last) < known.size;
   if (areRows) rows.set((ids as Int32Array).subarray(first, last));
-  else for (let k = first; k < last; k++) rows[k - first] = known.rowOf(readId(ids, k, side));
+  else
+    for (let k = first; k < last; k++)
+      rows[k - first] = known.rowOf(readId(ids[k], known, side, k));
   return rows;
 }
 
@@ -186,8 +207,8 @@ export async function loadRatings(
   checkLengths(arrays);
   function* load() {
     const sides = known ?? {
-      users: yield* indexIds(arrays.users, 'users', warmStart?.users.isRounded),
-      items: yield* indexIds(arrays.items, 'items', warmStart?.items.isRounded),
+      users: yield* indexIds(arrays.users, 'users', warmStart?.users),
+      items: yield* indexIds(arrays.items, 'items', warmStart?.items),
     };
     const mark = host.arena.mark();
     const data = yield* copyRatings(host.arena, arrays, sides, offset === 'fit' ? 0 : offset);
