@@ -292,6 +292,7 @@ for (const [model, table] of [
   ['boosting', { cases: 1e6 }],
   ['random-forest --n-estimators 31', {}],
   ['logistic', {}],
+  ['neighbours', { cities: 40 }],
   ['logistic --search C=0.001,1', {}],
   ['auto --budget 2s', { cities: 40 }],
 ] as const) {
@@ -320,7 +321,11 @@ test('aggregated tables: weights that are no counts give no model worse than a c
 
 test('aggregated tables: hosts change neither the model nor its score', async () => {
   const { line } = writeAggregated('hosts', { cases: 8 });
-  for (const model of ['boosting --n-estimators 5', 'random-forest --n-estimators 5']) {
+  for (const model of [
+    'boosting --n-estimators 5',
+    'random-forest --n-estimators 5',
+    'neighbours',
+  ]) {
     const job = parseTrainJob(`${model} ${line} --test 20% --partitions 4 --consistency bsp`, {
       holdsOut: true,
     });

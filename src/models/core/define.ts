@@ -314,10 +314,12 @@ async function finishTraining<Data extends Dataset>(
 /** Wraps a model of samples in what all of them share. */
 function wrapSamples(model: Defined<Samples, OptionTable>) {
   const scaled = withLabelScaling(addShuffling(model));
-  const whole = withSharedMetrics('baseMargin' in model.table ? withBaseMargins(scaled) : scaled);
+  const shared = withSharedMetrics('baseMargin' in model.table ? withBaseMargins(scaled) : scaled);
+  // A model that stores its rows needs them as they are.
+  if (model.whole) return shared;
   const train: typeof model.train = async (session, request) =>
-    whole.train(session, await divideCounts(session, model, request));
-  return { ...whole, train };
+    shared.train(session, await divideCounts(session, model, request));
+  return { ...shared, train };
 }
 
 function assembleDefinition<Kind extends Dataset['kind'], const O extends OptionTable>({

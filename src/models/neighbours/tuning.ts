@@ -1,6 +1,7 @@
 // Leave-one-out predictions of training rows, which choose the scales and the number of neighbours.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { metricsFromSums } from '../core/evaluate/scoring.ts';
+import { holdOutCounts } from '../core/holdout/divide-counts.ts';
 import { createInnerSplits, findDependence } from '../core/holdout/inner-splits.ts';
 import { pickSampleRows } from '../core/holdout/row-sample.ts';
 import { takeSamples } from '../core/holdout/subset.ts';
@@ -71,8 +72,8 @@ async function scoreChoices(
 }
 
 /**
- * Leave-one-out metrics for each choice of k. The nearest rows would be copies, or those of the same group or time, so such data
- * gets a holdout instead.
+ * Leave-one-out metrics for each choice of k. The nearest rows would be copies, those of the same group or time, or the other
+ * labels of an aggregated table, so such data gets a holdout instead.
  */
 export async function evaluateChoices(
   session: Session,
@@ -80,13 +81,17 @@ export async function evaluateChoices(
   points: StoredPoints,
   options: Choices & StoreOptions,
 ): Promise<readonly Metrics[]> {
-  if (findDependence(session.host.arena, data) === undefined)
-    return scoreChoices(session, data, points, { ...options, areStored: true });
   const { arena } = session.host;
-  const mark = arena.mark();
-  const { train, holdout } = createInnerSplits(arena, data, { share: 0.2, randomState: 1 })[0]!;
-  const others = await storePoints(session, takeSamples(arena, data, train), options);
-  const metrics = await scoreChoices(session, takeSamples(arena, data, holdout), others, {
+  const [mark, how] = [arena.mark(), { share: 0.2, randomState: 1 }];
+  let sides = await holdOutCounts(session, data, how);
+  if (sides === undefined) {
+    if (findDependence(arena, data) === undefined)
+      return scoreChoices(session, data, points, { ...options, areStored: true });
+    const { train, holdout } = createInnerSplits(arena, data, how)[0]!;
+    sides = { train: takeSamples(arena, data, train), holdout: takeSamples(arena, data, holdout) };
+  }
+  const others = await storePoints(session, sides.train, options);
+  const metrics = await scoreChoices(session, sides.holdout, others, {
     ...options,
     areStored: false,
   });

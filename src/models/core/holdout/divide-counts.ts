@@ -8,7 +8,7 @@
 // Weights that cannot be divided keep their rows, and the rows with equal features form a group.
 import { collective } from '../../../base/collective.ts';
 import { limits } from '../../../base/limits.ts';
-import { sumBy } from '../../../base/lists.ts';
+import { findIndices, sumBy } from '../../../base/lists.ts';
 import { createPrng, drawNormal, type Prng } from '../../../base/prng.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps } from '../../../base/steps.ts';
@@ -19,8 +19,8 @@ import type { Model, Session } from '../model.ts';
 import { concatHosts } from '../parallel/host-scan.ts';
 import { countWeights } from '../prepare/sample-weights.ts';
 import { openDivision, type DividedTraining } from './division.ts';
-import { findAggregateGroups } from './inner-splits.ts';
-import { createSplitUnits, takeSamplesInSteps } from './subset.ts';
+import { createInnerSplits, findAggregateGroups } from './inner-splits.ts';
+import { createSplitUnits, takeSamples, takeSamplesInSteps } from './subset.ts';
 
 /** Enough for a tenth, and for eight folds within five. */
 const sliceCount = 20;
@@ -129,18 +129,53 @@ export async function applyCountPlan(
   return take(groups.map((_, row) => row));
 }
 
-/**
- * The request with data that can be split: its own, unless that is an aggregated table. A model that keeps its rows needs
- * them as they are. All hosts must call this.
- */
+/** For a host that has all rows. */
+const isolateSession = (session: Session): Session => ({
+  ...session,
+  world: singleHostWorld(session.host.threads),
+});
+
+/** The request with data that can be split: its own, unless that is an aggregated table. All hosts must call this. */
 export async function divideCounts<Request extends DividedTraining<Dataset>['request']>(
-  session: Session,
+  given: Session,
   model: DividedTraining<Samples>['model'] & Pick<Model<Samples>, 'purpose'>,
   request: Request & { readonly randomState: number },
 ): Promise<Request> {
-  const plan =
-    model.purpose === 'column' && !model.whole ? await planCounts(session, request) : undefined;
+  const session = model.whole ? isolateSession(given) : given;
+  const plan = model.purpose === 'column' ? await planCounts(session, request) : undefined;
   if (plan === undefined) return request;
   const samples = { ...request, data: request.data as Samples };
   return { ...request, data: await applyCountPlan(session, { model, request: samples }, plan) };
+}
+
+/**
+ * Holds out a share of an aggregated table that this host has as a whole; undefined for another table. Each side has a row at
+ * most once, as a model needs it that counts rows.
+ */
+export async function holdOutCounts(
+  session: Session,
+  data: Samples,
+  options: Readonly<Record<'share' | 'randomState', number>>,
+) {
+  const { arena } = session.host;
+  const plan = await planCounts(isolateSession(session), { ...options, data });
+  if (plan === undefined) return undefined;
+  const { groups, slices } = plan;
+  if (slices === undefined) {
+    const { train, holdout } = createInnerSplits(arena, { ...data, groups }, options)[0]!;
+    return { train: takeSamples(arena, data, train), holdout: takeSamples(arena, data, holdout) };
+  }
+  const takeSide = (isHeld: boolean) => {
+    const sums = new Float64Array(data.rows);
+    slices.rows.forEach((row, i) => {
+      if (groups[i]! < options.share * sliceCount === isHeld) sums[row]! += slices.weights[i]!;
+    });
+    const weights = { ...data.weights!, at: allocateRowValues(arena, sums) };
+    return takeSamples(
+      arena,
+      { ...data, weights },
+      findIndices(sums, (sum) => sum > 0),
+    );
+  };
+  return { train: takeSide(false), holdout: takeSide(true) };
 }
