@@ -87,7 +87,7 @@ test('the margin of a report counts 200 rows and their copies, or 30 patients, a
 test('a network whose rows are on disk stops before it has memorized the groups', async () => {
   const line = `dnn ${visits} --group patient --drop day --validation-fraction 0.3 --test @visits.csv`;
   for (const threads of [[1], [1, 1]]) {
-    const { scores, warnings } = await train(`${line} --max-iter 60 --spill @spill`, threads);
+    const { scores } = await train(`${line} --max-iter 60 --spill @spill`, threads);
     assert.ok(scores.metrics!['accuracy']! < 0.8, `${scores.metrics!['accuracy']}`);
   }
 });

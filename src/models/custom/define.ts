@@ -411,15 +411,7 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
 
   const once = () =>
     buildProgram(kind, { ...program, batch: undefined, stop: undefined, maxIter: 1 });
-  const model = {
-    ...kind,
-    options,
-    maxIter,
-    stop,
-    loads: load !== undefined,
-    readsFeatures,
-    once,
-  };
+  const model = { ...kind, options, maxIter, stop, loads: Boolean(load), readsFeatures, once };
   return {
     name,
     sharded: true,

@@ -66,7 +66,7 @@ test('nmf resumes before and among the precise passes, also on two hosts', async
   const line = `nmf ${path} --n-components 4 --max-iter 12`;
   const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
   assert.ok(states.length >= 12, `${states.length} states`);
-  for (const [turn, state] of [states.at(-11)!, states.at(-3)!].entries()) {
+  for (const [turn, state] of [states.at(-11), states.at(-3)].entries()) {
     const resumed = await resumeTraining(line, { threads: turn ? [1, 1] : [1] }, state);
     assert.is(resumed.modelHash, done.modelHash);
   }
