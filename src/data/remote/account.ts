@@ -88,7 +88,7 @@ export async function readAwsAccount(): Promise<AwsAccount> {
   const session = profile?.['sso_session'];
   if (session && !profiles[`sso-session.${session}`] && !env['AWS_ACCESS_KEY_ID']) {
     const rule = `${paths[0]} has no section [sso-session ${session}] for the profile "${profileName}"`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nrun aws configure sso --profile ${profileName}`);
+    throw new SystemError('ERR_CONFIG', `${rule}\nadd it, or run aws configure sso`);
   }
   const services = profiles[`services.${profile?.['services']}`];
   const settings = { env, profileName, profile: profile ?? {}, services, notes: new Set<string>() };

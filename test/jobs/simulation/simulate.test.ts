@@ -116,9 +116,9 @@ test('simulate: staleness bounds hold under every policy, with audited reads', a
     (event) => said.push(event),
   );
   assert.is(done.policies.length, asked.length);
-  for (const { meanStaleness, consistency, staleness, passes } of done.policies) {
+  for (const { meanStaleness, consistency, staleness, epochs } of done.policies) {
     assert.ok(meanStaleness <= staleness || consistency === 'async', consistency);
-    assert.is(passes.length, 1, consistency);
+    assert.is(epochs.length, 1, consistency);
   }
   assert.ok(
     said.some(
