@@ -113,6 +113,9 @@ export function openModel<P extends Prediction | bigint | TargetsPrediction>(
   );
 }
 
+/** The content of model.json, with its stored keys. */
+type StoredCard = SavedModel & { modelHash: string; training: { passes?: number } };
+
 /**
  * Opens a saved model. `card`: the content of model.json, as `JSON.parse` returns it; `weights`: the bytes of
  * weights.safetensors. `P`: type of its predictions, if known. @throws ERR_CHECKPOINT unless both are of one saved
@@ -126,7 +129,7 @@ export type Open = <P extends Prediction | bigint | TargetsPrediction = Predicti
 export const createOpener =
   (openers: ModelOpeners): Open =>
   (card, weights) => {
-    const { model, facts, modelHash } = (card ?? {}) as Partial<SavedModel & { modelHash: string }>;
+    const { model, facts, modelHash, training } = (card ?? {}) as Partial<StoredCard>;
     if (typeof model !== 'string' || typeof facts !== 'object' || facts === null) {
       const rule = 'the card must be the parsed model.json of a saved model';
       throw new SystemError('ERR_CHECKPOINT', rule);
@@ -137,7 +140,9 @@ export const createOpener =
       const rule = 'model.json and the weights are from different models';
       throw new SystemError('ERR_CHECKPOINT', `${rule}: fetch both again, without a cache`);
     }
-    const warning = describeEarlyStop('the model', card);
+    const warning = describeEarlyStop('the model', {
+      training: { ...training, nIter: training?.passes },
+    });
     // oxlint-disable-next-line no-console -- browsers and edge runtimes have no other channel
     if (warning !== undefined) console.warn(warning);
     return addOptionChecks(openModel({ model, facts, tensors }, openers));
