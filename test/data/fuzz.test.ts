@@ -20,7 +20,7 @@ const numRuns = 50;
 const allowed = ['none', 'ERR_DATA', 'ERR_LIMIT', 'ERR_CONFIG'];
 /** file:line:column, or a file that is wrong as a whole. */
 const located =
-  /^(fuzz\.(data|y):\d+:\d+: .+; found .+|fuzz\.data: ((this (is|user-item matrix)|the compressed file is) .+; .+|.*(all files|the training data)))/s;
+  /^(fuzz\.(data|y):\d+:\d+: .+; found .+|fuzz\.data:\d+: this line is not valid UTF-\d+.+|fuzz\.data: ((this (is|user-item matrix)|the compressed file is) .+; .+|.*(all files|the training data)))/s;
 
 const MTX = '%%MatrixMarket matrix coordinate real general\n';
 const ARRAY = '%%MatrixMarket matrix array integer general\n';

@@ -145,7 +145,7 @@ test('recommend --all-users and --users match repeated --user and the library', 
           event: 'item',
           user,
           known: true,
-          place: i + 1,
+          rank: i + 1,
           item,
           score: Number(score.toPrecision(6)),
         };

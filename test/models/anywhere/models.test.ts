@@ -42,7 +42,7 @@ function drawRow(isNew: boolean): Row {
     ),
     weight: odd(`${(40 + 50 * size).toFixed(1)} kg`, '55', '<60 kg', 'n.d.', '1.200,5 kg'),
     start: odd(`${two(6 + random.below(12))}:${pick(['00', '15', '30'])}`, '2:30 PM', 'None', ''),
-    share: odd((size + random.uniform()).toFixed(3).replace('.', ','), '0.5', '12%', '..'),
+    share: odd((size + random.uniform()).toFixed(3).replace('.', ','), '0.5', '12', '..'),
     member: odd(pick(['yes', 'no']), 'No', 'true', '?', ''),
     paid: (age * (1 + size)).toFixed(2),
     churned: age + 40 * size > 65 ? 'left' : 'stays',

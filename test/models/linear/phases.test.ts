@@ -242,7 +242,7 @@ for (const threads of [[2], [1, 2]]) {
         }),
       ),
     );
-    assert.is((failed as SystemError).code, 'ERR_SCHEDULE');
+    assert.is((failed as SystemError).code, 'ERR_SCHEDULE', (failed as SystemError).message);
     const words =
       /ha(?:s|ve) (\d+) and (\d+) in flight at once: their columns have correlation (\S+),/;
     const found = words.exec((failed as SystemError).message);

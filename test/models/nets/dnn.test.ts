@@ -182,7 +182,7 @@ test('dnn: every optimizer, schedule, activation and loss learns', async () => {
     const job = {
       data: corner,
       options: { 'hidden-layer-sizes': '24,12', ...options },
-      passes: 20,
+      maxIter: 20,
       threads: 1,
     };
     const { trainAccuracy = 0 } = (await trainOn('dnn', job)).metrics;
@@ -209,7 +209,7 @@ test('dnn: multi-host results are bit-identical for any number of threads', asyn
   const job = {
     ...a9aJob({ model: 'dnn', options: { 'hidden-layer-sizes': '8' } }),
     data: [corner],
-    passes: 2,
+    maxIter: 2,
   };
   const hashes: string[] = [];
   for (const threads of [
