@@ -21,7 +21,7 @@ const table = {
   categorical: typedColumns.filter((name) => name.endsWith('Id')),
 };
 /** Ridge regression gives every column a weight. */
-const options = { l1Ratio: 0, lambda: 1 };
+const options = { l1Ratio: 0, alpha: 1 };
 
 async function trainOn(source: Source, out: string): Promise<void> {
   if (typeof source === 'string') {

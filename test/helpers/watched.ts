@@ -110,7 +110,7 @@ export function createLogLines(plan: Plan): readonly LogLine[] {
   }
   for (let pass = 1; pass <= clocks / passClocks; pass++) {
     const clock = pass * passClocks - 1;
-    const values = { pass, passes: clocks / passClocks, loss: loss(pass) };
+    const values = { iteration: pass, maxIter: clocks / passClocks, loss: loss(pass) };
     const at = times[0]![clock]!.endedMs / 1000;
     events.push({ at, rank: 0, kind: 'progress', clock, values });
   }

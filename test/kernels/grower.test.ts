@@ -50,7 +50,7 @@ function bestSplit(some: readonly Row[]) {
 }
 
 /** Rows of the leaves, split best first. */
-function growLeaves(depth: number, leaves: number) {
+function growLeaves(maxDepth: number, leaves: number) {
   const open = [{ rows, level: 0, ...bestSplit(rows) }];
   while (open.length < leaves) {
     open.sort((a, b) => b.gain - a.gain);
@@ -58,14 +58,14 @@ function growLeaves(depth: number, leaves: number) {
     if (gain === 0) break;
     const children = sides.map((side) => {
       const none = { gain: 0, sides: [] };
-      return { rows: side, level: level + 1, ...(level + 1 < depth ? bestSplit(side) : none) };
+      return { rows: side, level: level + 1, ...(level + 1 < maxDepth ? bestSplit(side) : none) };
     });
     open.splice(0, 1, ...children);
   }
   return open.map((leaf) => leaf.rows);
 }
 
-type Shape = Readonly<Record<'depth' | 'leaves', number>> & { readonly isWide?: boolean };
+type Shape = Readonly<Record<'maxDepth' | 'leaves', number>> & { readonly isWide?: boolean };
 const [done, paused] = [0, 1];
 
 /** Begins two trees; the second has the negated gradients. Every allocation lies between guard words. */
@@ -151,11 +151,11 @@ function runWorkers(step: (worker: number) => number, workers: number): number {
 
 function checkTrees(
   lab: Lab,
-  { depth, leaves }: Shape,
+  { maxDepth, leaves }: Shape,
   { scores, grown }: ReturnType<typeof beginTrees>,
 ) {
   lab.check('trees');
-  const expected = growLeaves(depth, leaves);
+  const expected = growLeaves(maxDepth, leaves);
   const count = lab.i32(grown, 1)[0]!;
   assert.is(count, 2 * expected.length - 1, 'nodes');
   const found = lab.f32(scores, 2 * n);
@@ -186,15 +186,15 @@ const plans: Record<string, Partial<GrowerPlan>> = {
 };
 
 for (const shape of [
-  { depth: 1, leaves: 2 },
-  { depth: 4, leaves: 16 },
-  { depth: 6, leaves: 7 },
-  { depth: 12, leaves: 20 },
-  { depth: 5, leaves: 12, isWide: true },
+  { maxDepth: 1, leaves: 2 },
+  { maxDepth: 4, leaves: 16 },
+  { maxDepth: 6, leaves: 7 },
+  { maxDepth: 12, leaves: 20 },
+  { maxDepth: 5, leaves: 12, isWide: true },
 ]) {
   for (const [name, plan] of Object.entries(plans)) {
     onEveryBuild(
-      `grower: trees have the best splits (depth ${shape.depth}, ${shape.leaves} leaves, ${name})`,
+      `grower: trees have the best splits (depth ${shape.maxDepth}, ${shape.leaves} leaves, ${name})`,
       (lab) => {
         const trees = beginTrees(lab, shape, plan);
         runWorkers(trees.step, plan.workers ?? 1);
@@ -205,12 +205,12 @@ for (const shape of [
 }
 
 onEveryBuild('grower: a level of all trees takes two barriers', (lab) => {
-  const { step } = beginTrees(lab, { depth: 4, leaves: 16 }, plans['by rows']!);
+  const { step } = beginTrees(lab, { maxDepth: 4, leaves: 16 }, plans['by rows']!);
   assert.is(runWorkers(step, 3), 2 * 4 + 1);
 });
 
 onEveryBuild('grower: a fast worker steals pending tasks from a slow one', (lab) => {
-  const shape = { depth: 2, leaves: 4 };
+  const shape = { maxDepth: 2, leaves: 4 };
   const trees = beginTrees(lab, shape, { workers: 2, copies: 4, shards: 4 });
   assert.is(trees.step(1), paused);
   let tasks = 0;

@@ -1,6 +1,7 @@
 // Test program: sums x_i / (i + 1) over the rows, as a number and as a vector, for inputs that are sent in every way.
 import { f64 } from '../../src/models/core/solver/buffers.ts';
 import { Solver } from '../../src/models/core/solver/solver.ts';
+import { withAllKernels } from '../helpers/internal-kernels.ts';
 
 const solver = new Solver({
   name: 'typed-tasks',
@@ -46,7 +47,7 @@ solver.task(
 solver.task('no input', {}, (ctx) => void (true satisfies Equal<keyof typeof ctx.buffers, never>));
 
 /** Step s sets x to s + 1, from row 0, 50 and 199 on. */
-export const program = solver.program(['results'], function* (ctx) {
+const driver = solver.program(['results'], function* (ctx) {
   const { x, divisors, total, results } = ctx.buffers;
   divisors.forEach((_, i) => (divisors[i] = i + 1));
   for (const [step, row] of [0, 50, 199].entries()) {
@@ -55,3 +56,5 @@ export const program = solver.program(['results'], function* (ctx) {
     results.set([sum, total[0]!], 2 * step);
   }
 });
+
+export const program = withAllKernels(driver);

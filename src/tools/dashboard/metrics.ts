@@ -51,7 +51,7 @@ const metrics: readonly Metric[] = [
   {
     name: 'perpetuum_progress',
     kind: 'gauge',
-    help: 'Latest training metrics, by name: pass, objective, loss',
+    help: 'Latest training metrics, by name: iteration, objective, loss',
     collect: ({ steps }) =>
       Object.entries(steps.at(-1)?.values ?? {}).map(([name, value]) => [{ name }, value]),
   },

@@ -17,15 +17,13 @@ import { packageFolder } from '../../helpers/command.ts';
 import { formatFlag, listValues, listWords } from '../../helpers/option-values.ts';
 import { models } from '../../helpers/registry.ts';
 
-/** Names that the command line and `train` read as in the releases before 1.0, and the standard classes do not. */
-const releasedMeanings = ['neighbours weights'];
-
 /** What an option needs beside it. */
 const prerequisites = { 'boosting alpha': { loss: 'quantile' } };
 
 function listRoutes(model, spec, written) {
   const others = prerequisites[`${model.name} ${spec.name}`] ?? {};
   const params = { ...others, [camelCase(spec.name)]: written.value };
+  const { task, ...classParams } = params;
   const flags = [
     ...Object.entries(others).map(([name, value]) => `--${name}=${String(value)}`),
     formatFlag(spec, written),
@@ -35,11 +33,11 @@ function listRoutes(model, spec, written) {
       parseCommandLine(['train', model.name, 'rows.csv', ...flags], catalogue).job.options,
     train: async () =>
       (await createLibraryJob({ model: model.name, data: 'rows.csv', options: params })).options,
-    // A class without a task of its own.
+    // The task is a property of the class.
     class: () =>
       resolveModelOptions(
         model,
-        createParamRules(model, { name: 'Class', status: 'released' }).resolve(params),
+        createParamRules(model, { name: 'Class', task }).resolve(classParams),
       ),
   };
 }
@@ -48,9 +46,7 @@ for (const model of models) {
   test(`${model.name}: every option has the same value by each route`, async () => {
     const specs = [...model.options, ...listAliasSpecs(omitLibraryAliases(model.options))];
     const defaults = resolveOptions(model.table, {});
-    for (const spec of specs.filter(
-      ({ name }) => !releasedMeanings.includes(`${model.name} ${name}`),
-    )) {
+    for (const spec of specs) {
       let hasChanged = false;
       for (const written of [...listValues(spec), ...listWords(spec)]) {
         let first;
@@ -66,9 +62,10 @@ for (const model of models) {
 }
 
 test('every model but medlda has a class', () => {
-  const classes = Object.values(library).flatMap(
-    (type) => findLoadSpec(type)?.of.split(' ')[0] ?? [],
-  );
+  const classes = Object.values(library).flatMap((type) => {
+    const { of = '', spec } = findLoadSpec(type) ?? {};
+    return [of.split(' ')[0], ...(spec?.otherModels ?? [])];
+  });
   assert.equal(
     models.map(({ name }) => name).filter((name) => !classes.includes(name)),
     ['medlda'],

@@ -91,7 +91,7 @@ function toRow(record: Drawn, choose: (name: string, count: number) => number) {
 const seeded = createPrng(66);
 const records = upTo(400).map(() => drawRecord(seeded));
 const plainRows = records.map((record) => toRow(record, () => 0));
-const options = { threads: 1, lambda: 1e-4 };
+const options = { threads: 1, alpha: 1e-4 };
 const path = join(folder, 'model');
 
 /** Predictions differ by the rounding of float32 sums at most. */
@@ -112,7 +112,7 @@ test.before(async () => {
     label: 'y',
     out: path,
     threads: 1,
-    options: { lambda: options.lambda },
+    options: { alpha: options.alpha },
   });
   model = await load(path);
   expected = plainRows.map((row) => model.predictOne(row));

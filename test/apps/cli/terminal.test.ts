@@ -120,7 +120,7 @@ test('terminal: no line overflows at widths of 60 columns or more', () => {
     for (let columns = 60; columns <= 104; columns += 4) {
       const wide = renderOutput(line, columns)
         .split('\n')
-        .filter((row) => [...row].length > columns);
+        .filter((row) => [...row.replace(/\p{M}/gu, '')].length > columns);
       assert.equal(wide, [], `${line} at ${columns}`);
     }
   }

@@ -47,7 +47,7 @@ test('metrics: gauges show the latest value per host, and counters are monotonic
   assert.is(found.get('perpetuum_clock{rank="0",worker="0"}'), last.workers[0]?.clock);
   assert.is(found.get('perpetuum_reads_total{rank="0",lag="1"}'), last.staleness[1]);
   assert.is(found.get('perpetuum_sent_bytes_total{rank="0",to="1"}'), last.links[0]?.bytesSent);
-  assert.is(found.get('perpetuum_progress{name="pass"}'), 10);
+  assert.is(found.get('perpetuum_progress{name="iteration"}'), 10);
   assert.not([...found.keys()].some((name) => name.startsWith('perpetuum_run_ended')));
   run.add(createEndLine(lines));
   assert.is(
@@ -63,7 +63,7 @@ test('metrics: a scrape of the dashboard includes events from before the first s
   const scrape = async () => {
     const response = await request(`${dashboard.address}/metrics`);
     assert.match(response.headers['content-type'] ?? '', /^text\/plain; version=0\.0\.4/);
-    return parseSamples(await readText(response)).get('perpetuum_progress{name="pass"}');
+    return parseSamples(await readText(response)).get('perpetuum_progress{name="iteration"}');
   };
   try {
     lines.slice(0, half).forEach(dashboard.line);
