@@ -217,7 +217,7 @@ test('profile kernel: an unrolled loop counts as sequential access', () => {
     writes: false,
     count: 9,
     split: 0,
-    maxIter: 1,
+    passes: 1,
   };
   const accesses = Array.from({ length: 4 }, () => ({ ...access, distance: 64 }));
   const loop = { line: 1, share: 1, names: ['f32x4.add'], accumulators: 4, slowLines: [] };
