@@ -176,7 +176,7 @@ test('leaks: a custom algorithm that reads its URLs itself', async () => {
 test('leaks: the checkpoints of unfinished trainings', async () => {
   const rows = (await readTable(inputs.table)).toArray();
   // These trainings take seconds, unless they are stopped.
-  const options = { earlyStoppingRounds: 0, learningRate: 0.0001 };
+  const options = { nEstimators: 50_000, earlyStoppingRounds: 0, learningRate: 0.0001 };
   const common = { threads: 1, maxIter: 50_000, table: { drop: ['notes'] } };
   const trainings = {
     'job-state': (checkpoint: { directory: string }, stop: AbortController) =>
