@@ -10,6 +10,8 @@ export const limits = {
   /** Memory that a host process takes without data, and that each of its workers adds. */
   processBytes: 96 * MiB,
   threadBytes: 16 * MiB,
+  /** Workers that start before a job knows its work. All others start when they get some. */
+  earlyWorkers: 2,
   /** A job that fills the memory within this time starts over on fewer threads. Later, too much work would be repeated. */
   fewerThreadsMs: 300_000,
   /** Files of at least this size may not fit into memory, so their rows are counted before loading. */
@@ -316,8 +318,10 @@ export const limits = {
   /** Up to this total file size, the requested workers share one thread: threads would only wait for each other. */
   singleThreadBytes: 1024,
   smallJobFiles: 32,
-  /** Time that idle threads of the library are kept for the next fit or prediction. */
+  /** Time that the library keeps threads and their memory after the last job that needed them. */
   idleThreadsMs: 10_000,
+  /** Garbage of an ended host that is reported to V8. It starts an incremental collection for 64 MiB. */
+  reportedGarbageBytes: 256 * MiB,
   /** Interval of the heartbeat that a host process sends to its process monitor or launcher. */
   aliveMs: 1_000,
   /** Interval at which the lock on a model's folder is renewed, and the silence after which its owner counts as dead. */
@@ -387,6 +391,8 @@ export const limits = {
   /** Steps shorter than `sharedStepNs` run on one worker. Longer steps get one worker per `workerStepNs` of work. */
   sharedStepNs: 3_000_000,
   workerStepNs: 400_000,
+  /** Time that each further worker adds to a job: the main thread starts and ends them one after the other. */
+  workerSpawnNs: 5_000_000,
   /**
    * A run of short steps gets extra workers only if they save at least this much time in total, since each worker must
    * first start and compile its code.

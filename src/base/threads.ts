@@ -39,6 +39,19 @@ export function defaultThreads(files: readonly string[] = []): number {
   });
 }
 
+/** The threads of a library call with the option `memory`, which is for the data. They add at most a quarter to it. */
+export function limitThreadsByMemory(threads: number, memory = Infinity): number {
+  const fitting = Math.floor(memory / 4 / limits.threadBytes);
+  return Math.min(
+    checkThreads(threads),
+    fitting > limits.earlyWorkers ? fitting : limits.earlyWorkers,
+  );
+}
+
+/** The number of workers n that minimizes workNs / n + n × the time to spawn one. */
+export const countWorthwhileWorkers = (workNs: number): number =>
+  Math.max(limits.earlyWorkers, Math.floor(Math.sqrt(workNs / limits.workerSpawnNs)));
+
 /** The largest number of threads, at most `threads`, that `fits`; 0 if none does. */
 export function countFittingThreads(threads: number, fits: (threads: number) => boolean): number {
   let count = threads;

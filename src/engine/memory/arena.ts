@@ -9,6 +9,7 @@ import { arenaEnd, controlIndex, controlLine, type Layout } from './layout.ts';
 import type { Kernels } from './signatures.ts';
 
 const UNIT_BYTES = 16;
+const peakCell = controlIndex(controlLine.arena, 4);
 
 /**
  * The shared WebAssembly memory of a host, `ctx.arena`. Addresses are byte offsets into it. Programs use its views, and
@@ -64,6 +65,10 @@ export function allocateCleared(arena: Arena, bytes: number): number {
   arena.clear(at, bytes);
   return at;
 }
+
+/** The most bytes that were allocated since the last call. */
+export const takePeakBytes = ({ i32, layout, mark }: Arena): number =>
+  Math.max(mark(), Atomics.exchange(i32, peakCell, 0) * UNIT_BYTES) - layout.arenaAt;
 
 export type BufferAllocator = (bytes: number) => number;
 
@@ -142,7 +147,8 @@ export function openArena(memory: WebAssembly.Memory, layout: Layout, initialize
   const loadBytes = (index: number) => (Atomics.load(i32, index) >>> 0) * UNIT_BYTES;
   const mark = () => loadBytes(cell);
   const release = (to: number) => {
-    Atomics.store(i32, usedCell, Math.max(mark(), loadBytes(usedCell)) / UNIT_BYTES);
+    for (const highest of [usedCell, peakCell])
+      Atomics.store(i32, highest, Math.max(mark(), loadBytes(highest)) / UNIT_BYTES);
     Atomics.store(i32, cell, to / UNIT_BYTES);
   };
   if (initialize) {

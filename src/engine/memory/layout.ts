@@ -33,7 +33,7 @@ export const controlLine = {
   /**
    * First free byte of the arena, in units of 16 bytes. Any thread allocates by atomic add. Cell 1: number of loaders
    * with scratch at the end of the memory. Cells 2 and 3: the high-water marks of cells 0 and 1. Memory between these
-   * marks is still zero.
+   * marks is still zero. Cell 4: the high-water mark of cell 0 since `takePeakBytes`.
    */
   arena: 1,
   /** Number of wake-ups so far. */

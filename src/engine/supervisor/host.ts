@@ -2,12 +2,13 @@
 // runs on the main thread, and never computes or blocks. supervise.ts watches a run; membership.ts talks to other hosts.
 import { assert } from '../../base/assert.ts';
 import { bareThreadOptions } from '../../base/bare-threads.ts';
-import { fromFault, toFault, type Fault } from '../../base/errors.ts';
+import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { EarlyEnd } from '../../base/signals.ts';
+import { countWorthwhileWorkers } from '../../base/threads.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
 import type { JoinOptions, JoinCallbacks } from '../mailbox/actor.ts';
-import { createMemory, openArena, type Arena } from '../memory/arena.ts';
+import { createMemory, openArena, takePeakBytes, type Arena } from '../memory/arena.ts';
 import { compileKernels, instantiateKernels, type KernelVariant } from '../memory/kernels.ts';
 import { planLayout } from '../memory/layout.ts';
 import { resetRings } from '../memory/ring.ts';
@@ -107,6 +108,7 @@ export type JobHost = Pick<
       | 'files'
       | 'workAlone'
       | 'takeIdleTime'
+      | 'announceWork'
     >
   >;
 
@@ -125,6 +127,10 @@ export class Host {
   readonly #options: HostOptions;
   readonly #recordings: RunRecording[] = [];
   #workers: ActorHandle<WorkerSummary, WorkerActor>[] = [];
+  /** The most workers that were used at once since `takeUsedBytes`. */
+  #usedWorkers = 0;
+  /** Estimated time on one thread of all runs so far. */
+  #workNs = 0;
   #taskPool: TaskPool | undefined;
   #scheduler: ActorHandle<SchedulerSummary> | undefined;
   /** Present once the host has begun to join others. */
@@ -134,6 +140,7 @@ export class Host {
   #world: World;
   #running = false;
   #broken = false;
+  #isClosed = false;
   /** Why this host's run failed. It is reported to the other hosts. */
   #fault: Fault | undefined;
   readonly #earlyEnd: EarlyEndTracker;
@@ -160,18 +167,41 @@ export class Host {
     this.#options = options;
   }
 
-  /** Spawns the workers early, so that their start overlaps with slow work such as reading. */
+  /** Spawns the first workers early, so that their start overlaps with slow work such as reading. */
   wake(): void {
-    this.getTaskPool();
+    this.#getWorkers(limits.earlyWorkers);
+  }
+
+  /** The first `count` workers, or all. A thread takes time and memory, so it is spawned only when it has work. */
+  #getWorkers(count: number): ActorHandle<WorkerSummary, WorkerActor>[] {
+    if (this.#isClosed) throw new SystemError('ERR_ABORTED', 'the host was closed');
+    const length = Math.min(count, this.threads);
+    this.#usedWorkers = Math.max(this.#usedWorkers, length);
+    while (this.#workers.length < length)
+      this.#workers.push(this.#spawn('worker', this.#workers.length));
+    return this.#workers.slice(0, length);
+  }
+
+  /**
+   * Adds the estimated time of a run to the host's work, and returns how many workers that work justifies. So many
+   * short runs get threads that none of them would start alone.
+   */
+  announceWork(runNs: number): number {
+    this.#workNs += runNs;
+    return Math.max(this.#workers.length, countWorthwhileWorkers(this.#workNs));
+  }
+
+  /** The memory that data and workers have needed since the last call. */
+  takeUsedBytes(): number {
+    const threadBytes = this.#usedWorkers * limits.threadBytes;
+    this.#usedWorkers = 0;
+    return takePeakBytes(this.arena) + threadBytes;
   }
 
   /** Tasks that the workers carry out while there is no run, such as reading. */
   getTaskPool(): TaskPool {
-    const { threads: length } = this;
-    if (this.#workers.length === 0) {
-      this.#workers = Array.from({ length }, (_, index) => this.#spawn('worker', index));
-    }
-    this.#taskPool ??= createTaskPool(this.#workers.slice(0, limits.loadersMax));
+    const threads = Math.min(this.threads, limits.loadersMax);
+    this.#taskPool ??= createTaskPool(threads, (count) => this.#getWorkers(count));
     return this.#taskPool;
   }
 
@@ -313,8 +343,7 @@ export class Host {
 
   /** The actors that carry out a plan; spawns them if needed. */
   #selectActors(plan: RunPlan, membership: Membership | undefined): readonly Handle[] {
-    this.getTaskPool();
-    const handles: Handle[] = this.#workers.slice(0, plan.workers);
+    const handles: Handle[] = this.#getWorkers(plan.workers);
     // With several hosts, rank 0 schedules.
     const schedules = plan.scheduled && (membership === undefined || this.#world.rank === 0);
     if (schedules && !hasInlineScheduler(plan)) {
@@ -430,7 +459,7 @@ export class Host {
       this.#broadcastFault(this.#membership, fault ?? { code: 'ERR_ABORTED', message });
     }
     await this.#membership?.leave(fault ?? this.#fault);
-    this.#broken = true;
+    [this.#broken, this.#isClosed] = [true, true];
     this.#control.stop('asked');
     await Promise.all(this.#handles.map((handle) => handle.terminate()));
   }

@@ -1,5 +1,6 @@
 // Runs one-off tasks on the workers between runs, so that no extra threads have to start. Matches a queue of tasks with
 // a queue of idle workers.
+import { toFault } from '../../base/errors.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { TaskRunner, Outcome } from '../runtime/actor.ts';
 
@@ -19,7 +20,11 @@ export type TaskRunnerHandle = Pick<TaskRunner, 'runTask'> & {
   call<T>(method: (actor: TaskRunner) => Promise<Outcome<T>>): Promise<Outcome<T>>;
 };
 
-export function createTaskPool(workers: readonly TaskRunnerHandle[]): TaskPool {
+/** `getWorkers` returns the first `count` workers, and starts those that are missing. The pool asks for one per pending task. */
+export function createTaskPool(
+  threads: number,
+  getWorkers: (count: number) => readonly TaskRunnerHandle[],
+): TaskPool {
   const idle: TaskRunnerHandle[] = [];
   const waiting: ((worker: TaskRunnerHandle) => void)[] = [];
   const release = (worker: TaskRunnerHandle) => {
@@ -27,14 +32,22 @@ export function createTaskPool(workers: readonly TaskRunnerHandle[]): TaskPool {
     if (next) next(worker);
     else idle.push(worker);
   };
+  let [pending, joined] = [0, 0];
   // Workers take tasks as soon as they are ready. One that fails to start reports the fault to its first task.
-  for (const worker of workers)
-    void worker.call((actor) => actor.ready()).then(() => release(worker));
-  let pending = 0;
+  const grow = (count: number) => {
+    for (const worker of getWorkers(count).slice(joined))
+      void worker.call((actor) => actor.ready()).then(() => release(worker));
+    joined = Math.max(joined, count);
+  };
   return {
-    threads: workers.length,
+    threads,
     pending: () => pending,
     async run(task) {
+      try {
+        grow(Math.min(pending + 1, threads));
+      } catch (thrown) {
+        return { ok: false, fault: toFault(thrown) };
+      }
       pending += 1;
       const worker =
         idle.shift() ?? (await new Promise<TaskRunnerHandle>((resolve) => waiting.push(resolve)));

@@ -123,7 +123,7 @@ export async function growIsolationForest(
   for (let capacity = estimateCapacity(plan); ;) {
     const mark = arena.mark();
     const options: GrowOptions = { ...plan, capacity };
-    const result = await run(session, isolationGrow, { ...request, options, stepNs });
+    const result = await run(session, isolationGrow, { ...request, options, stepNs, steps: 1 });
     const used = countUsed(result.buffers.starts);
     if (fits(used, capacity)) {
       const counts = { trees: plan.trees, ...used };

@@ -41,6 +41,7 @@ function runLayout(session: Session, request: Request, options: LayoutOptions) {
     policy,
     stalenessCap,
     stepNs,
+    steps: request.options.epochs * epochClocks,
   });
 }
 

@@ -130,6 +130,41 @@ test('hosts: a host is reused for a compatible job, even after a caller error', 
   });
 });
 
+test('hosts: only jobs that need the memory of a host keep it alive', async () => {
+  const idleMs = 200;
+  const hosts = createHostPool({ cores: 1, idleMs });
+  const use = (bytes: number) =>
+    hosts.use(hostSpec, never, ({ arena }) => {
+      const mark = arena.mark();
+      arena.allocate(bytes);
+      arena.release(mark);
+      return Promise.resolve(arena);
+    });
+  // No timer fires between these jobs, so the result does not depend on the machine's load.
+  const useFor = async (bytes: number) => {
+    const untilMs = performance.now() + idleMs;
+    while (performance.now() < untilMs) await use(bytes);
+    await use(bytes);
+    return use(bytes);
+  };
+  const large = await use(2 ** 30);
+  assert.ok((await use(1000)) === large, 'a small job may use the large host');
+  assert.ok((await useFor(0.6 * 2 ** 30)) === large, 'similar jobs keep it');
+  const small = await useFor(1000);
+  assert.ok(small !== large, 'small jobs do not');
+  assert.ok((await useFor(1000)) === small, 'but they keep their own');
+  await hosts.close();
+});
+
+test('hosts: a memory limit lowers the number of threads', async () => {
+  await sharing(64, async (hosts) => {
+    const count = (threads: number, memory?: number) =>
+      hosts.use({ ...hostSpec, threads, memory }, never, (host) => Promise.resolve(host.threads));
+    const counts = [count(64), count(64, 2 ** 28), count(3, 2 ** 28), count(64, 1), count(1, 1)];
+    assert.equal(await Promise.all(counts), [64, 4, 3, 2, 1]);
+  });
+});
+
 /** A small file of the kind that a model reads. */
 function dataFor({ input, labels }: AnyModel): string {
   const path = join(folder, `${input}-${labels ?? 'class'}.csv`);

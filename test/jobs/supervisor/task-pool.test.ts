@@ -40,7 +40,7 @@ const done = (value: unknown): Outcome<unknown> => ({ ok: true, value });
 
 test('tasks: wait for a ready worker, and run one at a time per worker', async () => {
   const [a, b] = [createFakeWorker(), createFakeWorker()];
-  const pool = createTaskPool([a.handle, b.handle]);
+  const pool = createTaskPool(2, (count) => [a.handle, b.handle].slice(0, count));
   assert.is(pool.threads, 2);
   const outcomes = [1, 2, 3].map((task) => pool.run(task));
   await settled();
@@ -59,11 +59,36 @@ test('tasks: wait for a ready worker, and run one at a time per worker', async (
   assert.equal(await Promise.all(outcomes), [done('one'), done('two'), done('three')]);
 });
 
+test('tasks: a worker starts only when all others have a task', async () => {
+  const workers: ReturnType<typeof createFakeWorker>[] = [];
+  const pool = createTaskPool(3, (count) => {
+    while (workers.length < count) workers.push(createFakeWorker());
+    return workers.slice(0, count).map(({ handle, up }) => (up(), handle));
+  });
+  assert.is(workers.length, 0);
+  for (const task of [1, 2]) {
+    const outcome = pool.run(task);
+    await settled();
+    workers[0]!.answer(done(task));
+    await outcome;
+  }
+  assert.is(workers.length, 1, 'tasks in turn share a worker');
+  for (const task of [3, 4, 5, 6]) void pool.run(task);
+  await settled();
+  assert.equal(
+    workers.map(({ tasks }) => tasks),
+    [[1, 2, 3], [4], [5]],
+  );
+});
+
 test('tasks: a worker exit fails its task and all later tasks', async () => {
   const fault = { code: 'ERR_PROGRAM', message: 'worker 0 ended itself' } as const;
   const fail = () => Promise.resolve({ ok: false, fault } as const);
   const dead: TaskRunnerHandle = { call: fail, runTask: fail };
-  const pool = createWorkerLoaderPool(createTaskPool([dead]), { reserveScratch: () => undefined });
+  const pool = createWorkerLoaderPool(
+    createTaskPool(1, () => [dead]),
+    { reserveScratch: () => undefined },
+  );
   const task = { kind: 'probe', path: 'nowhere', purpose: 'samples' } as const;
   for (let n = 0; n < 3; n++) assert.equal(await pool.run(task), { kind: 'failure', ...fault });
 });

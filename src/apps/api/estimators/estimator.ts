@@ -135,6 +135,7 @@ export function runOnSharedHost<D, T>(
   const hostRequest = {
     job,
     threads,
+    memory: options.memory,
     reproducible: consistency === 'bsp',
     isCustomProgram,
     isInline,

@@ -1,9 +1,11 @@
 // The threads that a program's fits and predictions share. Jobs queue for cores, and each running job has a host
-// to itself. An idle host is kept for a while, so that the next job can reuse it.
+// to itself. An idle host is kept for a while, so that the next job can reuse it. Its memory cannot shrink, so only jobs
+// that need most of it prolong its life: otherwise small predictions would keep the memory of a large fit for ever.
+import { attempt } from '../../../base/attempt.ts';
 import { limits } from '../../../base/limits.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { usableCores } from '../../../base/cores.ts';
-import { checkThreads } from '../../../base/threads.ts';
+import { limitThreadsByMemory } from '../../../base/threads.ts';
 import { chooseVariant } from '../../../engine/memory/kernels.ts';
 import { Host, type JobHost } from '../../../engine/supervisor/host.ts';
 import { createCoreQueue } from './core-queue.ts';
@@ -13,6 +15,8 @@ type HostRequest = {
   /** Selects the queue. Predictions have their own, so that they do not wait for fits, which may take hours. */
   readonly job: 'fit' | 'predict';
   readonly threads: number;
+  /** The job's memory limit in bytes. It may lower the number of threads. */
+  readonly memory?: number | undefined;
   /** Gives bit-identical results on every machine. */
   readonly reproducible: boolean;
   /** Runs a user's program, whose modules must not stay loaded for the next job. */
@@ -50,11 +54,31 @@ function borrowHost(host: Host): JobHost {
     variant,
     wake: () => host.wake(),
     run: (program, request, hooks) => host.run(program, request, hooks),
+    announceWork: (runNs) => host.announceWork(runNs),
     getTaskPool: () => host.getTaskPool(),
     linkStatistics: () => host.linkStatistics(),
     report: (...args) => host.report(...args),
     close: () => Promise.resolve(),
   };
+}
+
+/** `bytes`: the most memory that a job has used on a host. `untilMs`: when the host ends, unless a job needs that memory. */
+type Lease = { readonly bytes: number; readonly untilMs: number };
+
+/** The lease after a job that has used `bytes`. `untilMs`: the end of a new lease. */
+function renewLease(lease: Lease | undefined, { bytes, untilMs }: Lease): Lease {
+  const isNeeded = lease === undefined || lease.bytes <= 2 * (bytes + limits.threadBytes);
+  return isNeeded ? { bytes: Math.max(bytes, lease?.bytes ?? 0), untilMs } : lease;
+}
+
+/**
+ * Tells V8 that `bytes` have become garbage. It does not count shared memory, so a program with little other garbage
+ * would keep it for minutes. It does count this buffer, whose pages are never touched.
+ */
+function reportGarbage(bytes: number): void {
+  setTimeout(() =>
+    attempt(() => new ArrayBuffer(Math.min(bytes, limits.reportedGarbageBytes))),
+  ).unref();
 }
 
 /**
@@ -71,13 +95,15 @@ export function createHostPool({
   readonly unusedBytes?: number;
 }): HostPool {
   const idle = new Map<Host, NodeJS.Timeout>();
+  const leases = new WeakMap<Host, Lease>();
   const inline = createInlinePool(idleMs);
   const queues = { fit: createCoreQueue(cores), predict: createCoreQueue(cores) };
 
-  const end = (host: Host): Promise<void> => {
+  const end = async (host: Host): Promise<void> => {
     clearTimeout(idle.get(host));
     idle.delete(host);
-    return host.close();
+    await host.close();
+    reportGarbage(leases.get(host)!.bytes);
   };
 
   const acquire = ({ threads, reproducible, isCustomProgram = false }: HostRequest): Host => {
@@ -93,8 +119,16 @@ export function createHostPool({
   };
 
   const release = async (host: Host, { isCustomProgram = false }: HostRequest): Promise<void> => {
-    if (isCustomProgram || !host.suspend()) return host.close();
-    idle.set(host, setTimeout(() => void end(host), idleMs).unref());
+    const isReusable = !isCustomProgram && host.suspend();
+    const nowMs = performance.now();
+    const lease = renewLease(leases.get(host), {
+      bytes: host.takeUsedBytes(),
+      untilMs: nowMs + idleMs,
+    });
+    leases.set(host, lease);
+    if (!isReusable) return end(host);
+    if (lease.untilMs <= nowMs) return void end(host);
+    idle.set(host, setTimeout(() => void end(host), lease.untilMs - nowMs).unref());
     // Keep several idle hosts, since jobs with different settings may alternate. Close the oldest ones when all
     // together have more than 2 × cores threads.
     let totalThreads = 0;
@@ -106,7 +140,7 @@ export function createHostPool({
 
   return {
     async use(request, signal, body) {
-      const threads = checkThreads(request.threads);
+      const threads = limitThreadsByMemory(request.threads, request.memory);
       if (request.isInline) return inline.use(chooseVariant(request), signal, body);
       const { take: acquireCores, end: releaseCores } = queues[request.job];
       const ready = acquireCores(threads, signal);
@@ -115,7 +149,7 @@ export function createHostPool({
       try {
         const files = findPackageFiles();
         if (files !== undefined) await files;
-        const host = acquire(request);
+        const host = acquire({ ...request, threads });
         try {
           return await body(borrowHost(host));
         } finally {

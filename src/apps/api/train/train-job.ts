@@ -1,7 +1,7 @@
 // Checks the options of `train`, and reads its hyperparameters and its search for the job.
 import { upgradeName } from '../../../base/stored-names/options.ts';
 import { configError } from '../../../base/errors.ts';
-import { defaultThreads } from '../../../base/threads.ts';
+import { defaultThreads, limitThreadsByMemory } from '../../../base/threads.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import { createTrainJob } from '../../../jobs/options/create-job.ts';
@@ -131,7 +131,7 @@ export async function createLibraryJob(given: TrainCallOptions): Promise<TrainJo
     specs,
     options,
     data,
-    threads,
+    threads: limitThreadsByMemory(threads, request.memory),
     defaultHoldout,
     ...searching,
   });

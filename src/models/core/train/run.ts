@@ -29,7 +29,9 @@ export type RunOptions = {
   readonly onCall?: RunHooks['onCall'];
   /** Approximate nanoseconds of a step on one thread, for `chooseWorkerCount`; default: a few for each entry of the data. */
   readonly stepNs?: number;
-  /** Workers on this host; default: by `stepNs`. */
+  /** Approximate number of steps; default: `typicalSteps` for `run`, 1 for `runLocal`. */
+  readonly steps?: number;
+  /** Workers on this host; default: by `stepNs` and `steps`. */
   readonly workers?: number;
   /** Seed of the run; default 1. */
   readonly randomState?: number;
@@ -97,12 +99,15 @@ export function countEntries(data: Dataset): number {
 }
 
 const entryNs = 4;
+/** The steps of a solver that runs until it converges. */
+const typicalSteps = 30;
 
-/** Number of workers to use on this host. `stepNs`: the duration of a step on a single thread. */
-function countRunWorkers({ host, world, byWork }: Session, stepNs: number): number {
-  return byWork === true && world.size === 1
-    ? chooseWorkerCount(stepNs, host.threads)
-    : host.threads;
+/** Number of workers to use on this host. */
+function countRunWorkers({ host, world, byWork }: Session, request: RunOptions): number {
+  if (byWork !== true || world.size > 1) return host.threads;
+  const { stepNs = entryNs * countEntries(request.data), steps = typicalSteps } = request;
+  const worthwhile = host.announceWork?.(steps * stepNs);
+  return chooseWorkerCount(stepNs, Math.min(host.threads, worthwhile ?? Infinity));
 }
 
 /** Says what --audit has verified. */
@@ -126,7 +131,6 @@ async function start<L extends Layout>(
 ): Promise<TypedRun<L>> {
   const { data, options, partitions, randomState = 1, audit = false, policy = lockStep } = request;
   const { onEvent = session.onEvent.bind(session), objective } = request;
-  const { stepNs = entryNs * countEntries(data) } = request;
   const checkpoint = await createCheckpointHooks(
     local ? { ...session, checkpointer: undefined } : session,
     program,
@@ -152,7 +156,7 @@ async function start<L extends Layout>(
       local,
       workers:
         request.workers ??
-        Math.min(countRunWorkers(session, stepNs), local ? partitions : Infinity),
+        Math.min(countRunWorkers(session, request), local ? partitions : Infinity),
       ...checkpoint.request,
     },
     {
@@ -192,5 +196,5 @@ export function runLocal<L extends Layout = NoBuffers>(
   const { stepNs = data.kind === 'samples' ? entryNs * countEntries(data) : Infinity } = request;
   const small = countSmallPartitions(stepNs / entryNs);
   const { partitions = small ?? Math.max(session.host.threads, useful) } = request;
-  return start(session, program, { ...request, data, partitions }, true);
+  return start(session, program, { steps: 1, ...request, data, partitions }, true);
 }

@@ -117,6 +117,7 @@ async function runCovariance(
     partitions,
     options,
     stepNs,
+    steps: 1,
   });
   const cells = done.buffers.values;
   const [gap = NaN, found = 0] = cells;

@@ -101,7 +101,8 @@ export function linkNodes(session: Session, { data, nodes, space, ef }: Linking)
       // On several hosts, a run ends after each step that links.
       last = world.size === 1 ? end : Math.min(end, first + 1 + (first % 2));
       const [mark, run] = [arena.mark(), { ...options, steps: { first, last } }];
-      await runLocal(session, hnswLink, { data, partitions: threads, stepNs, options: run });
+      const work = { stepNs, steps: last - first };
+      await runLocal(session, hnswLink, { data, partitions: threads, ...work, options: run });
       arena.release(mark);
       if (last === end) break;
       const own = arena.u8.subarray(choices + share.first * bytes, choices + share.last * bytes);

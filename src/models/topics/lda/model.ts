@@ -154,7 +154,8 @@ async function trainTopics(
   // Estimated single-thread time of a stratum, at 65 ns per token.
   const stepNs = (65 * data.tokens) / partitions;
   const runRequest = { data, randomState, audit, partitions, options: ldaOptions, stepNs };
-  const runResult = await run(session, ldaRotation, runRequest);
+  const steps = ldaOptions.maxIter * partitions;
+  const runResult = await run(session, ldaRotation, { ...runRequest, steps });
   const { results, alpha } = runResult.buffers;
   const [likelihood, drift] = [results[resultFields.likelihood]!, results[resultFields.drift]!];
   const facts: LdaFacts = {

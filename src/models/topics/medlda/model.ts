@@ -100,6 +100,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
     audit,
     partitions,
     stepNs: (150 * data.tokens) / partitions,
+    steps: program.maxIter * partitions,
     options: program,
   });
   const { results, weights: classWeights } = runResult.buffers;

@@ -87,7 +87,9 @@ export const createTrainer =
     const extended = encoded?.blocks
       ? addBlockOptions(session.host.arena, options, encoded.blocks)
       : options;
-    const runOptions = { data, randomState, partitions, options: extended, stepNs, onEvent };
+    const steps =
+      options.turns * (options.outputs > 1 ? 1 : Math.min(options.maxDepth, options.leaves));
+    const runOptions = { data, randomState, partitions, options: extended, stepNs, steps, onEvent };
     const result = await runWithCode(session, runOptions, code);
     const { results, curve } = result.buffers;
     const [trees = 0, nodes = 0, words = 0, nIter = 0, offset = 0, objective = 0] = results;

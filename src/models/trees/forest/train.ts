@@ -98,6 +98,7 @@ async function growForest(
     partitions,
     options: own,
     stepNs,
+    steps: partitions,
   });
   const [trees = 0, nodes = 0, words = 0] = result.buffers.results;
   const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
