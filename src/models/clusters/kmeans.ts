@@ -52,7 +52,6 @@ import {
   resolveLimits,
   run,
 } from '../core/train/run.ts';
-import { withFeatureStats } from '../core/prepare/feature-stats.ts';
 import { hasUniformScale, momentBytes, computeScales } from '../core/parallel/moments.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { resolveThenTrain, type Resolved, type Resolver } from '../core/settings/resolver.ts';
@@ -357,7 +356,8 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     scaling: {},
   }),
   sampleWeights: { scale: 'given' },
-  train: withFeatureStats(resolveThenTrain(resolveClusters, trainClusters)),
+  savesFeatureStats: true,
+  train: resolveThenTrain(resolveClusters, trainClusters),
   factors: 'centres',
   async clusters(session, trained, { data, most: maxClusters }) {
     const { facts } = trained;

@@ -38,7 +38,6 @@ import { lockStepUnusedOptions } from '../core/options/unused.ts';
 import { sumOverHosts } from '../core/parallel/host-sums.ts';
 import { computeScales, momentBytes } from '../core/parallel/moments.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
-import { withFeatureStats } from '../core/prepare/feature-stats.ts';
 import {
   floorToFactor,
   multiplyFloats,
@@ -337,7 +336,8 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
     refit: { readLoss: ({ logLikelihood }) => -logLikelihood!, isLogLoss: true },
     fixedColumns: true,
   }),
-  train: withFeatureStats(resolveThenTrain(resolveRegCovar, train)),
+  savesFeatureStats: true,
+  train: resolveThenTrain(resolveRegCovar, train),
   async clusters(session, trained, { data, most: maxClusters }) {
     const { facts } = trained;
     const sizes = facts.mixingWeights.map((weight) => (data ? 0 : Math.round(weight * facts.rows)));

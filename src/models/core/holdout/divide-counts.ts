@@ -148,6 +148,12 @@ export async function divideCounts<Request extends DividedTraining<Dataset>['req
   return { ...request, data: await applyCountPlan(session, { model, request: samples }, plan) };
 }
 
+export const withDividedCounts = (model: Model<Samples>): Model<Samples> => ({
+  ...model,
+  train: async (session, request) =>
+    model.train(session, await divideCounts(session, model, request)),
+});
+
 /**
  * Holds out a share of an aggregated table that this host has as a whole; undefined for another table. Each side has a row at
  * most once, as a model needs it that counts rows.

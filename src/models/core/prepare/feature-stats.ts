@@ -7,8 +7,8 @@ import { runToCompletion } from '../../../base/steps.ts';
 import { allReduce, collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { storageCode, type KernelContext } from '../../../engine/dataset/rows/row-index.ts';
-import type { Train } from '../train/fit-result.ts';
-import type { Session, AnyFacts, FeatureStats } from '../model.ts';
+import type { Definition } from '../model/definition.ts';
+import type { Session, FeatureStats } from '../model.ts';
 import { visitSampledChunks } from '../holdout/visit-sample.ts';
 import { allocateArray, callKernel, f64 } from '../solver/buffers.ts';
 import { countWeights } from './sample-weights.ts';
@@ -134,18 +134,16 @@ async function computeFeatureStats(
   return summarizeSums(data, await reduceSums(session, rows, sums), sums);
 }
 
-/** Wraps `train`: adds the statistics of the data's columns to the model. `eachClass`: also for each class. */
-export function withFeatureStats<Values, Facts, Saved extends AnyFacts>(
-  train: Train<Values, Facts, Saved>,
-  { eachClass = false }: { readonly eachClass?: boolean } = {},
-): Train<Values, Facts, Saved> {
-  return async (session, request) => {
+/** Adds the statistics of the data's columns to a trained model; with `perColumn`, also those of each class. */
+export const withFeatureStats = (model: Definition): Definition => ({
+  ...model,
+  async train(session, request) {
     const { data } = request;
-    const seen = await computeFeatureStats(session, data, eachClass ? data.classes : []);
-    const fitResult = await train(session, request);
+    const seen = await computeFeatureStats(session, data, model.perColumn ? data.classes : []);
+    const fitResult = await model.train(session, request);
     return { ...fitResult, facts: { ...fitResult.facts, ...(seen && { seen }) } };
-  };
-}
+  },
+});
 
 /** False for images, for tables without numbers, and for matrices so wide that the ranges would outweigh the model. */
 function needsRanges({ schema, columns, image }: Samples): boolean {
@@ -155,13 +153,12 @@ function needsRanges({ schema, columns, image }: Samples): boolean {
   );
 }
 
-/** Wraps `train`: adds the ranges of the data's columns to a model that has no statistics. */
-export function withFeatureRanges<Values, Facts, Saved extends AnyFacts>(
-  train: Train<Values, Facts, Saved>,
-): Train<Values, Facts, Saved> {
-  return async (session, request) => {
+/** Adds the ranges of the data's columns to a trained model that has no statistics. */
+export const withFeatureRanges = (model: Definition): Definition => ({
+  ...model,
+  async train(session, request) {
     const { data } = request;
-    const fitResult = await train(session, request);
+    const fitResult = await model.train(session, request);
     if (fitResult.facts.seen !== undefined || !needsRanges(data)) return fitResult;
     const step = samplingStep(data.storage === 'csr' ? data.nonzeros : data.rows * data.columns);
     const { rows, sums } = await runCooperatively(
@@ -171,5 +168,5 @@ export function withFeatureRanges<Values, Facts, Saved extends AnyFacts>(
     const stats = summarizeSums(data, await reduceSums(session, rows, sums), sums);
     const ranges = stats && { ranges: { least: stats.least, most: stats.most } };
     return { ...fitResult, facts: { ...fitResult.facts, ...ranges } };
-  };
-}
+  },
+});

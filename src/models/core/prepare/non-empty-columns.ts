@@ -11,7 +11,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { createBlockCopier } from '#node/engine/dataset/rows/file-blocks';
 import { tensorBytes } from '../../store/tensors.ts';
 import { align } from '../../../engine/memory/address.ts';
-import type { Train } from '../train/fit-result.ts';
+import type { Definition } from '../model/definition.ts';
 import type { Session, Tensor, TrainedModel, TrainRequest } from '../model.ts';
 import type { SizeEstimate } from '../train/size-estimate.ts';
 import { runLocal } from '../train/run.ts';
@@ -177,19 +177,16 @@ function narrowModel(
   return { ...from, facts: { ...from.facts, features: count }, tensors: from.tensors.map(narrow) };
 }
 
-/** Wraps `train` to use only the columns that occur, unless `keepsAll` returns true. `state` declares the tensors. */
-export function withNonEmptyColumns<Values>(
-  train: Train<Values>,
-  state: (stored: StateRules) => void,
-  keepsAll: (options: Values) => boolean = () => false,
-): Train<Values> {
-  return async (session, request) => {
+/** Trains on only the columns that occur, unless `perColumn.keepsAll` returns true. */
+export function withNonEmptyColumns(model: Definition): Definition {
+  const { state, perColumn, needs } = model;
+  const train: Definition['train'] = async (session, request) => {
     const { data, from } = request;
     const keepsAllColumns =
-      getReplayed(request, 'dropsEmptyColumns') === false || keepsAll(request.options);
+      getReplayed(request, 'dropsEmptyColumns') === false || perColumn?.keepsAll?.(request.options);
     const numbering =
       isWide(data) && !keepsAllColumns ? await renumberColumns(session, request, state) : undefined;
-    if (numbering === undefined) return train(session, request);
+    if (numbering === undefined) return model.train(session, request);
     const { count, ...addresses } = numbering;
     const { arena } = session.host;
     const renumber = (task: Pick<Task, 'kind' | 'weights'>) =>
@@ -199,25 +196,27 @@ export function withNonEmptyColumns<Values>(
       });
     await renumber({ kind: 'number' });
     const mark = arena.mark();
-    const fitResult = await train(session, {
-      ...request,
-      data: {
-        ...data,
-        columns: count,
-        allColumns: data.columns,
-        ...(data.spill && { spill: { ...data.spill, numbered: addresses } }),
-      },
-      ...(from && {
-        from: narrowModel(session, from, {
-          ...numbering,
-          widths: findPerColumnWidths(state, from.facts),
+    const fitResult = await model
+      .train(session, {
+        ...request,
+        data: {
+          ...data,
+          columns: count,
+          allColumns: data.columns,
+          ...(data.spill && { spill: { ...data.spill, numbered: addresses } }),
+        },
+        ...(from && {
+          from: narrowModel(session, from, {
+            ...numbering,
+            widths: findPerColumnWidths(state, from.facts),
+          }),
         }),
-      }),
-    }).catch(async (thrown: unknown) => {
-      // Restores the column indices after a failure, too: the caller may use the rows again.
-      await renumber({ kind: 'restore' }).catch(() => undefined);
-      throw thrown;
-    });
+      })
+      .catch(async (thrown: unknown) => {
+        // Restores the column indices after a failure, too: the caller may use the rows again.
+        await renumber({ kind: 'restore' }).catch(() => undefined);
+        throw thrown;
+      });
     assert(fitResult.evaluate === undefined, 'these models know their metrics at once');
     const fitted = fitResult.tensors as Readonly<Record<string, number>>;
     const facts = { ...data, ...fitResult.facts };
@@ -232,13 +231,14 @@ export function withNonEmptyColumns<Values>(
     const wide = Object.fromEntries(weights.map(({ name, to }) => [name, to]));
     return { ...fitResult, tensors: { ...fitted, ...wide } };
   };
+  return { ...model, train, ...(needs && { needs: withNonEmptyEstimate(needs) }) };
 }
 
 /**
  * Wraps the memory estimate of a model that trains on non-empty columns. Their count is estimated as if the entries fell into
  * random columns; skewed data has fewer. If the estimate is too low, the host fills up and asks for more processes.
  */
-export function withNonEmptyEstimate<Values>(
+function withNonEmptyEstimate<Values>(
   estimate: (sizes: SizeEstimate, options: Values) => number,
 ): typeof estimate {
   return (sizes, options) => {

@@ -12,7 +12,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateRowValues } from '../../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { countLocalRows } from '../parallel/rows.ts';
-import type { Train } from '../train/fit-result.ts';
+import type { Definition } from '../model/definition.ts';
 import type { Session } from '../model.ts';
 import { type Option, text } from '../options/options.ts';
 import { readLabels } from './read-labels.ts';
@@ -68,24 +68,9 @@ export function countWeights({ f64 }: Pick<Arena, 'f64'>, data: Samples): Float6
   return counts;
 }
 
-/** How a model takes sample weights. */
-export type SampleWeights = {
-  /**
-   * 'mean' (default): they have a mean of 1, for an objective that is a mean over rows. 'given': as in the data, for an
-   * objective that is their sum. 'counts': as numbers of rows.
-   */
-  readonly scale?: 'mean' | 'given' | 'counts';
-  /** --class-weight is handled here: the model has no implementation of its own. */
-  readonly byClass?: boolean;
-  /** See `WeightRules`. */
-  readonly dropsInvalid?: boolean;
-};
-
-/** Wraps `train`: scales the weights of its data, and multiplies them by class weights if options ask for them. */
-export function withSampleWeights<Options extends { readonly classWeight?: ClassWeight }>(
-  train: Train<Options>,
-  { byClass = false, scale = 'mean' }: SampleWeights,
-): Train<Options> {
+/** Scales the weights of a training's data, and multiplies them by class weights if options ask for them. */
+export function withSampleWeights(model: Definition): Definition {
+  const { byClass = false, scale = 'mean' } = model.sampleWeights ?? {};
   const scaleWeights = async (
     session: Session,
     data: Samples,
@@ -113,15 +98,16 @@ export function withSampleWeights<Options extends { readonly classWeight?: Class
     const balanced = isByClass && ({ byClass: true, areWhole: false } as const);
     return { ...data, weights: { ...data.weights, at, total, sum, ...balanced } };
   };
-  return async (session, request) => {
-    const classWeight = (byClass && request.options.classWeight) || 'none';
+  const train: Definition['train'] = async (session, request) => {
+    const classWeight = (byClass && (request.options['classWeight'] as ClassWeight)) || 'none';
     const data = await scaleWeights(session, request.data, classWeight);
-    const fitResult = await train(session, { ...request, data });
+    const fitResult = await model.train(session, { ...request, data });
     const { exposureColumn: exposure } = data;
     return exposure === undefined
       ? fitResult
       : { ...fitResult, facts: { ...fitResult.facts, exposure } };
   };
+  return { ...model, train };
 }
 
 /** The number of rows that defaults follow: `weightOf`, unless the weights apply only to the loss. */

@@ -5,11 +5,10 @@ import { averageMetrics } from '../../metrics/compare.ts';
 import { selectTargetSettings } from '../settings/settings.ts';
 import { keepOnly } from './keep-tensors.ts';
 import { columnMetadata } from '../define.ts';
-import type { FitResult, Train } from './fit-result.ts';
-import type { Tensor } from '../model.ts';
+import { listFittedTensors, type FitResult } from './fit-result.ts';
+import type { Session, Tensor } from '../model.ts';
+import type { Definition } from '../model/definition.ts';
 import type { Metrics } from '../options/options.ts';
-import { listDeclaredTensors } from '../../store/stored.ts';
-import type { StateRules } from '../../store/stored-rules.ts';
 import { mergeTargets, type TargetModel } from '../save/targets.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 
@@ -19,37 +18,34 @@ type TargetResult = Pick<FitResult, 'run' | 'nIter' | 'converged' | 'settings'> 
   readonly metrics: Metrics;
 };
 
-/** Wraps `train` so that it trains one model per target. `model`: the model's name. `state`: declares its tensors. */
-export function fitEachTarget<Values>(
-  train: Train<Values>,
-  { model, state }: { readonly model: string; readonly state: (stored: StateRules) => void },
-): Train<Values> {
-  return async (session, request) => {
-    const { data } = request;
-    const { arena } = session.host;
-    const all: TargetResult[] = [];
-    for (const target of data.targets ?? []) {
-      const mark = arena.mark();
-      const targetData = withTarget(data, target);
-      const replayed = selectTargetSettings(request.replayed, target.name);
-      const targetRequest = { ...request, data: targetData, test: undefined, replayed };
-      const fitResult = await train(session, targetRequest);
-      if ('quantiles' in fitResult.facts)
-        throwConfigError('several quantiles need a single target: fit a model for each target');
-      const {
-        facts: extraFacts,
-        objective,
-        metrics = {},
-      } = fitResult.evaluate ? await fitResult.evaluate() : fitResult;
-      const facts = { ...columnMetadata(targetData), ...fitResult.facts, ...extraFacts };
-      const tensors = Array.isArray(fitResult.tensors)
-        ? (fitResult.tensors as readonly Tensor[])
-        : listDeclaredTensors(state, facts, fitResult.tensors as Readonly<Record<string, number>>);
-      const trained = { model, facts, tensors: keepOnly(arena, mark, tensors) };
-      all.push({ ...fitResult, model: { name: target.name, trained }, objective, metrics });
-    }
-    return mergeResults(data, all);
-  };
+/** Trains one model per target. */
+export async function fitEachTarget(
+  session: Session,
+  request: Parameters<Definition['train']>[1],
+  { name: model, state, train }: Definition,
+): Promise<FitResult> {
+  const { data } = request;
+  const { arena } = session.host;
+  const all: TargetResult[] = [];
+  for (const target of data.targets ?? []) {
+    const mark = arena.mark();
+    const targetData = withTarget(data, target);
+    const replayed = selectTargetSettings(request.replayed, target.name);
+    const targetRequest = { ...request, data: targetData, test: undefined, replayed };
+    const fitResult = await train(session, targetRequest);
+    if ('quantiles' in fitResult.facts)
+      throwConfigError('several quantiles need a single target: fit a model for each target');
+    const {
+      facts: extraFacts,
+      objective,
+      metrics = {},
+    } = fitResult.evaluate ? await fitResult.evaluate() : fitResult;
+    const facts = { ...columnMetadata(targetData), ...fitResult.facts, ...extraFacts };
+    const tensors = listFittedTensors(state, facts, fitResult.tensors);
+    const trained = { model, facts, tensors: keepOnly(arena, mark, tensors) };
+    all.push({ ...fitResult, model: { name: target.name, trained }, objective, metrics });
+  }
+  return mergeResults(data, all);
 }
 
 /** Joins the results of several targets: objectives are added, metrics are averaged. */

@@ -1,6 +1,8 @@
 // The result of a model's training function. `defineModel` (define.ts) turns it into the outcome of a job.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
+import { listDeclaredTensors } from '../../store/stored.ts';
+import type { StateRules } from '../../store/stored-rules.ts';
 import type {
   Session,
   Tensor,
@@ -17,7 +19,7 @@ export type FitMetrics = Pick<TrainOutcome, 'objective'> &
   };
 
 /** Fields that the run itself reports. */
-export type RunField = 'clocks' | 'stalenessHistogram' | 'policy' | 'workers';
+type RunField = 'clocks' | 'stalenessHistogram' | 'policy' | 'workers';
 
 /** Result of a training without its metrics. */
 type FitOutput<Facts> = Pick<TrainOutcome, 'nIter'> &
@@ -37,7 +39,17 @@ type DeferredMetrics = { evaluate(): FitMetrics | Promise<FitMetrics> };
 
 export type FitResult<Facts = AnyFacts> = FitOutput<Facts> & (EagerMetrics | DeferredMetrics);
 
-/** A training function for samples. Wrappers such as `weighing` take one and add an option to it. `Saved`: the facts of a warm start. */
+/** The tensors of a result, with the shapes that `state` declares. */
+export const listFittedTensors = (
+  state: (stored: StateRules) => void,
+  facts: Readonly<Record<string, unknown>>,
+  tensors: FitResult['tensors'],
+): readonly Tensor[] =>
+  Array.isArray(tensors)
+    ? tensors
+    : listDeclaredTensors(state, facts, tensors as Readonly<Record<string, number>>);
+
+/** A training function for samples. `Saved`: the facts of a warm start. */
 export type Train<Values, Facts = AnyFacts, Saved extends AnyFacts = AnyFacts> = (
   session: Session,
   request: TrainRequest<Samples, Values, Saved>,

@@ -12,6 +12,7 @@ import { limits } from '../../../base/limits.ts';
 import { countFittingThreads } from '../../../base/threads.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import type { Session } from '../model.ts';
+import type { Definition } from '../model/definition.ts';
 
 type MemoryUse<Args extends unknown[]> = {
   /** Estimated bytes that the call allocates. */
@@ -109,4 +110,14 @@ export function withFittingScorers<M extends object>(model: M): M {
     methods[name] ? [[name, withFittingThreads(methods[name])] as const] : [],
   );
   return { ...model, ...Object.fromEntries(wrapped) };
+}
+
+/** Applies `withFittingThreads` to all methods of a definition that run on threads. */
+export function withFittingMethods(model: Definition): Definition {
+  const { needs, test, consumesData } = model;
+  const train = withFittingThreads(model.train, {
+    estimate: needs && ((threads, { data, options }) => needs({ data, threads }, options)),
+    consumesInput: consumesData,
+  });
+  return { ...withFittingScorers(model), train, ...(test && { test: withFittingThreads(test) }) };
 }

@@ -13,11 +13,10 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { computeMeanAndStdDev } from '../parallel/moments.ts';
 import { findTensor, viewFloats } from './axes.ts';
 import { findPartialFeatures } from './one-hot-features.ts';
-import type { Train } from '../train/fit-result.ts';
+import type { Definition } from '../model/definition.ts';
 import type { Session, Tensor, TrainedModel } from '../model.ts';
 import { filterRows } from '../../splits/attributes.ts';
-import { listDeclaredTensors } from '../../store/stored.ts';
-import type { StateRules } from '../../store/stored-rules.ts';
+import { listFittedTensors } from '../train/fit-result.ts';
 
 /** `weights`: columns × outputs. `intercepts`: one for each output; undefined without an intercept. */
 type LinearModel = {
@@ -121,28 +120,24 @@ function anchorCategories(
   }
 }
 
-/** Wraps `train` of a linear model. `state` declares its tensors. */
-export function withPreservedWeights<Values>(
-  train: Train<Values>,
-  state: (stored: StateRules) => void,
-): Train<Values> {
-  return async (session, request) => {
+/** For a linear model. */
+export function withPreservedWeights(model: Definition): Definition {
+  const train: Definition['train'] = async (session, request) => {
     const { data, from, options, newColumns } = request;
-    if (from === undefined) return train(session, request);
+    if (from === undefined) return model.train(session, request);
     const { arena } = session.host;
     const before = viewLinearModel(arena, from);
-    const hasIntercept = (options as { readonly fitIntercept?: boolean }).fitIntercept !== false;
+    const hasIntercept = options['fitIntercept'] !== false;
     const batch = await measureBatch(session, data, hasIntercept);
     const columns = { means: batch.means, isAbsent: createAbsenceTest(before, batch) };
     const features = hasIntercept ? await findPartialFeatures(session, data, columns) : [];
-    if (batch.constants.length === 0 && features.length === 0) return train(session, request);
-    const fitResult = await train(session, { ...request, from: dropConstants(arena, from, batch) });
+    if (batch.constants.length === 0 && features.length === 0) return model.train(session, request);
+    const fitResult = await model.train(session, {
+      ...request,
+      from: dropConstants(arena, from, batch),
+    });
     const facts = { ...data, features: data.columns, ...fitResult.facts };
-    const tensors = listDeclaredTensors(
-      state,
-      facts,
-      fitResult.tensors as Readonly<Record<string, number>>,
-    );
+    const tensors = listFittedTensors(model.state, facts, fitResult.tensors);
     const after = viewLinearModel(arena, { facts: fitResult.facts, tensors });
     setConstants(after, batch, before.weights);
     if (features.length > 0) {
@@ -162,4 +157,5 @@ export function withPreservedWeights<Values>(
         }),
     };
   };
+  return { ...model, train };
 }

@@ -11,7 +11,6 @@
 import { countCells } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
-import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
 import type { ColumnFacts } from '../../core/model.ts';
 import { resolveThenTrain } from '../../core/settings/resolver.ts';
@@ -124,7 +123,8 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   // The trees of the classes alternate, so their number is fixed.
   axes: () => ({ remap: remapTrees, fixedClasses: true, sharedParameters: 'added trees' }),
   sampleWeights: treeWeights,
-  train: withFeatureStats(withQuantiles(resolveThenTrain(resolveBoosting, trainBoosting))),
+  savesFeatureStats: true,
+  train: withQuantiles(resolveThenTrain(resolveBoosting, trainBoosting)),
   predict: predictTrees,
   async explain(...args) {
     return (await import('../explain/explain.ts')).explainTrees(...args);

@@ -16,7 +16,6 @@ import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
 import type { Model, Session, TrainRequest } from '../../core/model.ts';
-import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
 import { resolveThenTrain } from '../../core/settings/resolver.ts';
 import type { SizeEstimate } from '../../core/train/size-estimate.ts';
@@ -45,13 +44,13 @@ import { trainForest, type ForestFacts } from './train.ts';
 export { extractTree } from './single-tree.ts';
 
 /** Trains with the model's own options, completed by `complete`. */
-const createTraining = <Values>(complete: (options: Values) => ForestOptions) =>
-  withFeatureStats((session: Session, request: TrainRequest<Samples, Values, ForestFacts>) =>
+const createTraining =
+  <Values>(complete: (options: Values) => ForestOptions) =>
+  (session: Session, request: TrainRequest<Samples, Values, ForestFacts>) =>
     resolveThenTrain(resolveForest, trainForest)(session, {
       ...request,
       options: complete(request.options),
-    }),
-  );
+    });
 
 const explain: NonNullable<Model<Samples, ForestFacts>['explain']> = async (...args) =>
   (await import('../explain/explain.ts')).explainTrees(...args);
@@ -80,6 +79,7 @@ const samplingEffect = 'each of several hosts holds only the rows that its trees
 
 const common = {
   averagesLabels: true,
+  savesFeatureStats: true as const,
   ...({ purpose: 'column', input: 'samples', coded: true, multiTarget: true } as const),
   labelsBy: ({ task = 'auto' }: Readonly<Record<string, unknown>>) =>
     labellingForTask(String(task)),
