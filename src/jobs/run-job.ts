@@ -1,6 +1,7 @@
 // Runs one job in this process; the host process calls it for the monitor. The code of all jobs except train is
 // imported lazily, which makes small jobs faster.
-import { withRemoteFiles } from './read/job-files.ts';
+import { withExitStack } from '../base/exit-stack.ts';
+import { openJobFiles } from './read/job-files.ts';
 import type { Job, JobDone, JobHooks } from './job.ts';
 import { guardJob } from './guard/output-guard.ts';
 import { trainJob } from './train/train.ts';
@@ -39,4 +40,4 @@ async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {
 
 /** @throws the job's errors (ERR_DATA, ERR_CONFIG, ERR_NOT_FINITE, …); ERR_ABORTED when `hooks.signal` fires */
 export const runJob = (job: Job, hooks: JobHooks): Promise<JobDone> =>
-  withRemoteFiles(job, hooks, dispatchJob);
+  withExitStack(async (exits) => dispatchJob(...(await openJobFiles(exits, job, hooks))));

@@ -1,5 +1,6 @@
 // Creates the host of a job, and the session that models get.
 import { toFault } from '../../base/errors.ts';
+import { withExitStack, type ExitStack } from '../../base/exit-stack.ts';
 import { checkThreads } from '../../base/threads.ts';
 import type { World } from '../../base/world.ts';
 import { chooseVariant } from '../../engine/memory/kernels.ts';
@@ -67,11 +68,11 @@ export function filterHooks(world: World, hooks: JobHooks): JobHooks {
   return { ...hooks, onEvent: (event) => forwardedKinds.has(event.kind) && hooks.onEvent(event) };
 }
 
-/** Opens a host for one job, and closes it even if the job fails. */
-export async function withHost<T>(
+/** Opens a host for one job. The other hosts learn of the job's failure when it closes. */
+export async function openHost(
+  exits: ExitStack,
   { reproducible = false, makeHost, hostsHere, ...rest }: JobHostOptions,
-  body: (host: JobHost) => Promise<T>,
-): Promise<T> {
+): Promise<JobHost> {
   const options = {
     ...rest,
     threads: checkThreads(rest.threads),
@@ -79,12 +80,12 @@ export async function withHost<T>(
     variant: chooseVariant({ reproducible, check: rest.check === true }),
   };
   const host = makeHost?.(options) ?? (await createThreadedHost(options));
-  try {
-    const result = await body(host);
-    await host.close();
-    return result;
-  } catch (thrown) {
-    await host.close(toFault(thrown));
-    throw thrown;
-  }
+  exits.defer((failure) => failure && host.close(toFault(failure.thrown)));
+  exits.defer((failure) => failure ?? host.close());
+  return host;
 }
+
+export const withHost = <T>(
+  options: JobHostOptions,
+  body: (host: JobHost) => Promise<T>,
+): Promise<T> => withExitStack(async (exits) => body(await openHost(exits, options)));

@@ -4,7 +4,7 @@ import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { importsUserCode, isProgramPath } from '../../base/program-path.ts';
 import { collective } from '../../base/collective.ts';
-import { singleHostWorld, type World } from '../../base/world.ts';
+import type { World } from '../../base/world.ts';
 import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
@@ -18,19 +18,16 @@ import { findModel, loadModels } from '../../models/registry.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { Checkpoint, ResumeInfo } from '../checkpoint/checkpoint.ts';
 import { resolveTraining } from '../resolve/resolve.ts';
-import { explainInheritedOptions, markInherited } from '../resolve/warm-start.ts';
+import { markInherited } from '../resolve/warm-start.ts';
 import { switchToVariant } from './variant.ts';
 import { inheritOptions } from './update-job.ts';
 import { createResolveContext, createTrainingRequest, updateJob } from './resolve-context.ts';
-import { choosePartitionCount } from '../read/partition-count.ts';
 import { createSession, filterHooks, joinWorld } from '../host/job-host.ts';
-import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
+import type { JobHooks, TrainJob } from '../job.ts';
 import { createOwnFileTest } from '../guard/own-files.ts';
 import { resolveSplitFolder } from './split-folder.ts';
-import { readTrainingData, type TrainingData, type Trainable } from '../read/training-data.ts';
-import type { Balancer } from '../rebalance/balancer.ts';
+import type { TrainingData, Trainable } from '../read/training-data.ts';
 import type { WarmStartModel } from '../apply/saved-model.ts';
-import { removeSpill } from '../read/spill.ts';
 import type { LoadedTraining } from '../save/train-result.ts';
 import {
   checkEvaluationPossible,
@@ -38,8 +35,6 @@ import {
   formatUnusedTimeWarning,
   reserveTestRows,
 } from '../evaluate/holdout-evaluation.ts';
-import { countDataPartitions, measureData } from '../../models/core/parallel/partition-count.ts';
-import { createReadHooks, readUnlessAlone } from '../read/first-read.ts';
 import { checkReplayedModel } from '../resolve/replay.ts';
 import { applyReplay, flattenInput, listUserNames, readReplaySource } from './replay-job.ts';
 
@@ -67,7 +62,7 @@ async function checkSpill({ spill, options }: TrainJob, model: LooseModel): Prom
 }
 
 /** The checkpoints to resume from, if the job has a folder for them. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
-async function findCheckpoints(
+export async function findCheckpoints(
   job: TrainJob,
   world: World,
   hooks: JobHooks,
@@ -186,7 +181,7 @@ async function verifyHosts(
 }
 
 /** The steps before the data is read: joins the hosts, finds checkpoints and model, and adapts the job to them. */
-async function prepareJob(
+export async function prepareJob(
   host: JobHost,
   { job: requestedJob, hooks, explicitWorld, folders }: LoadRequest,
 ) {
@@ -228,13 +223,13 @@ async function prepareJob(
   return { job, resumed, world, model, from, inherited, userNames: listUserNames(requestedJob) };
 }
 
-type PreparedJob = Awaited<ReturnType<typeof prepareJob>> & {
+export type PreparedJob = Awaited<ReturnType<typeof prepareJob>> & {
   /** The hosts of the job, if each reads all rows to run trials of `auto`. `world` is then this host alone. */
   readonly pooled?: World;
 };
 
 /** The steps after the data is read. */
-async function finishLoading(
+export async function finishLoading(
   host: JobHost,
   { hooks: allHooks, startMs }: LoadRequest,
   { resumed, world, from, inherited, userNames, pooled, ...requested }: PreparedJob,
@@ -303,171 +298,4 @@ async function finishLoading(
       ? { chosen, chosenFolds: chosen.folds, loadedMs: readMs }
       : { loadedMs: performance.now() }),
   };
-}
-
-/** The option for which rank 0 must train alone. Simulated and recorded runs use all hosts, so the model refuses it. */
-function findSingleHostOption(host: JobHost, { job, model, world }: PreparedJob) {
-  const canTrainAlone = world.size > 1 && host.workAlone !== undefined && job.record === undefined;
-  return canTrainAlone ? model.findSingleHostOption?.(job.options) : undefined;
-}
-
-/** Makes rank 0 the only host of a training, and reopens the checkpoints for that single host. */
-async function switchToSingleHost(
-  host: JobHost,
-  { hooks, folders }: LoadRequest,
-  prepared: PreparedJob,
-): Promise<PreparedJob> {
-  const option = findSingleHostOption(host, prepared);
-  const reason = `${prepared.model.name} is faster on one host with data of this size`;
-  const text = option
-    ? msg`${option} needs all rows on one host: rank 0 trains alone`
-    : 'choose' in prepared.model
-      ? 'the hosts share the trials of auto, and rank 0 trains the final model alone'
-      : msg`${reason}: rank 0 trains alone; --partitions N would use all hosts`;
-  hooks.onEvent({ kind: 'facts', text });
-  const world = singleHostWorld(host.threads);
-  prepared.resumed?.release();
-  const resumed = await findCheckpoints(prepared.job, world, {
-    ...hooks,
-    onEvent: () => undefined,
-  });
-  if (resumed) folders.push(resumed);
-  return { ...prepared, resumed, world: resumed?.world ?? world };
-}
-
-/** Runs a job with a hyperparameter search, for which every host reads all the data. */
-async function searchAndTrain(
-  host: JobHost,
-  loadRequest: LoadRequest,
-  prepared: PreparedJob,
-  train: (loaded: LoadedTraining) => Promise<TrainDone>,
-): Promise<TrainDone> {
-  const { trainWithSearch } = await import('../search/search-job.ts');
-  const { model } = prepared;
-  const hooks = filterHooks(prepared.world, loadRequest.hooks);
-  const world = singleHostWorld(host.threads);
-  return trainWithSearch(host, {
-    ...prepared,
-    job: { ...prepared.job, search: prepared.job.search! },
-    hooks,
-    async load(job) {
-      const read = await readTrainingData(host, model, { job, hooks, world });
-      return finishLoading(
-        host,
-        { ...loadRequest, hooks },
-        { ...prepared, job, world, resumed: undefined },
-        read,
-      );
-    },
-    createRequest: (loaded) => {
-      const { data, validation } = loaded;
-      return createTrainingRequest(loaded, { data, validation, test: undefined, from: undefined });
-    },
-    train,
-  });
-}
-
-const withWorld = (prepared: PreparedJob, world: World): PreparedJob => ({
-  ...prepared,
-  world,
-  resumed: prepared.resumed && { ...prepared.resumed, world },
-});
-
-const withPartitions = (prepared: PreparedJob, partitions: number | undefined): PreparedJob =>
-  partitions === undefined ? prepared : withWorld(prepared, { ...prepared.world, partitions });
-
-/** On a rank other than 0: reads all rows, and runs the trials of `auto` that rank 0 hands out. */
-async function helpWithTrials(host: JobHost, request: LoadRequest, prepared: PreparedJob) {
-  const { onCanEndEarly: _, ...others } = request.hooks;
-  const hooks = { ...others, onEvent: () => undefined };
-  const alone = { ...prepared, world: singleHostWorld(host.threads), pooled: prepared.world };
-  const rows = await readTrainingData(host, prepared.model, { ...alone, hooks });
-  await finishLoading(host, { ...request, hooks }, alone, rows);
-}
-
-/** Reads the data, and runs `train` on all hosts or on rank 0 alone. */
-async function loadAndTrain(
-  host: JobHost,
-  loadRequest: LoadRequest,
-  { balancer, ...prepared }: PreparedJob & { readonly balancer?: Balancer },
-  train: (loaded: LoadedTraining) => Promise<TrainDone>,
-): Promise<TrainDone> {
-  const { job, resumed, world, model, from } = prepared;
-  const hooks = filterHooks(world, loadRequest.hooks);
-  const mark = host.arena.mark();
-  const [firstHooks, laterHooks] = createReadHooks(hooks);
-  const [training, profiles] = [{ job, model, world, host, hooks }, new Map<string, unknown>()];
-  const read = (own: JobHooks) =>
-    readUnlessAlone({ ...training, hooks: own, from, resumed, profiles });
-  const isAlone = findSingleHostOption(host, prepared) !== undefined;
-  const loaded = isAlone ? undefined : await (balancer?.load(firstHooks, read) ?? read(firstHooks));
-  const { partitions, reloads } = loaded
-    ? await choosePartitionCount(training, { loaded, resumed })
-    : { partitions: 1, reloads: true };
-  const partitioned = withPartitions(prepared, partitions);
-  const trainOn = async (updated: PreparedJob, rows: TrainingData) => {
-    profiles.clear();
-    return train(await finishLoading(host, loadRequest, updated, rows));
-  };
-  if (loaded && !reloads) return trainOn(partitioned, loaded);
-  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  for (const data of [loaded?.data, loaded?.test]) await removeSpill(data, warn);
-  host.arena.release(mark);
-  const reading = {
-    job,
-    from,
-    profiles,
-    hooks: loaded ? { ...hooks, onEvent: () => undefined } : laterHooks,
-  };
-  const readFor = (updated: PreparedJob) =>
-    readTrainingData(host, model, { ...reading, world: updated.world });
-  if (partitions !== 1) return trainOn(partitioned, await readFor(partitioned));
-  const { runOnRankZero } = await import('../host/rank-zero.ts');
-  const pooled = 'choose' in model && { pooled: world };
-  const trainSingleHost = async () => {
-    const alone = await switchToSingleHost(host, loadRequest, prepared);
-    const rows = await readFor(alone);
-    const count = countDataPartitions({ ...alone, options: job.options }, measureData(rows.data));
-    return trainOn({ ...withPartitions(alone, count), ...pooled }, rows);
-  };
-  const help = pooled ? () => helpWithTrials(host, loadRequest, prepared) : undefined;
-  return runOnRankZero(host, { world, hooks: loadRequest.hooks, help }, trainSingleHost);
-}
-
-async function trainPrepared(
-  host: JobHost,
-  loadRequest: LoadRequest,
-  prepared: PreparedJob,
-  train: (loaded: LoadedTraining) => Promise<TrainDone>,
-): Promise<TrainDone> {
-  const { job, world, model, from } = prepared;
-  if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
-  const { openBalancer } = world.size > 1 ? await import('#node-lazy/jobs/rebalance/balancer') : {};
-  const balancer = await openBalancer?.({
-    job,
-    model,
-    world,
-    host,
-    from,
-    hooks: loadRequest.hooks,
-  });
-  if (balancer === undefined) return loadAndTrain(host, loadRequest, prepared, train);
-  return balancer.repeat((moved, hooks) => {
-    const attempt = { ...withWorld(prepared, moved), balancer };
-    return loadAndTrain(host, { ...loadRequest, hooks }, attempt, (loaded) =>
-      train(balancer.attach(loaded)),
-    );
-  });
-}
-
-/** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
-export async function withLoadedTraining(
-  host: JobHost,
-  loadRequest: LoadRequest,
-  train: (loaded: LoadedTraining) => Promise<TrainDone>,
-): Promise<TrainDone> {
-  const prepared = await prepareJob(host, loadRequest);
-  return trainPrepared(host, loadRequest, prepared, train).catch((thrown: unknown) => {
-    throw explainInheritedOptions(thrown, prepared.inherited);
-  });
 }

@@ -14,6 +14,7 @@ import {
 import type { ModelOptions } from '../../models/core/options/options.ts';
 import type { InputOptions, Job, JobHooks, TrainJob } from '../job.ts';
 import { parsePoints } from '../../base/option-text.ts';
+import { withExitStack, type ExitStack } from '../../base/exit-stack.ts';
 import { msg } from '../../base/message.ts';
 
 /** `option`: the option that holds the path; undefined for data and ratings. */
@@ -164,37 +165,37 @@ async function readsOwnFiles(job: Job): Promise<boolean> {
 
 type RemoteHooks = Pick<JobHooks, 'signal' | 'remote'>;
 
-/**
- * Opens the URLs among `paths`, and runs `body`. `rename` maps each URL to the name to use for its file.
- * @throws ERR_DATA, ERR_CONFIG if a file cannot be read
- */
-export async function withRemote<H extends RemoteHooks, T>(
+/** Opens the URLs among `paths`. `rename` maps each URL to the name to use for its file. @throws ERR_DATA, ERR_CONFIG if a file cannot be read */
+async function openRemote<H extends RemoteHooks>(
+  exits: ExitStack,
+  paths: readonly string[],
+  hooks: H,
+): Promise<[rename: Rename, hooks: H]> {
+  const addresses = paths.filter((path) => isAddress(path) && hooks.remote?.has(path) !== true);
+  if (addresses.length === 0) return [(path) => path, hooks];
+  const { openRemoteFiles } = await import('#node-lazy/data/remote/files');
+  const { files, names, close } = await openRemoteFiles(addresses, hooks.signal);
+  exits.defer(() => close());
+  const remote = new Map([...(hooks.remote ?? []), ...files]);
+  return [(path) => names.get(path) ?? path, { ...hooks, remote }];
+}
+
+export const withRemote = <H extends RemoteHooks, T>(
   paths: readonly string[],
   hooks: H,
   body: (rename: Rename, hooks: H) => Promise<T>,
-): Promise<T> {
-  const addresses = paths.filter((path) => isAddress(path) && hooks.remote?.has(path) !== true);
-  if (addresses.length === 0) return body((path) => path, hooks);
-  const { openRemoteFiles } = await import('#node-lazy/data/remote/files');
-  const { files, names, close } = await openRemoteFiles(addresses, hooks.signal);
-  try {
-    const remote = new Map([...(hooks.remote ?? []), ...files]);
-    return await body((path) => names.get(path) ?? path, { ...hooks, remote });
-  } finally {
-    await close();
-  }
-}
+): Promise<T> => withExitStack(async (exits) => body(...(await openRemote(exits, paths, hooks))));
 
-/** Opens the job's remote files, and runs the job with one list of files. @throws ERR_DATA, ERR_CONFIG if a file cannot be read */
-export async function withRemoteFiles<J extends Job, T>(
+/** Opens the job's remote files. Returns the job with their names, and hooks with one list of files. @throws ERR_DATA, ERR_CONFIG if a file cannot be read */
+export async function openJobFiles<J extends Job>(
+  exits: ExitStack,
   job: J,
   given: JobHooks,
-  run: (job: J, hooks: JobHooks) => Promise<T>,
-): Promise<T> {
+): Promise<[job: J, hooks: JobHooks]> {
   const hooks: JobHooks = { fileLists: new Map(), ...given };
   const paths = listJobPaths(job);
   const address = paths.find(isAddress);
-  if (address === undefined || (await readsOwnFiles(job))) return run(job, hooks);
+  if (address === undefined || (await readsOwnFiles(job))) return [job, hooks];
   if ('record' in job && job.record !== undefined) {
     requireLocalPath(
       address,
@@ -202,7 +203,6 @@ export async function withRemoteFiles<J extends Job, T>(
       'replay has to read it again: download it first',
     );
   }
-  return withRemote(paths, hooks, (rename, remoteHooks) =>
-    run(mapJobPaths(job, rename), remoteHooks),
-  );
+  const [rename, remoteHooks] = await openRemote(exits, paths, hooks);
+  return [mapJobPaths(job, rename), remoteHooks];
 }

@@ -1,211 +1,166 @@
-// The train job, on the actors of one host: ../prepare reads the files and resolves their settings, and fit.ts runs the stages that follow.
-import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { limits } from '../../base/limits.ts';
-import { isInputSmall } from '../../base/small-files.ts';
-import type { World } from '../../base/world.ts';
-import type { Samples } from '../../engine/dataset/dataset.ts';
+// The train job, on the actors of one host. ../prepare reads the files and resolves their settings, and stages.ts runs what
+// follows. This file decides where: after a search, on all hosts, on rank 0 alone, or again after partitions have moved.
+import { ExitStack } from '../../base/exit-stack.ts';
 import { toLocalPath } from '../../base/files/address.ts';
 import { msg } from '../../base/message.ts';
-import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
+import { isInputSmall } from '../../base/small-files.ts';
+import { singleHostWorld, type World } from '../../base/world.ts';
 import { chooseVariant } from '../../engine/memory/kernels.ts';
-import { hasReport } from '../../models/core/evaluate/evaluate.ts';
-import type { Session, TrainedModel, TrainOutcome } from '../../models/core/model.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import { withRemoteFiles } from '../read/job-files.ts';
-import type { Checkpoint } from '../checkpoint/checkpoint.ts';
-import { createSession, withHost } from '../host/job-host.ts';
-import { withExcerpts, withRowReader } from '../read/input.ts';
-import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
-import { countFreeBytes } from '../memory/budget.ts';
-import { fit } from './fit.ts';
-import { attachSchema } from '../../models/core/save/attach-schema.ts';
-import { createModelSaver, addHoldoutResults } from '../save/model-saver.ts';
+import { countDataPartitions, measureData } from '../../models/core/parallel/partition-count.ts';
+import { filterHooks, openHost } from '../host/job-host.ts';
 import { computeInlineBytesLimit } from '../host/small.ts';
-import { withSpillCleanup } from '../read/spill.ts';
-import { finishTraining, type FitResult, type LoadedTraining } from '../save/train-result.ts';
+import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
 import {
-  countTestOverlap,
-  evaluateTraining,
-  createThresholdMetadata,
-} from '../evaluate/holdout-evaluation.ts';
-import { createTrainingRequest } from '../prepare/resolve-context.ts';
-import {
+  findCheckpoints,
+  finishLoading,
+  prepareJob,
   type LoadRequest,
-  openTrainingCheckpoint,
-  resolveThresholdSpec,
-  withLoadedTraining,
+  type PreparedJob,
 } from '../prepare/load.ts';
-import { readIteration } from '../../engine/program/progress.ts';
+import { createTrainingRequest } from '../prepare/resolve-context.ts';
+import { createReadHooks, readUnlessAlone } from '../read/first-read.ts';
+import { openJobFiles } from '../read/job-files.ts';
+import { choosePartitionCount } from '../read/partition-count.ts';
+import { removeSpill } from '../read/spill.ts';
+import { readTrainingData, type TrainingData } from '../read/training-data.ts';
+import type { Balancer } from '../rebalance/balancer.ts';
+import { explainInheritedOptions } from '../resolve/warm-start.ts';
+import { runStages, type JobRequest } from './stages.ts';
 
-/** Interval at which the event loop's lag is sampled. Each sample wakes the thread, and may push a worker aside. */
-const lagTickMs = 25;
-
-/** The number of passes done, and who stopped the training if it ended early. */
-function describeEnd(outcome: TrainOutcome, host: JobHost, reported: number) {
-  const by = host.endedBy;
-  if (by === undefined) return { nIter: outcome.nIter };
-  return { nIter: Math.min(outcome.nIter, reported || Infinity), stoppedEarly: by };
+/** The option for which rank 0 must train alone. Simulated and recorded runs use all hosts, so the model refuses it. */
+function findSingleHostOption(host: JobHost, { job, model, world }: PreparedJob) {
+  const canTrainAlone = world.size > 1 && host.workAlone !== undefined && job.record === undefined;
+  return canTrainAlone ? model.findSingleHostOption?.(job.options) : undefined;
 }
 
-/** Opens the checkpoint, which saves the states of the job. @throws ERR_CONFIG */
-async function maybeOpenCheckpoint(
-  loaded: LoadedTraining,
-  kernels: string,
-): Promise<Checkpoint | undefined> {
-  const { job, resumed, allHooks: hooks, host } = loaded;
-  const opened =
-    loaded.checkpoint ?? (await openTrainingCheckpoint(job, resumed, { kernels, hooks, host }));
-  if (opened === undefined) return undefined;
-  hooks.onCanCheckpoint?.(() => {
-    opened.announce();
-    host.keepState?.();
+/** Makes rank 0 the only host of a training, and reopens the checkpoints for that single host. */
+async function switchToSingleHost(
+  host: JobHost,
+  { hooks, folders }: LoadRequest,
+  prepared: PreparedJob,
+): Promise<PreparedJob> {
+  const option = findSingleHostOption(host, prepared);
+  const reason = `${prepared.model.name} is faster on one host with data of this size`;
+  const text = option
+    ? msg`${option} needs all rows on one host: rank 0 trains alone`
+    : 'choose' in prepared.model
+      ? 'the hosts share the trials of auto, and rank 0 trains the final model alone'
+      : msg`${reason}: rank 0 trains alone; --partitions N would use all hosts`;
+  hooks.onEvent({ kind: 'facts', text });
+  const world = singleHostWorld(host.threads);
+  prepared.resumed?.release();
+  const resumed = await findCheckpoints(prepared.job, world, {
+    ...hooks,
+    onEvent: () => undefined,
   });
-  hooks.onCanPause?.(() => {
-    host.holdAtState?.();
-    host.keepState?.();
-  });
-  return opened;
+  if (resumed) folders.push(resumed);
+  return { ...prepared, resumed, world: resumed?.world ?? world };
 }
 
-/** Warns if the threshold for --cost was not tuned on held-out rows, as after an early end. */
-function warnOfUntunedCosts(
-  { warn }: Session,
-  thresholdSpec: ThresholdSpec | undefined,
-  { operatingPoint: point }: ReturnType<typeof createThresholdMetadata>,
-): void {
-  if (thresholdSpec?.costs === undefined || point === undefined) return;
-  const reason = msg`no held-out rows were used to tune --cost`;
-  const caveat = 'which is optimal if the probabilities are calibrated';
-  warn(msg`${reason}: the threshold is ${point.threshold}, ${caveat}`);
-}
-
-/** The session of the training. `getPasses` returns the last pass that was reported through it. */
-function createFitSession({ job, hooks, host, world, data }: LoadedTraining) {
-  let passes = 0;
-  const onEvent: JobHooks['onEvent'] = (event) => {
-    if (event.kind === 'progress') passes = readIteration(event.values) ?? passes;
-    hooks.onEvent(event);
-  };
-  const baseSession = {
-    ...createSession(host, { ...hooks, onEvent }, world),
-    byWork: job.byWork,
-    countFreeBytes: () => countFreeBytes(host, job),
-  };
-  const excerpting = withExcerpts(baseSession, { ...job, remote: hooks.remote }, data);
-  return {
-    session: withRowReader(excerpting, { input: job.input, data }),
-    getPasses: () => passes,
-  };
-}
-
-/** Reports the status of the host while `train` runs, and measures that time and the event loop's lag. */
-async function watchTraining(
-  { job, host, startMs, allHooks }: LoadedTraining,
-  train: () => Promise<TrainOutcome>,
-) {
-  const { watched = false } = job;
-  const intervalMs = watched === 'listed' ? limits.aliveMs : limits.statusMs;
-  const endReport =
-    watched === false ? undefined : host.report?.(startMs, allHooks.onEvent, intervalMs);
-  const lag = monitorEventLoopDelay({ resolution: lagTickMs });
-  lag.enable();
-  const fitStartMs = performance.now();
-  const outcome = await train()
-    .catch(async (thrown: unknown) => {
-      await endReport?.(false);
-      throw thrown;
-    })
-    .finally(() => lag.disable());
-  await endReport?.(true);
-  const trainedMs = performance.now();
-  const lagMs = Math.max(0, lag.percentile(99) / 1e6 - lagTickMs);
-  return { outcome, trainedMs, trainingMs: trainedMs - fitStartMs, lagMs };
-}
-
-type Watched = Awaited<ReturnType<typeof watchTraining>> & {
-  readonly leakedRows: Awaited<ReturnType<typeof countTestOverlap>>;
-};
-
-/** The stages of a training on files. `requestedJob`: the job as the user gave it. */
-function describeFit(loaded: LoadedTraining, requestedJob: TrainJob) {
-  const { job, allHooks, host, world, model, data, test, validation, from } = loaded;
-  const { session, getPasses } = createFitSession(loaded);
-  // The last training of a search has no checkpoint of its own.
-  const { checkpoint } = requestedJob;
-  const saving = { ...job, ...(checkpoint && { checkpoint }) };
-  const saver = createModelSaver(saving, { host, world }, allHooks);
-  const request = createTrainingRequest({ job, world, model }, { data, test, validation, from });
-  const trial = { model, request, heldBack: job.heldBack };
-  const thresholdSpec = resolveThresholdSpec(job, data);
-  const point = createThresholdMetadata(trial, thresholdSpec);
-  const addThreshold = (trained: TrainedModel) => ({
-    ...trained,
-    facts: { ...trained.facts, ...point },
-  });
-  const arrived = (trained: TrainedModel) =>
-    saver.onTrained(addThreshold(attachSchema(trained, data)));
-  // The test file is scored afterwards, as `evaluate` does it.
-  const isSkipped = model.skipsTest?.(data as Samples, job.options, world.size) === true;
-  const evaluatesHere = !isSkipped && hasReport(model, job.options, data);
-  const testData = evaluatesHere ? test : undefined;
-  let watched: Watched;
-  return {
-    job,
-    model,
-    sources: loaded.sources,
-    trials: loaded.trials,
-    session: { ...session, arrived, runProgram: loaded.runProgram },
-    request: evaluatesHere ? { ...request, test: undefined } : request,
-    async watch(train: () => Promise<TrainOutcome>) {
-      allHooks.onCanEndEarly?.((by) => saver.endEarly(by));
-      const leakedRows = await countTestOverlap(session, data, testData);
-      watched = { ...(await watchTraining(loaded, train)), leakedRows };
-      return watched.outcome;
-    },
-    async evaluate(raw: TrainOutcome, checkpointer: Session['checkpointer']): Promise<FitResult> {
-      const { trainedMs, trainingMs, lagMs, leakedRows } = watched;
-      const trained = { ...raw, trained: addThreshold(raw.trained) };
-      await saver.onTrained(trained.trained);
-      const end = describeEnd(trained, host, getPasses());
-      const evaluation = await evaluateTraining(session, trained, {
-        ...trial,
-        wasStopped: end.stoppedEarly !== undefined,
-        isSplitByColumn: job.apart !== undefined,
-        testData,
-        leakedRows,
-        // If the test files were chosen automatically, the result names them.
-        ...(job.test.join() !== requestedJob.test.join() && { names: job.test }),
-        thresholdSpec,
-        trainingMs,
-        checkpointer,
-        // With a test file, held-out rows only tune the threshold.
-        chosenFolds: job.test.length > 0 ? undefined : loaded.chosenFolds,
-      });
-      const { operatingPoint = point.operatingPoint } = evaluation ?? {};
-      if (operatingPoint === point.operatingPoint)
-        warnOfUntunedCosts(session, thresholdSpec, point);
-      const metrics = { ...trained.metrics, ...loaded.chosen?.metrics };
-      const outcome = addHoldoutResults({ ...trained, metrics }, evaluation);
-      return { session, saver, outcome, end, test: evaluation, trainedMs, lagMs };
-    },
-    async save(result: FitResult) {
-      await allHooks.onTrained?.({ ...result, data });
-      return finishTraining(loaded, result);
-    },
-  };
-}
-
-async function trainOnHost(
-  job: TrainJob,
-  hooks: JobHooks,
-  explicitWorld?: World,
+/** Runs a job with a hyperparameter search, for which every host reads all the data. */
+async function searchAndTrain(
+  host: JobHost,
+  request: JobRequest,
+  prepared: PreparedJob,
 ): Promise<TrainDone> {
-  const startMs = performance.now();
+  const { trainWithSearch } = await import('../search/search-job.ts');
+  const { model } = prepared;
+  const hooks = filterHooks(prepared.world, request.hooks);
+  const world = singleHostWorld(host.threads);
+  return trainWithSearch(host, {
+    ...prepared,
+    job: { ...prepared.job, search: prepared.job.search! },
+    hooks,
+    async load(job) {
+      const read = await readTrainingData(host, model, { job, hooks, world });
+      return finishLoading(
+        host,
+        { ...request, hooks },
+        { ...prepared, job, world, resumed: undefined },
+        read,
+      );
+    },
+    createRequest: (loaded) => {
+      const { data, validation } = loaded;
+      return createTrainingRequest(loaded, { data, validation, test: undefined, from: undefined });
+    },
+    train: (loaded) => runStages(loaded, request),
+  });
+}
+
+const withWorld = (prepared: PreparedJob, world: World): PreparedJob => ({
+  ...prepared,
+  world,
+  resumed: prepared.resumed && { ...prepared.resumed, world },
+});
+
+const withPartitions = (prepared: PreparedJob, partitions: number | undefined): PreparedJob =>
+  partitions === undefined ? prepared : withWorld(prepared, { ...prepared.world, partitions });
+
+/** On a rank other than 0: reads all rows, and runs the trials of `auto` that rank 0 hands out. */
+async function helpWithTrials(host: JobHost, request: LoadRequest, prepared: PreparedJob) {
+  const { onCanEndEarly: _, ...others } = request.hooks;
+  const hooks = { ...others, onEvent: () => undefined };
+  const alone = { ...prepared, world: singleHostWorld(host.threads), pooled: prepared.world };
+  const rows = await readTrainingData(host, prepared.model, { ...alone, hooks });
+  await finishLoading(host, { ...request, hooks }, alone, rows);
+}
+
+/** Reads the data, and trains on all hosts or on rank 0 alone. */
+async function loadAndTrain(
+  host: JobHost,
+  request: JobRequest,
+  { balancer, ...prepared }: PreparedJob & { readonly balancer?: Balancer },
+): Promise<TrainDone> {
+  const { job, resumed, world, model, from } = prepared;
+  const hooks = filterHooks(world, request.hooks);
+  const mark = host.arena.mark();
+  const [firstHooks, laterHooks] = createReadHooks(hooks);
+  const [training, profiles] = [{ job, model, world, host, hooks }, new Map<string, unknown>()];
+  const read = (own: JobHooks) =>
+    readUnlessAlone({ ...training, hooks: own, from, resumed, profiles });
+  const isAlone = findSingleHostOption(host, prepared) !== undefined;
+  const loaded = isAlone ? undefined : await (balancer?.load(firstHooks, read) ?? read(firstHooks));
+  const { partitions, reloads } = loaded
+    ? await choosePartitionCount(training, { loaded, resumed })
+    : { partitions: 1, reloads: true };
+  const partitioned = withPartitions(prepared, partitions);
+  const trainOn = async (updated: PreparedJob, rows: TrainingData) => {
+    profiles.clear();
+    const training = await finishLoading(host, request, updated, rows);
+    return runStages(balancer?.attach(training) ?? training, request);
+  };
+  if (loaded && !reloads) return trainOn(partitioned, loaded);
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  for (const data of [loaded?.data, loaded?.test]) await removeSpill(data, warn);
+  host.arena.release(mark);
+  const reading = {
+    job,
+    from,
+    profiles,
+    hooks: loaded ? { ...hooks, onEvent: () => undefined } : laterHooks,
+  };
+  const readFor = (updated: PreparedJob) =>
+    readTrainingData(host, model, { ...reading, world: updated.world });
+  if (partitions !== 1) return trainOn(partitioned, await readFor(partitioned));
+  const { runOnRankZero } = await import('../host/rank-zero.ts');
+  const pooled = 'choose' in model && { pooled: world };
+  const trainSingleHost = async () => {
+    const alone = await switchToSingleHost(host, request, prepared);
+    const rows = await readFor(alone);
+    const count = countDataPartitions({ ...alone, options: job.options }, measureData(rows.data));
+    return trainOn({ ...withPartitions(alone, count), ...pooled }, rows);
+  };
+  const help = pooled ? () => helpWithTrials(host, request, prepared) : undefined;
+  return runOnRankZero(host, { world, hooks: request.hooks, help }, trainSingleHost);
+}
+
+async function chooseHostOptions(job: TrainJob, { makeHost, remote }: JobHooks) {
   const { threads, pushTimeoutMs } = job;
-  const { makeHost } = hooks;
   // Fused multiply-add (FMA) rounds differently between machines, so bsp avoids it to give bit-identical results everywhere.
   // Small jobs avoid FMA, too: without threads their kernels lack it, and the bits must not depend on threads.
-  const files = [...job.data, ...job.test].map((path) => toLocalPath(hooks.remote, path));
+  const files = [...job.data, ...job.test].map((path) => toLocalPath(remote, path));
   const reproducible =
     job.consistency === 'bsp' || isInputSmall(files, computeInlineBytesLimit(job));
   const [recording, check] = [job.record !== undefined, job.check === true];
@@ -214,35 +169,48 @@ async function trainOnHost(
     new (await import('#node-lazy/engine/supervisor/meters')).Meters(job.profiled === 'capturing');
   const { hostsHere } = job.cluster ?? {};
   const options = { threads, pushTimeoutMs, reproducible, recording, check, hostsHere };
-  const folders: LoadRequest['folders'] = [];
-  const trainOn = (loaded: LoadedTraining) => {
-    const { host } = loaded;
-    if (!loaded.isReloaded) host.takeIdleTime?.(); // Waits so far count as loading.
-    return fit({
-      ...describeFit(loaded, job),
-      // Advice on memory is based on all hosts of the job, even if rank 0 has trained alone.
-      world: explicitWorld ?? host.world,
-      openCheckpoint: () => maybeOpenCheckpoint(loaded, chooseVariant({ reproducible, check })),
-    });
-  };
-  const train = (host: JobHost) =>
-    withLoadedTraining(host, { job, hooks, explicitWorld, startMs, folders }, (loaded) => {
-      const warn = (text: string) => loaded.hooks.onEvent({ kind: 'warning', text });
-      const { data, test } = loaded;
-      return withSpillCleanup(data, warn, () =>
-        withSpillCleanup(test, warn, () => trainOn(loaded)),
-      );
-    });
-  try {
-    return await withHost({ ...options, ...(meters && { meters }), makeHost }, train);
-  } finally {
-    folders.forEach((folder) => folder.release());
-  }
+  return { ...options, ...(meters && { meters }), makeHost };
 }
 
 /**
- * Trains on all hosts of `world`, by default those that have joined. Each calls this with the same job, except for
+ * Trains on all hosts of `explicitWorld`, by default those that have joined. Each calls this with the same job, except for
  * `threads`. Rank 0 saves the model, and all hosts return its result.
  */
-export const trainJob = (job: TrainJob, hooks: JobHooks, world?: World): Promise<TrainDone> =>
-  withRemoteFiles(job, hooks, (localJob, localHooks) => trainOnHost(localJob, localHooks, world));
+export async function trainJob(
+  givenJob: TrainJob,
+  givenHooks: JobHooks,
+  explicitWorld?: World,
+): Promise<TrainDone> {
+  const exits = new ExitStack();
+  let prepared: PreparedJob | undefined;
+  try {
+    const [job, hooks] = await openJobFiles(exits, givenJob, givenHooks);
+    const startMs = performance.now();
+    const folders: LoadRequest['folders'] = [];
+    exits.defer(() => folders.forEach((folder) => folder.release()));
+    const options = await chooseHostOptions(job, hooks);
+    const host = await openHost(exits, options);
+    const request = {
+      job,
+      hooks,
+      explicitWorld,
+      startMs,
+      folders,
+      kernels: chooseVariant(options),
+    };
+    prepared = await prepareJob(host, request);
+    if (prepared.job.search !== undefined) return await searchAndTrain(host, request, prepared);
+    const { model, world, from } = prepared;
+    const { openBalancer } =
+      world.size > 1 ? await import('#node-lazy/jobs/rebalance/balancer') : {};
+    const balancer = await openBalancer?.({ job: prepared.job, model, world, host, from, hooks });
+    if (balancer === undefined) return await loadAndTrain(host, request, prepared);
+    return await balancer.repeat((moved, own) =>
+      loadAndTrain(host, { ...request, hooks: own }, { ...withWorld(prepared!, moved), balancer }),
+    );
+  } catch (thrown) {
+    throw exits.fail(explainInheritedOptions(thrown, prepared?.inherited));
+  } finally {
+    await exits.close();
+  }
+}

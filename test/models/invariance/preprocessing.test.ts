@@ -10,9 +10,9 @@ import * as estimators from '../../../src/apps/api/estimators.ts';
 import { load } from '../../../src/apps/api/fitted/load.ts';
 import type { Dataset } from '../../../src/engine/dataset/dataset.ts';
 import { createSession, withHost } from '../../../src/jobs/host/job-host.ts';
-import type { TrainDone } from '../../../src/jobs/job.ts';
 import { createTrainingRequest } from '../../../src/jobs/prepare/resolve-context.ts';
-import { withLoadedTraining } from '../../../src/jobs/prepare/load.ts';
+import { finishLoading, prepareJob } from '../../../src/jobs/prepare/load.ts';
+import { readTrainingData } from '../../../src/jobs/read/training-data.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 import { makeHost } from '../../helpers/threadless.ts';
@@ -160,20 +160,17 @@ async function checkRowsUnchanged(variant: Variant): Promise<void> {
     threads: 1,
   };
   const asked = { job, hooks: quietHooks, explicitWorld: undefined, startMs: 0, folders: [] };
-  await withHost({ threads: 1, makeHost }, (host) =>
-    withLoadedTraining(host, asked, async (loaded) => {
-      const before = hashRows(host.arena, loaded.data);
-      await loaded.model.train(
-        createSession(host, quietHooks, loaded.world),
-        createTrainingRequest(loaded, loaded),
-      );
-      assert.ok(
-        hashRows(host.arena, loaded.data) === before,
-        'training has changed the loaded rows',
-      );
-      return {} as TrainDone;
-    }),
-  );
+  await withHost({ threads: 1, makeHost }, async (host) => {
+    const prepared = await prepareJob(host, asked);
+    const rows = await readTrainingData(host, prepared.model, { ...prepared, hooks: quietHooks });
+    const loaded = await finishLoading(host, asked, prepared, rows);
+    const before = hashRows(host.arena, loaded.data);
+    await loaded.model.train(
+      createSession(host, quietHooks, loaded.world),
+      createTrainingRequest(loaded, loaded),
+    );
+    assert.ok(hashRows(host.arena, loaded.data) === before, 'training has changed the loaded rows');
+  });
 }
 
 registerProperties([

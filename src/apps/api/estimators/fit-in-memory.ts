@@ -1,5 +1,5 @@
 // Fits a model to a program's data, once that is in a host's memory: rows, ratings or texts. The stages are those of a
-// training on files (src/jobs/train/fit.ts); here the model is copied out of the host instead of being saved.
+// training on files (src/jobs/train/stages.ts); here the model is copied out of the host instead of being saved.
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import {
   resolveTraining,
@@ -9,7 +9,7 @@ import {
 import type { TrainingSetup } from '../../../jobs/resolve/data-defaults-types.ts';
 import { markInherited } from '../../../jobs/resolve/warm-start.ts';
 import { countFreeBytes } from '../../../jobs/memory/budget.ts';
-import { fit, type Fit } from '../../../jobs/train/fit.ts';
+import { abandonFit, trainModel, type Fit } from '../../../jobs/train/fit.ts';
 import { formatMembers } from '../../../models/ensemble/chosen-members.ts';
 import type { Choice, Chooser } from '../../../models/auto/model.ts';
 import type { Model, Session, TrainOutcome, TrainRequest } from '../../../models/core/model.ts';
@@ -92,7 +92,7 @@ type Training = { readonly session: Session; readonly request: TrainRequest<Data
 /** Locks the folder of a training's checkpoints, and continues from them. Undefined for a fit without one. */
 type Resume = (
   training: Training & Pick<ResolveContext<never>, 'typed'> & { readonly model: string },
-) => Promise<(Training & { open: Fit<never, never>['openCheckpoint'] }) | undefined>;
+) => Promise<(Training & { open(): Promise<Fit['checkpoint']> }) | undefined>;
 
 async function resolveAndFit<Read extends Loaded>(
   outer: Session,
@@ -124,7 +124,7 @@ async function resolveAndFit<Read extends Loaded>(
   const notes = [...(loaded.read?.notes ?? []), ...(resolved.notes ?? [])];
   if (chosen) notes.push(describeChoice(chosen));
   const read = { warnings: [], ...loaded.read, notes };
-  return fit({
+  const fit: Fit = {
     session,
     model,
     request,
@@ -136,20 +136,25 @@ async function resolveAndFit<Read extends Loaded>(
     trials: resolved.trials,
     job: { data: [], options: request.options, memory: params.memory },
     world: session.world,
-    openCheckpoint: async () => resolved.checkpoint ?? resumed?.open(),
-    evaluate: (outcome) =>
-      Promise.resolve({ ...outcome, metrics: { ...outcome.metrics, ...chosen?.metrics } }),
-    async save(outcome) {
-      const warning = session.host.endedBy ? undefined : warnIfUnconverged(model.name, outcome);
-      if (warning !== undefined) session.warn(warning);
-      const fitted = await extractFitted(session, outcome, {
-        fit: params,
-        options: request.options,
-        read,
-      });
-      return { ...fitted, ...(await added.complete?.(fitted, outcome)) };
-    },
-  });
+    checkpoint: resolved.checkpoint ?? (await resumed?.open()),
+  };
+  try {
+    const trained = await trainModel(fit);
+    const outcome = { ...trained, metrics: { ...trained.metrics, ...chosen?.metrics } };
+    const isComplete = session.host.endedBy === undefined;
+    const warning = isComplete ? warnIfUnconverged(model.name, outcome) : undefined;
+    if (warning !== undefined) session.warn(warning);
+    const own = await extractFitted(session, outcome, {
+      fit: params,
+      options: request.options,
+      read,
+    });
+    const fitted = { ...own, ...(await added.complete?.(own, outcome)) };
+    await fit.checkpoint?.end(isComplete);
+    return fitted;
+  } catch (thrown) {
+    throw await abandonFit(fit, thrown);
+  }
 }
 
 /** @throws ERR_CONFIG, ERR_NOT_FINITE, ERR_LIMIT, ERR_CHECKPOINT, or ERR_ABORTED when the signal fires */

@@ -14,14 +14,14 @@ function formatChangedOptions(specs: readonly OptionSpec[], options: ModelOption
 }
 
 /** @throws ERR_NOT_FINITE if the training diverges, or ends with an objective that is NaN or infinite */
-export async function trainFinite(
+export async function requireFinite(
   specs: readonly OptionSpec[],
   options: ModelOptions,
-  train: () => Promise<TrainOutcome>,
+  training: Promise<TrainOutcome>,
 ): Promise<TrainOutcome> {
   const changed = formatChangedOptions(specs, options);
   const cause = changed === '' ? 'scale the data' : msg`the cause may be ${changed}`;
-  const outcome = await train().catch((error: unknown) => {
+  const outcome = await training.catch((error: unknown) => {
     const hasDiverged = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
     if (!hasDiverged || changed === '' || hasUserCode(options)) throw error;
     throw new SystemError(error.code, msg`${getMessage(error)}; ${cause}`, { cause: error });
