@@ -12,8 +12,8 @@ import { encodeCount } from '../tables/replicas';
 
 /** The floats that hold the factors of one output. */
 @binding
-function padRank(rank: i32): i32 {
-  return rank + 3 & -4;
+function padRank(nComponents: i32): i32 {
+  return nComponents + 3 & -4;
 }
 
 /** The accumulators, with which a row ends. */
@@ -24,8 +24,8 @@ function countAccumulators(outputs: i32, hasFactors: i32): i32 {
 
 /** The floats of a row. `hasFactors`: 1 for a frequent feature, 0 for a rare one. */
 @binding
-function countRowFloats(outputs: i32, rank: i32, hasFactors: i32): i32 {
-  return outputs * (hasFactors * padRank(rank) + 1) + 1 + countAccumulators(outputs, hasFactors);
+function countRowFloats(outputs: i32, nComponents: i32, hasFactors: i32): i32 {
+  return outputs * (hasFactors * padRank(nComponents) + 1) + 1 + countAccumulators(outputs, hasFactors);
 }
 
 /**
@@ -33,13 +33,13 @@ function countRowFloats(outputs: i32, rank: i32, hasFactors: i32): i32 {
  * descending count, then the rare ones. A feature keeps its saved factors and weight. Without either, an absent one gets −1.
  */
 export function fm_classify(
-  first: i32, last: i32, minCount: i32, rank: i32, outputs: i32, savedBytes: i32, counts: usize, saved: usize, map: usize, histogram: usize,
+  first: i32, last: i32, minCount: i32, nComponents: i32, outputs: i32, savedBytes: i32, counts: usize, saved: usize, map: usize, histogram: usize,
 ): void {
   for (let j = first; j < last; j++) {
     const count = item(counts, j);
     let hasFactors = count >= minCount, hasWeight = count > 0;
     for (let k = 0, at = saved + <usize>j * <usize>savedBytes; saved && !hasFactors && k < outputs; k++, at += 4) {
-      for (let f = 0; f < rank; f++, at += 4) hasFactors = hasFactors || load<f32>(at) != 0;
+      for (let f = 0; f < nComponents; f++, at += 4) hasFactors = hasFactors || load<f32>(at) != 0;
       hasWeight = hasWeight || load<f32>(at) != 0;
     }
     const bucket = (hasFactors ? 255 : RARE_BUCKETS + 255) - encodeCount(count);
@@ -107,28 +107,28 @@ const FACTOR_CURVATURE: f32 = 4;
  * and starts with the squared gradient `earlierSquare`; for its factors, times `squaredNorm` · their mean square, in place of s².
  */
 export function fm_initialize(
-  count: i32, hasFactors: i32, rank: i32, outputs: i32, rowBytes: i32, savedBytes: i32, seed: u32,
+  count: i32, hasFactors: i32, nComponents: i32, outputs: i32, rowBytes: i32, savedBytes: i32, seed: u32,
   range: f32, rate: f32, root: f32, constant: f32, linear: f32, earlierShare: f32, earlierSquare: f32, squaredNorm: f32,
   features: usize, counts: usize, peaks: usize, saved: usize, out: usize,
 ): void {
-  const rankBytes = hasFactors ? <usize>padRank(rank) << 2 : 0, outputBytes = <usize>outputs << 2;
+  const rankBytes = hasFactors ? <usize>padRank(nComponents) << 2 : 0, outputBytes = <usize>outputs << 2;
   for (let i = 0; i < count; i++, out += rowBytes) {
     const j = item(features, i), n = item(counts, j), peak = peaks ? load<f32>(peaks + (<usize>j << 2)) : 0;
     const factorSquares = boundStep(rate, FACTOR_CURVATURE * peak * peak), weights = out + <usize>outputs * rankBytes;
     const unit = n > 0 && hasFactors ? range / sqrt(sqrt(factorSquares)) / <f32>2147483648.0 : 0, key = mix(seed, j);
-    const first = saved + <usize>j * <usize>savedBytes, earlier = saved && load<f32>(first + (rank << 2)) != 0 ? <f32>n : 0;
+    const first = saved + <usize>j * <usize>savedBytes, earlier = saved && load<f32>(first + (nComponents << 2)) != 0 ? <f32>n : 0;
     store<i32>(weights + outputBytes, fm_penalties(<f32>n + earlier * earlierShare, peak, root, constant, linear));
-    for (let k = 0, from = first; k < outputs; k++, from += (rank + 1) << 2) {
+    for (let k = 0, from = first; k < outputs; k++, from += (nComponents + 1) << 2) {
       let savedSquares: f32 = 0;
-      for (let f = 0; hasFactors && f < rank; f++) {
+      for (let f = 0; hasFactors && f < nComponents; f++) {
         const before = saved ? load<f32>(from + (f << 2)) : 0;
         savedSquares += before * before;
-        store<f32>(out + <usize>k * rankBytes + (f << 2), before != 0 ? before : unit * <f32>(<i32>mix(key, k * rank + f)) + 0);
+        store<f32>(out + <usize>k * rankBytes + (f << 2), before != 0 ? before : unit * <f32>(<i32>mix(key, k * nComponents + f)) + 0);
       }
       const weight = weights + (k << 2), history = earlier * earlierSquare;
-      if (saved) store<f32>(weight, load<f32>(from + (rank << 2)));
+      if (saved) store<f32>(weight, load<f32>(from + (nComponents << 2)));
       store<f32>(weight + outputBytes, boundStep(rate, peak * peak) + history, 4);
-      if (hasFactors) store<f32>(weight + 2 * outputBytes, factorSquares + (history * squaredNorm * savedSquares) / <f32>rank, 4);
+      if (hasFactors) store<f32>(weight + 2 * outputBytes, factorSquares + (history * squaredNorm * savedSquares) / <f32>nComponents, 4);
     }
   }
 }
@@ -138,10 +138,10 @@ export function fm_initialize(
  * The frequent positions below `replicated` are in the table `head`, and the others in `tail`, which is the address that position 0 would have.
  */
 export function fm_expand(
-  first: i32, last: i32, rank: i32, outputs: i32, replicated: i32, frequentBytes: i32, rareBytes: i32,
+  first: i32, last: i32, nComponents: i32, outputs: i32, replicated: i32, frequentBytes: i32, rareBytes: i32,
   list: usize, map: usize, head: usize, tail: usize, rare: usize, out: usize,
 ): void {
-  const rankBytes = <usize>padRank(rank) << 2, factorBytes = <usize>rank << 2;
+  const rankBytes = <usize>padRank(nComponents) << 2, factorBytes = <usize>nComponents << 2;
   for (let j = first; j < last; j++, out += <usize>outputs * (factorBytes + 4)) {
     const code = item(map, list ? item(list, j) : j);
     if (code == 0) continue;

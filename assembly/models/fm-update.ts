@@ -158,8 +158,8 @@ function findLargestSquare(first: usize, end: usize, value: usize, least: f32): 
 }
 
 @binding
-function updateWorkBytes(outputs: i32, rank: i32): usize {
-  return 4 * <usize>(outputs + (outputs + 1) * (rank + 3));
+function updateWorkBytes(outputs: i32, nComponents: i32): usize {
+  return 4 * <usize>(outputs + (outputs + 1) * (nComponents + 3));
 }
 
 /**
@@ -173,12 +173,12 @@ function updateWorkBytes(outputs: i32, rank: i32): usize {
  */
 @binding
 export function fm_update(
-  rows: i32, rank: i32, classes: i32, mean: f64, deviation: f64, seed: u32, held: f64, rate: f32, interceptRate: f32, outlierSquare: f32,
+  rows: i32, nComponents: i32, classes: i32, mean: f64, deviation: f64, seed: u32, held: f64, rate: f32, interceptRate: f32, outlierSquare: f32,
   frequent: usize, frequentValues: usize, rare: usize, rareValues: usize, ends: usize,
   target: usize, weight: usize, intercept: usize, totals: usize, work: usize,
 ): void {
-  const outputs = <usize>select<i32>(classes, 1, classes > 2), outputBytes = outputs << 2, rankBytes = <usize>((rank + 3) & ~3) << 2;
-  const weights = outputs * rankBytes, penalties = weights + outputBytes, perFactor = <f32>1 / <f32>rank;
+  const outputs = <usize>select<i32>(classes, 1, classes > 2), outputBytes = outputs << 2, rankBytes = <usize>((nComponents + 3) & ~3) << 2;
+  const weights = outputs * rankBytes, penalties = weights + outputBytes, perFactor = <f32>1 / <f32>nComponents;
   const sums = work + rankBytes, scores = sums + weights;
   let first: usize = 0, firstRare: usize = 0;
   for (let i = 0; i < rows; i++, target += 4, first = load<usize>(ends), firstRare = load<usize>(ends, 4), ends += 8) {

@@ -74,7 +74,7 @@ export function fm_count(
  * `address`, `value` and `clipped` have room for a row and the centred columns. `work`: see `openRow`.
  */
 export function fm_scores(
-  storage: i32, count: i32, d: i32, rank: i32, outputs: i32, scale: f32, deviation: f32, directory: usize,
+  storage: i32, count: i32, d: i32, nComponents: i32, outputs: i32, scale: f32, deviation: f32, directory: usize,
   centres: usize, scales: usize, centred: usize, peaks: usize, marks: usize, before: usize, table: usize, intercept: usize,
   scores: usize, address: usize, value: usize, clipped: usize, work: usize,
 ): void {
@@ -99,11 +99,11 @@ export function fm_scores(
         const word = (column >> 5) << 2;
         column = load<u32>(before + word) + popcnt(load<u32>(marks + word) & ((1 << <u32>column) - 1));
       }
-      store<usize>(address + end, table + column * outputBytes * (rank + 1));
+      store<usize>(address + end, table + column * outputBytes * (nComponents + 1));
       store<f32>(value + end, x);
     }
     for (let k: usize = 0; k < outputBytes; k += 4) {
-      const score = scoreRow(end, address, value, clipped, k * (rank + 1), <usize>rank << 2);
+      const score = scoreRow(end, address, value, clipped, k * (nComponents + 1), <usize>nComponents << 2);
       store<f32>(scores + k, deviation * (score + load<f32>(intercept + k)));
     }
   }

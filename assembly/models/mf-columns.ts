@@ -51,12 +51,12 @@ export function mf_confidence(count: i32, a: f64, values: usize, weights: usize)
 }
 
 /**
- * Initializes n rows of `lanes` lanes. The `rank` lanes from `skip` on get level + spread · (roughly N(0, 1)), seeded
+ * Initializes n rows of `lanes` lanes. The `nComponents` lanes from `skip` on get level + spread · (roughly N(0, 1)), seeded
  * by the row's id; with `nonNegative`, its absolute value. Rows without ratings get 0 there. Lane `one` is 1, unless
  * `one` is −1. All other lanes are 0. ids: n row ids, then n rating counts.
  */
 export function mf_first_rows(
-  n: i32, lanes: i32, skip: i32, rank: i32, one: i32, nonNegative: i32, seed: u32, level: f32, spread: f32,
+  n: i32, lanes: i32, skip: i32, nComponents: i32, one: i32, nonNegative: i32, seed: u32, level: f32, spread: f32,
   ids: usize, rows: usize,
 ): void {
   const counts = ids + (<usize>n << 2);
@@ -64,8 +64,8 @@ export function mf_first_rows(
     const id = load<i32>(ids + (row << 2)), rated = load<i32>(counts + (row << 2)) > 0;
     for (let lane = 0; lane < lanes; lane++) {
       let value: f32 = lane == one ? 1 : 0;
-      if (rated && lane >= skip && lane < skip + rank) {
-        value = level + spread * approxNormal(seed, <u32>id * <u32>rank + <u32>lane) * <f32>1.7320508;
+      if (rated && lane >= skip && lane < skip + nComponents) {
+        value = level + spread * approxNormal(seed, <u32>id * <u32>nComponents + <u32>lane) * <f32>1.7320508;
         if (nonNegative) value = abs(value);
       }
       store<f32>(rows + ((row * <usize>lanes + <usize>lane) << 2), value);

@@ -16,15 +16,15 @@ export function mf_rare(n: i32, least: u32, counts: usize, marks: usize): void {
  *
  *   counts               n_i (i32), or 0 for no reduction
  *   itemBias             b_i, or 0 without biases
- *   userRows, itemRows   rows of `rank` f32
+ *   userRows, itemRows   rows of `nComponents` f32
  *   mean                 scratch for rank × f64
  *   scores               rows of 16 bytes: the score (f32), then zeros
  */
 export function mf_liked(
-  users: i32, items: i32, rank: i32, prior: f64, counts: usize, userRows: usize, itemRows: usize,
+  users: i32, items: i32, nComponents: i32, prior: f64, counts: usize, userRows: usize, itemRows: usize,
   itemBias: usize, mean: usize, scores: usize,
 ): void {
-  const factors = <usize>rank;
+  const factors = <usize>nComponents;
   for (let k: usize = 0; k < factors; k++) store<f64>(mean + (k << 3), 0);
   for (let u = 0; u < users; u++, userRows += factors << 2) {
     for (let k: usize = 0; k < factors; k++) {

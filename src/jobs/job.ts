@@ -152,7 +152,7 @@ export type TrainJob = {
   /** Columns with the group and the time of each row. */
   readonly apart?: { readonly group?: string; readonly time?: string };
   /** Rows of the training data that are held out to evaluate the model; none when absent. */
-  readonly heldBack?: HoldoutSpec | undefined;
+  readonly holdout?: HoldoutSpec | undefined;
   /** A hyperparameter search that precedes the training. */
   readonly search?: SearchSpec | undefined;
   /** The class of interest, and the threshold for it. */

@@ -157,7 +157,7 @@ function createOptions(design: Design, ask: PhasesTestOptions): PhasesOptions {
     path: 0,
     pathRatio: 1,
     classWeights: [1, 1],
-    intercept,
+    fitIntercept: intercept,
     standardize,
     pipeline,
     tol,

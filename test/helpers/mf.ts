@@ -77,7 +77,10 @@ export async function fit<Judged = undefined>(
   const [users, items, userBias, itemBias] = ['users', 'items', 'userBias', 'itemBias'].map(
     (name) => readTensor(host, outcome, name),
   ) as [Float32Array, Float32Array, Float32Array, Float32Array];
-  const { mean, rank } = outcome.trained.facts as { mean: number; rank: number };
+  const { mean, nComponents: rank } = outcome.trained.facts as {
+    mean: number;
+    nComponents: number;
+  };
   const hash = hashTensors(host, outcome);
   const judged = await judge?.(session, outcome.trained, placeHoldout);
   host.arena.release(mark);

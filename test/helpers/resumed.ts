@@ -69,7 +69,7 @@ export function parseTrainJob(line: string, { holdsOut = false } = {}): TrainJob
     trainable,
   );
   if (request.kind !== 'job' || request.job.command !== 'train') throw new Error('no training');
-  const { heldBack: _, ...job } = request.job;
+  const { holdout: _, ...job } = request.job;
   return holdsOut ? request.job : job;
 }
 

@@ -31,7 +31,7 @@ export function toWordTopics(
   const totals = Int32Array.from({ length: topics }, (_, k) => {
     return counts.reduce((sum, row) => sum + row[k]!, 0);
   });
-  return { words: counts.length, topics, starts, topic, count, totals, alpha, beta };
+  return { words: counts.length, nComponents: topics, starts, topic, count, totals, alpha, beta };
 }
 
 /** Random sparse counts: about `density` of them, one word without any. */
@@ -49,12 +49,12 @@ export function randomModel(words: number, topics: number, seed = 1, density = 0
 /** The plan of assembly/topics/plan.ts in a lab, with its facts computed. */
 export function placePlan(lab: Lab, model: WordTopics): number {
   const fields = {
-    k: model.topics,
+    k: model.nComponents,
     words: model.words,
     starts: lab.input(model.starts),
     topic: lab.input(model.topic),
     count: lab.input(model.count),
-    stats: lab.output(model.topics * TopicStats.bytes),
+    stats: lab.output(model.nComponents * TopicStats.bytes),
     beta: model.beta,
   };
   const plan = lab.output(packStruct(TopicsPlan, fields));

@@ -49,14 +49,14 @@ write(
 
 async function train(
   line: string,
-  heldBack?: TrainJob['heldBack'],
+  holdout?: TrainJob['holdout'],
   onEvent: (event: JobEvent) => void = () => undefined,
 ): Promise<TrainDone> {
   const typed = line.split(' ').map((word) => (/\.\w{3}$/.test(word) ? join(folder, word) : word));
   const request = parseCommandLine(['train', ...typed, '--json'], trainable);
   if (request.kind !== 'job') throw new Error('not a job');
   const hooks = { onEvent, signal: new AbortController().signal };
-  const job = { ...request.job, ...(heldBack && { heldBack }) } as TrainJob;
+  const job = { ...request.job, ...(holdout && { holdout }) } as TrainJob;
   const done = await runJob(job, { ...hooks, makeHost: createInlineHost });
   if (done.command !== 'train') throw new Error('not a training');
   return done.result;

@@ -64,11 +64,11 @@ const csv = (predictions: Predictions, names?: RowNames, raw = false) =>
 
 test('predictions: the last column of csv has the probability of the positive class', () => {
   const answers = { ...labelled, classes: ['ja', 'nein'] };
-  const ended = csv({ ...answers, wanted: 0 });
+  const ended = csv({ ...answers, positiveIndex: 0 });
   assert.equal(ended[0], ['label', 'ja', 'nein', 'chance of ja']);
   assert.equal(ended[1], ['nein', '0.25', '0.75', '0.25']);
-  for (const wanted of [1, -1]) assert.is(csv({ ...answers, wanted })[0]?.length, 3);
-  const plain = [...formatPredictions({ ...answers, wanted: 0 }, form('lines'))];
+  for (const wanted of [1, -1]) assert.is(csv({ ...answers, positiveIndex: wanted })[0]?.length, 3);
+  const plain = [...formatPredictions({ ...answers, positiveIndex: 0 }, form('lines'))];
   assert.equal(plain, ['nein', 'ja']);
 });
 

@@ -59,8 +59,8 @@ test('search: a column with many categories is left out if any candidate cannot 
 
 test('search: rows held out by --test N% are excluded', async () => {
   const job = parseTrainJob(`${boosting} --search max-depth=1,2 --search-folds 2`);
-  const heldBack = { share: 0.25, asked: true };
-  const { search } = await trainOnSite({ ...job, heldBack }, { threads: [1] }, () => ({}));
+  const holdout = { share: 0.25, asked: true };
+  const { search } = await trainOnSite({ ...job, holdout }, { threads: [1] }, () => ({}));
   for (const { accuracy } of search!.cvResults.flatMap(({ folds }) => folds)) {
     assert.ok(Math.abs(90 * accuracy! - Math.round(90 * accuracy!)) < 1e-9, 'a fold has 90 rows');
   }

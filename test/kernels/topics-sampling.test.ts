@@ -87,7 +87,7 @@ for (const particles of [1, 2, 7]) {
   onEveryBuild(`topics_left_to_right is unbiased (${particles} particles)`, (lab) => {
     const plan = placePlan(lab, tiny);
     const at = lab.input(Int32Array.from(words));
-    const K = tiny.topics;
+    const K = tiny.nComponents;
     const bytes = K * 8 + particles * (12 + 4 * (K + words.length));
     const work = lab.output(new Uint8Array(bytes));
     const random = lab.output(Int32Array.of(particles, 5));

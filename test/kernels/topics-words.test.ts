@@ -7,7 +7,7 @@ import { placePlan, randomModel, toDocTopics } from '../helpers/topics.ts';
 import { computePhi } from '../oracle/topics.ts';
 
 const model = randomModel(40, 6, 8);
-const { words, topics, beta } = model;
+const { words, nComponents, beta } = model;
 const phi = computePhi(model);
 const wordTotals = Array.from({ length: words }, (_, w) =>
   model.count.subarray(model.starts[w], model.starts[w + 1]).reduce((a, b) => a + b, 0),
@@ -45,12 +45,14 @@ for (const lambda of [1, 0.6, 0]) {
       (lab) => {
         for (const top of [1, 5, 50]) {
           lab.reset();
-          const lists = listsFor(lab, topics, top);
-          const slot = lab.input(Int32Array.from({ length: topics }, (_, k) => (k === 0 ? -1 : k)));
+          const lists = listsFor(lab, nComponents, top);
+          const slot = lab.input(
+            Int32Array.from({ length: nComponents }, (_, k) => (k === 0 ? -1 : k)),
+          );
           const [plan, totals] = [placePlan(lab, model), lab.input(Float64Array.from(wordTotals))];
           lab.kernels.topics_top(plan, words, top, least, lambda, tokens, slot, totals, lists);
           assert.is(readList(lab, lists, top, 0).items.length, 0, 'no list');
-          for (let k = 1; k < topics; k++) {
+          for (let k = 1; k < nComponents; k++) {
             const relevance = (w: number) =>
               lambda * Math.log(phi[k]![w]!) +
               (1 - lambda) * Math.log((phi[k]![w]! * tokens) / wordTotals[w]!);
@@ -74,7 +76,7 @@ for (const lambda of [1, 0.6, 0]) {
 
 onEveryBuild('topics_overlap computes sums and inner products of the selected topics', (lab) => {
   const chosen = [4, 0, 5];
-  const slot = Int32Array.from({ length: topics }, (_, k) => chosen.indexOf(k));
+  const slot = Int32Array.from({ length: nComponents }, (_, k) => chosen.indexOf(k));
   const d = (k: number, w: number) => {
     return Math.sqrt(phi[k]![w]!) - Math.sqrt(beta * inverse[k]!);
   };
@@ -108,7 +110,7 @@ onEveryBuild('topics_cooccur counts the documents that contain both words of a p
   for (const top of [2, 5, 32]) {
     lab.reset();
     // Words in the lists of several topics too.
-    const lists = Array.from({ length: topics }, (_, k) =>
+    const lists = Array.from({ length: nComponents }, (_, k) =>
       [...new Set(integers(top, words, createTestPrng(k)))].slice(0, top),
     );
     const places = lists
@@ -117,7 +119,7 @@ onEveryBuild('topics_cooccur counts the documents that contain both words of a p
     const starts = Array.from({ length: words + 1 }, (_, w) => {
       return places.filter((entry) => entry.w < w).length;
     });
-    const counts = lab.output(new Int32Array(topics * top * top));
+    const counts = lab.output(new Int32Array(nComponents * top * top));
     lab.kernels.topics_cooccur(
       bags.length,
       words,
@@ -126,8 +128,8 @@ onEveryBuild('topics_cooccur counts the documents that contain both words of a p
       lab.input(corpus.topic),
       lab.input(Int32Array.from(starts)),
       lab.input(Int32Array.from(places, ({ place }) => place)),
-      lab.output(new Int32Array(topics)),
-      lab.output(topics * 4),
+      lab.output(new Int32Array(nComponents)),
+      lab.output(nComponents * 4),
       counts,
     );
     const want = lists.flatMap((list) =>
@@ -164,9 +166,9 @@ onEveryBuild('topics_tokens expands counts to tokens, and returns −1 if they d
 });
 
 // Here the same rows are documents with counts of topics.
-const theta = toDocTopics(bags.map((bag) => bag.filter(([w]) => w < topics)));
+const theta = toDocTopics(bags.map((bag) => bag.filter(([w]) => w < nComponents)));
 const documentTokens = bags.map((bag) =>
-  bag.filter(([w]) => w < topics).reduce((sum, [, n]) => sum + n, 0),
+  bag.filter(([w]) => w < nComponents).reduce((sum, [, n]) => sum + n, 0),
 );
 
 onEveryBuild('topics_longest returns the length of the longest document', (lab) => {
@@ -178,7 +180,7 @@ onEveryBuild('topics_longest returns the length of the longest document', (lab) 
 
 onEveryBuild('topics_periods computes Σ n / (N + A) and Σ 1 / (N + A) per period', (lab) => {
   const period = Int32Array.from(bags, (_, d) => (d % 4) - 1);
-  const sums = lab.output(new Float64Array(3 * topics));
+  const sums = lab.output(new Float64Array(3 * nComponents));
   const norms = lab.output(new Float64Array(3));
   lab.kernels.topics_periods(
     placePlan(lab, model),
@@ -197,9 +199,9 @@ onEveryBuild('topics_periods computes Σ n / (N + A) and Σ 1 / (N + A) per peri
     );
   const n = (d: number, k: number) => bags[d]!.find(([w]) => w === k)?.[1] ?? 0;
   const want = [0, 1, 2].flatMap((p) =>
-    Array.from({ length: topics }, (_, k) => of(p, (d) => n(d, k))),
+    Array.from({ length: nComponents }, (_, k) => of(p, (d) => n(d, k))),
   );
-  allClose(lab.f64(sums, 3 * topics), want, 1e-13, 'sums');
+  allClose(lab.f64(sums, 3 * nComponents), want, 1e-13, 'sums');
   allClose(
     lab.f64(norms, 3),
     [0, 1, 2].map((p) => of(p, () => 1)),
@@ -216,7 +218,7 @@ onEveryBuild('topics_typical returns the documents with the largest θ for each 
     [60, 1],
   ] as const) {
     lab.reset();
-    const lists = listsFor(lab, topics, top);
+    const lists = listsFor(lab, nComponents, top);
     lab.kernels.topics_typical(
       placePlan(lab, model),
       50,
@@ -227,7 +229,7 @@ onEveryBuild('topics_typical returns the documents with the largest θ for each 
       lab.input(theta.count),
       lists,
     );
-    for (let k = 0; k < topics; k++) {
+    for (let k = 0; k < nComponents; k++) {
       const share = (d: number) =>
         ((bags[d]!.find(([w]) => w === k)?.[1] ?? 0) + alphas[k]!) / (documentTokens[d]! + alpha);
       const want = [...bags.keys()]

@@ -5,8 +5,8 @@ const sum = (values: ArrayLike<number>) => Array.from(values).reduce((a, b) => a
 
 /** φ, K × V. */
 export function computePhi(model: WordTopics): number[][] {
-  const { words, topics, starts, topic, count, totals, beta } = model;
-  const phi = Array.from({ length: topics }, (_, k) => {
+  const { words, nComponents, starts, topic, count, totals, beta } = model;
+  const phi = Array.from({ length: nComponents }, (_, k) => {
     return new Array<number>(words).fill(beta / (totals[k]! + words * beta));
   });
   for (let w = 0; w < words; w++) {
@@ -21,19 +21,19 @@ export function computePhi(model: WordTopics): number[][] {
 /** p(w), and E[θ | w], by a sum over all K^n assignments. */
 export function enumerate(model: WordTopics, words: readonly number[]) {
   const phi = computePhi(model);
-  const { topics } = model;
+  const { nComponents } = model;
   const alpha = Array.from(model.alpha);
   const norm = sum(alpha);
-  const theta = new Array<number>(topics).fill(0);
+  const theta = new Array<number>(nComponents).fill(0);
   let total = 0;
-  const counts = new Array<number>(topics).fill(0);
+  const counts = new Array<number>(nComponents).fill(0);
   const visit = (i: number, p: number) => {
     if (i === words.length) {
       total += p;
       counts.forEach((n, k) => (theta[k]! += (p * (n + alpha[k]!)) / (words.length + norm)));
       return;
     }
-    for (let k = 0; k < topics; k++) {
+    for (let k = 0; k < nComponents; k++) {
       const prior = (counts[k]! + alpha[k]!) / (i + norm);
       counts[k]! += 1;
       visit(i + 1, p * prior * phi[k]![words[i]!]!);

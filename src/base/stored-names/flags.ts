@@ -27,6 +27,7 @@ export const renamedJobFields = {
   passes: 'maxIter',
   tolerance: 'tol',
   seed: 'randomState',
+  heldBack: 'holdout',
   ...saving,
   input: { table, corpus: renamedTextOptions },
 } as const;

@@ -54,7 +54,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'checkpoint',
   'cluster',
   'data',
-  'heldBack',
+  'holdout',
   'memory',
   'out',
   'fallbackOut',
@@ -108,7 +108,7 @@ export function describeSettings(
   return {
     job: (isProgramPath(job.model) ? redactStrings : normalizeJson)(stored) as Identity['job'],
     ...(typed && { given: typed }),
-    ...((job.search ?? job.model === 'auto') && { testSplit: JSON.stringify(job.heldBack ?? {}) }),
+    ...((job.search ?? job.model === 'auto') && { testSplit: JSON.stringify(job.holdout ?? {}) }),
     kernels,
   };
 }

@@ -96,7 +96,7 @@ type Training = { readonly model: Trainable; readonly request: TrainRequest<Data
 
 /** `missed`: see `listMissedChanges`; empty for a new training. */
 export function upgradeCheckpoint(
-  job: Pick<TrainJob, 'options' | 'search' | 'heldBack'>,
+  job: Pick<TrainJob, 'options' | 'search' | 'holdout'>,
   { missed, states }: { missed: readonly Change[]; states: readonly SharedState[] },
 ) {
   const predates = (change: Change) => missed.includes(change);
@@ -108,7 +108,7 @@ export function upgradeCheckpoint(
     lacksAutoTrials: states.length > 0 && !hasAutoTrials(states),
     /** The trials that choose the saved model have all rows. */
     choosesOnAllRows:
-      predates('reservedTests') && (job.search === undefined || job.heldBack?.share === undefined),
+      predates('reservedTests') && (job.search === undefined || job.holdout?.share === undefined),
     /** Trials and tests split the rows of an aggregated table as they are. */
     keepsCounts: predates('dividedCounts'),
     /** The header of a new state, with its marks. */

@@ -44,7 +44,7 @@ type AnyTrainable = Pick<
 type HoldoutInput = {
   readonly model: AnyTrainable;
   readonly request: TrainRequest<never>;
-  readonly heldBack: HoldoutSpec | undefined;
+  readonly holdout: HoldoutSpec | undefined;
 };
 
 /** Like `HoldoutInput`, but before `auto` has chosen the model. */
@@ -110,7 +110,7 @@ export function checkEvaluationPossible(
   if (rule !== undefined) {
     throw new SystemError('ERR_CONFIG', msg`--threshold and --cost need probabilities: ${rule}`);
   }
-  if (input.heldBack?.asked === true) throwIfBlocked(findDataBlocker(session, input));
+  if (input.holdout?.asked === true) throwIfBlocked(findDataBlocker(session, input));
 }
 
 /** True for data that is held out without a request, if it also trains quickly. */
@@ -127,12 +127,12 @@ function isEvaluatedByDefault({ labels }: Pick<AnyTrainable, 'labels'>, data: Da
 export async function reserveTestRows(
   session: Session,
   job: TrainJob,
-  input: Omit<HoldoutCheckInput, 'heldBack'> & {
+  input: Omit<HoldoutCheckInput, 'holdout'> & {
     readonly model: Pick<AnyTrainable, 'labels' | 'labelsBy'>;
   },
 ): Promise<readonly Split[]> {
-  const { heldBack, options } = job;
-  if (heldBack === undefined || job.test.length > 0) return [];
+  const { holdout, options } = job;
+  if (holdout === undefined || job.test.length > 0) return [];
   const request = input.request as unknown as TrainRequest<Samples>;
   const data = request.data as Dataset;
   const isLabelled = data.kind === 'samples' && hasReport(input.model, options, data);
@@ -142,11 +142,11 @@ export async function reserveTestRows(
     isProgramPath(job.model) ||
     // An ensemble has validation scores, and a test would train all its members again.
     (options['ensemble'] === true && job.apart === undefined) ||
-    findDataBlocker(session, { ...input, heldBack }) !== undefined;
-  if (isSkipped && !heldBack.asked) return [];
+    findDataBlocker(session, { ...input, holdout }) !== undefined;
+  if (isSkipped && !holdout.asked) return [];
   // Each fold needs a search of its own. A threshold is worth that: it is saved with the model.
-  const hasFolds = (heldBack.folds ?? job.wish?.costs) !== undefined;
-  const how = hasFolds ? heldBack : { share: defaultShare, ...heldBack };
+  const hasFolds = (holdout.folds ?? job.wish?.costs) !== undefined;
+  const how = hasFolds ? holdout : { share: defaultShare, ...holdout };
   return drawSplits(session, { model: {}, request, how }, isLabelled).catch((error: unknown) => {
     if (how.asked || !(error instanceof SystemError && error.code === 'ERR_CONFIG')) throw error;
     return [];
@@ -245,7 +245,7 @@ async function evaluateOnHoldout(
   outcome: TrainOutcome,
   given: TimedHoldoutInput,
 ): Promise<HoldoutEvaluation | undefined> {
-  const { heldBack: how, request, checkpointer, chosenFolds } = given;
+  const { holdout: how, request, checkpointer, chosenFolds } = given;
   if (
     how === undefined ||
     chosenFolds?.length === 0 ||

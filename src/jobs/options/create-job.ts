@@ -47,7 +47,7 @@ type TrainRequest = Pick<TrainJob, 'model' | 'data' | 'threads'> & {
   /** A given number of threads is an upper limit, as the default is. In the library it is exact. */
   readonly isThreadLimit?: boolean;
   /** The rows to hold out if there is no test set, and no option asks for any. Default: none. */
-  readonly defaultHoldout?: TrainJob['heldBack'];
+  readonly defaultHoldout?: TrainJob['holdout'];
 };
 
 /** @throws ERR_CONFIG */
@@ -85,11 +85,11 @@ function createEvaluation(values: TrainValues, { defaultHoldout, model, search }
   const chooses = (search !== undefined || model === 'auto') && values.record === undefined;
   const byDefault = defaultHoldout ?? (chooses ? { asked: false } : undefined);
   const unasked = test.length === 0 ? byDefault : undefined;
-  const heldBack = isAsked ? { ...omitUndefined({ share, folds, gap }), asked: true } : unasked;
+  const holdout = isAsked ? { ...omitUndefined({ share, folds, gap }), asked: true } : unasked;
   return {
     test,
     ...optionalGroup('apart', { group, time }),
-    ...(heldBack && { heldBack }),
+    ...(holdout && { holdout }),
     ...optionalGroup('wish', wish),
   };
 }

@@ -165,11 +165,11 @@ function listTableColumns(
 ): readonly Column[] {
   const columns = [...listColumns(predictions, true)];
   if (predictions.kind === 'classes' && predictions.probabilities !== undefined) {
-    const { classes, wanted = -1 } = predictions;
-    if (wanted >= 0 && wanted < classes.length - 1) {
+    const { classes, positiveIndex = -1 } = predictions;
+    if (positiveIndex >= 0 && positiveIndex < classes.length - 1) {
       columns.push({
-        ...columns.at(wanted - classes.length)!,
-        name: probabilityHeader(classes[wanted]),
+        ...columns.at(positiveIndex - classes.length)!,
+        name: probabilityHeader(classes[positiveIndex]),
       });
     }
   }

@@ -24,14 +24,14 @@ type PreviewSource = {
 };
 
 function previewClasses(predictions: ClassPredictions, label: string): PreviewSource {
-  const { classes, best, probabilities, wanted = -1 } = predictions;
+  const { classes, best, probabilities, positiveIndex = -1 } = predictions;
   const predicted = (row: number) => classes[best[row]!] ?? '';
   if (probabilities === undefined) {
     return { rows: best.length, columns: [label], cells: (row) => [predicted(row)] };
   }
-  const by = classes[wanted];
+  const by = classes[positiveIndex];
   const probability = (row: number) =>
-    probabilities[row * classes.length + (by === undefined ? best[row]! : wanted)]!;
+    probabilities[row * classes.length + (by === undefined ? best[row]! : positiveIndex)]!;
   return {
     rows: best.length,
     columns: [label, by === undefined ? 'probability' : `probability of ${by}`],

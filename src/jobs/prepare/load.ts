@@ -162,7 +162,7 @@ async function openWarmStart(
 /** The requested threshold or costs for two classes; undefined without a request. */
 export function resolveThresholdSpec({ wish }: TrainJob, data: Dataset): ThresholdSpec | undefined {
   if (wish?.threshold === undefined && wish?.costs === undefined) return undefined;
-  const label = 'wanted' in data ? data.wanted : undefined;
+  const label = 'positiveClass' in data ? data.positiveClass : undefined;
   return { ...wish, ...(label !== undefined && { label }) };
 }
 
@@ -214,7 +214,7 @@ export async function prepareJob(
     await verifyHosts(world, located, { model: requested, hooks });
   const { onEvent } = filterHooks(world, hooks);
   const from = await openWarmStart(located, requested, { world, arena: host.arena, onEvent });
-  checkHoldoutAllowed(located.heldBack, from);
+  checkHoldoutAllowed(located.holdout, from);
   // A resumed training has its options from the checkpoint.
   const inherits = from && requestedJob.warmStart !== undefined && !resumed?.states.length;
   const { job: switched, model } = switchToVariant({ job: located, model: requested }, from?.model);
@@ -242,10 +242,10 @@ export async function finishLoading(
   const timeWarning = formatUnusedTimeWarning(job, from);
   if (timeWarning) session.warn(timeWarning);
   const request = createTrainingRequest({ job, world, model }, { ...read, from });
-  const trial = { model, request, heldBack: job.heldBack };
+  const trial = { model, request, holdout: job.holdout };
   const check = () => checkEvaluationPossible(session, trial, resolveThresholdSpec(job, read.data));
   // Only some hosts may have rows on disk.
-  if (job.heldBack?.asked) await collective(world, 'holdout', () => Promise.resolve(check()));
+  if (job.holdout?.asked) await collective(world, 'holdout', () => Promise.resolve(check()));
   else check();
   if ('choose' in model) allHooks.onCanEndEarly?.((by) => host.endEarly?.(by));
   const readMs = performance.now();

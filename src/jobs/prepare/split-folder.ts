@@ -12,14 +12,14 @@ import type { LooseModel } from '../../models/core/model.ts';
 type SplitChoice = Pick<TrainJob, 'data' | 'test'> & { readonly note: string };
 
 /** @throws ERR_DATA if it is unclear which folder has the training data */
-function choose({ test, heldBack }: TrainJob, layout: SplitFolders): SplitChoice {
+function choose({ test, holdout }: TrainJob, layout: SplitFolders): SplitChoice {
   const { folder, parts, others } = layout;
   const path = (at: string) => join(folder, at);
   const training = parts.filter(({ role, hasClasses }) => role === 'train' && hasClasses);
   const [trainPart] = training;
   if (trainPart === undefined || training.length > 1 || others.length > 0)
     throw splitsError(layout);
-  const hasTestData = test.length > 0 || heldBack?.asked === true;
+  const hasTestData = test.length > 0 || holdout?.asked === true;
   const [testPart] = hasTestData
     ? []
     : ['val', 'test'].flatMap((role) =>
@@ -66,7 +66,7 @@ export async function resolveSplitFolder(
   if (!choice) return job;
   const { note, ...chosen } = choice;
   if (world.rank === 0) hooks.onEvent({ kind: 'facts', text: note });
-  const { heldBack, ...rest } = job;
-  const keepsHoldout = heldBack?.asked === true || chosen.test.length === 0;
-  return { ...rest, ...chosen, ...(keepsHoldout && heldBack && { heldBack }) };
+  const { holdout, ...rest } = job;
+  const keepsHoldout = holdout?.asked === true || chosen.test.length === 0;
+  return { ...rest, ...chosen, ...(keepsHoldout && holdout && { holdout }) };
 }

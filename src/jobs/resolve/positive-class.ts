@@ -15,7 +15,7 @@ import { checkEvaluationPossible } from '../evaluate/holdout-evaluation.ts';
 type Labelled = Parameters<typeof countClassRows>[0];
 type CountContext = Parameters<typeof countClassRows>[1];
 
-type PositiveClass = Pick<Samples, 'wanted'>;
+type PositiveClass = Pick<Samples, 'positiveClass'>;
 
 const classesShown = 20;
 
@@ -38,7 +38,7 @@ async function resolvePositiveClass(
   const weights = 'weights' in data ? countWeights(context.arena, data as Samples) : undefined;
   const rows = isKnown || classes.length !== 2 ? [] : await countClassRows(data, context, weights);
   const positive = isKnown ? requested : classes[choosePositiveClass(classes, rows)];
-  return positive === undefined ? {} : { wanted: positive };
+  return positive === undefined ? {} : { positiveClass: positive };
 }
 
 /** The data as one labelled set per target. */
@@ -50,7 +50,7 @@ function splitByTarget(data: Dataset): readonly Labelled[] {
 
 /** The class of interest of a warm start's model. It stays, whichever class is rarer in the batch. */
 export const readSavedPositiveClass = (from: Pick<TrainedModel, 'facts'> | undefined) =>
-  from?.facts.wanted;
+  from?.facts.positiveClass;
 
 /** Sets the class of interest: `requested`, or else the choice of `choosePositiveClass`. @throws ERR_CONFIG for an unknown class */
 export async function assignPositiveClass<Data extends Dataset>(
@@ -77,10 +77,10 @@ export function prepareThreshold(
   spec: ThresholdSpec,
 ): () => Promise<OperatingPoint> {
   const { data } = trial.request;
-  const wish = { ...spec, ...(data.wanted !== undefined && { label: data.wanted }) };
+  const wish = { ...spec, ...(data.positiveClass !== undefined && { label: data.positiveClass }) };
   const how = spec.costs && ({ asked: true, isTuning: true } as const);
   const request = trial.request as unknown as TrainRequest<never>;
-  checkEvaluationPossible(session, { model: trial.model, request, heldBack: how }, wish);
+  checkEvaluationPossible(session, { model: trial.model, request, holdout: how }, wish);
   return async () => {
     const result = how && (await evaluateHoldout(session, { ...trial, how, wish }));
     return result?.operatingPoint ?? toOperatingPoint(data.classes, wish);

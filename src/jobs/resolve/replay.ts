@@ -28,7 +28,7 @@ export const incompleteReplayWarning = msg`the model of --settings is from a ver
 
 /** The settings that a model of an earlier version shows in its options and facts. */
 function inferSettings({ facts, options }: TrainedWith): Settings {
-  const { schema, task = options['task'], wanted: positive } = facts;
+  const { schema, task = options['task'], positiveClass: positive } = facts;
   const tfIdf = schema?.features.some((feature) => 'rarity' in feature) === true || undefined;
   const input = {
     label: nameTargets(schema),

@@ -108,7 +108,7 @@ function openFolds({ host: { arena }, data, job }: LoadedTraining, folds: number
   // Samples are stratified by their labels.
   const { facts } =
     data.kind === 'samples' ? createSplitUnits(arena, data) : createDivision(arena, data);
-  const options = { folds, gap: job.heldBack?.gap, randomState: job.randomState };
+  const options = { folds, gap: job.holdout?.gap, randomState: job.randomState };
   const known = new Map<ChoiceScope['rows'], readonly Split[]>();
   known.set(undefined, runToCompletion(createCrossValidationSplits(facts, options)));
   return (rows: ChoiceScope['rows']): readonly Split[] => {

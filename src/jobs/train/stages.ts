@@ -126,7 +126,7 @@ async function prepareFit(
   const saving = { ...job, ...(requested.checkpoint && { checkpoint: requested.checkpoint }) };
   const saver = createModelSaver(saving, { host, world }, allHooks);
   const request = createTrainingRequest({ job, world, model }, { data, test, validation, from });
-  const trial = { model, request, heldBack: job.heldBack };
+  const trial = { model, request, holdout: job.holdout };
   const thresholdSpec = resolveThresholdSpec(job, data);
   const point = createThresholdMetadata(trial, thresholdSpec);
   const addThreshold = (trained: TrainedModel) => ({

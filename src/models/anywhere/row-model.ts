@@ -1,5 +1,6 @@
 // A saved model that predicts one row at a time by plain arithmetic, without kernels, threads and Node. Each model's
 // arithmetic is in `one-row.ts` of its family in src/models.
+import { upgradeFacts } from '../../base/stored-names/facts.ts';
 import { SystemError } from '../../base/errors.ts';
 import { hashToHex } from '../../base/sha256.ts';
 import type { NamedTensor } from '../store/tensors.ts';
@@ -145,5 +146,7 @@ export const createOpener =
     });
     // oxlint-disable-next-line no-console -- browsers and edge runtimes have no other channel
     if (warning !== undefined) console.warn(warning);
-    return addOptionChecks(openModel({ model, facts, tensors }, openers));
+    return addOptionChecks(
+      openModel({ model, facts: upgradeFacts({ model, facts }), tensors }, openers),
+    );
   };

@@ -8,7 +8,7 @@ import { throwNoClasses, type RowInput, type RowModel, type SavedModel } from '.
 import { createTokenizer } from './words.ts';
 
 type Metadata = {
-  readonly topics: number;
+  readonly nComponents: number;
   readonly words: number;
   readonly alpha: readonly number[];
   readonly beta: number;
@@ -58,17 +58,17 @@ function createDocumentReader({
 
 /** Counts of words by topic, from tensors whose names begin with `name`. */
 function readTopicCounts(saved: SavedModel, name: 'word' | 'mean') {
-  const { topics, words, alpha, beta, samples = 1 } = saved.facts as Metadata;
+  const { nComponents, words, alpha, beta, samples = 1 } = saved.facts as Metadata;
   const { integers } = createTensorLookup(saved.tensors);
   return {
-    topics,
+    nComponents,
     words,
     alpha,
     beta: name === 'mean' ? beta * samples : beta,
     starts: integers(`${name}_starts`, words + 1),
     topic: integers(`${name}_topics`),
     count: integers(`${name}_counts`),
-    totals: integers(name === 'mean' ? 'mean_totals' : 'topic_totals', topics),
+    totals: integers(name === 'mean' ? 'mean_totals' : 'topic_totals', nComponents),
   };
 }
 
@@ -84,7 +84,7 @@ export function openMedldaModel(saved: SavedModel): RowModel {
   const read = createDocumentReader(facts);
   const score = createClassScorer(
     readTopicCounts(saved, 'mean'),
-    createTensorLookup(saved.tensors).floats('class_weights', facts.topics),
+    createTensorLookup(saved.tensors).floats('class_weights', facts.nComponents),
   );
   return {
     classes,

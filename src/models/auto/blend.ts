@@ -21,7 +21,7 @@ export type Blend = {
   readonly metrics: Metrics;
 };
 
-type Target = Pick<Samples, 'classes' | 'wanted'>;
+type Target = Pick<Samples, 'classes' | 'positiveClass'>;
 
 /** More steps give finer weights, which gained nothing. */
 const greedySteps = 10;
@@ -39,7 +39,13 @@ function toPredictions(values: Float64Array, target: Target): Predictions {
     return k;
   });
   const probabilities = new Float32Array(values);
-  return { kind: 'classes', classes, wanted: readPositiveClass(target), best, probabilities };
+  return {
+    kind: 'classes',
+    classes,
+    positiveIndex: readPositiveClass(target),
+    best,
+    probabilities,
+  };
 }
 
 async function evaluate(

@@ -129,7 +129,7 @@ async function trainEnsemble(
       members: members.map((member) => ({ ...member, weight: factor * member.weight! })),
       combiner,
       classes: data.classes,
-      wanted: data.wanted,
+      positiveClass: data.positiveClass,
       columns: describeColumns(data),
     }),
     objective,

@@ -81,7 +81,7 @@ async function runHdbscan(session: Session, data: Samples, values: object): Prom
   const labels = arena.i32.slice(...locateTensor(trained, 'labels', data.rows));
   const strengths = arena.f32.slice(...locateTensor(trained, 'strengths', data.rows));
   arena.release(mark);
-  const sizes = new Array<number>(trained.facts['clusters'] as number).fill(0);
+  const sizes = new Array<number>(trained.facts['nClusters'] as number).fill(0);
   for (const label of labels) if (label !== noise) sizes[label]!++;
   return { labels, strengths, sizes };
 }

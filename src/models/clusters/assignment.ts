@@ -22,7 +22,7 @@ export type LloydOptions = {
   readonly init: 'parallel' | 'k-means++' | 'random';
   readonly nInit: number;
   readonly tol: number;
-  readonly clusters: number;
+  readonly nClusters: number;
   readonly batchSize: number;
   /** The most moves of the centres. With 0, the rows are only assigned. */
   readonly maxIter: number;
@@ -56,9 +56,9 @@ const maxBoundBytes = 2 ** 28;
 
 function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
   const { rows, columns, storage, spill } = data;
-  const { clusters, density, maxIter, batchSize } = options;
+  const { nClusters, density, maxIter, batchSize } = options;
   const isBlank =
-    storage === 'u8' && density * (clusters + sparseBytes.overhead) < sparseBytes.limit;
+    storage === 'u8' && density * (nClusters + sparseBytes.overhead) < sparseBytes.limit;
   const isDense = storage !== 'csr' && !isBlank;
   if (!isDense || spill !== undefined || maxIter === 0 || batchSize > 0) {
     return { columns, isDense, groups: 1 };
@@ -66,7 +66,7 @@ function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
   const rowBytes = columns * (storage === 'u8' ? 1 : 4);
   const affordable = Math.floor(Math.min(rowBytes / 2, maxBoundBytes / rows) / 4);
   // A group is a whole number of panels of 8 centres.
-  const panels = Math.ceil(clusters / 8);
+  const panels = Math.ceil(nClusters / 8);
   const groupPanels = Math.ceil(panels / Math.max(1, Math.min(affordable, MAX_GROUPS)));
   return { columns, isDense, groups: Math.ceil(panels / groupPanels) };
 }
@@ -89,17 +89,17 @@ const countGroups = ({ groups }: AssignmentShape, { first }: AssignArgs) =>
 export const seedingRounds = 5;
 
 function computeShape({ data, options }: Setup<LloydOptions> & { readonly data: Samples }) {
-  const { clusters, init, addresses, maxIter } = options;
+  const { nClusters, init, addresses, maxIter } = options;
   const plan = planAssignment(data, options);
-  const draws = init === 'parallel' ? seedingRounds * Math.ceil(clusters / 2) : 2 * clusters;
+  const draws = init === 'parallel' ? seedingRounds * Math.ceil(nClusters / 2) : 2 * nClusters;
   return {
     ...plan,
-    clusters,
+    nClusters,
     /** Number of rows that are drawn as candidates for the centres, or as replacements for empty ones. */
-    drawn: addresses.centres === 0 ? draws : maxIter === 0 ? 0 : Math.ceil(clusters / 2),
+    drawn: addresses.centres === 0 ? draws : maxIter === 0 ? 0 : Math.ceil(nClusters / 2),
     /** Length of the sums of a pass: the inertia, then each centre's sum and row count. */
-    cells: 1 + clusters * (data.columns + 1),
-    workBytes: unpackBytes(data, assignmentWorkBytes(plan, clusters)),
+    cells: 1 + nClusters * (data.columns + 1),
+    workBytes: unpackBytes(data, assignmentWorkBytes(plan, nClusters)),
   };
 }
 
@@ -107,21 +107,21 @@ export const solver = new Solver({
   name: 'kmeans',
   shape: computeShape,
   buffers(shape) {
-    const { columns, clusters, drawn, cells, isDense } = shape;
+    const { columns, nClusters, drawn, cells, isDense } = shape;
     return {
       sums: f64(Math.max(drawn, cells)),
       candidateIndex: u8(16 * drawn),
       distances: f64(drawn),
       unpacked: u8(rowWorkBytes(columns)),
-      packed: u8(packedBytes(shape, clusters)),
+      packed: u8(packedBytes(shape, nClusters)),
       packing: u8(isDense ? 6 * (columns + 8) : 0),
-      centres: f32(clusters * columns),
+      centres: f32(nClusters * columns),
       // The new centres, then the largest distance that one has moved.
-      next: f32(clusters * columns + 1),
-      best: f32(clusters * columns),
+      next: f32(nClusters * columns + 1),
+      best: f32(nClusters * columns),
       // The sums of all mini-batches so far.
       counted: f64(cells),
-      results: f64(3 + clusters),
+      results: f64(3 + nClusters),
     };
   },
   local: ({ drawn, columns }) => ({ candidates: f32(drawn * columns) }),

@@ -17,7 +17,7 @@ const coarseGrid = [2, 3, 4, 5, 6, 8, 10, 13, 17, 22, maxAutoClusters];
 export async function chooseClusterCount(
   session: Session,
   rows: number,
-  fitInertia: (session: Session, clusters: number) => Promise<number>,
+  fitInertia: (session: Session, nClusters: number) => Promise<number>,
 ): Promise<OptionSearch> {
   const mark = session.host.arena.mark();
   const totalInertia = await fitInertia(session, 1);
@@ -25,16 +25,16 @@ export async function chooseClusterCount(
   const { best, scored } = await runTrial<number, Score>(session, {
     name: 'cluster-count',
     *candidates(standings) {
-      yield* coarseGrid.filter((clusters) => clusters < rows);
+      yield* coarseGrid.filter((nClusters) => nClusters < rows);
       const index = coarseGrid.indexOf(standings.best?.candidate ?? 1);
       const [from = 2, to = maxAutoClusters] = [coarseGrid[index - 1], coarseGrid[index + 1]];
-      for (let clusters = from; clusters <= Math.min(to, rows - 1); clusters++)
-        if (!coarseGrid.includes(clusters)) yield clusters;
+      for (let nClusters = from; nClusters <= Math.min(to, rows - 1); nClusters++)
+        if (!coarseGrid.includes(nClusters)) yield nClusters;
     },
-    async score(own, clusters) {
-      const inertia = await fitInertia(own, clusters);
-      const between = (totalInertia - inertia) / (clusters - 1);
-      return { loss: inertia > 0 ? -(between * (rows - clusters)) / inertia : -Infinity };
+    async score(own, nClusters) {
+      const inertia = await fitInertia(own, nClusters);
+      const between = (totalInertia - inertia) / (nClusters - 1);
+      return { loss: inertia > 0 ? -(between * (rows - nClusters)) / inertia : -Infinity };
     },
     checkpointKey: (index) => ({ name: `clusters ${index}`, isInSeries: true }),
   });

@@ -117,7 +117,7 @@ function defaultRestarts({ data, from, options: { init, centers } }: Request): n
 }
 
 type ClusterFacts = ColumnFacts & {
-  readonly clusters: number;
+  readonly nClusters: number;
   /** The number of training rows in each cluster. Absent in models of older versions. */
   readonly sizes?: readonly number[];
   /** The sizes are sums of sample weights. */
@@ -139,7 +139,7 @@ async function findNearestCentres(
 ) {
   const { arena } = session.host;
   const { means, density, deviations } = await computeScales(session, data, false);
-  const { clusters } = trained.facts;
+  const { nClusters } = trained.facts;
   const factor = chooseCentreFactor(arena, trained, { means, deviations, rows: data.rows });
   const addresses = {
     scales: multiplyFloats(arena, tensorAddress(trained, 'scales'), data.columns, factor),
@@ -150,7 +150,7 @@ async function findNearestCentres(
   const lloydOptions = {
     ...resolveOptions(options, {}),
     ...singlePass,
-    clusters,
+    nClusters,
     density,
     addresses,
   };
@@ -175,7 +175,7 @@ async function readCentres(session: Session, { columns }: Samples, path: string)
   for (let j = 0; j < columns; j++) {
     readColumn(arena, rows, j).forEach((value, k) => (arena.f32[at / 4 + k * columns + j] = value));
   }
-  return { clusters: rows.rows, centres: at };
+  return { nClusters: rows.rows, centres: at };
 }
 
 /** Centres that a program passed as arrays. */
@@ -189,7 +189,7 @@ function copyCentres({ host: { arena } }: Session, data: Samples, { points }: Po
     for (const row of rows) row[column]! -= offset;
   const at = arena.allocate((rows.length * columns + 4) * 4);
   arena.f32.set(rows.flat(), at / 4);
-  return { clusters: rows.length, centres: at };
+  return { nClusters: rows.length, centres: at };
 }
 
 /** The number of clusters, and the address of the initial centres (0 if they are to be drawn). */
@@ -197,12 +197,12 @@ async function loadInitialCentres(
   session: Session,
   { data, from, options: values }: ResolvedRequest,
 ) {
-  const { nClusters: clusters, centers } = values;
+  const { nClusters, centers } = values;
   if (typeof centers === 'object') return copyCentres(session, data, centers);
   if (centers !== undefined) return readCentres(session, data, centers);
-  if (from === undefined) return { clusters, centres: 0 };
-  if (from.facts['requested'] !== clusters) checkShape(from, 'clusters', clusters, 'n-clusters');
-  return { clusters: from.facts['clusters'] as number, centres: tensorAddress(from, 'centres') };
+  if (from === undefined) return { nClusters, centres: 0 };
+  if (from.facts['requested'] !== nClusters) checkShape(from, 'nClusters', nClusters);
+  return { nClusters: from.facts['nClusters'] as number, centres: tensorAddress(from, 'centres') };
 }
 
 /** Restarts for each candidate number of clusters. */
@@ -230,10 +230,10 @@ async function trainClusters(
 ): Promise<FitResult<FittedFacts<ClusterFacts>> & { readonly objective: number }> {
   const { data, options: values, randomState } = request;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
-  const { clusters, centres } = await loadInitialCentres(session, request);
-  if (clusters > data.rows && request.from === undefined) {
+  const { nClusters, centres } = await loadInitialCentres(session, request);
+  if (nClusters > data.rows && request.from === undefined) {
     const rule = msg`--n-clusters must be at most the number of rows, ${data.rows}`;
-    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${clusters}`);
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${nClusters}`);
   }
   const { arena } = session.host;
   const scaling = await computeScales(session, data, values.standardize, request.from);
@@ -244,13 +244,13 @@ async function trainClusters(
   const addresses = { scales: inRange, means, centres };
   const { nInit } = values;
   const keepsEmpty = request.from !== undefined;
-  const lloydOptions = { ...values, clusters, nInit, keepsEmpty, ...limits, density, addresses };
-  const stepNs = (countEntries(data) * clusters) / 8;
+  const lloydOptions = { ...values, nClusters, nInit, keepsEmpty, ...limits, density, addresses };
+  const stepNs = (countEntries(data) * nClusters) / 8;
   const runRequest = { data, randomState, partitions, options: lloydOptions, stepNs };
   let runResult = await run(reporting, kmeansProgram, runRequest);
   const triesAfresh =
     request.from && changesInitialization(request.from, { 'n-init': nInit, init: values.init });
-  if (triesAfresh && nInit > 1 && clusters <= data.rows && !(await hasEndedEarly(session))) {
+  if (triesAfresh && nInit > 1 && nClusters <= data.rows && !(await hasEndedEarly(session))) {
     const seeded = {
       nInit: nInit - 1,
       keepsEmpty: false,
@@ -265,17 +265,19 @@ async function trainClusters(
   }
   const { results, best } = runResult.buffers;
   const [inertia = NaN, nIter = 0, improvement = 0] = results;
-  const found = Array.from(results.subarray(3, 3 + clusters));
+  const found = Array.from(results.subarray(3, 3 + nClusters));
   // Given centres keep their numbers, and later batches may fill the clusters.
   const sizes = centres > 0 || request.isIncremental ? found : dropRepeatedCentres(best, found);
-  if (sizes.length < clusters) {
+  if (sizes.length < nClusters) {
     const rows = `${sizes.length} distinct ${sizes.length === 1 ? 'row' : 'rows'}`;
-    session.warn(`the data has only ${rows}, so the model has that many clusters, not ${clusters}`);
+    session.warn(
+      `the data has only ${rows}, so the model has that many clusters, not ${nClusters}`,
+    );
   }
   return {
     run: runResult,
     facts: {
-      clusters: sizes.length,
+      nClusters: sizes.length,
       sizes,
       ...(values.centers === undefined &&
         sizes.length < values.nClusters && { requested: values.nClusters }),
@@ -316,9 +318,9 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     const reason = centers !== undefined && msg`with --centers`;
     return { ...lockStepUnusedOptions, nClusters: reason, init: reason, nInit: reason };
   },
-  refuseWarmStart({ nClusters: clusters, centers }) {
+  refuseWarmStart({ nClusters, centers }) {
     if (centers !== undefined) return msg`--centers sets the initial centers`;
-    return clusters === 'auto' ? 'the number of clusters depends on the data' : undefined;
+    return nClusters === 'auto' ? 'the number of clusters depends on the data' : undefined;
   },
   mustNotSpill({ batchSize }) {
     return batchSize > 0 ? msg`--batch-size keeps rows` : undefined;
@@ -326,10 +328,10 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
   countPartitions: countRowPartitions,
   choosePartitions: chooseRowPartitions,
   needs(estimate, values) {
-    const clusters = values.nClusters === 'auto' ? maxAutoClusters : values.nClusters;
+    const nClusters = values.nClusters === 'auto' ? maxAutoClusters : values.nClusters;
     const options = {
       ...values,
-      clusters,
+      nClusters,
       nInit: 1,
       keepsEmpty: false,
       ...defaultLimits,
@@ -342,7 +344,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     );
   },
   state(stored) {
-    stored.floats('centres', [stored.count('clusters', 1), stored.count('features', 1)]);
+    stored.floats('centres', [stored.count('nClusters', 1), stored.count('features', 1)]);
     stored.floats('scales', [stored.count('features', 1)]);
   },
   keptOptions: (values) => ({ init: explainUnusedInit(values) }),
@@ -361,9 +363,9 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
   factors: 'centres',
   async clusters(session, trained, { data, most: maxClusters }) {
     const { facts } = trained;
-    const { clusters } = facts;
+    const { nClusters } = facts;
     const countRows = async (rows: Samples) => {
-      const counts = new Int32Array(clusters);
+      const counts = new Int32Array(nClusters);
       const { best } = await findNearestCentres(session, trained, rows);
       for (const cluster of best) counts[cluster]! += 1;
       return counts;
@@ -372,12 +374,12 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     const sizes = data === undefined ? facts.sizes : await countRows(data);
     const start = tensorAddress(trained, 'centres') / 4;
     const { f32 } = session.host.arena;
-    const centres = f32.subarray(start, start + clusters * facts.features);
+    const centres = f32.subarray(start, start + nClusters * facts.features);
     return describeClusters(facts, centres, { sizes, areRows, maxClusters });
   },
   async predict(session, trained, data) {
     const { best, readDistance } = await findNearestCentres(session, trained, data);
-    const classes = Array.from({ length: trained.facts.clusters }, (_, k) => `${k}`);
+    const classes = Array.from({ length: trained.facts.nClusters }, (_, k) => `${k}`);
     const distance = (row: number) => roundToDigits(readDistance(row), 6);
     return { kind: 'classes', classes, best, beside: [{ name: 'distance', of: distance }] };
   },

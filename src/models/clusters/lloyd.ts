@@ -33,7 +33,7 @@ const computeNorms = solver.task(
     const { scales: s, means: point } = ctx.options.addresses;
     const weights = weightsAddress(ctx.data, first);
     if (shuffles) ctx.reader.shuffle({ first, last }, weights);
-    if (ctx.shape.isDense && ctx.shape.clusters > MAX_DIRECT_CENTRES)
+    if (ctx.shape.isDense && ctx.shape.nClusters > MAX_DIRECT_CENTRES)
       scan((chunk) => callKernel(ctx, 'rows_distances', { s, point, out: chunk.norms }, chunk));
     ctx.buffers.near.fill(1, first - ctx.data.first, last - ctx.data.first);
     const rowWeights = ctx.arena.f64.subarray(weights / 8, weights / 8 + last - first);
@@ -65,7 +65,14 @@ function* beginRun(ctx: Driver, weights: RowMasses, random: PrngState): Steps<Ru
 function computeMeans({ kernels, shape, options, buffers }: Driver, sums: Float64Array): number {
   const [centres, next] = [buffers.centres.byteOffset, buffers.next.byteOffset];
   const { scales } = options.addresses;
-  return kernels.kmeans_step(shape.clusters, shape.columns, scales, centres, sums.byteOffset, next);
+  return kernels.kmeans_step(
+    shape.nClusters,
+    shape.columns,
+    scales,
+    centres,
+    sums.byteOffset,
+    next,
+  );
 }
 
 const moveCentres = (ctx: Driver) =>
@@ -76,7 +83,7 @@ function* runPass(ctx: Driver, parts: number, moved: number): Steps<number> {
   const { centres, sums, counted } = ctx.buffers;
   let inertia = 0;
   for (let part = 0; part < parts; part++) {
-    yield* assignRows(ctx, centres, { centres: ctx.shape.clusters, moved, part, parts });
+    yield* assignRows(ctx, centres, { centres: ctx.shape.nClusters, moved, part, parts });
     inertia += computeMeans(ctx, sums);
     if (parts === 1) continue;
     axpy(ctx, 1, sums.subarray(0, counted.length), counted);
@@ -86,8 +93,8 @@ function* runPass(ctx: Driver, parts: number, moved: number): Steps<number> {
   return inertia;
 }
 
-const listSizes = ({ shape: { clusters, columns } }: Driver, sums: Float64Array) =>
-  Array.from({ length: clusters }, (_, centre) => sums[(centre + 1) * (columns + 1)]!);
+const listSizes = ({ shape: { nClusters, columns } }: Driver, sums: Float64Array) =>
+  Array.from({ length: nClusters }, (_, centre) => sums[(centre + 1) * (columns + 1)]!);
 
 /** Stores the centres as the best so far; returns the number of rows of each cluster. */
 function saveBest(ctx: Driver): readonly number[] {

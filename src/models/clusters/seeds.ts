@@ -108,11 +108,11 @@ const findMinimum = (values: Float64Array) => values.reduce((a, b) => Math.min(a
  * sampling), where the new distance also counts the rows that this round has accepted.
  */
 function* drawSequentially(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
-  const { clusters, drawn } = ctx.shape;
+  const { nClusters, drawn } = ctx.shape;
   const measure = createMeasure(ctx, 'f32');
   let masses = weights;
   for (let first = 0, accepted = 0; first < drawn; first = accepted) {
-    const proposed = Math.min(Math.max(1, first), clusters, drawn - first);
+    const proposed = Math.min(Math.max(1, first), nClusters, drawn - first);
     yield* drawCandidates(ctx, pickDraws(ctx.prng, masses, { first, count: proposed }));
     for (let index = first; index < first + proposed; index++) {
       const distances = measure(index, accepted);
@@ -149,11 +149,11 @@ export function* reseed(ctx: Driver, empty: readonly number[], prng: Prng): Step
 
 /** Takes the first distinct rows of twice as many draws. If they do not suffice, a centre is repeated, and reseeded later. */
 function* drawRandomSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
-  const { columns, clusters, drawn } = ctx.shape;
+  const { columns, nClusters, drawn } = ctx.shape;
   yield* drawCandidates(ctx, pickDraws(prng, weights, { first: 0, count: drawn }));
   const measure = createMeasure(ctx, 'f32');
   const distinct = upTo(drawn).filter((index) => findMinimum(measure(index, index)) > 0);
-  for (let centre = 0; centre < clusters; centre++) {
+  for (let centre = 0; centre < nClusters; centre++) {
     const candidate = viewCandidate(ctx, distinct[centre] ?? 0);
     copy(ctx, candidate, viewRecord(ctx.buffers.centres, centre, columns));
   }
@@ -162,14 +162,14 @@ function* drawRandomSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<vo
 /** `weights`: the sums of the rows' sample weights. */
 export function* drawSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
   if (ctx.options.init === 'random') return yield* drawRandomSeeds(ctx, weights, prng);
-  const { columns, clusters, drawn } = ctx.shape;
+  const { columns, nClusters, drawn } = ctx.shape;
   if (ctx.options.init === 'k-means++') yield* drawSequentially(ctx, weights, prng);
   else yield* drawInRounds(ctx, weights);
   yield* countMembers(ctx);
   const members = ctx.buffers.sums;
   const measure = createMeasure(ctx, ctx.data.storage === 'csr' ? 'csr' : 'f32');
   let minDistances = new Float64Array(drawn).fill(1e99);
-  for (let centre = 0; centre < clusters; centre++) {
+  for (let centre = 0; centre < nClusters; centre++) {
     const mass = minDistances.map((distance, i) => distance * members[i]!);
     let [bestInertia, best] = [Infinity, minDistances];
     for (let attempt = 0; attempt < candidatesPerCentre; attempt++) {

@@ -41,9 +41,12 @@ export type Defined<Data extends Dataset, O extends OptionTable> = Model<Data> &
 };
 
 /** Labels of the predicted classes, and the positive class. */
-export const classMetadata = ({ classes, wanted }: Pick<Samples, 'classes' | 'wanted'>) => ({
+export const classMetadata = ({
   classes,
-  ...(wanted !== undefined && { wanted }),
+  positiveClass,
+}: Pick<Samples, 'classes' | 'positiveClass'>) => ({
+  classes,
+  ...(positiveClass !== undefined && { positiveClass }),
 });
 
 /** Metadata about columns that all models of samples have. */

@@ -6,8 +6,8 @@ export const countNoise = (labels: Int32Array): number =>
   labels.reduce((n, label) => n + Number(label === noise), 0);
 
 /** The clusters are the classes, followed by noise. */
-export const toClusterPredictions = (labels: Int32Array, clusters: number): ClassPredictions => ({
+export const toClusterPredictions = (labels: Int32Array, nClusters: number): ClassPredictions => ({
   kind: 'classes',
-  classes: [...Array.from({ length: clusters }, (_, k) => `${k}`), `${noise}`],
-  best: labels.map((k) => (k === noise ? clusters : k)),
+  classes: [...Array.from({ length: nClusters }, (_, k) => `${k}`), `${noise}`],
+  best: labels.map((k) => (k === noise ? nClusters : k)),
 });

@@ -102,10 +102,12 @@ async function linkCorePoints(session: Session, data: Samples, points: Points, v
     const steps = joinNearPoints(openSweep(session, points), toReach(points, values), cells);
     await runCooperatively(steps, session.signal);
   } else await searchBalls(session, { data, points }, { ...values, parents });
-  let clusters = 0;
+  let nClusters = 0;
   // A parent precedes its child, so it has its cluster already.
-  cells.forEach((parent, point) => (cells[point] = parent === point ? clusters++ : cells[parent]!));
-  return { at: parents, clusters };
+  cells.forEach(
+    (parent, point) => (cells[point] = parent === point ? nClusters++ : cells[parent]!),
+  );
+  return { at: parents, nClusters };
 }
 
 /** The cluster of each row, by the nearest core point. */
@@ -149,13 +151,13 @@ async function clusterCorePoints(
       { name: 'points', shape: [0, data.columns], at },
       toIntegerTensor('targets', at, 0),
     ];
-    return { facts: { ...facts, rows: 0, clusters: 0 }, tensors: [...empty, ...scaling] };
+    return { facts: { ...facts, rows: 0, nClusters: 0 }, tensors: [...empty, ...scaling] };
   }
   const rows = core.length === data.rows ? data : takeSamples(arena, data, core);
   const points = rows === data ? all : await storePoints(session, rows, { ...values, like: all });
-  const { at, clusters } = await linkCorePoints(session, rows, points, values);
+  const { at, nClusters } = await linkCorePoints(session, rows, points, values);
   const tensors = [...points.tensors.filter(isKept), toIntegerTensor('targets', at, core.length)];
-  return { facts: { ...points.facts, clusters }, tensors };
+  return { facts: { ...points.facts, nClusters }, tensors };
 }
 
 const toMetrics = (noiseRows: number, { rows }: Samples) => ({ noiseRate: noiseRows / rows });
@@ -225,7 +227,7 @@ async function train(
   const extra = Object.entries({ indices, ...(data.rowNumbers === undefined && { labels }) }).map(
     ([name, cells]) => toIntegerTensor(name, allocateIntegers(arena, cells), cells.length),
   );
-  const metrics = { clusters: facts.clusters, trainNoiseRate: noiseRate };
+  const metrics = { clusters: facts.nClusters, trainNoiseRate: noiseRate };
   return { run, facts, tensors: [...tensors, ...extra], nIter: 1, objective: noiseRate, metrics };
 }
 
@@ -252,17 +254,17 @@ export const dbscan = defineModel<'samples', typeof options, DbscanFacts>({
   // All rows as points, and a copy of the core rows with their points.
   needs: (estimate) => 3 * estimatePointBytes(estimate) + rowBytes * estimate.data.rows,
   state(stored) {
-    const [rows, clusters] = [checkPoints(stored, 0), stored.count('clusters', 0)];
+    const [rows, nClusters] = [checkPoints(stored, 0), stored.count('nClusters', 0)];
     stored.number('eps');
-    stored.integers('targets', rows, [0, clusters]);
+    stored.integers('targets', rows, [0, nClusters]);
     stored.integers('indices', rows, [0, 2 ** 31]);
     const labelled = stored.length('labels');
-    if (labelled > 0) stored.integers('labels', labelled, [noise, clusters]);
+    if (labelled > 0) stored.integers('labels', labelled, [noise, nClusters]);
   },
   sampleWeights: { scale: 'given' },
   train,
   async predict(session, trained, data) {
-    return toClusterPredictions(await assignRows(session, trained, data), trained.facts.clusters);
+    return toClusterPredictions(await assignRows(session, trained, data), trained.facts.nClusters);
   },
   async evaluate(session, trained, data) {
     const [noiseRows = 0] = await sumOverParts(session, data, async (part) => [

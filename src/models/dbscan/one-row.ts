@@ -6,7 +6,7 @@ import type { Tensors } from '../store/tensors.ts';
 /** The points of the model are its core points, and their targets are their clusters. */
 export type DbscanFacts = PointFacts & {
   readonly eps: number;
-  readonly clusters: number;
+  readonly nClusters: number;
 };
 
 export const noise = -1;

@@ -26,7 +26,7 @@ type EnsembleSpec<T> = {
   /** Empty for numbers. */
   readonly classes: readonly string[];
   /** The positive class. */
-  readonly wanted?: string | undefined;
+  readonly positiveClass?: string | undefined;
   /** The columns that the members' own were derived from. Default: the least that serve all members. */
   readonly columns?: SampleFacts | undefined;
 };
@@ -88,7 +88,7 @@ export function assembleEnsemble<T extends { readonly name: string } = Tensor>({
   members: given,
   combiner,
   classes,
-  wanted,
+  positiveClass,
   columns,
 }: EnsembleSpec<T>): ModelWith<T> & { readonly facts: EnsembleFacts } {
   const members = given.map(
@@ -110,7 +110,7 @@ export function assembleEnsemble<T extends { readonly name: string } = Tensor>({
     ...(members.some(({ facts }) => facts.hasRemainders) && { hasRemainders: true }),
     task: classes.length > 0 ? 'classification' : 'regression',
     classes,
-    ...omitUndefined({ wanted }),
+    ...omitUndefined({ positiveClass }),
     combiner,
     members,
   };

@@ -19,7 +19,7 @@ import type { PointSet } from '../neighbours/scan.ts';
 type Clustering = {
   readonly data: Samples;
   readonly points: PointSet;
-  readonly clusters: number;
+  readonly nClusters: number;
   readonly labels: Int32Array;
   readonly strengths: Float32Array;
 };
@@ -54,15 +54,15 @@ export const hdbscanMedoids = solver.localProgram((ctx, { first, last }) => {
 });
 
 /** Sorts the rows by cluster, without the noise. */
-function* groupRows(arena: Arena, { labels, clusters }: Clustering) {
-  const firsts = allocateArray({ arena }, i32(clusters + 1)).fill(0);
+function* groupRows(arena: Arena, { labels, nClusters }: Clustering) {
+  const firsts = allocateArray({ arena }, i32(nClusters + 1)).fill(0);
   const members = allocateArray({ arena }, i32(labels.length));
   yield* forEachInSteps(
     labels.length,
     2,
     (row) => void (labels[row]! >= 0 && firsts[labels[row]!]!++),
   );
-  for (let cluster = 1; cluster <= clusters; cluster++) firsts[cluster]! += firsts[cluster - 1]!;
+  for (let cluster = 1; cluster <= nClusters; cluster++) firsts[cluster]! += firsts[cluster - 1]!;
   yield* forEachInSteps(labels.length, 2, (i) => {
     const row = labels.length - 1 - i;
     if (labels[row]! >= 0) members[--firsts[labels[row]!]!] = row;
@@ -72,14 +72,14 @@ function* groupRows(arena: Arena, { labels, clusters }: Clustering) {
 
 /** Returns a weight for each row: 1 for a medoid, else 0. */
 async function markMedoids(session: Session, clustering: Clustering): Promise<Float32Array> {
-  const { data, points, clusters, labels, strengths } = clustering;
+  const { data, points, nClusters, labels, strengths } = clustering;
   const groups = await runCooperatively(groupRows(session.host.arena, clustering), session.signal);
   const { buffers } = await runLocal(session, hdbscanMedoids, {
     data,
-    stepNs: (countEntries(data) * data.rows) / clusters,
+    stepNs: (countEntries(data) * data.rows) / nClusters,
     options: { ...points, ...groups, labels: labels.byteOffset, weights: strengths.byteOffset },
   });
-  const medoids = new Int32Array(clusters).fill(-1);
+  const medoids = new Int32Array(nClusters).fill(-1);
   const compare = (row: number) => {
     const label = labels[row]!;
     if (label >= 0 && !(buffers.costs[medoids[label]!]! <= buffers.costs[row]!))
@@ -97,9 +97,9 @@ function* averageRows(
   clustering: Clustering,
   weights: Float32Array,
 ): Steps<Float32Array> {
-  const { data, clusters, labels } = clustering;
+  const { data, nClusters, labels } = clustering;
   const { rows, columns } = data;
-  const [sums, totals] = [new Float64Array(clusters * columns), new Float64Array(clusters)];
+  const [sums, totals] = [new Float64Array(nClusters * columns), new Float64Array(nClusters)];
   const cursor = sampleRows(arena, data, { first: 0, last: rows })[Symbol.iterator]();
   yield* forEachInSteps(rows, 16 + countEntries(data) / rows, (i) => {
     const row = cursor.next().value as SampleRow;
@@ -123,16 +123,16 @@ export async function computeCenters(
   kinds: 'none' | 'centroid' | 'medoid' | 'both',
 ): Promise<Tensor[]> {
   const { arena } = session.host;
-  const { clusters, data, strengths } = clustering;
+  const { nClusters, data, strengths } = clustering;
   const tensors: Tensor[] = [];
   for (const kind of ['centroid', 'medoid'] as const) {
     if (kinds !== kind && kinds !== 'both') continue;
     const weights =
-      kind === 'medoid' && clusters > 0 ? await markMedoids(session, clustering) : strengths;
+      kind === 'medoid' && nClusters > 0 ? await markMedoids(session, clustering) : strengths;
     const means = await runCooperatively(averageRows(arena, clustering, weights), session.signal);
     tensors.push({
       name: `${kind}s`,
-      shape: [clusters, data.columns],
+      shape: [nClusters, data.columns],
       at: storeFloats(arena, means),
     });
   }

@@ -147,9 +147,9 @@ export function cutTree({ ends, heights }: SpanningTree, cut: number, minCluster
   for (let edge = 0; heights[edge]! < cut; edge++)
     sets.join(sets.find(ends[2 * edge]!), sets.find(ends[2 * edge + 1]!));
   const [numbers, labels] = [new Int32Array(rows).fill(noise), [] as number[]];
-  for (let row = 0, clusters = 0; row < rows; row++) {
+  for (let row = 0, nClusters = 0; row < rows; row++) {
     const root = sets.find(row);
-    if (numbers[root] === noise && sets.size(root) >= minClusterSize) numbers[root] = clusters++;
+    if (numbers[root] === noise && sets.size(root) >= minClusterSize) numbers[root] = nClusters++;
     labels.push(numbers[root]!);
   }
   return labels;

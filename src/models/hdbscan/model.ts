@@ -100,8 +100,8 @@ async function clusterGraph(
     },
   });
   const { labels, strengths, cores, ends, heights, births, deaths } = run.buffers;
-  const clusters = run.buffers.clusters[0]!;
-  if (clusters < 0) {
+  const nClusters = run.buffers.clusters[0]!;
+  if (nClusters < 0) {
     const what =
       'some rows are over 1e30 times as far away as the others, which 32-bit floats cannot compare';
     throw new SystemError(
@@ -109,7 +109,7 @@ async function clusterGraph(
       `${what}: remove them, or the marker for missing values in them`,
     );
   }
-  if (clusters === 0) {
+  if (nClusters === 0) {
     const remedy = msg`lower --min-cluster-size or --min-samples, or add --allow-single-cluster`;
     session.warn(
       msg`all rows are noise: no two clusters of ${minClusterSize} rows were found; ${remedy}`,
@@ -122,13 +122,17 @@ async function clusterGraph(
     toTensor('cores', cores),
     toTensor('ends', ends, 'I32'),
     toTensor('heights', heights),
-    toTensor('births', births.subarray(0, clusters)),
-    toTensor('deaths', deaths.subarray(0, clusters)),
-    ...(await computeCenters(session, { data, points, clusters, labels, strengths }, storeCenters)),
+    toTensor('births', births.subarray(0, nClusters)),
+    toTensor('deaths', deaths.subarray(0, nClusters)),
+    ...(await computeCenters(
+      session,
+      { data, points, nClusters, labels, strengths },
+      storeCenters,
+    )),
   ];
   const noiseRate = countNoise(labels) / data.rows;
-  const facts = { ...graph.facts, minSamples, alpha, clusters };
-  const metrics = { clusters, trainNoiseRate: noiseRate };
+  const facts = { ...graph.facts, minSamples, alpha, nClusters };
+  const metrics = { clusters: nClusters, trainNoiseRate: noiseRate };
   return { run, facts, tensors, nIter: 1, objective: noiseRate, metrics };
 }
 
@@ -179,16 +183,16 @@ export const hdbscan = defineModel<'samples', typeof options, HdbscanFacts>({
     );
   },
   state(stored) {
-    const [rows, clusters] = [checkPoints(stored, 2), stored.count('clusters', 0)];
+    const [rows, nClusters] = [checkPoints(stored, 2), stored.count('nClusters', 0)];
     stored.count('minSamples', 1);
     stored.number('alpha');
-    stored.integers('labels', rows, [noise, clusters]);
+    stored.integers('labels', rows, [noise, nClusters]);
     stored.integers('ends', 2 * (rows - 1), [0, rows]);
     stored.floats('heights', [rows - 1]);
     for (const name of ['strengths', 'cores']) stored.floats(name, [rows]);
-    for (const name of ['births', 'deaths']) stored.floats(name, [clusters]);
+    for (const name of ['births', 'deaths']) stored.floats(name, [nClusters]);
     for (const name of ['centroids', 'medoids'])
-      if (stored.length(name) > 0) stored.floats(name, [clusters, stored.count('features', 1)]);
+      if (stored.length(name) > 0) stored.floats(name, [nClusters, stored.count('features', 1)]);
   },
   async train(session, request) {
     const { data, options: values, randomState } = request;
@@ -203,7 +207,7 @@ export const hdbscan = defineModel<'samples', typeof options, HdbscanFacts>({
   async predict(session, trained, data) {
     const { labels, strengths } = await placeRows(session, trained, data);
     const strength = { name: 'strength', of: (row: number) => roundToDigits(strengths[row]!, 6) };
-    return { ...toClusterPredictions(labels, trained.facts.clusters), beside: [strength] };
+    return { ...toClusterPredictions(labels, trained.facts.nClusters), beside: [strength] };
   },
   async evaluate(session, trained, data) {
     const [noiseRows = 0] = await sumOverParts(session, data, async (part) => [

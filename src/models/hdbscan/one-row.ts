@@ -9,7 +9,7 @@ import type { Tensors } from '../store/tensors.ts';
 export type HdbscanFacts = PointFacts & {
   readonly minSamples: number;
   readonly alpha: number;
-  readonly clusters: number;
+  readonly nClusters: number;
 };
 
 /** A row's cluster, or −1 for noise, and the strength of its membership, from 0 to 1. */

@@ -26,7 +26,7 @@ type Floats = Float32Array | Float64Array;
 export type ScoredRows = {
   readonly classes: readonly string[];
   /** Index of the positive class, or −1. Default: the choice of `choosePositiveClass`. */
-  readonly wanted?: number;
+  readonly positiveIndex?: number;
   /** Names of the classes that the rows have and the model lacks. */
   readonly unknownClasses?: readonly string[] | undefined;
   /** Class index of each row; −1 without a label, and below that for an unknown class (base/unknown-classes.ts). */
@@ -275,7 +275,7 @@ function* buildClassReport(
   const {
     classes: labels,
     unknownClasses = [],
-    wanted = choosePositiveClass(labels),
+    positiveIndex = choosePositiveClass(labels),
     weights,
   } = scored;
   const [totals] = yield* reduceSums(reducer, [sums.totals]);
@@ -293,7 +293,7 @@ function* buildClassReport(
   const majority = classes
     .slice(0, labels.length)
     .reduce((best, entry) => (entry.support > best.support ? entry : best));
-  const ranked = labels.length === 2 ? classes.slice(wanted, wanted + 1) : present;
+  const ranked = labels.length === 2 ? classes.slice(positiveIndex, positiveIndex + 1) : present;
   const auc = meanOfDefined(ranked.map((entry) => entry.auc));
   const averagePrecision = meanOfDefined(ranked.map((entry) => entry.averagePrecision));
   const right = classes.reduce((sum, entry) => sum + entry.truePositives, 0);
@@ -309,7 +309,7 @@ function* buildClassReport(
     ...(yield* computeMargin(reducer, scored, accuracy, effectiveRows)),
     baseline: { label: majority.label, accuracy: majority.support / total },
     classes,
-    ...(wanted >= 0 && { positiveClass: labels[wanted]! }),
+    ...(positiveIndex >= 0 && { positiveClass: labels[positiveIndex]! }),
     ...(length <= confusionMax && { confusionMatrix: buildConfusionMatrix(length, cells) }),
     misclassifications: cells
       .filter(({ actual, predicted }) => actual !== predicted)
@@ -341,7 +341,7 @@ export type ClassEvaluator = {
  * of all hosts.
  */
 export function createClassEvaluator(
-  { classes, unknownClasses, wanted, weights }: Omit<ScoredRows, 'truth'>,
+  { classes, unknownClasses, positiveIndex, weights }: Omit<ScoredRows, 'truth'>,
   truth: Int32Array,
   {
     maxBytes = Infinity,
@@ -360,7 +360,7 @@ export function createClassEvaluator(
     truth,
     weights,
     grouped,
-    ...(wanted !== undefined && { wanted }),
+    ...(positiveIndex !== undefined && { positiveIndex }),
   };
   const sums: Sums = {
     counts: new Map(),

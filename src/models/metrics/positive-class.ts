@@ -52,14 +52,14 @@ export function choosePositiveClass(
 /** Index of a saved model's positive class, from its metadata. Cards of earlier versions do not name the class. */
 export function readPositiveClass({
   classes = [],
-  wanted,
+  positiveClass,
   operatingPoint,
 }: {
   readonly classes?: readonly string[];
-  readonly wanted?: string;
+  readonly positiveClass?: string;
   readonly operatingPoint?: OperatingPoint;
 }): number {
-  const label = wanted ?? operatingPoint?.label;
+  const label = positiveClass ?? operatingPoint?.label;
   return label === undefined ? choosePositiveClass(classes) : classes.indexOf(label);
 }
 

@@ -164,12 +164,12 @@ const initializations = {
 } as const;
 
 function toLloydOptions(
-  { nComponents: clusters, initParams }: Values,
+  { nComponents: nClusters, initParams }: Values,
   { scales, means, density }: Pick<Scaling, 'scales' | 'means' | 'density'>,
 ) {
   const run = { nInit: 1, tol: 1e-4, batchSize: 0, keepsEmpty: false };
   const addresses = { scales, means, centres: 0 };
-  return { ...initializations[initParams], ...run, clusters, density, addresses };
+  return { ...initializations[initParams], ...run, nClusters, density, addresses };
 }
 
 const estimateStepNs = ({ rows, columns }: Samples, K: number, type: CovarianceType) =>
@@ -218,9 +218,9 @@ async function train(
   const { data, options: values, randomState, from } = request;
   const { nComponents, covarianceType, nInit } = values;
   if (from !== undefined) {
-    const saved = { ...from.facts, components: from.facts.mixingWeights.length };
-    checkShape({ facts: saved }, 'components', nComponents, 'n-components');
-    checkShape(from, 'covarianceType', covarianceType, 'covariance-type');
+    const saved = { ...from.facts, nComponents: from.facts.mixingWeights.length };
+    checkShape({ facts: saved }, 'nComponents', nComponents);
+    checkShape(from, 'covarianceType', covarianceType);
   } else if (nComponents > data.rows) {
     const rule = msg`--n-components must be at most the number of rows, ${data.rows}`;
     throwConfigError(msg`${rule}, got ${nComponents}`);

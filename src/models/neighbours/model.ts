@@ -69,7 +69,7 @@ const storedVotes = { triangular: 'nearer', uniform: 'equal', distance: 'distanc
 
 function checkState(stored: StateRules): void {
   const rows = checkPoints(stored);
-  stored.count('neighbours', 1);
+  stored.count('nNeighbors', 1);
   const { length: K } = stored.texts('classes');
   if (K > 0) stored.integers('targets', rows, [0, K]);
   else stored.floats('targets', [rows]);
@@ -112,7 +112,7 @@ async function resolveNeighbours(
   // A warm start validates on its batch alone, so only a batch that is larger than the model chooses k again.
   const { nNeighbors: k } =
     from && data.rows <= from.facts.rows
-      ? resolver.applyRule('neighbours-warm-start', { nNeighbors: from.facts.neighbours })
+      ? resolver.applyRule('neighbours-warm-start', { nNeighbors: from.facts.nNeighbors })
       : fixed;
   // A row would find its own copies, so leave-one-out uses the distinct rows, and as many as k copies amount to.
   const copies = (repeated?.length ?? data.rows) / data.rows;
@@ -156,7 +156,7 @@ async function storeRows(
     facts: {
       task,
       ...stored.facts,
-      neighbours: values.nNeighbors,
+      nNeighbors: values.nNeighbors,
       votes: storedVotes[values.weights],
       ...collectRowNames(data, repeated, from),
     },

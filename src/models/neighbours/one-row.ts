@@ -120,7 +120,7 @@ export function withSweep(facts: RowFacts, tensors: Tensors, find: Finder): Find
 /** Returns a function for the indices of a row's nearest points. */
 export function createIndexFinder(facts: NeighboursFacts & RowFacts, tensors: Tensors) {
   const find = createPointFinder(facts, tensors);
-  return (row: ArrayLike<number>): number[] => find(row, facts.neighbours).indices;
+  return (row: ArrayLike<number>): number[] => find(row, facts.nNeighbors).indices;
 }
 
 /** Weight of a vote, computed like near_votes. */
@@ -150,16 +150,16 @@ export function createNeighboursPredictor(
   tensors: Tensors,
   scan?: DenseScan,
 ): (row: ArrayLike<number>) => number[] {
-  const { classes, neighbours, rows, votes = 'equal' } = facts;
+  const { classes, nNeighbors, rows, votes = 'equal' } = facts;
   const { floats, integers } = tensors;
   const findSquares = createSquareFinder(facts, tensors, scan);
   const labels = integers('targets');
   const targets = labels.length > 0 ? labels : floats('targets');
   // Weight of each point's vote; empty if all are 1.
   const weights = floats('weights');
-  const voters = Math.min(neighbours, rows);
+  const voters = Math.min(nNeighbors, rows);
   return (row) => {
-    const near = findSquares(row, { k: neighbours + 1 });
+    const near = findSquares(row, { k: nNeighbors + 1 });
     const isNearer = votes === 'nearer';
     const next = isNearer ? near[voters]?.distance : undefined;
     const ballots = near.slice(0, voters).map(({ distance, point }) => {

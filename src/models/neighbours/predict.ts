@@ -48,7 +48,7 @@ async function searchPoints(session: Session, trained: Trained, data: Samples) {
   const [{ facts }, kept] = [trained, distanceNeighbours];
   const { buffers } = await runSearch(session, trained, {
     data,
-    choices: [facts.neighbours],
+    choices: [facts.nNeighbors],
     kept,
   });
   const [{ near }, count] = [buffers, Math.min(kept, facts.rows)];

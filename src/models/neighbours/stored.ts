@@ -33,7 +33,7 @@ export type PointFacts = {
 export type PointModel = Pick<TrainedModel<PointFacts>, 'facts' | 'tensors'>;
 
 export type NeighboursFacts = PointFacts & {
-  readonly neighbours: number;
+  readonly nNeighbors: number;
   /** Absent in models of version 0.1.0, where all votes are equal. */
   readonly votes?: Votes;
 };

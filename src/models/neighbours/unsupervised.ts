@@ -116,7 +116,7 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
   },
   state(stored) {
     checkPoints(stored);
-    stored.count('neighbours', 1);
+    stored.count('nNeighbors', 1);
   },
   keptOptions: () => ({ standardize: 'because the saved rows are stored with their scaling' }),
   axes: declarePointAxes,
@@ -131,13 +131,13 @@ export const neighbourSearch = defineModel<'samples', typeof options, Neighbours
     return {
       run,
       tensors,
-      facts: { ...facts, neighbours: values.nNeighbors, ...collectRowNames(data, undefined, from) },
+      facts: { ...facts, nNeighbors: values.nNeighbors, ...collectRowNames(data, undefined, from) },
       nIter: 1,
       objective: 0,
     };
   },
   async predict(session, trained, data) {
-    const { neighbours: kept } = trained.facts;
+    const { nNeighbors: kept } = trained.facts;
     const lists = await queryPoints(session, trained, { data, k: kept });
     const [distance, nearest] = describeNeighbours(lists, trained.facts, kept);
     const values = Float32Array.from({ length: data.rows }, (_, row) => Number(distance.of(row)));

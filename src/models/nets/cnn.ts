@@ -66,7 +66,7 @@ function createDesign(data: Samples, modelOptions: Request['options']): NetDesig
   const { shift = defaultShift(image), flip } = modelOptions;
   return {
     name: 'cnn',
-    shape: { hidden: [], layers, image },
+    shape: { hiddenLayerSizes: [], layers, image },
     minPasses,
     ...((shift > 0 || flip) && { motion: { image, shift, flip } }),
   };

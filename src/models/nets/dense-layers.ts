@@ -8,8 +8,10 @@ import type { NetFacts } from './stored.ts';
 
 /** For each layer, inputs × units and the bias of each unit. The network must have only fully connected layers. */
 export function readDenseLayers(facts: NetFacts, { floats }: Tensors) {
-  const { features, hidden, task, mean, deviation } = facts;
-  const intercepts = upTo(hidden.length + 1).map((l) => Array.from(floats(`bias${l + 1}`)));
+  const { features, hiddenLayerSizes, task, mean, deviation } = facts;
+  const intercepts = upTo(hiddenLayerSizes.length + 1).map((l) =>
+    Array.from(floats(`bias${l + 1}`)),
+  );
   const coefs = intercepts.map(({ length: units }, l) => {
     const weights = floats(`weights${l + 1}`);
     return upTo(weights.length / units).map((j) =>

@@ -47,12 +47,13 @@ const chooseLayers = (task: string) => (task === 'autoencoder' ? '64,8,64' : '12
 function parseHiddenLayers({ hiddenLayerSizes, task }: DnnValues): NetDesign['shape'] {
   const line = readLayersOption(hiddenLayerSizes ?? chooseLayers(task));
   const items = parseLayers(line);
-  if (/^[\d, ]+$/.test(line)) return { hidden: line.split(',').map(Number) };
+  if (/^[\d, ]+$/.test(line)) return { hiddenLayerSizes: line.split(',').map(Number) };
   if (task === 'autoencoder') {
     const rule = msg`--hidden-layer-sizes of an autoencoder must be layer sizes, as in 64,8,64`;
     throw new SystemError('ERR_CONFIG', msg`${rule}; got "${line}"`);
   }
-  if (items.every(({ kind }) => dnnLayerKinds.has(kind))) return { hidden: [], layers: line };
+  if (items.every(({ kind }) => dnnLayerKinds.has(kind)))
+    return { hiddenLayerSizes: [], layers: line };
   const rule = msg`--hidden-layer-sizes of dnn must be layer sizes, dropout or own layers, as in 512,256; use cnn for images`;
   throw new SystemError('ERR_CONFIG', msg`${rule}; got "${line}"`);
 }

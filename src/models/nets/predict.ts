@@ -198,7 +198,7 @@ export async function predictNet(
   const { classes, task } = facts;
   const { codes, numbers } = run.buffers;
   if (task === 'autoencoder')
-    return { kind: 'codes', columns: facts.hidden[codeLayer(facts)]!, values: codes };
+    return { kind: 'codes', columns: facts.hiddenLayerSizes[codeLayer(facts)]!, values: codes };
   if (task === 'regression') return { kind: 'numbers', values: Float32Array.from(numbers) };
   return readClassPredictions(run, classes);
 }

@@ -42,9 +42,9 @@ function createDecoder(session: Session, trained: TrainedModel<NetFacts>): Train
   const { arena } = session.host;
   const facts = trained.facts;
   const code = codeLayer(facts);
-  const features = facts.hidden[code]!;
+  const features = facts.hiddenLayerSizes[code]!;
   const find = (name: string) => trained.tensors.find((tensor) => tensor.name === name)!;
-  const layers = facts.hidden.slice(code).map((_, i): Layer => {
+  const layers = facts.hiddenLayerSizes.slice(code).map((_, i): Layer => {
     const number = code + 2 + i;
     return { weights: find(`weights${number}`), bias: find(`bias${number}`) };
   });
@@ -56,7 +56,12 @@ function createDecoder(session: Session, trained: TrainedModel<NetFacts>): Train
   };
   return {
     model: trained.model,
-    facts: { ...facts, task: 'regression', features, hidden: facts.hidden.slice(code + 1) },
+    facts: {
+      ...facts,
+      task: 'regression',
+      features,
+      hiddenLayerSizes: facts.hiddenLayerSizes.slice(code + 1),
+    },
     tensors: [
       filledTensor('means', 0),
       filledTensor('scales', 1),
@@ -70,8 +75,9 @@ function createDecoder(session: Session, trained: TrainedModel<NetFacts>): Train
 
 /** @throws ERR_CONFIG for a network that predicts classes or numbers */
 export function describeCodes(facts: NetFacts) {
-  const { task, hidden } = facts;
-  if (task === 'autoencoder') return { columns: hidden[codeLayer({ hidden })]! };
+  const { task, hiddenLayerSizes } = facts;
+  if (task === 'autoencoder')
+    return { columns: hiddenLayerSizes[codeLayer({ hiddenLayerSizes })]! };
   throw new SystemError(
     'ERR_CONFIG',
     msg`only a network trained with --task autoencoder can reconstruct rows`,

@@ -17,7 +17,7 @@ export type NetFacts = SharedFacts & {
   readonly features: number;
   readonly activation: NetOptionValues['activation'];
   /** Units of the hidden layers, if all of them are fully connected. */
-  readonly hidden: readonly number[];
+  readonly hiddenLayerSizes: readonly number[];
   /** Description of the hidden layers (description.ts), if some are not fully connected. */
   readonly layers?: string;
   /** The module with the user's kernels, as a data URL. */
@@ -36,22 +36,22 @@ export type NetFacts = SharedFacts & {
 
 type Shape = Pick<
   NetFacts,
-  'features' | 'hidden' | 'layers' | 'image' | 'outputs' | 'activation' | 'sparse'
+  'features' | 'hiddenLayerSizes' | 'layers' | 'image' | 'outputs' | 'activation' | 'sparse'
 > &
   Partial<Pick<NetFacts, 'task'>>;
 
 /** Index of the narrowest hidden layer, whose outputs are the code of an autoencoder. */
-export const codeLayer = ({ hidden }: Pick<NetFacts, 'hidden'>): number =>
-  hidden.indexOf(Math.min(...hidden));
+export const codeLayer = ({ hiddenLayerSizes }: Pick<NetFacts, 'hiddenLayerSizes'>): number =>
+  hiddenLayerSizes.indexOf(Math.min(...hiddenLayerSizes));
 
 /** Builds the network of a model; by default in the form in which it is saved. */
 export function netFromFacts(
-  { task, features, hidden, layers, image, outputs, activation, sparse }: Shape,
+  { task, features, hiddenLayerSizes, layers, image, outputs, activation, sparse }: Shape,
   settings: Pick<Layer, 'normed' | 'keep'> = { normed: false, keep: 1 },
 ): Net {
   // The code layer has no activation: with relu, some numbers of the code would be 0 for all rows.
-  const code = task === 'autoencoder' ? codeLayer({ hidden }) : -1;
-  const denseLayers = hidden.map((units, l) => ({
+  const code = task === 'autoencoder' ? codeLayer({ hiddenLayerSizes }) : -1;
+  const denseLayers = hiddenLayerSizes.map((units, l) => ({
     kind: 'dense' as const,
     units,
     ...(l === code && { activation: 'none' as const }),
@@ -88,7 +88,7 @@ export function netState(stored: StateRules): void {
   const net = netFromFacts({
     features,
     outputs,
-    hidden: stored.numbers('hidden'),
+    hiddenLayerSizes: stored.numbers('hiddenLayerSizes'),
     activation: 'relu',
     sparse: false,
     ...(typeof layers === 'string' && { layers, image: image as ImageShape }),

@@ -67,7 +67,7 @@ export type NetRequest = TrainRequest<Samples, NetOptionValues, NetFacts>;
 export type NetDesign = {
   readonly name: string;
   /** The hidden layers, and the image shape of the input. */
-  readonly shape: Pick<NetFacts, 'hidden' | 'layers' | 'image'>;
+  readonly shape: Pick<NetFacts, 'hiddenLayerSizes' | 'layers' | 'image'>;
   /** Data augmentation: random shifts and flips of images. */
   readonly motion?: Augmentation;
   readonly minPasses: number;
@@ -171,16 +171,13 @@ async function createFacts(
   }
   const saved = from.facts;
   const { mean, deviation } = saved;
-  const formatLayers = ({ layers, hidden }: NetDesign['shape']) => layers ?? hidden.join();
+  const formatLayers = ({ layers, hiddenLayerSizes }: NetDesign['shape']) =>
+    layers ?? hiddenLayerSizes.join();
   const formatImageSize = ({ image }: NetDesign['shape']) =>
     image ? formatImageShape(image) : 'none';
   checkShape({ facts: { image: formatImageSize(saved) } }, 'image', formatImageSize(facts));
-  checkShape(
-    { facts: { layers: formatLayers(saved) } },
-    'layers',
-    formatLayers(facts),
-    from.model === 'dnn' ? 'hidden-layer-sizes' : 'layers',
-  );
+  const option = from.model === 'dnn' ? 'hiddenLayerSizes' : 'layers';
+  checkShape({ facts: { [option]: formatLayers(saved) } }, option, formatLayers(facts));
   checkShape(from, 'activation', facts.activation);
   // Another loss can change the number of outputs: for two classes, the logistic loss has one and softmax has two.
   if (saved.outputs !== facts.outputs) checkShape(from, 'loss', facts.loss);

@@ -9,6 +9,7 @@ import { forgetStoredCode } from '../../base/program-path.ts';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
+import { downgradeFacts, upgradeFacts } from '../../base/stored-names/facts.ts';
 import type { AnyFacts } from '../core/model/facts.ts';
 import type { EnsembleFacts } from '../ensemble/stored.ts';
 
@@ -158,7 +159,7 @@ function upgradeEstimators<Card extends MemberCard>(card: Card): Card {
 }
 
 export function serializeCard(standard: Omit<ModelCard, 'format'>): string {
-  const card = translateTraining(standard, 'released');
+  const card = translateTraining({ ...standard, facts: downgradeFacts(standard) }, 'released');
   const stored =
     'program' in card.facts
       ? redactProgramCard(card)
@@ -222,9 +223,11 @@ export function parseCard(
   if (checksum !== undefined && checksum !== computeChecksum(card)) {
     refuse('was changed after it was saved: its checksum differs', `restore it, or ${remedy}`);
   }
-  const named = 'program' in facts! ? card : forgetStoredCode(card);
+  const named = ('program' in facts! ? card : forgetStoredCode(card)) as ModelCard;
   return {
-    card: upgradeEstimators(translateTraining(named as ModelCard, 'standard')),
+    card: upgradeEstimators(
+      translateTraining({ ...named, facts: upgradeFacts(named) }, 'standard'),
+    ),
     sealed: checksum !== undefined,
   };
 }

@@ -2,6 +2,7 @@
 // lists the tensors to save. It also validates models from older versions, whose cards have no checksum.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
+import { downgradeFactName } from '../../base/stored-names/facts.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Tensor, TrainedModel } from '../core/model.ts';
 import type { StateRules } from './stored-rules.ts';
@@ -11,15 +12,18 @@ function refuse(directory: string, rule: string): never {
   throw new SystemError('ERR_CHECKPOINT', `${text}\ntrain and save the model again`);
 }
 
+type Validation = {
+  readonly arena: Pick<Arena, 'f32' | 'i32'>;
+  readonly rules: (stored: StateRules) => void;
+};
+
 /** Checks a model in `directory` by its own rules. A tensor that the rules do not state is an error. */
 export function validateSavedModel(
   directory: string,
-  { facts, tensors }: TrainedModel,
-  {
-    arena,
-    rules,
-  }: { readonly arena: Pick<Arena, 'f32' | 'i32'>; readonly rules: (stored: StateRules) => void },
+  { model, facts, tensors }: TrainedModel,
+  { arena, rules }: Validation,
 ): void {
+  const quote = (name: string) => `"${downgradeFactName(model, name)}"`;
   const used = new Set<string>();
   const check = (holds: boolean, rule: string) => (holds ? undefined : refuse(directory, rule));
   const find = (name: string) => tensors.find((tensor) => tensor.name === name);
@@ -34,7 +38,7 @@ export function validateSavedModel(
   };
   const readList = <T>(name: string, isValid: (value: unknown) => boolean, words: string) => {
     const list: readonly unknown[] = Array.isArray(facts[name]) ? facts[name] : [undefined];
-    check(list.every(isValid), `"${name}" must be a list of ${words}`);
+    check(list.every(isValid), `${quote(name)} must be a list of ${words}`);
     return list as readonly T[];
   };
   const cells = (name: string, shape: readonly number[]) =>
@@ -42,22 +46,22 @@ export function validateSavedModel(
   rules({
     check,
     number(name) {
-      check(Number.isFinite(facts[name]), `"${name}" must be a number`);
+      check(Number.isFinite(facts[name]), `${quote(name)} must be a number`);
       return Number(facts[name]);
     },
     count(name, min) {
       const holds = Number.isSafeInteger(facts[name]) && Number(facts[name]) >= min;
-      check(holds, `"${name}" must be an integer of at least ${min}`);
+      check(holds, `${quote(name)} must be an integer of at least ${min}`);
       return Number(facts[name]);
     },
     flag(name) {
-      check(typeof facts[name] === 'boolean', `"${name}" must be true or false`);
+      check(typeof facts[name] === 'boolean', `${quote(name)} must be true or false`);
       return facts[name] === true;
     },
     fact: (name) => facts[name],
     choice(name, choices) {
       const holds = choices.some((choice) => choice === facts[name]);
-      check(holds, `"${name}" must be one of ${choices.join(', ')}`);
+      check(holds, `${quote(name)} must be one of ${choices.join(', ')}`);
     },
     texts: (name) => readList(name, (value) => typeof value === 'string', 'texts'),
     numbers: (name) => readList(name, (value) => Number.isFinite(value), 'numbers'),

@@ -33,7 +33,7 @@ type ChainOptions = Sweeps & { readonly seed: number };
 /** Returns a function that computes the shares of all topics in a document, whose words must be in ascending order. */
 function createChainSampler({
   words,
-  topics,
+  nComponents,
   starts,
   topic,
   count,
@@ -55,7 +55,7 @@ function createChainSampler({
       [tokens[i], tokens[j]] = [tokens[j]!, tokens[i]!];
     }
     const z: number[] = [];
-    const [counts, sums] = [new Int32Array(topics), new Int32Array(topics)];
+    const [counts, sums] = [new Int32Array(nComponents), new Int32Array(nComponents)];
     let backgroundMass = 0;
 
     /** Draws the topic of token i, given the topics of all others. */
@@ -76,7 +76,7 @@ function createChainSampler({
         x = 0; // Only rounding leads here: then the draw is at the beginning of the tail.
       } else x -= backgroundMass;
       const index = tails.findIndex((sum) => sum > x);
-      return index < 0 ? topics - 1 : index;
+      return index < 0 ? nComponents - 1 : index;
     }
     function assign(i: number): void {
       const k = draw(i);
@@ -109,15 +109,16 @@ export function createTopicPredictor(model: WordTopics): InferDocument {
 /** Returns a function for a document's class scores η_t·z̄, summed over chains. `weights`: η, classes × topics. */
 export function createClassScorer(model: WordTopics, weights: Float32Array): InferDocument {
   const infer = createChainSampler(model);
-  const { topics, alpha } = model;
+  const { nComponents, alpha } = model;
   return (document) => {
-    const scores = new Array<number>(weights.length / topics).fill(0);
+    const scores = new Array<number>(weights.length / nComponents).fill(0);
     for (let chain = 0; chain < medldaChains.count; chain++) {
       const shares = infer(document, { ...medldaChains.sweeps, seed: inferenceSeed + chain });
-      const denominator = document.length + topics * alpha[0]!;
+      const denominator = document.length + nComponents * alpha[0]!;
       for (const [k, share] of shares.entries()) {
         const frequency = (share * denominator - alpha[0]!) / Math.max(1, document.length);
-        for (let t = 0; t < scores.length; t++) scores[t]! += frequency * weights[t * topics + k]!;
+        for (let t = 0; t < scores.length; t++)
+          scores[t]! += frequency * weights[t * nComponents + k]!;
       }
     }
     return scores;

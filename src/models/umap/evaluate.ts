@@ -15,7 +15,7 @@ type Trained = TrainedModel<UmapFacts>;
 
 /** The nearest training rows of places on the map. */
 function searchMap(session: Session, trained: Trained, places: Float32Array) {
-  const [{ host }, { rows, components: columns, neighbours: k }] = [session, trained.facts];
+  const [{ host }, { rows, nComponents: columns, nNeighbors: k }] = [session, trained.facts];
   const shape = { kind: 'samples', columns, classes: [], base: 0, columnNames: [] } as const;
   const data = allocateDenseRows(host, shape, places.length / columns);
   const [bytes, to] = [4 * columns, data.blocks[0]!.x];

@@ -71,8 +71,8 @@ export const umap = defineModel<'samples', typeof options, UmapFacts>({
   refuseWarmStart: () => 'new rows change the graph of all rows',
   needs: estimateBytes,
   state(stored) {
-    stored.floats('embedding', [checkPoints(stored), stored.count('components', 1)]);
-    stored.count('neighbours', 2);
+    stored.floats('embedding', [checkPoints(stored), stored.count('nComponents', 1)]);
+    stored.count('nNeighbors', 2);
     for (const name of ['a', 'b'])
       stored.check(stored.number(name) > 0, `"${name}" must be positive`);
     stored.check(stored.number('connectivity') >= 0, '"connectivity" must not be negative');
@@ -80,7 +80,7 @@ export const umap = defineModel<'samples', typeof options, UmapFacts>({
   train: resolveThenTrain(resolveEpochs, (session, request) => trainUmap(session, request)),
   async predict(session, trained, data) {
     const { places: values } = await placeRows(session, trained, data);
-    return { kind: 'codes', name: 'component', columns: trained.facts.components, values };
+    return { kind: 'codes', name: 'component', columns: trained.facts.nComponents, values };
   },
   evaluate: evaluateMap,
 });

@@ -12,8 +12,8 @@ import type { PointFacts } from '../neighbours/stored.ts';
 import type { Tensors } from '../store/tensors.ts';
 
 export type UmapFacts = PointFacts & {
-  readonly neighbours: number;
-  readonly components: number;
+  readonly nNeighbors: number;
+  readonly nComponents: number;
   readonly a: number;
   readonly b: number;
   /** The option `localConnectivity`. */
@@ -48,10 +48,10 @@ export function createPlacer(
   facts: UmapFacts,
   tensors: Tensors,
 ): (near: NearestPoints) => number[] {
-  const { components, a, b, connectivity } = facts;
-  const embedding = tensors.floats('embedding', components);
+  const { nComponents, a, b, connectivity } = facts;
+  const embedding = tensors.floats('embedding', nComponents);
   return ({ distances, indices }) => {
-    const points = indices.map((i) => embedding.subarray(i * components, (i + 1) * components));
+    const points = indices.map((i) => embedding.subarray(i * nComponents, (i + 1) * nComponents));
     if (distances[0]! <= COPY_SHARE * distances.at(-1)!) return [...points[0]!];
     const weights = weighNeighbours(distances, connectivity);
     let place = average(points, weights);
@@ -67,5 +67,5 @@ export function createPlacer(
 /** Returns a function for the place of a row, by an exact search. */
 export function createUmapProjector(facts: UmapFacts & RowFacts, tensors: Tensors) {
   const [find, place] = [createPointFinder(facts, tensors), createPlacer(facts, tensors)];
-  return (row: ArrayLike<number>): number[] => place(find(row, facts.neighbours));
+  return (row: ArrayLike<number>): number[] => place(find(row, facts.nNeighbors));
 }

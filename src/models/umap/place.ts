@@ -49,7 +49,7 @@ export const umapPlace = solver.localProgram((ctx, { first, last }) => {
 
 /** The neighbours and places of this host's rows. */
 export async function placeRows(session: Session, trained: TrainedModel<UmapFacts>, data: Samples) {
-  const { neighbours: k, components: dimensions, a, b, connectivity } = trained.facts;
+  const { nNeighbors: k, nComponents: dimensions, a, b, connectivity } = trained.facts;
   const lists = await findNeighbourLists(session, trained, { data, k });
   const embedding = findTensor(trained, 'embedding')!.at;
   const { buffers } = await runLocal(session, umapPlace, {

@@ -100,8 +100,8 @@ export async function trainUmap(
     facts: {
       ...points.facts,
       ...curve,
-      neighbours: nNeighbors,
-      components: nComponents,
+      nNeighbors,
+      nComponents,
       connectivity: options.localConnectivity,
     },
     tensors: [...points.tensors, embedding],

@@ -54,6 +54,6 @@ export const upgradeSvr: LinearUpgrader = async (session, request, old) => {
     const scale = await measureLabelScale(session, { ...request, options: {} });
     return { ...settings, epsilon: 0.1 * estimateDeviation(scale) };
   }
-  const stdDev = (await computeLabelStdDev(session, data, { intercept: true })) || 1;
+  const stdDev = (await computeLabelStdDev(session, data, { fitIntercept: true })) || 1;
   return { ...settings, lambda: 1 / weightOf(data) / stdDev, epsilon: 0.1 * stdDev };
 };

@@ -279,9 +279,9 @@ test('parity: every model has the same default job, also with a search', async (
 });
 
 test('parity: only train() holds out groups of a recorded run without being asked', async () => {
-  const expected = { ...parseJob('--threads 1 --group a --record r'), heldBack: { asked: false } };
+  const expected = { ...parseJob('--threads 1 --group a --record r'), holdout: { asked: false } };
   assert.equal(await createJob({ threads: 1, group: 'a', record: 'r' }), expected);
-  assert.not.ok(parseJob('--group a --record r')['heldBack']);
+  assert.not.ok(parseJob('--group a --record r')['holdout']);
 });
 
 test('parity: only with default options is --threads an upper limit, where threads is exact', async () => {

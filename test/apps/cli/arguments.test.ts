@@ -47,7 +47,7 @@ const unread = {
   sending: { bytesPerSecond: undefined, early: false, order: 'magnitude', encoding: 'full' },
 };
 /** People read the result: they are told how good the model is on rows that it has not seen. */
-const train = { ...unread, heldBack: { asked: false } };
+const train = { ...unread, holdout: { asked: false } };
 const customJob = { ...train, model: './p.mjs', byHosts: false, options: {} };
 const mlr = (options: object) => ({ ...train, options: { ...train.options, ...options } });
 const reads = (corpus: object) => ({ ...train, input: { ...input, corpus } });
@@ -86,8 +86,8 @@ const valid: readonly (readonly [string, object])[] = [
   ],
   ['train mlr a --test t', { ...unread, test: ['t'] }],
   ['train mlr a --test t --test u', { ...unread, test: ['t', 'u'] }],
-  ['train mlr a --test 20%', { ...train, heldBack: { share: 0.2, asked: true } }],
-  ['train mlr a --cross-validate 5 --json', { ...train, heldBack: { folds: 5, asked: true } }],
+  ['train mlr a --test 20%', { ...train, holdout: { share: 0.2, asked: true } }],
+  ['train mlr a --cross-validate 5 --json', { ...train, holdout: { folds: 5, asked: true } }],
   ['train mlr a --json', unread],
   ['train mlr a --group g --time t', { ...train, apart: { group: 'g', time: 't' } }],
   ['train mlr a --time t --json', { ...train, apart: { time: 't' } }],
@@ -95,7 +95,7 @@ const valid: readonly (readonly [string, object])[] = [
     'train mlr a --cost fn=10,fp=1 --positive yes',
     {
       ...train,
-      heldBack: { asked: true },
+      holdout: { asked: true },
       wish: { label: 'yes', costs: { missed: 10, falseAlarm: 1 } },
     },
   ],
@@ -106,7 +106,7 @@ const valid: readonly (readonly [string, object])[] = [
     {
       ...unread,
       test: ['t'],
-      heldBack: { folds: 5, asked: true },
+      holdout: { folds: 5, asked: true },
       wish: { costs: { missed: 2, falseAlarm: 1 } },
     },
   ],

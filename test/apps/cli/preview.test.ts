@@ -51,7 +51,7 @@ test('preview: shows the most probable rows across batches, numbering unnamed ro
   for (const first of [0, 10, 20, 30]) {
     const own = probabilities.slice(2 * first, 2 * first + 20);
     const best = Int32Array.from({ length: 10 }, (_, i) => (own[2 * i]! > 0.5 ? 0 : 1));
-    const found = { kind: 'classes', classes, wanted: 0, best, probabilities: own } as const;
+    const found = { kind: 'classes', classes, positiveIndex: 0, best, probabilities: own } as const;
     glance.add(found, undefined, first);
   }
   // 7 i mod 40 is 39, 38 and 37.

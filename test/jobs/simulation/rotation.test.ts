@@ -75,12 +75,12 @@ async function rotated(partitions: number) {
 }
 
 function readCounts(
-  { arena, buffer, options: { topics } }: Context<LdaOptions>,
+  { arena, buffer, options: { nComponents } }: Context<LdaOptions>,
   name: string,
   index: number,
 ) {
-  const at = buffer(name) / 4 + index * topics;
-  return Array.from(arena.i32.subarray(at, at + topics));
+  const at = buffer(name) / 4 + index * nComponents;
+  return Array.from(arena.i32.subarray(at, at + nComponents));
 }
 
 /** Distance between the totals of topics that each part ends with and the true ones. */

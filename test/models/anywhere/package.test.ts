@@ -26,9 +26,9 @@ const completeRow = { ...row, income: 3100 };
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 39_800, 'neighbours'],
-  ['anywhere-nets.js', 24_600, 'dnn'],
-  ['anywhere-tables.js', 23_800, 'logistic'],
+  ['anywhere.js', 40_000, 'neighbours'],
+  ['anywhere-nets.js', 24_800, 'dnn'],
+  ['anywhere-tables.js', 24_000, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {

@@ -136,7 +136,7 @@ test('evaluation only compares distances, and transforms no rows for a report', 
       predict: () => Promise.reject(new Error('rows were mapped')),
       evaluate: () => Promise.resolve({ accuracy: 1 }),
     };
-    const trained = { model: 'dml', facts: { rank: 1 }, tensors: [] };
+    const trained = { model: 'dml', facts: { nComponents: 1 }, tensors: [] };
     const found = await evaluateModel(createTestSession(host), compared, trained, {
       ...noData,
       rows: 1,

@@ -104,10 +104,10 @@ test('mf --implicit: the default rank is low for few items, and a warm start kee
       return outcome.trained;
     };
     const ranks: unknown[] = [];
-    for (const items of [20, 600, 9000]) ranks.push((await chooseRank(items)).facts['rank']);
+    for (const items of [20, 600, 9000]) ranks.push((await chooseRank(items)).facts['nComponents']);
     assert.equal(ranks, [4, 8, 32]);
     const first = await chooseRank(20, { 'n-components': 5 });
-    assert.is((await chooseRank(20, {}, { from: first })).facts['rank'], 5);
+    assert.is((await chooseRank(20, {}, { from: first })).facts['nComponents'], 5);
   });
 });
 

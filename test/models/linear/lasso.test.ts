@@ -53,7 +53,7 @@ for (const shape of shapes) {
         const label = JSON.stringify(kind);
         const problem = createLassoProblem(data, {
           ...kind,
-          alpha: facts.alpha,
+          alpha: facts.l1Ratio,
           lambda: facts.lambda,
         });
         const best = lassoObjective(problem, solveLasso(problem));
@@ -361,7 +361,7 @@ longTest('lasso: converges if the support exceeds the working set', async () => 
         const { outcome, facts, hash } = await fit(host, data, options, { partitions: 3 });
         const problem = createLassoProblem(data, {
           ...kind,
-          alpha: facts.alpha,
+          alpha: facts.l1Ratio,
           lambda: facts.lambda,
         });
         const best = lassoObjective(problem, solveLasso(problem));

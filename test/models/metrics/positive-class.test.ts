@@ -64,8 +64,8 @@ test("positive class: a saved class takes precedence over the threshold's class 
   const operatingPoint = { label: 'nein', threshold: 0.2 };
   assert.is(readPositiveClass({ classes }), 0);
   assert.is(readPositiveClass({ classes, operatingPoint }), 1);
-  assert.is(readPositiveClass({ classes, operatingPoint, wanted: 'ja' }), 0);
-  assert.is(readPositiveClass({ classes: ['a', 'b', 'c'], wanted: 'b' }), 1);
+  assert.is(readPositiveClass({ classes, operatingPoint, positiveClass: 'ja' }), 0);
+  assert.is(readPositiveClass({ classes: ['a', 'b', 'c'], positiveClass: 'b' }), 1);
   assert.is(readPositiveClass({ clusters: 3 }), -1);
 });
 

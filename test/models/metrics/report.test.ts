@@ -257,7 +257,7 @@ test('ranking: ties count half', () => {
 });
 
 test('binary metrics refer to the requested positive class', () => {
-  const of = (wanted: number) => evaluateAllClasses({ ...ofTwo, wanted })!;
+  const of = (wanted: number) => evaluateAllClasses({ ...ofTwo, positiveIndex: wanted })!;
   for (const wanted of [0, 1]) {
     const { averagePrecision, classes, positiveClass: named } = of(wanted);
     assert.is(named, ofTwo.classes[wanted]);

@@ -304,13 +304,13 @@ test('the topics page has document excerpts, also when training with a holdout',
     return documents.length;
   };
   const out = join(folder, 'texts');
-  const heldBack = { share: 0.2, asked: true };
+  const holdout = { share: 0.2, asked: true };
   const done = await trainOn('lda', {
     data: texts,
     maxIter: 5,
     out,
     options: { ...options, page },
-    heldBack,
+    holdout,
   });
   assert.is(done.topics?.quoted, shown());
   const hooks = { signal: new AbortController().signal, onEvent: () => undefined };

@@ -39,7 +39,7 @@ test('forest: tables of 28 MB and 1 GB fit in memory with any number of threads'
       trees: 100,
       maxFeatures: 4,
       maxDepth: 0,
-      minLeaf: 1,
+      minWeight: 1,
       columns: [],
       first: undefined,
       room: { forest: room.forest, growers: [room.growers] },

@@ -92,16 +92,20 @@ function describeDecision({ facts }: Fitted, training: Training, params: Thresho
   const { label, threshold } = toThresholdSpec(params);
   if ((label ?? threshold) !== undefined && classes.length !== 2)
     throw configError('positive and threshold are for two classes', classes.length);
-  const given = label ?? members.find(({ stored }) => stored.facts.wanted)?.stored.facts.wanted;
+  const given =
+    label ?? members.find(({ stored }) => stored.facts.positiveClass)?.stored.facts.positiveClass;
   if (given === undefined || classes.length !== 2) return {};
-  const [wanted] = nameClasses({ classes: [given] }, classes) as [string];
-  if (!classes.includes(wanted))
+  const [positiveClass] = nameClasses({ classes: [given] }, classes) as [string];
+  if (!classes.includes(positiveClass))
     throw configError(`positive must be ${classes.join(' or ')}`, given);
-  if (threshold === undefined) return { wanted };
+  if (threshold === undefined) return { positiveClass };
   const reason = explainNoProbabilities(facts);
   if (reason)
     throwConfigError(`threshold needs probabilities, and the ensemble has none: ${reason}`);
-  return { wanted, operatingPoint: toOperatingPoint(classes, { label: wanted, threshold }) };
+  return {
+    positiveClass,
+    operatingPoint: toOperatingPoint(classes, { label: positiveClass, threshold }),
+  };
 }
 
 /** How the card records an estimator: it is restored from its fitted model. */

@@ -141,13 +141,13 @@ function describePipeline(pipeline: PipelineModel, name: string): Fitted {
   if (other === undefined) return describeMember(only![1], name);
   const [step, model] = [describeStep(pipeline.step, name), describeMember(pipeline.model, name)];
   const card = JSON.parse(listPipelineParts(pipeline).card) as PipelineCard;
-  const { classes = [], labels, labelType, wanted } = model.facts;
+  const { classes = [], labels, labelType, positiveClass } = model.facts;
   const stored = assembleFitted(
     [
       { name, weight: 0, trained: addLabelColumn(step, card.target) },
       { name, inputs: [{ member: 0, output: 'codes' }], trained: model },
     ],
-    { combiner: 'final', classes, wanted },
+    { combiner: 'final', classes, positiveClass },
   );
   return {
     ...stored,

@@ -63,7 +63,7 @@ export class DBSCANModel {
 
   /** Number of clusters, without noise. */
   get nClusters(): number {
-    return this.#predictor.fitted.facts['clusters'] as number;
+    return this.#predictor.fitted.facts['nClusters'] as number;
   }
 
   /** For every row, the cluster of the nearest core point within `eps`, or −1. */

@@ -202,9 +202,9 @@ export class DummyClassifierModel {
       best[row] = drawn.best;
       probabilities.set(drawn.shares, row * classes.length);
     });
-    const wanted = choosePositiveClass(known, this.classPrior);
+    const positiveIndex = choosePositiveClass(known, this.classPrior);
     const report = yield* evaluateInSteps(
-      { kind: 'classes', classes, wanted, best, probabilities },
+      { kind: 'classes', classes, positiveIndex, best, probabilities },
       truth,
       weights,
     );

@@ -122,8 +122,8 @@ export class FactorModel {
 
   /** The mean variance along the directions that the components leave out; 0 if there are none. @throws ERR_CONFIG unless this is a PCA */
   get noiseVariance(): number {
-    const { features, components, rows = Infinity } = this.#readPca('noiseVariance', true);
-    const others = Math.min(features, rows) - components;
+    const { features, nComponents, rows = Infinity } = this.#readPca('noiseVariance', true);
+    const others = Math.min(features, rows) - nComponents;
     // The objective is the remaining variance, without Bessel's correction.
     return others > 0 ? this.summary.objective / (1 - 1 / rows) / others : 0;
   }

@@ -75,7 +75,7 @@ export class HDBSCANModel {
 
   /** Number of clusters, without noise. */
   get nClusters(): number {
-    return this.#predictor.fitted.facts['clusters'] as number;
+    return this.#predictor.fitted.facts['nClusters'] as number;
   }
 
   /** The mean of each cluster's rows, weighted by `probabilities`. @throws ERR_CONFIG without `storeCenters` */

@@ -75,7 +75,7 @@ const WORDS = 20;
 /** Lists all topics of a model that is loaded in the session's host. */
 async function listTopics(session: Session, saved: TrainedModel): Promise<readonly Topic[]> {
   const trained = saved as TrainedModel<TopicFacts>;
-  const show = trained.facts.topics;
+  const show = trained.facts.nComponents;
   const ask = { by: 'relevance' as const, show, words: WORDS, topic: undefined };
   const { rows } = await listSavedTopics(session, trained, {
     ask,
@@ -86,14 +86,14 @@ async function listTopics(session: Session, saved: TrainedModel): Promise<readon
 }
 
 const countTopicWords = cachePerModel(({ facts, tensors }: Fitted<TopicFacts>) => {
-  const { topics, words, beta } = facts;
+  const { nComponents, words, beta } = facts;
   const { integers } = createTensorLookup(tensors);
   const [starts, topic, count] = [
     integers('word_starts'),
     integers('word_topics'),
     integers('word_counts'),
   ];
-  const rows = Array.from({ length: topics }, () => new Float32Array(words).fill(beta));
+  const rows = Array.from({ length: nComponents }, () => new Float32Array(words).fill(beta));
   for (let word = 0; word < words; word++) {
     for (let at = starts[word]!; at < starts[word + 1]!; at++)
       rows[topic[at]!]![word]! += count[at]!;
@@ -112,7 +112,7 @@ async function inferTopics(session: Session, trained: TrainedModel, documents: D
   assert(predictions.kind === 'topics', 'the model predicts topics');
   const readShares = (document: number) => predictions.of(document).map(({ share }) => share);
   return runCooperatively(
-    mapInSteps(documents.length, 4 * cellCost * Number(trained.facts['topics']), readShares),
+    mapInSteps(documents.length, 4 * cellCost * Number(trained.facts['nComponents']), readShares),
     session.signal,
   );
 }

@@ -132,7 +132,7 @@ export class NearestNeighborsModel {
   #readCount(query: NeighborsQuery | number): Request {
     if (typeof query !== 'number')
       requireOptionsObject('kneighbors', query, { nNeighbors: true, filter: true });
-    const { nNeighbors: k = this.#facts.neighbours, ...options } =
+    const { nNeighbors: k = this.#facts.nNeighbors, ...options } =
       typeof query === 'number' ? { nNeighbors: query } : query;
     const max = Math.min(this.#facts.rows, neighbourSearch.table.nNeighbors.maximum!);
     checkCount('nNeighbors', k, max, ' here');

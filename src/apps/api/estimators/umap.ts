@@ -33,7 +33,7 @@ export type UMAPOptions = CommonOptions &
   };
 
 const readEmbedding = cachePerModel((fitted) =>
-  splitRows(readFloatTensor(fitted, 'embedding')!.slice(), fitted.facts['components'] as number),
+  splitRows(readFloatTensor(fitted, 'embedding')!.slice(), fitted.facts['nComponents'] as number),
 );
 
 const getPlacer = cachePerModel(({ facts, tensors }) =>
@@ -56,7 +56,7 @@ export class UMAPModel {
     this.#queries = new PointQueries(this.#predictor);
     this.#facts = fitted.facts as UmapFacts;
     trainingCodes.set(this, (signal) => {
-      const [values, columns] = [readFloatTensor(fitted, 'embedding')!, this.#facts.components];
+      const [values, columns] = [readFloatTensor(fitted, 'embedding')!, this.#facts.nComponents];
       return runCooperatively(copyCodes({ kind: 'codes', name: '', columns, values }), signal);
     });
   }
@@ -68,7 +68,7 @@ export class UMAPModel {
 
   /** Number of dimensions of the embedding. */
   get nComponents(): number {
-    return this.#facts.components;
+    return this.#facts.nComponents;
   }
 
   /** `a` in the similarity 1 / (1 + a d^2b) of embedded rows. */
@@ -99,7 +99,7 @@ export class UMAPModel {
   transformOne<R extends AnyRow>(row: R | ArrayLike<number>): Float32Array {
     const x = this.#predictor.encodeRow(row, {});
     const near = this.#queries.findOne(x, {
-      k: Math.min(this.#facts.neighbours, this.#facts.rows),
+      k: Math.min(this.#facts.nNeighbors, this.#facts.rows),
     });
     return Float32Array.from(getPlacer(this.#predictor.fitted)(near));
   }

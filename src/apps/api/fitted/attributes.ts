@@ -109,14 +109,14 @@ export const readLayers = cachePerModel((fitted) => {
 /** Columns × (outputs · rank), in the units of the input and of the label. */
 export const readFactors = cachePerModel((fitted): Float32Array[] | undefined => {
   if (fitted.model !== 'fm') return undefined;
-  const { features, rank, scale, deviation } = fitted.facts as FmFacts;
+  const { features, nComponents, scale, deviation } = fitted.facts as FmFacts;
   const [embeddings, scales] = ['embeddings', 'scales'].map((name) =>
     readFloatTensor(fitted, name),
   );
-  const width = (embeddings!.length / features / (rank + 1)) * rank;
+  const width = (embeddings!.length / features / (nComponents + 1)) * nComponents;
   const factors = new Float32Array(features * width).map((_, i) => {
     const unit = scale * (scales?.[Math.floor(i / width)] ?? 1) * Math.sqrt(deviation);
-    return unit * embeddings![i + Math.floor(i / rank)]!;
+    return unit * embeddings![i + Math.floor(i / nComponents)]!;
   });
   return upTo(features).map((j) => factors.subarray(j * width, (j + 1) * width));
 });

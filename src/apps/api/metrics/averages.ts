@@ -69,7 +69,7 @@ export function averageClasses(
     options,
     options.average === undefined || options.average === 'binary' ? caller : undefined,
   );
-  const { average = rows.wanted < 0 ? 'macro' : 'binary' } = options;
+  const { average = rows.positiveIndex < 0 ? 'macro' : 'binary' } = options;
   const undefinedScore = typeof options.zeroDivision === 'number' ? options.zeroDivision : 0;
   if (!['binary', 'macro', 'weighted', 'micro', null].includes(average)) {
     throw configError('average must be one of binary, macro, weighted, micro', average);
@@ -83,7 +83,7 @@ export function averageClasses(
     return Number.isFinite(value) ? value! : undefinedScore;
   };
   if (average === 'binary') {
-    if (rows.wanted >= 0) return score(classes[rows.wanted]!);
+    if (rows.positiveIndex >= 0) return score(classes[rows.positiveIndex]!);
     throw configError("average: 'binary' needs two classes, or positive", classes.length);
   }
   const listed = classes.slice(0, rows.listed);

@@ -52,12 +52,16 @@ export function calibrationCurve(
     throw configError('nBins must be an integer from 1 to 1000000', nBins);
   if (strategy !== 'uniform' && strategy !== 'quantile')
     throw configError("strategy must be 'uniform' or 'quantile'", strategy);
-  const { values, classes, wanted, truth, weights } = runToCompletion(
+  const { values, classes, positiveIndex, truth, weights } = runToCompletion(
     encodeScores(actual, probabilities, { ...others, caller, isSymmetric: false }),
   );
-  if (wanted < 0) throw configError(`${caller} needs two classes, or posLabel`, classes.length);
+  if (positiveIndex < 0)
+    throw configError(`${caller} needs two classes, or posLabel`, classes.length);
   requireProbabilities(values);
-  const predicted = Float64Array.from(truth, (_, row) => values[row * classes.length + wanted]!);
+  const predicted = Float64Array.from(
+    truth,
+    (_, row) => values[row * classes.length + positiveIndex]!,
+  );
   const findEdge = strategy === 'quantile' ? findQuantiles(predicted, weights) : Number;
   const edges = Float64Array.from(upTo(nBins - 1), (bin) => findEdge((bin + 1) * (1 / nBins)));
   const bins = upTo(nBins).map(() => ({ weight: 0, positives: 0, predicted: 0 }));
@@ -65,7 +69,7 @@ export function calibrationCurve(
     const [bin, weight] = [bins[lowerBound(edges, probability)]!, weights?.[row] ?? 1];
     bin.weight += weight;
     bin.predicted += weight * probability;
-    if (truth[row] === wanted) bin.positives += weight;
+    if (truth[row] === positiveIndex) bin.positives += weight;
   });
   const filled = bins.filter(({ weight }) => weight > 0);
   return toNamedTuple({

@@ -26,9 +26,12 @@ function listSteps(
   const { values, ...rows } = runToCompletion(
     encodeScores(...lists, { ...options, caller, isSymmetric: false }),
   );
-  if (rows.wanted < 0)
+  if (rows.positiveIndex < 0)
     throw configError(`${caller} needs two classes, or posLabel`, rows.classes.length);
-  const [positives, negatives] = splitScoresByClass({ ...rows, scores: values }, rows.wanted)!;
+  const [positives, negatives] = splitScoresByClass(
+    { ...rows, scores: values },
+    rows.positiveIndex,
+  )!;
   // A score whose rows all have weight 0 is no threshold.
   return [...sweepThresholds(positives, negatives)].filter(
     (step, i, steps) =>

@@ -171,7 +171,7 @@ const ONE_CLASS = 'the true labels have only one class';
 
 /**
  * Numbers true and predicted labels. The first `listed` classes are those of the options, and other labels follow them.
- * `caller` is given if the result is that of the positive class. `wanted` is its index, or −1.
+ * `caller` is given if the result is that of the positive class. `positiveIndex` is its index, or −1.
  */
 export function encodePredictions(
   actual: Labels,
@@ -196,7 +196,7 @@ export function encodePredictions(
     const derived = derivePositive({ classes: all, truth, weights });
     return derived ?? (caller === undefined ? -1 : throwAmbiguous(caller, ONE_CLASS));
   };
-  return { classes, listed: listed.length, wanted: findPositive(), truth, best, weights };
+  return { classes, listed: listed.length, positiveIndex: findPositive(), truth, best, weights };
 }
 
 /** As in scikit-learn, score columns are in sorted order, whatever the order of `labels`. */
@@ -230,13 +230,13 @@ function findScoredClass(rows: ScoredRows, rules: ScoreRules, scored: ScoredMode
   if (names.length !== 2) return -1;
   const [isSingle, [, second]] = [typeof rows.scores[0] === 'number', sortTwoClasses(rows.classes)];
   if (isSymmetric && !isSingle) return second;
-  const wanted =
+  const positiveIndex =
     scored.positive === undefined ? derivePositive(rows) : encodePositive(scored.positive, names);
-  if (wanted === undefined)
+  if (positiveIndex === undefined)
     return isSymmetric && !names.includes('') ? second : throwAmbiguous(caller, ONE_CLASS);
-  if (!isSingle || wanted === second || scored.isSelected) return wanted;
+  if (!isSingle || positiveIndex === second || scored.isSelected) return positiveIndex;
   if (isSymmetric && isScoredHigher(rows, second)) return second;
-  const choices = `"${names[wanted]}", the positive class, or of "${names[second]}", the second one`;
+  const choices = `"${names[positiveIndex]}", the positive class, or of "${names[second]}", the second one`;
   return throwAmbiguous(caller, `one score for each row may be that of ${choices}`);
 }
 
@@ -259,7 +259,7 @@ export function* encodeScores(actual: Labels, scores: ClassScores, given: ScoreR
   // The column of a class is unknown if the other class is.
   const classes = listed.map(String).filter((name) => isSingle || name !== '');
   const truth = recode(codes, encodeKnown(labels, classes, 'a label'));
-  const wanted = findScoredClass(
+  const positiveIndex = findScoredClass(
     { classes: listed, truth, weights, scores: rows.predicted },
     options,
     scored,
@@ -270,8 +270,8 @@ export function* encodeScores(actual: Labels, scores: ClassScores, given: ScoreR
   yield* forEachInSteps(truth.length, cellCost + K, (i) => {
     const score = rows.predicted[i];
     if (typeof score === 'number') {
-      pair[wanted === 0 ? 0 : 1] = score;
-      pair[wanted === 0 ? 1 : 0] = 1 - score;
+      pair[positiveIndex === 0 ? 0 : 1] = score;
+      pair[positiveIndex === 0 ? 1 : 0] = 1 - score;
     }
     const all = typeof score === 'number' ? pair : isList(score) ? score : Array.from(score ?? []);
     if (all.length !== K) {
@@ -284,7 +284,7 @@ export function* encodeScores(actual: Labels, scores: ClassScores, given: ScoreR
       values[i * K + k] = all[k]!;
     }
   });
-  return { classes, wanted, truth, weights, values };
+  return { classes, positiveIndex, truth, weights, values };
 }
 
 /** @throws ERR_CONFIG */

@@ -39,10 +39,10 @@ export function* rankClasses(
   const rules = { ...options, caller, isSymmetric: metric === 'auc' };
   const { values, ...rows } = yield* encodeScores(actual, scores, rules);
   // With two classes, there is nothing to average.
-  if (rows.wanted < 0 && !['macro', 'weighted'].includes(average))
+  if (rows.positiveIndex < 0 && !['macro', 'weighted'].includes(average))
     throw configError(`average of ${caller} must be 'macro' or 'weighted'`, average);
   const terms = [];
-  for (const k of rows.wanted >= 0 ? [rows.wanted] : upTo(rows.classes.length)) {
+  for (const k of rows.positiveIndex >= 0 ? [rows.positiveIndex] : upTo(rows.classes.length)) {
     const [positives, negatives] = (yield* splitScores({ ...rows, scores: values }, k))!;
     const { total } = yield* reduceWeights(
       localReducer,

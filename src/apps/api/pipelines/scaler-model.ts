@@ -48,7 +48,7 @@ function toProjection(scaler: ScalerState): Fitted {
       scale: 1,
       storage: 'f32',
       columnNames: [],
-      components: d,
+      nComponents: d,
       variances,
     },
     // The d × d matrix is built only for saving.

@@ -24,6 +24,7 @@ import { readPositiveClass } from '../../../models/metrics/positive-class.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import type { WorkerMessage, Outcome, PageData, Task } from './messages.ts';
 import { createZip } from '../../../base/zip.ts';
+import { upgradeFacts } from '../../../base/stored-names/facts.ts';
 import type { SharedFacts } from '../../../models/core/model/facts.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 
@@ -156,6 +157,7 @@ const toFolderName = (label: string) => label.replace(/[^\p{L}\p{N}_-]+/gu, '-')
 /** The predictions for the table's rows. Omitted if the table has no column names. */
 async function renderPredictions({ files }: Outcome, task: Task): Promise<readonly HTMLElement[]> {
   const card = JSON.parse(files['model.json']) as {
+    readonly model: string;
     readonly facts: SharedFacts & { readonly schema: Schema };
   };
   const { schema } = card.facts;
@@ -165,7 +167,7 @@ async function renderPredictions({ files }: Outcome, task: Task): Promise<readon
   const model = openAny(card, files['weights.safetensors']);
   const container = h('div');
   const label = schema.label?.name ?? 'prediction';
-  const positiveClass = readPositiveClass(card.facts);
+  const positiveClass = readPositiveClass(upgradeFacts(card));
   const shown = { model, positiveClass, schema, columns, label, pageSize: 10 };
   const summary = await showPredictions(shown, findTable(lines, columns), container, setStatus);
   const note = 'These are mostly training rows, so expect larger errors on new data.';

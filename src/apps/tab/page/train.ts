@@ -28,7 +28,7 @@ import {
   withNoBreakSpaces,
 } from '../../../models/metrics/format.ts';
 import { auto } from '../../../models/auto/model.ts';
-import type { ModelCard } from '../../../models/store/card.ts';
+import { parseCard } from '../../../models/store/card.ts';
 import { serializeModelFiles } from '../../../models/store/weights.ts';
 import type { Explanation } from '../../../models/explain/explanation.ts';
 import { renderColumnCards } from '../../../models/explain/page/columns.ts';
@@ -126,7 +126,7 @@ const formatWarning = ({ text, suspectsLeakage }: ScoreWarning) =>
 function describe(done: ModelArtifacts & TrainDone): Outcome {
   const { test, files, explanation, mayBeNumbers, selected } = done;
   const { report } = test ?? {};
-  const card = JSON.parse(files['model.json']) as ModelCard;
+  const { card } = parseCard('model.json', files['model.json']);
   const [modelScore, guess] =
     report === undefined ? ['', ''] : formatHeadline(report, 'of the test set');
   return {

@@ -49,9 +49,9 @@ function choiceCost({ runCount, end, rowBytes, runs, code }: ChoiceArguments, da
 }
 
 export const factorCosts: Costs = {
-  fm_update({ rows, rank, classes, ends }, data) {
+  fm_update({ rows, nComponents, classes, ends }, data) {
     const [frequent, rare] = [data.i32(ends + 8 * rows - 8) / 4, data.i32(ends + 8 * rows - 4) / 4];
-    const parameters = (classes > 2 ? classes : 1) * (frequent * (rank + 1) + rare);
+    const parameters = (classes > 2 ? classes : 1) * (frequent * (nComponents + 1) + rare);
     return { bytes: 12 * rows + 8 * (frequent + rare), operations: 11 * parameters };
   },
   mf_choice_users: choiceCost,

@@ -192,7 +192,7 @@ export async function predictRows<Data extends Dataset>(
   if (decided.kind === 'numbers' && predictsDates(trained.facts))
     return { ...decided, dated: true };
   if (decided.kind !== 'classes') return decided;
-  return { ...decided, wanted: readPositiveClass(trained.facts) };
+  return { ...decided, positiveIndex: readPositiveClass(trained.facts) };
 }
 
 /** Evaluation of one of several targets. */

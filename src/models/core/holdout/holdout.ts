@@ -158,7 +158,7 @@ export function joinValidation(
 /** A row's scores. Multiclass: one per class. Binary: the second class's log odds. Regression: the prediction. */
 export type Scores = (row: number) => ArrayLike<number>;
 
-type Labels = Pick<Samples, 'classes' | 'wanted'>;
+type Labels = Pick<Samples, 'classes' | 'positiveClass'>;
 
 function scoresToPredictions(labels: Labels, rows: number, scores: Scores): Predictions {
   const { classes } = labels;
@@ -176,7 +176,13 @@ function scoresToPredictions(labels: Labels, rows: number, scores: Scores): Pred
     probabilities.set(softmax(all), row * K);
     return all.indexOf(Math.max(...all));
   });
-  return { kind: 'classes', classes, wanted: readPositiveClass(labels), best, probabilities };
+  return {
+    kind: 'classes',
+    classes,
+    positiveIndex: readPositiveClass(labels),
+    best,
+    probabilities,
+  };
 }
 
 /** Computes the metric `name`, signed so that larger is better. */

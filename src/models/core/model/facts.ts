@@ -75,7 +75,7 @@ export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
   /** For models of several tasks: `classification`, `regression`, `ranking` or `autoencoder`. */
   readonly task?: string;
   /** The positive class. */
-  readonly wanted?: string;
+  readonly positiveClass?: string;
   /** The threshold that decides between two classes, instead of the larger probability. */
   readonly operatingPoint?: OperatingPoint;
   /** The labels, if a program passed them and they differ from the class names: 1, true, '1.0'. */

@@ -16,7 +16,7 @@ export type ClassPredictions = {
   readonly kind: 'classes';
   readonly classes: readonly string[];
   /** Index of the positive class, or −1. */
-  readonly wanted?: number;
+  readonly positiveIndex?: number;
   readonly best: Int32Array;
   /** Rows × classes, row-major; absent if not requested. */
   readonly probabilities?: Float32Array;
@@ -136,7 +136,7 @@ export function joinPredictions(
   return {
     kind: 'classes',
     classes: first.classes,
-    ...(first.wanted !== undefined && { wanted: first.wanted }),
+    ...(first.positiveIndex !== undefined && { positiveIndex: first.positiveIndex }),
     best: concatArrays(best, Int32Array),
     ...cells('probabilities'),
     ...cells('scores'),

@@ -1,5 +1,6 @@
 // Checks for a warm start. The initial model must be of the same kind. The batch is read with its preprocessing, and may
 // add columns, classes, words, users and items to it. Each model's header describes its warm start.
+import { kebabCase } from '../../../base/name-case.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { msg, type Message } from '../../../base/message.ts';
 import { formatOptionFlags } from '../options/options.ts';
@@ -42,11 +43,12 @@ export function checkShape(
   { facts }: { readonly facts: Readonly<Record<string, unknown>> },
   name: string,
   requested: number | boolean | string,
-  flag = name,
 ): void {
   const saved = facts[name];
   if (saved === requested) return;
-  const option = formatOptionFlags({ [flag]: typeof saved === 'boolean' ? saved : String(saved) });
+  const option = formatOptionFlags({
+    [kebabCase(name)]: typeof saved === 'boolean' ? saved : String(saved),
+  });
   throwWarmStartError(
     msg`the model has ${option}, but this run has ${requested}`,
     msg`use ${option}`,

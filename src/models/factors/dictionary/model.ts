@@ -80,7 +80,7 @@ const options = {
 };
 
 type SparseCodingFacts = ColumnFacts & {
-  readonly atoms: number;
+  readonly nComponents: number;
   readonly lambda: number;
   readonly nonNegative: boolean;
   readonly transform: FactorizeOptions['coder'];
@@ -88,12 +88,12 @@ type SparseCodingFacts = ColumnFacts & {
 };
 
 const toFactorizeOptions = ({
-  atoms: rank,
+  nComponents,
   lambda,
   nonNegative,
   nonzeros,
 }: Omit<FittedFacts<SparseCodingFacts>, 'transform'>) => ({
-  ...({ rank, loss: 'frobenius', solver: 'coordinate', atoms: true } as const),
+  ...({ nComponents, loss: 'frobenius', solver: 'coordinate', atoms: true } as const),
   signed: !nonNegative,
   l1: lambda,
   l2: 0,
@@ -143,15 +143,18 @@ async function trainRows(
   const { data, options: modelOptions, randomState, from } = request;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
   const {
-    nComponents: atoms,
+    nComponents,
     alpha: lambda,
     nonNegative,
     batchSize,
     transformAlgorithm: transform,
   } = modelOptions;
-  if (from !== undefined) checkShape(from, 'atoms', atoms, 'n-components');
-  const nonzeros = Math.min(atoms, modelOptions.transformNNonzeroCoefs ?? Math.ceil(atoms / 10));
-  const facts = { atoms, lambda, nonNegative, transform, nonzeros };
+  if (from !== undefined) checkShape(from, 'nComponents', nComponents);
+  const nonzeros = Math.min(
+    nComponents,
+    modelOptions.transformNNonzeroCoefs ?? Math.ceil(nComponents / 10),
+  );
+  const facts = { nComponents, lambda, nonNegative, transform, nonzeros };
   const initialFactors = from === undefined ? 0 : tensorAddress(from, 'dictionary');
   const trainOptions = {
     coder: 'lasso',
@@ -164,7 +167,7 @@ async function trainRows(
       randomState,
       partitions,
       factor,
-      stepNs: countEntries(data) * atoms,
+      stepNs: countEntries(data) * nComponents,
       options: { ...toFactorizeOptions(facts), ...trainOptions, ...limits, leastGain: 0 },
     }),
   );
@@ -219,18 +222,18 @@ export const sparseCoding = defineModel<'samples', typeof options, SparseCodingF
   shuffles: (flags) => Number(flags['batch-size'] ?? 0) > 0,
   countPartitions: countRowPartitions,
   choosePartitions: chooseRowPartitions,
-  needs(sizeEstimate, { nComponents: rank }) {
+  needs(sizeEstimate, { nComponents }) {
     const partitions = estimateRowPartitions(sizeEstimate);
-    const options = { rank, atoms: true, coder: 'lasso', first: 0 };
+    const options = { nComponents, atoms: true, coder: 'lasso', first: 0 };
     return estimateBufferBytes(factorizeRows, sizeEstimate, { options, partitions });
   },
   state(stored) {
-    const [atoms, features] = [stored.count('atoms', 1), stored.count('features', 1)];
+    const [nComponents, features] = [stored.count('nComponents', 1), stored.count('features', 1)];
     stored.number('lambda');
     stored.flag('nonNegative');
     stored.choice('transform', ['lasso', 'omp', 'threshold']);
     stored.count('nonzeros', 1);
-    stored.floats('dictionary', [atoms, features]);
+    stored.floats('dictionary', [nComponents, features]);
   },
   axes: () => ({
     refit: { readLoss: ({ meanObjective }) => meanObjective! },
@@ -238,7 +241,12 @@ export const sparseCoding = defineModel<'samples', typeof options, SparseCodingF
   }),
   sampleWeights: { scale: 'given' },
   train: resolveThenTrain(resolveAlpha, trainRows),
-  ...defineCoding({ name: 'atom', count: 'atoms', tensor: 'dictionary', solve: computeCodes }),
+  ...defineCoding({
+    name: 'atom',
+    count: 'nComponents',
+    tensor: 'dictionary',
+    solve: computeCodes,
+  }),
   async evaluate(session, trained, data) {
     const sums = await sumOverParts(session, data, async (part) => {
       const { objective, left, squares } = await computeCodes(session, trained, part);

@@ -51,7 +51,7 @@ import { forEachInSteps, cellCost } from '../../../base/steps.ts';
 const defaultLimits = { maxIter: 100, tol: 1e-3 };
 
 /** `rank`: the number of rows of the learned matrix. */
-type DmlFacts = { readonly rank: number };
+type DmlFacts = { readonly nComponents: number };
 
 const options = {
   nComponents: integer('output dimension', {
@@ -90,19 +90,19 @@ async function computePrincipalAxes(
   session: Session,
   data: Samples,
   {
-    rank,
+    nComponents,
     scales,
     means,
     partitions,
   }: {
-    readonly rank: number;
+    readonly nComponents: number;
     readonly scales: number;
     readonly means: number;
     readonly partitions: number;
   },
 ): Promise<number> {
   const pcaOptions = {
-    components: rank,
+    nComponents,
     initialVectors: 0,
     maxIter: 2,
     tol: 0.1,
@@ -137,7 +137,7 @@ async function preparePairs(
 }
 
 /** `preconditions`: the solver may standardize columns of very different units. */
-type MapSettings = { readonly rank: number; readonly preconditions: boolean };
+type MapSettings = { readonly nComponents: number; readonly preconditions: boolean };
 
 /** Addresses of the column scales, the principal components, the initial L, and the preconditioner if there is one. */
 async function prepareStart(
@@ -165,7 +165,7 @@ async function prepareStart(
   const factor = standardize ? 1 : chooseRangeFactor(extent, MAX_CUBED_SIZE);
   const inRange = multiplyFloats(arena, scales, data.columns, factor);
   const unitAxes = await computePrincipalAxes(session, data, { ...shape, scales: inRange, means });
-  const axes = multiplyFloats(arena, unitAxes, shape.rank * data.columns, factor);
+  const axes = multiplyFloats(arena, unitAxes, shape.nComponents * data.columns, factor);
   const start = {
     scales,
     axes,
@@ -189,7 +189,7 @@ async function prepareStart(
   return {
     ...start,
     preconditioner,
-    initialMap: scaleColumns(arena, components, shape.rank, factors),
+    initialMap: scaleColumns(arena, components, shape.nComponents, factors),
   };
 }
 
@@ -198,7 +198,7 @@ async function projectRows(session: Session, trained: TrainedModel<DmlFacts>, da
   const { arena } = session.host;
   const means = arena.allocate(data.columns * 4);
   arena.f32.fill(0, means / 4, means / 4 + data.columns);
-  const count = trained.facts.rank;
+  const count = trained.facts.nComponents;
   const addresses = {
     vectors: tensorAddress(trained, 'matrix'),
     scales: tensorAddress(trained, 'scales'),
@@ -255,7 +255,7 @@ type Request<Options = Values> = TrainRequest<Samples, Options, DmlFacts>;
 
 /** Learns L. `blend` mixes it with the principal components, and returns the address of the result. */
 async function learnMap(session: Session, request: Request, settings: MapSettings) {
-  const { rank } = settings;
+  const { nComponents } = settings;
   const { data, randomState, from } = request;
   const { arena, kernels } = session.host;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
@@ -264,7 +264,7 @@ async function learnMap(session: Session, request: Request, settings: MapSetting
   const start = await prepareStart(session, request, { ...settings, partitions });
   const { scales, axes } = start;
   const common = {
-    rank,
+    nComponents,
     lambda,
     margin,
     ...pairs,
@@ -275,7 +275,7 @@ async function learnMap(session: Session, request: Request, settings: MapSetting
   const fit = (changes: Partial<typeof common>) =>
     run(session, dmlProgram, { data, randomState, partitions, options: { ...common, ...changes } });
   const learned = await fit({});
-  const [matrix, length] = [learned.buffers.matrix.byteOffset, rank * data.columns];
+  const [matrix, length] = [learned.buffers.matrix.byteOffset, nComponents * data.columns];
   const norm = (at: number) => Math.sqrt(kernels.f32_sum_squares(length, at));
   const blend = (weight: number) => {
     if (weight === 1) return matrix;
@@ -287,9 +287,9 @@ async function learnMap(session: Session, request: Request, settings: MapSetting
   };
   const toModel = (at: number) => ({
     model: 'dml',
-    facts: { rank },
+    facts: { nComponents },
     tensors: [
-      { name: 'matrix', shape: [rank, data.columns], at },
+      { name: 'matrix', shape: [nComponents, data.columns], at },
       { name: 'scales', shape: [data.columns], at: scales },
     ],
   });
@@ -299,11 +299,11 @@ async function learnMap(session: Session, request: Request, settings: MapSetting
 /** Where the original distances already work well, L alone may be worse. The trial of blends needs L, and returns it. */
 async function resolveMap(session: Session, request: Request, resolver: Resolver<Chosen>) {
   const { data, from } = request;
-  const counts = { saved: from?.facts.rank, usual: defaultRank };
-  const rank = resolveDirectionCount(resolver, data, counts);
-  if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
+  const counts = { saved: from?.facts.nComponents, usual: defaultRank };
+  const nComponents = resolveDirectionCount(resolver, data, counts);
+  if (from !== undefined) checkShape(from, 'nComponents', nComponents);
   const { preconditions = true } = resolver.fixed;
-  const map = await learnMap(session, request, { rank, preconditions });
+  const map = await learnMap(session, request, { nComponents, preconditions });
   resolver.applyRule('dml-pairs', { blendWeight: 1 });
   const hasDrawnPairs = data.classes.length > 0 && request.options.similar === undefined;
   if (!hasDrawnPairs || resolver.fixed.blendWeight !== undefined) return map;
@@ -367,8 +367,8 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
   tol: improvementTolerance(defaultLimits.tol),
   unused: () => lockStepUnusedOptions,
   state(stored) {
-    const [rank, features] = [stored.count('rank', 1), stored.count('features', 1)];
-    stored.floats('matrix', [rank, features]);
+    const [nComponents, features] = [stored.count('nComponents', 1), stored.count('features', 1)];
+    stored.floats('matrix', [nComponents, features]);
     stored.floats('scales', [features]);
   },
   keptOptions: () => ({ standardize: 'because the saved weights fit the saved scales' }),

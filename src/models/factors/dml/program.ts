@@ -35,7 +35,7 @@ import { createHalo } from './halo.ts';
 export type Pairs = { readonly at: number; readonly count: number; readonly choices: number };
 
 export type DmlOptions = {
-  readonly rank: number;
+  readonly nComponents: number;
   readonly lambda: number;
   readonly margin: number;
   readonly near: Pairs;
@@ -54,10 +54,10 @@ export type DmlOptions = {
 
 type State = LbfgsHistory & { value: number; pass: number; fall: number };
 
-function computeShape({ data, options: { rank, near, far } }: Setup<DmlOptions>) {
+function computeShape({ data, options: { nComponents, near, far } }: Setup<DmlOptions>) {
   const { columns: d, storage } = data as Samples;
-  const width = paddedWidth(rank);
-  return { d, rank, width, near, far, data: { storage, columns: d } };
+  const width = paddedWidth(nComponents);
+  return { d, nComponents, width, near, far, data: { storage, columns: d } };
 }
 
 /** Number of previous steps that L-BFGS uses. */
@@ -68,7 +68,7 @@ const solver = new Solver({
   shape: computeShape,
   gathersRows: true,
   perRow: ({ width }) => ({ z: f32(width), u: f32(width), losses: f64(1) }),
-  buffers: ({ d, rank, width, data }) => ({
+  buffers: ({ d, nComponents, width, data }) => ({
     ...factorBuffers(data, width),
     sums: f64(d * width),
     origin: f32(d + 4),
@@ -76,7 +76,7 @@ const solver = new Solver({
     factors: f64(d),
     inverses: f32(d),
     vectors: f64((5 + 2 * historySize) * d * width),
-    matrix: f32(rank * d),
+    matrix: f32(nComponents * d),
     results: f64(3),
   }),
   local: ({ near, far }) => ({ near: i32(2 * near.count), far: i32(2 * far.count) }),
@@ -299,7 +299,7 @@ function recordStep(ctx: Driver, vectors: Vectors, history: LbfgsHistory): void 
 /** The map L at `point`, and operations on L and the pairs. */
 function createLinearMap(ctx: Driver, { point, gradient }: Vectors) {
   const { arena, kernels, options, buffers } = ctx;
-  const { d, rank, width } = ctx.shape;
+  const { d, nComponents, width } = ctx.shape;
   const { margin, scales, preconditioner } = options;
   const V = buffers.V.byteOffset;
   const columnFactors = buffers.columnFactors.byteOffset;
@@ -329,12 +329,12 @@ function createLinearMap(ctx: Driver, { point, gradient }: Vectors) {
     },
     /** Sets L to a map of rank × d f32. */
     setMatrix(L: number): void {
-      kernels.factor_columns(rank, d, buffers.inverses.byteOffset, L, width, V);
+      kernels.factor_columns(nComponents, d, buffers.inverses.byteOffset, L, width, V);
       point.set(buffers.V);
     },
     writeMatrix(): void {
       kernels.basis_floats(d, width, buffers.factors.byteOffset, width * 8, point.byteOffset, V);
-      kernels.factor_rows(rank, d, width, V, buffers.matrix.byteOffset);
+      kernels.factor_rows(nComponents, d, width, V, buffers.matrix.byteOffset);
     },
     /** Scales L so that the mean squared distance of dissimilar pairs equals the margin. It needs z of all rows. */
     scaleToMargin(): void {

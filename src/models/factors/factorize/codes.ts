@@ -51,11 +51,11 @@ const maxPenalty = 1e18;
 /** Factorizes the rows. With 0 passes it only computes their codes. Results are in the units of the data. @throws ERR_DATA */
 export async function factorize(session: Session, data: Samples, request: FactorizeRequest) {
   const [{ arena, kernels }, { factor }] = [session.host, request];
-  const { rank, fresh, first, l1, l2, maxIter } = request.options;
+  const { nComponents, fresh, first, l1, l2, maxIter } = request.options;
   const by = splitFactor(request.options, factor);
   const inRange = {
     ...request.options,
-    first: fresh ? first : multiplyFloats(arena, first, rank * data.columns, by.vectors),
+    first: fresh ? first : multiplyFloats(arena, first, nComponents * data.columns, by.vectors),
     l1: Math.min(maxPenalty, (l1 * by.loss) / by.codes),
     l2: Math.min(maxPenalty, (l2 * by.loss) / by.codes ** 2),
   };
@@ -83,8 +83,8 @@ export async function factorize(session: Session, data: Samples, request: Factor
     left: loss / by.loss,
     squares: squares / factor ** 2,
     /** For each vector, the sum of its codes w over the rows. */
-    weights: Array.from(results.subarray(5, rank + 5), (sum) => sum / by.codes),
-    converged: results[rank + 5] === 1,
+    weights: Array.from(results.subarray(5, nComponents + 5), (sum) => sum / by.codes),
+    converged: results[nComponents + 5] === 1,
   };
 }
 

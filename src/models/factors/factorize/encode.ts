@@ -194,7 +194,7 @@ function encodePartition(
   // Missing values are imputed in a copy of the rows, which an origin of zeros provides.
   const workspace = {
     width,
-    rank: k,
+    nComponents: k,
     work: y + denseBlockBytes(data),
     origin: gaps ? origin.byteOffset : 0,
     sums: products,

@@ -10,7 +10,7 @@ import { momentsWorkBytes, scaleWorkBytes } from '../../../engine/memory/binding
 import { descentWorkBytes } from '../../../engine/memory/bindings/models/codes-lanes.ts';
 
 export type FactorizeOptions = {
-  readonly rank: number;
+  readonly nComponents: number;
   readonly loss: 'frobenius' | 'kullback-leibler';
   readonly solver: 'coordinate' | 'multiplicative';
   /** True if H is a dictionary: its vectors have no penalty, but a length of at most 1. */
@@ -60,9 +60,9 @@ export const encodingLimits = { maxIter: 300, steps: 20, tol: 1e-7, trainedToler
 
 export function computeFactorizeShape({ data, options }: Setup<FactorizeOptions>) {
   const { columns: d, rows: n, storage } = data as Samples;
-  const width = paddedWidth(options.rank);
+  const width = paddedWidth(options.nComponents);
   const isDivergence = options.loss === 'kullback-leibler';
-  const { rank: k, first, atoms, coder, nonzeros: maxNonzeros } = options;
+  const { nComponents: k, first, atoms, coder, nonzeros: maxNonzeros } = options;
   const scaling = options.solver === 'multiplicative' ? scaleWorkBytes(width) : 0;
   const pursuit = coder === 'omp' ? pursuitWorkBytes(width, maxNonzeros) : 0;
   const newton = settleWorkBytes(width, Math.min(k, solverLimits.newton));

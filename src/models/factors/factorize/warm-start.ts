@@ -11,11 +11,11 @@ export async function prepareWarmStart(
   options: FactorizeOptions,
 ): Promise<FactorizeOptions> {
   const { arena } = session.host;
-  const { rank, first, solver, loss } = options;
+  const { nComponents, first, solver, loss } = options;
   const { columns } = data;
   const isAbsent = await findAbsentColumns(session, data);
-  const saved = arena.f32.slice(first / 4, first / 4 + rank * columns);
-  const vectors = Array.from({ length: rank }, (_, t) =>
+  const saved = arena.f32.slice(first / 4, first / 4 + nComponents * columns);
+  const vectors = Array.from({ length: nComponents }, (_, t) =>
     saved.subarray(t * columns, (t + 1) * columns),
   );
   const isZero = (j: number) => vectors.every((vector) => vector[j] === 0);

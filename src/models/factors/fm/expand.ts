@@ -69,14 +69,14 @@ export async function expandTables(
 ): Promise<readonly Tensor[]> {
   const { host, world, signal } = session;
   const { data, options, from } = request;
-  const [rank, outputs] = [options.nComponents, countOutputs(data)];
+  const [nComponents, outputs] = [options.nComponents, countOutputs(data)];
   const find = (name: string) => plan.tables.find((table) => table.name === name);
   const [head, sharded, rare] = [find('frequent'), find('sharded'), find('rare')!];
   const isSharded = from === undefined && shardsModel(data, options, world.size);
   const own = splitRange(data.columns, isSharded ? world.size : 1, isSharded ? world.rank : 0);
   const operands = {
     ...layout,
-    rank,
+    nComponents,
     outputs,
     frequentBytes: head?.rowBytes ?? 0,
     rareBytes: rare.rowBytes,
@@ -85,7 +85,7 @@ export async function expandTables(
     rare: rare.at,
   };
   const expand: Expand = (rows) => callKernel(host, 'fm_expand', rows, operands);
-  const embeddings = { name: 'embeddings', shape: [data.columns, outputs, rank + 1], at: 0 };
+  const embeddings = { name: 'embeddings', shape: [data.columns, outputs, nComponents + 1], at: 0 };
   const intercept = { name: 'intercept', shape: [outputs], at: rare.at };
   // A warm start goes on to change the rows.
   if (world.size > 1 && !isSharded && from === undefined)

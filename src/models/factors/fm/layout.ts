@@ -60,7 +60,7 @@ export function* planLayout(
     ...source,
     map,
     minCount: options.minFactorCount,
-    rank: options.nComponents,
+    nComponents: options.nComponents,
     outputs: countOutputs(data),
     histogram: next,
   };

@@ -36,22 +36,23 @@ type OldRow = Readonly<Record<'values' | 'squares', Float32Array>>;
 function convertRow(
   { values, squares }: OldRow,
   row: Float32Array,
-  shape: Readonly<Record<'rank' | 'padded' | 'outputs' | 'penalties', number>>,
+  shape: Readonly<Record<'nComponents' | 'padded' | 'outputs' | 'penalties', number>>,
   shared: Float32Array,
 ): void {
-  const { rank, padded, outputs, penalties } = shape;
+  const { nComponents, padded, outputs, penalties } = shape;
   const [weights, accumulators] = [outputs * padded, outputs * (padded + 1) + 1];
   new Int32Array(row.buffer, row.byteOffset)[accumulators - 1] = penalties;
-  for (let k = 0, at = 0; k < outputs; k++, at += rank + 1) {
-    const factors = values.subarray(at, at + rank);
+  for (let k = 0, at = 0; k < outputs; k++, at += nComponents + 1) {
+    const factors = values.subarray(at, at + nComponents);
     row[weights + k] = factors.reduce(
-      (w, v, f) => w + v * shared[k * rank + f]!,
-      values[at + rank]!,
+      (w, v, f) => w + v * shared[k * nComponents + f]!,
+      values[at + nComponents]!,
     );
-    row[accumulators + k] = 1 + squares[at + rank]!;
+    row[accumulators + k] = 1 + squares[at + nComponents]!;
     if (padded === 0) continue;
     row.set(factors, k * padded);
-    row[accumulators + outputs + k] = 1 + sumBy([...squares.subarray(at, at + rank)]) / rank;
+    row[accumulators + outputs + k] =
+      1 + sumBy([...squares.subarray(at, at + nComponents)]) / nComponents;
   }
 }
 
@@ -59,11 +60,11 @@ async function convertState(
   { host: { arena, kernels } }: Session,
   saved: SavedRun,
   data: Samples,
-  { layout, rank, counts, peaks, penalty }: FmSettings,
+  { layout, nComponents, counts, peaks, penalty }: FmSettings,
 ): Promise<Snapshot> {
   const { map, frequent, replicated } = layout;
   const outputs = countOutputs(data);
-  const shapes = describeRows(data, rank);
+  const shapes = describeRows(data, nComponents);
   const [wide, narrow] = [align(shapes.frequent.columns, 4), align(shapes.rare.columns, 4)];
   const allocate = (floats: number) => new Float32Array(new SharedArrayBuffer(4 * floats));
   const [factors, weights] = [allocate(frequent * wide), allocate(layout.rare * narrow)];
@@ -101,7 +102,12 @@ async function convertState(
         penalty.constant,
         penalty.linear,
       );
-      const shape = { rank, padded: code > 0 ? padRank(rank) : 0, outputs, penalties };
+      const shape = {
+        nComponents,
+        padded: code > 0 ? padRank(nComponents) : 0,
+        outputs,
+        penalties,
+      };
       convertRow(old, row, shape, intercept.subarray(outputs));
     }
   }

@@ -37,17 +37,17 @@ import { countSharedOnes } from '../../../engine/dataset/shared-ones.ts';
 export type { FmFacts };
 
 function declareAxes(from: TrainedModel<FmFacts>, options: FmOptions): Axes {
-  const { classes, rank } = from.facts;
+  const { classes, nComponents } = from.facts;
   const isScaled = findTensor(from, 'scales') !== undefined;
   if (options.standardize === !isScaled)
     throwWarmStartError(
       `the model's features are ${isScaled ? '' : 'not '}standardized`,
       isScaled ? msg`remove --no-standardize` : msg`remove --standardize`,
     );
-  if (rank !== options.nComponents)
+  if (nComponents !== options.nComponents)
     throwWarmStartError(
-      `the model has rank ${rank}, not ${options.nComponents}`,
-      msg`pass --n-components ${rank}`,
+      `the model has rank ${nComponents}, not ${options.nComponents}`,
+      msg`pass --n-components ${nComponents}`,
     );
   const scaling = {
     centres: { column: 0 },

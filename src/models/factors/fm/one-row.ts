@@ -44,8 +44,8 @@ export function createFmScorer(
   { floats }: Tensors,
   readRow?: (row: number) => Float32Array,
 ) {
-  const { classes, features, scale, rank, mean, deviation } = facts;
-  const width = countOutputs(facts) * (rank + 1);
+  const { classes, features, scale, nComponents, mean, deviation } = facts;
+  const width = countOutputs(facts) * (nComponents + 1);
   const table = floats('embeddings', readRow ? undefined : features * width);
   const [intercept, centres, scales] = [floats('intercept'), floats('centres'), floats('scales')];
   const peaks = floats('peaks');
@@ -59,7 +59,7 @@ export function createFmScorer(
       const clipped = Math.sign(x) * Math.min(Math.abs(x), peaks[j] || Infinity);
       const embedding = readRow?.(j) ?? table.subarray(j * width, (j + 1) * width);
       for (let k = 0, at = 0; at < width; k++) {
-        for (let f = 0; f < rank; f++, at++) {
+        for (let f = 0; f < nComponents; f++, at++) {
           scores[k]! += sums[at]! * clipped * embedding[at]!;
           sums[at]! += clipped * embedding[at]!;
         }

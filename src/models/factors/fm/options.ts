@@ -99,10 +99,10 @@ export type FmChoices = Readonly<Record<'minFactorCount' | 'validationFraction',
 export type ResolvedFmRequest = TrainRequest<Samples, Resolved<FmOptions, FmChoices>, FmFacts>;
 
 /** The columns of the tables of frequent and of rare features. */
-export function describeRows(data: Samples, rank: number) {
+export function describeRows(data: Samples, nComponents: number) {
   const outputs = countOutputs(data);
   const describe = (hasFactors: number) => ({
-    columns: countRowFloats(outputs, rank, hasFactors),
+    columns: countRowFloats(outputs, nComponents, hasFactors),
     accumulators: countAccumulators(outputs, hasFactors),
   });
   return { frequent: describe(1), rare: describe(0) };

@@ -29,7 +29,7 @@ type Address =
   | 'marks'
   | 'before';
 /** `K`: number of classes. `entriesMax`: the length of the longest row, with the centred columns. */
-type Options = Pick<FmFacts, 'rank' | 'mean' | 'deviation'> &
+type Options = Pick<FmFacts, 'nComponents' | 'mean' | 'deviation'> &
   Readonly<Record<Address | 'K' | 'outputs' | 'entriesMax', number>>;
 
 const chunkRows = 256;
@@ -77,12 +77,12 @@ export async function predictFm(
   data: Samples,
 ): Promise<Predictions> {
   const { arena } = session.host;
-  const { classes, rank, mean, deviation } = trained.facts;
+  const { classes, nComponents, mean, deviation } = trained.facts;
   const model = await fetchRows(session, trained, data);
   const centres = findTensor(model, 'centres');
   const centred = centres ? listCentredColumns(viewFloats(arena, centres)) : [];
   const options: Options = {
-    rank,
+    nComponents,
     mean,
     deviation,
     K: classes.length,
@@ -97,7 +97,7 @@ export async function predictFm(
     marks: tensorAddress(model, 'marks'),
     before: tensorAddress(model, 'before'),
   };
-  const stepNs = countEntries(data) * options.outputs * rank;
+  const stepNs = countEntries(data) * options.outputs * nComponents;
   const result = await runLocal(session, fmPredict, { data, options, stepNs });
   if (classes.length > 0) return readClassPredictions(result, classes);
   return { kind: 'numbers', values: Float32Array.from(result.buffers.numbers) };

@@ -105,19 +105,20 @@ function computeCooldown(ctx: FmContext): number {
 }
 
 function push(ctx: FmContext): void {
-  const { rank, mean, deviation, rate, interceptRate, outlierSquare, holdout } = getSettings(ctx);
+  const { nComponents, mean, deviation, rate, interceptRate, outlierSquare, holdout } =
+    getSettings(ctx);
   const cooldown = computeCooldown(ctx);
   const outputs = countOutputs(ctx.data);
   const totals = ctx.array('f64', 6);
-  const work = ctx.array('u8', updateWorkBytes(outputs, rank)).byteOffset;
+  const work = ctx.array('u8', updateWorkBytes(outputs, nComponents)).byteOffset;
   const [classes, intercept] = [ctx.data.classes.length, ctx.table('rare').edit(0).byteOffset];
-  for (const block of ctx.csrBlocks(Math.ceil(blockBytes / (4 * outputs * rank)))) {
+  for (const block of ctx.csrBlocks(Math.ceil(blockBytes / (4 * outputs * nComponents)))) {
     const { rows, first, target, weight } = block;
     const { seed, held } = encodeHoldout(holdout, ctx.seed, first);
     const { frequent, frequentValues, rare, rareValues, ends } = locateEntries(ctx, block);
     fm_update(ctx.kernels, {
       rows,
-      rank,
+      nComponents,
       classes,
       mean,
       deviation,

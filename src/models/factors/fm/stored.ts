@@ -3,7 +3,7 @@ import type { StateRules } from '../../store/stored-rules.ts';
 import type { ColumnFacts } from '../../core/model/facts.ts';
 
 export type FmFacts = ColumnFacts & {
-  readonly rank: number;
+  readonly nComponents: number;
   /** A regression model predicts mean + deviation · score. Classifiers have 0 and 1. */
   readonly mean: number;
   readonly deviation: number;
@@ -18,7 +18,7 @@ export function checkFmState(stored: StateRules): void {
   const outputs = countOutputs({ classes: stored.texts('classes') });
   stored.number('mean');
   stored.number('deviation');
-  stored.floats('embeddings', [features, outputs, stored.count('rank', 1) + 1]);
+  stored.floats('embeddings', [features, outputs, stored.count('nComponents', 1) + 1]);
   stored.floats('intercept', [outputs]);
   if (stored.length('peaks') > 0) stored.floats('peaks', [features]);
   if (stored.length('scales') === 0) return;

@@ -11,7 +11,7 @@ import { countOutputs } from './stored.ts';
 export type TableSettings = FeatureCounts &
   SavedRows & {
     readonly layout: FmLayout;
-    readonly rank: number;
+    readonly nComponents: number;
     readonly rate: number;
     /** New factors start within ± this. */
     readonly range: number;
@@ -62,9 +62,9 @@ function createInitializer({ options, data, seed }: FmSetup, offset: number) {
 }
 
 export function declareTables(setup: FmSetup): readonly TableSpec[] {
-  const { layout, rank, cacheRows } = setup.options;
+  const { layout, nComponents, cacheRows } = setup.options;
   const { frequent, replicated, rare } = layout;
-  const shapes = describeRows(setup.data, rank);
+  const shapes = describeRows(setup.data, nComponents);
   const declare = (name: string, offset: number, rows: number) => ({
     name,
     rows,

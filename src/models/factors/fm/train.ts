@@ -44,7 +44,7 @@ async function planTraining(
   features: FeatureCounts,
 ): Promise<FmSettings> {
   const { data, options, policy, from } = request;
-  const { nComponents: rank, lambda, learningRate } = options;
+  const { nComponents, lambda, learningRate } = options;
   const { squaredNorm } = features;
   const source = { ...features, ...findSavedRows(request) };
   const layout = await runCooperatively(planLayout(session, request, source), session.signal);
@@ -59,7 +59,7 @@ async function planTraining(
     ...(await measureLabels(session, request)),
     ...source,
     layout,
-    rank,
+    nComponents,
     maxIter: request.maxIter ?? defaultMaxIter,
     batchSize: chooseBatchSize(data, options, {
       copiesRows: isSharded || policy.staleness === 0,
@@ -206,12 +206,12 @@ async function trainResolved(
     tables,
     ...result
   } = newFeatures ? await train(newFeatures) : first;
-  const { rank, mean, deviation } = settings;
+  const { nComponents, mean, deviation } = settings;
   return {
     ...result,
     facts: {
       task,
-      rank,
+      nComponents,
       mean,
       deviation,
       seenWeight: Math.fround(getSeenWeight(request) + weightOf(request.data)),

@@ -49,12 +49,12 @@ export function commonBuffers(
   setup: Setup<MfOptions>,
   { grid, rowBytes }: Pick<MfShape, 'grid' | 'rowBytes'>,
 ) {
-  const { rank, test } = setup.options;
+  const { nComponents, test } = setup.options;
   const { users, items } = getRatings(setup);
   const chunks = countChunks(getRatings(setup));
   const testChunks = test ? countChunks(test) : 0;
   // Buffer size for one range of rows, which factor-tensors.ts reorders by id.
-  const reorderBytes = Math.min(limits.saveBatchBytes, Math.max(users, items) * rank * 4);
+  const reorderBytes = Math.min(limits.saveBatchBytes, Math.max(users, items) * nComponents * 4);
   return {
     // `Rank` maps an id to its row, and `Part` maps a row to its part. Every host needs both to sort the ratings.
     userRank: i32(users),
@@ -79,7 +79,7 @@ export function commonBuffers(
     ...choiceBuffers(setup, grid),
     ...resultBuffers,
     places: u32(grid),
-    laid: u8(2 * Math.max(rank * 4, reorderBytes)),
+    laid: u8(2 * Math.max(nComponents * 4, reorderBytes)),
     ...storeBuffers,
   };
 }

@@ -17,11 +17,14 @@ const maxRowsBytes = 2 ** 29;
 export function choiceWidth(setup: SizeInputs): number {
   const { users, items } = getRatings(setup);
   const maxWidth = Math.floor(maxRowsBytes / 16 / (users + items)) * 4;
-  return Math.min(align(Math.min(setup.options.rank, maxChoiceRank) + 1, 4), Math.max(4, maxWidth));
+  return Math.min(
+    align(Math.min(setup.options.nComponents, maxChoiceRank) + 1, 4),
+    Math.max(4, maxWidth),
+  );
 }
 
 export const choiceRank = (setup: SizeInputs): number =>
-  Math.min(setup.options.rank, maxChoiceRank, choiceWidth(setup) - 1);
+  Math.min(setup.options.nComponents, maxChoiceRank, choiceWidth(setup) - 1);
 
 /** Bytes of a row. 0 for implicit feedback, where the main factors already rank items. */
 export const choiceRowBytes = (setup: SizeInputs): number =>

@@ -36,7 +36,7 @@ const noiseShare = 0.25;
 function computeRotation(ctx: MfScheduler, grid: number, isLast: boolean): void {
   const { choiceMoments: sums, choiceTurn: rotation, choiceWork } = ctx.buffers;
   const { users, items } = getRatings(ctx);
-  const [width, rank] = [choiceWidth(ctx), choiceRank(ctx)];
+  const [width, nComponents] = [choiceWidth(ctx), choiceRank(ctx)];
   const cells = width * width;
   for (let part = 1; part < grid; part++)
     ctx.kernels.f32_add(cells, viewRecord(sums, part, cells).byteOffset, sums.byteOffset);
@@ -45,11 +45,11 @@ function computeRotation(ctx: MfScheduler, grid: number, isLast: boolean): void 
   // The rows were multiplied by XᵀX, so `values` are the squared eigenvalues of XᵀX.
   const strengths = values.map((value) => Math.sqrt(Math.max(0, value)));
   const mean = strengths.reduce((sum, value) => sum + value, 0) / Math.min(users, items);
-  const noise = Math.max(strengths[rank]!, noiseShare * mean);
+  const noise = Math.max(strengths[nComponents]!, noiseShare * mean);
   const scales = strengths.map((strength, t) => {
     if (!(strength > 1e-4 * strengths[0]!)) return 0;
     if (!isLast) return 1 / strength;
-    return t < rank && strength > noise ? Math.sqrt(1 - noise / strength) / strength : 0;
+    return t < nComponents && strength > noise ? Math.sqrt(1 - noise / strength) / strength : 0;
   });
   for (let i = 0; i < width; i++) {
     for (let t = 0; t < width; t++) rotation[i * width + t] = vectors(i, t) * scales[t]!;

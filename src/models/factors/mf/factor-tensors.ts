@@ -75,7 +75,7 @@ export function createFactorTensors(trained: MfRun, tensors: readonly Tensor[]):
       ? { table: tensor.name, from: 0, width: choiceRank({ data, options }), unit: 1 }
       : tensor.name.endsWith('Bias')
         ? { table: `${side}s`, from: side === 'user' ? 0 : 1, width: 1, unit: scale }
-        : { table: `${side}s`, from: skip, width: options.rank, unit: Math.sqrt(scale) };
+        : { table: `${side}s`, from: skip, width: options.nComponents, unit: Math.sqrt(scale) };
     return {
       ...tensor,
       isScattered: true,

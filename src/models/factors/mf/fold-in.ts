@@ -18,32 +18,34 @@ const maxSquaredNorm = 0.5;
 /** Multiplies each row by a function of its squared length. */
 function scaleRows(
   rows: Float32Array,
-  rank: number,
+  nComponents: number,
   computeFactor: (squares: number) => number,
 ): Float32Array {
-  for (let at = 0; at < rows.length; at += rank) {
-    const row = rows.subarray(at, at + rank);
+  for (let at = 0; at < rows.length; at += nComponents) {
+    const row = rows.subarray(at, at + nComponents);
     const factor = computeFactor(row.reduce((sum, value) => sum + value * value, 0));
-    for (let t = 0; t < rank; t++) row[t]! *= factor;
+    for (let t = 0; t < nComponents; t++) row[t]! *= factor;
   }
   return rows;
 }
 
-function sumColumnSquares(rows: Float32Array, rank: number): Float64Array {
-  const sums = new Float64Array(rank);
-  rows.forEach((value, at) => (sums[at % rank]! += value * value));
+function sumColumnSquares(rows: Float32Array, nComponents: number): Float64Array {
+  const sums = new Float64Array(nComponents);
+  rows.forEach((value, at) => (sums[at % nComponents]! += value * value));
   return sums;
 }
 
 /** Terms are rounded to multiples of this. Their sums are then exact, and so the same on any number of hosts. */
 const quantum = 2 ** -26;
 
-type Batch = Readonly<Record<'rank' | 'mean' | 'deviation', number>> & { readonly data: Ratings };
+type Batch = Readonly<Record<'nComponents' | 'mean' | 'deviation', number>> & {
+  readonly data: Ratings;
+};
 
 /** For each rating of all hosts, adds x_ui times the row of the other side to the row of `side`. */
 async function addRows(
   session: Session,
-  { data, rank, mean, deviation }: Batch,
+  { data, nComponents, mean, deviation }: Batch,
   { side, to, others }: { readonly side: Side } & Readonly<Record<'to' | 'others', Float32Array>>,
 ): Promise<void> {
   const { arena } = session.host;
@@ -57,8 +59,12 @@ async function addRows(
     for (let k = 0; k < read.count; k++) {
       const v = (arena.f32[read.value / 4 + k]! - mean) / deviation;
       const x = (0.5 + v / (1 + 2 * Math.abs(v))) / quantum;
-      const [row, other] = [arena.i32[ids / 4 + k]! * rank, arena.i32[otherIds / 4 + k]! * rank];
-      for (let t = 0; t < rank; t++) sums[row + t]! += Math.floor(x * others[other + t]! + 0.5);
+      const [row, other] = [
+        arena.i32[ids / 4 + k]! * nComponents,
+        arena.i32[otherIds / 4 + k]! * nComponents,
+      ];
+      for (let t = 0; t < nComponents; t++)
+        sums[row + t]! += Math.floor(x * others[other + t]! + 0.5);
     }
   }
   if (data.countsByHost !== undefined) await sumOverHosts(session, data, sums);
@@ -76,33 +82,40 @@ export async function foldInChoices(
   const { arena } = session.host;
   const { choices } = getMfFacts(from);
   if (choices === undefined) return [];
-  const { rank, deviation } = choices;
+  const { nComponents, deviation } = choices;
   const { mean = 0 } = getFitSettings(from);
   const [users, scores] = sides.map((side) => {
     const saved = loadTensor(arena, from, `${side}Choices`) / 4;
-    const rows = new Float32Array(known[side].length * rank);
+    const rows = new Float32Array(known[side].length * nComponents);
     known[side].forEach((row, to) => {
-      const first = saved + row * rank;
-      if (row >= 0) rows.set(arena.f32.subarray(first, first + rank), to * rank);
+      const first = saved + row * nComponents;
+      if (row >= 0) rows.set(arena.f32.subarray(first, first + nComponents), to * nComponents);
     });
     return rows;
   }) as [Float32Array, Float32Array];
-  const items = scaleRows(scores.slice(), rank, (squares) => 2 / (1 + Math.sqrt(1 + 4 * squares)));
-  const batch = { data, rank, mean, deviation };
+  const items = scaleRows(
+    scores.slice(),
+    nComponents,
+    (squares) => 2 / (1 + Math.sqrt(1 + 4 * squares)),
+  );
+  const batch = { data, nComponents, mean, deviation };
   await addRows(session, batch, { side: 'user', to: users, others: items });
-  const [userSquares, itemSquares] = [sumColumnSquares(users, rank), sumColumnSquares(items, rank)];
+  const [userSquares, itemSquares] = [
+    sumColumnSquares(users, nComponents),
+    sumColumnSquares(items, nComponents),
+  ];
   const sums = new Float32Array(items.length);
   await addRows(session, batch, { side: 'item', to: sums, others: users });
   const added = sums.map(
-    (value, at) => (value * itemSquares[at % rank]!) / (userSquares[at % rank]! || 1),
+    (value, at) => (value * itemSquares[at % nComponents]!) / (userSquares[at % nComponents]! || 1),
   );
-  scaleRows(added, rank, (squares) => 1 / (1 - Math.min(squares, maxSquaredNorm)));
-  for (let at = 0; at < scores.length; at += rank) {
-    const isNew = scores.subarray(at, at + rank).every((value) => value === 0);
-    if (isNew) scores.set(added.subarray(at, at + rank), at);
+  scaleRows(added, nComponents, (squares) => 1 / (1 - Math.min(squares, maxSquaredNorm)));
+  for (let at = 0; at < scores.length; at += nComponents) {
+    const isNew = scores.subarray(at, at + nComponents).every((value) => value === 0);
+    if (isNew) scores.set(added.subarray(at, at + nComponents), at);
   }
   return [
-    { name: 'userChoices', shape: [data.users, rank], at: storeFloats(arena, users) },
-    { name: 'itemChoices', shape: [data.items, rank], at: storeFloats(arena, scores) },
+    { name: 'userChoices', shape: [data.users, nComponents], at: storeFloats(arena, users) },
+    { name: 'itemChoices', shape: [data.items, nComponents], at: storeFloats(arena, scores) },
   ];
 }

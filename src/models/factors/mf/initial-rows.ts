@@ -73,7 +73,7 @@ export function copyWarmStartRows(
   part: number,
   { rows, scale }: { readonly rows: number; readonly scale: number },
 ): void {
-  const { from, rank } = ctx.options;
+  const { from, nComponents } = ctx.options;
   if (from === undefined) return;
   const { count: n, ids } = getPartIds(ctx, side, part);
   const { skip, columns } = ctx.state.shape;
@@ -83,7 +83,7 @@ export function copyWarmStartRows(
     n,
     lanes: columns,
     skip,
-    rank,
+    nComponents,
     bias: side === 'user' ? 0 : 1,
     unit,
     shift: 0,

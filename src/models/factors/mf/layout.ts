@@ -30,7 +30,7 @@ export type WarmStartRows = {
 };
 
 export type MfOptions = {
-  readonly rank: number;
+  readonly nComponents: number;
   readonly lambda: number;
   /**
    * Marks options that are scaled by the data. `lambda`: λ is multiplied by the ratings' standard deviation.
@@ -107,11 +107,11 @@ export const chooseBlocks = (ratings: number, hosts = 1): number =>
 
 export function mfShape(setup: SizeInputs): MfShape {
   const { count, items } = getRatings(setup);
-  const { blocks, rank, bias } = setup.options;
+  const { blocks, nComponents, bias } = setup.options;
   let grid = blocks || chooseBlocks(count);
   while (items / grid > maxPartItems / 2) grid *= 2;
   const skip = bias ? 2 : 0;
-  const lanes = rank + skip;
+  const lanes = nComponents + skip;
   const columns = align(lanes, 4);
   return { grid, skip, lanes, columns, rowBytes: columns * 4 };
 }

@@ -107,13 +107,13 @@ function findRange({ minimum, maximum }: Ratings, from: TrainedModel<MfFacts> | 
 /** Facts that models of both explicit and implicit ratings have. */
 function createBaseFacts(
   { data, from }: MfRequest,
-  { rank, bias }: Pick<MfFacts, 'rank' | 'bias'>,
+  { nComponents, bias }: Pick<MfFacts, 'nComponents' | 'bias'>,
   { implicit, mean }: { readonly implicit: boolean; readonly mean: number },
 ): MfFacts {
   const { users, items, userBase, itemBase, labelOffset, legacyTypes } = data;
   const [minimum, maximum] = implicit ? [0, 1] : findRange(data, from);
   const ids = { users, items, userBase, itemBase, ...(legacyTypes && { legacyTypes }) };
-  const facts = { mean, ...ids, minimum, maximum, rank, bias };
+  const facts = { mean, ...ids, minimum, maximum, nComponents, bias };
   if (labelOffset === undefined) return facts;
   const scaling = { labelOffset, labelScale: maximum - minimum || 1 };
   return { ...shiftMfFacts(facts, labelOffset), ...scaling };
@@ -147,7 +147,7 @@ async function trainBatch(session: Session, request: MfRequest) {
   const { columns } = data;
   const baseFacts = createBaseFacts(request, options, { implicit, mean: readCell('mean') });
   const deviation = readCell('scale') || 1;
-  const choices: ChoiceFacts = { rank: choiceRank({ data, options }), deviation };
+  const choices: ChoiceFacts = { nComponents: choiceRank({ data, options }), deviation };
   const facts: MfFacts = implicit ? baseFacts : { ...baseFacts, choices };
   const fit = {
     lambda: readCell('lambda'),
@@ -193,8 +193,8 @@ async function trainBatch(session: Session, request: MfRequest) {
 async function train(session: Session, request: MfRequest): Promise<FitResult<MfFacts>> {
   const { data, test, from } = request;
   if (from === undefined) return trainBatch(session, request);
-  const { rank, bias, implicit } = resolveSolverConfig(request).options;
-  checkShape(from, 'rank', rank, 'n-components');
+  const { nComponents, bias, implicit } = resolveSolverConfig(request).options;
+  checkShape(from, 'nComponents', nComponents);
   checkShape(from, 'bias', bias);
   const { copyRatings, planUpdate } = await import('./update.ts');
   const merge = await planUpdate(session, from, data);

@@ -46,16 +46,16 @@ export function solveNewUserRows(
   const { arena, kernels } = session.host;
   const facts = getMfFacts(trained);
   const { lambda, confidence, shrinkage } = getFitSettings(trained);
-  const { bias, mean, rank } = facts;
+  const { bias, mean, nComponents } = facts;
   const rowBytes = packedRowBytes(facts);
   const width = rowBytes / 4;
   const isImplicit = confidence > 0;
   const moments = isImplicit || shrinkage > 0 ? computeItemGram(session, facts, items) : 0;
   const skip = bias ? 2 : 0;
-  const squares = Array.from({ length: moments === 0 ? 0 : rank }, (_, i) => {
+  const squares = Array.from({ length: moments === 0 ? 0 : nComponents }, (_, i) => {
     return arena.f32[moments / 4 + (skip + i) * (width + 1)] ?? 0;
   });
-  const meanSquare = squares.reduce((sum, value) => sum + value, 0) / (rank * facts.items);
+  const meanSquare = squares.reduce((sum, value) => sum + value, 0) / (nComponents * facts.items);
   const maxRatings = users.reduce((max, ratings) => Math.max(max, ratings.length), CHUNK);
   const allocateColumn = () => arena.allocate(maxRatings * 4 + 16);
   const [ids, values, weights] = [allocateColumn(), allocateColumn(), allocateColumn()];

@@ -186,7 +186,7 @@ export function resolveMf(
   const { implicit, solver, epochs, lambda, relativeLambda, confidence } = defaults;
   resolver.applyRule('mf-feedback', { implicit, solver });
   resolver.applyRule('mf-rank', {
-    nComponents: from ? getMfFacts(from).rank : defaults.nComponents,
+    nComponents: from ? getMfFacts(from).nComponents : defaults.nComponents,
   });
   if (maxIter === undefined) resolver.applyRule('mf-steps', { epochs });
   if (lambda === undefined) resolver.applyRule('mf-penalty', { relativeLambda });
@@ -202,7 +202,7 @@ export function resolveMf(
 function createCommonOptions({ options: values, maxIter, test }: MfRequest): MfOptions {
   const { lambda, shrinkage, implicit } = values;
   return {
-    rank: values.nComponents,
+    nComponents: values.nComponents,
     lambda: lambda ?? values.relativeLambda,
     shrinkage: shrinkage ?? values.maxShrinkage,
     relative: { lambda: lambda === undefined, shrinkage: shrinkage === undefined },

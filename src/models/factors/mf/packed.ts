@@ -14,7 +14,7 @@ import { likedThreshold } from './ranking.ts';
 
 /** Describes the choice factors, a second set of factors that ranks items: see assembly/models/mf-choices.ts. */
 export type ChoiceFacts = {
-  readonly rank: number;
+  readonly nComponents: number;
   /** Standard deviation of the training ratings. */
   readonly deviation: number;
 };
@@ -32,7 +32,7 @@ export type MfFacts = Pick<
   | 'labelOffset'
   | 'columns'
 > & {
-  readonly rank: number;
+  readonly nComponents: number;
   readonly bias: boolean;
   /** Absent in implicit models and models saved by older versions. Those rank items by predicted rating. */
   readonly choices?: ChoiceFacts;
@@ -57,22 +57,22 @@ export const getMfFacts = ({ facts }: TrainedModel<MfFacts>) =>
 /** Declares the facts and tensors of a model: see src/models/store/stored.ts. */
 export function mfState(stored: StateRules): void {
   const [users, items] = [stored.count('users', 1), stored.count('items', 1)];
-  const rank = stored.count('rank', 1);
+  const nComponents = stored.count('nComponents', 1);
   stored.count('userBase', 0);
   stored.count('itemBase', 0);
   stored.number('mean');
   const ordered = stored.number('minimum') <= stored.number('maximum');
   stored.check(ordered, '"minimum" must be at most "maximum"');
-  stored.floats('users', [users, rank]);
-  stored.floats('items', [items, rank]);
+  stored.floats('users', [users, nComponents]);
+  stored.floats('items', [items, nComponents]);
   if (stored.flag('bias')) {
     stored.floats('userBias', [users]);
     stored.floats('itemBias', [items]);
   }
   const choices = stored.fact('choices') as ChoiceFacts | undefined;
   if (choices === undefined) return;
-  stored.floats('userChoices', [users, choices.rank]);
-  stored.floats('itemChoices', [items, choices.rank]);
+  stored.floats('userChoices', [users, choices.nComponents]);
+  stored.floats('itemChoices', [items, choices.nComponents]);
 }
 
 /** Settings and facts of a training that are needed later: for new users, and for ranking metrics. */
@@ -103,26 +103,26 @@ export function minLikedRating(trained: TrainedModel<MfFacts>): number {
 }
 
 /** Sizes and tensor names of a set of user and item factors. Their dot product is the score of a user–item pair. */
-export type FactorSet = Pick<MfFacts, 'users' | 'items' | 'rank' | 'bias'> & {
+export type FactorSet = Pick<MfFacts, 'users' | 'items' | 'nComponents' | 'bias'> & {
   readonly tensors: { readonly user: string; readonly item: string };
 };
 
 /** Factors that predict ratings. */
 export function ratingFactors(trained: TrainedModel<MfFacts>): FactorSet {
-  const { users, items, rank, bias } = getMfFacts(trained);
-  return { users, items, rank, bias, tensors: { user: 'users', item: 'items' } };
+  const { users, items, nComponents, bias } = getMfFacts(trained);
+  return { users, items, nComponents, bias, tensors: { user: 'users', item: 'items' } };
 }
 
 /** Factors that rank items. */
 export function rankingFactors(trained: TrainedModel<MfFacts>): FactorSet {
-  const { rank } = getMfFacts(trained).choices ?? {};
-  if (rank === undefined) return ratingFactors(trained);
+  const { nComponents } = getMfFacts(trained).choices ?? {};
+  if (nComponents === undefined) return ratingFactors(trained);
   const tensors = { user: 'userChoices', item: 'itemChoices' };
-  return { ...ratingFactors(trained), rank, bias: false, tensors };
+  return { ...ratingFactors(trained), nComponents, bias: false, tensors };
 }
 
-export const packedRowBytes = ({ rank, bias }: Pick<FactorSet, 'rank' | 'bias'>) =>
-  align(rank + (bias ? 2 : 0), 4) * 4;
+export const packedRowBytes = ({ nComponents, bias }: Pick<FactorSet, 'nComponents' | 'bias'>) =>
+  align(nComponents + (bias ? 2 : 0), 4) * 4;
 
 /** Yields the rows listed in `only`, each with its index in `only` as the new row index. Entries of −1 are skipped. */
 function* selectRowRuns(
@@ -209,11 +209,11 @@ export function* packRowsInSteps(
   const skip = factors.bias ? 2 : 0;
   const rowBytes = packedRowBytes(factors);
   const at = arena.allocate(count * rowBytes);
-  if (only || rowBytes > factors.rank * 4) arena.wipe(at, count * rowBytes);
+  if (only || rowBytes > factors.nComponents * 4) arena.wipe(at, count * rowBytes);
   const target = { at, rowBytes, only };
   yield* packTensor(session, trained, target, {
     name: factors.tensors[side],
-    bytes: factors.rank * 4,
+    bytes: factors.nComponents * 4,
     column: skip,
   });
   if (!factors.bias) return at;

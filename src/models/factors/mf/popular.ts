@@ -51,18 +51,18 @@ function scoreItems(
   { factors, counts }: { readonly factors: FactorSet; readonly counts: number },
 ): Float32Array {
   const { arena, kernels } = session.host;
-  const { items, rank, bias, tensors } = factors;
+  const { items, nComponents, bias, tensors } = factors;
   const prior = Math.max(
     minPriorCount,
     counts === 0 ? 0 : kernels.i32_total(items, counts) / items,
   );
-  const [means, scores] = [arena.allocate(rank * 8), arena.allocate(items * 16)];
+  const [means, scores] = [arena.allocate(nComponents * 8), arena.allocate(items * 16)];
   const average = loadRowsToAverage(session, trained, tensors.user);
   const itemRows = tensorAddress(trained, tensors.item);
   callKernel(session.host, 'mf_liked', {
     users: average.count,
     items,
-    rank,
+    nComponents,
     prior,
     counts,
     userRows: average.at,

@@ -27,14 +27,16 @@ const sum = (counts: Int32Array) => counts.reduce((total, count) => total + coun
 
 /** 1 for each saved row that has ratings. For models of earlier versions, which lack the counts, that is a row not all 0. */
 function findRated(arena: Arena, from: TrainedModel<MfFacts>, side: Side): Int32Array {
-  const { rank, [`${side}s` as const]: rows } = getMfFacts(from);
+  const { nComponents, [`${side}s` as const]: rows } = getMfFacts(from);
   if (findTensor(from, `${side}Ids`)) return new Int32Array(rows).fill(1);
   const factors = viewFloats(arena, {
     at: loadTensor(arena, from, `${side}s`),
-    shape: [rows, rank],
+    shape: [rows, nComponents],
   });
   return new Int32Array(rows).map((_, row) =>
-    Number(factors.subarray(row * rank, (row + 1) * rank).some((value) => value !== 0)),
+    Number(
+      factors.subarray(row * nComponents, (row + 1) * nComponents).some((value) => value !== 0),
+    ),
   );
 }
 

@@ -18,15 +18,15 @@ export async function initializeNndsvd(
   session: Session,
   data: Samples,
   {
-    rank,
+    nComponents,
     randomState,
     partitions,
-  }: Readonly<Record<'rank' | 'randomState' | 'partitions', number>>,
+  }: Readonly<Record<'nComponents' | 'randomState' | 'partitions', number>>,
 ): Promise<number> {
   const prng = createPrng(randomState);
   const { arena } = session.host;
   const { columns: d } = data;
-  const components = Math.min(d, Math.floor(rank / 2) + 1);
+  const directions = Math.min(d, Math.floor(nComponents / 2) + 1);
   const allocateFilled = (value: number) => {
     const at = arena.allocate((d + 4) * 4);
     arena.f32.fill(value, at / 4, at / 4 + d + 4);
@@ -37,7 +37,7 @@ export async function initializeNndsvd(
     data,
     partitions,
     options: {
-      components,
+      nComponents: directions,
       scales: allocateFilled(1),
       means: zeros,
       origin: zeros,
@@ -49,16 +49,16 @@ export async function initializeNndsvd(
   });
   const [, , ...values] = runResult.buffers.values;
   const { vectors } = runResult.buffers;
-  const parts = arena.allocate(rank * d * 4);
+  const parts = arena.allocate(nComponents * d * 4);
   const { f32 } = arena;
-  f32.fill(0, parts / 4, parts / 4 + rank * d);
-  for (let t = 0; t < rank; t++) {
+  f32.fill(0, parts / 4, parts / 4 + nComponents * d);
+  for (let t = 0; t < nComponents; t++) {
     const from = Math.ceil(t / 2);
     const sign = t % 2 === 1 || t === 0 ? 1 : -1;
-    const size = Math.sqrt(Math.max(0, values[Math.min(from, components - 1)]!));
+    const size = Math.sqrt(Math.max(0, values[Math.min(from, directions - 1)]!));
     const part = f32.subarray(parts / 4 + t * d, parts / 4 + (t + 1) * d);
     let squares = 0;
-    for (let j = 0; j < d && from < components; j++) {
+    for (let j = 0; j < d && from < directions; j++) {
       const value = Math.max(0, sign * vectors[from * d + j]!);
       part[j] = size * value;
       squares += value ** 2;
@@ -88,12 +88,12 @@ const minorShare = 0.01;
 const tinyShare = 1e-4;
 
 /** True if `rank` columns dominate the others; if there are no others, if one is tiny. False if a value is missing. */
-export async function hasDominantColumns(session: Session, data: Samples, rank: number) {
+export async function hasDominantColumns(session: Session, data: Samples, nComponents: number) {
   const squares = await sumColumnSquares(session, data);
   const sumAll = () => squares.reduce((sum, x) => sum + x, 0);
   const total = sumAll();
   const hasTiny = squares.some((x) => x > 0 && x <= tinyShare * total);
-  for (const column of largestIndices(squares, rank)) squares[column] = 0;
+  for (const column of largestIndices(squares, nComponents)) squares[column] = 0;
   const rest = sumAll();
   return rest > 0 ? rest <= minorShare * total : hasTiny;
 }
@@ -102,10 +102,11 @@ export async function hasDominantColumns(session: Session, data: Samples, rank: 
 export async function initializeFromColumns(
   session: Session,
   data: Samples,
-  { rank }: { readonly rank: number },
+  { nComponents }: { readonly nComponents: number },
 ): Promise<number> {
-  const largest = largestIndices(await sumColumnSquares(session, data), rank);
-  const parts = allocateArray(session.host, f32(rank * data.columns)).fill(0);
-  for (let t = 0; t < rank; t++) parts[t * data.columns + (largest[t % largest.length] ?? 0)] = 1;
+  const largest = largestIndices(await sumColumnSquares(session, data), nComponents);
+  const parts = allocateArray(session.host, f32(nComponents * data.columns)).fill(0);
+  for (let t = 0; t < nComponents; t++)
+    parts[t * data.columns + (largest[t % largest.length] ?? 0)] = 1;
   return parts.byteOffset;
 }

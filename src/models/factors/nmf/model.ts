@@ -75,7 +75,7 @@ const options = {
 };
 
 type NmfFacts = {
-  readonly rank: number;
+  readonly nComponents: number;
   readonly loss: FactorizeOptions['loss'];
   readonly lambda: number;
   readonly l1Ratio: number;
@@ -92,9 +92,9 @@ const nmfOptions = { atoms: false, signed: false, coder: 'lasso', nonzeros: 0 } 
 
 /** Computes the codes w of rows for the model's parts. */
 function computeCodes(session: Session, trained: TrainedModel<NmfFacts>, data: Samples) {
-  const { rank, loss, ...penalty } = trained.facts;
+  const { nComponents, loss, ...penalty } = trained.facts;
   const solverOptions = {
-    rank,
+    nComponents,
     loss,
     solver: 'coordinate',
     first: tensorAddress(trained, 'parts'),
@@ -129,23 +129,32 @@ async function factorizeInRange(session: Session, request: Request, factor: numb
   const { data, options: modelOptions, randomState, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
-  const { nComponents: rank, betaLoss: loss, solver } = modelOptions;
-  if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
+  const { nComponents, betaLoss: loss, solver } = modelOptions;
+  if (from !== undefined) checkShape(from, 'nComponents', nComponents);
   const fresh = from === undefined;
   let first = fresh ? 0 : tensorAddress(from, 'parts');
   if (fresh && modelOptions.init !== 'random')
     first = await (modelOptions.init === 'columns' ? initializeFromColumns : initializeNndsvd)(
       session,
       data,
-      { rank, randomState, partitions },
+      { nComponents, randomState, partitions },
     );
   const leastGain = Number(getReplayed(request, 'minGain') ?? 0);
-  const solverOptions = { rank, loss, solver, first, fresh, batchSize: 0, ...limits, leastGain };
+  const solverOptions = {
+    nComponents,
+    loss,
+    solver,
+    first,
+    fresh,
+    batchSize: 0,
+    ...limits,
+    leastGain,
+  };
   const result = await factorize(session, data, {
     randomState,
     partitions,
     factor,
-    stepNs: countEntries(data) * rank,
+    stepNs: countEntries(data) * nComponents,
     options: {
       ...nmfOptions,
       ...solverOptions,
@@ -158,7 +167,7 @@ async function factorizeInRange(session: Session, request: Request, factor: numb
 
 async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
   const { data } = request;
-  const { nComponents: rank, betaLoss: loss, lambda, l1Ratio } = request.options;
+  const { nComponents, betaLoss: loss, lambda, l1Ratio } = request.options;
   const result = await withRowsInRange(session, data, (rows, factor) =>
     factorizeInRange(session, { ...request, data: rows }, factor),
   );
@@ -168,7 +177,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult<
   const shares = computePartShares(session.host.arena, { parts, weights, columns: data.columns });
   return {
     run: runResult,
-    facts: { rank, loss, lambda, l1Ratio, shares },
+    facts: { nComponents, loss, lambda, l1Ratio, shares },
     tensors: { parts },
     objective,
     nIter,
@@ -205,22 +214,22 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
   mustNotSpill: () => undefined,
   countPartitions: countRowPartitions,
   choosePartitions: chooseFactorPartitions,
-  needs(sizeEstimate, { nComponents: rank, betaLoss: loss, solver, init }) {
+  needs(sizeEstimate, { nComponents, betaLoss: loss, solver, init }) {
     const partitions = estimatePartitions(sizeEstimate);
-    const options = { ...nmfOptions, rank, loss, solver, first: 1 };
+    const options = { ...nmfOptions, nComponents, loss, solver, first: 1 };
     const initBytes =
       init === 'random'
         ? 0
-        : lanczosBytes(sizeEstimate, { components: Math.floor(rank / 2) + 1, partitions });
+        : lanczosBytes(sizeEstimate, { nComponents: Math.floor(nComponents / 2) + 1, partitions });
     return initBytes + estimateBufferBytes(factorizeRows, sizeEstimate, { options, partitions });
   },
   state(stored) {
-    const [rank, features] = [stored.count('rank', 1), stored.count('features', 1)];
+    const [nComponents, features] = [stored.count('nComponents', 1), stored.count('features', 1)];
     stored.choice('loss', ['frobenius', 'kullback-leibler']);
     stored.number('lambda');
     stored.number('l1Ratio');
     stored.numbers('shares');
-    stored.floats('parts', [rank, features]);
+    stored.floats('parts', [nComponents, features]);
   },
   keptOptions: () => ({ init: 'because it begins with the saved components' }),
   axes: () => ({
@@ -230,7 +239,7 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
   sampleWeights: { scale: 'given' },
   linkedSettings: [['tol', 'minGain']],
   train: resolveThenTrain(resolveInit, trainRows),
-  ...defineCoding({ name: 'part', count: 'rank', tensor: 'parts', solve: computeCodes }),
+  ...defineCoding({ name: 'part', count: 'nComponents', tensor: 'parts', solve: computeCodes }),
   async evaluate(session, trained, data) {
     const sums = await sumOverParts(session, data, async (part) => {
       const { left, squares } = await computeCodes(session, trained, part);

@@ -93,13 +93,16 @@ export function listParts(
     columns: facts.features,
     parts: tensorAddress(trained, 'parts'),
   };
-  const rank = facts.shares.length;
+  const nComponents = facts.shares.length;
   if (page !== undefined || data !== undefined) {
     throwConfigError('an nmf model has no documents and no page: remove those arguments');
   }
   const { topic, show, words } = ask;
-  if (topic !== undefined && topic >= rank) {
-    throw new SystemError('ERR_CONFIG', msg`--topic must be from 0 to ${rank - 1}, got ${topic}`);
+  if (topic !== undefined && topic >= nComponents) {
+    throw new SystemError(
+      'ERR_CONFIG',
+      msg`--topic must be from 0 to ${nComponents - 1}, got ${topic}`,
+    );
   }
   const shown = topic === undefined ? sortBySize(parts).slice(0, show) : [topic];
   const totals = facts.shares.map((_, part) => sumValues(viewPart(arena, parts, part)));

@@ -9,7 +9,7 @@ import type { PcaFacts } from './train.ts';
 import { computeWhiteningFactors } from './whiten.ts';
 
 const locateTensors = (trained: TrainedModel<PcaFacts>) => ({
-  count: trained.facts.components,
+  count: trained.facts.nComponents,
   vectors: tensorAddress(trained, 'components'),
   scales: tensorAddress(trained, 'scales'),
   means: tensorAddress(trained, 'means'),
@@ -20,18 +20,18 @@ function getCodingVectors(
   { host: { arena, kernels } }: Session,
   trained: TrainedModel<PcaFacts>,
 ): number {
-  const { components, features, ...facts } = trained.facts;
+  const { nComponents, features, ...facts } = trained.facts;
   const vectors = tensorAddress(trained, 'components');
   const factors = computeWhiteningFactors(facts);
   if (factors === undefined) return vectors;
-  const whitened = arena.allocate(components * features * 4 + 16);
-  arena.copy(whitened, vectors, components * features * 4);
+  const whitened = arena.allocate(nComponents * features * 4 + 16);
+  arena.copy(whitened, vectors, nComponents * features * 4);
   factors.forEach((factor, t) => kernels.f32_scale(features, factor, whitened + t * features * 4));
   return whitened;
 }
 
 const describeCodes = (facts: PcaFacts) => {
-  return { name: 'component', columns: facts.components };
+  return { name: 'component', columns: facts.nComponents };
 };
 
 async function restore(session: Session, trained: TrainedModel<PcaFacts>, codes: Samples) {

@@ -16,7 +16,7 @@ import { Solver } from '../../core/solver/solver.ts';
 
 export type CovarianceOptions = {
   /** Number of directions. With `share`: their largest number. */
-  readonly components: number;
+  readonly nComponents: number;
   /** If set, only the directions that explain this share of the variance are computed. */
   readonly share?: number | undefined;
   /** True for f32 products, false for integer ones. */
@@ -48,12 +48,12 @@ const minGap = 1e-7;
 /** True if the covariance matrix is the faster way to `components` directions. */
 export const suitsCovariance = (
   { storage, rows, columns }: Samples,
-  { components, tol }: Readonly<Record<'components' | 'tol', number>>,
+  { nComponents, tol }: Readonly<Record<'nComponents' | 'tol', number>>,
 ): boolean =>
   storage !== 'csr' &&
   tol >= minGap &&
   rows >= Math.max(minRows, minRowsPerColumn * columns) &&
-  columns <= Math.min(maxColumns, maxColumnsPerDirection * Math.max(minDirections, components));
+  columns <= Math.min(maxColumns, maxColumnsPerDirection * Math.max(minDirections, nComponents));
 
 const hasExactProducts = ({ storage, weights }: Samples) =>
   storage === 'u8' && weights === undefined;
@@ -72,14 +72,14 @@ const estimateIntegerError = (data: Samples) =>
 /** True if f32 products are the faster way. The last of many directions varies about as much as one column. */
 export function suitsFloats(
   data: Samples,
-  { components, tol }: Readonly<Record<'components' | 'tol', number>>,
+  { nComponents, tol }: Readonly<Record<'nComponents' | 'tol', number>>,
 ): boolean {
   const { columns } = data;
   const needsRefinement = 2 * estimateIntegerError(data) * Math.sqrt(columns) > tol;
   return (
     !hasExactProducts(data) &&
     (columns <= maxFloatColumns ||
-      (needsRefinement && columns <= refinedColumnsPerDirection * components))
+      (needsRefinement && columns <= refinedColumnsPerDirection * nComponents))
   );
 }
 
@@ -107,7 +107,7 @@ export function computeCovarianceVectors(
 function computeShape({ data, options }: Setup<CovarianceOptions>) {
   const { columns: d } = data as Samples;
   // The eigenvalues take about d² rotations.
-  return { d, k: options.components, maxRotations: 2 * d * d + 256 };
+  return { d, k: options.nComponents, maxRotations: 2 * d * d + 256 };
 }
 
 const solver = new Solver({
@@ -141,11 +141,11 @@ const sumProducts = solver.task(
 );
 
 /** Number of leading eigenvalues that the options ask for. */
-function countDirections(sorted: readonly number[], { components, share }: CovarianceOptions) {
-  if (share === undefined) return components;
+function countDirections(sorted: readonly number[], { nComponents, share }: CovarianceOptions) {
+  if (share === undefined) return nComponents;
   const total = sorted.reduce((sum, value) => sum + value, 0);
   let [explained, count] = [0, 0];
-  while (count < components && explained < share * total) explained += sorted[count++]!;
+  while (count < nComponents && explained < share * total) explained += sorted[count++]!;
   return Math.max(1, count);
 }
 

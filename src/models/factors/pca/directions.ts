@@ -23,7 +23,7 @@ export const [defaultComponents, maxComponents] = [10, 10_000];
 /** Number of components that estimates of time and memory assume for a share of the variance, such as 95%. */
 export const assumedComponents = 100;
 
-type SearchOptions = Omit<LanczosOptions, 'components'> & {
+type SearchOptions = Omit<LanczosOptions, 'nComponents'> & {
   readonly randomState: number;
   readonly partitions: number;
 };
@@ -33,14 +33,14 @@ async function runLanczos(
   session: Session,
   data: Samples,
   {
-    components,
+    nComponents,
     randomState,
     partitions,
     ...options
-  }: SearchOptions & { readonly components: number },
+  }: SearchOptions & { readonly nComponents: number },
 ) {
-  const migrated = await migratePcaCheckpoint(session, { columns: data.columns, components });
-  const programOptions = { ...options, ...migrated, components };
+  const migrated = await migratePcaCheckpoint(session, { columns: data.columns, nComponents });
+  const programOptions = { ...options, ...migrated, nComponents };
   const runResult = await run(session, lanczosProgram, {
     data,
     randomState,
@@ -59,14 +59,15 @@ async function runLanczosForShare(
 ) {
   const limit = Math.min(data.columns, maxComponents);
   for (
-    let components = Math.min(defaultComponents, limit);
+    let nComponents = Math.min(defaultComponents, limit);
     ;
-    components = Math.min(limit, 2 * components)
+    nComponents = Math.min(limit, 2 * nComponents)
   ) {
-    const result = await runLanczos(session, data, { ...search, components });
+    const result = await runLanczos(session, data, { ...search, nComponents });
     let [explained, count] = [0, 0];
-    while (count < components && explained < share * total) explained += result.variances[count++]!;
-    if (explained < share * total && components < limit) continue;
+    while (count < nComponents && explained < share * total)
+      explained += result.variances[count++]!;
+    if (explained < share * total && nComponents < limit) continue;
     return { ...result, variances: result.variances.slice(0, Math.max(1, count)) };
   }
 }
@@ -86,7 +87,7 @@ export function allocateDoubles(arena: Arena, values: Float64Array): number {
 
 type DirectionRequest = SearchOptions & {
   /** A number of directions, or the share of the variance that they explain. */
-  readonly components: number;
+  readonly nComponents: number;
   /** Total variance of the scaled columns. */
   readonly total: number;
   readonly stats: ColumnStats;
@@ -99,11 +100,11 @@ async function runCovariance(
   data: Samples,
   request: DirectionRequest & { readonly usesFloats: boolean },
 ) {
-  const { components, stats, randomState, partitions, usesFloats } = request;
+  const { nComponents, stats, randomState, partitions, usesFloats } = request;
   const { arena } = session.host;
   const { origin, factors, scales, means } = computeCovarianceVectors(data, stats);
   const options = {
-    ...(components < 1 ? { components: data.columns, share: components } : { components }),
+    ...(nComponents < 1 ? { nComponents: data.columns, share: nComponents } : { nComponents }),
     usesFloats,
     origin: allocateFloats(arena, origin),
     factors: allocateFloats(arena, factors),
@@ -126,10 +127,10 @@ async function runCovariance(
 
 /** Returns the run that has the directions, their variances, the gap, and the number of passes, `count`. */
 export async function findDirections(session: Session, data: Samples, request: DirectionRequest) {
-  const { components, total, stats: _, usesCovariance = true, ...search } = request;
+  const { nComponents, total, stats: _, usesCovariance = true, ...search } = request;
   const { tol, maxIter } = search;
-  const isShare = components < 1;
-  const task = { components: isShare ? assumedComponents : components, tol };
+  const isShare = nComponents < 1;
+  const task = { nComponents: isShare ? assumedComponents : nComponents, tol };
   if (usesCovariance && suitsCovariance(data, task)) {
     const usesFloats = suitsFloats(data, task);
     const direct = await runCovariance(session, data, { ...request, usesFloats });
@@ -137,22 +138,22 @@ export async function findDirections(session: Session, data: Samples, request: D
     if (found > 0) {
       if (direct.gap <= tol || maxIter === 1) return direct;
       const start = { initialVectors: direct.done.buffers.vectors.byteOffset, initialPasses: 1 };
-      return runLanczos(session, data, { ...search, ...start, components: found });
+      return runLanczos(session, data, { ...search, ...start, nComponents: found });
     }
   }
   return isShare
-    ? runLanczosForShare(session, data, { ...search, share: components, total })
-    : runLanczos(session, data, { ...search, components });
+    ? runLanczosForShare(session, data, { ...search, share: nComponents, total })
+    : runLanczos(session, data, { ...search, nComponents });
 }
 
 /** Bytes that `findDirections` allocates beside the data. */
 export function directionBytes(
   estimate: SizeEstimate,
-  { components, partitions }: Readonly<Record<'components' | 'partitions', number>>,
+  { nComponents, partitions }: Readonly<Record<'nComponents' | 'partitions', number>>,
 ): number {
-  const lanczos = lanczosBytes(estimate, { components, partitions });
-  if (!suitsCovariance(estimate.data, { components, tol: 1 })) return lanczos;
-  const options = { components };
+  const lanczos = lanczosBytes(estimate, { nComponents, partitions });
+  if (!suitsCovariance(estimate.data, { nComponents, tol: 1 })) return lanczos;
+  const options = { nComponents };
   return lanczos + estimateBufferBytes(covarianceProgram, estimate, { options, partitions });
 }
 

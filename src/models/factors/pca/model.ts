@@ -66,10 +66,10 @@ const svdOptions = {
 };
 
 function estimateBytes(sizeEstimate: SizeEstimate<Samples>, requested: number): number {
-  const components =
+  const nComponents =
     requested < 1 ? Math.min(assumedComponents, sizeEstimate.data.columns) : requested;
   const partitions = estimatePartitions(sizeEstimate);
-  return momentBytes(sizeEstimate) + directionBytes(sizeEstimate, { components, partitions });
+  return momentBytes(sizeEstimate) + directionBytes(sizeEstimate, { nComponents, partitions });
 }
 
 const common = {
@@ -92,7 +92,7 @@ const common = {
   countPartitions: countRowPartitions,
   choosePartitions: chooseFactorPartitions,
   state(stored: StateRules) {
-    const [count, features] = [stored.count('components', 1), stored.count('features', 1)];
+    const [count, features] = [stored.count('nComponents', 1), stored.count('features', 1)];
     stored.numbers('variances');
     stored.floats('components', [count, features]);
     stored.floats('means', [features]);

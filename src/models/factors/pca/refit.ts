@@ -11,13 +11,13 @@ const minVarianceRatio = 1e-5;
 
 /** The mean negative log-likelihood of probabilistic PCA. The distance alone is 0 if there are as many components as columns. */
 async function measureLogLoss(session: Session, trained: TrainedModel<PcaFacts>, rows: Samples) {
-  const { components, features } = trained.facts;
+  const { nComponents, features } = trained.facts;
   const floor = minVarianceRatio * trained.facts.variances[0]!;
   const variances = trained.facts.variances.map((variance) => Math.max(floor, variance));
   const facts = { ...trained.facts, variances, whiten: true };
   const squares = await sumCodeSquares(session, { ...trained, facts }, rows);
   const { distance } = await evaluate(session, trained, rows);
-  const rest = features - components;
+  const rest = features - nComponents;
   const residual = rest && rest * Math.log(Math.max(floor, distance / rest));
   return Math.fround((squares / rows.rows + sumBy(variances, Math.log) + residual) / 2);
 }

@@ -32,7 +32,7 @@ export const defaultLimits = { maxIter: 100, tol: 1e-3 };
 
 export type PcaFacts = ColumnFacts &
   WhitenFacts & {
-    readonly components: number;
+    readonly nComponents: number;
     readonly shares: readonly number[];
     /** Number of training rows. Absent in models saved before version 1.0. */
     readonly rows?: number;
@@ -123,7 +123,7 @@ export const resolveComponents =
     { data, from }: TrainRequest<Samples, Options, PcaFacts>,
     resolver: Resolver<Pick<Settings, 'nComponents'>>,
   ) =>
-    resolveDirectionCount(resolver, data, { saved: from?.facts.components, usual });
+    resolveDirectionCount(resolver, data, { saved: from?.facts.nComponents, usual });
 
 export async function trainComponents(
   session: Session,
@@ -133,7 +133,7 @@ export async function trainComponents(
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
   const { nComponents } = modelOptions;
-  if (from !== undefined) checkShape(from, 'components', nComponents, 'n-components');
+  if (from !== undefined) checkShape(from, 'nComponents', nComponents);
   const prepared = await prepareColumns(session, request);
   const { total, columnVariances, addresses, stats, moments, unit } = prepared;
   const initialVectors = from === undefined ? 0 : tensorAddress(from, 'components');
@@ -145,13 +145,12 @@ export async function trainComponents(
     effectiveRows === data.rows ? 1 : (biasFactor * effectiveRows) / (effectiveRows - 1);
   const found = await findDirections(withProgressUnit(session, 'explained', unit), data, {
     ...search,
-    components: nComponents,
+    nComponents,
     total: total / biasFactor,
     usesCovariance: modelOptions.usesCovariance,
     stats,
   });
   const { done: runResult, gap, count, variances } = found;
-  const components = variances.length;
   const explained = biasFactor * variances.reduce((sum, x) => sum + x, 0);
   const shares = variances.map((variance) => (total > 0 ? (biasFactor * variance) / total : 0));
   const { vectors } = runResult.buffers;
@@ -171,7 +170,7 @@ export async function trainComponents(
   return {
     run: runResult,
     facts: {
-      components,
+      nComponents: variances.length,
       variances: corrected,
       shares,
       rows: effectiveRows,

@@ -165,11 +165,11 @@ export function writeOnnx(
   version: string,
 ): Uint8Array {
   const graph = createGraph();
-  const { classes, columnNames, task, hidden } = facts;
+  const { classes, columnNames, task, hiddenLayerSizes } = facts;
   const { names, inputs, about, rows } = createInputs(graph, facts, true);
   const to = uniqueName(outputNames[task], names);
   writeLayers(graph, facts, { find, rows, to });
-  const width = task === 'autoencoder' ? (hidden[codeLayer(facts)] ?? 0) : classes.length;
+  const width = task === 'autoencoder' ? (hiddenLayerSizes[codeLayer(facts)] ?? 0) : classes.length;
   const outputs = [
     task === 'regression' ? describePrediction(facts, to) : describeTensor(to, width),
   ];

@@ -76,7 +76,7 @@ async function solve(
   request: Request,
 ): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from, tol = defaultTol, maxIter = defaultMaxIter } = request;
-  const { l1Ratio, alphaRatio = 0, fitIntercept: intercept } = options;
+  const { l1Ratio, alphaRatio = 0, fitIntercept } = options;
   const loss = resolveLoss(request);
   // With a log link, the coefficients do not grow with the labels.
   const isBalanced =
@@ -91,7 +91,7 @@ async function solve(
     lambda: options.alpha,
     l1Ratio: ratio,
     lambdaRatio: alphaRatio,
-    intercept,
+    fitIntercept,
     tol: tol * gapScale,
     maxIter,
     ...(from && { from: loadWarmStartWeights(session, from) }),
@@ -103,7 +103,14 @@ async function solve(
     ...solution,
     tol,
     ...(gapScale < 1 && { gapScale }),
-    facts: { intercept, lambda: chosen.lambda, alpha: ratio, nonzeros, path: values, loss },
+    facts: {
+      intercept: fitIntercept,
+      lambda: chosen.lambda,
+      l1Ratio: ratio,
+      nonzeros,
+      path: values,
+      loss,
+    },
     tensors: splitWeights(at, data),
     metrics: { alpha: chosen.lambda, nonzeros },
     ...(values.length > 1 && { path: { values: addAlphas(values), bestIndex: values.length - 1 } }),

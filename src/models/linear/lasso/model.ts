@@ -227,7 +227,7 @@ async function balanceL1Ratio(session: Session, data: Samples, { l1Ratio, lambda
   if (l1Ratio === 1 || lambda !== undefined) return l1Ratio;
   // Six digits, because the last digits depend on the number of hosts: each host rounds its own sums.
   const stdDev =
-    Number((await computeLabelStdDev(session, data, { intercept: true })).toPrecision(6)) || 1;
+    Number((await computeLabelStdDev(session, data, { fitIntercept: true })).toPrecision(6)) || 1;
   return balancePenalties(l1Ratio, stdDev);
 }
 
@@ -342,7 +342,7 @@ async function train(
     tol: options.tol,
     converged,
     gapScale,
-    facts: { intercept, lambda, alpha: options.l1Ratio, nonzeros, path: values },
+    facts: { intercept, lambda, l1Ratio: options.l1Ratio, nonzeros, path: values },
     tensors: { weights: at },
     metrics: { alpha: lambda, nonzeros, trainRmse: rmse, ...solved.metrics },
     ...(stalled !== undefined && { stalled }),

@@ -26,11 +26,11 @@ export async function solveByNewton(
         loss: { kind: 'squared' },
         scale,
       });
-      const { intercept, tol } = options;
+      const { fitIntercept, tol } = options;
       return {
         ...solved,
         tol,
-        facts: { intercept },
+        facts: { intercept: fitIntercept },
         tensors: splitWeights(solved.at, scaled.data),
         metrics: {},
       };

@@ -153,7 +153,7 @@ export function toLassoSolverOptions(
     path: values,
     ...(best && { pathLength: 1 + (steps || 0) }),
     folds: best ? 0 : cv,
-    intercept: options.fitIntercept,
+    fitIntercept: options.fitIntercept,
     slots: options.workingSet,
     tol,
     maxIter,

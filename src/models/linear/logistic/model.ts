@@ -88,7 +88,7 @@ async function solve(session: Session, request: Request): Promise<LinearSolution
       l1Ratio: options.l1Ratio,
       ...describeLambdas(options),
       schedule: options.schedule,
-      intercept: options.fitIntercept,
+      fitIntercept: options.fitIntercept,
       tol: request.tol ?? defaultTol,
       maxIter: request.maxIter ?? defaultMaxIter,
       ...warmStartOptions(request),

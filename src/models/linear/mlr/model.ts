@@ -64,8 +64,8 @@ type Values = OptionValues<typeof mlrOptions> & { readonly lambda: number };
 type Request = TrainRequest<Samples, Values>;
 
 /** Extracts unpadded tensors from padded weight rows, which are packed in place. */
-function packWeights({ host }: Session, data: Samples, at: number, intercept: boolean) {
-  const { features, classes, rowBytes } = mlrShape(data, intercept);
+function packWeights({ host }: Session, data: Samples, at: number, fitIntercept: boolean) {
+  const { features, classes, rowBytes } = mlrShape(data, fitIntercept);
   const packed = classes * 4;
   // Safe in place: the copy runs forwards, so each row is read before it is overwritten.
   host.kernels.rows_repack(features, packed, rowBytes, packed, at, at);
@@ -86,7 +86,7 @@ const describeObjective = (
 
 async function trainBatch(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
   const { data, from, tol = defaultTol, maxIter = batchPasses } = request;
-  const { lambda, fitIntercept: intercept, method } = request.options;
+  const { lambda, fitIntercept, method } = request.options;
   if (!(lambda > 0)) {
     const rule = msg`--solver batch needs --lambda > 0`;
     throw new SystemError(
@@ -104,7 +104,7 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
   } = await solveLinear(session, request, {
     loss,
     l1Ratio,
-    intercept,
+    fitIntercept,
     tol,
     maxIter,
     lambda: isBinary ? lambda / 2 : lambda,
@@ -113,11 +113,11 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
   });
   const width = data.classes.length;
   const tensors = splitWeights(isBinary ? toSoftmaxWeights(session, data, at) : at, data, width);
-  const model = { ...tensors, width, hasIntercept: intercept };
+  const model = { ...tensors, width, hasIntercept: fitIntercept };
   const trainAccuracy = await (data.offsets === undefined
     ? computeLinearAccuracy(session, data, model, wrong)
     : computeAccuracyWithOffsets(session, data, model));
-  return { ...fit, tol, facts: { intercept }, tensors, metrics: { trainAccuracy } };
+  return { ...fit, tol, facts: { intercept: fitIntercept }, tensors, metrics: { trainAccuracy } };
 }
 
 /** Adds up the reports of the partitions on this host; reports the mean loss once all their rows are counted. */

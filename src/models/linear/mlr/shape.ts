@@ -6,15 +6,18 @@ import { align } from '../../../engine/memory/address.ts';
 export type MlrShape = {
   readonly features: number;
   readonly classes: number;
-  readonly intercept: boolean;
+  readonly fitIntercept: boolean;
   /** Number of features, plus 1 if there is an intercept. */
   readonly rows: number;
   readonly rowBytes: number;
 };
 
-export function mlrShape(data: Pick<Samples, 'columns' | 'classes'>, intercept: boolean): MlrShape {
+export function mlrShape(
+  data: Pick<Samples, 'columns' | 'classes'>,
+  fitIntercept: boolean,
+): MlrShape {
   const classes = data.classes.length;
   const features = data.columns;
   const rowBytes = align(classes * 4, 16);
-  return { features, classes, intercept, rows: features + (intercept ? 1 : 0), rowBytes };
+  return { features, classes, fitIntercept, rows: features + (fitIntercept ? 1 : 0), rowBytes };
 }

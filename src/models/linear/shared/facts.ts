@@ -24,7 +24,7 @@ export type RegressionFacts = LinearFacts & {
   readonly intercept: number;
   readonly lambda: number;
   /** For lasso and elastic-net: the L1 ratio, and the number of nonzero weights. */
-  readonly alpha?: number;
+  readonly l1Ratio?: number;
   readonly nonzeros?: number;
   /** For svr: errors up to this size have no loss. */
   readonly epsilon?: number;

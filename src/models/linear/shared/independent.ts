@@ -102,7 +102,7 @@ function toSolverOptions(
 ): PhasesOptions {
   return {
     ...problem,
-    intercept: options.fitIntercept,
+    fitIntercept: options.fitIntercept,
     standardize: options.standardize,
     maxIter,
     certifyEvery: 0.5,

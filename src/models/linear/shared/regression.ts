@@ -92,10 +92,10 @@ export async function evaluateRegression(
 export async function computeLabelStdDev(
   session: Session,
   data: Samples,
-  { intercept }: { readonly intercept: boolean },
+  { fitIntercept }: { readonly fitIntercept: boolean },
 ): Promise<number> {
   const { labels, squares } = await computeErrorSums(session, { weights: 0, intercept: 0 }, data);
-  const mean = intercept ? labels / data.rows : 0;
+  const mean = fitIntercept ? labels / data.rows : 0;
   return Math.sqrt(Math.max(0, squares / data.rows - mean ** 2));
 }
 

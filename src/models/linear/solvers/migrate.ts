@@ -10,7 +10,7 @@ import { legacyReaders, type LegacyProgress, type LegacyState } from './migratio
 import { listOwnedColumns } from './migration/owners.ts';
 import { countOutputs, type Problem, type SolverRequest } from './problem.ts';
 
-type Target = Pick<Problem, 'loss' | 'intercept'>;
+type Target = Pick<Problem, 'loss' | 'fitIntercept'>;
 type Migration = LegacyProgress & { readonly from: InitialWeights };
 
 /** The weights in the layout of `Solution`. Undefined if the state is of another shape, or has diverged. */
@@ -23,7 +23,7 @@ function convertState(program: string, saved: LegacyState, { loss }: Target) {
   const { weight, ...progress } = found;
   const [{ columns }, outputs] = [saved.data, saved.classes * saved.problems];
   const weights = new Float32Array((columns + 1) * outputs);
-  for (let j = 0; j < columns + Number(saved.intercept); j++) {
+  for (let j = 0; j < columns + Number(saved.fitIntercept); j++) {
     for (let k = 0; k < outputs; k++) {
       weights[j * outputs + k] = pair ? weight(j, 1) - weight(j, 0) : weight(j, k);
     }
@@ -37,13 +37,13 @@ async function migrateRun(
   { data, ...target }: Target & { readonly data: Samples },
 ): Promise<Migration | undefined> {
   const { world, host } = session;
-  const { intercept } = target;
+  const { fitIntercept } = target;
   const isSharded = parts.some((name) => name.startsWith('owned'));
   if (isSharded && data.storage !== 'csr') return undefined;
-  const isCentred = intercept && parts.includes('negEntropy');
+  const isCentred = fitIntercept && parts.includes('negEntropy');
   const moments = isCentred ? await computeMeanAndStdDev(session, data) : undefined;
   const mean = (column: number) => moments?.means[column] ?? 0;
-  const shape = { data, intercept, mean, ...countOutputs(data, target.loss) };
+  const shape = { data, fitIntercept, mean, ...countOutputs(data, target.loss) };
   return collective(world, 'migration', async (comm) => {
     const { partitions } = kept;
     const owners = isSharded
@@ -59,7 +59,7 @@ async function migrateRun(
     const weights = host.arena.allocate(bytes!.length);
     host.arena.u8.set(bytes!, weights);
     const intercepts = weights + data.columns * shape.outputs * 4;
-    return { ...progress, from: { weights, intercept: intercept ? intercepts : 0 } };
+    return { ...progress, from: { weights, intercept: fitIntercept ? intercepts : 0 } };
   });
 }
 
@@ -78,11 +78,11 @@ function listCandidates({ checkpointer }: Session, { storage, columns, nonzeros 
 export async function migrateCheckpoint(
   session: Session,
   { data }: SolverRequest,
-  { loss, intercept }: Target,
+  { loss, fitIntercept }: Target,
 ): Promise<Migration | undefined> {
   for (const saved of listCandidates(session, data)) {
     if (saved === undefined || !(saved.program in legacyReaders)) continue;
-    const migration = await migrateRun(session, saved, { data, loss, intercept });
+    const migration = await migrateRun(session, saved, { data, loss, fitIntercept });
     if (migration === undefined) continue;
     saved.announce();
     return migration;

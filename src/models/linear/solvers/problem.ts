@@ -28,7 +28,7 @@ export type Loss = { readonly kind: LossKind; readonly parameter?: number };
 export type Problem = {
   readonly loss: Loss;
   readonly lambda: number;
-  readonly intercept: boolean;
+  readonly fitIntercept: boolean;
   /** A solver has converged when its duality gap is at most this fraction of the objective. */
   readonly tol: number;
   /** Maximum number of iterations, including `passesDone`. */

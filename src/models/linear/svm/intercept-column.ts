@@ -122,7 +122,7 @@ export async function solveWithInterceptColumn<Result extends Solution>(
     await runCooperatively(appendConstant(arena, data, scaling), undefined),
     {
       ...problem,
-      intercept: false,
+      fitIntercept: false,
       ...(problem.from && { from: join(problem.from) }),
     },
   );

@@ -83,7 +83,7 @@ const countWeightColumns = (data: Samples, options: Request['options']): number 
 async function train(session: Session, request: SvmRequest): Promise<FitResult<SvmFacts>> {
   await checkData(session, request);
   const { data, options, from } = request;
-  const { lambda, loss, multiClass, fitIntercept: intercept, calibrationFolds: folds } = options;
+  const { lambda, loss, multiClass, fitIntercept, calibrationFolds: folds } = options;
   const isCrammerSinger = multiClass === 'crammer-singer';
   if (isCrammerSinger && loss === 'squared_hinge') {
     const rule = msg`--multi-class crammer-singer has no squared loss`;
@@ -94,7 +94,7 @@ async function train(session: Session, request: SvmRequest): Promise<FitResult<S
   const problem = {
     ...describeObjective(options),
     lambda,
-    intercept,
+    fitIntercept,
     interceptScaling: options.interceptScaling,
   };
   const classWeights = resolveClassWeights(options, data);
@@ -108,18 +108,23 @@ async function train(session: Session, request: SvmRequest): Promise<FitResult<S
     { ...request, data: weighted },
     { ...problem, ...(from && { from: locateWeights(from) }) },
   );
-  const facts = { intercept, together: isCrammerSinger, calibrated: folds > 0 };
+  const facts = { intercept: fitIntercept, together: isCrammerSinger, calibrated: folds > 0 };
   const width = countWeightColumns(data, options);
   const calibration =
     folds > 0 ? await calibrate(session, request, { problem, classWeights, width }) : 0;
   const measureAccuracy = (addresses: typeof solved, errors?: number) =>
-    computeLinearAccuracy(session, data, { ...addresses, width, hasIntercept: intercept }, errors);
+    computeLinearAccuracy(
+      session,
+      data,
+      { ...addresses, width, hasIntercept: fitIntercept },
+      errors,
+    );
   const accuracy = await measureAccuracy(
     solved,
     width === 1 || isCrammerSinger ? wrong : undefined,
   );
   const tensors = { ...solved, calibration };
-  const mayCouple = multiClass === 'coupled' && options.kernel === 'linear' && intercept;
+  const mayCouple = multiClass === 'coupled' && options.kernel === 'linear' && fitIntercept;
   if (!mayCouple || !shouldCouple(data, 1 - accuracy)) {
     return { ...found, facts, tensors, metrics: { trainAccuracy: accuracy } };
   }

@@ -29,7 +29,7 @@ export async function solveMargin(
     wrong,
     values: _,
     ...fit
-  } = await (scaling !== undefined && problem.intercept
+  } = await (scaling !== undefined && problem.fitIntercept
     ? solveWithInterceptColumn(session.host.arena, { data, problem, scaling }, solve)
     : solve(data, problem));
   return {

@@ -83,7 +83,7 @@ async function solve(
     {
       loss: describeLoss(options),
       lambda,
-      intercept: options.fitIntercept,
+      fitIntercept: options.fitIntercept,
       interceptScaling: options.interceptScaling,
       ...(from && { from: loadWarmStartWeights(session, from) }),
     },

@@ -149,14 +149,14 @@ export async function createCountTensors(
     localRange: { first, last },
     cell: sumFields.wordEntries,
   };
-  const { topics } = run.plan.options as LdaOptions;
+  const { nComponents } = run.plan.options as LdaOptions;
   return [
     ...createListTensors(
       memory,
       words,
       await runCooperatively(exportWords(memory), session.signal),
     ),
-    { name: 'topic_totals', shape: [topics], at: buffers.totals.byteOffset, type: 'I32' },
+    { name: 'topic_totals', shape: [nComponents], at: buffers.totals.byteOffset, type: 'I32' },
     ...createDocumentTensors(session, run, { data, cell: sumFields.documentEntries }),
   ];
 }

@@ -33,7 +33,7 @@ import { topicTotalBuffers } from '../shared/topic-totals.ts';
 import { wordFrequencyBuffers } from '../shared/word-counts.ts';
 
 export type LdaOptions = {
-  readonly topics: number;
+  readonly nComponents: number;
   /** α of every topic at the start of training. */
   readonly alpha: number;
   readonly beta: number;
@@ -54,7 +54,7 @@ export type SamplerName = 'exact' | 'mh';
 
 export type LdaShape = {
   /** K, and K padded to whole blocks of the sampler's sums. */
-  readonly topics: number;
+  readonly nComponents: number;
   readonly padded: number;
   /** V, the number of words in the vocabulary. */
   readonly words: number;
@@ -78,11 +78,11 @@ export function ldaShape({
   data,
   options,
 }: Pick<Setup<LdaOptions>, 'options'> & { data: unknown }) {
-  const { topics } = options;
-  const bits = 32 - Math.clz32(topics);
+  const { nComponents } = options;
+  const bits = 32 - Math.clz32(nComponents);
   const shape: LdaShape = {
-    topics,
-    padded: padTopics(topics),
+    nComponents,
+    padded: padTopics(nComponents),
     words: asCorpus(data).words,
     bits,
     tokensMax: 2 ** (32 - bits),
@@ -126,7 +126,7 @@ export type LdaState = {
 export function ldaBuffers(setup: Setup<LdaOptions>) {
   const { partitions: grid } = setup;
   const { words, tokens } = asCorpus(setup.data);
-  const { topics, padded } = ldaShape(setup);
+  const { nComponents, padded } = ldaShape(setup);
   const { windows, from } = setup.options;
   const local = countLocalSizes(asCorpus(setup.data));
   return {
@@ -139,12 +139,12 @@ export function ldaBuffers(setup: Setup<LdaOptions>) {
     lentRows: i32(from ? words : 0),
     lentLengths: i32(from ? words : 0),
     // An upper bound, as a word has no more topics than tokens. The exact total is known only after counting.
-    lentEntries: i32(from ? 2 * (Math.min(tokens, words * topics) + from.entries) : 0),
-    ...topicTotalBuffers(grid, topics),
+    lentEntries: i32(from ? 2 * (Math.min(tokens, words * nComponents) + from.entries) : 0),
+    ...topicTotalBuffers(grid, nComponents),
     alpha: f64(padded),
     alpha32: f32(padded),
     sums: f64(grid * sumCells),
-    slopes: f64(grid * (topics + 2)),
+    slopes: f64(grid * (nComponents + 2)),
     results: f64(8),
     docStarts: i32(local.documents + 1),
     docTopics: i32(local.tokens),
@@ -187,7 +187,7 @@ export const entriesBefore = (ctx: LdaBaseContext, block: number): number =>
   blockStart(ctx, ctx.partitions + 1 + block);
 
 /** The ERR_LIMIT error for a document so long that a topic's count could overflow its bit field. */
-export function documentTooLongError({ topics, tokensMax }: LdaShape): SystemError {
-  const rule = `with ${topics} topics, a document must have fewer than ${tokensMax} tokens`;
+export function documentTooLongError({ nComponents, tokensMax }: LdaShape): SystemError {
+  const rule = `with ${nComponents} topics, a document must have fewer than ${tokensMax} tokens`;
   return new SystemError('ERR_LIMIT', `${rule}: split longer documents, or use fewer topics`);
 }

@@ -28,7 +28,7 @@ const minAlpha = 1e-6;
  */
 export function measureDocuments(ctx: LdaContext, part: number, window: number): boolean {
   const { buffers } = ctx;
-  const { topics, bits } = ctx.state.shape;
+  const { nComponents, bits } = ctx.state.shape;
   const descriptor = currentWindow(ctx, part);
   const sums = viewPartSums(ctx, part);
   if (window === 0) sums.fill(0);
@@ -36,7 +36,7 @@ export function measureDocuments(ctx: LdaContext, part: number, window: number):
   const lost = addToSums(ctx, 'documents', (totals) =>
     callKernel(ctx, 'lda_documents', {
       count: descriptor[windowFields.count]!,
-      k: topics,
+      k: nComponents,
       bits,
       alphaSum: ctx.buffers.results[resultFields.alphaSum]!,
       documents: descriptor[windowFields.documents]!,
@@ -72,11 +72,11 @@ export function measureBlock(ctx: LdaContext, part: number): boolean {
 /** The log-likelihood per token, from the sums of the parts. Checks that their counts add up to n_k exactly. */
 export function computeLikelihood(ctx: LdaBaseContext): number {
   const { kernels, partitions: grid } = ctx;
-  const { topics, words } = ldaShape(ctx);
+  const { nComponents, words } = ldaShape(ctx);
   checkTotals(ctx);
   const { results } = ctx.buffers;
   const totals = ctx.buffers.totals.byteOffset;
-  const topicTerm = kernels.lda_totals(topics, words * results[resultFields.beta]!, totals);
+  const topicTerm = kernels.lda_totals(nComponents, words * results[resultFields.beta]!, totals);
   const total =
     sumOverParts(ctx, grid, sumFields.documents) +
     sumOverParts(ctx, grid, sumFields.words) +
@@ -87,7 +87,7 @@ export function computeLikelihood(ctx: LdaBaseContext): number {
 
 /** A part's gradient sums: K for α, one for Σα, one for β. */
 function sharePartGradients(ctx: LdaContext, part: number): Float64Array {
-  const gradients = viewRecord(ctx.buffers.slopes, part, ctx.state.shape.topics + 2);
+  const gradients = viewRecord(ctx.buffers.slopes, part, ctx.state.shape.nComponents + 2);
   ctx.shareArray(gradients);
   return gradients;
 }
@@ -95,13 +95,13 @@ function sharePartGradients(ctx: LdaContext, part: number): Float64Array {
 /** Adds a part's current window of documents to the gradient sums for α. The first window clears the sums. */
 export function addDocumentGradients(ctx: LdaContext, part: number, window: number): void {
   const { kernels, buffers } = ctx;
-  const { topics, bits } = ctx.state.shape;
+  const { nComponents, bits } = ctx.state.shape;
   const descriptor = currentWindow(ctx, part);
   const gradients = sharePartGradients(ctx, part);
   if (window === 0) gradients.fill(0);
   kernels.lda_document_slopes(
     descriptor[windowFields.count]!,
-    topics,
+    nComponents,
     bits,
     buffers.results[resultFields.alphaSum]!,
     descriptor[windowFields.documents]!,
@@ -128,17 +128,23 @@ export function computeWordGradient(ctx: LdaContext, part: number): void {
 /** One step of Minka's fixed-point iteration for α and β, from the parts' sums. */
 export function updatePriors(ctx: LdaBaseContext): void {
   const { kernels, buffers, partitions: grid } = ctx;
-  const { topics, words } = ldaShape(ctx);
-  const cells = topics + 2;
+  const { nComponents, words } = ldaShape(ctx);
+  const cells = nComponents + 2;
   const { slopes, results } = buffers;
   const gradients = slopes.byteOffset;
   for (let part = 1; part < grid; part++) {
     kernels.f64_axpy(cells, 1, gradients + part * cells * 8, gradients);
   }
   const [alpha, alpha32] = [buffers.alpha.byteOffset, buffers.alpha32.byteOffset];
-  results[resultFields.alphaSum] = kernels.lda_alpha(topics, minAlpha, gradients, alpha, alpha32);
+  results[resultFields.alphaSum] = kernels.lda_alpha(
+    nComponents,
+    minAlpha,
+    gradients,
+    alpha,
+    alpha32,
+  );
   const beta = results[resultFields.beta]!;
-  const topicTerm = kernels.lda_total_slopes(topics, words * beta, buffers.totals.byteOffset);
+  const topicTerm = kernels.lda_total_slopes(nComponents, words * beta, buffers.totals.byteOffset);
   const wordTerm = slopes[cells - 1]!;
   results[resultFields.beta] = Math.max(minAlpha, (beta * wordTerm) / (words * topicTerm));
 }
@@ -149,7 +155,7 @@ export function updatePriors(ctx: LdaBaseContext): void {
  */
 export function exportDocuments(ctx: LdaContext, part: number): void {
   const { buffers, partitions: grid, state } = ctx;
-  const { topics, bits } = state.shape;
+  const { nComponents, bits } = state.shape;
   const localParts = hostParts(ctx, grid, hostOfWorker(ctx, ctx.worker));
   const before = sumOverParts(ctx, localParts.first, sumFields.documentEntries);
   const { first, last } = partDocumentRange(ctx, part);
@@ -160,7 +166,7 @@ export function exportDocuments(ctx: LdaContext, part: number): void {
     const descriptor = descriptors(window);
     end = callKernel(ctx, 'lda_export_documents', {
       count: descriptor[windowFields.count]!,
-      k: topics,
+      k: nComponents,
       bits,
       place: end,
       documents: descriptor[windowFields.documents]!,

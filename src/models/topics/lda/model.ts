@@ -66,16 +66,17 @@ const trialPassShare = 0.5;
  */
 async function chooseTopicCount(
   session: Session,
-  withTopics: (topics: number) => LdaRequest,
+  withTopics: (nComponents: number) => LdaRequest,
   tol = 0,
 ): Promise<OptionSearch> {
   const { data, maxIter = defaultMaxIter } = withTopics(minTopics);
   const limit = Math.max(minTopics, Math.floor(data.documents / minDocumentsPerTopic));
   const { best, scored } = await runTrial<number, Score>(session, {
     name: 'topic-count',
-    candidates: () => new Set(candidateTopicCounts.map((topics) => Math.min(topics, limit))),
-    async score(own, topics) {
-      const trial = { ...withTopics(topics), maxIter: Math.ceil(trialPassShare * maxIter) };
+    candidates: () =>
+      new Set(candidateTopicCounts.map((nComponents) => Math.min(nComponents, limit))),
+    async score(own, nComponents) {
+      const trial = { ...withTopics(nComponents), maxIter: Math.ceil(trialPassShare * maxIter) };
       const trained = { model: 'lda', ...(await trainTopics(own, trial)) };
       const { meanNpmi } = await computeCoherence(await prepareInference(own, trained, data));
       // Coherence is NaN if the topics have no word pairs to score: treat that as the worst value.
@@ -149,7 +150,8 @@ async function trainTopics(
   const { from, partitions = defaultPartitionCount(session.world) } = request;
   const baseOptions = resolveLdaOptions(request, partitions);
   const warmStart =
-    from && (await loadWarmStartTopics(session, from, { data, topics: baseOptions.topics }));
+    from &&
+    (await loadWarmStartTopics(session, from, { data, nComponents: baseOptions.nComponents }));
   const ldaOptions = { ...baseOptions, ...(warmStart && { from: warmStart }) };
   // Estimated single-thread time of a stratum, at 65 ns per token.
   const stepNs = (65 * data.tokens) / partitions;
@@ -159,8 +161,8 @@ async function trainTopics(
   const { results, alpha } = runResult.buffers;
   const [likelihood, drift] = [results[resultFields.likelihood]!, results[resultFields.drift]!];
   const facts: LdaFacts = {
-    topics: ldaOptions.topics,
-    alpha: [...alpha.subarray(0, ldaOptions.topics)],
+    nComponents: ldaOptions.nComponents,
+    alpha: [...alpha.subarray(0, ldaOptions.nComponents)],
     beta: results[resultFields.beta]!,
     particles: request.options.particles,
     ...corpusFacts(data),

@@ -98,18 +98,20 @@ export type UnresolvedLdaRequest = TrainRequest<Corpus, LdaOptionValues, LdaFact
  * Expected number of topics in a document with n tokens, by the prior. Each of the K topics is missing with
  * probability Γ(Σα) Γ(Σα − α + n) / (Γ(Σα − α) Γ(Σα + n)), approximately (Σα / (Σα + n))^α.
  */
-function expectedTopicCount(topics: number, alpha: number, n: number): number {
-  return topics * (1 - (1 + n / (topics * alpha)) ** -alpha);
+function expectedTopicCount(nComponents: number, alpha: number, n: number): number {
+  return nComponents * (1 - (1 + n / (nComponents * alpha)) ** -alpha);
 }
 
 /** Resolves `auto`: Metropolis–Hastings if documents are expected to have many topics. */
 function chooseSampler(
   name: SamplerName | 'auto',
-  { topics, alpha }: { readonly topics: number; readonly alpha: number },
+  { nComponents, alpha }: { readonly nComponents: number; readonly alpha: number },
   { tokens, documents }: Pick<Corpus, 'tokens' | 'documents'>,
 ): SamplerName {
   if (name !== 'auto') return name;
-  return expectedTopicCount(topics, alpha, tokens / documents) >= minTopicsForMh ? 'mh' : 'exact';
+  return expectedTopicCount(nComponents, alpha, tokens / documents) >= minTopicsForMh
+    ? 'mh'
+    : 'exact';
 }
 
 /** MiB of a window that is worth a visit of all words. */
@@ -137,20 +139,15 @@ function chooseWindowCount({ data, options: values }: LdaRequest, partitions: nu
 
 export function resolveLdaOptions(request: LdaRequest, partitions: number): LdaOptions {
   const { data, maxIter = defaultMaxIter } = request;
-  const {
-    nComponents: topics,
-    docTopicPrior: alpha,
-    topicWordPrior: beta,
-    ...values
-  } = request.options;
+  const { nComponents, docTopicPrior: alpha, topicWordPrior: beta, ...values } = request.options;
   return {
-    topics,
+    nComponents,
     alpha,
     beta,
     maxIter,
     evaluateInterval: values.evaluateInterval,
     optimizeInterval: values.optimizeInterval,
     windows: chooseWindowCount(request, partitions),
-    sampler: chooseSampler(values.sampler, { topics, alpha }, data),
+    sampler: chooseSampler(values.sampler, { nComponents, alpha }, data),
   };
 }

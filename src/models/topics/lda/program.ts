@@ -115,7 +115,7 @@ const maxWindowDrift = 0.015;
 
 const hasStableTotals = ({ data, options, partitions }: Scheduler, drift: number): boolean =>
   drift * partitions <= maxWindowDrift &&
-  asCorpus(data).tokens >= Math.max(stableTokens, stableTopicTokens * options.topics);
+  asCorpus(data).tokens >= Math.max(stableTokens, stableTopicTokens * options.nComponents);
 
 /**
  * Samples one block, and sends its words to the host that samples them next. Returns the part's term of the drift, if the
@@ -127,7 +127,7 @@ function sampleBlock(
   { firstStep, mergeInterval, depth }: Sweep,
 ): number {
   const { arena, buffers, seed, partitions: grid } = ctx;
-  const { topics } = ctx.state.shape;
+  const { nComponents } = ctx.state.shape;
   const [row, column] = [Math.floor(block / grid), block % grid];
   const step = firstStep + findStratum(block, grid);
   receiveBlock(ctx, column, { step, depth });
@@ -136,12 +136,12 @@ function sampleBlock(
   let drift = 0;
   if (step % mergeInterval === 0) {
     if (step % (ctx.options.windows * grid) > 0) drift = measureDrift(ctx, row);
-    arena.copy(copy, buffers.totals.byteOffset, topics * 4);
+    arena.copy(copy, buffers.totals.byteOffset, nComponents * 4);
   }
   const isFirstPass = step < ctx.options.windows * grid;
   const { from } = ctx.options;
   const prior = isFirstPass || from?.isPrior === true ? from : undefined;
-  if (prior !== undefined) ctx.kernels.i32_add(topics, prior.totals, copy);
+  if (prior !== undefined) ctx.kernels.i32_add(nComponents, prior.totals, copy);
   const plan = bindPlan(ctx, row, {
     totals: copy,
     table: getWordTable(ctx, column),
@@ -167,7 +167,7 @@ function sampleBlock(
     sender?.send(call);
   }
   sender?.close();
-  if (prior !== undefined) ctx.kernels.lda_gain(topics, prior.totals, copy, copy);
+  if (prior !== undefined) ctx.kernels.lda_gain(nComponents, prior.totals, copy, copy);
   if ((step + 1) % mergeInterval === 0) submitCopy(ctx, row);
   return drift;
 }
@@ -221,20 +221,20 @@ const swapsWindows = (ctx: Scheduler) => ctx.options.windows > 1 || !isInMemory(
 
 /** Clears the topic totals, and sets the initial α and β. */
 function initializePriors(ctx: Scheduler): void {
-  const { topics, alpha, beta } = ctx.options;
+  const { nComponents, alpha, beta } = ctx.options;
   const { buffers } = ctx;
-  buffers.alpha32.fill(0).fill(alpha, 0, topics);
-  buffers.alpha.fill(alpha, 0, topics);
+  buffers.alpha32.fill(0).fill(alpha, 0, nComponents);
+  buffers.alpha.fill(alpha, 0, nComponents);
   const results = buffers.results.fill(0);
   results[resultFields.beta] = beta;
-  results[resultFields.alphaSum] = alpha * topics;
+  results[resultFields.alphaSum] = alpha * nComponents;
   ctx.shareArray(buffers.totals.fill(0));
   sharePriors(ctx);
 }
 
 function sharePriors(ctx: Scheduler): void {
   const { alpha, alpha32, results } = ctx.buffers;
-  ctx.shareArray(alpha.subarray(0, ctx.options.topics));
+  ctx.shareArray(alpha.subarray(0, ctx.options.nComponents));
   ctx.shareArray(alpha32);
   ctx.shareArray(results);
 }
@@ -340,7 +340,7 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
 function checkpointBuffers(ctx: Scheduler): Parts | undefined {
   if (!isInMemory(ctx)) return undefined;
   const { totals, alpha, alpha32, results } = ctx.buffers;
-  return toParts({ totals, alpha: alpha.subarray(0, ctx.options.topics), alpha32, results });
+  return toParts({ totals, alpha: alpha.subarray(0, ctx.options.nComponents), alpha32, results });
 }
 
 /** Pieces, distributed over the hosts, that the next pass needs. */
@@ -391,7 +391,7 @@ export const ldaRotation = defineTypedProgram({
       shape,
       plan: writePlan(ctx, shape),
       perWord: allocateWorkerCounts(ctx),
-      perTopic: allocateArray(ctx, i32(shape.topics)),
+      perTopic: allocateArray(ctx, i32(shape.nComponents)),
       staging: ctx.arena.allocate(stagingBytes(asCorpus(ctx.data))),
       images: [],
     };

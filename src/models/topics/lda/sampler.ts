@@ -49,31 +49,31 @@ export type Sampler = {
 
 /** The exact sampler's arrays. `maxWordTopics`: maximum topics per word. */
 const planSums = (
-  { topics, padded, tokensMax }: LdaShape,
+  { nComponents, padded, tokensMax }: LdaShape,
   allocate: Allocate,
-  maxWordTopics = topics,
+  maxWordTopics = nComponents,
 ): PlanFields => ({
   q: allocate(padded * 4),
-  counts: allocate(topics * 4),
-  marks: allocate(topics),
+  counts: allocate(nComponents * 4),
+  marks: allocate(nComponents),
   listed: allocate(maxWordTopics * 4),
-  sums: allocate(sumsBytes(topics)),
-  tops: allocate(topsBytes(topics)),
-  running: allocate(Math.min(topics, tokensMax) * 4),
+  sums: allocate(sumsBytes(nComponents)),
+  tops: allocate(topsBytes(nComponents)),
+  running: allocate(Math.min(nComponents, tokensMax) * 4),
 });
 
 /** The tables of the proposals, and the exact sampler's sums, which the first pass needs. */
 function planMh(shape: LdaShape, allocate: Allocate): PlanFields {
-  const { topics } = shape;
+  const { nComponents } = shape;
   return {
-    ...planSums(shape, allocate, Math.max(topics, MAX_VISIT_TOKENS)),
+    ...planSums(shape, allocate, Math.max(nComponents, MAX_VISIT_TOKENS)),
     steps: mhSteps,
     tokenTopics: allocate(MAX_VISIT_TOKENS * 4),
-    ends: allocate(topics * 4),
-    tableTopics: allocate(topics * 4),
-    guide: allocate(guideBytes(topics)),
-    alphaEnds: allocate(topics * 8),
-    alphaGuide: allocate(topics * 4),
+    ends: allocate(nComponents * 4),
+    tableTopics: allocate(nComponents * 4),
+    guide: allocate(guideBytes(nComponents)),
+    alphaEnds: allocate(nComponents * 8),
+    alphaGuide: allocate(nComponents * 4),
   };
 }
 
@@ -122,7 +122,12 @@ export function writePlan(ctx: LdaBaseContext, shape: LdaShape): StructView<type
   const { fields, end } = layOutPlan(shape, getSampler(ctx).plan, at);
   arena.wipe(at, end - at);
   const plan = viewStruct(arena, SamplerPlan, at);
-  plan.set({ k: shape.topics, bits: shape.bits, alpha: buffers.alpha32.byteOffset, ...fields });
+  plan.set({
+    k: shape.nComponents,
+    bits: shape.bits,
+    alpha: buffers.alpha32.byteOffset,
+    ...fields,
+  });
   return plan;
 }
 

@@ -20,7 +20,7 @@ export type TopicFacts = Pick<
   Corpus,
   'words' | 'documents' | 'tokens' | 'base' | 'classes' | 'vocabulary'
 > & {
-  readonly topics: number;
+  readonly nComponents: number;
   /** α of each topic. */
   readonly alpha: readonly number[];
   readonly beta: number;
@@ -135,10 +135,10 @@ export function getDocumentTopics(session: Session, trained: TrainedModel<TopicF
 
 /** The saved counts as plain arrays, without a copy. */
 function getWordTopics(session: Session, trained: TrainedModel<TopicFacts>): WordTopics {
-  const { topics, words, alpha, beta } = trained.facts;
+  const { nComponents, words, alpha, beta } = trained.facts;
   const at = tensorAddress(trained, 'topic_totals') / 4;
-  const totals = session.host.arena.i32.subarray(at, at + topics);
-  return { words, topics, ...readLocalCounts(session, trained, 'word'), totals, alpha, beta };
+  const totals = session.host.arena.i32.subarray(at, at + nComponents);
+  return { words, nComponents, ...readLocalCounts(session, trained, 'word'), totals, alpha, beta };
 }
 
 /** Copies trained topics to where kernels can read them. */

@@ -118,7 +118,7 @@ function documentBytes(
   const bytes = getSampler(ctx).documentBytes(
     first,
     last,
-    shape.topics,
+    shape.nComponents,
     maxTokens,
     rowStart,
     count,
@@ -254,7 +254,7 @@ function allocateInMemory(ctx: LdaContext, part: number, windows: readonly Uint3
 function buildWindow(ctx: LdaContext, descriptor: Uint32Array, range: Range): void {
   const { kernels, arena } = ctx;
   const { perWord: cursors, shape } = ctx.state;
-  const { words, topics } = shape;
+  const { words, nComponents } = shape;
   const [places = 0, topicsAt = 0, starts = 0, documents = 0] = descriptor;
   arena.wipe(cursors, words * 4);
   forEachSegment(getBlockSource(ctx), range, ({ rowStart, index, count }, first, last) => {
@@ -267,7 +267,7 @@ function buildWindow(ctx: LdaContext, descriptor: Uint32Array, range: Range): vo
     offset = callKernel(ctx, getSampler(ctx).layoutKernel, {
       first,
       last,
-      k: topics,
+      k: nComponents,
       place: offset,
       rowStart,
       index,

@@ -55,9 +55,9 @@ export function tableSizes(ctx: LdaBaseContext) {
 
 /** Splits the words into blocks, by the counts of all hosts. */
 export function partitionWords(ctx: LdaBaseContext & ArraySharing): void {
-  const { words, topics } = ldaShape(ctx);
+  const { words, nComponents } = ldaShape(ctx);
   const { wordFrequencies: counts, blocks } = ctx.buffers;
-  ctx.kernels.lda_blocks(words, topics, ctx.partitions, counts.byteOffset, blocks.byteOffset);
+  ctx.kernels.lda_blocks(words, nComponents, ctx.partitions, counts.byteOffset, blocks.byteOffset);
   ctx.shareArray(blocks);
 }
 
@@ -79,7 +79,7 @@ export function buildBlock(ctx: LdaContext, block: number): void {
   const lengths = allocatePiece('lengths', sizes);
   allocatePiece('entries', entries);
   const tokens = wordCountsAddress(ctx, block);
-  kernels.lda_rows(sizes[block]! / 4, ctx.state.shape.topics, tokens, rows, lengths);
+  kernels.lda_rows(sizes[block]! / 4, ctx.state.shape.nComponents, tokens, rows, lengths);
 }
 
 /** Frees the memory of a block for another one. */

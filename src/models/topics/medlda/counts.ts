@@ -44,7 +44,7 @@ export function partitionWords(ctx: MedldaBaseContext & ArraySharing): void {
   const { kernels, partitions: grid } = ctx;
   const { wordFrequencies, blocks, wordTokens, totals, meanTotals, results } = ctx.buffers;
   const { length: words, byteOffset: counts } = wordFrequencies;
-  kernels.lda_blocks(words, ctx.options.topics, grid, counts, blocks.byteOffset);
+  kernels.lda_blocks(words, ctx.options.nComponents, grid, counts, blocks.byteOffset);
   kernels.lda_starts(words, counts, wordTokens.byteOffset);
   for (const array of [totals, meanTotals, results]) array.fill(0);
   ctx.shareArray(blocks.subarray(0, grid + 1));
@@ -79,8 +79,8 @@ export function writeLocalTokens(
   for (const array of [documentRows, wordRows, meanRows, eta, etaSums])
     arena.wipe(array.byteOffset, array.byteLength);
   for (let t = 0; options.from !== undefined && t < classes.length; t++) {
-    const weights = options.from.weights + t * options.topics * 4;
-    arena.copy(eta.byteOffset + t * tableRowBytes(options), weights, options.topics * 4);
+    const weights = options.from.weights + t * options.nComponents * 4;
+    arena.copy(eta.byteOffset + t * tableRowBytes(options), weights, options.nComponents * 4);
   }
   // The scheduler balances the parts by their tokens.
   for (const part of rangeItems(hostParts(ctx, ctx.partitions, host))) {
@@ -101,14 +101,14 @@ export function countDocumentEntries(ctx: MedldaContext, part: number): void {
 /** Writes a part's counts in the sparse form that is saved, after this host's earlier parts. Returns their log p(z). */
 export function exportDocuments(ctx: MedldaContext, part: number): number {
   const { kernels, buffers, options } = ctx;
-  const { topics, alpha } = options;
+  const { nComponents, alpha } = options;
   const { first, last } = partDocumentRange(ctx, part);
   const localParts = hostParts(ctx, ctx.partitions, hostOfWorker(ctx, ctx.worker));
   const before = sumOverParts(ctx, localParts.first, sumFields.entries);
   const place = sumOverParts(ctx, part, sumFields.entries);
   const end = callKernel(ctx, 'medlda_export', {
     count: last - first,
-    k: topics,
+    k: nComponents,
     rowBytes: tableRowBytes(options),
     place,
     rows: viewRows(ctx, buffers.documentRows, { first, last }),
@@ -120,7 +120,7 @@ export function exportDocuments(ctx: MedldaContext, part: number): number {
     kernels.lda_rises(end - place, alpha, buffers.docCounts.byteOffset + (place - before) * 4) -
     kernels.lda_length_rises(
       last - first,
-      topics * alpha,
+      nComponents * alpha,
       buffers.tokenStarts.byteOffset + first * 4,
     )
   );
@@ -142,7 +142,7 @@ export function exportWords(ctx: MedldaContext): void {
   for (const name of ['word', 'mean'] as const) {
     callKernel(ctx, 'medlda_export', {
       count: asCorpus(ctx.data).words,
-      k: options.topics,
+      k: options.nComponents,
       rowBytes: tableRowBytes(options),
       place: 0,
       rows: buffers[`${name}Rows`],
@@ -156,10 +156,10 @@ export function exportWords(ctx: MedldaContext): void {
 /** log p(w | z), of the counts that `exportWords` wrote. */
 export function computeWordLikelihood(ctx: MedldaBaseContext): number {
   const { kernels, buffers } = ctx;
-  const { topics, beta } = ctx.options;
+  const { nComponents, beta } = ctx.options;
   const { counts } = viewCountLists(ctx, 'word');
   return (
     kernels.lda_rises(counts.length, beta, counts.byteOffset) +
-    kernels.lda_totals(topics, asCorpus(ctx.data).words * beta, buffers.totals.byteOffset)
+    kernels.lda_totals(nComponents, asCorpus(ctx.data).words * beta, buffers.totals.byteOffset)
   );
 }

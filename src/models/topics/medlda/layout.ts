@@ -41,7 +41,7 @@ import { asCorpus, blockStart, countLocalSizes, sumCells } from '../lda/layout.t
 import { align } from '../../../engine/memory/address.ts';
 
 export type MedldaOptions = {
-  readonly topics: number;
+  readonly nComponents: number;
   /** α of every topic. */
   readonly alpha: number;
   readonly beta: number;
@@ -81,14 +81,19 @@ export type MedldaContext = TypedPushContext<MedldaOptions, MedldaState, MedldaB
 /** What workers and the scheduler both have. */
 export type MedldaBaseContext = TypedContext<MedldaOptions, MedldaBuffers>;
 
-export const tableRowBytes = (options: MedldaOptions): number => tableWidth(options.topics) * 4;
+export const tableRowBytes = (options: MedldaOptions): number =>
+  tableWidth(options.nComponents) * 4;
 
 /** Some rows of a table. */
 export const viewRows = <T extends TypedArray>(
   { options }: MedldaBaseContext,
   table: T,
   { first, last }: Range,
-) => table.subarray(first * tableWidth(options.topics), last * tableWidth(options.topics)) as T;
+) =>
+  table.subarray(
+    first * tableWidth(options.nComponents),
+    last * tableWidth(options.nComponents),
+  ) as T;
 
 export const blockWords = (ctx: MedldaBaseContext, block: number): Range => ({
   first: blockStart(ctx, block),
@@ -99,7 +104,8 @@ export const tokenStart = ({ buffers }: MedldaBaseContext, document: number): nu
   buffers.tokenStarts[document]!;
 
 /** Bytes of a K × K system of f64, followed by its right-hand side. */
-export const systemBytes = ({ topics }: MedldaOptions): number => topics * (topics + 1) * 8;
+export const systemBytes = ({ nComponents }: MedldaOptions): number =>
+  nComponents * (nComponents + 1) * 8;
 
 /** Maximum bytes of the systems that are summed together. */
 const groupBytes = 8 * 2 ** 20;
@@ -111,12 +117,12 @@ export const classesPerGroup = ({ options, data }: Setup<MedldaOptions>): number
 export function medldaBuffers(setup: Setup<MedldaOptions>) {
   const { partitions: grid, options } = setup;
   const { words, tokens, documents, classes } = asCorpus(setup.data);
-  const { topics } = options;
-  const width = tableWidth(options.topics);
-  const wordEntries = Math.min(tokens, words * topics);
+  const { nComponents } = options;
+  const width = tableWidth(options.nComponents);
+  const wordEntries = Math.min(tokens, words * nComponents);
   const local = countLocalSizes(asCorpus(setup.data));
-  const documentEntries = Math.min(local.tokens, local.documents * topics);
-  const meanEntries = Math.min(tokens * options.samples, words * topics);
+  const documentEntries = Math.min(local.tokens, local.documents * nComponents);
+  const meanEntries = Math.min(tokens * options.samples, words * nComponents);
   const hostSystems = Math.ceil(classesPerGroup(setup) / setup.hosts.length);
   return {
     ...wordFrequencyBuffers(setup),
@@ -130,10 +136,10 @@ export function medldaBuffers(setup: Setup<MedldaOptions>) {
     blocks: i32(2 * (grid + 1)),
     wordRows: i32(words * width),
     meanRows: i32(words * width),
-    ...topicTotalBuffers(grid, topics),
+    ...topicTotalBuffers(grid, nComponents),
     eta: f32(classes.length * width),
-    etaSums: f64(classes.length * topics),
-    weights: f32(classes.length * topics),
+    etaSums: f64(classes.length * nComponents),
+    weights: f32(classes.length * nComponents),
     systems: f64((hostSystems * systemBytes(options)) / 8),
     sums: f64(grid * sumCells),
     results: f64(4),
@@ -143,7 +149,7 @@ export function medldaBuffers(setup: Setup<MedldaOptions>) {
     meanStarts: i32(words + 1),
     meanTopics: i32(meanEntries),
     meanCounts: i32(meanEntries),
-    meanTotals: i32(topics),
+    meanTotals: i32(nComponents),
     docStarts: i32(local.documents + 1),
     docTopics: i32(documentEntries),
     docCounts: i32(documentEntries),
@@ -174,7 +180,7 @@ export function checkpointBuffers({ buffers }: MedldaBaseContext): Parts {
 
 /** Lays out a thread's plan at `at`, followed by its private arrays. */
 function layOutScratch({ options, data }: Setup<MedldaOptions>, at: number) {
-  const { topics } = options;
+  const { nComponents } = options;
   const row = tableRowBytes(options);
   const classes = asCorpus(data).classes.length;
   let end = at + align(MedldaPlan.bytes, 16);
@@ -186,14 +192,14 @@ function layOutScratch({ options, data }: Setup<MedldaOptions>, at: number) {
   const arrays = {
     inverse: allocate(row),
     running: allocate(row),
-    factors: allocate(topics * row),
-    stamps: allocate(topics * 4),
+    factors: allocate(nComponents * row),
+    stamps: allocate(nComponents * 4),
     residuals: allocate(classes * 4),
     gains: allocate(classes * 4),
     without: allocate(classes * 4),
-    stayWeights: allocate(topics * 4),
+    stayWeights: allocate(nComponents * 4),
   };
-  const [random, work] = [allocate(16), allocate(weightsWorkBytes(topics))];
+  const [random, work] = [allocate(16), allocate(weightsWorkBytes(nComponents))];
   return { arrays, random, work, end };
 }
 
@@ -202,11 +208,11 @@ export const stateBytes = (setup: Setup<MedldaOptions>): number => layOutScratch
 /** Writes a thread's plan to its scratch, and allocates its private arrays. */
 export function writePlan(ctx: MedldaBaseContext): Omit<MedldaState, 'perWord' | 'perTopic'> {
   const { arena, buffers, scratch, options } = ctx;
-  const { topics, alpha, beta, cost, margin, sets } = options;
+  const { nComponents, alpha, beta, cost, margin, sets } = options;
   const { words, classes } = asCorpus(ctx.data);
   const { arrays, random, work } = layOutScratch(ctx, scratch.at);
   viewStruct(arena, MedldaPlan, scratch.at).set({
-    k: topics,
+    k: nComponents,
     rowBytes: tableRowBytes(options),
     classes: classes.length,
     starts: buffers.tokenStarts.byteOffset,
@@ -232,7 +238,7 @@ export function writePlan(ctx: MedldaBaseContext): Omit<MedldaState, 'perWord' |
 export const createState = (ctx: MedldaBaseContext): MedldaState => ({
   ...writePlan(ctx),
   perWord: allocateWorkerCounts(ctx),
-  perTopic: allocateArray(ctx, i32(ctx.options.topics)),
+  perTopic: allocateArray(ctx, i32(ctx.options.nComponents)),
 });
 
 /** Approximate work per kernel call, in topics × classes × tokens. It takes a few milliseconds. */
@@ -241,7 +247,8 @@ const cellsPerCall = 1 << 24;
 /** Splits documents [first, last) into kernel calls of a few milliseconds. */
 export function* splitIntoCalls(ctx: MedldaContext, { first, last }: Range): Generator<Range> {
   const tokens = tokenStart(ctx, last) - tokenStart(ctx, first);
-  const cells = (tokens + last - first) * ctx.options.topics * asCorpus(ctx.data).classes.length;
+  const cells =
+    (tokens + last - first) * ctx.options.nComponents * asCorpus(ctx.data).classes.length;
   for (const call of ranges(last - first, Math.max(1, Math.ceil(cells / cellsPerCall)))) {
     ctx.poll();
     yield { first: first + call.first, last: first + call.last };

@@ -104,17 +104,17 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
     options: program,
   });
   const { results, weights: classWeights } = runResult.buffers;
-  const { topics, beta } = program;
+  const { nComponents, beta } = program;
   const facts: MedldaFacts = {
     samples: results[resultFields.summed]!,
-    topics,
-    alpha: new Array<number>(topics).fill(program.alpha),
+    nComponents,
+    alpha: new Array<number>(nComponents).fill(program.alpha),
     beta,
     ...corpusFacts(data),
     ...classMetadata(data),
     ...(data.sets && { sets: data.sets }),
   };
-  const shape = [data.classes.length, topics];
+  const shape = [data.classes.length, nComponents];
   const weights: Tensor = { name: 'class_weights', shape, at: classWeights.byteOffset };
   const documents = createDocumentTensors(session, runResult, { data, cell: sumFields.entries });
   const batch = {
@@ -184,7 +184,7 @@ function toMeanModel({
  */
 async function classify(session: Session, trained: TrainedModel<MedldaFacts>, data: Corpus) {
   const { arena } = session.host;
-  const { topics, words, alpha, classes } = trained.facts;
+  const { nComponents, words, alpha, classes } = trained.facts;
   const weights = tensorAddress(trained, 'class_weights');
   const scoresBytes = classes.length * 4;
   const predictedClasses = arena.allocate(data.documents * 4);
@@ -202,14 +202,14 @@ async function classify(session: Session, trained: TrainedModel<MedldaFacts>, da
       correct += callKernel(session.host, 'medlda_classes', {
         documents,
         T: classes.length,
-        k: topics,
+        k: nComponents,
         V: words,
         alpha: alpha[0]!,
         rowStart,
         index,
         count,
         targets: target,
-        mixtures: mixtures.byteOffset + document * topics * 8,
+        mixtures: mixtures.byteOffset + document * nComponents * 8,
         eta: weights,
         classes: predictedClasses + document * 4,
         scores: scores + document * scoresBytes,

@@ -65,12 +65,12 @@ export const resolvePrior = (
 export function resolveMedldaOptions(request: MedldaRequest): Omit<MedldaOptions, 'sets'> {
   const { maxIter = defaultMaxIter } = request;
   const {
-    nComponents: topics,
+    nComponents,
     docTopicPrior: alpha,
     topicWordPrior: beta,
     cost,
     margin,
     samples,
   } = request.options;
-  return { topics, alpha, beta, cost, margin, maxIter, samples: Math.min(maxIter, samples) };
+  return { nComponents, alpha, beta, cost, margin, maxIter, samples: Math.min(maxIter, samples) };
 }

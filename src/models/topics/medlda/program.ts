@@ -126,7 +126,7 @@ type State = { pass: number };
 /** Draws topics, λ and η once; returns true after the last pass. */
 function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   const { kernels } = ctx;
-  const { maxIter, samples, topics } = ctx.options;
+  const { maxIter, samples, nComponents } = ctx.options;
   const { results, totals, meanTotals } = ctx.buffers;
   const pass = state.pass++;
   const drift = yield* sweep(ctx, pass);
@@ -136,7 +136,7 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   const addsToMean = isLast || pass > maxIter - samples;
   if (addsToMean) results[resultFields.summed]! += 1;
   yield* drawAllLambdas(ctx, round, addsToMean);
-  if (addsToMean) kernels.i32_add(topics, totals.byteOffset, meanTotals.byteOffset);
+  if (addsToMean) kernels.i32_add(nComponents, totals.byteOffset, meanTotals.byteOffset);
   const labelled = sumField(ctx, sumFields.labelled);
   // This accuracy is far above the accuracy on new documents: topics are drawn with the labels, and reveal them.
   const fit = {

@@ -13,7 +13,7 @@ import type { MedldaFacts } from './options.ts';
 const axes = { tensors: { class_weights: { class: 0 } } };
 
 /** `given`: the documents as they were read. `data`: the same, with a class for each label if they have several. */
-type Batch = { readonly data: Corpus; readonly given: Corpus; readonly topics: number };
+type Batch = { readonly data: Corpus; readonly given: Corpus; readonly nComponents: number };
 
 /** Returns the initial topics and weights, and a function that merges its result with the saved model. */
 export async function prepareWarmStart(

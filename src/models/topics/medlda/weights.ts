@@ -27,8 +27,8 @@ export function hostClasses({ first, last }: Range, hosts: number, host: number)
   return { first: first + share.first, last: first + share.last };
 }
 
-const rightHandSide = ({ options: { topics } }: MedldaContext, system: number) =>
-  system + topics * topics * 8;
+const rightHandSide = ({ options: { nComponents } }: MedldaContext, system: number) =>
+  system + nComponents * nComponents * 8;
 
 /** Sums the systems of a group of classes into the buffer `systems`. Every worker must call it. */
 export function sumSystems(ctx: MedldaContext, _: number, classes: Range): void {
@@ -73,15 +73,15 @@ export function drawWeights(
 ): void {
   const { kernels, arena, buffers, options, hosts } = ctx;
   const { plan, work, random } = ctx.state;
-  const { topics } = options;
+  const { nComponents } = options;
   const { first } = hostClasses(classes, hosts.length, hostOfWorker(ctx, ctx.worker));
   const system = buffers.systems.byteOffset + (t - first) * systemBytes(options);
-  assert(kernels.cholesky(topics, system) === 0, 'medlda: I + Σ z̄ z̄ᵀ c² / λ is positive');
+  assert(kernels.cholesky(nComponents, system) === 0, 'medlda: I + Σ z̄ z̄ᵀ c² / λ is positive');
   const prng = createRandomStream(ctx, round, t);
   arena.i32.set([prng.uint32(), prng.uint32()], random / 4);
-  const etaSums = viewRecord(buffers.etaSums, t, topics);
+  const etaSums = viewRecord(buffers.etaSums, t, nComponents);
   const sums = addsToMean ? etaSums.byteOffset : 0;
   kernels.medlda_weights(t, plan, system, rightHandSide(ctx, system), sums, work, random);
-  ctx.shareArray(viewRecord(buffers.eta, t, tableWidth(topics)));
+  ctx.shareArray(viewRecord(buffers.eta, t, tableWidth(nComponents)));
   if (addsToMean) ctx.shareArray(etaSums);
 }

@@ -45,16 +45,16 @@ function addPrior(
   { low, high, copy }: { readonly low: number; readonly high: number; readonly copy: Int32Array },
   sign: 1 | -1,
 ): void {
-  const { from, topics } = ctx.options;
+  const { from, nComponents } = ctx.options;
   if (from?.isPrior !== true) return;
   const { i32 } = ctx.arena;
-  const [table, width] = [ctx.buffers.wordRows, tableWidth(topics)];
+  const [table, width] = [ctx.buffers.wordRows, tableWidth(nComponents)];
   for (let word = low; word < high; word++) {
     for (let at = i32[from.starts / 4 + word]!; at < i32[from.starts / 4 + word + 1]!; at++) {
       table[word * width + i32[from.topics / 4 + at]!]! += sign * i32[from.counts / 4 + at]!;
     }
   }
-  for (let k = 0; k < topics; k++) copy[k]! += sign * i32[from.totals / 4 + k]!;
+  for (let k = 0; k < nComponents; k++) copy[k]! += sign * i32[from.totals / 4 + k]!;
 }
 
 /** Returns the part's term of the drift after the previous stratum, or 0 in the first of a pass. */
@@ -111,7 +111,7 @@ function countInconsistentRows(ctx: MedldaContext, rows: Range & { of: 'document
   const { first, last, of } = rows;
   const starts = (of === 'document' ? buffers.tokenStarts : buffers.wordTokens).subarray(first);
   const table = viewRows(ctx, buffers[`${of}Rows`], rows);
-  const sizes = [last - first, options.topics, tableRowBytes(options)] as const;
+  const sizes = [last - first, options.nComponents, tableRowBytes(options)] as const;
   return addToSums(ctx, `${of}s`, (totals) =>
     kernels.medlda_lost(...sizes, starts.byteOffset, table.byteOffset, totals),
   );

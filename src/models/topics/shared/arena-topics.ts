@@ -38,17 +38,20 @@ export function allocateZeros({ arena }: KernelMemory, bytes: number): number {
 
 export function loadTopics(memory: KernelMemory, model: WordTopics): ArenaTopics {
   const { arena, kernels } = memory;
-  const { words, topics, beta } = model;
+  const { words, nComponents, beta } = model;
   const localWords = model.starts.length - 1;
   const isWhole = model.first === undefined && model.filed === undefined;
   assert(!isWhole || localWords === words, 'starts has V + 1 entries');
-  assert(model.totals.length === topics && model.alpha.length === topics, 'K totals and alphas');
-  const topicStats = arena.allocate(topics * TopicStats.bytes + 16);
+  assert(
+    model.totals.length === nComponents && model.alpha.length === nComponents,
+    'K totals and alphas',
+  );
+  const topicStats = arena.allocate(nComponents * TopicStats.bytes + 16);
   const addresses = [model.starts, model.topic, model.count].map((values) =>
     ensureInArena(memory, values),
   );
   const [starts = 0, topic = 0, count = 0] = addresses;
-  const fields = { k: topics, words, starts, topic, count, stats: topicStats, beta };
+  const fields = { k: nComponents, words, starts, topic, count, stats: topicStats, beta };
   const plan = allocateStruct(arena, TopicsPlan, fields);
   const alpha = ensureInArena(memory, Float64Array.from(model.alpha));
   kernels.topics_facts(plan, alpha, ensureInArena(memory, model.totals));
@@ -69,11 +72,11 @@ export function loadTopics(memory: KernelMemory, model: WordTopics): ArenaTopics
 /** Writes K × i32: each topic's index in `chosen`, or −1 if it is not chosen. Returns the address. */
 export function writeTopicSlots(
   { arena }: KernelMemory,
-  topics: number,
+  nComponents: number,
   chosen: readonly number[],
 ): number {
-  const at = arena.allocate(topics * 4 + 16);
-  arena.i32.fill(-1, at / 4, at / 4 + topics);
+  const at = arena.allocate(nComponents * 4 + 16);
+  arena.i32.fill(-1, at / 4, at / 4 + nComponents);
   chosen.forEach((topic, number) => (arena.i32[at / 4 + topic] = number));
   return at;
 }

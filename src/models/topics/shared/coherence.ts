@@ -59,9 +59,9 @@ function buildPairIndex(
   lists: readonly (readonly number[])[],
   top: number,
 ) {
-  const topics = lists.length;
+  const nComponents = lists.length;
   const starts = allocateZeros(memory, (words + 1) * 4);
-  const places = allocateZeros(memory, topics * top * 4);
+  const places = allocateZeros(memory, nComponents * top * 4);
   const { i32 } = memory.arena;
   const entries = lists.flatMap((list, k) =>
     list.map((word, rank) => ({ word, place: 32 * k + rank })),
@@ -73,9 +73,9 @@ function buildPairIndex(
   return {
     starts,
     places,
-    counts: allocateZeros(memory, topics * top * top * 4),
+    counts: allocateZeros(memory, nComponents * top * top * 4),
     top,
-    topics,
+    nComponents,
     words,
   };
 }
@@ -88,12 +88,12 @@ export async function computeCoherence(
   const { session, placed, data } = inference;
   return collective(session.world, 'coherence', async (comm) => {
     const { host, world } = session;
-    const { words, topics } = placed.model;
+    const { words, nComponents } = placed.model;
     const best = await rankTopWordsAcrossHosts(host, placed, { top, world, comm });
-    const lists = Array.from({ length: topics }, (_, k) => best(k).map(({ item }) => item));
+    const lists = Array.from({ length: nComponents }, (_, k) => best(k).map(({ item }) => item));
     const pairs = buildPairIndex(host, words, lists, top);
     await runInference(inference, { kind: 'cooccurrence', ...pairs });
-    const cells = topics * top * top;
+    const cells = nComponents * top * top;
     const counts = host.arena.i32.subarray(pairs.counts / 4, pairs.counts / 4 + cells);
     await allReduceSums(world, comm, counts);
     const at = (k: number, i: number, j: number) => (k * top + i) * top + j;

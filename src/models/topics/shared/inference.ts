@@ -16,7 +16,7 @@ import { sumBy } from '../../../base/lists.ts';
 type DocumentTask = {
   /** Byte offset of the model's plan: see ArenaTopics. */
   readonly plan: number;
-  readonly topics: number;
+  readonly nComponents: number;
   readonly words: number;
   /** Length of this host's longest document, in tokens. */
   readonly longest: number;
@@ -25,7 +25,7 @@ type DocumentTask = {
 
 /** Byte offsets of the arrays that topics_cooccur describes. */
 type PairIndex = {
-  readonly topics: number;
+  readonly nComponents: number;
   readonly words: number;
   readonly top: number;
   readonly starts: number;
@@ -122,16 +122,20 @@ export const inferenceProgram = defineTypedProgram({
   buffers: inferenceBuffers,
   start({ arena, kernels, options }): State {
     const allocateZeros = () => {
-      const at = arena.allocate(options.topics * 4 + 16);
-      arena.wipe(at, options.topics * 4);
+      const at = arena.allocate(options.nComponents * 4 + 16);
+      arena.wipe(at, options.nComponents * 4);
       return at;
     };
     if (options.kind === 'cooccurrence') {
       return { sampler: undefined, masks: allocateZeros(), touched: allocateZeros() };
     }
-    const { plan, topics, longest: tokens } = options;
+    const { plan, nComponents, longest: tokens } = options;
     const particles = options.kind === 'left-to-right' ? options.particles : 0;
-    const sampler = createDocumentSampler({ arena, kernels }, plan, { topics, tokens, particles });
+    const sampler = createDocumentSampler({ arena, kernels }, plan, {
+      nComponents,
+      tokens,
+      particles,
+    });
     return { sampler, masks: 0, touched: 0 };
   },
   push(ctx, { partition }: PartitionWork) {

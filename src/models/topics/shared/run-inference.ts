@@ -33,11 +33,11 @@ export function runInference({ session, data, seed }: InferenceInput, options: I
 }
 
 function createDocumentTask({ session, placed, data }: InferenceInput, sweeps: Sweeps) {
-  const { topics, words } = placed.model;
+  const { nComponents, words } = placed.model;
   const longest = data.blocks.reduce((max, { documents, rowStart, count }) => {
     return Math.max(max, session.host.kernels.topics_longest(documents, rowStart, count));
   }, 0);
-  return { plan: placed.plan, topics, words, longest, sweeps };
+  return { plan: placed.plan, nComponents, words, longest, sweeps };
 }
 
 /** Held-out score of documents: see sampler.ts. Words that the model does not have are left out. */
@@ -82,9 +82,9 @@ export async function inferMixtures(
   readonly topicCounts: Int32Array;
   readonly slots: number;
 }> {
-  const { topics } = input.placed.model;
+  const { nComponents } = input.placed.model;
   const threshold = dense ? 0 : mixtureThreshold;
-  const slots = dense ? topics : Math.min(topics, Math.floor(1 / threshold));
+  const slots = dense ? nComponents : Math.min(nComponents, Math.floor(1 / threshold));
   const task = { kind: 'mixtures', threshold, slotsPerDocument: slots } as const;
   const { buffers } = await runInference(input, { ...task, ...createDocumentTask(input, sweeps) });
   return { mixtures: buffers.mixtures, topicCounts: buffers.found, slots };
@@ -118,5 +118,5 @@ export async function predictTopics(
 ): Promise<TopicPredictions> {
   const getMixture = await createMixtureReader(input, { dense });
   const documents = input.data.blocks.reduce((sum, block) => sum + block.documents, 0);
-  return { kind: 'topics', documents, topics: input.placed.model.topics, of: getMixture };
+  return { kind: 'topics', documents, topics: input.placed.model.nComponents, of: getMixture };
 }

@@ -16,7 +16,7 @@ import type { Sweeps } from './inference-settings.ts';
 import { bindKernel } from '../../core/solver/buffers.ts';
 
 export type SamplerSizes = {
-  readonly topics: number;
+  readonly nComponents: number;
   /** Maximum document length, in tokens. */
   readonly tokens: number;
   /** Number of particles for `leftToRight`; 0 if it is not used. */
@@ -45,17 +45,17 @@ export type DocumentSampler = {
   mixture(sweeps: Sweeps, threshold: number, out: number): number;
 };
 
-function allocateSampler(memory: KernelMemory, { topics, tokens, particles }: SamplerSizes) {
+function allocateSampler(memory: KernelMemory, { nComponents, tokens, particles }: SamplerSizes) {
   const allocate = (bytes: number) => allocateZeros(memory, bytes);
   return {
     words: allocate(tokens * 4),
     z: allocate(tokens * 4),
     random: allocate(16),
-    masses: allocate(topics * 8),
-    counts: allocate(topics * 4),
-    sums: allocate(topics * 4),
-    touched: allocate(topics * 4),
-    work: particles === 0 ? 0 : allocate(leftToRightWorkBytes(topics, tokens, particles)),
+    masses: allocate(nComponents * 8),
+    counts: allocate(nComponents * 4),
+    sums: allocate(nComponents * 4),
+    touched: allocate(nComponents * 4),
+    work: particles === 0 ? 0 : allocate(leftToRightWorkBytes(nComponents, tokens, particles)),
   };
 }
 

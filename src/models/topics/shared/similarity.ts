@@ -34,7 +34,7 @@ export function computeHellingerDistances(
   const n = chosen.length;
   return withArenaScope(memory, async () => {
     const { arena } = memory;
-    const slot = writeTopicSlots(memory, model.topics, chosen);
+    const slot = writeTopicSlots(memory, model.nComponents, chosen);
     const [work, sums] = [allocateZeros(memory, overlapWorkBytes(n)), allocateZeros(memory, n * 8)];
     const products = allocateZeros(memory, n * n * 8);
     await forEachWordPart(memory, placed, ({ plan }) => {

@@ -11,10 +11,10 @@ import { i32, viewRecord } from '../../core/solver/buffers.ts';
 import type { ArraySharing, TypedContext } from '../../core/solver/typed-program.ts';
 import { checkTopicTotals } from './stored.ts';
 
-export const topicTotalBuffers = (grid: number, topics: number) => ({
-  totals: i32(topics),
-  copies: i32(grid * topics),
-  topicSums: i32(3 * topics),
+export const topicTotalBuffers = (grid: number, nComponents: number) => ({
+  totals: i32(nComponents),
+  copies: i32(grid * nComponents),
+  topicSums: i32(3 * nComponents),
 });
 
 type TotalsContext = TypedContext<unknown, ReturnType<typeof topicTotalBuffers>>;

@@ -37,7 +37,7 @@ export type TopicCounts = {
 /** Word–topic counts of V = `words` words and K = `topics` topics, sparse by word. */
 export type WordTopics = TopicCounts & {
   readonly words: number;
-  readonly topics: number;
+  readonly nComponents: number;
   readonly totals: Int32Array;
   /** α of each topic, K numbers above 0. */
   readonly alpha: ArrayLike<number>;

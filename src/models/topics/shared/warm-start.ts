@@ -46,9 +46,9 @@ async function countTokens({ host: { arena }, world }: Session, data: Corpus) {
 export async function loadWarmStartTopics(
   session: Session,
   from: TrainedModel,
-  { data, topics: requested }: { readonly data: Corpus; readonly topics: number },
+  { data, nComponents: requested }: { readonly data: Corpus; readonly nComponents: number },
 ): Promise<WarmStartTopics> {
-  checkShape(from, 'topics', requested, 'n-components');
+  checkShape(from, 'nComponents', requested);
   const { arena } = session.host;
   const saved = viewIntegers(arena, from, 'word_starts');
   const counts = viewIntegers(arena, from, 'word_counts');

@@ -88,9 +88,9 @@ export function rankTopWords(
   const { model, tokens } = placed;
   const { top, lambda = 1 } = ranking;
   const minCount = lambda === 1 ? 1 : minWordCount(tokens);
-  const { chosen = Array.from({ length: model.topics }, (_, topic) => topic) } = ranking;
+  const { chosen = Array.from({ length: model.nComponents }, (_, topic) => topic) } = ranking;
   return buildRankedLists(memory, { count: chosen.length, top }, (lists, toGlobalIndices) => {
-    const slot = writeTopicSlots(memory, model.topics, chosen);
+    const slot = writeTopicSlots(memory, model.nComponents, chosen);
     return forEachWordPart(memory, placed, ({ plan, totals, model: { first, starts } }) => {
       const words = starts.length - 1;
       callKernel(memory, 'topics_top', {
@@ -117,7 +117,7 @@ export async function rankTopWordsAcrossHosts(
 ): Promise<RankedLists> {
   const local = await rankTopWords(memory, placed, ranking);
   if (placed.model.first === undefined) return local;
-  const length = ranking.chosen?.length ?? placed.model.topics;
+  const length = ranking.chosen?.length ?? placed.model.nComponents;
   const lists = await allReduceList(world, comm, {
     items: Array.from({ length }, (_, list) => local(list)),
     merge: (byHost) =>
@@ -142,7 +142,7 @@ export function findTypicalDocuments(
     least = tokens / Math.max(1, documents.documents) / 2,
   }: { readonly documents: DocTopics; readonly top: number; readonly least?: number },
 ): Promise<RankedLists> {
-  return buildRankedLists(memory, { count: model.topics, top }, (lists, toGlobalIndices) =>
+  return buildRankedLists(memory, { count: model.nComponents, top }, (lists, toGlobalIndices) =>
     forEachDocumentPart(memory, documents, ({ first, documents: n, starts, topic, count }) => {
       callKernel(memory, 'topics_typical', {
         plan,

@@ -66,7 +66,7 @@ function describeTrees({ arena, options }: GroupContext): Fields {
   return {
     lambda,
     alpha,
-    minHessian: options.minLeaf,
+    minHessian: options.minHessian,
     high: getMaxLeafValue(options),
     minGain: Math.max(gamma, getMinGain(loss)),
     smoothing: getCategorySmoothing(loss),

@@ -29,12 +29,12 @@ export function limitsHessians({ weights }: Samples, options: Options): boolean 
 /** The minimum weight of a leaf, and its minimum rows if they need counting. */
 export function planLeafLimits(data: Samples, options: TreeOptions) {
   const [{ rows, weights }, { minSamplesLeaf: min = 1, minChildWeight }] = [data, options];
-  if (limitsHessians(data, options)) return { minLeaf: Math.max(minChildWeight, min) };
-  const minLeaf = minChildWeight / (weights?.unit ?? 1);
-  if (min === 1) return { minLeaf };
+  if (limitsHessians(data, options)) return { minHessian: Math.max(minChildWeight, min) };
+  const minHessian = minChildWeight / (weights?.unit ?? 1);
+  if (min === 1) return { minHessian };
   const rowBits = Math.ceil(Math.log2(rows + 1));
   // Each spare bit halves the children that are passed over, and the resolution of the Hessians.
   const spareBits = Math.min(5, Math.max(1, 22 - rowBits));
   const bits = Math.min(rowBits, Math.ceil(Math.log2(min)) + spareBits);
-  return { minLeaf, leafRows: { min, bits } };
+  return { minHessian, leafRows: { min, bits } };
 }

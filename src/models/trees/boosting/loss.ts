@@ -193,7 +193,7 @@ export async function createLoss(
 }
 
 /**
- * The hessian of a typical row, which the defaults of `minLeaf` and λ are multiples of. It is 1 if the options
+ * The hessian of a typical row, which the defaults of `minChildWeight` and λ are multiples of. It is 1 if the options
  * themselves count rows: see `curvature`.
  */
 export const getRowCurvature = ({ kind, curvature, unit = 1 }: Loss): number =>

@@ -116,10 +116,10 @@ async function resolveObjective(
   const size =
     options.task === 'ranking' ? Math.min(1, countEffectiveRows(table.data) / smallRankingRows) : 1;
   const rows = ((1 - share) * usual + share * ofMany) * size * countDefaultLeafRows(options);
-  const minLeaf = rows * row * (weights?.unit ?? 1);
+  const minChildWeight = rows * row * (weights?.unit ?? 1);
   return {
     loss,
-    ...resolver.applyRule('boosting-leaf', { minChildWeight: minLeaf, regLambda: row }),
+    ...resolver.applyRule('boosting-leaf', { minChildWeight, regLambda: row }),
   };
 }
 

@@ -68,15 +68,15 @@ export const createTrainer =
     { encoder, code }: Pick<BoostTable, 'encoder' | 'code'>,
   ) =>
   async (unscaled: BoostOptions, loss?: string) => {
-    // `minLeaf` and `lambda` are given in rows; the kernels expect them in units of the hessian.
+    // `minHessian` and `lambda` are given in rows; the kernels expect them in units of the hessian.
     const { curvature = 1 } = unscaled.loss;
-    const { minLeaf, lambda } = unscaled;
+    const { minHessian, lambda } = unscaled;
     const holdout = await planHoldout(session, data, { ...unscaled, randomState });
     const options = {
       ...unscaled,
       ...holdout,
       resumed: await countResumedTrees(session),
-      minLeaf: curvature * minLeaf,
+      minHessian: curvature * minHessian,
       lambda: curvature * lambda,
     };
     const stepNs = boostStepNs({ data, options });

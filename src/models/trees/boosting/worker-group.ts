@@ -42,7 +42,7 @@ export type BoostOptions = BinnedRows &
     /** See `getMaxLeafValue`. */
     readonly maxDeltaStep: number | undefined;
     readonly lambda: number;
-    readonly minLeaf: number;
+    readonly minHessian: number;
     readonly leafRows?: LeafRows | undefined;
     /** The L1 penalty on leaf values, and the minimum gain of a split. */
     readonly alpha?: number;

@@ -50,7 +50,7 @@ export type GrowOptions = Sampling & {
   /** Number of trees of the finished forest. */
   readonly trees: number;
   readonly maxDepth: number;
-  readonly minLeaf: number;
+  readonly minWeight: number;
   readonly minWeightFraction: number | undefined;
   readonly minSplit: number | undefined;
   readonly maxLeaves: number | undefined;
@@ -79,7 +79,7 @@ export type GrowOptions = Sampling & {
 };
 
 type Sizing = Pick<
-  Setup<Omit<GrowOptions, 'room' | 'maxFeatures' | 'minLeaf'>>,
+  Setup<Omit<GrowOptions, 'room' | 'maxFeatures' | 'minWeight'>>,
   'data' | 'options'
 >;
 
@@ -182,7 +182,7 @@ function describeLimits({ arena, options }: Worker, rows: number): FieldValues<t
   const {
     maxFeatures,
     maxDepth,
-    minLeaf,
+    minWeight,
     minSplit = 0,
     minDecrease = 0,
     isEntropy,
@@ -193,7 +193,7 @@ function describeLimits({ arena, options }: Worker, rows: number): FieldValues<t
   return {
     maxFeatures,
     depth: maxDepth === 0 ? -1 : maxDepth,
-    minWeight: minLeaf,
+    minWeight,
     minWeightFraction: options.minWeightFraction ?? 0,
     minSplit,
     minDecrease,

@@ -65,7 +65,7 @@ async function growUntilUseful(session: Session, { data, grow }: ForestGrower, s
   const mark = session.host.arena.mark();
   for (let minSamplesLeaf = shape.minSamplesLeaf!; ; minSamplesLeaf *= leafGrowth) {
     const forest = await grow(session, { ...shape, minSamplesLeaf });
-    const isLast = 2 * leafGrowth * Math.fround(forest.options.minLeaf) > data.rows;
+    const isLast = 2 * leafGrowth * Math.fround(forest.options.minWeight) > data.rows;
     if (isLast || (await hasEndedEarly(session))) return { forest, minSamplesLeaf };
     const outOfBag = await evaluateAllOutOfBag(session, forest.grown, forest.bags);
     if (!(await losesToBaseline(session, data, outOfBag)))

@@ -248,7 +248,7 @@ export async function prepareForest(session: Session, request: ForestRequest) {
     ...encoded?.facts,
     ...(hasSameRows && { samplingHash }),
   } as const;
-  const unsized: Omit<GrowOptions, 'room' | 'maxFeatures' | 'minLeaf'> = {
+  const unsized: Omit<GrowOptions, 'room' | 'maxFeatures' | 'minWeight'> = {
     ...binned,
     columns,
     ...describeSplits(userOptions, data.rows, isNumber),
@@ -269,7 +269,7 @@ export async function prepareForest(session: Session, request: ForestRequest) {
       ...unsized,
       room,
       maxFeatures: countSplitFeatures(shape.maxFeatures, columns.length),
-      minLeaf: weighLeaf(session.host.arena, data, {
+      minWeight: weighLeaf(session.host.arena, data, {
         ...userOptions,
         ...shape,
         weights: binned.weights,

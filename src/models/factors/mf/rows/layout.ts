@@ -64,8 +64,8 @@ export function rowsShape(setup: SizeInputs<RowsOptions>): RowsShape {
   const { options } = setup;
   const skip = options.bias ? 2 : 0;
   const targetWidth = options.subspace === 0 ? defaultBlockWidth[options.solver] : options.subspace;
-  const blocks = Math.ceil((options.rank + skip) / targetWidth);
-  const b = align(Math.ceil((options.rank + skip) / blocks), 4);
+  const blocks = Math.ceil((options.nComponents + skip) / targetWidth);
+  const b = align(Math.ceil((options.nComponents + skip) / blocks), 4);
   const lanes = b * blocks;
   return {
     grid: partsPerSide,

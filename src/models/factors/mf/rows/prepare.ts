@@ -129,13 +129,13 @@ const itemInitScale = 0.1;
 /** Initialises the user and item rows of a part: small and random, with products near the mean. */
 export function initializePartRows(ctx: RowsContext, part: number): void {
   const { state, options, seed } = ctx;
-  const { rank, bias } = options;
+  const { nComponents, bias } = options;
   const { lanes, rowBytes, skip } = state.shape;
   const isImplicit = options.confidence > 0;
   const mean = bias || isImplicit ? 0 : getRatings(ctx).mean;
-  const level = Math.sqrt(Math.abs(mean) / rank);
+  const level = Math.sqrt(Math.abs(mean) / nComponents);
   const unit = isImplicit ? 1 : Math.sqrt(readResult(ctx, 'scale') || 1);
-  const args = { lanes, skip, rank, seed, level, nonNegative: options.nonNegative };
+  const args = { lanes, skip, nComponents, seed, level, nonNegative: options.nonNegative };
   for (const side of sides) {
     const { count, ids } = getPartIds(ctx, side, part);
     const rows = ensurePiece(ctx, `${side}s`, { side, part, bytesPerRow: rowBytes });

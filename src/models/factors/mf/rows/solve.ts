@@ -114,7 +114,7 @@ export function solvePart(ctx: RowsContext, part: number, task: SolveTask): void
   const descriptor = openPart(ctx, side, part, pilot);
   writePlan(ctx, part, task);
   const { plan, shape } = state;
-  const lanes = align(shape.skip + options.rank, 4);
+  const lanes = align(shape.skip + options.nComponents, 4);
   const operands = { from: blocks.first, to: blocks.last, applied, plan, part: descriptor, sums };
   for (let row = 0; row < last - first; row += rowsPerCall) {
     ctx.poll();

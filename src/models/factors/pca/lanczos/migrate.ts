@@ -13,7 +13,7 @@ type SubspaceState = {
 /** Undefined if there is nothing to migrate. Only rank 0 has the state, and only it reads the initial vectors. */
 export async function migratePcaCheckpoint(
   { checkpointer, world, host }: Session,
-  { columns: d, components }: Readonly<Record<'columns' | 'components', number>>,
+  { columns: d, nComponents }: Readonly<Record<'columns' | 'nComponents', number>>,
 ) {
   const saved = checkpointer?.peek?.(0);
   if (saved?.program !== 'subspace' || world.rank > 0) return undefined;
@@ -26,10 +26,10 @@ export async function migratePcaCheckpoint(
   if (m > 0) {
     const tall = createTallOps(host, { d, maxColumns: m, work: arena.allocate(tallWorkBytes(m)) });
     const { vectors } = tall.eigen(m, (i, j) => projected[i * m + j]!);
-    tall.multiply(basis, m, vectors, basis, components);
+    tall.multiply(basis, m, vectors, basis, nComponents);
   }
-  const initialVectors = arena.allocate(components * d * 4);
-  kernels.basis_columns(d, components, basis.rowBytes, basis.at, initialVectors);
+  const initialVectors = arena.allocate(nComponents * d * 4);
+  kernels.basis_columns(d, nComponents, basis.rowBytes, basis.at, initialVectors);
   saved.announce();
   return { initialVectors, initialPasses: pass };
 }

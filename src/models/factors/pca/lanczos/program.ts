@@ -156,6 +156,6 @@ export const lanczosProgram = solver.program(['vectors', 'values'], function* (c
 /** Bytes that a run allocates beside its data. */
 export const lanczosBytes = (
   sizeEstimate: SizeEstimate,
-  { components, partitions }: Readonly<Record<'components' | 'partitions', number>>,
+  { nComponents, partitions }: Readonly<Record<'nComponents' | 'partitions', number>>,
 ): number =>
-  estimateBufferBytes(lanczosProgram, sizeEstimate, { options: { components }, partitions });
+  estimateBufferBytes(lanczosProgram, sizeEstimate, { options: { nComponents }, partitions });

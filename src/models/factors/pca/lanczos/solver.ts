@@ -7,7 +7,7 @@ import { factorBuffers, paddedWidth, productBytes } from '../../products.ts';
 import { tallWorkBytes } from '../../tall.ts';
 
 export type LanczosOptions = {
-  readonly components: number;
+  readonly nComponents: number;
   /** Addresses of d f32 each: the scales s, the means m, and the origin, which is subtracted from dense rows, or 0. */
   readonly scales: number;
   readonly means: number;
@@ -38,7 +38,7 @@ export const maxGramRowsPerDirection = 24;
 /** Rows whose columns of the Gram matrix are computed in one scan. */
 export const gramBatch = 64;
 
-function computeShape({ data, options: { components: k } }: Setup<LanczosOptions>) {
+function computeShape({ data, options: { nComponents: k } }: Setup<LanczosOptions>) {
   const { columns: d, rows: n, storage } = data as Samples;
   const blockSize =
     (storage === 'csr' ? 4 : 8) * Math.ceil((k + oversampling) / directionsPerWidth);

@@ -294,7 +294,7 @@ function readClusters(table: readonly TableColumn[], distances: readonly Column[
   const clusters = distances.length;
   return {
     model: 'kmeans',
-    facts: { ...facts, classes: [], clusters },
+    facts: { ...facts, classes: [], nClusters: clusters },
     values: { centres, scales },
   };
 }

@@ -49,9 +49,9 @@ function chooseInset({ shape, options }: Driver, unit: number): number {
 
 /** Measures both bounds, and marks the problems that are solved. */
 export function* measureGaps(ctx: Driver, problems: readonly ProblemState[]): Steps<void> {
-  const { intercept, tol } = ctx.options;
+  const { fitIntercept, tol } = ctx.options;
   for (const { state, primal, rowGaps, ...sums } of yield* measurePrimal(ctx, problems)) {
-    if (intercept) state.cursor.imbalance = sums.imbalance;
+    if (fitIntercept) state.cursor.imbalance = sums.imbalance;
     const [mass = 0, loss = 0, norm = 0] = sums.imbalance[0]! > 0 ? sums.positive : sums.negative;
     const coupling = computeCoupling(ctx, state, { loss: loss / mass, norm: norm / mass });
     const dual = primal * (1 - minRelativeGap) - Math.max(0, rowGaps) - coupling;
@@ -70,4 +70,4 @@ export function* measureGaps(ctx: Driver, problems: readonly ProblemState[]): St
 }
 
 export const isBoundStrict = ({ shape, options }: Driver): boolean =>
-  shape.classes === 1 || !options.intercept;
+  shape.classes === 1 || !options.fitIntercept;

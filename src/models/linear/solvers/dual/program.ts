@@ -67,7 +67,7 @@ function* computeMoments(ctx: Driver): Steps<Moments> {
     condition: (curvature * norms) / (n * l2),
     unevenness: (n * costSquares) / costs ** 2 || 1,
   };
-  if (!ctx.options.intercept || costs === 0) return { ...scale, boost: 0, intercept: 0 };
+  if (!ctx.options.fitIntercept || costs === 0) return { ...scale, boost: 0, intercept: 0 };
   // A larger B² balances the duals sooner, but shortens their steps, unless the penalty is strong.
   const boost = Math.max(0.09 * norms, (0.005 * n * l2) / curvature) / costs;
   return { ...scale, boost, intercept: labels / costs };

@@ -196,7 +196,7 @@ export const advanceReplicas: Schedule = function* (ctx, [state], moments) {
     steps.momentum /= 2;
   }
   steps.lastGap = sums.rowGaps + coupling;
-  const implied = options.intercept ? viewIntercepts(shape, ctx.buffers.implied) : [];
+  const implied = options.fitIntercept ? viewIntercepts(shape, ctx.buffers.implied) : [];
   const advance = {
     ...sums,
     // Clearing, adding and merging two of a replica's weights takes about as long as visiting an entry.

@@ -82,7 +82,7 @@ export const loadProblems = solver.workerTask(
       if (from === undefined) continue;
       const w = viewWeights(ctx, problem);
       kernels.dual_copy(d, classes, outputs, from.weights + problem * 4, width, w.byteOffset);
-      if (from.intercept === 0 || !options.intercept) continue;
+      if (from.intercept === 0 || !options.fitIntercept) continue;
       ctx.arena.copy(
         viewIntercepts(shape, w).byteOffset,
         from.intercept + problem * 4,

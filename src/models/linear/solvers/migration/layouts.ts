@@ -12,7 +12,7 @@ import type { PathPoint } from '../../../core/options/options.ts';
 
 export type LegacyState = Pick<Snapshot, 'state' | 'parts'> & {
   readonly data: Pick<Samples, 'columns' | 'nonzeros'>;
-  readonly intercept: boolean;
+  readonly fitIntercept: boolean;
   /** See `countOutputs`. */
   readonly classes: number;
   readonly problems: number;
@@ -98,9 +98,9 @@ const readMargin: Reader = ({ state, parts, data, classes, problems }) => {
   };
 };
 
-const readSoftmaxDescent: Reader = ({ state, parts, data, classes, intercept }) => {
+const readSoftmaxDescent: Reader = ({ state, parts, data, classes, fitIntercept }) => {
   const [point, width] = [viewF64(parts['point']), align(classes, 2)];
-  if (point.length !== (data.columns + Number(intercept)) * width) return undefined;
+  if (point.length !== (data.columns + Number(fitIntercept)) * width) return undefined;
   const { passes } = state as { passes: number };
   return { passesDone: passes, weight: (j, k) => point[j * width + k]! };
 };

@@ -37,7 +37,7 @@ export function* multiply(run: Run): Steps<number> {
   const { l1, l2 } = getPenalty(run);
   yield* multiplyHessian(ctx, state.progress.precision);
   state.products += 1;
-  if (!ctx.options.intercept) vectors.intercepts(ctx, 'product').fill(0);
+  if (!ctx.options.fitIntercept) vectors.intercepts(ctx, 'product').fill(0);
   const damping = l1 > 0 ? state.progress.damping : 0;
   return (yield* addRidges(ctx, { l2, damping, intercepts: getInterceptRidge(run) })).curvature;
 }

@@ -57,9 +57,9 @@ const boundEntries = solver.workerTask('bounds', {}, (ctx, partitions) => {
 });
 
 export function* findFields(ctx: Driver): Steps<readonly Field[]> {
-  const { intercept, l1Ratio, loss } = ctx.options;
+  const { fitIntercept, l1Ratio, loss } = ctx.options;
   // A shift would destroy the zeros of the L1 penalty, and Crammer–Singer damps its intercepts.
-  if (ctx.data.storage !== 'csr' || !intercept || l1Ratio > 0 || loss.kind === 'crammer-singer')
+  if (ctx.data.storage !== 'csr' || !fitIntercept || l1Ratio > 0 || loss.kind === 'crammer-singer')
     return [];
   const all = yield* boundEntries(ctx);
   if (all.some(({ length }) => length === 0)) return [];

@@ -140,7 +140,7 @@ export function* computeFeatureGram(
     means[cells + output]! / rows,
   ];
   // Sparse rows are centred afterwards, which takes the sample's own means. Without an intercept, nothing is centred.
-  const hasOwnMeans = ctx.options.intercept && data.storage === 'csr' && spacing > 0;
+  const hasOwnMeans = ctx.options.fitIntercept && data.storage === 'csr' && spacing > 0;
   if (hasOwnMeans) yield* sumSample(ctx, { output, spacing });
   const total = hasOwnMeans ? search[shape.columns]! : means[cells + output]!;
   buffers.features.set(features);

@@ -140,7 +140,7 @@ export function* evaluate(run: Run, what: 'gradient' | 'value' = 'gradient'): St
   const { sums } = yield* (what === 'gradient' ? sumGradient : sumLoss)(ctx, describeLoss(run));
   const rows = Object.fromEntries(lossSumNames.map((name, i) => [name, sums[i]])) as LossSums;
   const { penalty } = yield* addPenalty(ctx, getPenalty(run));
-  if (!ctx.options.intercept) vectors.intercepts(ctx, 'gradient').fill(0);
+  if (!ctx.options.fitIntercept) vectors.intercepts(ctx, 'gradient').fill(0);
   // At an exact fit, rounding can make a deviance negative.
   const objective = Math.max(0, rows.loss) + penalty;
   run.point = { ...rows, value: rows.smoothed + penalty, objective };

@@ -29,7 +29,7 @@ export function getInterceptRidge(run: Run): number {
 export function invertIntercepts(run: Run): readonly number[] {
   const [{ ctx }, ridge] = [run, getInterceptRidge(run)];
   return Array.from(vectors.intercepts(ctx, 'means'), (total) =>
-    ctx.options.intercept && total + ridge > 0 ? 1 / (total + ridge) : 0,
+    ctx.options.fitIntercept && total + ridge > 0 ? 1 / (total + ridge) : 0,
   );
 }
 

@@ -46,7 +46,7 @@ const clearVectors = vectors.update('clear', (ctx, { weights, means, direction }
 
 export function resetWeights(run: Run): void {
   clearVectors(run.ctx);
-  if (run.ctx.options.intercept)
+  if (run.ctx.options.fitIntercept)
     vectors.intercepts(run.ctx, 'weights').set(estimateIntercepts(run));
 }
 
@@ -67,7 +67,7 @@ export const copyInitialModel = solver.workerTask(
     const [{ weights, intercept }, cells] = [options.from!, shape.columns * shape.outputs];
     arena.copy(model.byteOffset, weights, cells * 4);
     model.fill(0, cells);
-    if (options.intercept && intercept > 0)
+    if (options.fitIntercept && intercept > 0)
       arena.copy(model.byteOffset + cells * 4, intercept, shape.outputs * 4);
   },
 );

@@ -48,7 +48,7 @@ export function* auditPairs(
   yield* measurePairs(ctx, { count, newCount });
   const sums = sumPartials(ctx, (2 + newCount) * count);
   const n = ctx.shape.rows;
-  const mean = (k: number) => (ctx.options.intercept ? sums[k]! / n : 0);
+  const mean = (k: number) => (ctx.options.fitIntercept ? sums[k]! / n : 0);
   const means = Array.from(list, (_, k) => mean(k));
   const moment = (index: number, j: number, k: number) => sums[index]! - n * means[j]! * means[k]!;
   const norms = means.map((_, k) => Math.sqrt(moment(count + k, k, k)));

@@ -30,7 +30,7 @@ function* measure(problem: Problem): Steps<readonly number[]> {
 /** Moves the intercept to its optimum. Returns the loss, and a factor for each class that makes the duals add up to 0. */
 function* balanceDuals(problem: Problem): Steps<DualPoint & { readonly loss: number }> {
   let sums = yield* measure(problem);
-  if (!problem.ctx.options.intercept) return { loss: sums[0]!, t: problem.offset, s0: 1, s1: 1 };
+  if (!problem.ctx.options.fitIntercept) return { loss: sums[0]!, t: problem.offset, s0: 1, s1: 1 };
   const n = problem.shape.rows;
   for (let step = 0; step < maxNewtonSteps; step++) {
     const [, slope = 0, curvature = 0] = sums;

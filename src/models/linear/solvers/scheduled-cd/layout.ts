@@ -32,7 +32,7 @@ export type PhasesOptions = LambdaOptions & {
   readonly l1Ratio: number;
   /** Logistic loss: weight of a row of each class. `balanced`: the rows of each class weigh n/2 together. */
   readonly classWeights: ClassWeights;
-  readonly intercept: boolean;
+  readonly fitIntercept: boolean;
   readonly standardize: boolean;
   readonly schedule: PhaseSchedule;
   /** Number of earlier phases still in flight when a phase begins: the phase does not see their changes. */

@@ -27,12 +27,12 @@ function writeClassWeights(problem: Problem, sum: number): void {
 /** Measures the mean and the scale of each column, and the curvature along each variable. */
 function* measureColumns(problem: Problem): Steps<void> {
   const { ctx, means, inverses, curvatures, shape } = problem;
-  const { loss, intercept, standardize } = ctx.options;
+  const { loss, fitIntercept, standardize } = ctx.options;
   const weighted = isWeighted(ctx.options);
   assert(!(standardize && weighted), 'no model scales columns and weighs classes');
   const n = problem.shape.rows;
   const { targets } = yield* openColumns(ctx);
-  if (intercept) {
+  if (fitIntercept) {
     means.set(sumPartials(ctx, shape.variables));
     means.forEach((sum, j) => (means[j] = sum / n));
     if (loss === 'square') problem.mean = targets / n;
@@ -76,7 +76,7 @@ function* loadWarmStart(solve: SolverState, { weights, intercept }: InitialWeigh
     problem.weights[j] = weight / inverses[j]!;
     centring += weight * means[j]!;
   }
-  problem.offset = intercept > 0 && ctx.options.intercept ? f32[intercept / 4]! : -centring;
+  problem.offset = intercept > 0 && ctx.options.fitIntercept ? f32[intercept / 4]! : -centring;
   yield* addScores(ctx);
 }
 

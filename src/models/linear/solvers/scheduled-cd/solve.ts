@@ -101,7 +101,7 @@ function* recordMoments(
   ctx.buffers.candidates.set(list);
   yield* computeProducts(ctx, { count, newCount });
   const gram = sumPartials(ctx, newCount * count);
-  if (ctx.options.intercept) {
+  if (ctx.options.fitIntercept) {
     const n = problem.shape.rows;
     for (let j = 0; j < newCount; j++) {
       const scaledMean = n * (means[list[j] ?? 0] ?? 0);
@@ -171,7 +171,7 @@ function update(problem: Problem, flight: PhaseInFlight): Float64Array {
   });
   // Update the intercept only once every `pipeline` + 1 phases. The phases in between began before the last update,
   // so their gradients do not include it.
-  if (options.loss === 'logistic' && options.intercept) {
+  if (options.loss === 'logistic' && options.fitIntercept) {
     if (flight.number % (options.pipeline + 1) === 0) {
       problem.offset -= (4 * slopes) / (n * problem.rowWeight);
     }

@@ -151,8 +151,8 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     const { at, count } = state.batch;
     state.features = kernels.batch_columns(count, at, marks, list, positions, directory);
     state.batch = { ...state.batch, at: directory };
-    if (state.shape.intercept) arena.i32[list / 4 + state.features] = state.shape.features;
-    const rows = state.features + (state.shape.intercept ? 1 : 0);
+    if (state.shape.fitIntercept) arena.i32[list / 4 + state.features] = state.shape.features;
+    const rows = state.features + (state.shape.fitIntercept ? 1 : 0);
     return { [tableName]: { at: list, count: rows } };
   },
 
@@ -160,10 +160,10 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     const { state, options } = ctx;
     const { shape, data, batch, features, work } = state;
     const weights = ctx.table(tableName);
-    const rows = features + (shape.intercept ? 1 : 0);
+    const rows = features + (shape.fitIntercept ? 1 : 0);
     const sparse = data.storage === 'csr';
     const delta = sparse ? weights.incRows(state.sparse.list, rows) : weights.incRange(0, rows);
-    const intercept = shape.intercept ? 1 : 0;
+    const intercept = shape.fitIntercept ? 1 : 0;
     // G += Σ x_i (p_i − e_{y_i})ᵀ
     const { rowBytes } = shape;
     const loss = callKernel(ctx, 'mlr_gradient', {

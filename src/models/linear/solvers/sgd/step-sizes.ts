@@ -13,7 +13,7 @@ import { nextTurn } from '../../../../base/next-turn.ts';
 
 export type StepOptions = {
   readonly lambda: number;
-  readonly intercept: boolean;
+  readonly fitIntercept: boolean;
   readonly batchSize: number;
   readonly learningRate: number;
   /** Keeps the decay of a step below `maxDecay`. */
@@ -115,10 +115,10 @@ async function forEachColumn(columns: number, visit: (column: number) => void): 
 /** Relative step size of each column, given a learning rate that suits rows whose mean ‖x‖² is `norm`. */
 async function planStepLengths(
   data: Samples,
-  { lambda, intercept, isDelayed, learningRate: rate, moments, norm }: StepOptions & ColumnNorms,
+  { lambda, fitIntercept, isDelayed, learningRate: rate, moments, norm }: StepOptions & ColumnNorms,
 ): Promise<(column: number) => { length: number; mean: number }> {
   const { rows, columns } = data;
-  const getScale = (column: number) => computeColumnScale(moments, column, rows, intercept);
+  const getScale = (column: number) => computeColumnScale(moments, column, rows, fitIntercept);
   if (hasOnlyIndicators(moments, data)) {
     // A delay halves the stable step. The loss curves most along the mean of the rows, so delayed steps are centred.
     const getMean = (column: number) => (isDelayed && column < columns ? getScale(column).mean : 0);
@@ -195,10 +195,10 @@ export async function planSteps(
   readonly steps: number;
   readonly traffic?: RowTraffic;
 }> {
-  const { lambda, batchSize, intercept, learningRate, moments } = options;
+  const { lambda, batchSize, fitIntercept, learningRate, moments } = options;
   const { rows: n, columns } = data;
   const getLength = await planStepLengths(data, options);
-  const { rows } = mlrShape(data, intercept);
+  const { rows } = mlrShape(data, fitIntercept);
   const steps = session.host.arena.allocate(rows * stepBytes);
   const { f32 } = session.host.arena;
   await forEachColumn(rows, (column) => {

@@ -23,7 +23,7 @@ export type LassoOptions = LambdaOptions & {
   /** See `Folds.table`. */
   readonly foldTable?: number | undefined;
   readonly oneStandardError: boolean;
-  readonly intercept: boolean;
+  readonly fitIntercept: boolean;
   readonly standardize: boolean;
   readonly nonNegative?: boolean | undefined;
   /** The solver ends when gap ≤ tolerance · ‖y‖²/2n. */

@@ -187,7 +187,7 @@ function writeOut({ ctx, labelMean }: SolverState): void {
   const moved = callKernel(ctx, 'lasso_export', { columns, out }, columnVectors(ctx));
   const bad = ctx.kernels.f32_finite(columns, out.byteOffset);
   if (bad >= 0) throw divergenceError(out[bad]!);
-  results[result.intercept] = ctx.options.intercept ? labelMean - moved : 0;
+  results[result.intercept] = ctx.options.fitIntercept ? labelMean - moved : 0;
 }
 
 function checkFinite(solver: SolverState): void {

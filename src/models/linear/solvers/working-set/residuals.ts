@@ -54,7 +54,7 @@ export const computeMeans = lassoSolver.workerTask('means', {}, (ctx, _, n: numb
   const { index, workers } = describeHost(ctx);
   const { first, last } = splitRange(ctx.shape.columns, workers, index);
   const [part, out] = [ctx.buffers.totals.subarray(first), ctx.buffers.means.subarray(first, last)];
-  if (!ctx.options.intercept) clear(ctx, out);
+  if (!ctx.options.fitIntercept) clear(ctx, out);
   else callKernel(ctx, 'parts_mean', { columns: out.length, parts: 1, partBytes: 0, n, part, out });
 });
 

@@ -70,12 +70,12 @@ export function* startSolver(
   fold: number,
   survivors: Survivors = 'all',
 ): Steps<SolverState> {
-  const { intercept, standardize } = ctx.options;
+  const { fitIntercept, standardize } = ctx.options;
   const { columns } = ctx.shape;
   const { totals, scales, u, slotOf } = ctx.buffers;
   yield* resetResiduals(ctx, fold);
   const n = sumCell(ctx, cell.totalWeight);
-  const labelMean = intercept ? sumCell(ctx, cell.labels) / n : 0;
+  const labelMean = fitIntercept ? sumCell(ctx, cell.labels) / n : 0;
   yield* computeMeans(ctx, n);
   yield* sumSquares(ctx);
   callKernel(ctx, 'parts_mean', { columns, parts: 1, partBytes: 0, n, part: totals, out: scales });
@@ -124,7 +124,7 @@ function certify(solver: SolverState, { l1, l2 }: Penalty, survivors: Survivors)
   const [maxSlope = 0, l1Norm = 0, squares = 0, excess = 0, nonzeros = 0] = out;
   // With an intercept, residuals add up to 0 except for rounding errors, which are removed here.
   const residualSum = sumCell(ctx, cell.residual);
-  const centred = ctx.options.intercept;
+  const centred = ctx.options.fitIntercept;
   const rr = sumCell(ctx, cell.squares) - (centred ? (residualSum * residualSum) / n : 0);
   const ry = sumCell(ctx, cell.withLabels) - (centred ? residualSum * solver.labelMean : 0);
   const objective = rr / (2 * n) + l1 * l1Norm + (l2 / 2) * squares;

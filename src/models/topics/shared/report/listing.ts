@@ -86,9 +86,9 @@ export async function listTopics(
   { ask: query, page, data }: ListingRequest,
 ): Promise<TopicsListing> {
   const { placed, documents } = trained;
-  const { topics } = placed.model;
-  if (query.topic !== undefined && query.topic >= topics) {
-    const rule = msg`--topic must be from 0 to ${topics - 1}`;
+  const { nComponents } = placed.model;
+  if (query.topic !== undefined && query.topic >= nComponents) {
+    const rule = msg`--topic must be from 0 to ${nComponents - 1}`;
     throw new SystemError('ERR_CONFIG', msg`${rule}, got ${query.topic}`);
   }
   if (data !== undefined && documents.documents === 0) {

@@ -25,7 +25,7 @@ export const formatDocumentName = ({ data }: Pick<NamedTopics, 'data'>, document
 
 /** The largest topic comes first. */
 export function sortTopicsBySize({ placed }: Pick<NamedTopics, 'placed'>): readonly number[] {
-  const { totals, topics } = placed.model;
-  const order = Array.from({ length: topics }, (_, k) => k);
+  const { totals, nComponents } = placed.model;
+  const order = Array.from({ length: nComponents }, (_, k) => k);
   return order.sort((a, b) => totals[b]! - totals[a]! || a - b);
 }

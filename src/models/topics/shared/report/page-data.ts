@@ -170,7 +170,7 @@ export function buildPageData(memory: KernelMemory, source: PageSource): Promise
       documentCount: documents.documents,
       tokens,
       vocabulary: model.words,
-      topicCount: model.topics,
+      topicCount: model.nComponents,
       beta: model.beta,
       documents: typical.entries,
       topics,

@@ -75,13 +75,13 @@ export async function computeTimeline(
   input: { documents: DocTopics; dates: ArrayLike<number>; periods: Periods },
 ): Promise<(topic: number, period: number) => number> {
   const { documents, dates, periods } = input;
-  const { topics, alpha } = placed.model;
+  const { nComponents, alpha } = placed.model;
   const means = await withArenaScope(memory, async () => {
     const periodIndices = Int32Array.from(dates, (date) =>
       Number.isFinite(date) ? findPeriod(periods, date) : -1,
     );
     const period = ensureInArena(memory, periodIndices);
-    const sums = allocateZeros(memory, periods.count * topics * 8);
+    const sums = allocateZeros(memory, periods.count * nComponents * 8);
     const norms = allocateZeros(memory, periods.count * 8);
     await forEachDocumentPart(
       memory,
@@ -101,11 +101,11 @@ export async function computeTimeline(
       },
     );
     const { f64 } = memory.arena;
-    return Float64Array.from({ length: periods.count * topics }, (_, cell) => {
-      const [p, k] = [Math.floor(cell / topics), cell % topics];
+    return Float64Array.from({ length: periods.count * nComponents }, (_, cell) => {
+      const [p, k] = [Math.floor(cell / nComponents), cell % nComponents];
       const prior = alpha[k]! * f64[norms / 8 + p]!;
       return (f64[sums / 8 + cell]! + prior) / Math.max(1, periods.documents[p]!);
     });
   });
-  return (topic, period) => means[period * topics + topic] ?? 0;
+  return (topic, period) => means[period * nComponents + topic] ?? 0;
 }
