@@ -90,6 +90,8 @@ test('against: reports a regression as a table, as JSON and as a CI failure', ()
     /more than 5%: sums by \+\d+\.\d% with 16 KiB/,
   );
   assert.is(formatRegressions(compared, 20), undefined);
+  const kernels = compared.kernels.map((change) => ({ ...change, comparison: { same: false } }));
+  assert.is(formatRegressions({ ...compared, kernels }, 20), 'Different results: sums.\n');
 });
 
 test('against: rejects a baseline that is neither a file nor a commit', async () => {

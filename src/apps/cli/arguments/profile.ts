@@ -28,9 +28,12 @@ const options = {
   against: text('kernel: compare its speed with this file or commit', {
     placeholder: 'FILE|COMMIT',
   }),
-  failAbove: text('kernel: exit with code 1 if it is slower by more than this, such as 5%', {
-    placeholder: 'PERCENT',
-  }),
+  failAbove: text(
+    'kernel: exit with code 1 if its results differ, or it is slower by more than this, such as 5%',
+    {
+      placeholder: 'PERCENT',
+    },
+  ),
   capture: text(
     'training: save calls of custom kernels, with rows of the data, in this folder; kernel: replay them',
     {

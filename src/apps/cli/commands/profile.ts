@@ -53,7 +53,7 @@ async function compareKernel(
   request: UserKernelRequest & { readonly against: string },
   { out, err }: Environment['streams'],
 ): Promise<number> {
-  const { against, failAbove = Infinity, json } = request;
+  const { against, failAbove, json } = request;
   const { compareFiles } = await import('../../../tools/profiler/custom/against.ts');
   const { toComparisonEvents, formatComparison, formatRegressions } =
     await import('../../../tools/profiler/custom/against-text.ts');
@@ -61,9 +61,9 @@ async function compareKernel(
   if (json)
     for (const event of toComparisonEvents(compared, against)) out.write(formatJsonLine(event));
   else out.write(formatComparison(compared, against));
-  const slower = formatRegressions(compared, failAbove);
-  if (slower === undefined) return 0;
-  err.write(slower);
+  const regressions = failAbove === undefined ? undefined : formatRegressions(compared, failAbove);
+  if (regressions === undefined) return 0;
+  err.write(regressions);
   return 1;
 }
 

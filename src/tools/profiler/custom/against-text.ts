@@ -95,7 +95,7 @@ export function toComparisonEvents(
   });
 }
 
-/** A sentence that lists the kernels that slowed down by more than the share `maxSlowdown`; undefined if there are none. */
+/** Lists the kernels whose results differ, or that slowed down by more than the share `maxSlowdown`; undefined if there are none. */
 export function formatRegressions(
   { kernels }: FileComparison,
   maxSlowdown: number,
@@ -107,6 +107,14 @@ export function formatRegressions(
         ({ bytes, by }) => `${kernel.name} by ${percent(by.median)} with ${formatDataSize(bytes)}`,
       ),
   );
-  if (slower.length === 0) return undefined;
-  return `Slower by more than ${Number((100 * maxSlowdown).toPrecision(6))}%: ${slower.join(', ')}.\n`;
+  const different = kernels.flatMap(({ kernel, comparison }) =>
+    comparison.same ? [] : [kernel.name],
+  );
+  const line = (title: string, list: readonly string[]) =>
+    list.length > 0 ? `${title}: ${list.join(', ')}.\n` : '';
+  const limit = Number((100 * maxSlowdown).toPrecision(6));
+  return (
+    line('Different results', different) + line(`Slower by more than ${limit}%`, slower) ||
+    undefined
+  );
 }
