@@ -298,11 +298,19 @@ async function readFiles(
   host: LoadHost,
   trainedColumns: RatingNames | undefined,
 ): Promise<LoadedRatings> {
-  const { delimiter, header, columns: roles, repeated, unknown, legacyTypes } = options;
+  const {
+    delimiter,
+    header,
+    columns: roles,
+    repeated,
+    unknown,
+    legacyTypes,
+    keepsEvents,
+  } = options;
   // Accept the format csv as an alias: ratings are read as a table by default.
   const format = options.format === 'csv' ? 'ratings' : options.format;
   if (format !== undefined) requireFormat(format, ['ratings', 'mtx'], 'ratings');
-  const hints = { roles, unknown, counts: repeated === 'sum', usual: trainedColumns };
+  const hints = { roles, unknown, counts: repeated === 'sum', usual: trainedColumns, keepsEvents };
   const request = { purpose: 'ratings', format, delimiter, header, legacyTypes, ...hints } as const;
   return withSession(host, options, async (session) => {
     const probes = await probeFiles(session, paths, request);

@@ -180,6 +180,8 @@ export type ProbeTask = FileFormatOptions & {
   readonly unknown?: readonly string[] | undefined;
   /** Ratings are counts of events: 0 means no event. */
   readonly counts?: boolean | undefined;
+  /** Ratings: a user's program gets the values as they are, and has no `implicit`. */
+  readonly keepsEvents?: boolean | undefined;
 };
 
 /** Probes a table whose cells have types. `table`: a program's batches, which stand in place of a file. */

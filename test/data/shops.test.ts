@@ -183,6 +183,11 @@ test('in order lines, the customer is the user and quantities suggest --implicit
     assert.equal(found.columns, { user, item, rating });
     assert.match(found.warnings.join(), /counts of purchases or visits.*add --implicit/);
     assert.equal((await read(text, events)).warnings, []);
+    assert.equal(
+      (await read(text, { keepsEvents: true })).warnings,
+      [],
+      'a program has no such flag',
+    );
   }
 });
 

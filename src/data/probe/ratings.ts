@@ -187,7 +187,8 @@ function buildRatingsShape(
   const marks = mapRatingTexts(ratings, unknown ?? []);
   const unratedWarnings = unknown !== undefined || task.counts ? [] : warnOfUnratedCode(ratings);
   const rating = names[columns.rating] ?? '';
-  const areCounts = !task.counts && trainedNames.length === 0 && isCountName(rating);
+  const areCounts =
+    !task.counts && !task.keepsEvents && trainedNames.length === 0 && isCountName(rating);
   const implicitHint = msg`${quoteExcerpt(rating)} looks like counts of purchases or visits, not ratings: add --implicit`;
   const warnings = [...doubts, ...unratedWarnings, ...(areCounts ? [implicitHint] : [])];
   return {

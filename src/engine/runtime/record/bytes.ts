@@ -7,7 +7,7 @@ export function recordingFullError(what: string): SystemError {
   const rule = `a record has room for ${limits.recordBytes} ${what} of a host`;
   return new SystemError(
     'ERR_LIMIT',
-    msg`${rule}: record fewer --max-iter, or a larger --batch-size`,
+    msg`${rule}: record a run with fewer clocks, as with a smaller --max-iter`,
   );
 }
 
