@@ -149,11 +149,21 @@ export {
   type SparsePattern,
 } from './engine/collectives/sparse-operations.ts';
 export { sumPartitions } from './engine/program/partition-sums.ts';
-export { stepwise, sumwise, type Ask, type Steps, type StepState } from './engine/program/steps.ts';
+export {
+  post,
+  stepwise,
+  sumwise,
+  waitFor,
+  type Ask,
+  type Steps,
+  type StepState,
+  type Ticket,
+} from './engine/program/steps.ts';
 export { walkPasses, type Passes } from './engine/program/passes.ts';
 export type { Parts, Plain } from './engine/program/pass-state.ts';
-export { createSchedule, type Schedule } from './engine/scheduler/schedule.ts';
-export { createCoordinator, createShard } from './engine/scheduler/shards.ts';
+export { createCoordinator, createSchedule } from './engine/program/saved-schedules.ts';
+export type { Schedule, ScheduleState } from './engine/scheduler/schedule.ts';
+export { createShard } from './engine/scheduler/shards.ts';
 export { createCorrelations } from './engine/scheduler/correlations.ts';
 export type { Corpus, Ratings, SampleBlock, Samples } from './engine/dataset/dataset.ts';
 export type { DocumentRow } from './engine/dataset/rows/documents.ts';

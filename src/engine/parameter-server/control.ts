@@ -30,6 +30,7 @@ const [endingCell, lastClockCell, endedCell, stateCell] = [0, 1, 2, 3].map((cell
 ) as [number, number, number, number];
 
 const holdCell = controlIndex(controlLine.ending, 5);
+const endAllowedCell = controlIndex(controlLine.ending, 6);
 const [notHeld, holdAsked, held] = [0, 1, 2];
 
 const [arrivalsCell, generationCell, unreportedCell] = [0, 1, 2].map((cell) =>
@@ -52,7 +53,7 @@ function listRunCells(): readonly number[] {
     upTo(limits.tablesMax).map((table) => wordIndex(tableClocks, table)),
     [shardClock, initialized, lock, bounds, awaited, met].map((line) => controlIndex(line)),
     [controlIndex(met, 1), ...[1, 2, 3].map((cell) => controlIndex(shardClock, cell))],
-    [stopCell, endingCell, lastClockCell, endedCell],
+    [stopCell, endingCell, lastClockCell, endedCell, endAllowedCell],
     [listeningCell, reportedCell, dueCell, arrivalsCell, unreportedCell],
   ].flat();
 }
@@ -67,6 +68,9 @@ function reset(i32: Int32Array): void {
 /** Control words for ending a run before its last clock. */
 function createEndControl(i32: Int32Array, wake: () => void) {
   return {
+    /** Notes that a user's schedule has passes, between which it can end. */
+    allowEnd: () => void Atomics.store(i32, endAllowedCell, 1),
+    isEndAllowed: () => Atomics.load(i32, endAllowedCell) === 1,
     /** Asks the run to end after its pass; `code` identifies the source, see earlyEndCodes. */
     askEnd(code: number): void {
       Atomics.compareExchange(i32, endingCell, 0, code);

@@ -60,14 +60,43 @@ export function mergeSparseRow(ctx: FoldContext, table: TablePlan, record: Delta
     outValues,
   });
   if (isFloat === 1 && kernels.f32_finite(count, outValues) >= 0) return record.first;
-  let { capacity, columns } = row;
+  const { columns, values } = resizeRow(arena, table, record.first, count);
+  arena.copy(columns, ctx.scratch, count * 4);
+  arena.copy(values, outValues, count * 4);
+  return -1;
+}
+
+/** Gives a row `count` entries, which the caller then writes. */
+function resizeRow(arena: Arena, table: TablePlan, row: number, count: number): SparseRow {
+  let { capacity, columns } = locateSparseRow(arena, table, row);
   if (count > capacity) {
     capacity = 4;
     while (capacity < count) capacity *= 2;
     columns = arena.allocate(capacity * 8);
   }
-  arena.copy(columns, ctx.scratch, count * 4);
-  arena.copy(columns + capacity * 4, outValues, count * 4);
-  arena.i32.set([columns / 16, count, capacity], (table.at + record.first * directoryBytes) / 4);
-  return -1;
+  arena.i32.set([columns / 16, count, capacity], (table.at + row * directoryBytes) / 4);
+  return { count, capacity, columns, values: columns + capacity * 4 };
+}
+
+/** The bytes of a table for a checkpoint: each row's count, columns and values. */
+export function packSparseTable(arena: Arena, table: TablePlan): Uint8Array {
+  const rows = Array.from({ length: table.rows }, (_, row) => locateSparseRow(arena, table, row));
+  const words = new Int32Array(rows.reduce((sum, { count }) => sum + 1 + 2 * count, 0));
+  let next = 0;
+  for (const { count, columns, values } of rows) {
+    words[next] = count;
+    words.set(arena.i32.subarray(columns / 4, columns / 4 + count), next + 1);
+    words.set(arena.i32.subarray(values / 4, values / 4 + count), next + 1 + count);
+    next += 1 + 2 * count;
+  }
+  return new Uint8Array(words.buffer);
+}
+
+export function unpackSparseTable(arena: Arena, table: TablePlan, bytes: Uint8Array): void {
+  const words = new Int32Array(new Uint8Array(bytes).buffer);
+  for (let row = 0, next = 0; row < table.rows; row++) {
+    const { count, columns, values } = resizeRow(arena, table, row, words[next++]!);
+    arena.i32.set(words.subarray(next, (next += count)), columns / 4);
+    arena.i32.set(words.subarray(next, (next += count)), values / 4);
+  }
 }

@@ -1,6 +1,7 @@
 // What the library's own layers need from a program or its context, beyond the public types.
 import type { Kernels } from '../memory/signatures.ts';
 import type { TableSpec } from '../parameter-server/types.ts';
+import type { Parts, Plain } from './pass-state.ts';
 import type { Context } from './program.ts';
 
 // A registered symbol, since a user's module may import another copy of the library than the thread that runs it.
@@ -19,6 +20,28 @@ export const withSkipClock = (skip: () => void): object => ({ [skipClockKey]: sk
 /** Ends the clock of a schedule that has done its work itself, and begins the next. Not for pipelines. */
 export const skipClock = (ctx: Context<unknown>): void =>
   (Reflect.get(ctx, skipClockKey) as () => void)();
+
+/** What a run does for `walkPasses` in a user's program. */
+export type UserPasses = {
+  /** True if `walkPasses` ends the run on request, since the program does not. */
+  readonly endsOnRequest: boolean;
+  /** Called before the first pass, with what a checkpoint would hold. @throws ERR_PROGRAM if it could not be resumed */
+  begin(first: {
+    readonly state: Plain;
+    readonly listParts: (() => Parts | undefined) | undefined;
+    readonly gathers: boolean;
+  }): void;
+};
+
+const userPassesKey = Symbol.for('perpetuum.userPasses');
+
+export const withUserPasses = (passes: UserPasses | undefined): object => ({
+  [userPassesKey]: passes,
+});
+
+/** Undefined in a built-in program. */
+export const getUserPasses = (ctx: object): UserPasses | undefined =>
+  Reflect.get(ctx, userPassesKey) as UserPasses | undefined;
 
 /** Of a table with access `rows`: about how many rows all hosts change in a clock, and how many of these a host never reads. */
 export type RowTraffic = Readonly<Record<'changed' | 'unread', number>>;

@@ -3,11 +3,24 @@
 /** Data without functions, classes and addresses. */
 export type Plain =
   | number
+  | bigint
   | string
   | boolean
   | null
   | undefined
   | Float64Array
+  | Float32Array
+  | Int32Array
+  | Uint32Array
+  | Int16Array
+  | Uint16Array
+  | Int8Array
+  | Uint8Array
+  | Uint8ClampedArray
+  | BigInt64Array
+  | BigUint64Array
+  | ReadonlyMap<Plain, Plain>
+  | ReadonlySet<Plain>
   | readonly Plain[]
   | { readonly [name: string]: Plain };
 

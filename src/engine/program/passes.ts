@@ -3,8 +3,9 @@
 // with another number of threads, and still produce the same model.
 import { refuseRenamedFields } from '../../base/renamed-fields.ts';
 import type { PrngState } from '../../base/prng.ts';
+import { getUserPasses } from './internals.ts';
 import type { ScheduleContext } from './program.ts';
-import type { StepState } from './steps.ts';
+import { waitFor, type StepState } from './steps.ts';
 import type { Plain, Parts, ShardedState } from './pass-state.ts';
 
 /** Saved state of a run after a pass. */
@@ -53,7 +54,7 @@ export type Passes<Work, Answer, State> = {
   restored?(state: State): void;
   /** Carries out a pass, which changes the state. Returns whether it was the last one. */
   pass(state: State): PassSteps<Work, Answer, boolean>;
-  /** The buffers and tables to save. Undefined if the state after this pass is too large to save. */
+  /** The buffers to save; `{}` if there are none. Tables are always saved. Undefined if the state after this pass is too large to save. */
   checkpoint?(state: State): Parts | undefined;
   /** The sharded state to save: either fixed, or a function of the state. */
   readonly sharded?: ShardedState | ((state: State) => ShardedState | undefined);
@@ -66,7 +67,8 @@ export type Passes<Work, Answer, State> = {
 
 /**
  * Runs all passes, or the remaining ones if the run resumes from a saved state, and returns the final state. Call it
- * inside a stepwise schedule. Steps before it, such as reading rows, run again in a resumed process.
+ * inside a stepwise schedule. Steps before it, such as reading rows, run again in a resumed process. On SIGTERM and at the
+ * deadline it returns after the current pass, unless the program has `canStopEarly`.
  *
  *     ...stepwise(function* (ctx) {
  *       yield* openRows(ctx);
@@ -85,6 +87,7 @@ export function* walkPasses<Options, Work, Answer, State extends Plain>(
   const { begin, restored, pass, checkpoint, gather, sharded: declared } = passes;
   const resolveSharded = (state: State) =>
     typeof declared === 'function' ? declared(state) : declared;
+  yield* drain(ctx);
   const resumed = ctx.resume((state) => resolveSharded(state as State)?.sizes) as State | undefined;
   if (resumed !== undefined) {
     restored?.(resumed);
@@ -92,7 +95,12 @@ export function* walkPasses<Options, Work, Answer, State extends Plain>(
     if (sharded) yield* yieldIfAny(ctx.scatter(sharded));
   }
   const state = resumed ?? (yield* begin());
+  const user = getUserPasses(ctx);
+  const listParts = checkpoint && (() => checkpoint(state));
+  user?.begin({ state, listParts, gathers: gather !== undefined });
   while (!(yield* pass(state))) {
+    // After every pass, so that the order of pushes and pulls does not depend on when states are saved.
+    yield* drain(ctx);
     if (ctx.saving && checkpoint?.(state) !== undefined) {
       if (gather && ctx.hosts.length > 1) yield* gather(state);
       const sharded = resolveSharded(state);
@@ -102,8 +110,18 @@ export function* walkPasses<Options, Work, Answer, State extends Plain>(
       const [parts, pieces] = [checkpoint?.(state), resolveSharded(state)?.sizes];
       return parts && { state, parts, ...(pieces && { pieces }) };
     });
+    if (user?.endsOnRequest === true && ctx.ending) break;
   }
+  yield* drain(ctx);
   return state;
+}
+
+/** Waits until all posted work has been pulled. */
+function* drain<Work, Answer>(ctx: {
+  readonly state: StepState<Work, Answer>;
+}): PassSteps<Work, Answer, void> {
+  const newest = ctx.state.inFlight.at(-1);
+  if (newest !== undefined) yield* waitFor(ctx, newest);
 }
 
 /** Yields the runtime's own work items as one step, unless there are none. */

@@ -1,5 +1,6 @@
 // A schedule written as a generator: `const partials = yield works`. It reads from top to bottom instead of being a
 // state machine over phases; the scheduler still calls `schedule` and `pull`.
+import { SystemError } from '../../base/errors.ts';
 import type { SampleBlock } from '../dataset/dataset.ts';
 import type { SampleRow } from '../dataset/rows/samples.ts';
 import type { PartitionedRows, PushContext, ScheduleContext } from './program.ts';
@@ -7,28 +8,90 @@ import type { PartitionedRows, PushContext, ScheduleContext } from './program.ts
 /** A schedule written as a generator. It yields work for the workers, and receives their partial results. */
 export type Steps<Work, Partial> = Generator<readonly Work[], void, readonly Partial[]>;
 
-/** State of a stepwise schedule: the generator, and the partials that answer its last yield. */
+/** Stands for work that has been sent. It is plain data, so it may be part of a saved state. */
+export type Ticket<Partial> = {
+  /** The partial results, once they have been pulled. */
+  partials: readonly Partial[] | undefined;
+};
+
+/** State of a stepwise schedule: the generator, and its work in flight. */
 export type StepState<Work, Partial> = {
   /** The running generator. */
   steps: Steps<Work, Partial> | undefined;
   /** The partial results of the last step. */
   partials: readonly Partial[];
+  /** The steps that have not been pulled, the oldest first. */
+  readonly inFlight: Ticket<Partial>[];
+  /** The step whose results the generator waits for. */
+  awaited: Ticket<Partial> | undefined;
+  /** Set by `post`: the ticket of the step that is being yielded. */
+  posted: Ticket<Partial> | undefined;
 };
+
+type StepContext<Work, Partial> = { readonly state: StepState<Work, Partial> };
+
+/** Yielded to wait without new work. */
+const noStep: readonly never[] = [];
+
+/**
+ * Sends work without waiting for it, in a stepwise schedule. A program's `pipeline` says how many such steps may be in
+ * flight besides the newest.
+ *
+ *     const ticket = yield* post(ctx, works);
+ *     …
+ *     const partials = yield* waitFor(ctx, ticket);
+ */
+export function* post<Work, Partial>(
+  { state }: StepContext<Work, Partial>,
+  works: readonly Work[],
+): Generator<readonly Work[], Ticket<Partial>, readonly Partial[]> {
+  const ticket = (state.posted = { partials: undefined });
+  yield works;
+  return ticket;
+}
+
+/** Waits for work that `post` has sent, and returns its partial results. */
+export function* waitFor<Work, Partial>(
+  { state }: StepContext<Work, Partial>,
+  ticket: Ticket<Partial>,
+): Generator<readonly Work[], readonly Partial[], readonly Partial[]> {
+  if (ticket.partials !== undefined) return ticket.partials;
+  if (!state.inFlight.includes(ticket)) {
+    const rule = 'waitFor takes the ticket that `yield* post(ctx, works)` has returned';
+    throw new SystemError('ERR_PROGRAM', `${rule}, not a copy of it`);
+  }
+  state.awaited = ticket;
+  return yield noStep;
+}
 
 /** The `startSchedule`, `schedule` and `pull` of a program whose schedule is `steps`. */
 export function stepwise<Options, Work, Partial>(
   steps: (ctx: ScheduleContext<Options, StepState<Work, Partial>>) => Steps<Work, Partial>,
 ) {
   return {
-    startSchedule: (): StepState<Work, Partial> => ({ steps: undefined, partials: [] }),
+    startSchedule: (): StepState<Work, Partial> => ({
+      steps: undefined,
+      partials: [],
+      inFlight: [],
+      awaited: undefined,
+      posted: undefined,
+    }),
     schedule(ctx: ScheduleContext<Options, StepState<Work, Partial>>) {
       const { state } = ctx;
+      // The runtime pulls the oldest step, and asks again.
+      if (state.awaited !== undefined) return undefined;
       state.steps ??= steps(ctx);
       const next = state.steps.next(state.partials);
-      return next.done === true ? undefined : next.value;
+      if (next.done === true || next.value === noStep) return undefined;
+      state.inFlight.push(state.posted ?? (state.awaited = { partials: undefined }));
+      state.posted = undefined;
+      return next.value;
     },
     pull(ctx: ScheduleContext<Options, StepState<Work, Partial>>, partials: readonly Partial[]) {
-      ctx.state.partials = partials;
+      const { state } = ctx;
+      const ticket = state.inFlight.shift()!;
+      ticket.partials = state.partials = partials;
+      if (ticket === state.awaited) state.awaited = undefined;
     },
   };
 }

@@ -83,15 +83,15 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
   let pulled = 0;
   /** Number of work items in flight for each clock, starting at clock `pulled`. */
   const inFlight: number[] = [];
-  /** Number of consecutive clocks without work. */
-  let idle = 0;
+  let idleClocks = 0;
   const program = createScheduleContext(actor, {
     now: () => clock,
+    next: () => pulled + inFlight.length,
+    oldest: () => pulled,
     jumpTo(later) {
       assert(inFlight.length === 0, 'a run goes on between two passes');
       // On other hosts, the steps before the first pass may take more clocks than the saved run had reached.
-      clock = Math.max(clock, later);
-      pulled = clock;
+      pulled = clock = Math.max(clock, later);
     },
   });
   const workers = (plan.cluster ? createClusterWorkerChannels : createLocalWorkerChannels)(actor);
@@ -104,7 +104,7 @@ export function createSchedulerLoop(actor: ProgramActorContext): Loop<SchedulerS
     program.foldLocal();
     if (works === undefined || (plan.pauseBytesMax !== undefined && isPaused())) return false;
     checkWorks(works, program.workers);
-    idle = countIdleClocks(idle, works);
+    idleClocks = countIdleClocks(idleClocks, works);
     workers.send(works, clock, program.shared());
     inFlight.push(works.length);
     return true;

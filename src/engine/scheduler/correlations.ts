@@ -16,12 +16,24 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 
+/** A copy of the cache. */
+export type CorrelationsState = {
+  /** The variable of each slot in use, and these slots from the least recently used on. */
+  readonly variables: Int32Array;
+  readonly order: Int32Array;
+  readonly norms: Float64Array;
+  readonly known: Uint32Array;
+  /** Triples: two slots, and their correlation. */
+  readonly strong: Float64Array;
+};
+
+/** The pairwise correlations that a schedule knows, and the threshold of its filter. */
 export type Correlations = {
   /** Correlation below which a pair may be updated at the same time. */
   readonly threshold: number;
   /**
    * Caches correlations from the Gram matrix of the variables in `list`: gram[i·n + j] = Σ x_i x_j. Only the first
-   * `newOf(list)` rows are needed. Centred columns give Pearson's correlation, others the cosine. A column of zeros is
+   * `newOf(list)` rows are read. Centred columns give Pearson's correlation, others the cosine. A column of zeros is
    * correlated with no other.
    */
   note(list: Int32Array, gram: ArrayLike<number>): void;
@@ -36,6 +48,10 @@ export type Correlations = {
   newOf(list: Int32Array): number;
   /** Forgets all correlations. Needed when the weights behind the moments change. */
   clear(): void;
+  /** A copy of all that is known. A schedule's `save` includes it. */
+  save(): CorrelationsState;
+  /** Returns to what `save` has copied. */
+  restore(state: CorrelationsState): void;
   readonly slots: number;
   /** Number of known pairs that are strongly correlated. */
   readonly strong: number;
@@ -76,6 +92,17 @@ function createSlotCache(slots: number, onEvict: (slot: number) => void) {
     get: (variable: number) => slotByVariable.get(variable),
     /** The slot of a variable, if it has one; marks it as used last. */
     use,
+    save() {
+      const order = new Int32Array(slotByVariable.size);
+      for (let i = 0, slot = slots; i < order.length; i++) order[i] = slot = next[slot]!;
+      return { variables: variables.slice(0, order.length), order };
+    },
+    restore(state: CorrelationsState): void {
+      clear();
+      variables.set(state.variables);
+      state.variables.forEach((variable, slot) => slotByVariable.set(variable, slot));
+      state.order.forEach(append);
+    },
     claim(variable: number): number {
       const existing = use(variable);
       if (existing !== undefined) return existing;
@@ -135,6 +162,19 @@ function createPairs(slots: number, threshold: number) {
       for (const partners of strong) partners.clear();
       count = 0;
     },
+    save: (used: number) => ({
+      known: known.slice(0, used * words),
+      strong: Float64Array.from(
+        strong.flatMap((partners, a) => [...partners].flatMap((pair) => [a, ...pair])),
+      ),
+    }),
+    restore({ known: bits, strong: triples }: CorrelationsState): void {
+      this.clear();
+      known.set(bits);
+      for (let i = 0; i < triples.length; i += 3)
+        strong[triples[i]!]!.set(triples[i + 1]!, triples[i + 2]!);
+      count = triples.length / 6;
+    },
   };
 }
 
@@ -162,6 +202,35 @@ function findUnknown(
   return [...all.filter((i) => isNew[i]), ...all.filter((i) => !isNew[i])];
 }
 
+/** Length of the shortest prefix of `listSlots` that has a variable of every unknown pair. */
+function countNew(
+  listSlots: readonly number[],
+  isKnown: (a: number, b: number) => boolean,
+): number {
+  for (let i = listSlots.length - 1; i >= 0; i--) {
+    const slot = listSlots[i]!;
+    if (slot < 0) return i + 1;
+    for (let k = i + 1; k < listSlots.length; k++) {
+      if (!isKnown(slot, listSlots[k]!)) return i + 1;
+    }
+  }
+  return 0;
+}
+
+function checkMoments(
+  gram: ArrayLike<number>,
+  { n, rows, slots }: Readonly<Record<'n' | 'rows' | 'slots', number>>,
+): void {
+  if (n > slots) {
+    const rule = `correlations: at most ${slots} variables at a time, got ${n}`;
+    throw new SystemError('ERR_LIMIT', `${rule}: create them with more slots`);
+  }
+  if (gram.length < rows * n) {
+    const rule = `correlations: note needs ${rows} rows of ${n} moments`;
+    throw new SystemError('ERR_PROGRAM', `${rule}, got ${gram.length} moments`);
+  }
+}
+
 /** Creates the cache of pairwise correlations that a schedule uses as its dependency filter. */
 export function createCorrelations(options: {
   readonly threshold: number;
@@ -174,6 +243,11 @@ export function createCorrelations(options: {
   const norms = new Float64Array(slots);
   const slotCache = createSlotCache(slots, pairs.forget);
   const { isKnown } = pairs;
+  const newOf = (list: Int32Array) =>
+    countNew(
+      Array.from(list, (variable) => slotCache.get(variable) ?? -1),
+      isKnown,
+    );
 
   return {
     threshold,
@@ -184,15 +258,10 @@ export function createCorrelations(options: {
     note(list, gram) {
       const n = list.length;
       if (n === 0) return;
-      if (n > slots) {
-        const rule = `correlations: at most ${slots} variables at a time, got ${n}`;
-        throw new SystemError('ERR_LIMIT', `${rule}: create them with more slots`);
-      }
-      const rows = gram.length / n;
+      const rows = newOf(list);
+      checkMoments(gram, { n, rows, slots });
       // Variables that have a slot keep it.
-      const old = Array.from(list, (variable) => slotCache.use(variable));
-      const slotted = old.every((slot, i) => slot !== undefined || i < rows);
-      assert(slotted, 'a variable without a slot has a row of moments');
+      list.forEach(slotCache.use);
       const listSlots = Array.from(list, slotCache.claim);
       for (let i = 0; i < rows; i++) norms[listSlots[i]!] = Math.sqrt(gram[i * n + i]!);
       for (let i = 0; i < rows; i++) {
@@ -212,20 +281,20 @@ export function createCorrelations(options: {
       const listSlots = list.map((variable) => slotCache.use(variable) ?? -1);
       return Int32Array.from(findUnknown(listSlots, count, isKnown), (i) => list[i]!);
     },
-    newOf(list) {
-      const listSlots = Array.from(list, (variable) => slotCache.get(variable) ?? -1);
-      for (let i = listSlots.length - 1; i >= 0; i--) {
-        const slot = listSlots[i]!;
-        if (slot < 0) return i + 1;
-        for (let k = i + 1; k < listSlots.length; k++) {
-          if (!isKnown(slot, listSlots[k]!)) return i + 1;
-        }
-      }
-      return 0;
-    },
+    newOf,
     clear() {
       pairs.clear();
       slotCache.clear();
+    },
+    save() {
+      const cached = slotCache.save();
+      const used = cached.order.length;
+      return { ...cached, ...pairs.save(used), norms: norms.slice(0, used) };
+    },
+    restore(state) {
+      slotCache.restore(state);
+      pairs.restore(state);
+      norms.set(state.norms);
     },
   };
 }

@@ -101,18 +101,33 @@ export type Phase = {
 
 type ActivePhase = { readonly picker: number; readonly picked: Int32Array };
 
+export type DispatcherState = {
+  readonly number: number;
+  readonly blocked: number;
+  readonly meanRejections: number;
+  readonly pool: Pool | undefined;
+  readonly phases: readonly (readonly [number, ActivePhase])[];
+};
+
 /** Phases that have begun and not ended. */
 function createActivePhases(depth: number) {
   const phases = new Map<number, ActivePhase>();
   const inFlight = new Set<number>();
+  const begin = (number: number, active: ActivePhase) => {
+    phases.set(number, active);
+    for (const variable of active.picked) inFlight.add(variable);
+  };
   return {
     inFlight: inFlight as ReadonlySet<number>,
     get full() {
       return phases.size > depth;
     },
-    begin(number: number, active: ActivePhase) {
-      phases.set(number, active);
-      for (const variable of active.picked) inFlight.add(variable);
+    begin,
+    save: () => [...phases],
+    restore(saved: DispatcherState['phases']): void {
+      phases.clear();
+      inFlight.clear();
+      for (const [number, active] of saved) begin(number, active);
     },
     end(number: number, changes: number): ActivePhase {
       const active = phases.get(number);
@@ -167,16 +182,49 @@ function createPoolSize({ targetPhaseSize, correlations, poolSize }: DispatchOpt
       if (poolSize !== undefined || correlations === undefined) return poolSize ?? targetPhaseSize;
       return Math.min(2 * targetPhaseSize, targetPhaseSize + Math.ceil(1.5 * meanRejections) + 1);
     },
+    save: () => meanRejections,
+    restore: (saved: number) => void (meanRejections = saved),
     learn: (rejectedCount: number) =>
       void (meanRejections += 0.25 * (rejectedCount - meanRejections)),
   };
 }
 
-export function createDispatcher(source: CandidateSource, options: DispatchOptions) {
-  const { most, depth, correlations, ranges } = options;
+/** The phases in flight, and the filter through which a pool becomes one of them. */
+function createPhaseTracker(source: CandidateSource, options: DispatchOptions) {
+  const { most, depth, correlations } = options;
   const phases = createActivePhases(depth);
   const poolSize = createPoolSize(options);
   let number = 0;
+  return {
+    phases,
+    poolSize,
+    /** Begins a phase with candidates of a pool; undefined if all were rejected. */
+    begin({ picker, candidates }: Pool): Phase | undefined {
+      const filter = { correlations, inFlight: phases.inFlight };
+      const { accepted, left, ...rejections } = filterCandidates(candidates, most, filter);
+      poolSize.learn(rejections.rejectedCount);
+      const priorities = Float64Array.from(accepted, (variable) =>
+        source.priority(picker, variable),
+      );
+      source.putBack(picker, left);
+      if (accepted.length === 0) return undefined;
+      const phase = trapTurnedDown({ number, picked: accepted, priorities, ...rejections });
+      phases.begin(number, { picker, picked: accepted });
+      number += 1;
+      return phase;
+    },
+    save: () => ({ number, phases: phases.save(), meanRejections: poolSize.save() }),
+    restore(state: DispatcherState): void {
+      ({ number } = state);
+      phases.restore(state.phases);
+      poolSize.restore(state.meanRejections);
+    },
+  };
+}
+
+export function createDispatcher(source: CandidateSource, options: DispatchOptions) {
+  const { correlations, ranges } = options;
+  const { phases, poolSize, begin, save, restore } = createPhaseTracker(source, options);
   let pool: Pool | undefined;
   /** Number of consecutive ranges whose candidates were all rejected. Reset when a phase ends. */
   let blocked = 0;
@@ -184,19 +232,6 @@ export function createDispatcher(source: CandidateSource, options: DispatchOptio
   const draw = (prng: Prng) => source.draw(prng, poolSize.size, phases.inFlight);
   const unknown = ({ candidates }: Pool) =>
     correlations?.unknown([...phases.inFlight, ...candidates], candidates.length) ?? [];
-  /** Begins a phase with candidates of a pool; undefined if all were rejected. */
-  const begin = ({ picker, candidates }: Pool): Phase | undefined => {
-    const filter = { correlations, inFlight: phases.inFlight };
-    const { accepted, left, ...rejections } = filterCandidates(candidates, most, filter);
-    poolSize.learn(rejections.rejectedCount);
-    const priorities = Float64Array.from(accepted, (variable) => source.priority(picker, variable));
-    source.putBack(picker, left);
-    if (accepted.length === 0) return undefined;
-    const phase = trapTurnedDown({ number, picked: accepted, priorities, ...rejections });
-    phases.begin(number, { picker, picked: accepted });
-    number += 1;
-    return phase;
-  };
   return {
     inFlight: phases.inFlight,
     get poolSize() {
@@ -234,6 +269,11 @@ export function createDispatcher(source: CandidateSource, options: DispatchOptio
     dropPool(): void {
       if (pool !== undefined) source.putBack(pool.picker, pool.candidates);
       pool = undefined;
+    },
+    save: (): DispatcherState => structuredClone({ ...save(), blocked, pool }),
+    restore(state: DispatcherState): void {
+      restore(state);
+      ({ blocked, pool } = state);
     },
   };
 }

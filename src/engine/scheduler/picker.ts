@@ -9,6 +9,18 @@
 import type { Prng } from '../../base/prng.ts';
 import type { Range } from '../../base/ranges.ts';
 
+/** All that a picker has learnt. Each kind has its own fields. */
+export type PickerState = {
+  /** Variables that were given back, and are proposed first. */
+  readonly returned?: Int32Array;
+  readonly cursor?: number;
+  readonly block?: number;
+  readonly passesLeft?: number;
+  readonly weights?: Float64Array;
+  readonly sweep?: PickerState | undefined;
+  readonly swept?: Int32Array;
+};
+
 export type Picker = {
   /** Up to `count` distinct variables that are not in flight, best first. */
   take(prng: Prng, count: number, inFlight: ReadonlySet<number>): Int32Array;
@@ -20,6 +32,8 @@ export type Picker = {
   setPriorities(values: Float64Array): void;
   /** The priority that a variable was picked by; 0 if the picker has no priorities. */
   priority(variable: number): number;
+  save(): PickerState;
+  restore(state: PickerState): void;
 };
 
 const noPriority = {
@@ -38,7 +52,7 @@ export function createOrderPicker(
   { bounds, passes = Infinity }: { bounds?: Int32Array; passes?: number } = {},
 ): Picker & { readonly exhausted: boolean } {
   const size = range.last - range.first;
-  const returned: number[] = [];
+  let returned: number[] = [];
   let cursor = 0;
   let block = 0;
   let passesLeft = size === 0 ? 0 : passes;
@@ -81,6 +95,11 @@ export function createOrderPicker(
     putBack(variables) {
       returned.unshift(...variables);
     },
+    save: () => ({ returned: Int32Array.from(returned), cursor, block, passesLeft }),
+    restore(state) {
+      returned = Array.from(state.returned!);
+      [cursor, block, passesLeft] = [state.cursor!, state.block!, state.passesLeft!];
+    },
   };
 }
 
@@ -90,6 +109,8 @@ export function createRandomPicker(range: Range): Picker {
   return {
     ...noPriority,
     putBack: () => undefined,
+    save: () => ({}),
+    restore: () => undefined,
     take(prng, count, inFlight) {
       let busy = 0;
       for (const variable of inFlight) {

@@ -7,9 +7,8 @@
 // weighted and a uniform draw, so the weights need no lower bound. An initial sweep visits all variables once, in
 // order, to find priorities; a program may also set them itself (violations of optimality, say).
 //
-// With `rootValue`, the variables with the largest weights are taken deterministically, as a working set.
+// With `top`, the variables with the largest weights are taken deterministically, as a working set.
 import { SystemError } from '../../base/errors.ts';
-import { msg } from '../../base/message.ts';
 import type { Prng } from '../../base/prng.ts';
 import type { Range } from '../../base/ranges.ts';
 import { createOrderPicker, type Picker } from './picker.ts';
@@ -31,8 +30,8 @@ function fineUniform(prng: Prng): number {
 
 function divergedError(variable: number, change: number): SystemError {
   const what = `variable ${variable} changed by ${change}: training diverged`;
-  const remedy = msg`use a smaller --phase-size or a smaller --dependency-threshold`;
-  return new SystemError('ERR_NOT_FINITE', msg`${what}; ${remedy}`);
+  const remedy = 'give the schedule a smaller phaseSize, or its correlations a smaller threshold';
+  return new SystemError('ERR_NOT_FINITE', `${what}; ${remedy}`);
 }
 
 type Excluded = { has(index: number): boolean; readonly size: number };
@@ -56,31 +55,29 @@ function draw(
   }
 }
 
-export function createPriorityPicker(range: Range, options: PriorityOptions): Picker {
-  const { select, squared, floor } = options;
+/** The weights of a range's variables, which are numbered from 0 here. */
+function createWeights(range: Range, { select, squared, floor }: PriorityOptions) {
   const size = range.last - range.first;
   const tree = createWeightTree(size, select === 'top' ? 'max' : 'sum');
-  let sweep: ReturnType<typeof createOrderPicker> | undefined = createOrderPicker(range, {
-    passes: 1,
-  });
-  let sweptVariables: ReadonlySet<number> = new Set();
   let positive = 0;
-
-  const toWeight = (change: number, index: number) => {
-    if (!Number.isFinite(change)) throw divergedError(range.first + index, change);
-    const weight = Math.abs(change);
-    return Math.min(weightMax, squared ? weight * weight : weight);
-  };
-  const set = (index: number, weight: number) => {
-    positive += (weight > 0 ? 1 : 0) - (tree.get(index) > 0 ? 1 : 0);
-    tree.set(index, weight);
-  };
-
   return {
-    take(prng, count, inFlight) {
-      if (sweep?.exhausted === true) sweep = undefined;
-      const swept = sweep?.take(prng, count, inFlight) ?? new Int32Array(0);
-      sweptVariables = new Set(swept);
+    get: tree.get,
+    fromChange(change: number, index: number): number {
+      if (!Number.isFinite(change)) throw divergedError(range.first + index, change);
+      const weight = Math.abs(change);
+      return Math.min(weightMax, squared ? weight * weight : weight);
+    },
+    set(index: number, weight: number): void {
+      positive += Number(weight > 0) - Number(tree.get(index) > 0);
+      tree.set(index, weight);
+    },
+    fill(weights: Float64Array): void {
+      positive = weights.reduce((count, weight) => count + Number(weight > 0), 0);
+      tree.fill((index) => weights[index]!);
+    },
+    copy: () => new Float64Array(size).map((_, index) => tree.get(index)),
+    /** Draws up to `count` distinct indices that are not `taken`, and sorts them by weight. */
+    drawMany(prng: Prng, count: number, taken: readonly number[]): number[] {
       /** Weights of variables that are excluded until the end of this function. */
       const excluded = new Map<number, number>();
       const eta = select === 'top' ? 0 : positive === 0 ? 1 : (floor * tree.rootValue) / positive;
@@ -88,12 +85,9 @@ export function createPriorityPicker(range: Range, options: PriorityOptions): Pi
         excluded.set(index, tree.get(index));
         if (tree.get(index) > 0) tree.set(index, 0);
       };
-      for (const variable of inFlight) {
-        if (range.first <= variable && variable < range.last) exclude(variable - range.first);
-      }
-      for (const variable of swept) exclude(variable - range.first);
+      taken.forEach(exclude);
       const picked: number[] = [];
-      while (swept.length + picked.length < count && excluded.size < size) {
+      while (picked.length < count && excluded.size < size) {
         const index = draw(prng, tree, eta, { size, excluded });
         if (index === undefined) break;
         exclude(index);
@@ -101,8 +95,27 @@ export function createPriorityPicker(range: Range, options: PriorityOptions): Pi
       }
       for (const [index, weight] of excluded) if (weight > 0) tree.set(index, weight);
       // A stable sort: equal weights stay in the order in which they were drawn.
-      picked.sort((a, b) => tree.get(b) - tree.get(a));
-      return Int32Array.from([...swept, ...picked.map((index) => range.first + index)]);
+      return picked.sort((a, b) => tree.get(b) - tree.get(a));
+    },
+  };
+}
+
+export function createPriorityPicker(range: Range, options: PriorityOptions): Picker {
+  const { first, last } = range;
+  const weights = createWeights(range, options);
+  const createSweep = () => createOrderPicker(range, { passes: 1 });
+  let sweep: ReturnType<typeof createSweep> | undefined = createSweep();
+  let sweptVariables: ReadonlySet<number> = new Set();
+
+  return {
+    take(prng, count, inFlight) {
+      if (sweep?.exhausted === true) sweep = undefined;
+      const swept = sweep?.take(prng, count, inFlight) ?? new Int32Array(0);
+      sweptVariables = new Set(swept);
+      const busy = [...inFlight].filter((variable) => first <= variable && variable < last);
+      const taken = [...busy, ...swept].map((variable) => variable - first);
+      const drawn = weights.drawMany(prng, count - swept.length, taken);
+      return Int32Array.from([...swept, ...drawn.map((index) => first + index)]);
     },
     putBack(variables) {
       // Priorities are unchanged; the variables that the sweep proposed will be proposed again.
@@ -110,19 +123,27 @@ export function createPriorityPicker(range: Range, options: PriorityOptions): Pi
     },
     recordChanges(variables, changes) {
       variables.forEach((variable, i) => {
-        const index = variable - range.first;
-        set(index, toWeight(changes[i] ?? 0, index));
+        const index = variable - first;
+        weights.set(index, weights.fromChange(changes[i] ?? 0, index));
       });
     },
     setPriorities(values) {
       sweep = undefined;
-      positive = 0;
-      tree.fill((index) => {
-        const weight = toWeight(values[index] ?? 0, index);
-        if (weight > 0) positive += 1;
-        return weight;
-      });
+      weights.fill(
+        new Float64Array(last - first).map((_, i) => weights.fromChange(values[i] ?? 0, i)),
+      );
     },
-    priority: (variable) => tree.get(variable - range.first),
+    priority: (variable) => weights.get(variable - first),
+    save: () => ({
+      weights: weights.copy(),
+      sweep: sweep?.save(),
+      swept: Int32Array.from(sweptVariables),
+    }),
+    restore(state) {
+      weights.fill(state.weights!);
+      sweep = state.sweep && createSweep();
+      sweep?.restore(state.sweep!);
+      sweptVariables = new Set(state.swept);
+    },
   };
 }

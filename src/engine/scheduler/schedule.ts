@@ -18,9 +18,10 @@ import { refuseRenamedFields } from '../../base/renamed-fields.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Prng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
-import type { Correlations } from './correlations.ts';
+import type { Correlations, CorrelationsState } from './correlations.ts';
 import {
   createDispatcher,
+  type DispatcherState,
   type DispatchOptions,
   type Phase,
   type CandidateSource,
@@ -30,12 +31,21 @@ import {
   createOrderPicker,
   createRandomPicker,
   type Picker,
+  type PickerState,
 } from './picker.ts';
 import { createPriorityPicker } from './priority.ts';
 
 export type ScheduleKind = 'dynamic' | 'static' | 'random' | 'cyclic';
 
 export type { Phase };
+
+/** All that a schedule has learnt, as plain data. Its fields are not for programs. */
+export type ScheduleState = {
+  readonly nextPicker: number;
+  readonly pickers: readonly PickerState[];
+  readonly dispatcher: DispatcherState;
+  readonly correlations: CorrelationsState | undefined;
+};
 
 /** A model-parallel schedule: it decides which variables are updated together next. */
 export type Schedule = {
@@ -54,6 +64,10 @@ export type Schedule = {
   done(phase: number, changes: Float64Array): void;
   /** Sets priorities of all variables, for programs that compute better ones, such as violations of optimality. */
   setPriorities(values: Float64Array): void;
+  /** A copy of its priorities, its phases in flight and its correlations. Checkpoints call this by themselves. */
+  save(): ScheduleState;
+  /** Returns to a state that a schedule with the same options has saved. It then gives the same phases as that one. */
+  restore(state: ScheduleState): void;
 };
 
 export type ScheduleOptions = {
@@ -141,10 +155,9 @@ export function toDispatchOptions(options: ScheduleOptions): DispatchOptions {
   return { targetPhaseSize, most: max, depth, correlations, poolSize, ranges };
 }
 
-/** Creates a priority schedule that updates only weakly correlated variables at the same time. */
 export function createSchedule(options: ScheduleOptions): Schedule {
   checkOptions(options);
-  const { variables, schedulers = 1 } = options;
+  const { variables, schedulers = 1, correlations } = options;
   const ranges = Array.from({ length: schedulers }, (_, s) => splitRange(variables, schedulers, s));
   const pickers = ranges.map((range) => createPicker(options, range));
   let nextPicker = 0;
@@ -174,6 +187,18 @@ export function createSchedule(options: ScheduleOptions): Schedule {
       ranges.forEach(({ first, last }, s) => {
         pickers[s]!.setPriorities(values.subarray(first, last));
       });
+    },
+    save: () => ({
+      nextPicker,
+      pickers: pickers.map((picker) => picker.save()),
+      dispatcher: dispatcher.save(),
+      correlations: correlations?.save(),
+    }),
+    restore(state) {
+      ({ nextPicker } = state);
+      pickers.forEach((picker, s) => picker.restore(state.pickers[s]!));
+      dispatcher.restore(state.dispatcher);
+      correlations?.restore(state.correlations!);
     },
   };
 }

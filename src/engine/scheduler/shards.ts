@@ -68,7 +68,7 @@ export function createShard(options: ScheduleOptions, shard: number): Shard {
   };
 }
 
-export type Coordinator = Omit<Schedule, 'setPriorities'> & {
+export type Coordinator = Pick<Schedule, 'candidates' | 'next' | 'done'> & {
   /** New orders for every shard that has neither an unused proposal nor a pending order. */
   orders(prng: Prng): readonly PlanOrder[];
   propose(proposals: Iterable<Proposal>): void;
@@ -84,7 +84,6 @@ type ShardState = {
   left: number[];
 };
 
-/** Creates the coordinator of a sharded schedule, which merges the proposals of the shards. */
 export function createCoordinator(options: ScheduleOptions): Coordinator {
   checkOptions(options);
   const { variables, schedulers = 1 } = options;

@@ -9,7 +9,7 @@ import type { Control } from '../parameter-server/control.ts';
 export class EarlyEndTracker {
   readonly #control: Control;
   /** Name of the current run's program, and whether it can end early. */
-  #current = { name: '', canEnd: false, trains: false };
+  #current = { name: '', canEnd: false, trains: false, mayHavePasses: false };
   #running = false;
   /** True once a run that can end early has finished: later runs only evaluate and save. */
   #hasResult = false;
@@ -25,10 +25,12 @@ export class EarlyEndTracker {
   begin(program: AnyProgram, request: RunRequest): void {
     const canEnd = program.canStopEarly ?? program.passClocks !== undefined;
     const trains = program.canStopEarly !== undefined || 'url' in request.program;
-    this.#current = { name: program.name, canEnd, trains };
+    const mayHavePasses =
+      trains && program.schedule !== undefined && program.canStopEarly === undefined;
+    this.#current = { name: program.name, canEnd, trains, mayHavePasses };
     this.#running = true;
     const requested = this.#requested;
-    if (requested === undefined || !canEnd || this.#hasModel) return;
+    if (requested === undefined || !(canEnd || mayHavePasses) || this.#hasModel) return;
     // The request has ended no run yet if it came between two runs, or too late for a short one. It may also have
     // arrived while this run was paused for a checkpoint.
     if (this.#by === undefined || request.goesOn === true)
@@ -41,20 +43,26 @@ export class EarlyEndTracker {
     }
   }
 
+  /** A user's schedule can end early once it has called `walkPasses`. */
+  get #canEnd(): boolean {
+    const { canEnd, mayHavePasses } = this.#current;
+    return canEnd || (mayHavePasses && this.#control.isEndAllowed());
+  }
+
   /** Records the end of a run. `succeeded`: the run produced a result. */
   end(succeeded: boolean): void {
     this.#running = false;
     clearTimeout(this.#timer);
     if (!succeeded) return;
-    this.#hasResult ||= this.#current.canEnd;
+    this.#hasResult ||= this.#canEnd;
     if (this.#control.endedEarly()) this.#by = findEarlyEnd(this.#control.endAsked());
   }
 
   /** @returns the reason why there will be no result; undefined if there will be one */
   request(by: EarlyEnd): string | undefined {
-    const { name, canEnd, trains } = this.#current;
+    const { name, trains } = this.#current;
     this.#requested = by;
-    if (this.#running && canEnd && !this.#hasModel) this.#control.askEnd(earlyEndCodes[by]);
+    if (this.#running && this.#canEnd && !this.#hasModel) this.#control.askEnd(earlyEndCodes[by]);
     else if (!this.#hasResult) {
       // Runs that measure the data before there is a model cannot give a result.
       return this.#running && trains ? `${name} does not support stopping between passes` : '';

@@ -2,8 +2,8 @@
 //
 //   u32 length of the head · head, JSON: { clock, partitions, hosts, pass, random, state, parts: { name: bytes } } · the parts
 //
-// JSON has no infinities, no −0 and no Float64Array, so these are written as { "$": … }.
-import { isFloat64Array } from '../../base/built-ins.ts';
+// What JSON lacks is written as { "$": … }: infinities, −0, typed arrays, Map, Set, and an object that occurs again.
+import { isFloat64Array, isMap, isSet, readArrayTag } from '../../base/built-ins.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Plain } from '../../engine/program/pass-state.ts';
@@ -26,32 +26,79 @@ const special = new Map<string, number | undefined>([
 
 const formatSpecial = (value: number | undefined) => (Object.is(value, -0) ? '-0' : String(value));
 
-export function toJson(value: Plain): Json {
+const arrayTypes = [
+  Float32Array,
+  Int32Array,
+  Uint32Array,
+  Int16Array,
+  Uint16Array,
+  Int8Array,
+  Uint8Array,
+  Uint8ClampedArray,
+  BigInt64Array,
+  BigUint64Array,
+];
+
+/** `seen`: the number of each object so far, in the order in which `fromJson` creates them. */
+function encode(value: Plain, seen: Map<object, number>): Json {
   if (value === undefined || typeof value === 'number') {
     const name = formatSpecial(value);
     return special.has(name) ? { $: name } : (value as number);
   }
+  if (typeof value === 'bigint') return { $: 'BigInt', of: String(value) };
   if (value === null || typeof value !== 'object') return value;
-  if (isFloat64Array(value)) return { $: Array.from(value, toJson) };
-  if (Array.isArray(value)) return value.map(toJson);
-  return Object.fromEntries(
-    Object.entries(value as Readonly<Record<string, Plain>>).map(([name, child]) => [
-      name,
-      toJson(child),
-    ]),
-  );
+  if (seen.has(value)) return { $: 'same', of: seen.get(value)! };
+  seen.set(value, seen.size);
+  const encodeAll = (values: Iterable<Plain>) => Array.from(values, (child) => encode(child, seen));
+  if (isFloat64Array(value)) return { $: encodeAll(value) };
+  if (ArrayBuffer.isView(value)) {
+    const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+    return { $: readArrayTag(value)!, of: bytes.toString('base64') };
+  }
+  if (Array.isArray(value)) return encodeAll(value);
+  if (isSet(value)) return { $: 'Set', of: encodeAll(value as Set<Plain>) };
+  if (isMap(value)) return { $: 'Map', of: encodeAll([...(value as Map<Plain, Plain>)].flat()) };
+  const fields = Object.entries(value as Readonly<Record<string, Plain>>);
+  const object = Object.fromEntries(fields.map(([name, child]) => [name, encode(child, seen)]));
+  return '$' in object ? { $: 'Object', of: object } : object;
 }
 
-export function fromJson(json: Json): Plain {
+export const toJson = (value: Plain): Json => encode(value, new Map());
+
+type JsonObject = Readonly<Record<string, Json>>;
+
+/** An object is listed in `seen` before its children are decoded, since they may refer to it. */
+function decode(json: Json, seen: Plain[]): Plain {
   if (json === null || typeof json !== 'object') return json;
-  if (Array.isArray(json)) return json.map(fromJson);
-  const { $: tagged, ...rest } = json as Readonly<Record<string, Json>>;
-  if (typeof tagged === 'string') return special.get(tagged);
-  if (tagged !== undefined) {
-    return Float64Array.from(tagged as readonly Json[], (cell) => fromJson(cell) as number);
+  const list = <T extends Plain>(value: T) => (seen.push(value), value);
+  const decodeAll = (values: Json | undefined) =>
+    (values as readonly Json[]).map((child) => decode(child, seen));
+  if (Array.isArray(json)) return Object.assign(list([] as Plain[]), decodeAll(json));
+  const { $: tag, of } = json as JsonObject;
+  if (typeof tag === 'object') return list(Float64Array.from(decodeAll(tag) as number[]));
+  if (tag === 'same') return seen[of as number];
+  if (tag === 'BigInt') return BigInt(of as string);
+  if (tag === 'Set') {
+    const set = list(new Set<Plain>());
+    for (const member of decodeAll(of)) set.add(member);
+    return set;
   }
-  return Object.fromEntries(Object.entries(rest).map(([name, child]) => [name, fromJson(child)]));
+  if (tag === 'Map') {
+    const [map, flat] = [list(new Map<Plain, Plain>()), decodeAll(of)];
+    for (let i = 0; i < flat.length; i += 2) map.set(flat[i], flat[i + 1]);
+    return map;
+  }
+  const type = arrayTypes.find(({ name }) => name === tag);
+  if (type) return list(new type(new Uint8Array(Buffer.from(of as string, 'base64')).buffer));
+  if (tag !== undefined && tag !== 'Object') return special.get(tag as string);
+  const object = list({});
+  const fields = Object.entries((tag === undefined ? json : of) as JsonObject);
+  const decoded = Object.fromEntries(fields.map(([name, child]) => [name, decode(child, seen)]));
+  // Unlike an assignment, this also copies a field named `__proto__`.
+  return Object.defineProperties(object, Object.getOwnPropertyDescriptors(decoded));
 }
+
+export const fromJson = (json: Json): Plain => decode(json, []);
 
 type Header = Omit<Snapshot, 'state' | 'parts'> & {
   readonly state: Json;

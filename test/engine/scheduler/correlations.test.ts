@@ -66,7 +66,7 @@ test('correlations: moments are requested only for new variables, and only once'
   );
   const correlations = createCorrelations({ threshold: 0.3 });
   const lone = () => correlations.note(Int32Array.of(1, 2), [1, 0.5]);
-  assert.throws(lone, /a variable without a slot has a row/);
+  assert.throws(lone, /note needs \d rows/);
 });
 
 test.run();

@@ -21,6 +21,8 @@ export const createCheckpointer: typeof checkpointer.createCheckpointer = () => 
     checkSize: () => undefined,
     endPass: () => undefined,
   },
+  scope: undefined,
+  userPasses: undefined,
   checkPasses: () => undefined,
   mayEnd: () => true,
   passed: () => undefined,

@@ -8,8 +8,17 @@ import { openPausing } from '../pausing.ts';
 import type { Snapshot } from '../../program/passes.ts';
 import type { ProgramActorContext } from '../context.ts';
 import { partitionStateBuffer, stateBytes } from '../partition-state.ts';
-import { copyParts, listStateRegions, repeatValues, listRestoreTargets } from './regions.ts';
+import {
+  checkParts,
+  copyParts,
+  listStateRegions,
+  repeatValues,
+  listRestoreTargets,
+  reducerPartName,
+} from './regions.ts';
 import { copyPieces, restorePieces } from './sharded.ts';
+import { createUserState } from './user-state.ts';
+import type { UserPasses } from '../../program/internals.ts';
 import type { PieceSizes, PieceSizer, Parts } from '../../program/pass-state.ts';
 
 /** Warns that checkpoints cannot save a user's program, and says what the program lacks. */
@@ -45,7 +54,8 @@ function restoreParts(
     const { name, from, bytes, at, filled } = target;
     arena.u8.set(parts[name]!.subarray(from, from + bytes), at);
     repeatValues(arena, target);
-    onPart?.(name, filled);
+    // Other hosts have no use for the state of reducers: in a scheduled run, rank 0 folds.
+    if (!plan.tables.some((table) => reducerPartName(table) === name)) onPart?.(name, filled);
   }
 }
 
@@ -68,14 +78,58 @@ function createPauseGate({ arena, plan, control }: ProgramActorContext) {
   };
 }
 
-export function createCheckpointer(actor: ProgramActorContext) {
-  const { arena, plan, control, nowMs, keep } = actor;
-  const { keepEveryMs, resume } = plan;
-  const hosts = plan.cluster?.size ?? 1;
+type UserState = ReturnType<typeof createUserState>;
+
+/** Returns a function that copies all that a run needs to resume. */
+function createSnapshotTaker({ arena, plan }: ProgramActorContext, user: UserState | undefined) {
   const regions = listStateRegions(plan);
   /** Scheduled runs always save the partitions' state. In other runs it is already among the program's parts. */
   const partitionParts: Parts =
     plan.scheduled && plan.ownState ? { [partitionStateBuffer]: stateBytes(plan.ownState) } : {};
+  return ({ state, parts: named, pieces = {}, ...rest }: StateDescription): Snapshot => {
+    const parts = {
+      ...copyParts(arena, regions, { ...named, ...partitionParts, ...user?.denseParts }),
+      ...copyPieces(arena, plan, pieces),
+    };
+    const content = user?.save({ state, parts }) ?? { state, parts };
+    const hosts = plan.cluster?.size ?? 1;
+    return {
+      ...rest,
+      partitions: plan.partitions,
+      hosts,
+      ...content,
+      state: structuredClone(content.state),
+    };
+  };
+}
+
+/** Refuses, before its first pass, a user's program whose checkpoints could not be resumed. */
+function createUserPasses(
+  actor: ProgramActorContext,
+  user: UserState,
+  isEnabled: boolean,
+): UserPasses {
+  const { plan, control, program } = actor;
+  return {
+    endsOnRequest: program.canStopEarly === undefined,
+    begin({ state, listParts, gathers }) {
+      control.allowEnd();
+      if (!isEnabled) return;
+      if (listParts === undefined)
+        warnNotSaved(actor, 'its walkPasses needs checkpoint: () => ({})');
+      const parts = listParts?.();
+      if (parts === undefined) return;
+      checkParts(listStateRegions(plan), parts);
+      user.check(state, { parts, gathers });
+    },
+  };
+}
+
+export function createCheckpointer(actor: ProgramActorContext) {
+  const { plan, control, nowMs, keep } = actor;
+  const { keepEveryMs } = plan;
+  const user = plan.scheduled && 'url' in plan.program ? createUserState(actor) : undefined;
+  const takeSnapshot = createSnapshotTaker(actor, user);
   let lastSavedMs = nowMs() - (plan.keptAgoMs ?? 0);
   const isEnabled = keep !== undefined && keepEveryMs !== undefined;
   /** True once the program is known to run in passes, so that it has a state to save. */
@@ -95,6 +149,8 @@ export function createCheckpointer(actor: ProgramActorContext) {
   return {
     isDue,
     pause,
+    scope: user?.scope,
+    userPasses: user && createUserPasses(actor, user, isEnabled),
     /** To be called after the first pull. */
     checkPasses(): void {
       if (!isEnabled || inPasses) return;
@@ -111,23 +167,14 @@ export function createCheckpointer(actor: ProgramActorContext) {
       pause.endPass(description !== undefined);
       if (keep === undefined || description === undefined) return;
       control.stateTaken();
-      const { state, parts, pieces = {}, ...rest } = description;
-      keep({
-        ...rest,
-        partitions: plan.partitions,
-        hosts,
-        ...(isEnabled && control.beginHold() && { isHeld: true }),
-        state: structuredClone(state),
-        parts: {
-          ...copyParts(arena, regions, { ...parts, ...partitionParts }),
-          ...copyPieces(arena, plan, pieces),
-        },
-      });
+      const snapshot = takeSnapshot(description);
+      keep(isEnabled && control.beginHold() ? { ...snapshot, isHeld: true } : snapshot);
       lastSavedMs = nowMs();
     },
     /** Restores the saved parts. `onPart` is called for every part except sharded state. */
     restore(onPart?: PartCallback, sizePieces?: PieceSizer): Snapshot | undefined {
       inPasses = true;
+      const resume = user ? user.restore(plan.resume) : plan.resume;
       if (resume === undefined) return undefined;
       restoreParts(actor, { resume, pieces: sizePieces?.(resume.state) ?? {}, onPart });
       return resume;

@@ -22,7 +22,7 @@ export type StateRegion = {
 export type StateRegions = ReadonlyMap<string, StateRegion>;
 
 /** Name of the state that a table's reducer keeps. */
-const reducerPartName = ({ name }: TablePlan) => `${name} (reducer)`;
+export const reducerPartName = ({ name }: TablePlan) => `${name} (reducer)`;
 
 function reducerRegion({ reducer, rows }: TablePlan): StateRegion | undefined {
   const { own: owned, state, stateBytes = 0 } = reducer ?? { own: { first: 0, last: 0 }, state: 0 };
@@ -97,6 +97,20 @@ export function listStateRegions(plan: RunPlan): StateRegions {
   return new Map([...bufferRegions, ...listPersistentRegions(plan)]);
 }
 
+/** @throws ERR_PROGRAM for parts that the run does not have */
+export function checkParts(regions: StateRegions, parts: Parts): void {
+  for (const [name, bytes] of Object.entries(parts)) {
+    const region = regions.get(name);
+    if (region === undefined) {
+      throw new SystemError('ERR_PROGRAM', `checkpoint: no buffer or dense table "${name}"`);
+    }
+    if (!Number.isInteger(bytes) || bytes < 0 || bytes > region.bytes) {
+      const rule = `"${name}" has ${region.bytes} bytes`;
+      throw new SystemError('ERR_PROGRAM', `checkpoint: ${rule}, got ${bytes}`);
+    }
+  }
+}
+
 /**
  * Copies the first `parts[name]` bytes of each named part into the array that `allocate` returns.
  * @throws ERR_PROGRAM for parts that the run does not have
@@ -107,16 +121,10 @@ export function copyParts(
   parts: Parts,
   allocate = (_name: string, bytes: number): Uint8Array => new Uint8Array(bytes),
 ): Snapshot['parts'] {
+  checkParts(regions, parts);
   return Object.fromEntries(
     Object.entries(parts).map(([name, bytes]) => {
-      const region = regions.get(name);
-      if (region === undefined) {
-        throw new SystemError('ERR_PROGRAM', `checkpoint: no buffer or dense table "${name}"`);
-      }
-      if (!Number.isInteger(bytes) || bytes < 0 || bytes > region.bytes) {
-        const rule = `"${name}" has ${region.bytes} bytes`;
-        throw new SystemError('ERR_PROGRAM', `checkpoint: ${rule}, got ${bytes}`);
-      }
+      const region = regions.get(name)!;
       const copy = allocate(name, bytes);
       copy.set(u8.subarray(region.at, region.at + bytes));
       return [name, copy];

@@ -1,10 +1,12 @@
 // The context that `startSchedule`, `schedule` and `pull` receive. One object serves the whole run; its `clock` is the
 // clock that is being scheduled or pulled.
+import { SystemError } from '../../../base/errors.ts';
 import { trapSendHome } from '../../../base/renamed-fields.ts';
 import { resumePrng, type Prng } from '../../../base/prng.ts';
 import { createPushPrng } from '../../../base/push-prng.ts';
-import { withSkipClock } from '../../program/internals.ts';
+import { withSkipClock, withUserPasses } from '../../program/internals.ts';
 import { requireSync } from '../../program/module.ts';
+import { withScheduleScope } from '../../program/saved-schedules.ts';
 import type { ScheduleContext } from '../../program/program.ts';
 import { createBoundsChecker } from '#node/engine/runtime/bounds';
 import { createContext, schedulerStream, type ProgramActorContext } from '../context.ts';
@@ -36,6 +38,10 @@ function createRandomStreams(seed: number) {
 
 type Clocks = {
   now(): number;
+  /** The clock that is scheduled next. */
+  next(): number;
+  /** The oldest clock whose pull has not ended. */
+  oldest(): number;
   /** Skips to a later clock, such as the one at which a resumed run continues. */
   jumpTo(clock: number): void;
 };
@@ -60,6 +66,7 @@ function createPassTracker(
 ) {
   const { control } = actor;
   const checkpointer = createCheckpointer(actor);
+  const { scope } = checkpointer;
   const pieceTasks = createPieceTasks(actor, sharing);
   let pass: number | undefined;
   return {
@@ -68,12 +75,17 @@ function createPassTracker(
       void (pass = readIteration(values) ?? pass),
     isDue: checkpointer.isDue,
     checkPasses: checkpointer.checkPasses,
+    userPasses: checkpointer.userPasses,
+    /** Calls a function of the program, and notes the schedules that it creates. */
+    inScope: <T>(action: () => T): T => (scope ? withScheduleScope(scope, action) : action()),
     isEnding(): boolean {
       if (control.endAsked() === 0 || !checkpointer.mayEnd()) return false;
       control.endEarly();
       return true;
     },
     resume(sizePieces?: PieceSizer): Plain {
+      // The saved tables include what the steps before the first pass have added.
+      foldChanges();
       const snapshot = checkpointer.restore(
         (name, bytes) => sharing.share(name, 0, bytes),
         sizePieces,
@@ -90,7 +102,16 @@ function createPassTracker(
       return isDue() ? pieceTasks.collect(sharded, pause.isDue()) : [];
     },
     passed(checkpoint: Parameters<ScheduleContext<unknown, unknown>['passed']>[0]): void {
-      const clock = clocks.now();
+      const clock = clocks.next();
+      // In `pull`, the oldest clock has arrived.
+      const inFlight = clock - clocks.oldest() - Number(clocks.now() < clock);
+      if (inFlight > 0 && actor.plan.keepEveryMs !== undefined) {
+        const rule = `a checkpoint would lose the work in flight when passed is called, got ${inFlight} clocks`;
+        throw new SystemError(
+          'ERR_PROGRAM',
+          `${rule}\nschedule nothing until the pass has been pulled, or use walkPasses`,
+        );
+      }
       checkpointer.passed(() => {
         foldChanges();
         const description = checkpoint();
@@ -115,21 +136,18 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
   const sharing = createSharing(actor.arena, plan, 'scheduler');
   const tables = createSchedulerTables(actor, { bounds, sharing });
   const foldLocal = () => tables.foldLocal(clocks.now());
-  const foldChanges = () => {
-    bounds.commit();
-    foldLocal();
-  };
+  const foldChanges = () => (bounds.commit(), foldLocal());
   const random = createRandomStreams(plan.seed);
   const passes = createPassTracker(actor, clocks, { random, foldChanges, sharing });
   const observer = createScheduleObserver(actor, () => ctx);
   const context = createContext(actor, clocks.now, arrays);
   let lastReports: readonly PushResult[] = [];
-  const state = bounds.runChecked('starting', () =>
-    requireSync(program.startSchedule?.(context) as unknown, 'startSchedule'),
-  );
+  const start = () => requireSync(program.startSchedule?.(context) as unknown, 'startSchedule');
+  const state = passes.inScope(() => bounds.runChecked('starting', start));
   const ctx: ScheduleContext<unknown, unknown> = trapSendHome<ScheduleContext<unknown, unknown>>({
     ...context,
     ...withSkipClock(() => skipClock(clocks, random)),
+    ...withUserPasses(passes.userPasses),
     state,
     get clock() {
       return clocks.now();
@@ -159,7 +177,8 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
     ended: (phase) => observer.ended(phase),
     pushMs: (worker) => lastReports[worker]?.pushMs ?? 0,
   });
-  const within = <T>(action: () => T): T => bounds.runChecked('scheduling', action);
+  const within = <T>(action: () => T): T =>
+    passes.inScope(() => bounds.runChecked('scheduling', action));
   return {
     workers: ctx.workers,
     auditedPairs: () => observer.auditedPairs,

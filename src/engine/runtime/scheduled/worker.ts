@@ -35,6 +35,8 @@ function openChannels({ arena, control, plan, thread, localChannels }: ProgramAc
     inbox: createReceiver<Assignment>(openRingReader(arena, at('inbox'), wakePeer)),
     reports: createLongSender<WorkerMessage>(openRingWriter(arena, at('reports')), wakePeer),
   };
+  // Only rank 0 knows whether the schedule has passes, so the others forward every request to end.
+  if ((plan.cluster?.rank ?? 0) > 0) control.allowEnd();
   return { inbox, reports, wakePeer };
 }
 

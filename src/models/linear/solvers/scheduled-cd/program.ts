@@ -12,7 +12,6 @@
 import { assert } from '../../../../base/assert.ts';
 import { columnsScratchBytes } from '../../shared/columns.ts';
 import { getAuditedPairs, pairKey } from './audit.ts';
-import { createFlowSchedule } from './flow.ts';
 import { phaseSolver } from './layout.ts';
 import { solvePhases } from './path.ts';
 
@@ -20,7 +19,6 @@ const program = phaseSolver.program(['out', 'coefficients'], solvePhases);
 
 export const scheduledCdProgram: typeof program = {
   ...program,
-  ...createFlowSchedule(program),
   tables({ options: { l1Ratio, lambda } }) {
     const isPenalized = lambda === undefined ? l1Ratio > 0 : lambda > 0;
     assert(isPenalized, 'without a penalty there is nothing to certify');

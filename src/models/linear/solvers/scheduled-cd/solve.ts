@@ -9,6 +9,7 @@
 // Standardizing is implicit too: the stored columns never change. This file solves for one λ; path.ts has the whole
 // run.
 import { createPrng } from '../../../../base/prng.ts';
+import { waitFor, type Ticket } from '../../../../engine/program/steps.ts';
 import {
   createCorrelations,
   type Correlations,
@@ -21,13 +22,13 @@ import {
 import { auditPairs } from './audit.ts';
 import { certify } from './certificate.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
-import { post, waitFor } from './flow.ts';
+import { postTask } from './flow.ts';
 import { sumPartials, trace, maxTraceRows, viewPhase } from './layout.ts';
 import type { Problem } from './scheduler.ts';
 import { computeProducts, pushPhase, resetScores } from './worker.ts';
 
 /** A phase in flight. Its sums are complete after `waitFor` its ticket. */
-type PhaseInFlight = Phase & { readonly ticket: number; readonly offset: number };
+type PhaseInFlight = Phase & { readonly ticket: Ticket<unknown>; readonly offset: number };
 
 export type SolverState = {
   readonly problem: Problem;
@@ -135,7 +136,7 @@ function* beginPhase(solver: SolverState, phase: Phase): Steps<void> {
     yield* auditPairs(ctx, phase.picked, inFlight);
   }
   ctx.began(phase);
-  const ticket = yield* post(ctx, pushPhase(ctx, { phase: phase.number, t, from, to }));
+  const ticket = yield* postTask(ctx, pushPhase(ctx, { phase: phase.number, t, from, to }));
   problem.delivered = to;
   flights.push({ ...phase, ticket, offset: t });
   counts.updates += phase.picked.length;
