@@ -12,7 +12,7 @@ import {
   isWeight,
 } from '../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import type { Samples } from '../../engine/dataset/dataset.ts';
+import { type Samples, listedExposure } from '../../engine/dataset/dataset.ts';
 import type { NumberColumn } from '../../engine/dataset/schema.ts';
 import { sumBy } from '../../base/lists.ts';
 import {
@@ -243,7 +243,11 @@ function toOffsets(
 
 /** The logarithms of the exposures of rows in memory. @throws ERR_DATA */
 export const readOffsets = (arena: Arena, data: Samples, column: number): Float64Array =>
-  toOffsets(data, column, readColumn(arena, data, column), 'exposure');
+  column === listedExposure
+    ? throwConfigError(
+        'the training rows have a list of exposures, so validation rows need one too',
+      )
+    : toOffsets(data, column, readColumn(arena, data, column), 'exposure');
 
 /** Gives rows their offsets. @throws ERR_CONFIG if they have some already */
 export function attachOffsets(

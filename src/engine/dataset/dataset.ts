@@ -240,7 +240,7 @@ export type Samples = LabelScaling & {
   readonly offsets?: number;
   /** The number of `offsets` of each row, which are adjacent: one for each of more than two classes. Default: 1. */
   readonly offsetWidth?: number;
-  /** The column that had the exposures. It is 0 in the training set. */
+  /** The column that had the exposures, or `listedExposure`. It is 0 in the training set. */
   readonly exposureColumn?: number;
   /** The same for the base margins, if they were columns. */
   readonly marginColumns?: readonly number[];
@@ -440,3 +440,6 @@ export function countRecords(data: Dataset): number {
 /** Number of values that a training on samples reads in each pass. */
 export const countCells = ({ storage, rows, columns, nonzeros }: Samples): number =>
   storage === 'csr' ? nonzeros : rows * columns;
+
+/** In place of the index of a column: the exposures were given as a list. */
+export const listedExposure = -1;

@@ -263,7 +263,7 @@ test("a user's estimator passes the margins on, or is refused", async () => {
       () => crossValScore(dropping, rows, y, folds),
       () => makePipeline(new StandardScaler(), dropping).fit(rows, y, call),
     ])
-      assert.match(await captureRefusal(run), /ERR_CONFIG.*yours has none/);
+      assert.match(await captureRefusal(run), /ERR_CONFIG your own fit ignores baseMargin/);
   }
 });
 

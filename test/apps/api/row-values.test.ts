@@ -152,7 +152,7 @@ test('groups and times reach the inner splits of each fold and of the refit', as
   const wrapper = {
     params: {},
     clone: () => wrapper,
-    fit: (X: never, y: never) => estimator.fit(X, y),
+    fit: (X: never, y: never, metadata: library.RowMetadata) => estimator.fit(X, y, metadata),
   };
   const results = [
     await crossValidate(estimator, visits, 'y', { groups: 'patient', cv: 2 }),

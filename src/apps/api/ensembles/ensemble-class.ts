@@ -10,15 +10,16 @@ import {
 import { toOperatingPoint } from '../../../models/metrics/operating-point.ts';
 import { findModel } from '../../../models/registry.ts';
 import { withCallerStack } from '../caller-stack.ts';
-import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.ts';
+import { estimatorInfos } from '../estimators/estimator-info.ts';
 import { unfittedPrototype } from '../estimators/unfitted.ts';
 import { getEstimator, registerEstimator } from '../fitted/fitted-params.ts';
 import type { Fitted } from '../fitted/fitted.ts';
-import { refuseBaseMargin } from '../inputs/base-margins.ts';
+import { refuseOffsets } from '../inputs/base-margins.ts';
 import { captureRowOptions } from '../inputs/capture-input.ts';
 import { createLabelMetadata, isLabelMatrix } from '../inputs/labels.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
-import { findRowValues, type MarginOptions } from '../inputs/row-values.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 import { checkTarget } from '../inputs/rows.ts';
 import type { Target } from '../inputs/selection.ts';
 import { splitSignal } from '../options/abort-options.ts';
@@ -53,6 +54,7 @@ import {
   type Part,
   type Training,
 } from './training.ts';
+import { pickMetadata } from '../inputs/row-metadata.ts';
 
 /** The members of a fitted ensemble, each with the model that the caller sees. */
 export type Combination = {
@@ -76,14 +78,12 @@ const listFirstLayer = (spec: ParamSpec, params: EnsembleParams) =>
     ? listActiveParts(params)
     : [[spec.slot!.name, readSlot(spec, params)] as const];
 
-/** Folds keep the groups that any member names. The weights are those that all of them name. */
-function findRoleColumns(spec: ParamSpec, params: EnsembleParams): RoleColumns {
-  const all = listFirstLayer(spec, params).map(([, part]) => estimatorInfos.get(part)?.columns);
-  const [weights, ...others] = all.map((columns) => columns?.weights);
-  return omitUndefined({
-    weights: others.every((other) => other === weights) ? weights : undefined,
-    group: all.find((columns) => columns?.group !== undefined)?.group,
-  });
+/** The metadata that any member names, since folds must keep its groups whole. The weights are those that all of them name. */
+function mergeMetadata(spec: ParamSpec, params: EnsembleParams): MetadataOptions {
+  const all = listFirstLayer(spec, params).map(([, part]) => estimatorInfos.get(part)?.metadata);
+  const merged = Object.assign({}, ...all.toReversed()) as MetadataOptions;
+  const isShared = all.every((own) => own?.sampleWeight === merged.sampleWeight);
+  return pickMetadata(merged, (role) => role !== 'sampleWeight' || isShared);
 }
 
 /** The positive class and its threshold. @throws ERR_CONFIG unless there are two classes, with probabilities for a threshold */
@@ -156,8 +156,6 @@ async function fitEnsemble(spec: AnySpec, fit: EnsembleFit, given: EnsembleParam
   return openEnsembleModel(fitted, models, { threads: fit.params.threads });
 }
 
-const callKeys = { sampleWeight: true, groups: true, time: true, baseMargin: true } as const;
-
 /** The first argument is the list of members, the single estimator, or all options. */
 function readArguments({ name, keys, slot }: ParamSpec, [first, options]: readonly unknown[]) {
   requireOptionsObject(name, options, keys);
@@ -175,7 +173,7 @@ function describeEstimator(spec: AnySpec, params: EnsembleParams) {
   return {
     // A user's own estimator may not be safe to fit several times at once.
     prefixes: parts.every(isKnown) ? [''] : [],
-    columns: findRoleColumns(spec, params),
+    metadata: mergeMetadata(spec, params),
     positiveOption: spec.task === 'classification' ? 'positive' : undefined,
     findOption(key: string) {
       const [owner, option] = splitKey(key);
@@ -223,9 +221,8 @@ export function defineEnsemble<Params, Class>(typed: EnsembleSpec<Params>): Clas
       const estimator = this.clone({ signal: undefined });
       const given = omitUndefined(estimator.params) as EnsembleParams;
       const [[, call = {}], signal] = splitSignal([X, options] as const, this.params.signal);
-      rejectUnknownOptions(`${spec.name}.fit`, call, callKeys);
-      if ((call as MarginOptions).baseMargin ?? findRowValues(X).offsets)
-        refuseBaseMargin(spec.name);
+      rejectUnknownOptions(`${spec.name}.fit`, call, metadataKeys);
+      refuseOffsets(spec.name, call);
       checkTarget(y);
       if (isLabelMatrix(y))
         throw configError(`y of ${spec.name} must have one value per row`, y[0]);

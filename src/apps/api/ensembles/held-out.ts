@@ -25,10 +25,10 @@ export async function collectOutputs(
   { outputs, classes, targets, signal }: OutputPlan,
 ): Promise<HeldOutOutputs> {
   const [rows, columns]: [number[], number[][]] = [[], []];
-  for await (const { models, X, rows: held } of folds) {
+  for await (const { models, X, metadata, rows: held } of folds) {
     const own: ArrayLike<number>[][] = [];
     for (const [m, output] of outputs.entries())
-      own.push(await computeOutputColumns(models[m]!, output, { X, classes, signal }));
+      own.push(await computeOutputColumns(models[m]!, output, { X, metadata, classes, signal }));
     const joined = await runCooperatively(joinColumns(own), signal);
     if (joined.length !== held.length)
       throwConfigError(`a member predicts ${joined.length} of ${held.length} rows`);

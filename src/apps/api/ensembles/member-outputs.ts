@@ -7,6 +7,7 @@ import type { ClassLabel } from '../inputs/labels.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import { callMethod } from '../selection/scoring.ts';
 import { createClassFinder } from '../../../data/cells/answers.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
 
 export const outputMethods = {
   prediction: 'predict',
@@ -34,6 +35,7 @@ export function nameClasses(model: object, classes: readonly string[]): string[]
 
 type OutputRequest = AbortOptions & {
   readonly X: unknown;
+  readonly metadata?: MetadataOptions;
   /** The names of the classes that the columns are for. */
   readonly classes: readonly string[];
 };
@@ -42,10 +44,10 @@ type OutputRequest = AbortOptions & {
 export async function computeOutputColumns(
   model: object,
   wanted: MemberOutput,
-  { X, classes, signal }: OutputRequest,
+  { classes, ...request }: OutputRequest,
 ): Promise<ArrayLike<number>[]> {
   const { output } = wanted;
-  const results = await callMethod(model, outputMethods[output], { X, signal });
+  const results = await callMethod(model, outputMethods[output], request);
   const indices = new Map<unknown, number>(listLabels(model).map((label, k) => [label, k]));
   const toOutput = (result: unknown): RowOutput => {
     if (output === 'prediction') return { value: indices.get(result) ?? (result as number) };
@@ -55,5 +57,5 @@ export async function computeOutputColumns(
   const read = createOutputReader(wanted, nameClasses(model, classes), classes);
   const cost = cellCost * (2 + classes.length);
   const reading = mapInSteps(results.length, cost, (row) => read(toOutput(results[row])));
-  return runCooperatively(reading, signal);
+  return runCooperatively(reading, request.signal);
 }

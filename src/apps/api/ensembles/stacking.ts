@@ -10,7 +10,6 @@ import { hasOutput } from '../../../models/ensemble/stored.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
 import { LogisticRegression } from '../estimators/linear-models.ts';
 import { markCaptured } from '../inputs/capture-input.ts';
-import { attachRowValues, takeRowValues } from '../inputs/row-values.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { omitColumns, selectRows } from '../inputs/selection.ts';
 import { RidgeCV } from '../selection/linear-cv.ts';
@@ -45,6 +44,7 @@ import {
   type TrainedMember,
   type Training,
 } from './training.ts';
+import { takeMetadata, omitOffsets } from '../inputs/row-metadata.ts';
 
 /** Options of `StackingRegressor`. */
 export type StackingRegressorOptions = EnsembleOptions &
@@ -109,16 +109,16 @@ function nameOutputs({ members, classes }: Training, outputs: readonly MemberOut
   );
 }
 
-/** The rows of the final estimator, with their weights, groups and times. `names`: those of the outputs, with `passthrough`. */
+/** The rows of the final estimator. The members' outputs include the offsets. `names`: those of the outputs, with `passthrough`. */
 function* createFinalRows(
-  { features, values, roleColumns }: Training,
+  { features, y, all, columns: named }: Training,
   { rows, columns }: HeldOutOutputs,
   names: readonly string[] | undefined,
 ) {
-  const carried = takeRowValues(values, rows);
-  if (names === undefined) return attachRowValues(columns, carried);
-  const { X } = yield* selectRows(yield* omitColumns(features, roleColumns), undefined, rows);
-  return attachRowValues(yield* appendOutputs(X, columns, names), carried);
+  const metadata = yield* takeMetadata(omitOffsets(all), rows);
+  if (names === undefined) return { X: columns, metadata };
+  const { X } = yield* selectRows(yield* omitColumns(features, [y, ...named]), undefined, rows);
+  return { X: yield* appendOutputs(X, columns, names), metadata };
 }
 
 /** The options that the final estimator shares. `names`: those of the outputs, if it reads a table. */
@@ -147,7 +147,7 @@ async function stackMembers(
   const heldOut = await collectOutputs(iterateFolds(training, known), plan);
   if (heldOut.rows.length === 0) throwNoRows();
   const names = options.passthrough === true ? nameOutputs(training, outputs) : undefined;
-  const X = await runCooperatively(createFinalRows(training, heldOut, names), signal);
+  const { X, metadata } = await runCooperatively(createFinalRows(training, heldOut, names), signal);
   const readLabel = (row: number) => labels[known[row]!] ?? known[row];
   const labelling = mapInSteps(heldOut.rows.length, cellCost, (i) => readLabel(heldOut.rows[i]!));
   const y = await runCooperatively(labelling, signal);
@@ -155,7 +155,7 @@ async function stackMembers(
   markCaptured(X);
   const tableNames = isMatrix(features) ? undefined : names;
   const estimator = configurePart(final, selectSharedParams(training, tableNames));
-  const model = await fitPart(estimator, { X, y, signal });
+  const model = await fitPart(estimator, { X, y, metadata }, signal);
   checkTask('finalEstimator', listLabels(model).length > 0, task);
   const trained = describeMember(model, 'finalEstimator');
   const own = trained.facts.schema?.features;
@@ -211,9 +211,10 @@ const describeStack = (createDefault: () => Part) =>
       if (options.finalEstimator)
         return stackMembers(training, options, options.finalEstimator as Part);
       // The default penalty must not depend on the unit of the weights.
-      const values = { ...training.values, weights: await readCountWeights(training) };
+      const sampleWeight = await readCountWeights(training);
+      const all = { ...training.all, ...(sampleWeight && { sampleWeight }) };
       const final = createDefault().clone!(choosePenalty(training, options) as never) as Part;
-      return stackMembers({ ...training, values }, options, final);
+      return stackMembers({ ...training, all }, options, final);
     },
   }) satisfies Partial<EnsembleSpec<StackingClassifierOptions>>;
 

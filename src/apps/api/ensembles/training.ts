@@ -1,4 +1,4 @@
-// What the fits of all ensembles share: the rows with their weights, groups and times, the members that are fitted to all
+// What the fits of all ensembles share: the rows with their metadata, the members that are fitted to all
 // of them, and the members' models of each fold.
 import { throwIfAborted } from '../../../base/abort.ts';
 import { configError, SystemError, throwConfigError } from '../../../base/errors.ts';
@@ -16,27 +16,20 @@ import { estimatorInfos, setInAllParts } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import { findFitted, type Fitted } from '../fitted/fitted.ts';
 import { isMissing, type ClassLabel } from '../inputs/labels.ts';
+import { checkRowCount, type MetadataOptions } from '../inputs/row-values.ts';
+import { countRows, readValues, type Data, type Target } from '../inputs/selection.ts';
 import {
-  attachRowValues,
-  findRowValues,
-  takeRowValues,
-  type RowValues,
-} from '../inputs/row-values.ts';
-import {
-  countRows,
-  omitColumns,
-  readRoleColumns,
-  readRowValues,
-  readValues,
-  selectRows,
-  type Data,
-  type Target,
-} from '../inputs/selection.ts';
-import { createFolds, type FoldOptions } from '../selection/folds.ts';
+  createFolds,
+  type FoldOptions,
+  fitOnPart,
+  selectPart,
+  type FoldPart,
+} from '../selection/folds.ts';
 import type { SplitRules } from '../selection/split-rules.ts';
 import { describeMember } from './member-models.ts';
 import { listLabels, nameClasses } from './member-outputs.ts';
 import { createClassFinder } from '../../../data/cells/answers.ts';
+import { routeMetadata, type RowMetadata } from '../inputs/row-metadata.ts';
 
 /** An estimator, or a fitted model, which is used as it is. */
 export type Part = {
@@ -68,16 +61,11 @@ export function configurePart(part: Part, { threads, signal, table }: SharedPara
 }
 
 /** Fits an estimator. Of a search, the result is its best model. */
-export async function fitPart(
-  part: Part,
-  { X, y, signal }: { readonly X: unknown; readonly y: unknown } & Pick<FitOptions, 'signal'>,
-): Promise<object> {
+export async function fitPart(part: Part, rows: FoldPart, signal?: AbortSignal): Promise<object> {
   throwIfAborted(signal);
-  const fitted = isFrozen(part) ? part : await (part.fit as Fit).call(part, X, y);
+  const fitted = isFrozen(part) ? part : await fitOnPart<object>(part, rows);
   return (fitted as { readonly bestEstimator?: object }).bestEstimator ?? fitted;
 }
-
-type Fit = (X: unknown, y: unknown) => Promise<object>;
 
 /** A member with its model of all rows. `estimator` has the ensemble's options. */
 export type TrainedMember = {
@@ -94,24 +82,8 @@ export type EnsembleFit = {
   readonly params: SharedParams;
   readonly X: Data;
   readonly y: Target;
-  readonly call: Pick<FoldOptions, 'sampleWeight' | 'groups' | 'time'>;
+  readonly call: MetadataOptions;
 };
-
-/** `features`: the rows without the columns that only the call names, and with their values attached. */
-function* readRows({ estimator, X, y, call, params }: EnsembleFit) {
-  const { columns = {} } = estimatorInfos.get(estimator) ?? {};
-  const { weights: list } = columns;
-  const given = yield* readRowValues(X, {
-    ...call,
-    sampleWeight: call.sampleWeight ?? (typeof list === 'object' ? (list as number[]) : undefined),
-    dayFirst: params.table?.dayFirst,
-  });
-  const named = Object.values(columns);
-  const omitted = [call.groups, call.sampleWeight].filter((name) => !named.includes(name));
-  const features = attachRowValues(yield* omitColumns(X, omitted), given);
-  const values: RowValues = { ...(yield* readRoleColumns(X, columns)), ...findRowValues(features) };
-  return { features, values, roleColumns: [y, ...named] };
-}
 
 /** The classes of all members: their names, and the labels that the caller gave them. */
 function listClasses(members: readonly TrainedMember[]) {
@@ -146,15 +118,21 @@ export async function trainMembers(
   fit: EnsembleFit,
   parts: readonly (readonly [name: string, part: Part])[],
 ) {
-  const { y, params, task } = fit;
-  const rows = await runCooperatively(readRows(fit), params.signal);
+  const { X, y, params, task } = fit;
+  const own = estimatorInfos.get(fit.estimator)!.metadata;
+  const routing = routeMetadata(X, own, { sources: [fit.call], dayFirst: params.table?.dayFirst });
+  const rows = await runCooperatively(routing, params.signal);
   const members: TrainedMember[] = [];
   for (const [name, part] of parts) {
     if (params.cv === 'prefit' && !isFrozen(part))
       throw configError(`with cv: 'prefit', ${name} must be a fitted model`, 'an estimator');
     checkTask(name, findLoadSpec(part.constructor)?.classifies, task);
     const estimator = isFrozen(part) ? part : configurePart(part, params);
-    const model = await fitPart(estimator, { X: rows.features, y, signal: params.signal });
+    const model = await fitPart(
+      estimator,
+      { X: rows.features, y, metadata: rows.given },
+      params.signal,
+    );
     const stored = describeMember(model, name);
     checkTask(name, listLabels(model).length > 0, task);
     members.push({ name, estimator, model, stored });
@@ -182,8 +160,9 @@ const areAllFrozen = (members: readonly TrainedMember[]) =>
  * Each row's number, or the index of its class, −1 for an unknown one. NaN for a row without a label or without weight.
  * @throws ERR_DATA for a class that fitted members cannot predict
  */
-export function* readTargets({ X, y, classes, members, values }: Training) {
+export function* readTargets({ X, y, classes, members, all }: Training) {
   const cells = yield* readValues(X, y, 'y');
+  checkRowCount({ weights: all.sampleWeight }, cells.length);
   const findClass = createClassFinder(classes);
   const schema = members.find(({ stored }) => stored.facts.schema?.label)?.stored.facts.schema;
   const readNumber = createNumberReader(schema);
@@ -192,7 +171,7 @@ export function* readTargets({ X, y, classes, members, values }: Training) {
   const targets = new Float64Array(cells.length);
   yield* forEachInSteps(cells.length, 2 * cellCost, (row) => {
     const cell = cells[row];
-    if (cell === null || cell === undefined || values.weights?.[row] === 0) targets[row] = NaN;
+    if (cell === null || cell === undefined || all.sampleWeight?.[row] === 0) targets[row] = NaN;
     else targets[row] = classes.length > 0 ? readClass(cell) : readNumber(cell);
   });
   const row = classes.length > 0 && areAllFrozen(members) ? targets.indexOf(-1) : -1;
@@ -205,7 +184,7 @@ export function* readTargets({ X, y, classes, members, values }: Training) {
 }
 
 /** The weights on the scale of rows, for a prior or a penalty that the caller has not chosen. */
-export async function readCountWeights({ values: { weights } }: Training) {
+export async function readCountWeights({ all: { sampleWeight: weights } }: Training) {
   if (!weights?.some((weight) => weight > 0)) return weights;
   return (await rescaleWeights(weights, (local) => Promise.resolve([local]))).weights;
 }
@@ -214,6 +193,7 @@ export async function readCountWeights({ values: { weights } }: Training) {
 export type HeldOutFold = {
   readonly models: readonly object[];
   readonly X: Data;
+  readonly metadata: RowMetadata;
   readonly rows: Int32Array;
 };
 
@@ -259,15 +239,13 @@ export function findTwoClasses(targets: Float64Array, rows: Int32Array): Set<num
 
 /** The folds of the rows that count, so that a skipped row moves no other. Folds that the caller gives are those of all rows. */
 function* createCountedFolds(training: Training, targets: Float64Array) {
-  const { estimator, features, y, params } = training;
+  const { estimator, features: X, y, given: metadata, params } = training;
   const { cv, shuffle, gap, randomState, signal } = params;
   const options = { cv, shuffle, gap, randomState, signal } as FoldOptions;
   if (typeof cv === 'object' || !targets.includes(NaN))
-    return yield* createFolds(estimator, { X: features, y }, options);
+    return yield* createFolds(estimator, { X, y, metadata }, options);
   const kept = listIndices(targets.length).filter((row) => !Number.isNaN(targets[row]));
-  const part = yield* selectRows(features, y, kept);
-  const X = attachRowValues(part.X, takeRowValues(findRowValues(features), kept));
-  const folds = yield* createFolds(estimator, { X, y: part.y }, options);
+  const folds = yield* createFolds(estimator, yield* selectPart({ X, y, metadata }, kept), options);
   const restore = (rows: Int32Array) => rows.map((row) => kept[row]!);
   const splits = folds.splits.map(({ train, holdout }) => ({
     train: restore(train),
@@ -285,11 +263,11 @@ export async function* iterateFolds(
   targets: Float64Array,
   { storesModels = false } = {},
 ): AsyncGenerator<HeldOutFold> {
-  const { members, features, params, classes } = training;
+  const { members, features: X, all, params, classes } = training;
   const { signal } = params;
   const fullModels = members.map(({ model }) => model);
   if (areAllFrozen(members)) {
-    yield { models: fullModels, X: features, rows: listIndices(countRows(features)) };
+    yield { models: fullModels, X, metadata: all, rows: listIndices(countRows(X)) };
     return;
   }
   const folds = await runCooperatively(createCountedFolds(training, targets), signal);
@@ -306,7 +284,7 @@ export async function* iterateFolds(
     const { train, test } = await runCooperatively(folds.select(fold, isPrivate), signal);
     const models = isTrainable[fold] ? [] : fullModels;
     for (const member of isTrainable[fold] ? members : [])
-      models.push(await fitPart(replaySettings(member, storesModels), { ...train, signal }));
-    yield { models, X: test.X, rows: holdout };
+      models.push(await fitPart(replaySettings(member, storesModels), train, signal));
+    yield { models, ...test, rows: holdout };
   }
 }

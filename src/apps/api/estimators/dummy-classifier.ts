@@ -18,8 +18,9 @@ import {
   type LabelList,
 } from '../inputs/labels.ts';
 import { withRowList, computeFromRows } from '../inputs/row-list.ts';
-import { findRowValues, requirePositiveWeight, type WeightOptions } from '../inputs/row-values.ts';
-import { refuseBaseMargin } from '../inputs/base-margins.ts';
+import { requirePositiveWeight, type MetadataOptions } from '../inputs/row-values.ts';
+import { metadataKeys } from '../inputs/roles.ts';
+import { refuseOffsets } from '../inputs/base-margins.ts';
 import { checkTarget, type AnyData } from '../inputs/rows.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
@@ -55,10 +56,11 @@ type DummyState = {
 };
 
 /** The labels and weights of the rows that have a label. */
-function* readLabelled(X: Data, y: string | LabelList | undefined, call: WeightOptions = {}) {
+function* readLabelled(X: Data, y: string | LabelList | undefined, call: MetadataOptions = {}) {
   checkTarget(y);
   if (isLabelMatrix(y)) throw configError('y must have one label for each row', y[0]);
-  rejectUnknownOptions('DummyClassifier', call, { sampleWeight: true, signal: true });
+  rejectUnknownOptions('DummyClassifier', call, { ...metadataKeys, signal: true });
+  refuseOffsets('DummyClassifier', call);
   const [cells, { weights }] = [yield* readValues(X, y!, 'y'), yield* readRowValues(X, call)];
   const [labels, kept] = [[] as AnyLabel[], new Float64Array(cells.length)];
   const distinct = new Set<AnyLabel>();
@@ -177,7 +179,7 @@ export class DummyClassifierModel {
   }
 
   /** The metrics of `ClassificationModel.score`. Labels come from `y`, or from the column that was named to `fit`. */
-  score(X: AnyData, y?: LabelList, options?: WeightOptions): Promise<ClassificationScores> {
+  score(X: AnyData, y?: LabelList, options?: MetadataOptions): Promise<ClassificationScores> {
     const [labels, call] = [
       captureLabels(y ?? this.#state.target),
       options && captureRowOptions(options),
@@ -225,7 +227,7 @@ addFittedMembers(DummyClassifierModel);
 
 export interface DummyClassifier extends BuiltInEstimator<DummyClassifierOptions> {
   /** Counts the labels. `y` is the name of the label column, or a label for each row. */
-  fit(X: AnyData, y: string | LabelList, options?: WeightOptions): Promise<DummyClassifierModel>;
+  fit(X: AnyData, y: string | LabelList, options?: MetadataOptions): Promise<DummyClassifierModel>;
 }
 
 /**
@@ -246,11 +248,10 @@ export const DummyClassifier = definePlainEstimator<DummyClassifier>({
       y,
       call,
       signal,
-    }: { X: AnyData; y: string | LabelList; call: WeightOptions | undefined } & AbortOptions,
+    }: { X: AnyData; y: string | LabelList; call: MetadataOptions | undefined } & AbortOptions,
   ) {
     const [given, options] = [captureLabels(y), call && captureRowOptions(call)];
     return computeFromRows(X, signal, function* (rows) {
-      if (findRowValues(rows).offsets) refuseBaseMargin('DummyClassifier');
       const labelled = yield* readLabelled(rows, given, options);
       const [{ weights }, { classes, targets: codes }] = [labelled, indexLabels(labelled.distinct)];
       const targets = yield* expandTargets(labelled, codes);

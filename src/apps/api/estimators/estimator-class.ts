@@ -2,7 +2,7 @@
 import { withCallerStack } from '../caller-stack.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
 import type { OptionTable } from '../../../models/core/options/options.ts';
-import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
+import { estimatorInfos } from './estimator-info.ts';
 import { createParamRules, type ClassSpec, type ModelSpec } from '../options/estimator-params.ts';
 import { registerEstimator } from '../fitted/fitted-params.ts';
 import type { Fitted } from '../fitted/fitted.ts';
@@ -22,6 +22,9 @@ import { unfittedPrototype } from './unfitted.ts';
 import { findAdvice } from '../options/option-advice.ts';
 import type { FitOptions } from './estimator.ts';
 import { splitSignal, type AbortOptions } from '../options/abort-options.ts';
+import { pickMetadata } from '../inputs/row-metadata.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
+import type { LooseModel } from '../../../models/core/model.ts';
 
 /** The members that all estimators have. */
 export interface BaseEstimator<Params> {
@@ -90,22 +93,22 @@ type Implementation = LoadSpec & {
 };
 
 function describeEstimator(
-  model: ModelSpec,
+  model: ModelSpec & Partial<Pick<LooseModel, 'input' | 'weightRules'>>,
   spec: ClassSpec,
-  options: RoleColumns & { readonly sampleWeight?: unknown; readonly baseMargin?: unknown },
+  options: MetadataOptions & { readonly group?: string },
   toStandardName: (name: string) => string,
 ) {
   const table: OptionTable = { ...runTable, ...model.table, ...spec.options };
-  const { sampleWeight: weights, group = spec.task === 'ranking' ? 'qid' : undefined } = options;
+  const { group: groups = spec.task === 'ranking' ? 'qid' : undefined } = options;
   return {
     prefixes: [''],
     positiveOption: model.more?.['positive'] && 'positive',
     findOption: (name: string) => table[name] ?? table[toStandardName(name)],
-    columns: {
-      ...('sampleWeight' in table && { weights }),
-      ...('group' in table && { group }),
-      ...('baseMargin' in table && { margin: options.baseMargin }),
-    },
+    metadata: pickMetadata({ ...options, groups }),
+    lacks: [
+      ...(model.weightRules ? [] : (['sampleWeight'] as const)),
+      ...(model.input === 'corpus' ? (['groups', 'time'] as const) : []),
+    ],
   };
 }
 

@@ -27,8 +27,9 @@ import {
   type FitCallOptions,
   resolveFitOptions,
 } from './validation-rows.ts';
-import { resolveWeightOptions } from './fit-roles.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
+import { resolveMetadata } from './fit-roles.ts';
+import type { WeightOptions, MetadataOptions } from '../inputs/row-values.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 import type { ClassSpec } from '../options/estimator-params.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { isLabelMatrix } from '../inputs/labels.ts';
@@ -56,7 +57,7 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
       checkTarget(y);
       check(call, { sampleWeight: true, ...(labels === 'class' && { classes: true }) });
       const { classes, ...weights } = { ...call };
-      const roles = resolveWeightOptions('partialFit', weights);
+      const roles = resolveMetadata(weights);
       const input = { ...captureInput({ X, y }, options), roles };
       const series = { classes, isIncremental: true };
       return addBatch(batches, async (warmStart = options.warmStart, batch) => {
@@ -85,7 +86,7 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
         check(call, { sampleWeight: true });
         return fitTargets(
           model,
-          { X, targets, roles: resolveWeightOptions('fitTargets', call) },
+          { X, targets, roles: resolveMetadata(call) },
           { options, labels, open },
         );
       },
@@ -140,11 +141,11 @@ export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOpt
 ): new (options?: Instance['params']) => Instance =>
   createEstimatorClass<Instance>(model, spec, {
     createMembers(options: FitOptions, check, batches) {
-      async function fit(X: AnyData, y?: unknown, call?: WeightOptions) {
+      async function fit(X: AnyData, y?: unknown, call?: MetadataOptions) {
         // Labels are ignored, so the options may take their place.
-        const given = call ?? (dropLabels(y) as WeightOptions | undefined);
-        check(given, { sampleWeight: true });
-        const roles = resolveWeightOptions('fit', given);
+        const given = call ?? dropLabels(y);
+        check(given, metadataKeys);
+        const roles = resolveMetadata(given);
         return new Model(await fitRows(model, options, { X, roles }, 'none'), options);
       }
       function partialFit(X: AnyData) {

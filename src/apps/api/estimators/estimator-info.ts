@@ -1,17 +1,15 @@
 // What a search knows about the library's own estimators and pipelines. A user's estimator has no such record.
 import type { OptionSpec } from '../../../models/core/options/options.ts';
-
-export type RoleColumns = {
-  readonly weights?: unknown;
-  readonly group?: unknown;
-  readonly margin?: unknown;
-};
+import type { MetadataOptions } from '../inputs/row-values.ts';
+import type { Role } from '../inputs/roles.ts';
 
 export type EstimatorInfo = {
   /** The prefix of the options of each part: '' for a single estimator, `step.` and `model.` in a pipeline. */
   readonly prefixes: readonly string[];
-  /** The columns with weights, groups and base margins that the options of its final model name. */
-  readonly columns: RoleColumns;
+  /** The metadata that its options give the rows, or those of its final model. */
+  readonly metadata: MetadataOptions;
+  /** The roles that its `fit` refuses, and that a wrapper therefore keeps from it. */
+  readonly lacks?: readonly Role[];
   /** For a classifier: the name of its option for the positive class. */
   readonly positiveOption: string | undefined;
   findOption(name: string): Pick<OptionSpec, 'type'> | undefined;

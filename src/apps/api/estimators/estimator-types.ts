@@ -9,7 +9,7 @@ import type { MultiOutputModel } from '../fitted/multi-output-model.ts';
 import type { RegressionModel } from '../fitted/regression-model.ts';
 import type { AnyData, AnyRow, ColumnOf, Data, InferredData } from '../inputs/rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
+import type { WeightOptions, MetadataOptions } from '../inputs/row-values.ts';
 import type { FittedOn } from '../fitted/row-types.ts';
 
 /** The label type of column T in rows of type R. */
@@ -86,10 +86,14 @@ export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<P
   fit<R extends AnyRow, const T extends string, Y extends LabelList, _Cell = unknown>(
     X: Data<R>,
     y: ColumnOf<R, T> | Y,
-    options?: WeightOptions,
+    options?: MetadataOptions,
   ): Promise<Model & FittedOn<Omit<R, TargetName<T, Y>>>>;
   /** Fits the transformation, and returns the transformed rows. */
-  fitTransform(X: AnyData, y: string | LabelList, options?: WeightOptions): Promise<Float32Array[]>;
+  fitTransform(
+    X: AnyData,
+    y: string | LabelList,
+    options?: MetadataOptions,
+  ): Promise<Float32Array[]>;
 }
 
 /** An unsupervised estimator. */
@@ -102,7 +106,7 @@ export interface UnsupervisedEstimator<Params, Model> extends BuiltInEstimator<P
   fit<R extends AnyRow, const _T extends string, _Y extends LabelList, _Cell = unknown>(
     X: InferredData<R>,
     y?: unknown,
-    options?: WeightOptions,
+    options?: MetadataOptions,
   ): Promise<Model & FittedOn<R>>;
 }
 
@@ -112,7 +116,7 @@ export interface Transformer<Params, Model> extends UnsupervisedEstimator<Params
    * Fits a model, and returns the transformed rows. To keep the model, call `fit`.
    * @example const points = await new PCA({ nComponents: 2 }).fitTransform(rows);
    */
-  fitTransform(X: AnyData, y?: unknown, options?: WeightOptions): Promise<Float32Array[]>;
+  fitTransform(X: AnyData, y?: unknown, options?: MetadataOptions): Promise<Float32Array[]>;
 }
 
 /** A clustering estimator. */
@@ -121,7 +125,7 @@ export interface Clusterer<Params, Model> extends UnsupervisedEstimator<Params, 
    * Fits a model, and returns the cluster of each row. To keep the model, call `fit`.
    * @example const labels = await new KMeans({ nClusters: 4 }).fitPredict(rows);
    */
-  fitPredict(X: AnyData, y?: unknown, options?: WeightOptions): Promise<number[]>;
+  fitPredict(X: AnyData, y?: unknown, options?: MetadataOptions): Promise<number[]>;
 }
 
 /** Options of one call of `partialFit`. */
@@ -147,5 +151,9 @@ export interface IncrementalClassifier<Params, Extra = unknown> extends Classifi
 /** A regressor that can also learn batch by batch. */
 export interface IncrementalRegressor<Params> extends Regressor<Params> {
   /** Learns from one more batch, and returns the model so far. The estimator keeps it for the next call. */
-  partialFit(X: AnyData, y: string | LabelList, options?: WeightOptions): Promise<RegressionModel>;
+  partialFit(
+    X: AnyData,
+    y: string | LabelList,
+    options?: MetadataOptions,
+  ): Promise<RegressionModel>;
 }

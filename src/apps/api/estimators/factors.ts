@@ -35,8 +35,9 @@ import { splitRows, toFloat32, type Numbers } from '../inputs/matrix.ts';
 import { Predictor } from '../fitted/predictor.ts';
 import { checkTarget, type AnyRow, type Data } from '../inputs/rows.ts';
 import { declareNoOptions, resolveOptions } from '../options/resolve-options.ts';
-import { resolveWeightOptions } from './fit-roles.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
+import { resolveMetadata } from './fit-roles.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { countIterations, listFeatureNames, throwMissingMember } from '../fitted/attributes.ts';
@@ -349,10 +350,10 @@ export const MetricLearning = createEstimatorClass<
   { name: 'MetricLearning' },
   {
     createMembers(options: FitOptions, check) {
-      async function fit(X: InputData['X'], y?: InputData['y'], call?: WeightOptions) {
+      async function fit(X: InputData['X'], y?: InputData['y'], call?: MetadataOptions) {
         checkTarget(y);
-        check(call, { sampleWeight: true });
-        const roles = resolveWeightOptions('fit', call);
+        check(call, metadataKeys);
+        const roles = resolveMetadata(call);
         return new FactorModel(await fitRows(dml, options, { X, y, roles }, 'class'), options);
       }
       return { fit, fitTransform: fitAndApply(fit, 'transform', options) };

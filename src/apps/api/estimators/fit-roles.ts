@@ -1,31 +1,30 @@
-// Decides where a fit gets its weights, base margins, groups and times from: columns that the loader reads, or lists beside the rows.
+// Decides where a fit gets the metadata of its rows from: columns that the loader reads, or lists beside the rows.
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import type { Model } from '../../../models/core/model.ts';
 import type { ModelOptions } from '../../../models/core/options/options.ts';
 import { selectRowColumns } from '../../../models/core/prepare/row-columns.ts';
-import { resolveOptions, warnOnce } from '../options/resolve-options.ts';
-import {
-  findRowValues,
-  parseRowValues,
-  type DependenceOptions,
-  type MarginOptions,
-  type WeightOptions,
-} from '../inputs/row-values.ts';
-import { lacksMarginColumns, refuseBaseMargin, toMarginOption } from '../inputs/base-margins.ts';
+import { resolveOptions } from '../options/resolve-options.ts';
+import { parseRowValues, type MetadataOptions } from '../inputs/row-values.ts';
+import { metadataKeys, type Role } from '../inputs/roles.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { lacksColumn, readValues, type Data } from '../inputs/selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
+import { listMetadataColumns, pickMetadata } from '../inputs/row-metadata.ts';
+import { checkExposure, checkInterval } from '../../../models/core/options/regression-loss.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
 
 /** The columns that a call names, as options of the model. */
-export const toColumnOptions = ({
-  sampleWeight,
-  baseMargin,
-  groups,
-}: WeightOptions & MarginOptions & DependenceOptions = {}) => ({
-  ...toMarginOption(baseMargin),
-  ...(typeof sampleWeight === 'string' && { sampleWeight }),
-  ...(typeof groups === 'string' && { group: groups }),
-});
+export function toColumnOptions(call: MetadataOptions | undefined) {
+  const { groups, time: _, ...others } = pickMetadata(call, (__, names) => names !== undefined);
+  return { ...others, ...(groups !== undefined && { group: groups }) };
+}
+
+/** The column that the estimator's options name, unless the call has a list in its place, as in a pipeline. @throws ERR_CONFIG for both */
+function pickOffsetColumn(X: unknown, role: Role, [own, list]: readonly unknown[]) {
+  if (list === undefined || own === undefined) return own;
+  if (listMetadataColumns(X, { [role]: own }).every((name) => lacksColumn(X, name))) return;
+  throw configError(`${role} must be a column or a list`, 'both');
+}
 
 /** `call`: the options of `fit`. In the result, `time` is a feature that has the times. @throws ERR_CONFIG */
 export function* resolveRoles(
@@ -40,21 +39,16 @@ export function* resolveRoles(
         : option === 'groups' && isMatrix(X);
     return isRead ? readValues(X as Data, name, option) : undefined;
   };
-  const { weights, ...dependence } = {
-    ...findRowValues(X),
-    ...(yield* parseRowValues(call, readColumn)),
-  };
-  const takesMargins = model.options.some(({ name }) => name === 'base-margin');
-  if (!takesMargins && (dependence.offsets ?? call.baseMargin)) refuseBaseMargin(model.name);
-  const takesWeights = model.weightRules !== undefined;
-  if (!takesWeights && (call.sampleWeight ?? undefined) !== undefined)
+  const values = yield* parseRowValues(call, readColumn);
+  const { weights, groups, times, offsets, exposures } = values;
+  if (model.weightRules === undefined && (call.sampleWeight ?? undefined) !== undefined)
     throwConfigError(`${model.name} does not support sample weights: remove sampleWeight`);
-  // The weights of a pipeline or a cross-validation also serve its other steps, or its scores.
-  if (!takesWeights && weights !== undefined)
-    warnOnce(
-      `${model.name} is fitted without the sample weights, which it does not support`,
-      'UNUSED_OPTION',
-    );
+  if (exposures) {
+    // The model checks these only for a column.
+    const given = { loss: 'squared_error', ...omitUndefined(options), exposure: 'a list' };
+    checkExposure(given as never);
+    checkInterval({ ...given, task: 'regression' } as never);
+  }
   /** In a pipeline, the values of a column arrive without the column. */
   const pickColumn = (given: unknown, own: unknown, list: unknown) =>
     typeof given === 'string'
@@ -63,21 +57,19 @@ export function* resolveRoles(
         ? undefined
         : (own as string | undefined);
   const query = model.groupBy?.(options);
-  const group = pickColumn(call.groups, query ?? options['group'], dependence.groups ?? !query);
-  if (typeof options['group'] === 'string' && (group ?? dependence.groups) === undefined) {
+  const group = pickColumn(call.groups, query ?? options['group'], groups ?? !query);
+  if (typeof options['group'] === 'string' && (group ?? groups) === undefined) {
     throw configError(`group of ${model.name} must name a column of the rows`, options['group']);
   }
   return {
-    values: { ...dependence, ...(takesWeights && { weights }) },
-    time: typeof call.time === 'string' && !dependence.times ? call.time : undefined,
+    values,
+    time: typeof call.time === 'string' && !times ? call.time : undefined,
     columns: {
       ...selectRowColumns(model, {
         ...options,
         'sample-weight': pickColumn(call.sampleWeight, options['sample-weight'], weights),
-        'base-margin':
-          dependence.offsets && lacksMarginColumns(X, options['base-margin'])
-            ? undefined
-            : options['base-margin'],
+        'base-margin': pickOffsetColumn(X, 'baseMargin', [options['base-margin'], offsets]),
+        exposure: pickOffsetColumn(X, 'exposure', [options['exposure'], exposures]),
       }),
       group,
       ...(query === undefined && { groupRole: 'split' as const }),
@@ -85,10 +77,8 @@ export function* resolveRoles(
   };
 }
 
-/** The options of a fit that takes only sample weights. */
-export const resolveWeightOptions = (
-  caller: string,
-  options: WeightOptions | undefined,
-): WeightOptions => ({
-  sampleWeight: resolveOptions(caller, options, { sampleWeight: true, signal: true })?.sampleWeight,
-});
+/** The options of a fit that takes only metadata. @throws ERR_CONFIG */
+export const resolveMetadata = (options: unknown): MetadataOptions =>
+  pickMetadata(
+    resolveOptions('fit', options as MetadataOptions, { ...metadataKeys, signal: true }),
+  );

@@ -37,12 +37,7 @@ import type { ThresholdOptions } from '../options/threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
 import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import { resolveRoles, toColumnOptions } from './fit-roles.ts';
-import {
-  findRowValues,
-  type DependenceOptions,
-  type MarginOptions,
-  type WeightOptions,
-} from '../inputs/row-values.ts';
+import type { MarginOptions, WeightOptions, MetadataOptions } from '../inputs/row-values.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { captureInput, captureRowOptions } from '../inputs/capture-input.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
@@ -56,7 +51,7 @@ import { omitUndefined } from '../../../base/optional-fields.ts';
 import { applyReplay, type ResolvedParams } from '../options/replay.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion } from '../../../base/steps.ts';
-import { refuseBaseMargin } from '../inputs/base-margins.ts';
+import { refuseOffsets } from '../inputs/base-margins.ts';
 import { isShort } from '../inputs/row-list.ts';
 import { hasUserCode, listCodeModules } from '../../../base/program-path.ts';
 import { numberRows } from '../../../engine/dataset/rows/row-values.ts';
@@ -217,14 +212,14 @@ function restoreLabelTypes(fitted: Fitted, cells: ReadonlyMap<string, Iterable<u
 
 type FitInput = InputData & {
   readonly validation?: InputData | undefined;
-  readonly roles?: WeightOptions & MarginOptions & DependenceOptions;
+  readonly roles?: MetadataOptions;
 };
 
-/** Moves a list of weights from an estimator's options to the call. The rows of a fold carry their part of it already. */
+/** Moves a list of weights from an estimator's options to the call, unless that has its own, as in a fold. */
 function moveWeightList(fit: ClassFitOptions, input: FitInput): [ClassFitOptions, FitInput] {
   const { sampleWeight: list, ...others } = fit;
   if (typeof list !== 'object') return [fit, input];
-  const { sampleWeight = findRowValues(input.X).weights ? undefined : list } = input.roles ?? {};
+  const { sampleWeight = list } = input.roles ?? {};
   return [others, { ...input, roles: { ...input.roles, sampleWeight } }];
 }
 
@@ -295,7 +290,8 @@ async function loadAndFit(
   const [own, { validation: given, roles, ...input }] = moveWeightList(replay.params, fitInput);
   const model = keepSavedVariant(learner, params, replay.model);
   const fit = earlier ? own : inheritOptions(own, model, Object.keys(omitUndefined({ ...roles })));
-  if (fit.baseMargin && !('baseMargin' in model.table)) refuseBaseMargin(model.name);
+  for (const source of [fit, roles])
+    refuseOffsets(model.name, source, (role) => role in model.table);
   if (given) checkTakesValidation(model, fit);
   const validation = given && captureInput(given, fit);
   const saved = input.targets === undefined ? findWarmStart(fit, model.name) : undefined;

@@ -217,7 +217,8 @@ export class TopicModel {
   }
 }
 
-declareAbortable(TopicModel, ['transform', 'score', 'perplexity', 'save']);
+declareAbortable(TopicModel, ['transform', 'perplexity', 'save']);
+declareAbortable(TopicModel, ['score'], { groups: true, time: true });
 
 /** @throws ERR_CONFIG for documents that are neither strings nor word counts, ERR_DATA for texts without words */
 async function fitLda(

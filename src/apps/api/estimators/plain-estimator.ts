@@ -12,6 +12,7 @@ import { estimatorInfos, snapshotEstimator, type EstimatorInfo } from './estimat
 import { fitAndApply } from './fit-and-apply.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import { splitSignal, type AbortOptions } from '../options/abort-options.ts';
+import { pickMetadata } from '../inputs/row-metadata.ts';
 
 type PlainSpec<Params> = {
   readonly name: string;
@@ -24,7 +25,6 @@ type PlainSpec<Params> = {
   readonly transforms?: boolean;
   /** `fit` returns the model of another class, whose options it keeps. */
   readonly delegates?: boolean;
-  readonly columns?: (params: Params) => EstimatorInfo['columns'];
   readonly positiveOption?: EstimatorInfo['positiveOption'];
 };
 
@@ -47,7 +47,7 @@ export function definePlainEstimator<Instance extends { readonly params: object 
       this.params = delegates ? options : own;
       estimatorInfos.set(this, {
         prefixes: [''],
-        columns: spec.columns?.(this.params) ?? {},
+        metadata: pickMetadata(this.params as object),
         positiveOption: spec.positiveOption,
         findOption: () => undefined,
         snapshot: () => (this.constructor === Estimator ? this.clone() : this),

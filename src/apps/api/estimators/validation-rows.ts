@@ -1,7 +1,7 @@
 // The validation set of a fit: rows that are passed to `fit`, like XGBoost's `eval_set`, or a file.
 import { editMessage, configError, throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
-import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
+import { type Labelling, type Samples, listedExposure } from '../../../engine/dataset/dataset.ts';
 import type { Model, Session } from '../../../models/core/model.ts';
 import type { ModelOptions, OptionTable } from '../../../models/core/options/options.ts';
 import type { FitOptions } from './estimator.ts';
@@ -10,18 +10,18 @@ import type { LabelList } from '../inputs/labels.ts';
 import { resolveOptions, throwConflict } from '../options/resolve-options.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import {
-  findMarginNames,
-  findRowValues,
   parseRowValues,
-  type DependenceOptions,
   type MarginOptions,
   type WeightOptions,
+  type MetadataOptions,
 } from '../inputs/row-values.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { readRoleColumns } from '../inputs/selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { isList } from '../../../data/cells/values.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { pickMetadata } from '../inputs/row-metadata.ts';
 
 /** Rows with their labels, or with the name of their label column. */
 export type LabelledData = {
@@ -33,34 +33,33 @@ export type LabelledData = {
   readonly sampleWeight?: Exclude<WeightOptions['sampleWeight'], string>;
   /** A base margin for each row, if `fit` has a list of them. */
   readonly baseMargin?: Exclude<MarginOptions['baseMargin'], string>;
+  /** An exposure for each row, if `fit` has a list of them. */
+  readonly exposure?: Exclude<MarginOptions['exposure'], string>;
+  /** For a ranker: the query of each row, if `fit` has a list of them. */
+  readonly groups?: Exclude<MetadataOptions['groups'], string>;
 };
 
 /** Options of one call of `fit`. Groups and times apply to the model's inner splits, as for early stopping. */
-export type FitCallOptions = WeightOptions &
-  MarginOptions &
-  DependenceOptions & {
-    /**
-     * A validation set for early stopping of boosting and neural networks: rows with the label column, `{ X, y }`, or
-     * `[[X, y]]` as in XGBoost, where the last pair counts.
-     * Training stops when the loss no longer improves, and keeps the best round. The model's `history` has
-     * both loss curves.
-     */
-    readonly evalSet?: LabelledData | object | undefined;
-    /** Accepted and ignored: nothing is printed. Use the constructor's `onProgress`. */
-    readonly verbose?: boolean | number;
-    /** The same as `evalSet`, without the list of pairs. */
-    readonly validation?: LabelledData | object | undefined;
-  };
+export type FitCallOptions = MetadataOptions & {
+  /**
+   * A validation set for early stopping of boosting and neural networks: rows with the label column, `{ X, y }`, or
+   * `[[X, y]]` as in XGBoost, where the last pair counts.
+   * Training stops when the loss no longer improves, and keeps the best round. The model's `history` has
+   * both loss curves.
+   */
+  readonly evalSet?: LabelledData | object | undefined;
+  /** Accepted and ignored: nothing is printed. Use the constructor's `onProgress`. */
+  readonly verbose?: boolean | number;
+  /** The same as `evalSet`, without the list of pairs. */
+  readonly validation?: LabelledData | object | undefined;
+};
 
 export const fitCallKeys = {
   evalSet: true,
   signal: true,
   verbose: true,
   validation: true,
-  sampleWeight: true,
-  baseMargin: true,
-  groups: true,
-  time: true,
+  ...metadataKeys,
 } as const;
 
 /** True for `[X, y]`, unlike two rows or two such pairs. */
@@ -95,11 +94,8 @@ export function resolveFitOptions(options: FitCallOptions | undefined): FitCallO
   return { ...others, validation: readEvalSet(evalSet) };
 }
 
-/** The validation rows of a call, if it has any. `trainY`: the second argument of `fit`. */
-export function readValidationRows(
-  options: FitCallOptions,
-  trainY: unknown,
-): InputData | undefined {
+/** The validation rows of a call with their lists of metadata, if it has any. `trainY`: the second argument of `fit`. */
+export function findValidationRows(options: FitCallOptions, trainY: unknown) {
   const { validation } = options;
   if (validation === undefined || validation === null) return undefined;
   if (typeof validation !== 'object')
@@ -107,25 +103,26 @@ export function readValidationRows(
   // An object of arrays may have a column named X.
   const isLabelled =
     'X' in validation &&
-    Object.keys(validation).every((key) => ['X', 'y', 'sampleWeight', 'baseMargin'].includes(key));
+    Object.keys(validation).every(
+      (key) => ['X', 'y'].includes(key) || (key in metadataKeys && key !== 'time'),
+    );
   const labelled: LabelledData = isLabelled ? validation : { X: validation };
-  const { X, y = typeof trainY === 'string' ? trainY : undefined, baseMargin } = labelled;
-  const { sampleWeight } = labelled;
-  if (typeof sampleWeight === 'string')
+  const { X, y = typeof trainY === 'string' ? trainY : undefined } = labelled;
+  const [named] = Object.entries(pickMetadata(labelled, (_, names) => names !== undefined));
+  if (named)
     throw configError(
-      'the sampleWeight of a validation set must be a list; a column is that of the training rows',
-      sampleWeight,
+      `the ${named[0]} of a validation set must be a list${named[0] === 'baseMargin' ? ' of numbers' : ''}; a column is that of the training rows`,
+      named[1],
     );
-  if (findMarginNames(baseMargin) !== undefined)
-    throw configError(
-      'the baseMargin of a validation set must be a list of numbers; columns are those of the training rows',
-      baseMargin,
-    );
-  const values = runToCompletion(parseRowValues({ sampleWeight, baseMargin }));
-  if (y !== undefined) return { X, y, values };
+  if (y !== undefined) return { X, y, ...pickMetadata(labelled) };
   return throwConfigError(
-    'a validation set needs labels: pass { X, y }, with no other key than sampleWeight and baseMargin',
+    'a validation set needs labels: pass { X, y }, with no other key than sampleWeight, baseMargin, exposure and groups',
   );
+}
+
+export function readValidationRows(...call: [FitCallOptions, unknown]): InputData | undefined {
+  const rows = findValidationRows(...call);
+  return rows && { X: rows.X, y: rows.y, values: runToCompletion(parseRowValues(rows)) };
 }
 
 /** @throws ERR_CONFIG for a model without early stopping, or if `validation` names a file, too */
@@ -170,12 +167,11 @@ export async function loadValidationSet(
     try {
       const named = typeof validation.y === 'string' && { label: validation.y };
       const inputOptions = { ...loadOptions, ...named, like: data, compared: true };
-      const { X } = validation;
-      const values = {
-        ...(!isTable && (await runCooperatively(readRoleColumns(X, { weights }), session.signal))),
-        ...findRowValues(X),
-        ...validation.values,
-      };
+      const reading = readRoleColumns(validation.X, isTable ? {} : { sampleWeight: weights });
+      const columns = await runCooperatively(reading, session.signal);
+      const values = { ...runToCompletion(parseRowValues(columns)), ...validation.values };
+      if (values.exposures && data.exposureColumn !== listedExposure)
+        throw configError('a list of exposure needs one for the training rows too', 'none');
       if (
         values.offsets &&
         (data.offsets === undefined || (data.marginColumns ?? data.exposureColumn) !== undefined)

@@ -43,6 +43,7 @@ import { readAbortOptions, type AbortOptions } from '../options/abort-options.ts
 import { throwIfAborted } from '../../../base/abort.ts';
 import type { FittedOn } from './row-types.ts';
 import { toPath } from '../options/paths.ts';
+import { findOffsetColumns } from './library-model.ts';
 
 const isProgram = (type: unknown): type is ProgramOrModule =>
   typeof type === 'string' ||
@@ -146,7 +147,9 @@ async function readPipeline(source: ModelSource): Promise<PipelineModel | undefi
   if (card === undefined) return undefined;
   const step = (await loadPart(source.selectPart('step'))) as PipelineModel['step'];
   const model = (await loadPart(source.selectPart('model'))) as PipelineModel['model'];
-  const pipeline = new PipelineModel(step, model, card.target);
+  // The steps of the library pass no column on.
+  const columns = { ...findOffsetColumns(model), ...card.offsets, target: card.target };
+  const pipeline = new PipelineModel(step, model, columns as PipelineModel['columns']);
   if (card.names !== undefined) return restoreSteps(pipeline, card.names);
   const estimator = createPipeline({ step: getEstimator(step), model: getEstimator(model) });
   return registerEstimator(pipeline, estimator);

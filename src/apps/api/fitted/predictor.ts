@@ -15,11 +15,7 @@ import { storeDenseRow } from '../../../models/explain/sample.ts';
 import { assert } from '../../../base/assert.ts';
 import { formatTruncatedList, sumBy } from '../../../base/lists.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
-import {
-  type Labelling,
-  type Samples,
-  type ColumnOffset,
-} from '../../../engine/dataset/dataset.ts';
+import type { Labelling, Samples, ColumnOffset } from '../../../engine/dataset/dataset.ts';
 import { predictsDates, type Schema } from '../../../engine/dataset/schema.ts';
 import {
   evaluateModel,
@@ -69,8 +65,9 @@ import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
 import { createRowCheck, type RowChecks } from './strict.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import { listOffsets, restoreIntercept } from '../../../data/offsets/saved.ts';
-import type { MarginOptions, RowValues, WeightOptions } from '../inputs/row-values.ts';
-import { findBaseMargins } from '../inputs/base-margins.ts';
+import type { MarginOptions, MetadataOptions } from '../inputs/row-values.ts';
+import { marginKeys } from '../inputs/roles.ts';
+import { findOffsets } from '../inputs/base-margins.ts';
 import { loadBaseMargins } from '../../../models/core/prepare/base-margin.ts';
 import { withScoringValues } from '../inputs/row-list.ts';
 import { dropRowIndex, resolveOptions } from '../options/resolve-options.ts';
@@ -209,7 +206,8 @@ export class Predictor<P> {
     checks: PredictOptions,
     compute: RowFunction<T>,
   ): Promise<T[]> {
-    return this.#mapRows(X, checks, compute, this.fitted.facts.baseMargin);
+    const { baseMargin = checks?.exposure ? {} : undefined } = this.fitted.facts;
+    return this.#mapRows(X, checks, compute, baseMargin);
   }
 
   #mapRows<T>(
@@ -263,7 +261,11 @@ export class Predictor<P> {
       }
       return parts.length === 1 ? parts[0]! : ([] as T[]).concat(...parts);
     };
-    return this.#withInput({ X, values: this.#findMargins(X, checks) }, inputOptions, predictParts);
+    return this.#withInput(
+      { X, values: findOffsets(X, this.fitted, checks) },
+      inputOptions,
+      predictParts,
+    );
   }
 
   /** The prediction for a row, or a promise of it for an image file. */
@@ -271,7 +273,10 @@ export class Predictor<P> {
     const prediction = isImageFile(row, this.fitted)
       ? this.#predictImage(row, checks)
       : this.prepareRowModel(row, checks).predict(row, checks);
-    return prediction as Answer<R, P>;
+    const exposure = checks?.exposure ?? undefined;
+    if (exposure === undefined) return prediction as Answer<R, P>;
+    const { exposures } = findOffsets([row], this.fitted, { exposure: [exposure] });
+    return (exposures![0]! * (prediction as number)) as Answer<R, P>;
   }
 
   #predictImage(file: ImageFile, { signal }: RowChecks & AbortOptions): Promise<P | undefined> {
@@ -350,21 +355,13 @@ export class Predictor<P> {
   evaluate(
     X: InputData['X'],
     y?: InputData['y'],
-    options: WeightOptions & MarginOptions = {},
+    options: MetadataOptions = {},
   ): Promise<Evaluation> {
-    return withScoringValues(X, options, (rows, { weights, groups }) => {
-      // NDCG is a mean over queries, which have no weights.
-      return this.#evaluate(
-        {
-          X: rows,
-          y,
-          values: {
-            ...(this.#group === undefined ? { weights } : { groups }),
-            ...this.#findMargins(rows, options),
-          },
-        },
-        options?.signal,
-      );
+    // NDCG is a mean over queries, which have no weights.
+    const role = this.#group === undefined ? 'sampleWeight' : 'groups';
+    return withScoringValues(X, [options, role], (rows, own) => {
+      const values = { ...own, ...findOffsets(rows, this.fitted, options) };
+      return this.#evaluate({ X: rows, y, values }, options?.signal);
     });
   }
 
@@ -392,10 +389,10 @@ export class Predictor<P> {
     X: InputData['X'] | undefined,
     given: ExplainOptions & MarginOptions & Pick<InputData, 'y'>,
   ): Promise<Explanation> {
-    const { y, signal, baseMargin, ...options } = resolveOptions('explain', given, {
+    const { y, signal, baseMargin, exposure, ...options } = resolveOptions('explain', given, {
       ...explainOptionKeys,
       y: true,
-      baseMargin: true,
+      ...marginKeys,
     });
     const request = createExplainRequest(this.fitted, options, X !== undefined);
     const explain = async (session: Session, trained: TrainedModel, data?: Samples) => {
@@ -411,7 +408,7 @@ export class Predictor<P> {
     // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
     const compared = options.row === undefined && options.rows === undefined;
     return this.#withInput(
-      { X, y: y ?? undefined, values: this.#findMargins(X, { baseMargin }) },
+      { X, y: y ?? undefined, values: findOffsets(X, this.fitted, { baseMargin, exposure }) },
       { compared, keepsLabels: true, group: this.#group, signal },
       explain,
     );
@@ -420,7 +417,7 @@ export class Predictor<P> {
   async shapValues(X: InputData['X'], given: ShapOptions = {}): Promise<ShapValues> {
     const options = resolveOptions('shapValues', given, {
       label: true,
-      baseMargin: true,
+      ...marginKeys,
       signal: true,
     });
     const { signal } = options;
@@ -431,7 +428,7 @@ export class Predictor<P> {
     const { schema, scale } = extractPreprocessing('samples', fitted);
     const isOneRecord =
       Array.isArray(X) && X.length === 1 && !isMatrix(X) && hasNamedFeatures(schema);
-    const values = this.#findMargins(X, options);
+    const values = findOffsets(X, this.fitted, options);
     if (!isOneRecord || values.offsets) return this.#withInput({ X, values }, { signal }, explain);
     // Loading a table would take longer than explaining its only row.
     const row = (this.#encode ??= createEncoder(fitted.facts))(X[0]);
@@ -444,10 +441,6 @@ export class Predictor<P> {
 
   save(directory: string | URL, options: AbortOptions): Promise<void> {
     return saveFitted(directory, this.fitted, options);
-  }
-
-  #findMargins(X: unknown, options: MarginOptions | undefined): RowValues {
-    return findBaseMargins(X, this.fitted.facts.baseMargin, options?.baseMargin);
   }
 
   #checkOptions(options: RowChecks | undefined): void {

@@ -19,7 +19,8 @@ import { Predictor, missingIntervalRule } from './predictor.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import type { RegressionScores } from '../metrics/scores.ts';
 import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
-import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
+import type { MarginOptions, MetadataOptions } from '../inputs/row-values.ts';
+import { marginKeys } from '../inputs/roles.ts';
 import {
   requireOptionsObject,
   declareNoOptions,
@@ -224,13 +225,13 @@ export class RegressionModel {
   predictOne<R extends OneRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     row: CheckedRow<R, Columns>,
-    checks: Omit<WithInterval, 'baseMargin'> & PredictOneOptions,
+    checks: Omit<WithInterval, keyof MarginOptions> & PredictOneOptions,
   ): PredictionInterval;
   /** With `quantiles: true`, returns the row's quantiles. */
   predictOne<R extends OneRow, Columns = unknown>(
     this: Noted<FittedOn<Columns>>,
     row: CheckedRow<R, Columns>,
-    checks: Omit<WithQuantiles, 'baseMargin'> & PredictOneOptions,
+    checks: Omit<WithQuantiles, keyof MarginOptions> & PredictOneOptions,
   ): number[];
   /** Without `interval`, returns the point prediction. */
   predictOne<R extends OneRow, Columns = unknown>(
@@ -274,7 +275,7 @@ export class RegressionModel {
   async score<R extends AnyRow>(
     X: Data<R>,
     y?: LabelList,
-    options?: WeightOptions & MarginOptions,
+    options?: MetadataOptions,
   ): Promise<RegressionScores> {
     return (await this.#predictor.evaluate(X, y, options)).metrics as RegressionScores;
   }
@@ -283,7 +284,7 @@ export class RegressionModel {
   async report<R extends AnyRow>(
     X: Data<R>,
     y?: LabelList,
-    options?: WeightOptions & MarginOptions,
+    options?: MetadataOptions,
   ): Promise<RegressionReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
     if (report?.kind === 'numbers') return report;
@@ -439,7 +440,7 @@ export class RegressionModel {
 
 declareAbortable(RegressionModel, ['save']);
 declareNoOptions(RegressionModel, ['truncate']);
-declareAbortable(RegressionModel, ['shapValues'], { baseMargin: true });
+declareAbortable(RegressionModel, ['shapValues'], marginKeys);
 
 // `load` has the type of both kinds of model, so the compiler cannot catch these calls.
 for (const name of ['predictProba', 'predictLogProba', 'predictProbaOne', 'decisionFunction']) {

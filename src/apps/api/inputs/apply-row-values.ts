@@ -1,4 +1,4 @@
-// Adds the weights, base margins, groups and times of a call (row-values.ts) to its loaded rows.
+// Adds the metadata of a call (row-values.ts) to its loaded rows.
 import { lowerBound } from '../../../base/lists.ts';
 import {
   addWeights,
@@ -13,6 +13,7 @@ import { clearWeightColumn } from '../../../engine/dataset/rows/columns.ts';
 import type { Session } from '../../../models/core/model.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { sortInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { listedExposure } from '../../../engine/dataset/dataset.ts';
 
 /** Splits need only the order of the times. Their ranks keep it in single precision. */
 function* rankTimes(times: Float64Array): Steps<Float32Array> {
@@ -29,11 +30,17 @@ function* rankTimes(times: Float64Array): Steps<Float32Array> {
 export async function applyRowValues(
   arena: Arena,
   loaded: LoadedInput,
-  { weights, offsets, groups, times, like }: RowValues & Pick<InputOptions, 'like'>,
+  { weights, offsets, exposures, groups, times, like }: RowValues & Pick<InputOptions, 'like'>,
 ): Promise<LoadedInput> {
+  let rows = loaded.data;
+  if (exposures) {
+    // A column has the digits of f32, and gives the same model.
+    const values = exposures.map((exposure) => Math.log(Math.fround(exposure)));
+    rows = { ...attachOffsets(arena, rows, { values, width: 1 }), exposureColumn: listedExposure };
+  }
   const all = {
     ...(groups && { groups }),
-    ...(offsets ? attachOffsets(arena, loaded.data, offsets) : loaded.data),
+    ...(offsets ? attachOffsets(arena, rows, offsets) : rows),
     ...(times && { times: await runCooperatively(rankTimes(times), undefined) }),
   };
   if (weights === undefined) return { ...loaded, data: all };

@@ -1,65 +1,48 @@
-// The base margins of the rows that a fitted model or pipeline predicts: from the call, a column, or the rows of a fold.
+// The base margins and exposures of the rows that a fitted model predicts: from the call, or a column.
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import { runToCompletion } from '../../../base/steps.ts';
-import type { BaseMargin } from '../../../models/core/model/facts.ts';
-import { splitColumnNames } from '../../../data/load/sample-options.ts';
-import {
-  findMarginNames,
-  findRowValues,
-  parseRowValues,
-  type MarginOptions,
-  type RowValues,
-} from './row-values.ts';
-import { hasColumn, lacksColumn, readValues, type Data } from './selection.ts';
-
-/** The columns that a value of the option `baseMargin` names in `X`, which may lack them. */
-export function listMarginColumns(X: unknown, given: unknown): string[] {
-  const text = findMarginNames(given);
-  return text === undefined ? [] : splitColumnNames(text, (name) => hasColumn(X, name));
-}
-
-/** True if `X` has any of these columns. To read the others is then an error. */
-export const hasMarginColumn = (X: unknown, given: unknown): boolean =>
-  listMarginColumns(X, given).some((name) => hasColumn(X, name));
-
-/** True if `X` is known to have none of them. */
-export const lacksMarginColumns = (X: unknown, given: unknown): boolean =>
-  listMarginColumns(X, given).every((name) => lacksColumn(X, name));
-
-/** The option that makes a model remember the columns that a call names; none for a list of numbers. */
-export function toMarginOption(given: unknown): { readonly baseMargin: string } | undefined {
-  const baseMargin = findMarginNames(given);
-  return baseMargin === undefined ? undefined : { baseMargin };
-}
+import { listedExposure } from '../../../engine/dataset/dataset.ts';
+import type { Fitted } from '../fitted/fitted.ts';
+import { listOffsetColumns } from '../fitted/library-model.ts';
+import { isOffset, pickMetadata, readOffsets } from './row-metadata.ts';
+import { parseRowValues, type MarginOptions, type RowValues } from './row-values.ts';
 
 /**
- * The margins that must accompany `X`; none if the model has none, or reads them from its own column. `saved`: what the
- * model knows of them. @throws ERR_CONFIG if the call has margins that the model would not use
+ * The offsets that must accompany `X`; none if the model has none, or reads them from its own column.
+ * @throws ERR_CONFIG if the call has offsets that the model would not use
  */
-export function findBaseMargins(
+export function findOffsets(
   X: unknown,
-  saved: BaseMargin | undefined,
-  given: MarginOptions['baseMargin'],
+  fitted: Fitted,
+  call: MarginOptions | undefined,
 ): RowValues {
-  if (saved !== undefined && saved.column === undefined) {
-    const baseMargin = given ?? (hasMarginColumn(X, saved.name) ? saved.name : undefined);
-    const readColumn = (name: string, option: string) => readValues(X as Data, name, option);
-    const { offsets = findRowValues(X).offsets } = runToCompletion(
-      parseRowValues({ baseMargin, isColumn: (name) => hasColumn(X, name) }, readColumn),
-    );
-    return offsets ? { offsets } : {};
+  const { baseMargin, exposure } = fitted.facts;
+  const listed =
+    exposure === listedExposure
+      ? 'exposure'
+      : baseMargin && baseMargin.column === undefined && 'baseMargin';
+  if (!listed && (call?.baseMargin ?? call?.exposure) === undefined) return {};
+  const columns: Readonly<Record<string, unknown>> = listOffsetColumns(fitted);
+  for (const [role, given] of Object.entries(pickMetadata(call, isOffset))) {
+    if (role === listed || given === columns[role]) continue;
+    const rule = columns[role]
+      ? `the model reads its ${role} from the column "${columns[role] as string}"`
+      : `${role} needs a model that was fitted with one`;
+    throw configError(rule, given);
   }
-  if ((findMarginNames(given) ?? given ?? saved?.name) === saved?.name) return {};
-  throw configError(
-    saved
-      ? `the model reads its baseMargin from the column "${saved.name}"`
-      : 'baseMargin needs a model that was fitted with one',
-    given,
-  );
+  if (!listed) return {};
+  return runToCompletion(parseRowValues(runToCompletion(readOffsets(X, columns, call))));
 }
 
-/** @throws ERR_CONFIG always */
-export const refuseBaseMargin = (model: string): never =>
+/** @throws ERR_CONFIG if the options have a base margin or an exposure that `takes` refuses */
+export function refuseOffsets(
+  model: string,
+  options: MarginOptions | undefined,
+  takes: (role: string) => boolean = () => false,
+): void {
+  const role = Object.keys(pickMetadata(options, isOffset)).find((one) => !takes(one));
+  if (role === undefined) return;
   throwConfigError(
-    `${model} takes no baseMargin: use gradient boosting or a generalized linear model`,
+    `${model} takes no ${role}: use gradient boosting or a generalized linear model`,
   );
+}

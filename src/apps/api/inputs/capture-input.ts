@@ -19,7 +19,7 @@ import {
 import { isMatrix } from './rows.ts';
 import { isArrowBatch } from '../tables/arrow.ts';
 import { isStream } from '../tables/sources.ts';
-import { attachRowValues, findRowValues } from './row-values.ts';
+import { metadataKeys } from './roles.ts';
 import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
 import { copyOptions } from '../options/resolve-options.ts';
 import { startSlice } from '../../../base/run-cooperatively.ts';
@@ -64,9 +64,8 @@ export function captureData<Data>(data: Data, { copy }: CopyOption = {}): Data {
   // Invalid rows are left to the loader, which reports their place.
   const result = isRowList ? (flattenRows(data) ?? data) : copyData(data);
   if (result === data) return data;
-  const carrier = attachRowValues(result, { ...findRowValues(data) });
-  captured.add(carrier);
-  return keepSplitPart(data, carrier as Data);
+  captured.add(result);
+  return keepSplitPart(data, result as Data);
 }
 
 /** True for a matrix that needs a copy, and loses nothing if that copy is made in a host's memory. */
@@ -117,9 +116,9 @@ function captureRowList(rows: Matrix): Steps<Matrix> {
 /** Like `captureData`, but the steps return rows of the same form, since a user's estimator or scorer may get them. */
 export function captureRows<X>(X: X): Steps<X> {
   if (!Array.isArray(X) || !isList(X[0]) || captured.has(X)) return toSteps(captureData(X));
-  const [values, steps] = [findRowValues(X), captureRowList(X as Matrix)];
+  const steps = captureRowList(X as Matrix);
   return (function* () {
-    const rows = attachRowValues(yield* steps, values);
+    const rows = yield* steps;
     captured.add(rows);
     return rows as X;
   })();
@@ -135,12 +134,11 @@ function copyList(list: readonly unknown[] | FlatMatrix): object {
   );
 }
 
-/** The options of a call, with their lists of weights, groups and times as they are now. */
+/** The options of a call, with their lists of metadata as they are now. */
 export function captureRowOptions<Options extends object>(options: Options): Options {
   const lists = Object.entries(options ?? {}).filter(
     ([name, value]) =>
-      /^(sampleWeight|baseMargin|groups?|time)$/.test(name) &&
-      (isList(value) || isFlatMatrix(value)),
+      (name in metadataKeys || name === 'group') && (isList(value) || isFlatMatrix(value)),
   );
   if (lists.length === 0) return options;
   startSlice();

@@ -3,9 +3,9 @@ import { configError, throwConfigError } from '../../../base/errors.ts';
 import { toRecord } from '../../../data/cells/records.ts';
 import { toNumber } from '../../../data/cells/values.ts';
 import { isMissing } from './labels.ts';
-import { resolveWeightOptions } from '../estimators/fit-roles.ts';
+import { resolveMetadata } from '../estimators/fit-roles.ts';
 import { computeFromRows } from './row-list.ts';
-import { requirePositiveWeight, type WeightOptions } from './row-values.ts';
+import { requirePositiveWeight, type MetadataOptions } from './row-values.ts';
 import {
   checkColumns,
   checkShape,
@@ -22,6 +22,8 @@ import type { AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { captureRowOptions } from './capture-input.ts';
 import { dropLabels } from '../options/resolve-options.ts';
+import { listMetadataColumns } from './row-metadata.ts';
+import { refuseOffsets } from './base-margins.ts';
 
 /** The columns of a table; undefined for a matrix. */
 export function* listColumnNames(X: Data): Steps<readonly string[] | undefined> {
@@ -130,18 +132,16 @@ export function withFeatureRows<T>(
   }: {
     readonly X: unknown;
     readonly y: unknown;
-    readonly call: WeightOptions | undefined;
+    readonly call: MetadataOptions | undefined;
   } & AbortOptions,
   use: (features: FeatureRows) => Steps<T>,
 ): Promise<T> {
-  const { sampleWeight } = captureRowOptions(
-    resolveWeightOptions('fit', call ?? (dropLabels(y) as WeightOptions | undefined)),
-  );
+  const metadata = captureRowOptions(resolveMetadata(call ?? dropLabels(y)));
+  refuseOffsets(caller, metadata);
   return computeFromRows(X, signal, function* (data) {
-    const { weights } = yield* readRowValues(data, { sampleWeight });
-    const names = (yield* listColumnNames(data))?.filter(
-      (name) => name !== sampleWeight && name !== y,
-    );
+    const { weights } = yield* readRowValues(data, { sampleWeight: metadata.sampleWeight });
+    const omitted = [y, ...listMetadataColumns(data, metadata)];
+    const names = (yield* listColumnNames(data))?.filter((name) => !omitted.includes(name));
     const dense = yield* openDenseRows(caller, data, names);
     const { rows, width } = dense;
     const values = new Float64Array(rows * width);

@@ -12,13 +12,14 @@ import {
   type LoadedInput,
   type Reload,
 } from './input-data.ts';
-import { findRowValues, hasRowValues } from './row-values.ts';
 import { markCaptured } from './capture-input.ts';
 
 type Snapshot = {
   readonly range: ArenaRange;
   readonly loaded: LoadedInput;
   readonly canReload: boolean;
+  /** The metadata that the rows were loaded with. */
+  readonly lists: readonly ArrayLike<number>[];
 };
 
 type Cache = {
@@ -60,21 +61,23 @@ const preprocessingFields: Readonly<Record<keyof Preprocessing<'samples'>, true>
 /** Everything that decides the bytes and addresses of loaded rows. The addresses depend on the number of threads. */
 function createKey(
   threads: number | undefined,
-  { y, values }: InputData,
+  { y, values = {} }: InputData,
   { like, ...options }: InputOptions,
 ) {
   const fields = Object.entries(like ?? {}).filter(([name]) => name in preprocessingFields);
-  return JSON.stringify([threads, y === undefined, hasRowValues(values), options, fields]);
+  const roles = Object.entries(values).flatMap(([role, list]) => (list ? role : []));
+  return JSON.stringify([threads, y === undefined, roles, options, fields]);
+}
+
+function areEqual(list: ArrayLike<number>, other: ArrayLike<number>): boolean {
+  for (let i = 0; i < list.length; i++) if (list[i] !== other[i]) return false;
+  return list.length === other.length;
 }
 
 /** `withInputOnHost`, which loads registered rows only once. */
 export const withCachedInput: typeof withInputOnHost = (call, input, inputOptions, body) => {
   const cache = cachesByRows.get(input.X);
-  const carried: unknown[] = [undefined, ...Object.values(cache ? findRowValues(input.X) : {})];
-  const isPlain =
-    inputOptions.check === undefined &&
-    input.targets === undefined &&
-    Object.values(input.values ?? {}).every((list) => carried.includes(list));
+  const isPlain = inputOptions.check === undefined && input.targets === undefined;
   if (cache === undefined || !isPlain || (input.y !== undefined && input.y !== cache.y)) {
     return withInputOnHost(call, input, inputOptions, body);
   }
@@ -82,10 +85,13 @@ export const withCachedInput: typeof withInputOnHost = (call, input, inputOption
   const threaded = { ...call.options, isInline: false };
   call = { ...call, options: threaded };
   const key = createKey(call.options.threads, input, inputOptions);
+  const { offsets, ...others } = input.values ?? {};
+  const lists = [offsets?.values, ...Object.values(others)].filter((list) => list !== undefined);
   const known = cache.snapshots.get(key);
   if (known !== undefined) {
     return known.then((snapshot) => {
-      if (snapshot === undefined) return withInputOnHost(call, input, inputOptions, body);
+      if (!snapshot?.lists.every((list, i) => areEqual(list, lists[i]!)))
+        return withInputOnHost(call, input, inputOptions, body);
       return runOnSharedHost(call.job, call.options, undefined, (host, session) => {
         copyArenaRange(snapshot.range, host.arena);
         const reload: Reload = (changes) =>
@@ -101,7 +107,7 @@ export const withCachedInput: typeof withInputOnHost = (call, input, inputOption
     const { at, bytes } = viewArenaRange(arena, arena.layout.arenaAt);
     if (bytes.length <= cache.room.bytes && loaded.data.spill === undefined) {
       cache.room.bytes -= bytes.length;
-      keep({ range: { at, bytes: bytes.slice() }, loaded, canReload: reload !== undefined });
+      keep({ range: { at, bytes: bytes.slice() }, loaded, canReload: reload !== undefined, lists });
     } else keep();
     return body(session, loaded, reload);
   }).finally(() => keep());

@@ -7,19 +7,14 @@ import { forEachRow } from '../tables/sources.ts';
 import { isPlain, toRecord, listGetters } from '../../../data/cells/records.ts';
 import { isRecord, isList } from '../../../data/cells/values.ts';
 import { resolveOptions } from '../options/resolve-options.ts';
-import {
-  findRowValues,
-  parseRowValues,
-  type MarginOptions,
-  type RowValues,
-  type WeightOptions,
-} from './row-values.ts';
+import { parseRowValues, type RowValues, type MetadataOptions } from './row-values.ts';
+import { metadataKeys } from './roles.ts';
 import { findInputColumn, readRowValues } from './selection.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
-import { captureData, captureLabels, captureRows } from './capture-input.ts';
+import { captureData, captureLabels, captureRows, captureRowOptions } from './capture-input.ts';
 import { limits } from '../../../base/limits.ts';
 import { attempt } from '../../../base/attempt.ts';
 
@@ -129,18 +124,19 @@ export async function withCapturedRows<Y, T>(
   return withRowList(rows, signal, (list) => use(list, (findInputColumn(list, y) ?? labels) as Y));
 }
 
-/** Calls `use` with the rows to score, and with their values: those that they carry, and the weights of `options`. */
+/** Calls `use` with the rows to score, and with the weights or the groups of `options`, whichever is `role`. */
 export async function withScoringValues<X, T>(
   X: X,
-  options: WeightOptions & MarginOptions,
+  [options, role]: readonly [MetadataOptions, 'sampleWeight' | 'groups'],
   use: (rows: X, values: RowValues) => Promise<T>,
 ): Promise<T> {
-  const { sampleWeight, signal } = {
-    ...resolveOptions('score', options, { sampleWeight: true, baseMargin: true, signal: true }),
-  };
-  if (typeof sampleWeight !== 'string')
-    return use(X, { ...findRowValues(X), ...runToCompletion(parseRowValues({ sampleWeight })) });
-  return computeFromRows(X, signal, function* (rows) {
-    return use(rows as X, yield* readRowValues(rows, { sampleWeight }));
+  const resolved = resolveOptions('score', options, { ...metadataKeys, signal: true });
+  const given = { [role]: resolved?.[role] };
+  // Groups take much longer to parse than to copy.
+  if (typeof given[role] !== 'string' && (role === 'sampleWeight' || isShort(given[role])))
+    return use(X, runToCompletion(parseRowValues(given)));
+  const captured = captureRowOptions(given);
+  return computeFromRows(X, resolved.signal, function* (rows) {
+    return use(rows as X, yield* readRowValues(rows, captured));
   });
 }

@@ -1,6 +1,5 @@
-// Sample weights, base margins, groups and times that accompany rows without being features. Callers pass them as lists
-// or name a column. Folds and pipelines attach them to the rows that they hand on, so they reach `fit` and `score` also through a
-// user's own estimator.
+// The metadata of rows: sample weights, groups, times, base margins and exposures. A call passes each as a list, or names a
+// column. This file has the options and parses them; row-metadata.ts takes them through wrappers.
 import { isFloat64Array } from '../../../base/built-ins.ts';
 import { configError } from '../../../base/errors.ts';
 import { DAY_MS } from '../../../base/format-day.ts';
@@ -12,9 +11,7 @@ import { isNumberArray } from './caller-arrays.ts';
 import { checkFlatLength, flattenRows, isFlatMatrix, type FlatMatrix } from './matrix.ts';
 import { takeValues } from './pack-rows.ts';
 import { openList } from '../tables/sources.ts';
-import { isPlain } from '../../../data/cells/records.ts';
 import { interleaveColumns, isWeight } from '../../../engine/dataset/rows/row-values.ts';
-import { isDataTable } from '../tables/data-table.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
 import {
   runToCompletion,
@@ -26,7 +23,7 @@ import {
 } from '../../../base/steps.ts';
 import { splitColumnNames } from '../../../data/load/sample-options.ts';
 import { joinColumnNames } from '../../../models/core/options/forms.ts';
-import { keepSplitPart } from './split-parts.ts';
+import type { Role } from './roles.ts';
 
 /** A non-negative weight for each row. */
 export type WeightList = object & ArrayLike<Cell | DriverValue>;
@@ -39,7 +36,7 @@ export type WeightOptions = AbortOptions & {
   readonly sampleWeight?: string | WeightList | undefined;
 };
 
-/** The base margins of a call, for boosting and generalized linear models. */
+/** The base margins or the exposures of a call, for boosting and generalized linear models. */
 export type MarginOptions = {
   /**
    * An offset that is added to each row's raw score: a column, or a list of numbers. A model that was fitted with a column
@@ -53,6 +50,11 @@ export type MarginOptions = {
     | readonly ValueList[]
     | FlatMatrix
     | undefined;
+  /**
+   * For a loss with a log link: the column with each row's exposure, such as its time at risk, or a list of them. A prediction
+   * without one is a rate. Default: the estimator's, or none.
+   */
+  readonly exposure?: string | (object & ValueList) | undefined;
 };
 
 /** Rows that depend on each other, and that splits must therefore not divide at random. */
@@ -61,10 +63,13 @@ export type DependenceOptions = {
    * Keeps the rows of a group, such as one patient's, on the same side of every split. Either the column with each row's
    * group, which is then not a feature, or a list with each row's group. Default: none.
    */
-  readonly groups?: string | ValueList;
+  readonly groups?: string | ValueList | undefined;
   /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. Default: none. */
-  readonly time?: string | ValueList;
+  readonly time?: string | ValueList | undefined;
 };
+
+/** What the rows of a call mean: their weights, groups, times, base margins and exposures. */
+export type MetadataOptions = WeightOptions & MarginOptions & DependenceOptions;
 
 /** The base margins of `length` rows, row by row. Each has `width` of them. */
 type Margins = { readonly values: Float64Array; readonly length: number; readonly width: number };
@@ -72,6 +77,7 @@ type Margins = { readonly values: Float64Array; readonly length: number; readonl
 export type RowValues = {
   readonly weights?: Float64Array | undefined;
   readonly offsets?: Margins | undefined;
+  readonly exposures?: Float64Array | undefined;
   readonly groups?: Int32Array | undefined;
   readonly times?: Float64Array | undefined;
 };
@@ -120,6 +126,13 @@ export const parseWeights = (list: ArrayLike<unknown>): Float64Array =>
     list,
     isWeight,
     (row) => `the sample weight of row ${row} must be a non-negative number`,
+  );
+
+const parseExposures = (list: ArrayLike<unknown>) =>
+  parseNumbers(
+    list,
+    (exposure) => Math.fround(exposure) > 0 && Math.fround(exposure) < Infinity,
+    (row) => `the exposure of row ${row} must be a positive number`,
   );
 
 /** The columns that `baseMargin` names, as the text of the option; undefined if it has numbers, which may be texts too. */
@@ -244,15 +257,13 @@ function* parseTimes(
  * `dayFirst`: the estimator's `table.dayFirst`. `isColumn`: tells a name with a comma from several names. @throws ERR_CONFIG
  */
 export function* parseRowValues(
-  options: WeightOptions &
-    MarginOptions &
-    DependenceOptions & {
-      readonly dayFirst?: boolean | undefined;
-      readonly isColumn?: (name: string) => boolean;
-    },
+  options: MetadataOptions & {
+    readonly dayFirst?: boolean | undefined;
+    readonly isColumn?: (name: string) => boolean;
+  },
   readColumn?: (name: string, option: string) => Steps<ArrayLike<unknown>> | undefined,
 ): Steps<RowValues> {
-  function* readList(option: 'sampleWeight' | 'baseMargin' | 'groups' | 'time') {
+  function* readList(option: Role) {
     const source = options[option] ?? undefined;
     if (typeof source === 'string')
       return yield* readColumn?.(source, option) ?? toSteps(undefined);
@@ -280,28 +291,27 @@ export function* parseRowValues(
       width: columns.length,
     };
   }
-  const [weights, offsets, groups, times] = [
+  const [weights, offsets, exposures, groups, times] = [
     yield* readList('sampleWeight'),
     yield* readMargins(),
+    yield* readList('exposure'),
     yield* readList('groups'),
     yield* readList('time'),
   ];
   return {
     ...(weights && { weights: parseWeights(weights) }),
     ...(offsets && { offsets }),
+    ...(exposures && { exposures: parseExposures(exposures) }),
     ...(groups && { groups: yield* parseGroups(groups) }),
     ...(times && { times: yield* parseTimes(times, options.dayFirst) }),
   };
 }
 
 /** @throws ERR_CONFIG unless each list has a value for every row */
-export function checkRowCount({ weights, offsets, groups, times }: RowValues, rows: number): void {
-  for (const [option, list] of Object.entries({
-    sampleWeight: weights,
-    baseMargin: offsets,
-    groups,
-    time: times,
-  })) {
+export function checkRowCount(values: RowValues, rows: number): void {
+  const { weights: sampleWeight, offsets: baseMargin, exposures: exposure, times: time } = values;
+  const lists = { sampleWeight, baseMargin, exposure, groups: values.groups, time };
+  for (const [option, list] of Object.entries(lists)) {
     if (list && list.length !== rows)
       throw configError(`${option} must have ${rows} values`, list.length);
   }
@@ -311,7 +321,7 @@ export const hasRowValues = (values: RowValues = {}): boolean =>
   Object.values(values).some((list) => list !== undefined);
 
 export const takeRowValues = (
-  { weights, offsets, groups, times }: RowValues,
+  { weights, offsets, exposures, groups, times }: RowValues,
   rows: Int32Array,
 ): RowValues => ({
   ...(weights && { weights: runToCompletion(takeValues(weights, rows)) }),
@@ -322,33 +332,7 @@ export const takeRowValues = (
       length: rows.length,
     },
   }),
+  ...(exposures && { exposures: runToCompletion(takeValues(exposures, rows)) }),
   ...(groups && { groups: rows.map((row) => groups[row]!) }),
   ...(times && { times: runToCompletion(takeValues(times, rows)) }),
 });
-
-const attached = new WeakMap<
-  object,
-  RowValues & { readonly rows: readonly unknown[] | undefined }
->();
-
-/**
- * Returns a shallow copy of a list, a matrix or an object of columns that carries `values`. The original may be the
- * caller's, and stays as it is. `replaced`: values that it carries, and that the copy must not.
- */
-export function attachRowValues<T>(X: T, values: RowValues, replaced?: RowValues): T {
-  if (!(hasRowValues(values) || hasRowValues(replaced)) || typeof X !== 'object' || X === null)
-    return X;
-  const rows = Array.isArray(X) ? (X as readonly unknown[]) : undefined;
-  const copy = rows?.slice() ?? (isDataTable(X) ? X.drop() : isPlain(X) ? { ...X } : X);
-  attached.set(copy, { ...values, rows });
-  return keepSplitPart(X, copy as T);
-}
-
-/** The values that `X` carries; none if a user's code has since added, removed or reordered its rows. */
-export function findRowValues(X: unknown): RowValues {
-  const { rows, ...values } = attached.get(X as object) ?? {};
-  const list = X as readonly unknown[];
-  const isIntact =
-    !rows || (rows.length === list.length && rows.every((row, i) => row === list[i]));
-  return isIntact ? values : {};
-}

@@ -7,21 +7,25 @@ import { isNumberArray } from './caller-arrays.ts';
 import { packRows, takeValues } from './pack-rows.ts';
 import { openList } from '../tables/sources.ts';
 import type { LabelList } from './labels.ts';
-import { countMatrixRows, takeRows, type Numbers, isFlat, isSparse } from './matrix.ts';
+import {
+  countMatrixRows,
+  takeRows,
+  type Numbers,
+  isFlat,
+  isSparse,
+  isFlatMatrix,
+} from './matrix.ts';
 import { isRows, type AnyRow, isMatrix } from './rows.ts';
 import {
   checkRowCount,
-  findRowValues,
   parseRowValues,
   type RowValues,
-  attachRowValues,
+  type MetadataOptions,
 } from './row-values.ts';
-import type { RoleColumns } from '../estimators/estimator-info.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
 import { isDataTable, tableInternals, type DataTable } from '../tables/data-table.ts';
 import { mapInSteps, cellCost, toSteps, type Steps } from '../../../base/steps.ts';
-import { keepCaptured } from './capture-input.ts';
 import { findColumnName } from '../../../base/column-names.ts';
 import { keepSplitPart, markSplitPart } from './split-parts.ts';
 
@@ -53,7 +57,7 @@ export function* readValues<T>(
   return yield* mapInSteps(n, cellCost, (row) => lookUpColumn(X[row] as Row, name));
 }
 
-/** The weights, groups and times of the rows: those that options give, and else those that the rows carry. @throws ERR_CONFIG */
+/** The metadata that options give the rows. @throws ERR_CONFIG */
 export function* readRowValues(
   X: Data,
   options: Parameters<typeof parseRowValues>[0],
@@ -63,7 +67,7 @@ export function* readRowValues(
     (name, option) => readValues(X, name, option),
   );
   checkRowCount(values, countRows(X));
-  return { ...findRowValues(X), ...values };
+  return values;
 }
 
 /** The column of a list of rows or a DataTable that an option names, as they spell it. */
@@ -90,14 +94,18 @@ export const lacksColumn = (X: unknown, name: unknown): boolean =>
   !isPosition(name) &&
   (isNumbers(X) || ((Array.isArray(X) || isDataTable(X)) && !hasColumn(X, name)));
 
-/** Attaches the values of a transformer's input to its output. @throws ERR_CONFIG if it has changed the number of rows */
-export function carryRowValues<T>(output: T, values: RowValues): T {
-  const rows =
-    Array.isArray(output) || isDataTable(output) || isNumbers(output)
-      ? countRows(output as Data)
-      : undefined;
-  if (rows === undefined || Object.values(values).every((list) => !list || list.length === rows))
-    return keepCaptured(output, attachRowValues(output, values));
+/** @throws ERR_CONFIG if a transformer has changed the number of rows, and they have lists of metadata */
+export function checkRowsKept(output: unknown, metadata: MetadataOptions): void {
+  if (!Array.isArray(output) && !isDataTable(output) && !isNumbers(output)) return;
+  const lists = Object.values<unknown>(metadata).filter(
+    (list) => isList(list) || isFlatMatrix(list),
+  );
+  if (
+    lists.every(
+      (list) => (isFlatMatrix(list) ? list.shape[0] : list.length) === countRows(output as Data),
+    )
+  )
+    return;
   const rule =
     'a step of the pipeline changes the number of rows, so their weights, groups and times no longer match them';
   throwConfigError(`${rule}: filter or resample the rows before the pipeline`);
@@ -115,13 +123,13 @@ function readMatrixColumn(X: Numbers, column: number): Steps<readonly unknown[]>
 }
 
 /**
- * The weights and groups in the columns that an estimator's options name. Its fit reports invalid ones, so here an invalid
+ * The weights, groups and times in the columns that an estimator's options name. Its fit reports invalid ones, so here an invalid
  * weight is 0, and a row without a group stands alone.
  */
 export function* readRoleColumns(
   X: unknown,
-  { weights, group }: RoleColumns = {},
-): Steps<RowValues> {
+  { sampleWeight: weights, groups: group, time }: MetadataOptions,
+): Steps<MetadataOptions> {
   const read = (name: unknown) => {
     if (hasColumn(X, name)) return readValues(X as Data, name, name);
     return isPosition(name) && isNumbers(X)
@@ -134,10 +142,11 @@ export function* readRoleColumns(
   const groups = (yield* read(group))?.map((cell, row) => cell ?? `\0${row}`) as
     | string[]
     | undefined;
-  return yield* parseRowValues({
+  return {
     ...(sampleWeight?.some(Boolean) && { sampleWeight }),
     ...(groups && { groups }),
-  });
+    ...(hasColumn(X, time) && { time }),
+  };
 }
 
 /** Removes a column from a row. The column may be nested, as in `size.width`. */

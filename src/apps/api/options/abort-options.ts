@@ -11,6 +11,7 @@ import {
 import { throwIfAborted } from '../../../base/abort.ts';
 import { requireType, optionTypes } from '../../../base/option-types.ts';
 import { isStream } from '../tables/sources.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 /** The option that every asynchronous call takes. */
 export type AbortOptions = {
@@ -54,13 +55,14 @@ export function readAbortOptions(
   return Object.fromEntries(keys.map((key) => [key, options[key]]));
 }
 
-/** Applies `readAbortOptions` to methods of a class, whose last parameter is `options: AbortOptions = {}`. */
+/** Applies `readAbortOptions` to methods of a class, whose last parameter is `options: AbortOptions = {}`. By default, only `score` takes `more`: the metadata of its rows. */
 export function declareAbortable<Instance extends object>(
   { prototype }: { readonly prototype: Instance },
   names: readonly (keyof Instance & string)[],
-  more: KeyTree = {},
+  more?: KeyTree,
 ): void {
   for (const name of names) {
+    const keys = more ?? (name === 'score' ? metadataKeys : {});
     const method = prototype[name] as (...args: unknown[]) => Promise<unknown>;
     Object.assign(prototype, {
       async [name](...args: unknown[]) {
@@ -68,7 +70,7 @@ export function declareAbortable<Instance extends object>(
         const extra = dropMapArguments(args.slice(method.length));
         const takesLabels = name === 'score' && method.length === 1;
         const rest = takesLabels ? [dropLabels(extra[0]), ...extra.slice(1)] : extra;
-        return method.call(this, ...data, readAbortOptions(name, rest, more));
+        return method.call(this, ...data, readAbortOptions(name, rest, keys));
       },
     });
   }

@@ -2,11 +2,16 @@
 import type { OptionKeys } from './resolve-options.ts';
 import type { RowOptions } from '../../../models/anywhere/row-model.ts';
 import type { MarginOptions } from '../inputs/row-values.ts';
+import { marginKeys } from '../inputs/roles.ts';
 import type { RowChecks } from '../fitted/strict.ts';
 import type { AbortOptions } from './abort-options.ts';
 
 /** Options of a prediction for one row. */
-export type PredictOneOptions = RowChecks & RowOptions;
+export type PredictOneOptions = RowChecks &
+  RowOptions & {
+    /** The row's exposure, for a model that was fitted with a list of them. Default: 1. */
+    readonly exposure?: number | undefined;
+  };
 
 /** Options of a prediction for many rows. */
 export type PredictOptions = RowChecks &
@@ -18,7 +23,7 @@ export type PredictOptions = RowChecks &
 
 export const predictOptionKeys: OptionKeys<PredictOptions> = {
   strict: 'boolean',
-  baseMargin: true,
+  ...marginKeys,
   copy: 'boolean',
   signal: true,
 };

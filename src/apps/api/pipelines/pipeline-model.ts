@@ -1,6 +1,7 @@
 // A fitted pipeline, and its saved form: a directory with an ordinary saved model for each part.
 //
-//   pipeline.json   { "format": 1, "target": the label column, if it was given by name, "names": those of named steps }
+//   pipeline.json   { "format": 1, "target": the label column, if it was given by name, "names": those of named steps,
+//                     "offsets": the columns of base margins or exposures that bypass the transformer }
 //   step/           the transformer
 //   model/          the final model, or another pipeline
 //
@@ -12,41 +13,56 @@ import { configError, SystemError } from '../../../base/errors.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { pipelineCardName } from '../../../models/store/library-models.ts';
 import { partNames, pipelineLayout } from './pipeline-layout.ts';
-import type { RowOptions } from '../../../models/anywhere/row-model.ts';
-import { findBaseMargins } from '../inputs/base-margins.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import {
   addHiddenEntries,
   getEstimator,
   type EstimatorOf,
   type Hyperparameters,
+  hasEstimator,
 } from '../fitted/fitted-params.ts';
 import { findFitted } from '../fitted/fitted.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import { withRowList, withScoringValues, isShort } from '../inputs/row-list.ts';
+import { withRowList, isShort, readInSlices } from '../inputs/row-list.ts';
 import {
   readValues,
   type Data,
-  carryRowValues,
   hasColumn,
   readRoleColumns,
+  checkRowsKept,
 } from '../inputs/selection.ts';
-import type { MarginOptions, WeightOptions, RowValues } from '../inputs/row-values.ts';
-import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.ts';
-import { dropRowIndex, rejectUnknownOptions } from '../options/resolve-options.ts';
-import { captureLabels, captureData, markCaptured } from '../inputs/capture-input.ts';
+import type { MarginOptions, MetadataOptions } from '../inputs/row-values.ts';
+import { marginKeys, metadataKeys } from '../inputs/roles.ts';
+import { estimatorInfos } from '../estimators/estimator-info.ts';
+import { dropRowIndex, rejectUnknownOptions, resolveOptions } from '../options/resolve-options.ts';
+import {
+  captureLabels,
+  captureData,
+  markCaptured,
+  captureRowOptions,
+} from '../inputs/capture-input.ts';
 import {
   declareAbortable,
   readAbortOptions,
   checkSignal,
   type AbortOptions,
 } from '../options/abort-options.ts';
-import { findSavedMargin, passSignal, isLibraryModel } from '../fitted/library-model.ts';
-import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { passSignal, isLibraryModel, findOffsetColumns } from '../fitted/library-model.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
 import { toPath } from '../options/paths.ts';
 import { keepSplitPart } from '../inputs/split-parts.ts';
+import {
+  callWithMetadata,
+  isOffset,
+  pickMetadata,
+  readMetadata,
+  readOffsets,
+  omitOffsets,
+} from '../inputs/row-metadata.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
+import { isFlatMatrix } from '../inputs/matrix.ts';
+import type { PredictOneOptions } from '../options/predict-options.ts';
 
 /** The fitted last part of a pipeline. */
 export type FinalModel<Output, Y, P> = {
@@ -58,11 +74,12 @@ export type PipelineCard = {
   readonly format: number;
   readonly target?: string | undefined;
   readonly names?: readonly string[] | undefined;
+  readonly offsets?: MarginOptions | undefined;
 };
 
 type CallOptions = AbortOptions & MarginOptions;
 
-const marginKeys = { baseMargin: true } as const;
+const scoreKeys = { ...metadataKeys, signal: true } as const;
 
 const format = 1;
 
@@ -86,9 +103,6 @@ type FittedSteps = readonly (readonly [name: string, model: object])[];
 /** The steps of the models that a pipeline of named steps has fitted. */
 export const fittedSteps = new WeakMap<object, FittedSteps>();
 
-/** The label column of each pipeline whose `fit` got its name. */
-const targets = new WeakMap<object, string>();
-
 /**
  * A fitted pipeline. It transforms rows, and passes them to its final model. `namedSteps` has the fitted steps.
  *
@@ -99,15 +113,17 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   readonly step: { transform(X: Input): Promise<unknown> };
   /** The fitted final model. `instanceof` gives its class, such as `ClassificationModel`. */
   readonly model: FinalModel<unknown, Y, P>;
+  /** The columns that it reads besides the features: the labels, and the base margins or exposures that bypass the transformer. */
+  readonly columns: Readonly<Partial<Record<'target' | 'baseMargin' | 'exposure', string>>>;
 
   constructor(
     step: PipelineModel<Input>['step'],
     model: FinalModel<unknown, Y, P>,
-    target?: string,
+    columns: PipelineModel['columns'] = {},
   ) {
     this.step = step;
     this.model = model;
-    if (target !== undefined) targets.set(this, target);
+    this.columns = omitUndefined(columns);
   }
 
   /** The prediction of the final model for every row. */
@@ -121,34 +137,44 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
       );
 
   /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
-  readonly score = async (
-    X: Input,
-    y?: Y,
-    options: WeightOptions & MarginOptions = {},
-  ): Promise<Metrics> => {
-    const target = y === undefined || y === targets.get(this) ? targets.get(this) : undefined;
-    const { group } = (this.model as { readonly params?: RoleColumns }).params ?? {};
-    const [given, signal, { step, model }] = [captureLabels(y), options?.signal, this];
+  readonly score = async (X: Input, y?: Y, options: MetadataOptions = {}): Promise<Metrics> => {
+    const call = captureRowOptions(resolveOptions('score', options, scoreKeys) ?? {});
+    const target = y === undefined || y === this.columns.target ? this.columns.target : undefined;
+    const { groups } =
+      (hasEstimator(this) && estimatorInfos.get(getEstimator(this))?.metadata) || {};
+    const named = pickMetadata(call, (role, names) => names !== undefined && !isOffset(role));
+    const [given, { signal }] = [captureLabels(y), call];
     checkSignal(signal, X);
-    function* readColumns(rows: Input, values: RowValues) {
+    function* score(pipeline: PipelineModel<Input, Y, P>, rows: unknown) {
       const labels = target === undefined ? given : ((yield* readLabelColumn(rows, target)) as Y);
-      const carried = {
-        ...values,
-        ...findBaseMargins(rows, findSavedMargin(model), options?.baseMargin),
-        ...(hasColumn(rows, group) && (yield* readRoleColumns(rows, { group }))),
+      const metadata = {
+        ...(hasColumn(rows, groups) && (yield* readRoleColumns(rows, { groups }))),
+        ...omitOffsets(call),
+        ...(yield* readMetadata(rows, named)),
+        ...(yield* pipeline.#readOffsets(rows, call)),
       };
-      const score = (output: unknown) =>
-        model.score(carryRowValues(output, carried), labels, ...(passSignal(model, signal) as []));
-      return applyStep(step, rows, { signal, next: model }).then(score);
+      return pipeline.#applyParts<Metrics>('score', [rows, labels], { ...metadata, signal });
     }
-    const scoreRows = (all: unknown) =>
-      withScoringValues(all as Input, options, async (rows, values) =>
-        target === undefined || isShort(rows)
-          ? runToCompletion(readColumns(rows, values))
-          : runCooperatively(readColumns(captureData(rows), values), signal),
-      );
-    return target === undefined ? scoreRows(X) : withRowList(X, signal, scoreRows);
+    if (Object.keys({ ...named, ...this.columns }).length === 0)
+      return runToCompletion(score(this, X));
+    return withRowList(X, signal, (rows) =>
+      readInSlices(rows, score(this, isShort(rows) ? rows : captureData(rows)), signal),
+    );
   };
+
+  /** The offsets that bypass the transformer. A call may name the column that a part reads anyway. */
+  #readOffsets(rows: unknown, call: MarginOptions) {
+    const known: MetadataOptions = findOffsetColumns(this);
+    const given = pickMetadata(call, (role, names) => names === undefined || names !== known[role]);
+    return readOffsets(rows, this.columns, given);
+  }
+
+  /** Transforms the rows, and calls a method of the final model. */
+  async #applyParts<T>(name: string, [X, ...labels]: unknown[], options: MetadataOptions) {
+    const output = await applyStep(this.step, X, { signal: options.signal, next: this.model });
+    checkRowsKept(output, options);
+    return callWithMetadata<T>([this.model, name], [output, ...labels], options);
+  }
 
   /** The names and the fitted steps, in order. Those of `pipeline()` are `step` and `model`. */
   get steps(): FittedSteps {
@@ -186,22 +212,29 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 
   /** The prediction for one row, computed synchronously. @throws ERR_CONFIG unless every transformer has `transformOne` */
-  predictOne(row: object, options?: RowOptions | number): P {
+  predictOne(row: object, options?: Omit<PredictOneOptions, 'strict'> | number): P {
     return this.#predictRow('predict', row, options) as P;
   }
 
   /** Class probabilities of one row, computed synchronously. @throws as `predictOne` */
-  predictProbaOne(row: object, options?: RowOptions | number): number[] {
+  predictProbaOne(row: object, options?: Omit<PredictOneOptions, 'strict'> | number): number[] {
     return this.#predictRow('predictProba', row, options) as number[];
   }
 
   #predictRow(name: string, row: object, options: unknown): unknown {
     rejectUnknownOptions(`${name}One`, dropRowIndex(options), marginKeys);
-    const saved = findSavedMargin(this);
-    const isInRow = saved?.name !== undefined && saved.column === undefined;
-    const baseMargin =
-      (options as RowOptions | undefined)?.baseMargin ??
-      (isInRow ? findBaseMargins([row], saved, undefined).offsets?.values : undefined);
+    const given = pickMetadata(dropRowIndex(options) as MarginOptions);
+    const { baseMargin, exposure } = runToCompletion(
+      readOffsets(
+        [row],
+        pickMetadata(this.columns, (role) => !(role in given)),
+      ),
+    );
+    const offsets = omitUndefined({
+      baseMargin: isFlatMatrix(baseMargin) ? baseMargin.data : baseMargin,
+      exposure: exposure?.[0],
+      ...given,
+    });
     const call = (part: object, key: string, ...input: unknown[]): unknown => {
       const method: unknown = Reflect.get(part, key);
       if (typeof method === 'function') return method.call(part, ...input);
@@ -214,7 +247,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
       this.model,
       `${name}One`,
       call(this.step, 'transformOne', row),
-      ...(baseMargin === undefined ? [] : [{ baseMargin }]),
+      ...(Object.keys(offsets).length === 0 ? [] : [offsets]),
     );
   }
 
@@ -229,21 +262,18 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   async #callFinal<T>(
     name: string,
     X: Input,
-    { signal, baseMargin }: CallOptions,
+    { signal, ...given }: CallOptions,
     kind = 'classifier',
   ): Promise<T> {
-    const method: unknown = Reflect.get(this.model, name);
-    if (typeof method !== 'function')
+    if (typeof Reflect.get(this.model, name) !== 'function')
       throw configError(`${name} needs a pipeline that ends in a ${kind}`, 'another model');
-    const saved = findSavedMargin(this);
-    const call = async (rows: unknown) => {
-      const margins = findBaseMargins(rows, saved, baseMargin);
-      const output = await applyStep(this.step, rows, { signal, next: this.model });
-      const input = margins.offsets ? carryRowValues(output, margins) : output;
-      return method.call(this.model, input, ...passSignal(this.model, signal)) as Promise<T>;
+    const call = (rows: unknown) => {
+      const offsets = runToCompletion(this.#readOffsets(rows, given));
+      return this.#applyParts<T>(name, [rows], { ...offsets, signal });
     };
-    // The column of the margins is read apart from the others.
-    return saved?.name === undefined ? call(X) : withRowList(X, signal, call);
+    // The column of the offsets is read apart from the others.
+    const isNamed = Object.keys(pickMetadata(this.columns)).length > 0;
+    return isNamed ? withRowList(X, signal, call) : call(X);
   }
 
   /** The hyperparameters of both parts, with the prefixes `step.` and `model.`. */
@@ -288,14 +318,22 @@ declareAbortable(
 declareAbortable(PipelineModel, ['transform', 'save']);
 
 /** The parts to save, and the text of the card. @throws ERR_CONFIG if a part is not a model of the library */
-export function listPipelineParts(pipeline: Pick<PipelineModel<never>, 'step' | 'model'>) {
+export function listPipelineParts(
+  pipeline: Pick<PipelineModel<never>, 'step' | 'model' | 'columns'>,
+) {
   const parts = Object.entries<object>({ step: pipeline.step, model: pipeline.model });
   for (const [name, part] of parts) {
     if (findFitted(part) !== undefined || part instanceof PipelineModel) continue;
     throw configError('save needs a pipeline of models of the library', `your own ${name}`);
   }
   const names = fittedSteps.get(pipeline)?.map(([name]) => name);
-  const card: PipelineCard = { format, target: targets.get(pipeline), names };
+  const { target, ...offsets } = pipeline.columns;
+  const card: PipelineCard = {
+    format,
+    target,
+    names,
+    ...(Object.keys(offsets).length > 0 && { offsets }),
+  };
   return { parts, card: `${JSON.stringify(card)}\n` };
 }
 

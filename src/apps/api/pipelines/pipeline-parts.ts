@@ -1,44 +1,17 @@
 // Fits and clones a pipeline of two parts, a transformer and an estimator. Longer pipelines nest these.
 import { withCallerStack } from '../caller-stack.ts';
 import { configError } from '../../../base/errors.ts';
-import {
-  estimatorInfos,
-  snapshotEstimator,
-  type RoleColumns,
-} from '../estimators/estimator-info.ts';
+import { estimatorInfos, snapshotEstimator } from '../estimators/estimator-info.ts';
 import { addHiddenEntries, registerEstimator } from '../fitted/fitted-params.ts';
 import { PipelineModel, readLabelColumn, applyStep } from './pipeline-model.ts';
 import { withRowList, readInSlices } from '../inputs/row-list.ts';
 import {
-  readValidationRows,
   type FitCallOptions,
   resolveFitOptions,
+  findValidationRows,
 } from '../estimators/validation-rows.ts';
-import {
-  carryRowValues,
-  hasColumn,
-  isPosition,
-  lacksColumn,
-  omitColumns,
-  readRoleColumns,
-  readValues,
-  type Data,
-} from '../inputs/selection.ts';
-import { requireSavedMargin } from '../fitted/library-model.ts';
-import {
-  findBaseMargins,
-  hasMarginColumn,
-  lacksMarginColumns,
-  listMarginColumns,
-  toMarginOption,
-} from '../inputs/base-margins.ts';
-import {
-  attachRowValues,
-  findMarginNames,
-  findRowValues,
-  listMargins,
-  parseRowValues,
-} from '../inputs/row-values.ts';
+import { isPosition, omitColumns, checkRowsKept } from '../inputs/selection.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
 import {
   captureData,
   captureInput,
@@ -46,11 +19,19 @@ import {
   captureRowOptions,
   keepCaptured,
 } from '../inputs/capture-input.ts';
-import { throwIfAborted } from '../../../base/abort.ts';
-import { addSignal, checkSignal, type AbortOptions } from '../options/abort-options.ts';
+import { checkSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
-import { runToCompletion } from '../../../base/steps.ts';
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import { requireOptionsObject } from '../options/resolve-options.ts';
+import {
+  callWithMetadata,
+  isOffset,
+  listMetadataColumns,
+  pickColumns,
+  pickMetadata,
+  readMetadata,
+  routeMetadata,
+} from '../inputs/row-metadata.ts';
 
 /** A part of a pipeline. A user's own part may lack `params` and `clone`. */
 export type Part = { readonly params?: object; clone?(changes: never): Part; fit?: unknown };
@@ -61,6 +42,14 @@ export type Chain = {
   clone(changes?: object): Chain;
   fit(X: unknown, y: unknown, options?: FitCallOptions): Promise<PipelineModel>;
 };
+
+type PipelineData = {
+  readonly X: unknown;
+  readonly y: unknown;
+  readonly target: string | undefined;
+};
+type FittedStep = PipelineModel['step'];
+type FinalModel = PipelineModel['model'];
 
 const partNames = ['step', 'model'] as const;
 
@@ -95,8 +84,6 @@ function cloneParts(parts: Parts, changes: object): Parts {
   return { step: clone('step'), model: clone('model') };
 }
 
-type Fittable<Model> = { fit(X: unknown, y?: unknown, options?: FitCallOptions): Promise<Model> };
-
 /** The transformer reads the rows twice. A transformer of the user's may take any input, which is passed on as it is. */
 const withRows = <T>(
   parts: Parts,
@@ -104,129 +91,69 @@ const withRows = <T>(
   use: (rows: unknown) => Promise<T>,
 ) => (estimatorInfos.has(parts.step) ? withRowList(X, signal, use) : use(X));
 
-/** The columns with weights and groups that a part names. A position refers to the part's own input, so it is left out. */
-function findNamedColumns(part: Part): RoleColumns {
-  const columns = Object.entries(estimatorInfos.get(part)?.columns ?? {});
-  return Object.fromEntries(columns.filter(([, name]) => name !== undefined && !isPosition(name)));
-}
+/** The metadata that the options of a part give the rows. A position refers to the part's own input, so it is left out. */
+const findOwnMetadata = (part: Part): MetadataOptions =>
+  pickMetadata(estimatorInfos.get(part)?.metadata, (_, names) => !isPosition(names));
 
-/**
- * Takes the final model's weights, groups and times out of the rows, because the transformer's output has none of their
- * columns. A user's transformer gets the rows as they are, since it may pass the columns on.
- */
-function* separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
-  const { weights, group, margin: own } = findNamedColumns(parts.model);
-  const { baseMargin, ...others } = options;
-  const named = findMarginNames(baseMargin);
-  const margin = named ?? findMarginNames(own);
-  const readColumn = (name: string, option: string) => readValues(X as Data, name, option);
-  const lists = named === undefined ? options : others;
-  const { offsets, ...given } = {
-    ...findRowValues(X),
-    ...(yield* parseRowValues(lists, readColumn)),
-  };
-  if (offsets && hasMarginColumn(X, margin))
-    throw configError('baseMargin must be a column or a list', 'both');
-  const hidden = estimatorInfos.has(parts.step)
-    ? [weights, group, ...listMarginColumns(X, margin)]
-    : [];
-  const { weights: stepWeights } = findNamedColumns(parts.step);
-  const names = [...hidden, options.sampleWeight, options.groups].filter(
-    (name) => name !== stepWeights,
-  );
-  /** The values for the output of the transformer, without those of columns that it still has. */
-  function* selectValues(output: unknown) {
-    const isLost = (name: unknown): name is string =>
-      hasColumn(X, name) && lacksColumn(output, name);
-    const lost = {
-      ...(isLost(weights) && { sampleWeight: weights }),
-      ...(isLost(group) && { groups: group }),
-      ...(hasMarginColumn(X, margin) &&
-        lacksMarginColumns(output, margin) && { baseMargin: margin }),
-      isColumn: (name: string) => hasColumn(X, name),
-    };
-    return { ...(yield* parseRowValues(lost, readColumn)), ...given, ...(offsets && { offsets }) };
-  }
-  return { features: yield* omitColumns(X, names), given, selectValues, margin };
-}
-
-/** The second parameter of a user's transformer may be a setting with a default value, which labels must not replace. */
-function fitStep<Model>(
-  step: Fittable<Model>,
-  X: unknown,
-  { labels, signal }: { labels: unknown } & AbortOptions,
-) {
-  if (!estimatorInfos.has(step)) return step.fit.length >= 2 ? step.fit(X, labels) : step.fit(X);
-  return step.fit(X, labels, ...(signal ? [{ signal }] : []));
+/** Fits the transformer. A user's own gets the columns that the final model names, since it may pass them on. */
+function* fitStep(parts: Parts, { X, y, target }: PipelineData, options: FitCallOptions) {
+  const { step } = parts;
+  const labels = target === undefined ? y : yield* readLabelColumn(X, target);
+  const own = findOwnMetadata(parts.model);
+  const { given, columns, ...routed } = yield* routeMetadata(X, own, { sources: [options] });
+  const offsets = pickMetadata(given, (role, names) => isOffset(role) && names === undefined);
+  const both = Object.keys(pickColumns(X, own)).find((role) => role in offsets);
+  if (both) throw configError(`${both} must be a column or a list`, 'both');
+  const needed = listMetadataColumns(X, findOwnMetadata(step));
+  const hidden = [...columns.filter((name) => !needed.includes(name)), target];
+  const isOwn = estimatorInfos.has(step);
+  const features = keepCaptured(X, isOwn ? yield* omitColumns(X, hidden) : routed.features);
+  // Offsets are for the final model only, and a list in its options is not the transformer's.
+  const shared = pickMetadata(given, (role) => !isOffset(role) && role in pickMetadata(options));
+  const { fit } = step as { readonly fit: (...data: unknown[]) => Promise<FittedStep> };
+  // The second parameter of a user's transformer may be a setting with a default value, which labels must not replace.
+  const data = fit.length < 2 ? [] : [labels, ...(Object.keys(shared).length > 0 ? [shared] : [])];
+  const call = { ...shared, signal: options.signal };
+  const fitting = isOwn
+    ? callWithMetadata<FittedStep>([step, 'fit'], [features, labels], call)
+    : fit.call(step, features, ...data);
+  return Promise.resolve(fitting).then((fitted) => ({ step: fitted, labels, features, given }));
 }
 
 async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOptions) {
   const { signal } = options;
+  const run = <T>(steps: Steps<T>) => runCooperatively(steps, signal);
   // The library's transformers would learn from the label column, and their output has no columns by name.
   const target = typeof y === 'string' && estimatorInfos.has(parts.step) ? y : undefined;
-  function* start() {
-    const labels = target === undefined ? y : yield* readLabelColumn(X, target);
-    const { given, selectValues, margin, ...separated } = yield* separateRowValues(
-      parts,
-      X,
-      options,
-    );
-    const features = keepCaptured(
-      X,
-      // The margins are for the final model only.
-      attachRowValues(yield* omitColumns(separated.features, [target]), given, findRowValues(X)),
-    );
-    const fitting = fitStep(parts.step as Fittable<PipelineModel['step']>, features, {
-      labels,
-      signal,
-    });
-    return Promise.resolve(fitting).then((step) => ({
-      step,
-      labels,
-      features,
-      selectValues,
-      margin,
-    }));
-  }
+  const fitting = fitStep(parts, { X, y, target }, options);
   // A user's transformer gets rows that are not captured, so it must get them at once.
-  const { step, labels, features, selectValues, margin } = await (estimatorInfos.has(parts.step)
-    ? readInSlices(X, start(), signal)
-    : runToCompletion(start()));
-  const transform = (data: unknown) => applyStep(step, data, { signal, next: parts.model });
-  const rows = readValidationRows(options, y);
-  const transformHeld = async (held: unknown) => {
-    const output = (await transform(held)) as object;
-    const isLost = hasMarginColumn(held, margin) && lacksMarginColumns(output, margin);
-    return carryRowValues(output, {
-      ...(await runCooperatively(readRoleColumns(held, findNamedColumns(parts.model)), signal)),
-      ...findRowValues(held),
-      ...rows!.values,
-      ...(isLost && findBaseMargins(held, { name: margin! }, undefined)),
-    });
-  };
+  const { step, labels, features, given } = await (estimatorInfos.has(parts.step)
+    ? readInSlices(X, fitting, signal)
+    : runToCompletion(fitting));
+  const own = findOwnMetadata(parts.model);
+  /** Transforms `input`. Those of `columns` that the transformer loses become lists. */
+  async function transform(rows: unknown, input: unknown, columns: MetadataOptions) {
+    const output = await applyStep(step, input, { signal, next: parts.model });
+    const lost = pickColumns(rows, columns, output);
+    return { output, lost, lists: await run(readMetadata(rows, lost)) };
+  }
+  const held = findValidationRows(options, y);
   const validation =
-    rows &&
-    (await withRows(parts, { X: rows.X, signal }, async (held) => ({
-      X: await transformHeld(held),
-      y:
-        target !== undefined && typeof rows.y === 'string'
-          ? await runCooperatively(readLabelColumn(held, rows.y), signal)
-          : rows.y,
-    })));
-  const final = parts.model as Fittable<PipelineModel['model']>;
-  const output = await transform(features);
-  const input = carryRowValues(output, await runCooperatively(selectValues(output), signal));
-  throwIfAborted(signal);
-  const call = addSignal(
-    {
-      ...(validation && { validation }),
-      ...toMarginOption(options.baseMargin),
-    },
-    estimatorInfos.has(final) ? signal : undefined,
-  );
-  const model = await final.fit(input, labels, ...(Object.keys(call).length > 0 ? [call] : []));
-  if (options.baseMargin ?? findRowValues(input).offsets) requireSavedMargin(model);
-  return new PipelineModel(step, model, target);
+    held &&
+    (await withRows(parts, { X: held.X, signal }, async (rows) => {
+      const named = { ...own, ...pickMetadata(options), ...pickMetadata(held), time: undefined };
+      const { output, lists } = await transform(rows, rows, named);
+      const isNamed = target !== undefined && typeof held.y === 'string';
+      const cells = isNamed ? await run(readLabelColumn(rows, held.y as string)) : held.y;
+      checkRowsKept(output, { ...pickMetadata(held), ...lists });
+      return { ...held, ...lists, X: output, y: cells };
+    }));
+  const { output, lost, lists } = await transform(X, features, { ...own, ...given });
+  checkRowsKept(output, { ...given, ...lists });
+  const call = { ...given, ...lists, validation, signal };
+  const model = await callWithMetadata<FinalModel>([parts.model, 'fit'], [output, labels], call);
+  const columns = { target, ...pickMetadata(lost, isOffset) };
+  return new PipelineModel(step, model, columns as PipelineModel['columns']);
 }
 
 /** The pipeline of two estimators. */
@@ -250,14 +177,8 @@ export function createPipeline(parts: Parts): Chain {
       const copying = estimatorInfos.has(parts.step) ? parts.step.params : { copy: false };
       const call = captureRowOptions(resolveFitOptions(options));
       checkSignal(call.signal, X);
-      const [labels, given] = [captureLabels(y), readValidationRows(call, y)];
-      const captured = given && captureInput(given, copying);
-      const validation = captured && {
-        X: captured.X,
-        y: captured.y,
-        sampleWeight: captured.values?.weights,
-        baseMargin: captured.values?.offsets && listMargins(captured.values.offsets),
-      };
+      const [labels, held] = [captureLabels(y), findValidationRows(call, y)];
+      const validation = held && captureInput(captureRowOptions(held), copying);
       const current = cloneParts(parts, {});
       const fit = (rows: unknown) => fitParts(current, rows, labels, { ...call, validation });
       return registerEstimator(
@@ -274,7 +195,7 @@ export function createPipeline(parts: Parts): Chain {
     prefixes: partNames.some((part) => !infos[part]?.prefixes.length)
       ? []
       : partNames.flatMap((part) => infos[part]!.prefixes.map((prefix) => `${part}.${prefix}`)),
-    columns: findNamedColumns(parts.model),
+    metadata: findOwnMetadata(parts.model),
     positiveOption: infos.model?.positiveOption && `model.${infos.model.positiveOption}`,
     snapshot: () => created.clone(),
     findOption(name) {

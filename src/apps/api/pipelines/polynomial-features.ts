@@ -3,7 +3,7 @@
 import { configError, SystemError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { UnsupervisedEstimator } from '../estimators/estimator-types.ts';
-import { resolveWeightOptions } from '../estimators/fit-roles.ts';
+import { resolveMetadata } from '../estimators/fit-roles.ts';
 import { definePlainEstimator } from '../estimators/plain-estimator.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { registerFitted } from '../fitted/fitted.ts';
@@ -237,7 +237,7 @@ export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({
     withRowList(X, signal, (data) => {
       if (isSparseInput(data)) {
         checkShape(data);
-        resolveWeightOptions('fit', call ?? (dropLabels(y) as never));
+        resolveMetadata(call ?? dropLabels(y));
         return new PolynomialFeaturesModel({ params, names: undefined, width: data.columns });
       }
       return withFeatureRows(name, { X: data, y, call, signal }, ({ width, names }) =>

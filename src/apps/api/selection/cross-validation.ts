@@ -226,13 +226,13 @@ export async function crossValPredict<
     { model, X, y },
     resolved,
     async ({ fitted, test }) => ({
-      rows: await callMethod(fitted, method, { X: test.X, signal: resolved.signal }),
+      rows: await callMethod(fitted, method, { ...test, signal: resolved.signal }),
       classes: (fitted as { readonly classes?: readonly ClassLabel[] }).classes ?? [],
     }),
   );
   // The training rows of a fold may lack a class.
   const allClasses = indexLabels(results.flatMap(({ classes }) => classes)).classes.map(String);
-  const predictions = Array<unknown>(countRows(folds.features)).fill(undefined);
+  const predictions = Array<unknown>(countRows(folds.rows.X)).fill(undefined);
   for (const [fold, { rows, classes }] of results.entries()) {
     const findClass = createClassFinder(classes.map(String));
     const columns = allClasses.map((name) => findClass(name) ?? -1);

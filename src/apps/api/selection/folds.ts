@@ -1,4 +1,4 @@
-// The folds of cross-validations and searches. The rows of each fold carry their weights, groups and times (row-values.ts).
+// The folds of cross-validations and searches. Each fold has its part of the rows' metadata (row-metadata.ts).
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
 import { configError, SystemError, throwConfigError } from '../../../base/errors.ts';
 import { lookUpColumn } from '../../../data/cells/records.ts';
@@ -7,24 +7,15 @@ import type { Metrics } from '../../../models/core/options/options.ts';
 import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
 import { countUnits, createCrossValidationSplits } from '../../../models/splits/splitter.ts';
 import { DummyClassifier } from '../estimators/dummy-classifier.ts';
-import { estimatorInfos, type RoleColumns } from '../estimators/estimator-info.ts';
+import { estimatorInfos } from '../estimators/estimator-info.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
-import { requireSavedMargin } from '../fitted/library-model.ts';
 import { isMissing, indexLabels, type Labels } from '../inputs/labels.ts';
 import { warnOnce, type OptionKeys } from '../options/resolve-options.ts';
-import {
-  attachRowValues,
-  takeRowValues,
-  type MarginOptions,
-  type WeightList,
-  type WeightOptions,
-  type RowValues,
-} from '../inputs/row-values.ts';
+import type { RowValues, MetadataOptions } from '../inputs/row-values.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 import { isRows } from '../inputs/rows.ts';
 import {
   countRows,
-  omitColumns,
-  readRoleColumns,
   readRowValues,
   readValues,
   selectPackedRows,
@@ -39,10 +30,15 @@ import { findsCopies, splitKeys, toSplitterOptions, type SplitRules } from './sp
 import { isNumberArray } from '../inputs/caller-arrays.ts';
 import { markCaptured } from '../inputs/capture-input.ts';
 import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
-import { isList } from '../../../data/cells/values.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { throwIfAborted } from '../../../base/abort.ts';
-import { toMarginOption } from '../inputs/base-margins.ts';
+import {
+  callWithMetadata,
+  routeMetadata,
+  takeMetadata,
+  type RowMetadata,
+  omitOffsets,
+} from '../inputs/row-metadata.ts';
 
 /** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
 export type Estimator<Params, Fitted extends Evaluated> = {
@@ -50,15 +46,15 @@ export type Estimator<Params, Fitted extends Evaluated> = {
   readonly params: Params;
   /** Returns a new estimator with the same options, except for `changes`. */
   clone(changes?: Params): Estimator<Params, Fitted>;
-  /** Fits a model, which must have a `score` method. */
-  fit(X: never, y: never): Promise<Fitted>;
+  /** Fits a model, which must have a `score` method. The third argument is the `RowMetadata`, if the rows have any. */
+  fit(X: never, y: never, metadata: never): Promise<Fitted>;
 };
 
 /** An estimator with any options. The members of a list of different estimators have this type in common. */
 export type AnyEstimator = {
   readonly params: unknown;
   clone(changes?: never): unknown;
-  fit(X: never, y: never): Promise<Evaluated>;
+  fit(X: never, y: never, metadata: never): Promise<Evaluated>;
 };
 
 /** The model that an estimator fits. */
@@ -69,12 +65,11 @@ export type FittedBy<Model> = Model extends {
   : never;
 
 /** A fitted model that can be evaluated. */
-export type Evaluated = { score(X: never, y: never): Promise<Metrics> };
+export type Evaluated = { score(X: never, y: never, metadata: never): Promise<Metrics> };
 
 /** Options of a cross-validation. By default, weights and groups are those that the estimator's options name. */
 export type FoldOptions = SplitRules &
-  MarginOptions &
-  WeightOptions & {
+  MetadataOptions & {
     /** Number of folds, a splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. Default: 5, or the number of groups if that is less. */
     readonly cv?: number | FoldSource;
     /** Prints a line to standard error after each fit. Default: false. */
@@ -85,8 +80,7 @@ export type FoldOptions = SplitRules &
 
 export const foldKeys: OptionKeys<FoldOptions> = {
   ...splitKeys,
-  sampleWeight: true,
-  baseMargin: true,
+  ...metadataKeys,
   cv: true,
   verbose: true,
   nJobs: true,
@@ -159,26 +153,34 @@ function* countDefaultFolds(attributes: RowAttributes): Steps<number> {
   return attributes.groups ? Math.max(2, Math.min(5, yield* countUnits(attributes))) : 5;
 }
 
+/** The times may have come with the rows, as from an outer cross-validation, while `cv` is an option of the estimator. */
+function warnOfFuture(splits: readonly Split[], times: Float64Array): void {
+  const isLeaking = ({ train, holdout }: Split) =>
+    train.reduce((last, row) => Math.max(last, times[row]!), -Infinity) >
+    holdout.reduce((first, row) => Math.min(first, times[row]!), Infinity);
+  if (splits.some(isLeaking))
+    warnOnce('cv ignores time, and trains on later rows: use a number of folds', 'UNUSED_OPTION');
+}
+
 function* createSplits(
-  { X, y, estimator }: RowSubset & { readonly estimator: object },
+  { X, y, estimator, columns }: RowSubset & { estimator: object; columns: readonly string[] },
   attributes: RowAttributes & RowValues,
   options: FoldOptions,
 ): Steps<readonly Split[]> {
   const cv = options.cv ?? (yield* countDefaultFolds(attributes));
   if (isFoldSource(cv)) {
-    if ((options.time ?? options.gap ?? options.shuffle) !== undefined)
+    if (
+      (options.gap ?? options.shuffle ?? ('split' in cv ? options.time : undefined)) !== undefined
+    )
       throwConfigError('time, gap and shuffle need a number as cv: remove them, or the splitter');
     if ((options.groups ?? undefined) !== undefined) requireGroupSplitter(cv);
-    return yield* readSplits(cv, X, attributes);
+    const splits = yield* readSplits(cv, X, attributes);
+    if (attributes.times && !attributes.groups) warnOfFuture(splits, attributes.times);
+    return splits;
   }
   if (typeof cv !== 'number')
     throw configError('cv must be a number of folds, a splitter, or [train, test] pairs', cv);
-  const roles = Object.values(estimatorInfos.get(estimator)?.columns ?? {});
-  const known = {
-    labels: attributes.labels,
-    omitted: [y, options.sampleWeight, ...roles],
-    estimator,
-  };
+  const known = { labels: attributes.labels, omitted: [y, ...columns], estimator };
   const cells = findsCopies(options, attributes) ? yield* openCallerCells(X, known) : undefined;
   return yield* createCrossValidationSplits(
     { ...attributes, cells },
@@ -189,112 +191,92 @@ function* createSplits(
   );
 }
 
-/** Copies some rows, which carry their part of `carried`. `isPrivate`: no user's code gets them. */
-function* selectCarrying(
-  { X, y }: RowSubset,
-  rows: Int32Array,
-  { carried, isPrivate }: { readonly carried: RowValues; readonly isPrivate: boolean },
-): Steps<RowSubset> {
+/** One side of a fold. */
+export type FoldPart = RowSubset & { readonly metadata: RowMetadata };
+
+/** Copies some rows. `isPrivate`: no user's code gets them. */
+export function* selectPart({ X, y, metadata }: FoldPart, rows: Int32Array, isPrivate = false) {
   const packed = isPrivate ? yield* selectPackedRows(X, y, rows) : undefined;
   const part = packed ?? (yield* selectRows(X, y, rows));
-  const carrier = attachRowValues(part.X, takeRowValues(carried, rows));
-  if (isPrivate) markCaptured(carrier);
-  return { ...part, X: carrier };
+  if (isPrivate) markCaptured(part.X);
+  return { ...part, metadata: yield* takeMetadata(metadata, rows) };
 }
 
-/** The values that the options give the rows. A column of margins is named to each fit instead, so that its model remembers it. */
-function* readGivenValues(
-  X: Data,
-  options: FoldOptions,
-  { table, columns }: FitOptions & { readonly columns: RoleColumns },
-) {
-  const { sampleWeight, baseMargin } = options;
-  const named = toMarginOption(baseMargin);
-  const given = yield* readRowValues(X, {
-    ...options,
-    ...(named && { baseMargin: undefined }),
-    sampleWeight:
-      sampleWeight ?? (isList(columns.weights) ? (columns.weights as WeightList) : undefined),
-    dayFirst: table?.dayFirst,
-  });
-  return { given, fitOptions: (named ? [named] : []) as [] };
-}
+export const fitOnPart = <Fitted>(estimator: object, { X, y, metadata }: FoldPart) =>
+  callWithMetadata<Fitted>([estimator, 'fit'], [X, y], metadata);
 
 /** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name, or else that of all rows. */
 export type FittedFold<Fitted> = {
   readonly fitted: Fitted;
   readonly fitTime: number;
-  readonly test: RowSubset;
+  readonly test: FoldPart;
   readonly positive: unknown;
   /** The training rows, with their weights for scoring. */
-  selectTrain(): Steps<RowSubset>;
+  selectTrain(): Steps<FoldPart>;
 };
 
-/** The folds of a cross-validation. `features`: all rows, without columns that only the options name. */
+/** The folds of a cross-validation. `metadata`: that of a call of `fit`, if `options` are an estimator's. */
 export function* createFolds(
   estimator: { readonly params: unknown },
-  { X, y }: { readonly X: Data; readonly y: Target | undefined },
+  { X, y, metadata = {} }: RowSubset & { readonly metadata?: MetadataOptions | undefined },
   options: FoldOptions,
 ) {
-  const { groups, sampleWeight, signal } = options;
   const labels = yield* readLabels(X, y);
   const params = (estimator.params ?? {}) as FitOptions & { readonly group?: unknown };
-  const info = estimatorInfos.get(estimator);
-  const { columns = { group: params.group }, positiveOption } = info ?? {};
-  const { given, fitOptions } = yield* readGivenValues(X, options, { ...params, columns });
-  const values = { ...(yield* readRoleColumns(X, info?.columns)), ...given };
+  const grouping = typeof params.group === 'string' ? { groups: params.group } : {};
+  const { metadata: own = grouping, positiveOption } = estimatorInfos.get(estimator) ?? {};
+  const { features, given, all, columns } = yield* routeMetadata(X, own, {
+    sources: [options, metadata],
+    dayFirst: params.table?.dayFirst,
+  });
+  const values = yield* readRowValues(X, all);
   const attributes = { rows: countRows(X), labels, ...values };
-  const splits = yield* createSplits({ X, y, estimator }, attributes, options);
-  const features = yield* omitColumns(
-    X,
-    [groups, sampleWeight].filter((name) => !Object.values(columns).includes(name)),
-  );
-  const select = (rows: Int32Array, carried: RowValues, isPrivate: boolean) =>
-    selectCarrying({ X: features, y }, rows, { carried, isPrivate });
+  const splits = yield* createSplits({ X, y, estimator, columns }, attributes, options);
+  const [forFits, forScores] = [
+    { X: features, y, metadata: given },
+    { X: features, y, metadata: all },
+  ];
   const named = positiveOption && (params as Readonly<Record<string, unknown>>)[positiveOption];
   const common =
     labels && named === undefined ? yield* findCommonPositive(labels, splits, values) : undefined;
   const classLabels = positiveOption === undefined ? undefined : labels;
   return {
     splits,
-    /** The last arguments of each `fit`. */
-    fitOptions,
+    /** All rows, without columns that only the options name, and their metadata for a fit. */
+    rows: forFits,
     /** The labels of all rows, if the estimator is a classifier. */
     classLabels,
     /** Options for the estimators of all folds. */
     settings: positiveOption && common?.isDisputed ? { [positiveOption]: common.label } : {},
-    features: attachRowValues(features, given),
-    /** Copies the rows of a fold. A fit reads the columns that its estimator names by itself. `isPrivate`: no user's code gets them. */
+    /** Copies the rows of a fold. `isPrivate`: no user's code gets them. */
     *select(fold: number, isPrivate = false) {
-      const train = yield* select(splits[fold]!.train, given, isPrivate);
-      return { train, test: yield* select(splits[fold]!.holdout, values, isPrivate) };
+      const train = yield* selectPart(forFits, splits[fold]!.train, isPrivate);
+      return { train, test: yield* selectPart(forScores, splits[fold]!.holdout, isPrivate) };
     },
     /** Fits a model to the training rows of a fold. */
     async fit<Fitted>(
-      model: { fit(X: never, y: never): Promise<Fitted> },
+      model: { fit(...data: never): Promise<Fitted> },
       fold: number,
-      { train, test }: Readonly<Record<'train' | 'test', RowSubset>>,
+      { train, test }: Readonly<Record<'train' | 'test', FoldPart>>,
     ): Promise<FittedFold<Fitted>> {
-      throwIfAborted(signal, 'the cross-validation was aborted');
+      throwIfAborted(options.signal, 'the cross-validation was aborted');
       const startMs = performance.now();
-      const fitted = await model
-        .fit(train.X as never, train.y as never, ...fitOptions)
-        .then((own) => {
-          if (options.baseMargin ?? given.offsets) requireSavedMargin(own as object);
-          return own;
-        })
-        .catch((error: unknown) => {
-          const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
-          const constant =
-            isRefusal && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
-          if (!constant) throw error;
-          return constant as Promise<Fitted>;
-        });
+      let scored: FoldPart = forScores;
+      const fitted = await fitOnPart<Fitted>(model, train).catch((error: unknown) => {
+        const isRefusal = error instanceof SystemError && /DATA|CONFIG/.test(error.code);
+        const constant =
+          isRefusal && classLabels && fitSingleClass(X, y!, classLabels, splits[fold]!);
+        if (!constant) throw error;
+        // A constant has no raw score.
+        const dropOffsets = (part: FoldPart) => ({ ...part, metadata: omitOffsets(part.metadata) });
+        [scored, test] = [dropOffsets(scored), dropOffsets(test)];
+        return constant as Promise<Fitted>;
+      });
       const fitTime = (performance.now() - startMs) / 1000;
       if (options.verbose)
         // oxlint-disable-next-line no-console -- the caller asked for it, and browsers have no stderr
         console.error(`Fold ${fold + 1}/${splits.length}: ${fitTime.toFixed(2)} s`);
-      const selectTrain = () => select(splits[fold]!.train, values, false);
+      const selectTrain = () => selectPart(scored, splits[fold]!.train);
       return { fitted, fitTime, test, selectTrain, positive: named ?? common?.label };
     },
   };

@@ -26,13 +26,14 @@ import { isLabelMatrix, isMissing, type LabelList } from '../inputs/labels.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
 import { checkTarget, isMatrix } from '../inputs/rows.ts';
 import { readValues, type Data } from '../inputs/selection.ts';
-import { requireOptionsObject, toKeyTree } from '../options/resolve-options.ts';
+import { toKeyTree, rejectUnknownOptions } from '../options/resolve-options.ts';
 import type { Evaluated, FoldOptions } from './folds.ts';
 import type { Scorer } from './scoring.ts';
 import { search } from './search.ts';
 import { addSignal, type AbortOptions } from '../options/abort-options.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 type SearchOptions = Pick<FoldOptions, 'cv'> & {
   /** The metric that compares the candidates: a name, or a function. Default: the log loss for classes, and else the squared error. */
@@ -129,8 +130,8 @@ async function searchGrid(
   // A given penalty would otherwise leave the columns of a table unscaled.
   const model = isMatrix(X) ? base : base.clone({ standardize: true, ...base.params });
   const { cv, scoring, signal } = options;
-  const request = { model: model as never, space, X, y };
-  const folds = { ...call, ...(cv !== undefined && { cv }), scoring, signal };
+  const request = { model: model as never, space, X, y, metadata: call };
+  const folds = { ...(cv !== undefined && { cv }), scoring, signal };
   const settings = await tryColumns(model, space, { X, y, call });
   if (settings === undefined) return (await search('grid', request, folds)).bestEstimator as object;
   const replaying = { ...request, model: model.clone({ settings }) as never, refit: false };
@@ -195,16 +196,12 @@ function defineSearching<Instance extends { readonly params: object }>(
     keys: toKeyTree([...own, ...loading.listKeys().filter((key) => key !== chosen)]),
     delegates: true,
     positiveOption,
-    columns: (params) => ({
-      weights: (params as FitCallOptions).sampleWeight,
-      margin: (params as FitCallOptions).baseMargin,
-    }),
     fit(
       params,
       { X: given, y: labels, call: options, signal }: Omit<Rows, 'signal'> & AbortOptions,
     ) {
       checkTarget(labels);
-      requireOptionsObject('fit', options, { sampleWeight: true, groups: true });
+      rejectUnknownOptions(`${Type.name}CV.fit`, options, { ...metadataKeys, verbose: true });
       if (!isMultiOutput && isLabelMatrix(labels))
         throw configError(`${Type.name}CV takes one target: fit each target alone`, 'several');
       const [base, call] = [

@@ -7,8 +7,8 @@ import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-row
 import type { ClassLabel } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
-import { attachRowValues, type MarginOptions, type WeightOptions } from '../inputs/row-values.ts';
-import { findBaseMargins } from '../inputs/base-margins.ts';
+import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
+import { marginKeys } from '../inputs/roles.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { readRowValues, readValues, measureRowCost, type Data } from '../inputs/selection.ts';
 import {
@@ -20,7 +20,7 @@ import { createGrid, type GridOptions, type GridValue } from './dependence-grid.
 import { callMethod, selectResponse } from './scoring.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, cellCost, forEachInSteps, type Steps } from '../../../base/steps.ts';
-import { findPositiveLabel, findSavedMargin, isLibraryModel } from '../fitted/library-model.ts';
+import { findPositiveLabel, isLibraryModel } from '../fitted/library-model.ts';
 
 type Feature = string | number;
 
@@ -52,7 +52,7 @@ const keys: OptionKeys<Omit<PartialDependenceOptions, 'customValues'>> = {
   kind: oneOf('average', 'individual', 'both'),
   responseMethod: true,
   sampleWeight: true,
-  baseMargin: true,
+  ...marginKeys,
   signal: true,
 };
 
@@ -144,15 +144,18 @@ export function partialDependence<
     const { responseMethod = classes.length > 0 ? 'predictProba' : 'predict', kind = 'average' } =
       options;
     const { weights = new Float64Array(cells[0]!.length).fill(1) } = await run(
-      readRowValues(data, named),
+      readRowValues(data, { sampleWeight: named.sampleWeight }),
     );
-    const margins = findBaseMargins(data, findSavedMargin(model), named.baseMargin);
     const [firsts, seconds] = gridValues as [GridValue[], GridValue[]?];
     const points: { means: number[]; rows: number[][] }[] = [];
     for (const values of firsts.flatMap((a) => seconds?.map((b) => [a, b]) ?? [[a]])) {
-      const changed = attachRowValues(await run(replace(values)), margins);
+      const changed = await run(replace(values));
       if (isLibraryModel(model)) markCaptured(changed);
-      const all = await callMethod(model, responseMethod, { X: changed, signal: named.signal });
+      const all = await callMethod(model, responseMethod, {
+        X: changed,
+        metadata: named,
+        signal: named.signal,
+      });
       const scored = { classes, positive: findPositiveLabel(model) };
       const responses = selectResponse(responseMethod, all, scored);
       const { rows, means } = await run(averageResponses(responses, weights));

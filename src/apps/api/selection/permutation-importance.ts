@@ -6,13 +6,13 @@ import { drawShuffles } from '../../../models/explain/sample.ts';
 import { signedScore } from '../../../models/metrics/compare.ts';
 import { markCaptured, captureRowOptions } from '../inputs/capture-input.ts';
 import { listColumnNames, readDenseRows, listRecords } from '../inputs/dense-rows.ts';
-import { findBaseMargins, listMarginColumns } from '../inputs/base-margins.ts';
 import { checkCount } from '../fitted/explain-request.ts';
 import type { Evaluated } from './folds.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
 import { withCapturedRows } from '../inputs/row-list.ts';
 import type { MarginOptions, WeightOptions } from '../inputs/row-values.ts';
+import { marginKeys } from '../inputs/roles.ts';
 import type { AnyData } from '../inputs/rows.ts';
 import { summarizeScores } from './scoring-columns.ts';
 import {
@@ -28,15 +28,19 @@ import {
   countRows,
   hasColumn,
   omitColumns,
-  readRowValues,
   readValues,
   measureRowCost,
-  carryRowValues,
   type Data,
 } from '../inputs/selection.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { mapInSteps, type Steps } from '../../../base/steps.ts';
-import { findSavedMargin, isLibraryModel } from '../fitted/library-model.ts';
+import { isLibraryModel, findOffsetColumns } from '../fitted/library-model.ts';
+import {
+  isOffset,
+  listMetadataColumns,
+  pickMetadata,
+  readMetadata,
+} from '../inputs/row-metadata.ts';
 
 /** Options of `permutationImportance`. */
 export type PermutationImportanceOptions<Fitted = never> = WeightOptions &
@@ -69,7 +73,7 @@ const keys: OptionKeys<PermutationImportanceOptions> = {
   randomState: 'number',
   nJobs: 'number',
   sampleWeight: true,
-  baseMargin: true,
+  ...marginKeys,
   signal: true,
 };
 
@@ -119,40 +123,28 @@ export async function permutationImportance<Fitted extends Evaluated>(
   options: PermutationImportanceOptions<NoInfer<Fitted>> = {},
 ): Promise<PermutationImportances> {
   rejectUnknownOptions('permutationImportance', options, keys);
-  const {
-    nRepeats: repeats = 5,
-    randomState = 1,
-    sampleWeight,
-    baseMargin,
-    signal,
-  } = captureRowOptions(options);
+  const { nRepeats: repeats = 5, randomState = 1, signal, ...given } = captureRowOptions(options);
   checkCount('nRepeats', repeats);
   resolveScoring(options.scoring);
   const scoring = options.scoring as Scoring;
   return withCapturedRows({}, { X, y: y ?? undefined, signal }, async (rows, target) => {
-    const saved = findSavedMargin(model);
-    const values = {
-      ...(await runCooperatively(readRowValues(rows, { sampleWeight }), signal)),
-      ...findBaseMargins(rows, saved, baseMargin),
+    const weighing = readMetadata(rows, { sampleWeight: given.sampleWeight });
+    const metadata = {
+      ...pickMetadata<MarginOptions>(given, isOffset),
+      ...(await runCooperatively(weighing, signal)),
     };
     const score = async (part: Data) => {
-      const subset = { X: carryRowValues(part, values), y: target };
-      const metrics = await scorePart(model, subset, { scoring, signal });
+      const metrics = await scorePart(model, { X: part, y: target, metadata }, { scoring, signal });
       const fault = describeNaNScore(metrics, listScores(scoring)[0]);
       if (fault !== undefined) throw new SystemError('ERR_NOT_FINITE', fault);
       return metrics;
     };
     const baseline = await score(rows);
     const { key } = chooseScore([baseline], scoring);
-    const features = await runCooperatively(
-      listFeatures(model, rows, [
-        target,
-        sampleWeight,
-        ...listMarginColumns(rows, baseMargin),
-        ...listMarginColumns(rows, saved?.name),
-      ]),
-      signal,
+    const named = [given, findOffsetColumns(model)].flatMap((own) =>
+      listMetadataColumns(rows, own),
     );
+    const features = await runCooperatively(listFeatures(model, rows, [target, ...named]), signal);
     const importances = features.map((): number[] => []);
     for (const [column, feature] of features.entries()) {
       for (const order of drawShuffles(countRows(rows), { seed: randomState, column, repeats })) {

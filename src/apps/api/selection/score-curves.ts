@@ -62,7 +62,7 @@ function scorePoints(
 ): Promise<CurveScores> {
   const model = snapshotEstimator(given);
   const [rules, { signal }] = [captureRowOptions(options), options];
-  const { time: _time, gap: _gap, shuffle: _shuffle, ...others } = rules;
+  const { gap: _gap, shuffle: _shuffle, ...others } = rules;
   return withCapturedRows(model, { X, y, signal }, async (rows, labels) => {
     const { splits, classLabels } = await readInSlices(
       rows,

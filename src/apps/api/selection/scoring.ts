@@ -8,16 +8,22 @@ import type { MetricOptions } from '../metrics/metrics.ts';
 import { findNamedScorer } from './named-scorers.ts';
 import { camelCase } from '../../../base/name-case.ts';
 import { chooseSearchMetric } from '../../../models/search/metric.ts';
-import { findRowValues } from '../inputs/row-values.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
 import { readValues, type RowSubset } from '../inputs/selection.ts';
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
 import { attachScoredModel, findScoredModel, type ScoredModel } from '../metrics/positive-label.ts';
 import { rejectUnknownOptions, requireOptionsObject } from '../options/resolve-options.ts';
 import { ownMetrics } from './own-metrics.ts';
 import type { AbortOptions } from '../options/abort-options.ts';
-import { findPositiveLabel, passSignal } from '../fitted/library-model.ts';
+import { findPositiveLabel } from '../fitted/library-model.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { attachMetric, type CustomMetric } from '../../../models/metrics/custom-metric.ts';
+import {
+  callWithMetadata,
+  isOffset,
+  pickMetadata,
+  type RowMetadata,
+} from '../inputs/row-metadata.ts';
 
 /** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
 export type Scorer<Fitted, Row> = {
@@ -90,16 +96,21 @@ export type ScorerOptions = Readonly<Record<string, unknown>> & {
   readonly responseMethod?: 'predict' | 'predictProba' | 'decisionFunction';
 };
 
-/** Calls a method of a fitted model, named in camel case or snake case. @throws ERR_CONFIG */
+/** Calls a method of a fitted model, named in camel case or snake case. Of the metadata, it gets the offsets. @throws ERR_CONFIG */
 export function callMethod(
   model: object,
   name: string,
-  { X, signal }: { readonly X: unknown } & AbortOptions,
+  {
+    X,
+    metadata,
+    signal,
+  }: { readonly X: unknown; readonly metadata?: MetadataOptions } & AbortOptions,
 ): Promise<unknown[]> {
-  const method: unknown =
-    Reflect.get(model, name) ?? Reflect.get(model, camelCase(String(name).replaceAll('_', '-')));
-  if (typeof method === 'function')
-    return method.call(model, X, ...passSignal(model, signal)) as Promise<unknown[]>;
+  const key = [name, camelCase(String(name).replaceAll('_', '-'))].find(
+    (one) => typeof Reflect.get(model, one) === 'function',
+  );
+  if (key)
+    return callWithMetadata([model, key], [X], { ...pickMetadata(metadata, isOffset), signal });
   throw configError(
     'method must be a method of the fitted model, such as predict or predictProba',
     name,
@@ -202,35 +213,53 @@ export const describeNaNScore = (
     ? `the function of scoring returned NaN; it must return a number for all predictions`
     : undefined;
 
+/** The model as a user's scorer gets it: a method that is called on the rows of the fold also gets their metadata. */
+function bindMetadata(model: Evaluated, { X, metadata }: ScoredPart): Evaluated {
+  if (Object.keys(metadata).length === 0) return model;
+  const get = (_: object, name: string) => {
+    const member: unknown = Reflect.get(model, name);
+    if (typeof member !== 'function' || name === 'constructor') return member;
+    const isScore = name === 'score' || name === 'report';
+    const [at, own] = isScore ? [2, metadata] : [1, pickMetadata(metadata, isOffset)];
+    return (...args: unknown[]): unknown => {
+      if (args[0] === X && Object.keys(own).length > 0)
+        args[at] = { ...own, ...(args[at] as object) };
+      return member.apply(model, args);
+    };
+  };
+  return new Proxy<Evaluated>(Object.create(model) as Evaluated, { get });
+}
+
+type ScoredPart = RowSubset & {
+  readonly metadata: MetadataOptions & Pick<RowMetadata, 'sampleWeight'>;
+};
+
 /** The metrics of `score`, and those that `scoring` adds. A model knows the name of its label column. */
 export async function scorePart(
   fitted: Evaluated,
-  { X, y }: RowSubset,
+  { X, y, metadata }: ScoredPart,
   {
     scoring,
     positive: common,
     signal,
   }: AbortOptions & { readonly scoring: Scoring; readonly positive?: unknown },
 ): Promise<Metrics> {
-  let metrics = await fitted.score(
-    X as never,
-    (typeof y === 'string' ? undefined : y) as never,
-    ...(passSignal(fitted, signal) as []),
-  );
+  const data = [X, typeof y === 'string' ? undefined : y];
+  let metrics = await callWithMetadata<Metrics>([fitted, 'score'], data, { ...metadata, signal });
   for (const { key, metric } of listScores(scoring)) {
     const scorer = typeof metric !== 'function' && !(key in metrics) && findNamedScorer(key);
     if (!scorer && typeof metric !== 'function') continue;
     const labels = (
       y === undefined ? [] : await runCooperatively(readValues(X, y, 'y'), signal)
     ) as AnyLabel[];
-    const { weights } = findRowValues(X);
+    const weights = metadata.sampleWeight;
     const { classes } = fitted as Evaluated & Pick<Predicting, 'classes'>;
     const positive = findPositiveLabel(fitted) ?? (common as ClassLabel | undefined);
-    const apply = (method: string) => callMethod(fitted, method, { X, signal });
+    const apply = (method: string) => callMethod(fitted, method, { X, metadata, signal });
     const score = await (scorer
       ? scorer({ y: labels, weights, classes, positive, signal, apply })
       : (metric as Scorer<Evaluated, unknown>)(
-          fitted,
+          bindMetadata(fitted, { X, y, metadata }),
           X as unknown[],
           attachScoredModel([...labels], { classes, positive }),
           {

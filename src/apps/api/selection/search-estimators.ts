@@ -21,6 +21,8 @@ import {
 import { unfittedPrototype } from '../estimators/unfitted.ts';
 import type { SearchResult } from '../results.ts';
 import { splitSignal, addSignal, type AbortOptions } from '../options/abort-options.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
+import { metadataKeys } from '../inputs/roles.ts';
 
 const delegated = [
   'predict',
@@ -73,7 +75,7 @@ type RandomizedArguments<Params, Fitted extends Evaluated> = {
 type SearchFit<Params, Fitted> = (
   X: AnyData,
   y?: string | LabelList,
-  options?: Pick<GridOptions, 'groups' | 'sampleWeight' | 'baseMargin' | 'time' | 'signal'>,
+  options?: MetadataOptions,
 ) => Promise<FittedSearch<Params, Fitted>>;
 
 type SearchArguments = readonly [
@@ -104,18 +106,10 @@ function createFit<Params, Fitted>(
   }
   rejectUnknownOptions(name, options, keys, (option) => findAdvice(option, Object.keys(keys)));
   return async (X, y, own) => {
-    const [[, call], signal] = splitSignal([X, own] as const, (options as AbortOptions).signal);
-    rejectUnknownOptions(`${name}.fit`, call, {
-      groups: true,
-      sampleWeight: true,
-      baseMargin: true,
-      time: true,
-    });
-    const result = await search(
-      kind,
-      { model: estimator as never, space, X, y, refit },
-      addSignal({ ...options, ...call }, signal),
-    );
+    const [[, metadata], signal] = splitSignal([X, own] as const, (options as AbortOptions).signal);
+    rejectUnknownOptions(`${name}.fit`, metadata, metadataKeys);
+    const request = { model: estimator as never, space, X, y, refit, metadata };
+    const result = await search(kind, request, addSignal(options, signal));
     const best = result.bestEstimator as Record<string, (() => unknown) | undefined> | undefined;
     for (const method of delegated) {
       const value = best

@@ -24,13 +24,15 @@ import type { LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
 import { readInSlices, withCapturedRows } from '../inputs/row-list.ts';
-import { countRows, type Data, type Target, type RowSubset } from '../inputs/selection.ts';
+import { countRows, type Data, type Target } from '../inputs/selection.ts';
 import {
   createFolds,
   foldKeys,
   type Estimator,
   type Evaluated,
   type FoldOptions,
+  fitOnPart,
+  type FoldPart,
 } from './folds.ts';
 import { configError } from '../../../base/errors.ts';
 import { tabulateCandidates } from './scoring-columns.ts';
@@ -52,6 +54,7 @@ import { captureRowOptions } from '../inputs/capture-input.ts';
 import { synonyms, toThreadCount } from '../options/option-values.ts';
 import type { SearchResult } from '../results.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import type { MetadataOptions } from '../inputs/row-values.ts';
 
 /** The values to try for each option. */
 export type Grid<Params> = { readonly [Name in keyof Params]?: readonly Params[Name][] };
@@ -139,6 +142,8 @@ type SearchCall = {
   readonly refit?: boolean | string | undefined;
   readonly X: unknown;
   readonly y: Target | undefined;
+  /** The third argument of `fit`, for a class. */
+  readonly metadata?: MetadataOptions | undefined;
 };
 
 /** A stream or columns become a list of rows first. */
@@ -150,10 +155,10 @@ export async function search<Params, Fitted>(
   const model = snapshotEstimator(call.model);
   requireOptionsObject(`${method}Search`, options, gridKeys);
   rejectConflicts(`${method}Search`, options, synonyms);
-  const rules = captureRowOptions(options);
+  const [rules, metadata] = [captureRowOptions(options), captureRowOptions(call.metadata ?? {})];
   return withCallerStack(() =>
     withCapturedRows(model, { ...call, signal: options.signal }, (X, y) =>
-      searchRows<Params, Fitted>(method, { ...call, model, X, y }, rules),
+      searchRows<Params, Fitted>(method, { ...call, model, X, y, metadata }, rules),
     ),
   );
 }
@@ -186,7 +191,7 @@ function chooseDecisiveScore<Score extends NamedScore>(
 
 async function searchRows<Params, Fitted>(
   method: SearchMethod,
-  { model, y, ...call }: SearchCall,
+  { model, y, metadata, ...call }: SearchCall,
   given: SearchOptions<Fitted, never>,
 ): Promise<SearchResult<Params, Fitted>> {
   const X = call.X as Data;
@@ -204,11 +209,12 @@ async function searchRows<Params, Fitted>(
   };
   const { candidates, space } = listUnionCandidates(readSpaces(model, call.space), sampling);
   const trialsByCandidate = new Map(candidates.map((params) => [params, [] as FoldResult[]]));
-  const folds = await readInSlices(X, createFolds(model, { X, y }, options), options.signal);
+  const folding = createFolds(model, { X, y, metadata }, options);
+  const folds = await readInSlices(X, folding, options.signal);
   const trialCount = candidates.length * folds.splits.length;
   const { lanes, settings, refitSettings } = planTrials(model, X, trialCount, options);
   const register = createInputCache();
-  const selected: Promise<Record<'train' | 'test', RowSubset>>[] = [];
+  const selected: Promise<Record<'train' | 'test', FoldPart>>[] = [];
   const summary = await tune(candidates, {
     ...sampling,
     space,
@@ -234,10 +240,7 @@ async function searchRows<Params, Fitted>(
   // Frees the copies of the folds for the final fit.
   selected.length = 0;
   const winner = model.clone({ ...refitSettings, ...summary.bestParams });
-  const best =
-    call.refit === false
-      ? undefined
-      : await winner.fit(folds.features as never, y as never, ...folds.fitOptions);
+  const best = call.refit === false ? undefined : await fitOnPart(winner, folds.rows);
   const { cvResults, bestParams } = summary;
   const main = { name: 'score', key: summary.scoring, sign: decisive?.sign ?? 1 };
   const result = { bestEstimator: best, ...summary, bestScore: main.sign * summary.bestScore };

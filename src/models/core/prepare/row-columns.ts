@@ -1,6 +1,6 @@
 // Columns that describe the rows but are not features, such as a row's weight or exposure. Models do not
 // learn from them, and later files may lack them.
-import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { type Samples, listedExposure } from '../../../engine/dataset/dataset.ts';
 import type { SamplesOptions } from '../../../data/load/sample-options.ts';
 import { readColumn } from '../../../engine/dataset/rows/columns.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -41,7 +41,7 @@ export function readExposures(
 ): Float32Array | undefined {
   const offsets = viewOffsets(arena, data);
   if (offsets) return new Float32Array(offsets.length).map((_, row) => Math.exp(offsets[row]!));
-  return column === undefined
+  return column === undefined || column === listedExposure
     ? undefined
     : readColumn(arena, data, column).map((x) => (x > 0 ? x : 1));
 }

@@ -3,6 +3,7 @@ import type { SharedFacts } from '../../core/model/facts.ts';
 import { uniqueName, type Columns } from './columns.ts';
 import { describeTensor } from './file.ts';
 import type { Graph } from './graph.ts';
+import { listedExposure } from '../../../engine/dataset/dataset.ts';
 
 const gatherColumns = ({ node, sizes }: Graph, rows: string, columns: readonly number[]) =>
   node('Gather', [rows, sizes(columns)], { attributes: { axis: 1 } });
@@ -31,13 +32,13 @@ export function createMargins(graph: Graph, { baseMargin }: SharedFacts, columns
     : { names, inputs, addMargins };
 }
 
-/** Multiplies a `rate` by the exposure, if the model has one. A row without a positive exposure keeps its rate. */
+/** Multiplies a `rate` by the exposure, if the model has a column for it. A row without a positive exposure keeps its rate. */
 export function applyExposure(
   graph: Graph,
   { exposure }: SharedFacts,
   { rows, rate }: { readonly rows: string; readonly rate: string },
 ): string {
-  if (exposure === undefined) return rate;
+  if (exposure === undefined || exposure === listedExposure) return rate;
   const { node, constant } = graph;
   const given = gatherColumns(graph, rows, [exposure]);
   const factor = node('Where', [node('Greater', [given, constant([0])]), given, constant([1])]);

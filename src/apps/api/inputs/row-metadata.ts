@@ -1,0 +1,201 @@
+// The metadata of rows on its way through a wrapper: a cross-validation, a search, a pipeline or an ensemble. It is always
+// an argument, the last of `fit`, `score` and `predict`. No wrapper has its own list of the roles (roles.ts).
+import { throwIfAborted } from '../../../base/abort.ts';
+import { throwConfigError } from '../../../base/errors.ts';
+import { omitUndefined } from '../../../base/optional-fields.ts';
+import { cellCost, mapInSteps, type Steps } from '../../../base/steps.ts';
+import { toNumber, type DriverValue } from '../../../data/cells/values.ts';
+import type { Cell } from '../../../data/convert/tables/cells.ts';
+import { splitColumnNames } from '../../../data/load/sample-options.ts';
+import { estimatorInfos } from '../estimators/estimator-info.ts';
+import { isLibraryModel } from '../fitted/library-model.ts';
+import type { AbortOptions } from '../options/abort-options.ts';
+import { warnOnce } from '../options/resolve-options.ts';
+import { openList } from '../tables/sources.ts';
+import { isNumberArray } from './caller-arrays.ts';
+import { isFlatMatrix, type FlatMatrix } from './matrix.ts';
+import { packRows, takeValues } from './pack-rows.ts';
+import {
+  findMarginNames,
+  listMargins,
+  parseRowValues,
+  type MarginOptions,
+  type MetadataOptions,
+} from './row-values.ts';
+import { marginKeys, roles, type Role } from './roles.ts';
+import {
+  hasColumn,
+  lacksColumn,
+  omitColumns,
+  readRoleColumns,
+  readValues,
+  type Data,
+} from './selection.ts';
+
+/**
+ * What the rows of a call mean. Your own estimator gets it as the third argument of `fit` and `score`, with a value for each
+ * of their rows, and as the second of `predict`. Every estimator of the library takes it in the same place.
+ */
+export type RowMetadata = {
+  /** The weight of each row. */
+  readonly sampleWeight?: Float64Array;
+  /** The group of each row. */
+  readonly groups?: ArrayLike<Cell | DriverValue>;
+  /** The time of each row. A date is in milliseconds since 1970. */
+  readonly time?: Float64Array;
+  /** The base margins, or the columns that have them. With more than two classes, a row has one for each. */
+  readonly baseMargin?: string | Float64Array | FlatMatrix;
+  /** The exposure of each row, or the column that has them. */
+  readonly exposure?: string | Float64Array;
+};
+
+/** True for the roles that predictions need too. A model remembers their columns. */
+export const isOffset = (role: Role): boolean => role in marginKeys;
+
+/** The text that names the columns of a role; undefined for a list. */
+const findNames = (role: Role, given: unknown) =>
+  role === 'baseMargin' ? findMarginNames(given) : typeof given === 'string' ? given : undefined;
+
+/** The metadata among some options that `keep` accepts. `names`: its columns; undefined for a list. */
+export const pickMetadata = <Metadata extends MetadataOptions = RowMetadata>(
+  options: Metadata | undefined,
+  keep: (role: Role, names: string | undefined) => boolean = () => true,
+): Pick<Metadata, Role & keyof Metadata> =>
+  Object.fromEntries(
+    roles.flatMap((role) => {
+      const given = options?.[role] ?? undefined;
+      const names = findNames(role, given);
+      return given !== undefined && keep(role, names) ? [[role, names ?? given]] : [];
+    }),
+  ) as Pick<Metadata, Role & keyof Metadata>;
+
+export const omitOffsets = <Metadata extends MetadataOptions>(metadata: Metadata) =>
+  pickMetadata(metadata, (role) => !isOffset(role));
+
+/** Only base margins may have several columns. */
+const listNames = (X: unknown, role: Role, text: string | undefined): string[] =>
+  text === undefined
+    ? []
+    : splitColumnNames(text, (name) => role !== 'baseMargin' || hasColumn(X, name));
+
+/** The columns that are no features, since the metadata names them. A time is a feature too. */
+export const listMetadataColumns = (X: unknown, metadata: MetadataOptions): string[] =>
+  roles.flatMap((role) =>
+    role === 'time' ? [] : listNames(X, role, findNames(role, metadata[role])),
+  );
+
+/** The metadata in columns of `X`. With `output`, only in those that a transformer's output is known to lack. */
+export const pickColumns = (X: unknown, metadata: MetadataOptions, output: unknown = []) =>
+  pickMetadata(metadata, (role, text) => {
+    const names = listNames(X, role, text);
+    return (
+      names.some((name) => hasColumn(X, name)) && names.every((name) => lacksColumn(output, name))
+    );
+  });
+
+/** The metadata as lists. `dayFirst`: the estimator's `table.dayFirst`. @throws ERR_CONFIG */
+export function* readMetadata(
+  X: unknown,
+  { groups, ...given }: MetadataOptions,
+  dayFirst?: boolean,
+): Steps<RowMetadata> {
+  const readColumn = (name: string, option: string) => readValues(X as Data, name, option);
+  const { weights, times, offsets, exposures } = yield* parseRowValues(
+    { ...given, dayFirst, isColumn: (name) => hasColumn(X, name) },
+    readColumn,
+  );
+  return omitUndefined({
+    sampleWeight: weights,
+    groups: typeof groups === 'string' ? ((yield* readColumn(groups, 'groups')) as Cell[]) : groups,
+    time: times,
+    baseMargin: offsets && listMargins(offsets),
+    exposure: exposures,
+  });
+}
+
+/** The offsets of a prediction as lists: those of the call, or else of `columns`. A row without an exposure gets a rate. */
+export function* readOffsets(X: unknown, columns: MarginOptions, call?: MarginOptions) {
+  const { exposure: name, ...others } = pickColumns(X, columns);
+  const cells = name && (yield* readValues(X as Data, name, 'exposure'));
+  const exposure = cells
+    ? cells.map((cell) => (toNumber(cell) > 0 ? toNumber(cell) : 1))
+    : undefined;
+  return yield* readMetadata(X, { ...others, exposure, ...pickMetadata(call, isOffset) });
+}
+
+/** The metadata of some rows. */
+export function* takeMetadata(metadata: RowMetadata, rows: Int32Array): Steps<RowMetadata> {
+  const taken: Record<string, unknown> = { ...metadata };
+  for (const [role, list] of Object.entries(metadata)) {
+    if (isFlatMatrix(list)) taken[role] = yield* packRows(list, rows);
+    else if (isNumberArray(list)) taken[role] = yield* takeValues(list, rows);
+    else if (typeof list !== 'string') {
+      const { read } = openList(list);
+      taken[role] = yield* mapInSteps(rows.length, cellCost, (i) => read(rows[i]!));
+    }
+  }
+  return taken;
+}
+
+/**
+ * Prepares the fits of a wrapper. `sources`: its options, where later ones take precedence. `given` is for each fit, which reads
+ * the columns that its estimator names by itself. `all` also has these, for splits and scores. `features`: the rows for the fits.
+ */
+export function* routeMetadata<Rows>(
+  X: Rows,
+  own: MetadataOptions,
+  { sources, dayFirst }: { sources: readonly MetadataOptions[]; dayFirst?: boolean | undefined },
+) {
+  const layers = [pickMetadata(own, (_, names) => !names), ...sources.map((s) => pickMetadata(s))];
+  const merged = Object.assign({}, ...layers) as MetadataOptions;
+  const isRemembered = (role: Role, names: unknown) => isOffset(role) && names !== undefined;
+  const unnamed = pickMetadata(merged, (...entry) => !isRemembered(...entry));
+  const lists = yield* readMetadata(X, unnamed, dayFirst);
+  const kept = listMetadataColumns(X, { ...own, ...pickMetadata(merged, isRemembered) });
+  const named = layers.flatMap((layer) => listMetadataColumns(X, layer));
+  const omitted = named.filter((name) => !kept.includes(name));
+  const inColumns = yield* readRoleColumns(X, own);
+  return {
+    features: yield* omitColumns(X, omitted),
+    given: { ...lists, ...pickMetadata(merged, isRemembered) } as RowMetadata,
+    all: { ...(yield* readMetadata(X, inColumns, dayFirst)), ...lists },
+    /** All columns that are no features. */
+    columns: [...kept, ...omitted],
+  };
+}
+
+const warnUnweighted = (subject: string, reason: string) =>
+  warnOnce(`${subject} ignores the sample weights: ${reason}`, 'UNUSED_OPTION');
+
+/**
+ * Calls a method of an estimator or a model with `options` as its last argument, if there are any. A user's own gets no
+ * signal. @throws ERR_CONFIG if it has not read the offsets, without which its result is wrong
+ */
+export async function callWithMetadata<T>(
+  [part, name]: readonly [part: object, method: string],
+  data: readonly unknown[],
+  { signal, ...given }: MetadataOptions & AbortOptions & { readonly validation?: unknown },
+): Promise<T> {
+  const options: Record<string, unknown> = omitUndefined(given);
+  const call = (last: object) =>
+    (Reflect.get(part, name) as (...args: unknown[]) => Promise<T>).apply(
+      part,
+      Object.keys(last).length > 0 ? [...data, last] : [...data],
+    );
+  const info = estimatorInfos.get(part);
+  if (info ?? isLibraryModel(part)) {
+    // The metadata also serves the wrapper's other parts, or its scores.
+    if (given.sampleWeight && info?.lacks?.includes('sampleWeight'))
+      warnUnweighted(part.constructor.name, 'it does not support them');
+    for (const role of info?.lacks ?? []) delete options[role];
+    return call({ ...options, ...(signal && { signal }) });
+  }
+  throwIfAborted(signal);
+  const unread = new Set<unknown>(Object.keys(options));
+  const get = (_: object, key: string) => (unread.delete(key), options[key]);
+  const result = await call(new Proxy(options, { get }));
+  const remedy = `it must read its argument ${data.length + 1}, or pass that on`;
+  if (unread.has('sampleWeight')) warnUnweighted(`your own ${name}`, remedy);
+  const lost = roles.find((role) => isOffset(role) && unread.has(role));
+  return lost ? throwConfigError(`your own ${name} ignores ${lost}: ${remedy}`) : result;
+}
