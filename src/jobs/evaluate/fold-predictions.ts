@@ -1,4 +1,6 @@
 // What a fold's model predicts for its held-out rows, and the scores of these predictions on any number of hosts.
+import type { Peers } from '../../models/splits/peers.ts';
+import { reduceSum } from '../../models/metrics/reduce-sums.ts';
 import { isFloat64Array, isInt32Array } from '../../base/built-ins.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -10,7 +12,6 @@ import type { TrueLabels } from '../../models/core/prepare/read-labels.ts';
 import { choosePrimaryMetric } from '../../models/metrics/compare.ts';
 import { chooseThreshold, type ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import type { OperatingPoint } from '../../models/metrics/positive-class.ts';
-import { reduceSum, type Reducer } from '../../models/metrics/reducer.ts';
 import { extractMetrics } from '../../models/metrics/report.ts';
 import { reduceWeights } from '../../models/metrics/weights.ts';
 import type { HoldoutResult } from './holdout-types.ts';
@@ -53,7 +54,7 @@ const countRows = (batch: Predictions): number => {
 
 /** @throws ERR_CONFIG if the model gives no class probabilities */
 function chooseOperatingPoint(
-  reducer: Reducer,
+  peers: Peers,
   { predictions: batches, truth, weights }: FoldPredictions,
   thresholdSpec: ThresholdSpec,
 ): Steps<OperatingPoint> {
@@ -65,40 +66,40 @@ function chooseOperatingPoint(
     const rule = msg`--threshold and --cost need probabilities, which the model does not provide`;
     throw new SystemError('ERR_CONFIG', msg`${rule}; for svm, add --calibration-folds 5`);
   }
-  return chooseThreshold({ ...predictions, truth, weights }, thresholdSpec, reducer);
+  return chooseThreshold({ ...predictions, truth, weights }, thresholdSpec, peers);
 }
 
 function* createReport(
-  reducer: Reducer,
+  peers: Peers,
   { predictions, truth, weights, groups }: FoldPredictions,
   point: OperatingPoint | undefined,
 ) {
-  const rows = yield* reduceSum(reducer, [truth.length]);
-  const { total } = yield* reduceWeights(reducer, weights, rows);
+  const rows = yield* reduceSum(peers, [truth.length]);
+  const { total } = yield* reduceWeights(peers, weights, rows);
   const evaluator = createEvaluator(truth, { weights, groups, whole: { rows, total } });
   let first = 0;
   for (const batch of predictions) {
     evaluator.add(point === undefined ? batch : applyOperatingPoint(batch, point), first);
     first += countRows(batch);
   }
-  return (yield* evaluator.end(reducer))?.report;
+  return (yield* evaluator.end(peers))?.report;
 }
 
 /** Evaluates the predictions of all folds. @throws ERR_CONFIG for impossible thresholds */
 export function* evaluateFolds(
-  reducer: Reducer,
+  peers: Peers,
   folds: readonly FoldPredictions[],
   thresholdSpec: ThresholdSpec | undefined,
 ): Steps<HoldoutResult | undefined> {
   const all = joinFolds(folds);
-  const point = thresholdSpec && (yield* chooseOperatingPoint(reducer, all, thresholdSpec));
-  const report = yield* createReport(reducer, all, point);
+  const point = thresholdSpec && (yield* chooseOperatingPoint(peers, all, thresholdSpec));
+  const report = yield* createReport(peers, all, point);
   if (report === undefined) return undefined;
   const metrics = extractMetrics(report);
   const metric = choosePrimaryMetric(metrics);
   const scores: number[] = [];
   for (const fold of folds) {
-    const own = folds.length === 1 ? report : yield* createReport(reducer, fold, point);
+    const own = folds.length === 1 ? report : yield* createReport(peers, fold, point);
     scores.push((own && extractMetrics(own)[metric]) ?? NaN);
   }
   const result = { metrics, report, folds: folds.length, metric, scores };

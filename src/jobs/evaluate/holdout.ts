@@ -1,16 +1,16 @@
 // Held-out evaluation: the training is repeated on some of the rows and tested on the rest. The saved model is trained
 // on all rows. All hosts must call these functions, and get the results of a single host.
+import { singleHostPeers, type Peers } from '../../models/splits/peers.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
-import { type Dataset, type Ratings, type Samples } from '../../engine/dataset/dataset.ts';
+import type { Dataset, Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import { ratingRows } from '../../engine/dataset/rows/ratings.ts';
 import { withTarget } from '../../engine/dataset/targets.ts';
 import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import type { Report } from '../../models/metrics/report.ts';
 import { averageMetrics } from '../../models/metrics/compare.ts';
-import { localReducer, type Reducer } from '../../models/metrics/reducer.ts';
 import {
   evaluateModel,
   fetchLocalModel,
@@ -275,8 +275,8 @@ export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, '
   return folds;
 }
 
-async function reduce<T>({ world }: Session, steps: (reducer: Reducer) => Steps<T>): Promise<T> {
-  if (world.size === 1) return runToCompletion(steps(localReducer));
+async function reduce<T>({ world }: Session, steps: (peers: Peers) => Steps<T>): Promise<T> {
+  if (world.size === 1) return runToCompletion(steps(singleHostPeers));
   const { reduceOverHosts } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
   return reduceOverHosts(world, steps);
 }
@@ -290,7 +290,7 @@ export async function evaluateHoldout(
   if (folds === undefined) return undefined;
   const evaluateTarget = (t: number, thresholdSpec?: ThresholdSpec) => {
     const parts = folds.map((targets) => targets[t]!);
-    return reduce(session, (reducer) => evaluateFolds(reducer, parts, thresholdSpec));
+    return reduce(session, (peers) => evaluateFolds(peers, parts, thresholdSpec));
   };
   const { targets } = trial.request.data;
   if (targets === undefined) return evaluateTarget(0, trial.wish);

@@ -6,6 +6,8 @@
 // With sample weights, counts and means are weighted.
 // The definitions are scikit-learn's. A class that the training data lacks counts like any other: the model never
 // predicts it, and gives it probability 0. The report lists such classes after the model's.
+import { singleHostPeers, type Peers } from '../splits/peers.ts';
+import { reduceSums } from './reduce-sums.ts';
 import { isFloat64Array } from '../../base/built-ins.ts';
 import { forEachRange, runToCompletion, type Steps } from '../../base/steps.ts';
 import { unknownClassIndex } from '../../base/unknown-classes.ts';
@@ -13,7 +15,6 @@ import { countIndependentRows, type RowGroups } from './group-margins.ts';
 import { proportionMargin } from './margins.ts';
 import { addExactly, mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 import { rankClasses, type Ranking } from './ranking.ts';
-import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 import type { ScoreList } from './sorted-scores.ts';
 import type { ClassificationReport, Misclassification, ClassMetrics } from './report.ts';
 import { choosePositiveClass } from './positive-class.ts';
@@ -165,14 +166,14 @@ function addRows(
 }
 
 /** The cells of the confusion matrix that have rows on any host, in order. Each host adds up a share of them. */
-function* reduceCells(reducer: Reducer, { counts }: Sums, classes: number): Steps<Cells> {
-  const shards = Array.from({ length: reducer.hosts }, (): [number, ExactSum][] => []);
-  for (const entry of counts) shards[entry[0] % reducer.hosts]!.push(entry);
+function* reduceCells(peers: Peers, { counts }: Sums, classes: number): Steps<Cells> {
+  const shards = Array.from({ length: peers.hosts }, (): [number, ExactSum][] => []);
+  for (const entry of counts) shards[entry[0] % peers.hosts]!.push(entry);
   const merged = new Map<number, ExactSum>();
-  for (const host of yield* reducer.allToAll(shards)) {
+  for (const host of yield* peers.allToAll(shards)) {
     for (const [cell, count] of host) merged.set(cell, mergeSums([merged.get(cell) ?? [], count]));
   }
-  return (yield* reducer.gather([...merged]))
+  return (yield* peers.gather([...merged]))
     .flat()
     .sort(([a], [b]) => a - b)
     .map(([cell, count]) => {
@@ -207,14 +208,14 @@ type Cells = readonly Misclassification[];
 type Rankings = readonly (Ranking | undefined)[];
 
 /** Ranks each class against all others. N hosts rank N classes at a time, in the memory that one host needs for one. */
-function* rankAllClasses(reducer: Reducer, scored: ScoredRows): Steps<Rankings> {
+function* rankAllClasses(peers: Peers, scored: ScoredRows): Steps<Rankings> {
   const rankings: (Ranking | undefined)[] = [];
   const { length } = scored.classes;
-  for (let first = 0; first < length; first += reducer.hosts) {
+  for (let first = 0; first < length; first += peers.hosts) {
     const batch = [];
-    for (let k = first; k < Math.min(length, first + reducer.hosts); k++)
+    for (let k = first; k < Math.min(length, first + peers.hosts); k++)
       batch.push((yield* splitScores(scored, k))!);
-    rankings.push(...(yield* rankClasses(reducer, batch)));
+    rankings.push(...(yield* rankClasses(peers, batch)));
   }
   return rankings;
 }
@@ -254,7 +255,7 @@ function computeClassMetrics(
 }
 
 function* computeMargin(
-  reducer: Reducer,
+  peers: Peers,
   { truth, weights, grouped }: ScoredRows,
   accuracy: number,
   effectiveRows: number,
@@ -262,7 +263,7 @@ function* computeMargin(
   const getDeviation = (row: number) =>
     truth[row] === -1 ? NaN : grouped!.isRight[row]! - accuracy;
   const rows = grouped
-    ? yield* countIndependentRows(reducer, { ...grouped, weights, getDeviation }, effectiveRows)
+    ? yield* countIndependentRows(peers, { ...grouped, weights, getDeviation }, effectiveRows)
     : effectiveRows;
   return rows !== undefined && { margin: proportionMargin(accuracy, rows) };
 }
@@ -270,7 +271,7 @@ function* computeMargin(
 function* buildClassReport(
   scored: ScoredRows,
   sums: Sums,
-  reducer: Reducer,
+  peers: Peers,
 ): Steps<ClassificationReport> {
   const {
     classes: labels,
@@ -278,16 +279,16 @@ function* buildClassReport(
     positiveIndex = choosePositiveClass(labels),
     weights,
   } = scored;
-  const [totals] = yield* reduceSums(reducer, [sums.totals]);
+  const [totals] = yield* reduceSums(peers, [sums.totals]);
   const { rows, known, withProbabilities, logLossSum, brierSum } = totals!;
-  const cells = yield* reduceCells(reducer, sums, labels.length);
+  const cells = yield* reduceCells(peers, sums, labels.length);
   const length = cells.reduce((count, { actual }) => Math.max(count, actual + 1), labels.length);
   const names = Array.from(
     { length },
     (_, k) => labels[k] ?? unknownClasses[k - labels.length] ?? unnamedClass,
   );
   const rankings =
-    (scored.probabilities ?? scored.scores) && (yield* rankAllClasses(reducer, scored));
+    (scored.probabilities ?? scored.scores) && (yield* rankAllClasses(peers, scored));
   const classes = computeClassMetrics(names, cells, rankings);
   const present = classes.filter((entry) => entry.support > 0);
   const majority = classes
@@ -297,7 +298,7 @@ function* buildClassReport(
   const auc = meanOfDefined(ranked.map((entry) => entry.auc));
   const averagePrecision = meanOfDefined(ranked.map((entry) => entry.averagePrecision));
   const right = classes.reduce((sum, entry) => sum + entry.truePositives, 0);
-  const { total, effectiveRows } = yield* reduceWeights(reducer, weights, rows);
+  const { total, effectiveRows } = yield* reduceWeights(peers, weights, rows);
   // Weights that are summed in different orders may differ by rounding.
   const accuracy = Math.min(1, right / total);
   return {
@@ -306,7 +307,7 @@ function* buildClassReport(
     ...(weights && { weighted: true }),
     unknownClassRows: rows - known,
     accuracy,
-    ...(yield* computeMargin(reducer, scored, accuracy, effectiveRows)),
+    ...(yield* computeMargin(peers, scored, accuracy, effectiveRows)),
     baseline: { label: majority.label, accuracy: majority.support / total },
     classes,
     ...(positiveIndex >= 0 && { positiveClass: labels[positiveIndex]! }),
@@ -331,9 +332,7 @@ export type ClassEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
   add(batch: PredictionBatch, first: number): void;
   /** The report, and the scores that curves are drawn from. With too many rows to rank there are no scores. */
-  end(
-    reducer?: Reducer,
-  ): Steps<{ readonly report: ClassificationReport; readonly scored: ScoredRows }>;
+  end(peers?: Peers): Steps<{ readonly report: ClassificationReport; readonly scored: ScoredRows }>;
 };
 
 /**
@@ -386,9 +385,9 @@ export function createClassEvaluator(
       scores[name] ??= isFloat64Array(values) ? new Float64Array(cells) : new Float32Array(cells);
       scores[name].set(values, first * classes.length);
     },
-    *end(reducer = localReducer) {
+    *end(peers = singleHostPeers) {
       const scored = { ...base, ...scores };
-      return { report: yield* buildClassReport(scored, sums, reducer), scored };
+      return { report: yield* buildClassReport(scored, sums, peers), scored };
     },
   };
 }

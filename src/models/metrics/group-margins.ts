@@ -2,11 +2,12 @@
 // groups are the independent draws, so the variance is that of their sums (a cluster-robust standard error):
 //
 //   G / (G − 1) · Σ_g (Σ_{i in g} w_i (x_i − mean))² / (Σ w)²      with Student's t for G − 1 degrees of freedom
+import type { Peers } from '../splits/peers.ts';
+import { reduceSums } from './reduce-sums.ts';
 import { addExactly, mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 import { upTo } from '../../base/lists.ts';
 import { cellCost, forEachInSteps, type Steps } from '../../base/steps.ts';
 import { Z_95 } from './margins.ts';
-import { reduceSums, type Reducer } from './reducer.ts';
 import type { RowWeights } from './weights.ts';
 
 /** A whole number for each row, the same on all hosts; undefined for independent rows. */
@@ -29,10 +30,7 @@ type GroupedValues = {
 };
 
 /** The sums of the groups that this host owns, over the rows of all hosts. */
-function* sumGroups(
-  { hosts, allToAll }: Reducer,
-  { groups, weights, getDeviation }: GroupedValues,
-) {
+function* sumGroups({ hosts, allToAll }: Peers, { groups, weights, getDeviation }: GroupedValues) {
   const shards = upTo(hosts).map(() => new Map<number, GroupSums>());
   yield* forEachInSteps(groups.length, cellCost, (row) => {
     const [deviation, weight] = [getDeviation(row), weights?.[row] ?? 1];
@@ -56,12 +54,12 @@ function* sumGroups(
  * Undefined for a single group, which says nothing about others.
  */
 export function* countIndependentRows(
-  reducer: Reducer,
+  peers: Peers,
   values: GroupedValues,
   effectiveRows: number,
 ): Steps<number | undefined> {
   const own = { count: [], total: [], weightSquares: [], within: [], between: [] };
-  for (const parts of yield* sumGroups(reducer, values)) {
+  for (const parts of yield* sumGroups(peers, values)) {
     const merge = (name: keyof GroupSums) => roundSum(mergeSums(parts.map((sums) => sums[name])));
     const weight = merge('weight');
     addExactly(own.count, 1);
@@ -71,7 +69,7 @@ export function* countIndependentRows(
     addExactly(own.between, merge('deviation') ** 2);
     yield;
   }
-  const { count, total, weightSquares, within, between } = (yield* reduceSums(reducer, [own]))[0]!;
+  const { count, total, weightSquares, within, between } = (yield* reduceSums(peers, [own]))[0]!;
   if (count < 2) return undefined;
   // Equal values do not show how much the rows of a group depend on each other, so each group counts as one.
   const rows =

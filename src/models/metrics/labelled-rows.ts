@@ -5,11 +5,13 @@
 //
 //   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
 //                                                                   with the next digit
+import { singleHostPeers, type Peers } from '../splits/peers.ts';
+import { reduceSum } from './reduce-sums.ts';
+import { sortScoreLists } from './sample-sort.ts';
 import { forEachRange, sortInSteps, type Steps, cellCost } from '../../base/steps.ts';
 import { addExactly, type ExactSum } from '../../base/exact-sum.ts';
 import { countIndependentRows, type RowGroups } from './group-margins.ts';
 import { meanMargin } from './margins.ts';
-import { localReducer, reduceSum, type Reducer } from './reducer.ts';
 import type { ScoreList } from './sorted-scores.ts';
 import { reduceWeights, type RowWeights } from './weights.ts';
 
@@ -17,7 +19,7 @@ import { reduceWeights, type RowWeights } from './weights.ts';
 export type RowValue = (row: number) => number;
 
 export type LabelledRows = {
-  readonly reducer: Reducer;
+  readonly peers: Peers;
   readonly count: number;
   /** The sum of the weights. */
   readonly total: number;
@@ -111,8 +113,8 @@ function* select(
 }
 
 /** For each rank, the largest value that has at most that much weight below it. `ranks` must be ascending. */
-function* selectBySorting(reducer: Reducer, list: ScoreList, ranks: readonly number[]) {
-  const { scores, total, sumFrom } = (yield* reducer.sort([[list]]))[0]![0]!;
+function* selectBySorting(peers: Peers, list: ScoreList, ranks: readonly number[]) {
+  const { scores, total, sumFrom } = (yield* sortScoreLists(peers, [[list]]))[0]![0]!;
   const found: number[] = [];
   yield* forEachRange(scores.length, ranks.length, (first, last) => {
     for (let i = first; i < last; i++) {
@@ -121,7 +123,7 @@ function* selectBySorting(reducer: Reducer, list: ScoreList, ranks: readonly num
       for (let k = ranks.length - 1; k >= 0 && below <= ranks[k]!; k--) found[k] = scores[i]!;
     }
   });
-  const hosts = yield* reducer.gather(found);
+  const hosts = yield* peers.gather(found);
   return ranks.map((_, k) => hosts.findLast((host) => host[k] !== undefined)?.[k] ?? NaN);
 }
 
@@ -130,9 +132,9 @@ export function* createLabelledRows(
   numbers: ArrayLike<number>,
   allWeights: RowWeights,
   {
-    reducer = localReducer,
+    peers = singleHostPeers,
     groups,
-  }: { readonly reducer?: Reducer | undefined; readonly groups?: RowGroups } = {},
+  }: { readonly peers?: Peers | undefined; readonly groups?: RowGroups } = {},
 ): Steps<LabelledRows> {
   const weights = allWeights?.map((weight, row) => (Number.isNaN(numbers[row]!) ? 0 : weight));
   const getWeight: RowValue = weights ? (row) => weights[row]! : () => 1;
@@ -143,29 +145,29 @@ export function* createLabelledRows(
   function* sum(getValue: RowValue) {
     const all: ExactSum = [];
     yield* each((row) => addExactly(all, getWeight(row) * getValue(row)));
-    return yield* reduceSum(reducer, all);
+    return yield* reduceSum(peers, all);
   }
   let localCount = 0;
   yield* each(() => localCount++);
-  const count = yield* reduceSum(reducer, [localCount]);
-  const { total, effectiveRows } = yield* reduceWeights(reducer, weights, count);
+  const count = yield* reduceSum(peers, [localCount]);
+  const { total, effectiveRows } = yield* reduceWeights(peers, weights, count);
   function* margin(getValue: RowValue, mean: number, squares: number) {
     if (groups === undefined) return { margin: meanMargin(mean, squares, effectiveRows) };
     const getDeviation = (row: number) =>
       Number.isNaN(numbers[row]!) ? NaN : getValue(row) - mean;
     const rows = yield* countIndependentRows(
-      reducer,
+      peers,
       { groups, weights, getDeviation },
       effectiveRows,
     );
     return rows === undefined ? {} : { margin: meanMargin(mean, squares, 2) / Math.sqrt(rows) };
   }
   function* sortedAt(getValue: RowValue, ranks: readonly number[]) {
-    if (reducer.hosts === 1) return yield* select({ each }, getValue, ranks);
+    if (peers.hosts === 1) return yield* select({ each }, getValue, ranks);
     const scores = new Float64Array(localCount);
     let at = 0;
     yield* each((row) => (scores[at++] = getValue(row)));
-    return yield* selectBySorting(reducer, { scores }, ranks);
+    return yield* selectBySorting(peers, { scores }, ranks);
   }
   function bracket(getValue: RowValue, level: number) {
     if (weights === undefined) {
@@ -178,7 +180,7 @@ export function* createLabelledRows(
     const hasWeight = (_: number, row: number) => weights[row]! > 0;
     const scores = weights.map((_, row) => getValue(row)).filter(hasWeight);
     const ranks = [Math.max(0, level - justBelow) * total, level * total];
-    return selectBySorting(reducer, { scores, weights: weights.filter(hasWeight) }, ranks);
+    return selectBySorting(peers, { scores, weights: weights.filter(hasWeight) }, ranks);
   }
-  return { reducer, count, total, margin, getWeight, bracket, each, sum, sortedAt };
+  return { peers, count, total, margin, getWeight, bracket, each, sum, sortedAt };
 }

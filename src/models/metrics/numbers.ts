@@ -1,6 +1,8 @@
 // Evaluates predicted numbers.
 //
 //   rmse   √(mean of the squared errors)      r2   1 − Σ squared errors / Σ squared distances from the mean
+import type { Peers } from '../splits/peers.ts';
+import { reduceSums } from './reduce-sums.ts';
 import { isFloat32Array } from '../../base/built-ins.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { addExactly } from '../../base/exact-sum.ts';
@@ -8,7 +10,6 @@ import { mix } from '../../base/mix.ts';
 import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
 import { evaluateLoss, type RegressionLoss } from './losses.ts';
 import type { RowGroups } from './group-margins.ts';
-import { reduceSums, type Reducer } from './reducer.ts';
 import type { Decile, IntervalReport, RegressionReport } from './report.ts';
 import type { RowWeights } from './weights.ts';
 
@@ -59,7 +60,7 @@ export function computeMedianError({
 
 /** Divides the rows into deciles of their true values. Equal values stay together. */
 function* computeDeciles(
-  { count, each, sortedAt, getWeight, reducer }: LabelledRows,
+  { count, each, sortedAt, getWeight, peers }: LabelledRows,
   truth: RowValue,
   error: RowValue,
 ): Steps<Decile[]> {
@@ -84,8 +85,8 @@ function* computeDeciles(
     addExactly(decile.sum, getWeight(row) * residual);
     addExactly(decile.absolute, getWeight(row) * Math.abs(residual));
   });
-  const hosts = yield* reducer.gather(starts);
-  return (yield* reduceSums(reducer, deciles)).map(({ rows, weight, sum, absolute }, part) => {
+  const hosts = yield* peers.gather(starts);
+  return (yield* reduceSums(peers, deciles)).map(({ rows, weight, sum, absolute }, part) => {
     return {
       from: Math.min(...hosts.map((host) => host[part]!)),
       to: ends[part]!,
@@ -138,10 +139,10 @@ function* buildNumberReport(
     groups,
     ends,
     dated,
-    reducer,
-  }: EvaluationExtras & { readonly reducer?: Reducer | undefined } = {},
+    peers,
+  }: EvaluationExtras & { readonly peers?: Peers | undefined } = {},
 ): Steps<RegressionReport | undefined> {
-  const labelled = yield* createLabelledRows(numbers, weights, { reducer, groups });
+  const labelled = yield* createLabelledRows(numbers, weights, { peers, groups });
   const { count: rows, total, sum } = labelled;
   if (total === 0) return undefined;
   const truth = (row: number) => numbers[row]!;
@@ -187,7 +188,7 @@ export type NumberEvaluator = {
   /** Adds a batch of predictions that starts at row `first`. */
   add(batch: PredictionBatch, first: number): void;
   /** Undefined if no row has a true value. */
-  end(reducer?: Reducer): Steps<RegressionReport | undefined>;
+  end(peers?: Peers): Steps<RegressionReport | undefined>;
   /** The predictions for all rows. */
   readonly values: Float32Array | Float64Array;
 };
@@ -223,6 +224,6 @@ export function createNumberEvaluator(
       all.ends?.low.set(batch.ends?.low ?? [], first);
       all.ends?.high.set(batch.ends?.high ?? [], first);
     },
-    end: (reducer) => buildNumberReport(truth, values, { ...all, reducer }),
+    end: (peers) => buildNumberReport(truth, values, { ...all, peers }),
   };
 }

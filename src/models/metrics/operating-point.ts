@@ -1,12 +1,13 @@
 // The decision threshold for two classes: the minimum probability at which a row is assigned to the positive class.
 // It is 0.5 unless one kind of mistake costs more than the other.
+import { singleHostPeers, type Peers } from '../splits/peers.ts';
+import { sortScoreLists } from './sample-sort.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import type { Steps } from '../../base/steps.ts';
 import { splitScoresByClass, type PredictedRows } from './classes.ts';
 import { sweepSorted } from './ranking.ts';
 import { choosePositiveClass, type OperatingPoint } from './positive-class.ts';
-import { localReducer, type Reducer } from './reducer.ts';
 import type { SortedScores } from './sorted-scores.ts';
 
 /** Costs of a missed row and of a false alarm, in any unit. */
@@ -51,14 +52,17 @@ const sigmoid = (odds: number) => 1 / (1 + Math.exp(-odds));
  * threshold nearest to the optimum for calibrated probabilities, and then to the higher one.
  */
 function* findCheapestPoint(
-  reducer: Reducer,
+  peers: Peers,
   predicted: PredictedRows,
   { point, costs }: { readonly point: OperatingPoint; readonly costs: Costs },
 ): Steps<OperatingPoint> {
   const { label, threshold: exact } = point;
   const sides = splitScoresByClass(predicted, predicted.classes.indexOf(label));
   if (sides === undefined) return point;
-  const [positives, negatives] = (yield* reducer.sort([sides]))[0] as [SortedScores, SortedScores];
+  const [positives, negatives] = (yield* sortScoreLists(peers, [sides]))[0] as [
+    SortedScores,
+    SortedScores,
+  ];
   const computeCost = (hits: number, alarms: number) =>
     costs.missed * (positives.total - hits) + costs.falseAlarm * alarms;
   const pickCheaper = (best: CostedThreshold, other: CostedThreshold) => {
@@ -78,7 +82,7 @@ function* findCheapestPoint(
     else [range.best, range.low] = [pickCheaper(range.best, cutBelow(range.low, low.share)), low];
   }
   let [best, above] = [none, { share: 1, cost: computeCost(0, 0) }];
-  for (const host of (yield* reducer.gather(range)).toReversed()) {
+  for (const host of (yield* peers.gather(range)).toReversed()) {
     if (host === undefined) continue;
     best = [cutBelow(above, host.top), host.best].reduce(pickCheaper, best);
     above = host.low;
@@ -102,7 +106,7 @@ export function toOperatingPoint(
 export function* chooseThreshold(
   predicted: PredictedRows,
   spec: ThresholdSpec,
-  reducer = localReducer,
+  peers = singleHostPeers,
 ): Steps<OperatingPoint> {
   const { classes } = predicted;
   if (classes.length !== 2) {
@@ -111,5 +115,5 @@ export function* chooseThreshold(
   }
   const point = toOperatingPoint(classes, spec);
   if (spec.costs === undefined) return point;
-  return yield* findCheapestPoint(reducer, predicted, { point, costs: spec.costs });
+  return yield* findCheapestPoint(peers, predicted, { point, costs: spec.costs });
 }

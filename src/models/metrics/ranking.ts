@@ -3,9 +3,11 @@
 //   auc                the area under the ROC curve: the share of pairs of a positive and a negative row that are
 //                      in the right order; ties count half
 //   averagePrecision   Σ (recall − recall before) · precision, over the distinct scores from the largest down
+import { singleHostPeers, type Peers } from '../splits/peers.ts';
+import { reduceSums } from './reduce-sums.ts';
+import { sortScoreLists } from './sample-sort.ts';
 import { runToCompletion, type Steps } from '../../base/steps.ts';
 import { addExactly, roundSum, type ExactSum } from '../../base/exact-sum.ts';
-import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 import { sortScores, type ScoreList, type SortedScores } from './sorted-scores.ts';
 
 export type Ranking = { readonly auc: number; readonly averagePrecision: number };
@@ -68,10 +70,10 @@ function scaleAreas(
 
 /** Ranks several classes at once. A result is undefined if one side has no rows, or if scores are NaN. */
 export function* rankClasses(
-  reducer: Reducer,
+  peers: Peers,
   classes: readonly (readonly [positives: ScoreList, negatives: ScoreList])[],
 ): Steps<readonly (Ranking | undefined)[]> {
-  const sorted = (yield* reducer.sort(classes)) as readonly (readonly [
+  const sorted = (yield* sortScoreLists(peers, classes)) as readonly (readonly [
     SortedScores,
     SortedScores,
   ])[];
@@ -84,7 +86,7 @@ export function* rankClasses(
     if (sides.some(({ scores }) => Number.isNaN(scores.at(-1)))) addExactly(local.ordered, NaN);
     areas.push(local);
   }
-  return (yield* reduceSums(reducer, areas)).map(({ ordered, precisions }, i) => {
+  return (yield* reduceSums(peers, areas)).map(({ ordered, precisions }, i) => {
     const [{ total: positives }, { total: negatives }] = sorted[i]!;
     return scaleAreas(ordered, precisions, { positives, negatives });
   });
@@ -95,7 +97,7 @@ export function* rankInSteps(
   positives: ScoreList,
   negatives: ScoreList,
 ): Steps<Ranking | undefined> {
-  return (yield* rankClasses(localReducer, [[positives, negatives]]))[0];
+  return (yield* rankClasses(singleHostPeers, [[positives, negatives]]))[0];
 }
 
 /** `positives` and `negatives` count all rows. Undefined if one of them is 0. */

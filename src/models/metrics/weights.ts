@@ -1,17 +1,18 @@
 // Sample weights in metrics. A row of weight 2 counts as two rows, except in confidence intervals.
+import { singleHostPeers, type Peers } from '../splits/peers.ts';
+import { reduceSums } from './reduce-sums.ts';
 import { forEachRange, runToCompletion, cellCost } from '../../base/steps.ts';
 import { addExactly } from '../../base/exact-sum.ts';
-import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 
 /** A weight for each row; undefined if all rows count the same. */
 export type RowWeights = Float64Array | undefined;
 
 /** The total weight, and Kish's effective sample size (Σ w)² / Σ w², on which confidence intervals are based. */
 export const summarizeWeights = (weights: RowWeights, rows: number) =>
-  runToCompletion(reduceWeights(localReducer, weights, rows));
+  runToCompletion(reduceWeights(singleHostPeers, weights, rows));
 
 /** `summarizeWeights` over all hosts, which have `rows` rows together. */
-export function* reduceWeights(reducer: Reducer, weights: RowWeights, rows: number) {
+export function* reduceWeights(peers: Peers, weights: RowWeights, rows: number) {
   if (weights === undefined) return { total: rows, effectiveRows: rows };
   const sums = { total: [], squares: [] };
   yield* forEachRange(weights.length, cellCost, (first, last) => {
@@ -20,6 +21,6 @@ export function* reduceWeights(reducer: Reducer, weights: RowWeights, rows: numb
       addExactly(sums.squares, weight * weight);
     }
   });
-  const { total, squares } = (yield* reduceSums(reducer, [sums]))[0]!;
+  const { total, squares } = (yield* reduceSums(peers, [sums]))[0]!;
   return { total, effectiveRows: (total * total) / squares };
 }

@@ -1,4 +1,4 @@
-// How the splitter combines the rows of several hosts. Each host runs the same steps on its own rows, and holds about its
+// How the splitter and the metrics combine the rows of several hosts. Each host runs the same steps on its own rows, and holds about its
 // share of whatever they compute. core/parallel/host-peers.ts connects the hosts. Pure.
 //
 //   by key     a hash of the key names its owner, on which equal keys meet

@@ -1,4 +1,5 @@
 // Distributed metrics are bit-identical to those of one host, and their traffic is balanced.
+import { createHostPeers } from '../../../src/models/core/parallel/host-peers.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { collective } from '../../../src/base/collective.ts';
@@ -9,7 +10,6 @@ import {
   createEvaluator,
   evaluatePredictions,
 } from '../../../src/models/core/evaluate/evaluate.ts';
-import { createHostReducer } from '../../../src/models/core/evaluate/host-reducer.ts';
 import type { Predictions } from '../../../src/models/core/predict/predictions.ts';
 import { addExactly, mergeSums, roundSum } from '../../../src/base/exact-sum.ts';
 import { summarizeWeights } from '../../../src/models/metrics/weights.ts';
@@ -78,8 +78,8 @@ async function compareWithOneHost({ kind, rows, hosts, weighted, hasNaN }: Case)
         whole,
       });
       add(predict(first, last), 0);
-      const { reducer, run } = createHostReducer(world, comm);
-      return run(end(reducer));
+      const { peers, run } = createHostPeers(world, comm);
+      return run(end(peers));
     }),
   );
   for (const result of await Promise.all(results)) assert.equal(result?.report, expected);

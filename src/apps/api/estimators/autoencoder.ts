@@ -2,18 +2,13 @@
 //
 //     const codes = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
 //     await codes.transform(rows);                                                  // 8 numbers for each row
+import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { copyFloats } from '../../../base/lists.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import { dnn } from '../../../models/nets/dnn.ts';
 import type { FitOptions } from './estimator.ts';
-import {
-  copyParams,
-  getEstimator,
-  type EstimatorOf,
-  type Hyperparameters,
-} from '../fitted/fitted-params.ts';
 import type { Fitted, FitSummary } from '../fitted/fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Numbers } from '../inputs/matrix.ts';
@@ -22,7 +17,7 @@ import { Predictor } from '../fitted/predictor.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
 import type { RowChecks } from '../fitted/strict.ts';
 import type { Transformer } from './estimator-types.ts';
-import { countIterations, listFeatureNames } from '../fitted/attributes.ts';
+import { countIterations } from '../fitted/attributes.ts';
 import { declareAbortable, type AbortOptions } from '../options/abort-options.ts';
 import { mapInSteps, cellCost, type Steps } from '../../../base/steps.ts';
 import type { CheckedRow, FittedOn, Noted } from '../fitted/row-types.ts';
@@ -80,43 +75,15 @@ export class AutoencoderModel {
     return (await this.#predictor.evaluate(X, undefined, options)).metrics;
   }
 
-  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
-  get featureNamesIn(): readonly string[] {
-    return listFeatureNames(this.#predictor.fitted);
-  }
-
-  /** Number of input columns that the model uses. */
-  get nFeaturesIn(): number {
-    return this.featureNamesIn.length;
-  }
-
   /** Number of iterations, epochs or boosting rounds of the fit. */
   get nIter(): number {
     return countIterations(this.#predictor.fitted);
   }
-
-  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
-  get params(): Hyperparameters {
-    return getEstimator(this).params;
-  }
-
-  /** Returns the hyperparameters, as the class that fitted this model takes them. */
-  getParams(): Hyperparameters {
-    return copyParams(this);
-  }
-
-  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<AutoencoderModel> {
-    return getEstimator<AutoencoderModel>(this).clone(changes);
-  }
-
-  /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
-    return this.#predictor.save(directory, options);
-  }
 }
 
-declareAbortable(AutoencoderModel, ['transform', 'inverseTransform', 'score', 'save']);
+export interface AutoencoderModel extends FittedModel {}
+addFittedMembers(AutoencoderModel);
+declareAbortable(AutoencoderModel, ['transform', 'inverseTransform', 'score']);
 
 /**
  * A neural network that encodes each row as a short latent vector, from which it reconstructs the row. Use it for

@@ -2,16 +2,10 @@
 //
 //     const model = await new IsolationForest({ contamination: 0.01 }).fit(rows);
 //     const labels = await model.predict(rows); // 1, or −1 for an anomaly
+import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import { isolationForest, type IsolationFacts } from '../../../models/isolation/model.ts';
-import { listFeatureNames } from '../fitted/attributes.ts';
-import {
-  copyParams,
-  getEstimator,
-  type EstimatorOf,
-  type Hyperparameters,
-} from '../fitted/fitted-params.ts';
 import type { Fitted, FitSummary } from '../fitted/fitted.ts';
 import { Predictor } from '../fitted/predictor.ts';
 import type { RowChecks } from '../fitted/strict.ts';
@@ -136,39 +130,11 @@ export class IsolationForestModel {
   get maxSamples(): number {
     return this.#facts.treeRows;
   }
-
-  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
-  get featureNamesIn(): readonly string[] {
-    return listFeatureNames(this.#predictor.fitted);
-  }
-
-  /** Number of input columns that the model uses. */
-  get nFeaturesIn(): number {
-    return this.featureNamesIn.length;
-  }
-
-  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
-  get params(): Hyperparameters {
-    return getEstimator(this).params;
-  }
-
-  /** Returns the hyperparameters, as the class that fitted this model takes them. */
-  getParams(): Hyperparameters {
-    return copyParams(this);
-  }
-
-  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<IsolationForestModel> {
-    return getEstimator<IsolationForestModel>(this).clone(changes);
-  }
-
-  /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
-    return this.#predictor.save(directory, options);
-  }
 }
 
-declareAbortable(IsolationForestModel, ['score', 'save']);
+export interface IsolationForestModel extends FittedModel {}
+addFittedMembers(IsolationForestModel);
+declareAbortable(IsolationForestModel, ['score']);
 
 /**
  * An isolation forest: scores each row by how few random splits separate it from the others. Use it to find anomalies

@@ -2,16 +2,11 @@
 //
 //     const model = await new KMeans({ nClusters: 4 }).fit(rows); // objects, arrays, typed arrays
 //     const numbers = await model.predict(rows);                    // 0 to 3
+import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { kmeans } from '../../../models/clusters/kmeans.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import type { ExplainOptions } from '../fitted/explain-request.ts';
-import {
-  copyParams,
-  getEstimator,
-  nameOutputs,
-  type EstimatorOf,
-  type Hyperparameters,
-} from '../fitted/fitted-params.ts';
+import { nameOutputs } from '../fitted/fitted-params.ts';
 import type { Fitted, FitSummary } from '../fitted/fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import { Predictor } from '../fitted/predictor.ts';
@@ -22,7 +17,7 @@ import { declareNoOptions } from '../options/resolve-options.ts';
 import { splitRows } from '../inputs/matrix.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { Clusterer } from './estimator-types.ts';
-import { countIterations, listFeatureNames, throwMissingMember } from '../fitted/attributes.ts';
+import { countIterations, throwMissingMember } from '../fitted/attributes.ts';
 import { createDistanceScorer } from '../../../models/explain/raw-scores.ts';
 import type { Explanation } from '../../../models/explain/explanation.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
@@ -117,16 +112,6 @@ export class KMeansModel {
     return this.summary.objective;
   }
 
-  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
-  get featureNamesIn(): readonly string[] {
-    return listFeatureNames(this.#predictor.fitted);
-  }
-
-  /** Number of input columns that the model uses. */
-  get nFeaturesIn(): number {
-    return this.featureNamesIn.length;
-  }
-
   /** Names for the columns of `transform`, such as `kmeans0`. */
   getFeatureNamesOut(): string[] {
     return nameOutputs(this, this.clusterCenters.length);
@@ -136,30 +121,12 @@ export class KMeansModel {
   get nIter(): number {
     return countIterations(this.#predictor.fitted);
   }
-
-  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
-  get params(): Hyperparameters {
-    return getEstimator(this).params;
-  }
-
-  /** Returns the hyperparameters, as the class that fitted this model takes them. */
-  getParams(): Hyperparameters {
-    return copyParams(this);
-  }
-
-  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
-  clone(changes?: Hyperparameters): EstimatorOf<KMeansModel> {
-    return getEstimator<KMeansModel>(this).clone(changes);
-  }
-
-  /** Saves the model in a directory, from which `load` and the command line read it. */
-  save(directory: string | URL, options: AbortOptions = {}): Promise<void> {
-    return this.#predictor.save(directory, options);
-  }
 }
 
+export interface KMeansModel extends FittedModel {}
+addFittedMembers(KMeansModel);
 declareNoOptions(KMeansModel, ['predictOne']);
-declareAbortable(KMeansModel, ['predict', 'transform', 'score', 'save']);
+declareAbortable(KMeansModel, ['predict', 'transform', 'score']);
 
 /**
  * k-means clustering: assigns each row to the nearest of `nClusters` centers. Use it to divide rows into compact groups

@@ -1,11 +1,11 @@
 // The ranking metrics of class scores, in steps, so that cross-validations can compute them in time slices.
+import { singleHostPeers } from '../../../models/splits/peers.ts';
 import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { oneOf } from '../../../base/option-types.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { splitScores } from '../../../models/metrics/classes.ts';
 import { rankInSteps } from '../../../models/metrics/ranking.ts';
-import { localReducer } from '../../../models/metrics/reducer.ts';
 import { reduceWeights } from '../../../models/metrics/weights.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { averageTerms } from './averages.ts';
@@ -45,7 +45,7 @@ export function* rankClasses(
   for (const k of rows.positiveIndex >= 0 ? [rows.positiveIndex] : upTo(rows.classes.length)) {
     const [positives, negatives] = (yield* splitScores({ ...rows, scores: values }, k))!;
     const { total } = yield* reduceWeights(
-      localReducer,
+      singleHostPeers,
       positives.weights,
       positives.scores.length,
     );

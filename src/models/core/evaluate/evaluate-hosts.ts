@@ -1,5 +1,8 @@
 // Evaluates labelled rows that are sharded over several hosts. Each host scores its own rows, and the statistics are
 // reduced.
+import type { Peers } from '../../splits/peers.ts';
+import { reduceSums } from '../../metrics/reduce-sums.ts';
+import { createHostPeers } from '../parallel/host-peers.ts';
 import { collective } from '../../../base/collective.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { Steps } from '../../../base/steps.ts';
@@ -11,7 +14,6 @@ import {
   type Samples,
 } from '../../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
-import { reduceSums, type Reducer } from '../../metrics/reducer.ts';
 import { reduceWeights, type RowWeights } from '../../metrics/weights.ts';
 import { countOverlap, type HashedRows } from '../holdout/duplicate-rows.ts';
 import {
@@ -22,7 +24,6 @@ import {
 } from '../../resample.ts';
 import { takeShardedSubset } from '../holdout/sharded-subset.ts';
 import { createEvaluator } from './evaluate.ts';
-import { createHostReducer } from './host-reducer.ts';
 import { localSamples } from '../parallel/rows.ts';
 import type { Session } from '../model.ts';
 import type { Predictions } from '../predict/predictions.ts';
@@ -38,7 +39,7 @@ type Scoring = {
 
 /** The number of rows that each host evaluates. If every host has all rows, only those of rank 0 count. */
 function* countShares(
-  { gather }: Reducer,
+  { gather }: Peers,
   localRows: number,
   rows: number,
 ): Steps<readonly number[]> {
@@ -57,7 +58,7 @@ export function dropRows(value: unknown): unknown {
 
 /** A host without rows takes part in the same reductions, so it gets the form of another's result. Others get nothing. */
 function* sendForm<Result>(
-  reducer: Reducer,
+  peers: Peers,
   result: Result,
   { shares, rank }: { readonly shares: readonly number[]; readonly rank: number },
 ): Steps<Result | undefined> {
@@ -65,7 +66,7 @@ function* sendForm<Result>(
   const forms = shares.map((count) =>
     count === 0 && rank === sender ? (dropRows(result) as Result) : undefined,
   );
-  return (yield* reducer.allToAll(forms))[sender];
+  return (yield* peers.allToAll(forms))[sender];
 }
 
 /** Returns the evaluation of all rows, on every host. All hosts must call this. */
@@ -78,15 +79,15 @@ export async function evaluateShards(
   // All hosts predict documents in one step, in which they exchange values.
   const documents = data.kind === 'corpus' ? await predict(session, data) : undefined;
   return collective(world, 'evaluation', async (comm) => {
-    const { reducer, run } = createHostReducer(world, comm);
+    const { peers, run } = createHostPeers(world, comm);
     const rows = countRecords(data);
-    const shares = await run(countShares(reducer, labelled.truth.length, rows));
+    const shares = await run(countShares(peers, labelled.truth.length, rows));
     const share = shares[world.rank]!;
     const [truth, weights] = [
       labelled.truth.subarray(0, share),
       labelled.weights?.subarray(0, share),
     ];
-    const { total } = await run(reduceWeights(reducer, weights, rows));
+    const { total } = await run(reduceWeights(peers, weights, rows));
     const { unknownClasses } = data;
     const groups = labelled.groups?.subarray(0, share);
     const evaluator = createEvaluator(truth, {
@@ -109,9 +110,9 @@ export async function evaluateShards(
         0,
       );
     }
-    const form = await run(sendForm(reducer, last, { shares, rank: world.rank }));
+    const form = await run(sendForm(peers, last, { shares, rank: world.rank }));
     if (form !== undefined) evaluator.add(form, 0);
-    return run(evaluator.end(reducer));
+    return run(evaluator.end(peers));
   });
 }
 
@@ -123,12 +124,12 @@ export function predictShard<Result>(
 ): Promise<Result | undefined> {
   const { world, host } = session;
   return collective(world, 'predictions', async (comm) => {
-    const { reducer, run } = createHostReducer(world, comm);
+    const { peers, run } = createHostPeers(world, comm);
     const rows = localSamples(data);
-    const shares = await run(countShares(reducer, rows.rows, data.rows));
+    const shares = await run(countShares(peers, rows.rows, data.rows));
     const local = { ...session, world: singleHostWorld(host.threads) };
     const result = shares[world.rank]! > 0 ? await predict(local, rows) : undefined;
-    return (await run(sendForm(reducer, result, { shares, rank: world.rank }))) ?? result;
+    return (await run(sendForm(peers, result, { shares, rank: world.rank }))) ?? result;
   });
 }
 
@@ -153,19 +154,19 @@ export async function resampleOverHosts(
 }
 
 /** Runs steps that reduce over all hosts, which must all call this. */
-export const reduceOverHosts = <T>(world: World, steps: (reducer: Reducer) => Steps<T>) =>
+export const reduceOverHosts = <T>(world: World, steps: (peers: Peers) => Steps<T>) =>
   collective(world, 'reduction', (comm) => {
-    const { reducer, run } = createHostReducer(world, comm);
-    return run(steps(reducer));
+    const { peers, run } = createHostPeers(world, comm);
+    return run(steps(peers));
   });
 
 /** `countOverlap` of sharded rows, as a hash join. All hosts must call this. */
 export function countShardedOverlap(world: World, test: HashedRows, train: HashedRows) {
   return collective(world, 'overlap', (comm) => {
-    const { reducer, run } = createHostReducer(world, comm);
+    const { peers, run } = createHostPeers(world, comm);
     /** Equal rows meet on one host, in their original order. */
     function* partition({ keys, labels, rows }: HashedRows): Steps<HashedRows> {
-      const share = (yield* countShares(reducer, keys.length, rows))[world.rank]!;
+      const share = (yield* countShares(peers, keys.length, rows))[world.rank]!;
       const buckets = upTo(world.size).map(() => ({
         keys: [] as number[],
         labels: [] as number[],
@@ -175,7 +176,7 @@ export function countShardedOverlap(world: World, test: HashedRows, train: Hashe
         bucket.keys.push(keys[row]!);
         bucket.labels.push(labels[row]!);
       }
-      const received = yield* reducer.allToAll(buckets);
+      const received = yield* peers.allToAll(buckets);
       const join = (name: 'keys' | 'labels') =>
         new Float64Array(received.flatMap((bucket) => bucket[name]));
       return { keys: join('keys'), labels: join('labels'), rows };
@@ -185,7 +186,7 @@ export function countShardedOverlap(world: World, test: HashedRows, train: Hashe
         yield* partition(test),
         yield* partition(train),
       );
-      return (yield* reduceSums(reducer, [
+      return (yield* reduceSums(peers, [
         { same: [same], other: [other], duplicated: [duplicated] },
       ]))[0]!;
     }

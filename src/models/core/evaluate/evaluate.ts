@@ -1,5 +1,6 @@
 // Evaluates a trained model on labelled rows. All classifiers and regressors share this report, which is computed from
 // their predictions alone.
+import { singleHostPeers, type Peers } from '../../splits/peers.ts';
 import { isInt32Array } from '../../../base/built-ins.ts';
 import { assert } from '../../../base/assert.ts';
 import { runCooperatively, yieldIfDue } from '../../../base/run-cooperatively.ts';
@@ -31,7 +32,6 @@ import type { Model, Session, TrainedModel, SharedFacts } from '../model.ts';
 import type { Metrics } from '../options/options.ts';
 import type { Predictions } from '../predict/predictions.ts';
 import { readTrueLabels, type TrueLabels } from '../prepare/read-labels.ts';
-import { type Reducer, localReducer } from '../../metrics/reducer.ts';
 import { summarizeWeights, type RowWeights, reduceWeights } from '../../metrics/weights.ts';
 import { countWeights, weightOf } from '../prepare/sample-weights.ts';
 import { limitResample, resampleSamples } from '../../resample.ts';
@@ -46,7 +46,7 @@ type Evaluator = {
   add(predictions: Predictions, first: number): void;
   /** Undefined if the predictions are neither classes nor numbers, or if no row has a label. */
   end(
-    reducer?: Reducer,
+    peers?: Peers,
   ): Steps<
     | { readonly report: Report; readonly isUnranked: boolean; withCurves(): ReportWithCurves }
     | undefined
@@ -91,13 +91,13 @@ export function createEvaluator(
         classes.add(predictions, first);
       }
     },
-    *end(reducer) {
+    *end(peers) {
       if (classes !== undefined) {
-        const { report, scored } = yield* classes.end(reducer);
+        const { report, scored } = yield* classes.end(peers);
         const withCurves = () => ({ report, curves: computeClassCurves(scored, report) });
         return { report, isUnranked: classes.isUnranked, withCurves };
       }
-      const report = numbers && (yield* numbers.end(reducer));
+      const report = numbers && (yield* numbers.end(peers));
       if (numbers === undefined || report === undefined) return undefined;
       const { values } = numbers;
       const withCurves = () => ({ report, curves: computeNumberCurves(truth, values, report) });
@@ -108,7 +108,7 @@ export function createEvaluator(
 
 /** `createEvaluator` for all rows, whose weights it adds up in steps. */
 function* openEvaluator(truth: TrueLabels, options: EvaluatorOptions): Steps<Evaluator> {
-  const { total } = yield* reduceWeights(localReducer, options.weights, truth.length);
+  const { total } = yield* reduceWeights(singleHostPeers, options.weights, truth.length);
   return createEvaluator(truth, { ...options, whole: { rows: truth.length, total } });
 }
 

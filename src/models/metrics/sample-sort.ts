@@ -1,16 +1,12 @@
-// The reducer of metrics on several hosts. It sorts by a sample sort, so each host receives about its share of the rows:
+// Sorts the scores of several hosts by a sample sort, so each host receives about its share of the rows:
 //
 //   all-gather samples ─▶ splitters ─▶ all-to-all of the buckets ─▶ all-gather their weights ─▶ sort locally
-import type { Communicator } from '../../../base/collective.ts';
-import { concatArrays } from '../../../base/concat.ts';
-import { lowerBound, sumBy, upTo } from '../../../base/lists.ts';
-import { forEachRange } from '../../../base/steps.ts';
-import type { World } from '../../../base/world.ts';
-import { addExactly, mergeSums, roundSum, type ExactSum } from '../../../base/exact-sum.ts';
-import type { Reducer } from '../../metrics/reducer.ts';
-import { sortScores, type ScoreList, type SortedScores } from '../../metrics/sorted-scores.ts';
-import type { Peers } from '../../splits/peers.ts';
-import { createHostPeers } from '../parallel/host-peers.ts';
+import { concatArrays } from '../../base/concat.ts';
+import { lowerBound, sumBy, upTo } from '../../base/lists.ts';
+import { forEachRange, type Steps } from '../../base/steps.ts';
+import { addExactly, mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
+import { sortScores, type ScoreList, type SortedScores } from './sorted-scores.ts';
+import type { Peers } from '../splits/peers.ts';
 
 /** Scores that each host samples. Buckets then deviate from their mean size by about a sixth. */
 const samplesPerHost = 32;
@@ -91,9 +87,13 @@ function* sortOverHosts(
   return groups.map(({ length }) => sorted.splice(0, length));
 }
 
-/** Steps that use `reducer` must be run by `run`, which waits for the other hosts in between. */
-export function createHostReducer(world: World, comm: Communicator) {
-  const { peers, run } = createHostPeers(world, comm);
-  const reducer: Reducer = { ...peers, sort: (groups) => sortOverHosts(peers, groups) };
-  return { reducer, run };
+/** Sorts each list over all hosts. Hosts get ascending ranges of scores, the same for all lists of a group. */
+export function* sortScoreLists(
+  peers: Peers,
+  groups: readonly (readonly ScoreList[])[],
+): Steps<readonly (readonly SortedScores[])[]> {
+  if (peers.hosts > 1) return yield* sortOverHosts(peers, groups);
+  const sorted: SortedScores[] = [];
+  for (const list of groups.flat()) sorted.push(yield* sortScores(list));
+  return groups.map(({ length }) => sorted.splice(0, length));
 }
