@@ -57,7 +57,7 @@ export type Target = Omit<LabelChoice, 'isGuessed'> & {
   /** Names of the classes, in their order; empty for numbers. */
   readonly classes: readonly string[];
   /** See `Samples`. */
-  readonly positiveClass?: string;
+  readonly wanted?: string;
   /** Offset of the target's values for this host's rows, block after block. Encoded like `SampleBlock.target`. */
   readonly place: number;
   /** The same for `SampleBlock.exact`. */
@@ -175,7 +175,7 @@ export type Samples = LabelScaling & {
   /** Classes of these rows that the training data lacks. */
   readonly unknownClasses?: readonly string[];
   /** The positive class of a training set. */
-  readonly positiveClass?: string;
+  readonly wanted?: string;
   /** Names of the columns where the file has them. */
   readonly columnNames: readonly string[];
   /** Set by formats of images; width × height × channels is `columns`. */
@@ -412,7 +412,7 @@ export type Corpus = {
   /** See `Samples`. */
   readonly unknownClasses?: readonly string[];
   /** The positive class. */
-  readonly positiveClass?: string;
+  readonly wanted?: string;
   /** The table column that had the labels; `name` is '' if it has none. Later tables are read the same way. */
   readonly labelColumn?: { readonly name: string; readonly at: number; readonly columns: number };
   /** Parquet values are read as before version 1.0, for a model or checkpoint of that time. */

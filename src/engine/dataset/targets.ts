@@ -40,14 +40,14 @@ export function withLabelsAt(
 
 /** The rows with one of the targets as the label. */
 export function withTarget({ targets: _, ...data }: Samples, target: Target): Samples {
-  const { classes, positiveClass, place, exact, scaling, ...label } = target;
+  const { classes, wanted, place, exact, scaling, ...label } = target;
   return {
     ...data,
     ...scaling,
     labels: label.labels,
     label: { ...label, isGuessed: false },
     classes,
-    ...(positiveClass !== undefined && { positiveClass }),
+    ...(wanted !== undefined && { wanted }),
     blocks: withLabelsAt(data.blocks, place, exact),
     ...(data.schema && { schema: schemaForTarget(data.schema, target.name) }),
   };

@@ -162,7 +162,7 @@ async function openWarmStart(
 /** The requested threshold or costs for two classes; undefined without a request. */
 export function resolveThresholdSpec({ wish }: TrainJob, data: Dataset): ThresholdSpec | undefined {
   if (wish?.threshold === undefined && wish?.costs === undefined) return undefined;
-  const label = 'positiveClass' in data ? data.positiveClass : undefined;
+  const label = 'wanted' in data ? data.wanted : undefined;
   return { ...wish, ...(label !== undefined && { label }) };
 }
 

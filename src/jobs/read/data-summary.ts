@@ -39,7 +39,7 @@ export function summarizeData(
   { facts }: Pick<TrainedModel, 'facts'>,
 ): DataSummary | undefined {
   if (data.kind !== 'samples' || data.schema === undefined) return undefined;
-  const { rows, classes, positiveClass, labels } = data;
+  const { rows, classes, wanted, labels } = data;
   const { features, label, targets } = facts.schema ?? data.schema;
   const hasLabel = label !== null && labels !== 'none';
   return {
@@ -50,7 +50,7 @@ export function summarizeData(
       label: {
         ...renamePosition(label),
         ...(labels !== 'number' && { classes }),
-        ...(positiveClass !== undefined && { positiveClass }),
+        ...(wanted !== undefined && { positiveClass: wanted }),
       },
     }),
   };

@@ -139,7 +139,7 @@ function describeInput(data: Dataset, sources: SettingSources, replayed: Setting
   const values = {
     label: nameTargets('schema' in data ? data.schema : undefined) ?? input['label'],
     threshold: input['threshold'],
-    positive: 'positiveClass' in data ? data.positiveClass : undefined,
+    positive: 'wanted' in data ? data.wanted : undefined,
     ...Object.fromEntries(names.map((name) => [name, input[name]])),
   };
   const described = describeValues(values, sources, (name) => {

@@ -15,7 +15,7 @@ import { checkEvaluationPossible } from '../evaluate/holdout-evaluation.ts';
 type Labelled = Parameters<typeof countClassRows>[0];
 type CountContext = Parameters<typeof countClassRows>[1];
 
-type PositiveClass = Pick<Samples, 'positiveClass'>;
+type PositiveClass = Pick<Samples, 'wanted'>;
 
 const classesShown = 20;
 
@@ -38,7 +38,7 @@ async function resolvePositiveClass(
   const weights = 'weights' in data ? countWeights(context.arena, data as Samples) : undefined;
   const rows = isKnown || classes.length !== 2 ? [] : await countClassRows(data, context, weights);
   const positive = isKnown ? requested : classes[choosePositiveClass(classes, rows)];
-  return positive === undefined ? {} : { positiveClass: positive };
+  return positive === undefined ? {} : { wanted: positive };
 }
 
 /** The data as one labelled set per target. */
@@ -77,7 +77,7 @@ export function prepareThreshold(
   spec: ThresholdSpec,
 ): () => Promise<OperatingPoint> {
   const { data } = trial.request;
-  const wish = { ...spec, ...(data.positiveClass !== undefined && { label: data.positiveClass }) };
+  const wish = { ...spec, ...(data.wanted !== undefined && { label: data.wanted }) };
   const how = spec.costs && ({ asked: true, isTuning: true } as const);
   const request = trial.request as unknown as TrainRequest<never>;
   checkEvaluationPossible(session, { model: trial.model, request, holdout: how }, wish);

@@ -21,7 +21,7 @@ export type Blend = {
   readonly metrics: Metrics;
 };
 
-type Target = Pick<Samples, 'classes' | 'positiveClass'>;
+type Target = Pick<Samples, 'classes' | 'wanted'>;
 
 /** More steps give finer weights, which gained nothing. */
 const greedySteps = 10;

@@ -129,7 +129,7 @@ async function trainEnsemble(
       members: members.map((member) => ({ ...member, weight: factor * member.weight! })),
       combiner,
       classes: data.classes,
-      positiveClass: data.positiveClass,
+      positiveClass: data.wanted,
       columns: describeColumns(data),
     }),
     objective,

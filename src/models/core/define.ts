@@ -41,12 +41,9 @@ export type Defined<Data extends Dataset, O extends OptionTable> = Model<Data> &
 };
 
 /** Labels of the predicted classes, and the positive class. */
-export const classMetadata = ({
+export const classMetadata = ({ classes, wanted }: Pick<Samples, 'classes' | 'wanted'>) => ({
   classes,
-  positiveClass,
-}: Pick<Samples, 'classes' | 'positiveClass'>) => ({
-  classes,
-  ...(positiveClass !== undefined && { positiveClass }),
+  ...(wanted !== undefined && { positiveClass: wanted }),
 });
 
 /** Metadata about columns that all models of samples have. */

@@ -52,11 +52,14 @@ export function choosePositiveClass(
 /** Index of a saved model's positive class, from its metadata. Cards of earlier versions do not name the class. */
 export function readPositiveClass({
   classes = [],
-  positiveClass,
+  wanted,
+  positiveClass = wanted,
   operatingPoint,
 }: {
   readonly classes?: readonly string[];
-  readonly positiveClass?: string;
+  /** The positive class of a data set, and of a model. */
+  readonly wanted?: string;
+  readonly positiveClass?: string | undefined;
   readonly operatingPoint?: OperatingPoint;
 }): number {
   const label = positiveClass ?? operatingPoint?.label;

@@ -41,7 +41,7 @@ function evaluateInParts(name: MergeableName, classes: number, rows: readonly Ro
 function evaluateByReport(name: string, classes: number, rows: readonly Row[]): number {
   const labels = rows.map(({ label }) => label);
   const score = computeStoppingScore(
-    { classes: upTo(classes).map(String), positiveClass: '0' },
+    { classes: upTo(classes).map(String), wanted: '0' },
     classes > 0 ? Int32Array.from(labels) : Float32Array.from(labels),
     {
       name,

@@ -158,7 +158,7 @@ export function joinValidation(
 /** A row's scores. Multiclass: one per class. Binary: the second class's log odds. Regression: the prediction. */
 export type Scores = (row: number) => ArrayLike<number>;
 
-type Labels = Pick<Samples, 'classes' | 'positiveClass'>;
+type Labels = Pick<Samples, 'classes' | 'wanted'>;
 
 function scoresToPredictions(labels: Labels, rows: number, scores: Scores): Predictions {
   const { classes } = labels;
