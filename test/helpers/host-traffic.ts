@@ -1,6 +1,6 @@
 // Counts the messages, bytes and memory of each host in a whole training job on simulated hosts, by phase.
 // Packets go straight to their receivers, since sessions would take most of the time of 64 hosts. So frames count with
-// their headers, but acknowledgements and heartbeats do not.
+// their headers, but acknowledgements and heartbeats do not. On a link with delay, it also counts sequential round trips.
 import { setMaxListeners } from 'node:events';
 import { SystemError, toFault } from '../../src/base/errors.ts';
 import { limits } from '../../src/base/limits.ts';
@@ -57,6 +57,11 @@ export class HostCounts {
   readonly heapBytes: Record<Phase, number> = { load: 0, train: 0, evaluate: 0, save: 0 };
   /** By rank: the hash of the model's tensors that every host must have. */
   readonly copyHashes: string[] = [];
+  /**
+   * Sequential round trips, on a link with delay: until the training begins, in it, and after it. Joining takes further ones.
+   * `runs` has the part of the training that is spent in each program.
+   */
+  readonly trips = { start: 0, train: 0, end: 0, runs: new Map<string, number>() };
   /** A host's processor time for loading: also a mean. It includes the collections that `heapBytes` needs. */
   loadMs = 0;
   #startMs = 0;
@@ -95,6 +100,12 @@ export class HostCounts {
     return Math.max(...this.sum('messages', 'train', mainProgram)) / this.clocks.get(mainProgram)!;
   }
 
+  /** Sequential round trips in a clock of the main program. */
+  get tripsPerClock(): number {
+    const { mainProgram } = this;
+    return mainProgram ? this.trips.runs.get(mainProgram)! / this.clocks.get(mainProgram)! : 0;
+  }
+
   /** By rank. */
   sum(field: keyof Traffic, phase?: Phase, program?: string): number[] {
     const sources = this.sources.filter(
@@ -130,13 +141,19 @@ export function computeImbalance(counts: readonly number[]): number {
   return sorted[0] === 0 ? 1 : sorted[0]! / sorted[sorted.length >> 1]!;
 }
 
+/** Returns a function that queues a delivery. `schedule` is called once for all that are queued together. */
+function createBatcher(schedule: (deliverAll: () => void) => void) {
+  const queue: (() => void)[] = [];
+  return (deliver: () => void) => {
+    if (queue.push(deliver) === 1) schedule(() => queue.splice(0).forEach((each) => each()));
+  };
+}
+
 function createNetworks(
   getListener: (rank: number) => NetworkListener,
   { size, defer }: { readonly size: number; defer(deliver: () => void): void },
   onMessage: OnMessage,
 ): readonly Network[] {
-  const queue: (() => void)[] = [];
-  const deliverAll = () => queue.splice(0).forEach((deliver) => deliver());
   return upTo(size).map((rank) => ({
     rank,
     size,
@@ -146,8 +163,7 @@ function createNetworks(
       const encoded = encodeHeader(header);
       const { kind, name = kind } = header as { kind: string; name?: string };
       onMessage(name, rank, to, frameBytes(encoded.length, payload.length));
-      if (queue.length === 0) defer(deliverAll);
-      queue.push(() => {
+      defer(() => {
         const decoded = decodeHeader(encoded);
         if ('problem' in decoded) throw new Error(decoded.problem);
         getListener(to).packet(rank, { header: decoded.value, payload });
@@ -157,21 +173,40 @@ function createNetworks(
   }));
 }
 
-export function connectRun(onMessage: OnMessage): NonNullable<SimulatedRunOptions['connect']> {
+export function connectRun(
+  onMessage: OnMessage,
+  latencyMs = 0,
+): NonNullable<SimulatedRunOptions['connect']> {
   return (hosts, time) => {
-    const defer = (deliver: () => void) => time.scheduleAfter(0, 'packets', deliver);
+    const schedule = (deliver: () => void) => time.scheduleAfter(latencyMs, 'packets', deliver);
+    const defer = latencyMs > 0 ? schedule : createBatcher(schedule);
     return createNetworks((rank) => hosts[rank]!, { size: hosts.length, defer }, onMessage);
   };
 }
 
-/** The mailboxes' ends of the collectives between runs, by rank. */
-export function connectDispatchers(size: number, onMessage: OnMessage) {
+/** The mailboxes' ends of the collectives between runs, by rank. `onHop`: the packets that were sent together arrive. */
+export function connectDispatchers(size: number, onMessage: OnMessage, onHop?: () => void) {
+  const defer = createBatcher((deliverAll) => {
+    onHop?.();
+    queueMicrotask(deliverAll);
+  });
   const dispatchers: readonly PacketDispatcher[] = createNetworks(
     (rank) => dispatchers[rank]!,
-    { size, defer: queueMicrotask },
+    { size, defer },
     onMessage,
   ).map((network) => new PacketDispatcher(network, () => Promise.reject(new Error('no files'))));
   return dispatchers;
+}
+
+/** Lets all hosts begin a gather at the same moment, so that its hops can be counted. */
+function createRendezvous(size: number) {
+  const waiting = new Map<string, (() => void)[]>();
+  return (name: string) =>
+    new Promise<void>((resolve) => {
+      const all = [...(waiting.get(name) ?? []), resolve];
+      waiting.set(name, all);
+      if (all.length === size && waiting.delete(name)) all.forEach((each) => each());
+    });
 }
 
 /** Follows one host through the phases of its job. */
@@ -183,6 +218,7 @@ function watchHost(
   const { arena, world } = host;
   const { rank } = world;
   let phase: Phase = 'load';
+  let stage: 'start' | 'train' | 'end' = 'start';
   let counted = 0;
   const enter = (next: Phase) => {
     if (phase === 'train') counts.allocatedBytes[rank]! += arena.mark() - counted;
@@ -205,7 +241,8 @@ function watchHost(
     world: { ...world, allGather },
     report() {
       enter('train');
-      return () => Promise.resolve();
+      stage = 'train';
+      return () => Promise.resolve(void (stage = 'end'));
     },
     arrived: () => enter('evaluate'),
     close() {
@@ -223,7 +260,7 @@ function watchHost(
       counts.copyHashes[rank] = await hashModel(arena, { ...trained, tensors });
     },
   };
-  return { hooks, getPhase: () => phase };
+  return { hooks, getPhase: () => phase, getStage: () => stage };
 }
 
 /** Memories by rank, which jobs use one after the other. */
@@ -237,24 +274,32 @@ export type MeasuredCluster = {
   readonly heapPhases?: readonly Phase[];
   /** Ends the job before it trains. It then has no results. */
   readonly onlyLoads?: boolean | undefined;
+  /** The link's round trip, and the duration of a push; by default it takes no time, so that only the link does. */
+  readonly delay?: { readonly roundTripMs: number; readonly pushMs?: number } | undefined;
 };
 
 /** Trains on simulated hosts. The results are by rank. */
 export async function measureHostTraffic(job: TrainJob, measured: MeasuredCluster) {
-  const { hosts: size, workers = 1, heapPhases = [], onlyLoads } = measured;
+  const { hosts: size, workers = 1, heapPhases = [], onlyLoads, delay } = measured;
+  const { roundTripMs = 0, pushMs = delay ? 0 : 1 } = delay ?? {};
   const [counts, threads] = [new HostCounts(size), upTo(size).fill(workers)];
   const [module, { signal }] = [compileKernels('release'), new AbortController()];
   setMaxListeners(0, signal);
   const hooks = { signal, onEvent: () => undefined };
-  const cluster = { threads, faults: noFaults, transient: undefined, pushMs: 1, seed: 1 };
+  const faults = { ...noFaults, link: { ...noFaults.link, latencyMs: roundTripMs / 2 } };
+  const cluster = { threads, faults, transient: undefined, pushMs, seed: 1 };
+  const addTrips = (trips: number) => void (counts.trips[watchers[0]!.getStage()] += trips);
   const sending = job.sending ?? defaultSendOptions;
   const runAll = async (runs: readonly HostRun[]) => {
     const [phase, source] = [watchers[0]!.getPhase(), runs[0]!.request.program];
     const program = 'builtIn' in source ? source.builtIn : 'custom';
-    const connect = connectRun(counts.createCounter({ phase, program }));
+    const connect = connectRun(counts.createCounter({ phase, program }), roundTripMs / 2);
     const options = { ...cluster, ...hooks, module, run: 1, sending, connect };
     const { results, virtual } = await simulateRun(options, runs);
     if (phase === 'train') incrementCount(counts.clocks, program, virtual.clocks);
+    const trips = delay ? Math.round((2000 * virtual.seconds) / roundTripMs) / 2 : 0;
+    if (phase === 'train') incrementCount(counts.trips.runs, program, trips);
+    addTrips(trips);
     return results;
   };
   const hosts = createJobHosts({
@@ -265,9 +310,13 @@ export async function measureHostTraffic(job: TrainJob, measured: MeasuredCluste
     runAll,
   });
   const counters = new Map(phases.map((phase) => [phase, counts.createCounter({ phase })]));
-  const dispatchers = connectDispatchers(size, (name, from, to, bytes) =>
-    counters.get(watchers[from]!.getPhase())!(name.replace(/ [\d.]+$/, ''), from, to, bytes),
+  const dispatchers = connectDispatchers(
+    size,
+    (name, from, to, bytes) =>
+      counters.get(watchers[from]!.getPhase())!(name.replace(/ [\d.]+$/, ''), from, to, bytes),
+    delay && (() => addTrips(0.5)),
   );
+  const meet = createRendezvous(size);
   const idleBytes = heapPhases.length > 0 ? await readIdleBytes() : 0;
   let gathers = 0;
   const sampleHeap = (phase: Phase) => {
@@ -282,7 +331,8 @@ export async function measureHostTraffic(job: TrainJob, measured: MeasuredCluste
       onlyLoads,
       allGather(...gather) {
         sampleHeap(watchers[rank]!.getPhase());
-        return dispatchers[rank]!.gather(...gather);
+        const start = () => dispatchers[rank]!.gather(...gather);
+        return delay ? meet(gather[0]).then(start) : start();
       },
     }),
   );
