@@ -98,7 +98,7 @@ export function drawReplicaPlan(seed: number): ReplicaPlan {
     const barrierOnly = access === 'snapshot' && seed % 2 === 0;
     return { ...table, ...own, accumulators: 0, access, barrierOnly };
   });
-  const [passClocks, passes] = [1 + prng.below(10), 1 + prng.below(3)];
+  const [passClocks, passes] = [1 + prng.below(seed % 3 ? 10 : 50), 1 + prng.below(3)];
   // With other tables, a mailbox may pause while it holds their lock, and a simulation has only one thread.
   const mayPause =
     !audit &&
@@ -125,13 +125,17 @@ export function drawReplicaPlan(seed: number): ReplicaPlan {
   };
 }
 
-/** The clocks that workers may run ahead of the rounds: half of the run's least staleness, and at least 1. */
-function findLag({ policy, tables, stalenessCap = Infinity }: ReplicaPlan): number {
-  const least = Math.min(
-    stalenessCap,
-    ...tables.map((table) => table.staleness ?? policy.staleness),
+/** The clocks that workers may run ahead of the rounds, as the manual has them. */
+function findLag(plan: ReplicaPlan): number {
+  const { policy, tables, stalenessCap = Infinity, passClocks, threads } = plan;
+  const stalenesses = tables.map((table) => table.staleness ?? policy.staleness);
+  const half = Math.ceil(Math.max(1, Math.min(stalenessCap, ...stalenesses)) / 2);
+  const isSet = ({ access, staleness }: TableSpec) => access === 'replicated' && Boolean(staleness);
+  if (stalenessCap < Infinity || tables.some(isSet)) return half;
+  const [period, overlap] = [4 * threads.length, threads.length ** 3].map((parts) =>
+    Math.max(1, Math.min(16, Math.floor(passClocks / parts))),
   );
-  return Math.max(1, Math.ceil(least / 2));
+  return period! + Math.max(half, overlap!) - 1;
 }
 
 /** The clocks by which a read of a row may lag. */

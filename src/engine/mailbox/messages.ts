@@ -70,6 +70,8 @@ export type ReplicaMessage = {
   readonly chunk: number;
   /** The clocks that all hosts whose differences it has had finished. */
   readonly clock: number;
+  /** The fewest clocks that one of them wants a round to cover. */
+  readonly period: number;
   /** The one of them whose differences came last. */
   readonly straggler: number;
   /** The clocks of a run that ends early, else 0. Rank 0's own notice could be overtaken by way of a third host. */

@@ -2,6 +2,7 @@
 // host's tables and links, and tells the workers which clocks have arrived: they wait for that (../runtime/freshness-gate.ts).
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
+import type { Range } from '../../base/ranges.ts';
 import { forEachRange, type Steps } from '../../base/steps.ts';
 import { createTaskRunner } from '../parameter-server/replicas/chunk-tasks.ts';
 import {
@@ -30,10 +31,11 @@ import type { ClockStatus } from './clock-status.ts';
 import type { ReplicaMessage } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
-/** A chunk under way. `clock` and `straggler` describe the differences that have arrived, as in a message. */
+/** A chunk under way. `clock`, `period` and `straggler` describe the differences that have arrived, as in a message. */
 type Pending = ChunkId & {
   readonly children: Map<number, Contribution>;
   clock: number;
+  period: number;
   straggler: number;
   open: OpenChunk | undefined;
   own: Staged | undefined;
@@ -59,7 +61,7 @@ export class ReplicaNode {
   /** The chunks of the current round, and the tasks that remain to be posted. */
   #round:
     | {
-        readonly round: number;
+        readonly first: number;
         readonly chunks: readonly Chunk[];
         readonly unposted: Record<TaskKind, number>;
       }
@@ -74,8 +76,8 @@ export class ReplicaNode {
     this.#cluster = cluster;
     this.#plan = cluster.replication!;
     this.#outbox = outbox;
-    const { tables, firstClock, board } = this.#plan;
-    this.#hash = tables.reduce((sum, { hash }) => Math.imul(sum, 31) ^ hash, this.#plan.lag) >>> 0;
+    const { tables, pace, firstClock, board } = this.#plan;
+    this.#hash = tables.reduce((sum, { hash }) => Math.imul(sum, 31) ^ hash, pace.lag) >>> 0;
     this.#store = new ChunkStore(actor, actor.plan.tables, this.#plan);
     const runner = createTaskRunner(actor, actor.plan.tables, tables);
     this.#board = openTaskBoard(actor.arena, board, runner);
@@ -84,7 +86,8 @@ export class ReplicaNode {
       size,
       firstClock,
       window: board.slots,
-      countChunks: (round) => this.#listChunks(round).length,
+      pace,
+      countChunks: (span) => this.#listChunks(span).length,
     });
   }
 
@@ -120,7 +123,10 @@ export class ReplicaNode {
   /** All workers of this host have finished `clock` clocks. Call it also when one may have finished a task. */
   *onClock(clock: number): Steps {
     this.#hostClock = clock;
-    this.#step({ kind: 'clock', clock });
+    // Workers announce a barrier before they finish the clock in front of it.
+    const barrier = this.#actor.control.barrierClock();
+    const stop = barrier > this.#exchange.clock ? barrier : this.#cluster.clocks;
+    this.#step({ kind: 'clock', clock, stop });
     yield* this.#runTasks();
   }
 
@@ -135,6 +141,7 @@ export class ReplicaNode {
     const { kind, round, chunk } = message;
     const pending = this.#getPending(message);
     pending.clock = Math.min(pending.clock, message.clock);
+    pending.period = Math.min(pending.period, message.period);
     pending.straggler = message.straggler;
     if (kind === 'merged') {
       assert(pending.open !== undefined, 'a merged chunk was packed here');
@@ -148,9 +155,10 @@ export class ReplicaNode {
   }
 
   #step(input: ExchangeInput): void {
-    const { control } = this.#actor;
+    const { arena, control } = this.#actor;
     for (const output of this.#exchange.step(input)) {
       if (output.kind === 'advance') {
+        Atomics.store(arena.i32, this.#plan.roundEnd / 4, this.#exchange.span.last);
         control.setReplicaClock(output.clock);
         control.wakeWorkers();
       } else if (output.kind === 'pack') this.#pack(output);
@@ -191,17 +199,19 @@ export class ReplicaNode {
     this.#posted.delete(slot);
     if (pending.merged) {
       this.#pending.delete(toKey(pending));
-      return this.#step({ kind: 'applied', round, chunk });
+      return this.#step({ kind: 'applied', round, chunk, period: pending.period });
     }
-    pending.own = this.#store.readPacked(pending.open!, round);
+    pending.own = this.#store.readPacked(pending.open!, this.#exchange.span.last - 1);
     pending.straggler = this.#cluster.rank;
     this.#step({ kind: 'deltas', round, chunk, from: this.#cluster.rank });
   }
 
   #pack(id: ChunkId): void {
     const pending = this.#getPending(id);
-    pending.open = this.#store.open(this.#findSlot(id), this.#listChunks(id.round)[id.chunk]!);
+    const chunks = this.#listChunks(this.#exchange.span);
+    pending.open = this.#store.open(this.#findSlot(id), chunks[id.chunk]!);
     pending.clock = Math.min(pending.clock, this.#hostClock);
+    pending.period = Math.min(pending.period, this.#exchange.wantedPeriod);
     this.#postTask('pack', pending);
   }
 
@@ -241,7 +251,7 @@ export class ReplicaNode {
   }
 
   #send(
-    { round, chunk, clock, straggler, open }: Pending,
+    { round, chunk, clock, period, straggler, open }: Pending,
     staged: Staged,
     { kind, to }: Pick<ReplicaMessage, 'kind'> & { readonly to: readonly number[] },
   ): void {
@@ -251,20 +261,22 @@ export class ReplicaNode {
     const { run } = this.#cluster;
     const lastClock = this.#actor.control.lastClock();
     const hash = this.#hash;
-    const header: ReplicaMessage = { kind, round, chunk, clock, straggler, lastClock, hash, run };
+    const progress = { clock, period, straggler, lastClock };
+    const header: ReplicaMessage = { kind, round, chunk, ...progress, hash, run };
     const payload = this.#store.toPayload(staged);
     for (const rank of to) this.#outbox.send(rank, { header, payload: retainPayload(payload) });
     releasePayload(payload);
   }
 
-  /** Called only after the workers have finished the round's clock: by then they have announced a barrier that follows it. */
-  #listChunks(round: number): readonly Chunk[] {
-    if (this.#round?.round === round) return this.#round.chunks;
-    const { tables, passClocks } = this.#plan;
+  /** Called only after the workers have finished the round's clocks: by then they have announced a barrier that follows them. */
+  #listChunks(span: Range): readonly Chunk[] {
+    if (this.#round?.first === span.first) return this.#round.chunks;
+    const [{ tables }, { passClocks }] = [this.#plan, this.#plan.pace];
     const { clocks, size: hosts } = this.#cluster;
     const barrier = this.#actor.control.barrierClock();
-    const chunks = planRound({ tables, passClocks, clocks, hosts, barrier }, round);
-    this.#round = { round, chunks, unposted: { pack: chunks.length, apply: chunks.length } };
+    const chunks = planRound({ tables, passClocks, clocks, hosts, barrier }, span);
+    const unposted = { pack: chunks.length, apply: chunks.length };
+    this.#round = { first: span.first, chunks, unposted };
     return chunks;
   }
 
@@ -279,6 +291,7 @@ export class ReplicaNode {
       chunk,
       children: new Map(),
       clock: Infinity,
+      period: Infinity,
       straggler: this.#cluster.rank,
       open: undefined,
       own: undefined,

@@ -128,9 +128,9 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
     !plan.ownState &&
     describeSavedState(actor) !== undefined;
   let isPausing = false;
-  // No worker is more than `ahead` + 1 clocks ahead of another.
-  const { lag = 0 } = plan.cluster?.replication ?? {};
-  const ahead = Math.max(lag, readPolicy(plan.tables, plan.policy).staleness);
+  // At the end of a pass, no worker is more than `ahead` + 1 clocks ahead of another.
+  const { endLag = 0 } = plan.cluster?.replication?.pace ?? {};
+  const ahead = Math.max(endLag, readPolicy(plan.tables, plan.policy).staleness);
   return {
     clocks(clock: number): number {
       const isEndRequested = control.endAsked() !== 0;

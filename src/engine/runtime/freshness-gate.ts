@@ -1,7 +1,7 @@
 // The gate in front of a push: waits until the rows that the push will read are as fresh as its bound promises. With
 // other hosts, three things must be fresh: the clocks of this host's workers, this host's own rows, and its cached
 // rows of other hosts. A row is requested through the mailbox if it is not cached, or if it is too old and its
-// owner does not send updates eagerly. Replicated tables are fresh enough when all but the last `lag` rounds have arrived.
+// owner does not send updates eagerly. For replicated tables, ../parameter-server/replicas/pace.ts decides.
 import { ringAddress } from '../memory/layout.ts';
 import { createSender, type RowRequestMessage } from './messages.ts';
 import { openRingWriter } from '../memory/ring.ts';
@@ -16,6 +16,7 @@ import type { RequestDecision } from './record/worker-log.ts';
 import { checkRows } from '../parameter-server/read-copies.ts';
 import { createPrefetcher, type Prefetcher } from '#node/engine/runtime/prefetcher';
 import { anyAge, createRemoteRows, isEager, isOnDemand, requiredRowClock } from './remote-rows.ts';
+import { mayBegin } from '../parameter-server/replicas/pace.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { createSetup, type ProgramActorContext } from './context.ts';
@@ -198,6 +199,14 @@ function createFetch(
   };
 }
 
+function areReplicasFresh(actor: ProgramActorContext, clock: number, isBarrier: boolean): boolean {
+  const { replication } = actor.plan.cluster!;
+  const first = actor.control.replicaClock();
+  if (replication === undefined || clock <= first) return true;
+  const last = Math.max(first + 1, Atomics.load(actor.arena.i32, replication.roundEnd / 4));
+  return !isBarrier && mayBegin(replication.pace, { first, last }, clock);
+}
+
 export function createGate(actor: ProgramActorContext): Gate {
   const { plan, control, program } = actor;
   const { cluster } = plan;
@@ -229,8 +238,7 @@ export function createGate(actor: ProgramActorContext): Gate {
       if (cluster === undefined) return true;
       requester.offer();
       if (!hasArrived(clock)) return false;
-      const lag = isBarrier(clock) ? 0 : (cluster.replication?.lag ?? 0);
-      if (replicaClock() < gateClock - lag) return false;
+      if (!areReplicasFresh(actor, gateClock, isBarrier(clock))) return false;
       if (skipsShards(clock)) return true;
       if (!isFresh(tightest, control.shardClock())) return false;
       return (

@@ -19,13 +19,21 @@ import {
 
 /**
  * The ledger, a hidden table of an audited run: row w counts the clocks of worker w that were folded in. The ledger
- * stands in for all tables that are read, so it gets the smallest of their staleness bounds.
+ * stands in for all tables that are read, so it gets the smallest of their staleness bounds. Replicated tables have
+ * stamps of their own, so beside them it holds back no worker between barriers.
  */
 function ledgerSpec(workers: number, specs: readonly TableSpec[], run: Policy): TableSpec {
   const read = specs.filter(({ access }) => access !== 'none');
   const bounds = read.map(({ staleness = run.staleness }) => staleness);
   const staleness = bounds.length === 0 ? run.staleness : Math.min(...bounds);
-  return { name: ledgerTable, rows: workers, columns: 1, type: 'i32', staleness };
+  return {
+    name: ledgerTable,
+    rows: workers,
+    columns: 1,
+    type: 'i32',
+    staleness,
+    barrierOnly: true,
+  };
 }
 
 export function planRemoteRows(arena: Arena, table: TablePlan, lockStep: boolean): RemoteRowsPlan {

@@ -12,7 +12,7 @@ import { planScratch } from './scratch.ts';
 import { allocateLogs } from '../parameter-server/delta-log.ts';
 import { fillTable } from '../parameter-server/initial.ts';
 import { planReplication } from '#node/engine/parameter-server/replicas/plan';
-import { chooseLag } from '../parameter-server/replicas/rounds.ts';
+import { choosePace } from '../parameter-server/replicas/pace.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
 import { getRowTraffic } from '../program/internals.ts';
 import { countClocks, requireList } from '../program/module.ts';
@@ -338,9 +338,12 @@ export function* planRun(
   const { cluster, tables, audit, resume, stalenessCap: cap = Infinity } = plan;
   if (!cluster || !tables.some(({ access }) => access === 'replicated')) return plan;
   const passClocks = program.passClocks?.(setup) ?? cluster.clocks;
-  const lag = chooseLag(Math.min(cap || 1, ...tables.map(({ policy }) => policy.staleness || 1)));
-  const rounds = { passClocks, firstClock: (resume?.pass ?? 0) * passClocks, audit, cap, lag };
-  const sizes = { hosts: cluster.size, workers: plan.workers };
-  const replication = yield* planReplication(arena, tables, specs, { ...rounds, ...sizes });
+  const staleness = Math.min(cap || 1, ...tables.map(({ policy }) => policy.staleness || 1));
+  const isExplicit = tables.some(
+    ({ id, access }) => access === 'replicated' && (specs[id]!.staleness ?? cap) < Infinity,
+  );
+  const pace = choosePace({ passClocks, hosts: cluster.size }, { staleness, isExplicit });
+  const rounds = { pace, firstClock: (resume?.pass ?? 0) * passClocks, audit, cap };
+  const replication = yield* planReplication(arena, tables, specs, { ...rounds, workers: threads });
   return { ...plan, cluster: { ...cluster, replication } };
 }

@@ -13,7 +13,7 @@ import { findStalenessViolation, countLag, formatViolation, computeLag } from '.
 import type { BoundsChecker } from './bounds.ts';
 import { createFoldContext, type ProgramActorContext, type Views } from './context.ts';
 import type { Gate } from './freshness-gate.ts';
-import { hasPartitions, ledgerTable, toGlobalWorker } from './plan.ts';
+import { hasPartitions, ledgerTable, readsOnlyReplicas, toGlobalWorker } from './plan.ts';
 import { locksPushes } from './record/lock-order.ts';
 import type { RowLocator } from './row-locator.ts';
 import { firstClock } from '#node/engine/runtime/checkpoint/between-passes';
@@ -86,12 +86,14 @@ export function createTableReader(
   const resumedClocks = plan.audit && !plan.scheduled ? firstClock(actor) : 0;
   const auditRead = (clock: number) => {
     const ledger = views.table(ledgerTable);
+    // What replicas have of other hosts is checked by row (row-locator.ts).
+    const isLocal = readsOnlyReplicas(plan) && !gate.isBarrier(clock);
+    const isChecked = (w: number) =>
+      hasPartitions(plan, w) && (!isLocal || (w >= 0 && w < plan.workers));
     const seen = Array.from({ length: workers }, (_, w) =>
-      hasPartitions(plan, w - toGlobalWorker(plan, 0))
-        ? resumedClocks + (ledger.get(w)[0] ?? 0)
-        : clock,
+      isChecked(w - toGlobalWorker(plan, 0)) ? resumedClocks + (ledger.get(w)[0] ?? 0) : clock,
     );
-    countRead(clock, Math.min(...seen));
+    countRead(clock, Math.min(...seen, isLocal ? gate.visibleClock({}) : clock));
     const policy = resolveReadPolicy(readPolicy(plan.tables, plan.policy), gate.isBarrier(clock));
     const violation = findStalenessViolation(policy, { worker, clock, ledger: seen });
     if (violation) throw new SystemError('ERR_STALENESS', formatViolation(violation));

@@ -2,6 +2,7 @@
 import { sumBy } from '../../base/lists.ts';
 import { computeBound } from '../parameter-server/replicas/rounds.ts';
 import { readPolicy } from '../parameter-server/table.ts';
+import { readsOnlyReplicas } from '../runtime/plan.ts';
 import type { RunResult } from './run-result.ts';
 
 const formatCount = (count: number) => count.toLocaleString('en-US');
@@ -12,13 +13,16 @@ export function describeAudit(result: RunResult): string | undefined {
   const { consistency, staleness } = readPolicy(plan.tables, plan.policy);
   if (!plan.audit || plan.scheduled) return undefined;
   const pushes = formatCount(sumBy(stalenessHistogram, Number));
+  const scope = readsOnlyReplicas(plan) ? ' among the threads of the host' : '';
   const checks =
     consistency === 'async'
       ? []
-      : [`${pushes} pushes read within the staleness bound of ${staleness}`];
-  const { tables = [], lag = 0 } = plan.cluster?.replication ?? {};
+      : [`${pushes} pushes read within the staleness bound of ${staleness}${scope}`];
+  const { tables = [], pace } = plan.cluster?.replication ?? {};
   const periods = new Set(tables.flatMap(({ classes }) => classes.map(({ period }) => period)));
-  const bounds = [...periods].sort((a, b) => a - b).map((period) => computeBound(period, lag));
+  const bounds = [...periods]
+    .sort((a, b) => a - b)
+    .map((period) => computeBound(period, pace!.lag));
   if (bounds.length > 0) {
     const reads = `${formatCount(auditedRows)} reads of replicated rows`;
     checks.push(`${reads} were within their classes' bounds of ${bounds.join(', ')} clocks`);

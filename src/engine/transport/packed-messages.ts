@@ -39,7 +39,7 @@ const layouts: readonly Layout[] = [
   { kind: 'shared', numbers: ['run', 'to'], lists: ['ranges'] },
   ...['deltas', 'sums', 'merged'].map((kind) => ({
     kind,
-    numbers: ['run', 'round', 'chunk', 'clock', 'straggler', 'lastClock', 'hash'],
+    numbers: ['run', 'round', 'chunk', 'clock', 'period', 'straggler', 'lastClock', 'hash'],
     lists: [],
   })),
 ];

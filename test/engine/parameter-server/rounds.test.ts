@@ -13,8 +13,8 @@ import {
   countDisjointTrees,
   findTreeNode,
 } from '../../../src/engine/parameter-server/replicas/merge-tree.ts';
+import { choosePace } from '../../../src/engine/parameter-server/replicas/pace.ts';
 import {
-  chooseLag,
   choosePeriod,
   computeBound,
   countHistoryRows,
@@ -48,7 +48,9 @@ test('groupClasses: joins neighbours of equal periods, also across empty groups'
   ]);
 });
 
-test('chooseLag, computeBound: the lag is half the staleness, and adds to a period', () => {
+test('choosePace, computeBound: the lag is half an explicit staleness, and adds to a period', () => {
+  const chooseLag = (staleness: number) =>
+    choosePace({ passClocks: 128, hosts: 2 }, { staleness, isExplicit: true }).lag;
   assert.equal([1, 2, 3, 4, 5].map(chooseLag), [1, 1, 2, 2, 3]);
   assert.equal([computeBound(1, 1), computeBound(8, 1), computeBound(8, 3)], [1, 8, 10]);
 });
@@ -84,6 +86,8 @@ function drawSchedule(prng: Prng): RoundSchedule {
   return { tables, passClocks, clocks, hosts: 2 + prng.below(8), barrier: prng.below(2 * clocks) };
 }
 
+const spanClock = (first: number) => ({ first, last: first + 1 });
+
 /** The rounds that have each position of a table, with repetitions. */
 function listRounds(schedule: RoundSchedule): ReadonlyMap<number, readonly number[][]> {
   const rounds = new Map(
@@ -93,7 +97,7 @@ function listRounds(schedule: RoundSchedule): ReadonlyMap<number, readonly numbe
     ]),
   );
   for (const round of upTo(schedule.clocks))
-    for (const { table, first, count } of planRound(schedule, round).flat())
+    for (const { table, first, count } of planRound(schedule, spanClock(round)).flat())
       for (const i of upTo(count)) rounds.get(table)![first + i]!.push(round);
   return rounds;
 }
@@ -118,19 +122,34 @@ test('planRound: a row is due once in each period, and before a pass, a barrier 
   });
 });
 
+test('planRound: a round of several clocks has the due rows of each, once', () => {
+  fuzz({ seeds: 150 }, (seed) => {
+    const prng = createPrng(seed, 5);
+    const schedule = { ...drawSchedule(prng), clocks: Infinity, barrier: 0 };
+    const first = prng.below(3 * schedule.passClocks);
+    const clocks = 1 + prng.below(schedule.passClocks - (first % schedule.passClocks));
+    const listRows = (span: { first: number; last: number }) =>
+      planRound(schedule, span)
+        .flat()
+        .flatMap(({ table, first, count }) => upTo(count).map((i) => `${table} ${first + i}`));
+    const single = upTo(clocks).flatMap((i) => listRows(spanClock(first + i)));
+    assert.equal(listRows({ first, last: first + clocks }).sort(), [...new Set(single)].sort());
+  });
+});
+
 test('planRound: no segment mixes positions with and without a history', () => {
   fuzz({ seeds: 150 }, (seed) => {
     const schedule = drawSchedule(createPrng(seed, 4));
     const ends = new Map(schedule.tables.map((table) => [table.id, table.historyRows]));
     for (const round of upTo(schedule.clocks))
-      for (const { table, first, count } of planRound(schedule, round).flat())
+      for (const { table, first, count } of planRound(schedule, spanClock(round)).flat())
         assert.ok(first >= ends.get(table)! || first + count <= ends.get(table)!);
   });
 });
 
 function measureChunks(schedule: RoundSchedule, round: number): readonly number[] {
   const rowBytes = new Map(schedule.tables.map(({ id, recordBytes }) => [id, recordBytes]));
-  return planRound(schedule, round).map((chunk) =>
+  return planRound(schedule, spanClock(round)).map((chunk) =>
     sumBy(chunk, ({ table, count }) => count * rowBytes.get(table)!),
   );
 }
@@ -158,7 +177,7 @@ test('planRound: a round has no more chunks than its rows need, and at least one
   const tables = [
     { id: 0, recordBytes: 9, classes: [{ first: 0, last: 5, period: 4 }], historyRows: 5 },
   ];
-  assert.equal(planRound({ tables, passClocks: 4, clocks: 4, hosts: 2 }, 0), [[]]);
+  assert.equal(planRound({ tables, passClocks: 4, clocks: 4, hosts: 2 }, spanClock(0)), [[]]);
 });
 
 test('planRound: beyond the fan-in, more hosts do not cut a round into more chunks', () => {
@@ -169,7 +188,7 @@ test('planRound: beyond the fan-in, more hosts do not cut a round into more chun
     clocks: 4,
   };
   assert.equal(
-    [8, 16, 64, 257].map((hosts) => planRound({ ...schedule, hosts }, 0).length),
+    [8, 16, 64, 257].map((hosts) => planRound({ ...schedule, hosts }, spanClock(0)).length),
     [8, 8, 8, 8],
   );
 });
@@ -200,6 +219,10 @@ test('findTreeNode: shallow trees span all hosts, which take equal turns in them
   }
 });
 
+/** A round for each clock. */
+const pace = choosePace({ passClocks: 1, hosts: 2 }, { staleness: 1, isExplicit: true });
+const stop = Infinity;
+
 type Event = { readonly from: number; readonly to: number; readonly input: ExchangeInput };
 
 /** Delivers clocks and messages in a random order, one host's much later, and checks each output against the history. */
@@ -210,14 +233,24 @@ function runExchange(prng: Prng): void {
     1 + prng.below(3),
   ];
   const counts = upTo(6).map(() => 1 + prng.below(pickOne(prng, [2, size > 5 ? 12 : 40])));
-  const countChunks = (round: number) => counts[round - firstClock]!;
+  const countChunks = (round: number) => counts[round]!;
   const [ranks, slow] = [upTo(size), prng.below(size + 1)];
-  const config = { size, firstClock, window: perLink * countDisjointTrees(size), countChunks };
+  const config = {
+    size,
+    firstClock,
+    pace,
+    window: perLink * countDisjointTrees(size),
+    countChunks: ({ first }: { first: number }) => countChunks(first - firstClock),
+  };
   const hosts = ranks.map((rank) => new ReplicaExchange({ ...config, rank }));
-  const [finished, advanced] = [ranks.map(() => firstClock), ranks.map(() => firstClock)];
+  const [finished, advanced] = [ranks.map(() => 0), ranks.map(() => 0)];
   const history = new Set<string>();
   const events: Event[] = ranks.flatMap((to) =>
-    counts.map((_, i) => ({ from: to, to, input: { kind: 'clock', clock: firstClock + i + 1 } })),
+    counts.map((_, i) => ({
+      from: to,
+      to,
+      input: { kind: 'clock', clock: firstClock + i + 1, stop },
+    })),
   );
   const send = (from: number, to: number, input: ExchangeInput) => {
     events.push({ from, to, input });
@@ -232,7 +265,7 @@ function runExchange(prng: Prng): void {
       history.has(`${kind} ${host} ${round} ${chunk}`);
     if (output.kind === 'advance') {
       const round = advanced[rank]!++;
-      assert.is(output.clock, round + 1);
+      assert.is(output.clock, firstClock + round + 1);
       return assert.ok(upTo(countChunks(round)).every((i) => has('applied', rank, round, i)));
     }
     const { kind, round, chunk, node } = output;
@@ -248,22 +281,22 @@ function runExchange(prng: Prng): void {
     } else {
       assert.ok(ranks.every((host) => has('reduce', host, round, chunk)));
       for (const to of node.children) send(rank, to, { kind: 'merged', round, chunk });
-      events.push({ from: rank, to: rank, input: { kind: 'applied', round, chunk } });
+      events.push({ from: rank, to: rank, input: { kind: 'applied', round, chunk, period: 1 } });
     }
   };
   while (events.length > 0) {
     const i = prng.below(events.length);
     if (events[i]!.to === slow && prng.below(20) > 0) continue;
     const { from, to, input } = events.splice(i, 1)[0]!;
-    if (input.kind === 'clock') finished[to] = Math.max(finished[to]!, input.clock);
+    if (input.kind === 'clock') finished[to] = Math.max(finished[to]!, input.clock - firstClock);
     if (input.kind === 'deltas')
       history.add(`${from === to ? 'packed' : 'got'} ${from} ${input.round} ${input.chunk}`);
     if (input.kind === 'applied') history.add(`applied ${to} ${input.round} ${input.chunk}`);
     for (const output of hosts[to]!.step(input)) carryOut(to, output);
   }
   for (const rank of ranks) {
-    assert.is(advanced[rank], firstClock + counts.length, hosts[rank]!.toString());
-    assert.is(hosts[rank]!.clock, advanced[rank]);
+    assert.is(advanced[rank], counts.length, hosts[rank]!.toString());
+    assert.is(hosts[rank]!.clock, firstClock + counts.length);
   }
 }
 
@@ -273,7 +306,7 @@ test('ReplicaExchange: in any order of messages, each chunk is merged once, and 
 
 test('ReplicaExchange: messages that break the protocol fail an assertion', () => {
   const step = (...inputs: ExchangeInput[]) => {
-    const config = { rank: 1, size: 2, firstClock: 0, window: 4, countChunks: () => 3 };
+    const config = { rank: 1, size: 2, firstClock: 0, pace, window: 4, countChunks: () => 3 };
     const exchange = new ReplicaExchange(config);
     return () => inputs.forEach((input) => exchange.step(input));
   };
@@ -282,18 +315,18 @@ test('ReplicaExchange: messages that break the protocol fail an assertion', () =
   assert.throws(step({ kind: 'deltas', round: 0, chunk: 0, from: 0 }), /to the parent/);
   assert.throws(step(merged), /this host's deltas/);
   const packed = [
-    { kind: 'clock', clock: 1 },
+    { kind: 'clock', clock: 1, stop },
     { ...merged, kind: 'deltas', from: 1 },
   ] as const;
   assert.not.throws(step(...packed, merged));
   assert.throws(step(...packed, merged, merged), /this host's deltas/);
-  assert.throws(step(...packed, { ...merged, kind: 'applied' }), /only a merged chunk/);
+  assert.throws(step(...packed, { ...merged, kind: 'applied', period: 1 }), /only a merged chunk/);
 });
 
 test('ReplicaExchange: a host waits for its missing children, and then for its parent', () => {
-  const config = { rank: 1, size: 11, firstClock: 0, window: 4, countChunks: () => 1 };
+  const config = { rank: 1, size: 11, firstClock: 0, pace, window: 4, countChunks: () => 1 };
   const exchange = new ReplicaExchange(config);
-  exchange.step({ kind: 'clock', clock: 1 });
+  exchange.step({ kind: 'clock', clock: 1, stop });
   const awaited = [1, 9, 10].map((from) => {
     exchange.step({ kind: 'deltas', round: 0, chunk: 0, from });
     return exchange.awaited;

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
+import { upTo } from '../../../src/base/lists.ts';
 import { planRound } from '../../../src/engine/parameter-server/replicas/rounds.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import type { SimulatedHost } from '../../../src/engine/simulator/simulated-host.ts';
@@ -13,6 +14,7 @@ import {
   drawReplicaPlan,
   listUses,
   runReplicas,
+  type ReplicaPlan,
 } from '../../helpers/replica-fuzz.ts';
 
 const sortLags = (lags: ReadonlyMap<number, number>) => [...lags].sort(([a], [b]) => a - b);
@@ -37,6 +39,60 @@ for (const consistency of ['ssp', 'essp', 'auto', 'async'] as const) {
     }
   });
 }
+
+/** Equal hosts, whose link has a round trip of `roundTripMs`. A clock takes about 1 ms. */
+function planDelay(hosts: number, roundTripMs: number, more: Partial<ReplicaPlan> = {}) {
+  const faults = { ...noFaults, link: { ...noFaults.link, latencyMs: roundTripMs / 2 } };
+  const tables = [{ ...createTable(7, hosts), uses: [1e6, ...listUses(6)] }];
+  const sizes = { partitions: hosts, passClocks: 128, barrierEvery: 128 };
+  const policy = { consistency: 'essp', staleness: more.stalenessCap ?? 1 } as const;
+  const ones = upTo(hosts).fill(1);
+  return createPlan(ones, { tables, ...sizes, pushMs: ones, policy, faults, ...more });
+}
+
+/** Runs and checks a plan. */
+function countRounds(plan: ReplicaPlan) {
+  let rounds = 0;
+  const plant = (host: SimulatedHost) => {
+    const receive = host.packet.bind(host);
+    host.packet = (from, packet) => {
+      rounds = Math.max(rounds, 1 + ((packet.header as { round?: number }).round ?? 0));
+      receive(from, packet);
+    };
+  };
+  const { findings, lags, clocks } = runReplicas(plan, { plant });
+  assert.equal(findings, []);
+  return { rounds, lags, clocks };
+}
+
+test('replicated tables: the slower the link, the more clocks a round covers, also under --audit', () => {
+  for (const audit of [false, true]) {
+    const [fast, slow, slowest] = [0.1, 6, 100].map(
+      (ms) => countRounds(planDelay(2, ms, { audit })).rounds,
+    );
+    assert.ok(fast! > 192 && slow! < 128 && slowest! < 48, `${fast}, ${slow}, ${slowest} rounds`);
+  }
+});
+
+test('replicated tables: long rounds keep an explicit staleness, barriers and early ends', () => {
+  for (const hosts of [2, 3])
+    for (const stalenessCap of [1, 6, 40]) {
+      const { lags, rounds } = countRounds(planDelay(hosts, 60, { stalenessCap, audit: true }));
+      assert.ok(Math.max(...lags.values()) <= stalenessCap);
+      assert.is(rounds === 256, stalenessCap === 1);
+    }
+  for (const barrierEvery of [7, 50])
+    assert.is(countRounds(planDelay(2, 60, { barrierEvery })).lags.get(0), 0);
+  for (const [endAt, clocks] of [
+    [3, 128],
+    [124, 128],
+    [126, 256],
+  ])
+    assert.is(
+      countRounds(planDelay(2, 60, { barrierEvery: NaN, passes: 3, endAt })).clocks,
+      clocks,
+    );
+});
 
 test('replicated tables: an explicit staleness caps every row, also of a table that declares more', () => {
   for (const threads of [[3], [1, 2]])
@@ -104,16 +160,16 @@ test('replicated tables: a crashed host ends the others with ERR_PEER_LOST', () 
 });
 
 test('replicated tables: a round of more chunks than the window arrives over a slow link', () => {
-  const tables = [createTable(6000, 2, 1000), { ...createTable(9, 2), name: 'small' }];
+  const tables = [createTable(20_000, 2, 1000), { ...createTable(9, 2), name: 'small' }];
   const link = { ...noFaults.link, latencyMs: 1, jitterMs: 3, bytesPerMs: 20_000 };
   const faults = { ...noFaults, link, resets: [{ a: 0, b: 1, atMs: 90 }] };
-  const plan = createPlan([1, 1], { tables, partitions: 2, passClocks: 3, passes: 1, faults });
+  const plan = createPlan([1, 1], { tables, partitions: 2, passClocks: 1, passes: 1, faults });
   const { hosts, maxQueuedBytes } = checkReplicas({ ...plan, sliceMs: 0 });
-  const { replicaChunksPerLink, replicaChunkBytesMax } = limits;
-  const schedule = { ...hosts[1]!.plan.cluster!.replication!, clocks: 3, hosts: 2 };
-  assert.ok(planRound(schedule, 0).length > 2 * 2 * replicaChunksPerLink);
+  const { replicaChunksMax, replicaChunkBytesMax } = limits;
+  const schedule = { ...hosts[1]!.plan.cluster!.replication!, passClocks: 1, clocks: 1, hosts: 2 };
+  assert.ok(planRound(schedule, { first: 0, last: 1 }).length > 2 * replicaChunksMax);
   // A link has this host's deltas and its merged chunks; one more chunk covers bits and headers.
-  const bound = (2 * replicaChunksPerLink + 1) * replicaChunkBytesMax;
+  const bound = (replicaChunksMax + 1) * replicaChunkBytesMax;
   assert.ok(maxQueuedBytes > replicaChunkBytesMax && maxQueuedBytes <= bound, `${maxQueuedBytes}`);
 });
 

@@ -28,6 +28,7 @@ const sums: Required<ReplicaMessage> = {
   round: 2047,
   chunk: 0,
   clock: 2048,
+  period: 16,
   straggler: 63,
   lastClock: 0,
   hash: 2 ** 32 - 1,

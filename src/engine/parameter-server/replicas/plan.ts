@@ -7,7 +7,7 @@ import { allocateCleared, type Arena } from '../../memory/arena.ts';
 import { countHistoryBytes } from '../../memory/bindings/tables/replicas.ts';
 import { getThreadKernels } from '../../memory/kernels.ts';
 import type { TablePlan, TableSpec } from '../types.ts';
-import { countDisjointTrees } from './merge-tree.ts';
+import type { Pace } from './pace.ts';
 import {
   choosePeriod,
   computeBound,
@@ -34,17 +34,16 @@ export type ReplicatedTable = ExchangedTable & {
 };
 
 export type ReplicationPlan = {
+  readonly pace: Pace;
   readonly tables: readonly ReplicatedTable[];
-  readonly passClocks: number;
   readonly firstClock: number;
-  /** The clocks that a worker may begin while a round is under way. */
-  readonly lag: number;
+  /** Address of an i32: the clock at which the round under way ends. */
+  readonly roundEnd: number;
   /** It has a slot for each chunk under way. */
   readonly board: TaskBoardPlan;
 };
 
-type Request = Pick<ReplicationPlan, 'passClocks' | 'firstClock' | 'lag'> & {
-  readonly hosts: number;
+type Request = Pick<ReplicationPlan, 'pace' | 'firstClock'> & {
   readonly workers: number;
   readonly audit: boolean;
   /** The largest staleness bound of any row. */
@@ -99,7 +98,7 @@ function* planTable(
   arena: Arena,
   table: TablePlan,
   { uses, staleness = Infinity }: TableSpec,
-  { passClocks, firstClock, lag, audit: isAudited, cap }: Request,
+  { pace: { passClocks, lag }, firstClock, audit: isAudited, cap }: Request,
 ): Steps<ReplicatedTable> {
   const { id, rows, rowBytes, columns, accumulators } = table;
   const { order, hash, groups } =
@@ -144,11 +143,7 @@ export function* planReplication(
   const planned: ReplicatedTable[] = [];
   for (const table of tables.filter(({ access }) => access === 'replicated'))
     planned.push(yield* planTable(arena, table, specs[table.id]!, request));
-  const { passClocks, firstClock, lag, hosts, workers } = request;
-  const board = planTaskBoard(
-    arena,
-    limits.replicaChunksPerLink * countDisjointTrees(hosts),
-    workers,
-  );
-  return { tables: planned, passClocks, firstClock, lag, board };
+  const { pace, firstClock, workers } = request;
+  const board = planTaskBoard(arena, limits.replicaChunksMax, workers);
+  return { tables: planned, pace, firstClock, roundEnd: allocateCleared(arena, 4), board };
 }

@@ -1,16 +1,13 @@
-// Which rows of the replicated tables hosts exchange after each clock. Every host computes the same, so no row numbers are sent.
+// Which rows of the replicated tables hosts exchange in a round. Every host computes the same, so no row numbers are sent.
 //
 // A table's rows are ordered by descending use, and a frequency class is a range of that order. After each clock one of `period`
-// slices of a class is due, and before a new pass or a barrier all of it. Workers may begin `lag` more clocks meanwhile:
+// slices of a class is due, and before a new pass or a barrier all of it. A round has the due rows of all its clocks (pace.ts):
 //
-//   update in clock u ──▶ round u + period − 1 at the latest ──▶ applied before clock u + period + lag begins
+//   update in clock u ──▶ due after clock u + period − 1 at the latest ──▶ applied before clock u + period + lag begins
 import { limits } from '../../../base/limits.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import { countDisjointTrees } from './merge-tree.ts';
-
-/** Half of a run's staleness is slack for slow hosts, and the other half is left for the periods. */
-export const chooseLag = (staleness: number): number => Math.ceil(staleness / 2);
 
 /** The staleness bound of a class. */
 export const computeBound = (period: number, lag: number): number => period + lag - 1;
@@ -65,16 +62,21 @@ export function groupClasses(
   return classes;
 }
 
-function listDueRows({ classes }: ExchangedTable, schedule: RoundSchedule, round: number) {
+function listDueRows({ classes }: ExchangedTable, schedule: RoundSchedule, span: Range): Range[] {
   const { passClocks, clocks, barrier } = schedule;
-  const step = round % passClocks;
-  if (step === passClocks - 1 || round + 1 === clocks || round + 1 === barrier)
+  if (span.last % passClocks === 0 || span.last === clocks || span.last === barrier)
     return [{ first: 0, last: classes.at(-1)!.last }];
   return classes
     .filter(({ period }) => period < passClocks)
-    .map(({ first, last, period }) => {
-      const slice = splitRange(last - first, period, step % period);
-      return { first: first + slice.first, last: first + slice.last };
+    .flatMap(({ first, last, period }) => {
+      if (span.last - span.first >= period) return [{ first, last }];
+      const [from, to] = [span.first, span.last].map((clock) => (clock % passClocks) % period);
+      const locate = (slice = 0) => first + splitRange(last - first, period, slice).first;
+      if (from! < to!) return [{ first: locate(from), last: locate(to) }];
+      return [
+        { first, last: locate(to) },
+        { first: locate(from), last },
+      ];
     });
 }
 
@@ -91,10 +93,10 @@ export function countHistoryRows(classes: readonly FrequencyClass[]): number {
   return Math.min(classes.at(-1)!.last, Math.max(1024, period === 1 ? last : 0));
 }
 
-/** The chunks of the round after clock `round`. There is at least one, so that even an empty round waits for all hosts. */
-export function planRound(schedule: RoundSchedule, round: number): readonly Chunk[] {
+/** The chunks of the round that covers `span`. There is at least one, so that even an empty round waits for all hosts. */
+export function planRound(schedule: RoundSchedule, span: Range): readonly Chunk[] {
   const { tables, hosts } = schedule;
-  const due = tables.map((table) => ({ table, ranges: listDueRows(table, schedule, round) }));
+  const due = tables.map((table) => ({ table, ranges: listDueRows(table, schedule, span) }));
   const bytes = sumBy(
     due,
     ({ table, ranges }) => table.recordBytes * sumBy(ranges, ({ first, last }) => last - first),

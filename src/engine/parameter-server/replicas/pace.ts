@@ -1,0 +1,65 @@
+// How many clocks a round of the replicated tables covers, and how far workers run ahead of it. The slower the rounds are, the
+// more clocks each covers: an adaptive communication period (Wang and Joshi 2019). Pure.
+//
+//   clocks   … applied │ the round under way: ≤ maxPeriod │ computed meanwhile: ≤ overlap │
+//                      └────────────────────────── ≤ lag + 1 ────────────────────────────┘
+import type { Range } from '../../../base/ranges.ts';
+
+export type Pace = {
+  readonly passClocks: number;
+  readonly maxPeriod: number;
+  readonly overlap: number;
+  /** A worker may begin clock c when the rounds of c − lag clocks have been applied. */
+  readonly lag: number;
+  /** The lag at the start of a training and at the end of each pass. It changes by 1 in `rampClocks` clocks. */
+  readonly endLag: number;
+  readonly rampClocks: number;
+};
+
+const [periodMax, endLagMax, rampClocksMax] = [16, 4, 4];
+
+/**
+ * Half of an explicit staleness is lag, and the other half is left for the periods of rare rows. Otherwise the lag is as long as
+ * accuracy allows. All hosts correct the same error, so a late merge overshoots, and the more so the more hosts there are. They
+ * tolerate a long period, but hardly any overlap: its steps correct once more what the round under way has corrected.
+ */
+export function choosePace(
+  { passClocks, hosts }: Readonly<Record<'passClocks' | 'hosts', number>>,
+  { staleness, isExplicit }: { readonly staleness: number; readonly isExplicit: boolean },
+): Pace {
+  const fit = (clocks: number) => Math.max(1, Math.min(periodMax, Math.floor(clocks)));
+  const least = Math.ceil(staleness / 2);
+  const maxPeriod = fit(passClocks / (4 * hosts));
+  const overlap = isExplicit ? least : Math.max(least, fit(passClocks / hosts ** 3));
+  const lag = isExplicit ? least : maxPeriod + overlap - 1;
+  const ramp = {
+    endLag: Math.min(least, endLagMax),
+    rampClocks: Math.min(hosts - 1, rampClocksMax),
+  };
+  return { passClocks, maxPeriod, overlap, lag, ...ramp };
+}
+
+/** Copies drift apart fastest at the start. And any pass may be the last, after which nothing corrects an overshoot. */
+function computeLag({ passClocks, lag, endLag, rampClocks }: Pace, clock: number): number {
+  const distance = Math.min(clock, passClocks - 1 - (clock % passClocks));
+  return Math.min(lag, endLag + Math.floor(distance / rampClocks));
+}
+
+/** True if a worker may begin `clock` while the round of `span` is not applied yet. */
+export const mayBegin = (pace: Pace, span: Range, clock: number): boolean =>
+  clock < span.last + pace.overlap && clock - span.first <= computeLag(pace, clock);
+
+/** The clocks of a round: at most `period`, within one pass, and leaving room to compute the next ones meanwhile. */
+export function planSpan(pace: Pace, first: number, period: number): Range {
+  let last = first + 1;
+  const fits = (clocks: number) =>
+    clocks <= period && clocks + Math.min(clocks, pace.overlap) <= computeLag(pace, last) + 1;
+  while (last % pace.passClocks !== 0 && fits(last + 1 - first)) last += 1;
+  return { first, last };
+}
+
+/** The period that a host asks for, if its workers have finished `clock` clocks when the round of `span` ends. */
+export function adaptPeriod(pace: Pace, period: number, span: Range, clock: number): number {
+  const shorter = Math.max(1, clock - span.last, Math.floor(0.75 * period));
+  return Math.min(pace.maxPeriod, mayBegin(pace, span, clock) ? shorter : 2 * period);
+}
