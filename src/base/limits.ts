@@ -388,7 +388,7 @@ export const limits = {
   gateWaitMs: 20,
   /** The same for a worker that waits for work or for its mailbox. Both wake it, as a stop request does. */
   idleWaitMs: 1_000,
-  /** Steps shorter than `sharedStepNs` run on one worker. Longer steps get one worker per `workerStepNs` of work. */
+  /** Steps shorter than `sharedStepNs` run on one worker. In a long run, two `workerStepNs` suffice for several. */
   sharedStepNs: 3_000_000,
   workerStepNs: 400_000,
   /** Time that each further worker adds to a job: the main thread starts and ends them one after the other. */
@@ -398,8 +398,9 @@ export const limits = {
    * first start and compile its code.
    */
   workerStartNs: 1_000_000_000,
-  /** Spin iterations (about 30 µs in total) before a thread with a core of its own waits on a futex. */
+  /** Spin iterations of about 5 ns before a thread with a core of its own waits on a futex: the most, and the fewest. */
   gateSpins: 20_000,
+  gateSpinsMin: 2_500,
   /** Header of one frame between hosts, MessagePack. */
   frameHeaderBytesMax: 32 * KiB,
   /** Payload of one frame between hosts: larger data is sent in chunks. */

@@ -59,9 +59,20 @@ export function countFittingThreads(threads: number, fits: (threads: number) => 
   return count;
 }
 
-/** Number of workers, at most `threads`, that have enough to do in a step. `stepNs`: time of the step on one thread. */
-const countBusyWorkers = (stepNs: number, threads: number): number =>
-  Math.max(1, Math.min(threads, Math.floor(stepNs / limits.workerStepNs)));
+/** What each worker adds to a step: the scheduler writes its work and reads its report, one worker after the other. */
+const workerMessageNs = 25_000;
+
+/** The number of workers n, at most `threads`, that minimizes a step's time: stepNs / n + n × a worker's messages. */
+export function countBusyWorkers(stepNs: number, threads: number): number {
+  if (stepNs < 2 * limits.workerStepNs) return 1;
+  return Math.min(threads, Math.floor(Math.sqrt(stepNs / workerMessageNs)));
+}
+
+/** The number near `workers`, at most `threads`, that gives all workers equally many tasks. A step waits for the one with most. */
+export function evenOutWorkers(workers: number, tasks: number, threads: number): number {
+  if (workers >= Math.min(tasks, threads)) return Math.min(tasks, threads);
+  return Math.min(threads, Math.ceil(tasks / Math.round(tasks / workers)));
+}
 
 /**
  * Number of workers, at most `threads`, for a run. `stepNs`: time of a step on one thread. More workers are not always

@@ -7,6 +7,7 @@ import {
   chooseThreadCount,
   chooseWorkerCount,
   chooseWorkersForShortSteps,
+  evenOutWorkers,
 } from '../../src/base/threads.ts';
 
 const [MB, GB] = [2 ** 20, 2 ** 30];
@@ -89,17 +90,30 @@ test('threads: the count is capped by cores, memory and file size, and is at lea
 });
 
 test('threads: the worker count grows with the cost of a step', () => {
-  const { sharedStepNs, workerStepNs } = limits;
+  const { sharedStepNs } = limits;
   for (const [stepNs, workers] of [
     [0, 1],
     [sharedStepNs - 1, 1],
-    [sharedStepNs, Math.floor(sharedStepNs / workerStepNs)],
-    [20 * workerStepNs, 20],
+    [sharedStepNs, 10],
+    [4 * sharedStepNs, 21],
     [Infinity, 64],
   ] as const) {
     assert.is(chooseWorkerCount(stepNs, 64), workers, `${stepNs} ns`);
     assert.is(chooseWorkerCount(stepNs, 1), 1, 'never more than there are threads');
   }
+});
+
+test('threads: no worker is without a task, and their shares are even', () => {
+  for (const [workers, tasks, threads, expected] of [
+    [1, 16, 64, 1],
+    [2, 3, 2, 2],
+    [10, 16, 64, 8],
+    [11, 16, 64, 16],
+    [11, 16, 12, 12],
+    [50, 16, 64, 16],
+    [37, 128, 64, 43],
+  ] as const)
+    assert.is(evenOutWorkers(workers, tasks, threads), expected, `${workers} for ${tasks}`);
 });
 
 test('threads: short steps run in parallel only if the gain covers thread startup', () => {
@@ -110,7 +124,7 @@ test('threads: short steps run in parallel only if the gain covers thread startu
     [enough - 1, 2, 2, 1],
     [enough, 2, 1, 1],
     [1e9, 1.9, 2, 1],
-    [enough, 3.5, 64, 3],
+    [enough, 3.5, 64, 7],
     [1, 100, 64, 1],
     [0, 100, 64, 1],
   ] as const) {

@@ -40,16 +40,15 @@ export type Component = { readonly rows: Int32Array; readonly centre: readonly n
 const countRows = (components: readonly Component[]) =>
   sumBy(components, ({ rows }) => rows.length);
 
+/** A component's rows, and its part of the embedding. */
+export type Region = Box & { readonly rows: Int32Array };
+
 /**
  * Divides a box among components, in proportion to their rows: it cuts the longest side, with the components in their
  * order along that axis. So none overlap, even if they have the same centre, and a few outliers take little room.
  */
-export function* divideBox(
-  box: Box,
-  components: readonly Component[],
-  use: (rows: Int32Array, box: Box) => Steps,
-): Steps {
-  if (components.length === 1) return yield* use(components[0]!.rows, box);
+export function* divideBox(box: Box, components: readonly Component[]): Steps<Region[]> {
+  if (components.length === 1) return [{ ...box, rows: components[0]!.rows }];
   const { corner, sides } = box;
   const axis = sides.indexOf(Math.max(...sides));
   const sorted = yield* sortListInSteps(components, (p, q) => p.centre[axis]! - q.centre[axis]!);
@@ -58,10 +57,10 @@ export function* divideBox(
   while (cut < sorted.length - 1 && 2 * below + sorted[cut]!.rows.length < total)
     below += sorted[cut++]!.rows.length;
   const side = (sides[axis]! * below) / total;
-  yield* divideBox({ corner, sides: sides.with(axis, side) }, sorted.slice(0, cut), use);
+  const lower = yield* divideBox({ corner, sides: sides.with(axis, side) }, sorted.slice(0, cut));
   const rest = {
     corner: corner.with(axis, corner[axis]! + side),
     sides: sides.with(axis, sides[axis]! - side),
   };
-  yield* divideBox(rest, sorted.slice(cut), use);
+  return lower.concat(yield* divideBox(rest, sorted.slice(cut)));
 }

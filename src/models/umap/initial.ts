@@ -5,14 +5,16 @@ import { runCooperatively } from '../../base/run-cooperatively.ts';
 import { forEachInSteps, type Steps } from '../../base/steps.ts';
 import { minPartitions, singleHostWorld } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
+import { allocateCleared } from '../../engine/memory/arena.ts';
 import type { Session, TrainRequest } from '../core/model.ts';
-import { allocateArray, f32 } from '../core/solver/buffers.ts';
+import { allocateArray, f32, f64 } from '../core/solver/buffers.ts';
 import { defaultLimits, trainComponents } from '../factors/pca/train.ts';
 import { project } from '../factors/project.ts';
-import { divideBox, findComponents, type Box, type Component } from './components.ts';
+import { divideBox, findComponents, type Box, type Component, type Region } from './components.ts';
 import type { FuzzyGraph } from './fuzzy-graph.ts';
 import type { UmapOptions } from './options.ts';
-import { embedSpectrally, prepareSpectral } from './spectral.ts';
+import { embedSpectrally } from './spectral-program.ts';
+import { countBlockColumns } from './spectral.ts';
 
 type Request = TrainRequest<Samples, UmapOptions>;
 type Coordinates = (row: number, axis: number) => number;
@@ -54,8 +56,8 @@ async function projectRows(session: Session, request: Request): Promise<Coordina
 
 /** Stretches the rows' coordinates over a box. An axis on which they do not differ gets random ones. */
 function* fillBox(
-  { embedding, prng }: Target,
-  { rows, corner, sides }: Box & { readonly rows: Int32Array },
+  { embedding, draw }: { readonly embedding: Float32Array; readonly draw: Coordinates },
+  { rows, corner, sides }: Region,
   read: Coordinates = () => 0,
 ): Steps {
   for (const [axis, length] of sides.entries()) {
@@ -67,7 +69,7 @@ function* fillBox(
     });
     const varies = low < high && Number.isFinite(high - low);
     yield* forEachInSteps(rows.length, 8, (i) => {
-      const [row, random] = [rows[i]!, prng.uniform()];
+      const [row, random] = [rows[i]!, draw(rows[i]!, axis)];
       const share = varies ? (read(row, axis) - low) / (high - low) : random;
       embedding[row * sides.length + axis] = corner[axis]! + length * share + jitter * random;
     });
@@ -86,6 +88,32 @@ function* locateComponents(lists: readonly Int32Array[], axes: number, read: Coo
   return components;
 }
 
+/** A component with fewer rows is not embedded spectrally: SGD untangles it from any start. */
+const fillsBlock = ({ length }: Int32Array, axes: number) => length > 2 * countBlockColumns(axes);
+
+/** Draws the components' first blocks, and the numbers for `fillBox`. */
+function* drawStarts({ host }: Session, regions: readonly Region[], { embedding, prng }: Target) {
+  const axes = regions[0]!.sides.length;
+  const width = countBlockColumns(axes);
+  const start = allocateCleared(host.arena, 4 * (embedding.length / axes) * width);
+  const [block, randoms] = [
+    host.arena.f32.subarray(start / 4),
+    allocateArray(host, f64(embedding.length)),
+  ];
+  for (const { rows } of regions) {
+    yield* forEachInSteps(fillsBlock(rows, axes) ? rows.length : 0, 8 * width, (i) => {
+      for (let j = 1; j < width; j++) block[rows[i]! * width + j] = prng.uniform() - 0.5;
+    });
+    for (const axis of upTo(axes))
+      yield* forEachInSteps(
+        rows.length,
+        8,
+        (i) => (randoms[rows[i]! * axes + axis] = prng.uniform()),
+      );
+  }
+  return { start, draw: (row: number, axis: number) => randoms[row * axes + axis]! };
+}
+
 /** Embeds each connected component by itself. The principal components of the data arrange them. */
 async function fillSpectrally(
   session: Session,
@@ -100,11 +128,23 @@ async function fillSpectrally(
   const lists = await runCooperatively(findComponents(host, graph), signal);
   const read = lists.length > 1 ? await projectRows(session, request) : () => 0;
   const components = await runCooperatively(locateComponents(lists, nComponents, read), signal);
-  const spectral = await runCooperatively(prepareSpectral(host, graph, nComponents), signal);
-  const steps = divideBox(box, components, function* (rows, own) {
-    yield* fillBox(target, { rows, ...own }, yield* embedSpectrally(spectral, rows, target.prng));
+  const regions = await runCooperatively(divideBox(box, components), signal);
+  const { start, draw } = await runCooperatively(drawStarts(session, regions, target), signal);
+  const blocks = await embedSpectrally(session, {
+    data: request.data,
+    graph,
+    dimensions: nComponents,
+    components: lists.filter((rows) => fillsBlock(rows, nComponents)),
+    start,
   });
-  await runCooperatively(steps, signal);
+  const width = countBlockColumns(nComponents);
+  for (const region of regions) {
+    const block = blocks.get(region.rows);
+    const readBlock: Coordinates = (row, axis) =>
+      host.arena.f32[block! / 4 + row * width + 1 + axis]!;
+    const steps = fillBox({ ...target, draw }, region, block === undefined ? undefined : readBlock);
+    await runCooperatively(steps, signal);
+  }
 }
 
 /** Returns `nComponents` coordinates for each row, in the arena. */
@@ -122,7 +162,8 @@ export async function initializeEmbedding(
   else {
     const read = init === 'pca' ? await projectRows(session, request) : undefined;
     const rows = new Int32Array(graph.rows).map((_, row) => row);
-    await runCooperatively(fillBox(target, { rows, ...box }, read), signal);
+    const draw = () => target.prng.uniform();
+    await runCooperatively(fillBox({ embedding, draw }, { rows, ...box }, read), signal);
   }
   host.arena.release(mark);
   return embedding;

@@ -24,14 +24,14 @@ type NeighbourGraph = Awaited<ReturnType<typeof buildNeighbourGraph>>;
 /** Nanoseconds of one attraction or repulsion. */
 const forceNs = 8;
 
-/** Approximate nanoseconds of a clock on one thread. A row has about 2 log₂ k edges that are due in an epoch. */
-const estimateClockNs = (rows: number, { nNeighbors, negativeSampleRate }: UmapOptions) =>
-  (forceNs * rows * 2 * Math.log2(nNeighbors) * (1 + negativeSampleRate)) / epochClocks;
+/** Approximate nanoseconds of an epoch on one thread. A row has about 2 log₂ k edges that are due in it. */
+const estimateEpochNs = (rows: number, { nNeighbors, negativeSampleRate }: UmapOptions) =>
+  forceNs * rows * 2 * Math.log2(nNeighbors) * (1 + negativeSampleRate);
 
 function runLayout(session: Session, request: Request, options: LayoutOptions) {
   const { data, randomState, audit, policy, stalenessCap } = request;
   const { partitions = sumBy(session.world.threads) } = request;
-  const stepNs = estimateClockNs(data.rows, request.options);
+  const stepNs = estimateEpochNs(data.rows, request.options);
   return run(session, umapLayout, {
     data,
     options,
@@ -41,7 +41,7 @@ function runLayout(session: Session, request: Request, options: LayoutOptions) {
     policy,
     stalenessCap,
     stepNs,
-    steps: request.options.epochs * epochClocks,
+    steps: options.maxIter,
   });
 }
 

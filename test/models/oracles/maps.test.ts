@@ -239,6 +239,14 @@ test('umap: a randomState gives one embedding on any threads', async () => {
   assert.not.equal(other.embedding, one.embedding);
 });
 
+test('umap: threads that share a large component and claim small ones give the start of one thread', async () => {
+  const X = drawRows(4000, 2).map(([u, v], i) => [u! + (i < 3700 ? 0 : 10 * (1 + (i % 3))), v!]);
+  // Many dimensions make a product long enough to be divided.
+  const options = { nComponents: 20, nEpochs: 1, randomState: 1 };
+  const [one, four] = [await fit(X, options), await fit(X, { ...options, threads: 4 })];
+  assert.ok(String(one.embedding) === String(four.embedding));
+});
+
 test('umap: few or equal rows give finite places', async () => {
   const tables = [
     [[1, 2]],

@@ -1,8 +1,8 @@
 // Runs programs of the library, and reads their buffers.
 import { unreachable } from '../../../base/assert.ts';
-import { chooseWorkerCount } from '../../../base/threads.ts';
+import { chooseWorkerCount, evenOutWorkers } from '../../../base/threads.ts';
 import { collective } from '../../../base/collective.ts';
-import { defaultPartitionCount } from '../../../base/world.ts';
+import { defaultPartitionCount, minPartitions } from '../../../base/world.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
 import { runWithCheckpoints } from '#node/engine/supervisor/checkpoint-barrier';
@@ -31,7 +31,9 @@ export type RunOptions = {
   readonly stepNs?: number;
   /** Approximate number of steps; default: `typicalSteps` for `run`, 1 for `runLocal`. */
   readonly steps?: number;
-  /** Workers on this host; default: by `stepNs` and `steps`. */
+  /** The parts into which a step divides; default: the partitions, and at least `minPartitions`. */
+  readonly tasks?: number;
+  /** Workers on this host; default: by `stepNs`, `steps` and `tasks`. */
   readonly workers?: number;
   /** Seed of the run; default 1. */
   readonly randomState?: number;
@@ -107,7 +109,9 @@ function countRunWorkers({ host, world, byWork }: Session, request: RunOptions):
   if (byWork !== true || world.size > 1) return host.threads;
   const { stepNs = entryNs * countEntries(request.data), steps = typicalSteps } = request;
   const worthwhile = host.announceWork?.(steps * stepNs);
-  return chooseWorkerCount(stepNs, Math.min(host.threads, worthwhile ?? Infinity));
+  const workers = chooseWorkerCount(stepNs, Math.min(host.threads, worthwhile ?? Infinity));
+  const { tasks = Math.max(request.partitions, minPartitions) } = request;
+  return evenOutWorkers(workers, tasks, host.threads);
 }
 
 /** Says what --audit has verified. */

@@ -9,6 +9,7 @@
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import { sumBy } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
+import { minPartitions } from '../../../base/world.ts';
 import { addPartitionSums } from '../../core/solver/buffers.ts';
 import { fitRatingOffset } from '../../../data/preprocessing.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
@@ -135,11 +136,11 @@ async function trainBatch(session: Session, request: MfRequest) {
   };
   const partitions = session.host.threads;
   const program = solver === 'sgd' ? mfSgd : mfRows;
+  const work = { data, partitions, tasks: Math.max(blocks, minPartitions) };
   const runResult = await run<MfBuffers>(session, program, {
-    data,
+    ...work,
     randomState,
     audit,
-    partitions,
     options,
   });
   const readCell = (name: Parameters<typeof readResult>[1]) => readResult(runResult, name);

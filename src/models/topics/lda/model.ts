@@ -157,7 +157,7 @@ async function trainTopics(
   const stepNs = (65 * data.tokens) / partitions;
   const runRequest = { data, randomState, audit, partitions, options: ldaOptions, stepNs };
   const steps = ldaOptions.maxIter * partitions;
-  const runResult = await run(session, ldaRotation, { ...runRequest, steps });
+  const runResult = await run(session, ldaRotation, { ...runRequest, steps, tasks: partitions });
   const { results, alpha } = runResult.buffers;
   const [likelihood, drift] = [results[resultFields.likelihood]!, results[resultFields.drift]!];
   const facts: LdaFacts = {

@@ -101,6 +101,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
     partitions,
     stepNs: (150 * data.tokens) / partitions,
     steps: program.maxIter * partitions,
+    tasks: partitions,
     options: program,
   });
   const { results, weights: classWeights } = runResult.buffers;

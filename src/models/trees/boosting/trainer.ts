@@ -89,7 +89,8 @@ export const createTrainer =
       : options;
     const steps =
       options.turns * (options.outputs > 1 ? 1 : Math.min(options.maxDepth, options.leaves));
-    const runOptions = { data, randomState, partitions, options: extended, stepNs, steps, onEvent };
+    const work = { partitions, stepNs, steps, tasks: Math.max(partitions, options.outputs) };
+    const runOptions = { data, randomState, options: extended, ...work, onEvent };
     const result = await runWithCode(session, runOptions, code);
     const { results, curve } = result.buffers;
     const [trees = 0, nodes = 0, words = 0, nIter = 0, offset = 0, objective = 0] = results;

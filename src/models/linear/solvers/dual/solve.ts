@@ -111,9 +111,10 @@ export async function solveDual(
       : 'kept';
   const options: DualOptions = { ...problem, isMixed: order === 'mixed' };
   const stepNs = countEntries(data) * (3 + outputs);
+  const work = { partitions, stepNs, tasks: partitions > 1 ? partitions : problems };
   const mark = arena.mark();
   const train = (rows: Samples) =>
-    run(session, dualProgram, { data: rows, randomState, audit, options, partitions, stepNs });
+    run(session, dualProgram, { data: rows, randomState, audit, options, ...work });
   const result = await (order === 'shuffled'
     ? withShuffledRows({ arena, world, data, randomState }, train)
     : train(data));
