@@ -3,7 +3,15 @@ import { limits } from '../../base/limits.ts';
 import { upTo } from '../../base/lists.ts';
 import type { Arena } from '../memory/arena.ts';
 import { actorsMax, controlIndex, controlLine, lockCells } from '../memory/layout.ts';
-import { callCell, createWaits, listeningCell, stopCell, Stopped, type Waits } from './waits.ts';
+import {
+  callCell,
+  createWaits,
+  listeningCell,
+  locateFutex,
+  stopCell,
+  Stopped,
+  type Waits,
+} from './waits.ts';
 
 export { Stopped };
 
@@ -46,6 +54,7 @@ function listRunCells(): readonly number[] {
       wordIndex(line, actor),
       wordIndex(line, actor, 1),
     ]),
+    locateFutex(actor),
     ...Object.values(lockCells).map((cell) => wordIndex(granted, actor, cell)),
   ];
   return [
@@ -139,7 +148,12 @@ function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, cal
     }
     return min;
   };
-  const haveReached = (line: number, count: number) => minOverWorkers(line) >= count;
+  // Every line that is read has to come from another core. The next worker is as likely to be behind as any.
+  const haveReached = (line: number, count: number, self: number): boolean => {
+    for (let i = 1; i <= workers; i++)
+      if (Atomics.load(i32, wordIndex(line, (self + i) % workers)) < count) return false;
+    return true;
+  };
   return {
     /** The minimum clock of all workers, or of the first `count`. */
     minClock: (count?: number) => minOverWorkers(clocks, count),
@@ -155,7 +169,7 @@ function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, cal
     setClock(actor: number, clock: number): void {
       Atomics.store(i32, wordIndex(clocks, actor), clock);
       // Gates wait for the slowest worker only.
-      if (haveReached(clocks, clock)) wakeWorkers();
+      if (haveReached(clocks, clock, actor)) wakeWorkers();
       if (clock >= Atomics.load(i32, dueCell)) callMailbox();
     },
     /** Like `setClock`, but wakes no thread: other threads wait for the next step, not for the clock. */
@@ -164,7 +178,7 @@ function createClocks(i32: Int32Array, workers: number, { wake, wakeWorkers, cal
     pushed: (worker: number) => Atomics.load(i32, wordIndex(pushed, worker)),
     setPushed(worker: number, pushes: number): void {
       Atomics.store(i32, wordIndex(pushed, worker), pushes);
-      if (haveReached(pushed, pushes)) wake();
+      if (haveReached(pushed, pushes, worker)) wake();
     },
     /** Publishes that `worker` has written deltas in `clock`. Call it before marking the push as done. */
     setLogged: (worker: number, clock: number) =>
@@ -295,9 +309,10 @@ function createActivities(i32: Int32Array, stopped: () => boolean) {
 
 export type Control = ReturnType<typeof openControl>;
 
-export function openControl(arena: Arena, workers: number) {
+/** `helpers`: see `createWaits`. */
+export function openControl(arena: Arena, workers: number, helpers = 1) {
   const { i32 } = arena;
-  const waits = createWaits(arena, workers);
+  const waits = createWaits(arena, workers, helpers);
   return {
     workers,
     reset: () => reset(i32),

@@ -15,7 +15,7 @@ import { openControl, type Control } from '../parameter-server/control.ts';
 import { createLock } from '../parameter-server/lock.ts';
 import type { ActorContext } from './context.ts';
 import type { ThreadMeter } from './meter/thread-meter.ts';
-import type { ProgramSource, RunPlan } from './plan.ts';
+import { hasInlineScheduler, type ProgramSource, type RunPlan } from './plan.ts';
 import { parseProgramModule } from '../program/module.ts';
 import type { FileRequest, Snapshot } from '../program/passes.ts';
 import type { AnyProgram } from '../program/program.ts';
@@ -103,7 +103,8 @@ export function createActor<Summary, Program>(
   const output = redirectOutput({ arena, ring }, events);
   return {
     async run(plan, userModule) {
-      const baseControl = openControl(arena, plan.workers);
+      const hasHelper = plan.cluster !== undefined || (plan.scheduled && !hasInlineScheduler(plan));
+      const baseControl = openControl(arena, plan.workers, Number(hasHelper));
       const { control, ...hooks } = meter?.follow(baseControl, plan, thread) ?? {
         control: baseControl,
       };

@@ -12,6 +12,7 @@ import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
 import { compileKernels, instantiateKernels } from '../../../src/engine/memory/kernels.ts';
 import { planLayout } from '../../../src/engine/memory/layout.ts';
 import { openControl } from '../../../src/engine/parameter-server/control.ts';
+import { createSpinner } from '../../../src/engine/parameter-server/waits.ts';
 import {
   defineProgram,
   type AnyProgram,
@@ -160,6 +161,53 @@ test('wake-ups: messages that overflow a ring need no polling', () => {
       ),
     );
   }
+});
+
+test('wake-ups: 64 sleepers are woken as a tree, whichever of them are awake or woken twice', () => {
+  const layout = planLayout(66);
+  const control = openControl(openArena(createMemory(layout.bytes), layout, true), 64);
+  const [sleepers, woken] = [new Map<number, number>(), [] as number[]];
+  let [current, calls] = [0, 0];
+  mock.method(Atomics, 'wait', (_: unknown, futex: number) => {
+    sleepers.set(futex, current);
+    throw new Parked();
+  });
+  mock.method(Atomics, 'notify', (_: unknown, futex: number) => {
+    calls += 1;
+    woken.push(sleepers.get(futex)!);
+    sleepers.delete(futex);
+  });
+  for (const seed of upTo(50)) {
+    const prng = createPrng(seed);
+    control.reset();
+    for (current of upTo(64).filter(() => seed % 2 === 0 || prng.uniform() < 0.7))
+      assert.throws(() => control.waitUntil(current, () => false));
+    calls = 0;
+    control.wakeWorkers();
+    assert.ok(calls <= 4, `${calls} system calls`);
+    while (woken.length > 0) {
+      if (prng.uniform() < 0.2) control.wakeThread(prng.below(64));
+      calls = 0;
+      control.waitUntil(woken.splice(prng.below(woken.length), 1)[0]!, () => true);
+      assert.ok(calls <= 4, `${calls} system calls`);
+    }
+    assert.is(sleepers.size, 0, `seed ${seed}`);
+  }
+});
+
+test('wake-ups: a thread spins less after spinning in vain, until a spin succeeds', () => {
+  const spin = createSpinner(new Int32Array(1));
+  const { load } = Atomics;
+  const countLoads = (value: number) => {
+    let loads = 0;
+    Atomics.load = (() => (loads++, value)) as never;
+    spin(0, 0);
+    Atomics.load = load;
+    return loads;
+  };
+  const { gateSpins: most, gateSpinsMin: fewest } = limits;
+  const expected = [most, most / 2, most / 4, fewest, fewest, 1, most];
+  assert.equal([0, 0, 0, 0, 0, 1, 0].map(countLoads), expected);
 });
 
 test('wake-ups: a signal wakes only its receiver', () => {

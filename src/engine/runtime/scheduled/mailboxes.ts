@@ -42,11 +42,11 @@ function createBacklog<M>(ring: Sender<M>, wake: () => void) {
   const waiting: M[] = [];
   return {
     push: (message: M) => void waiting.push(message),
-    /** Returns true if no message is left. */
-    flush(): boolean {
+    /** Returns true if no message is left. Without `wakes`, the caller wakes the reader. */
+    flush(wakes = true): boolean {
       const before = waiting.length;
       while (waiting.length > 0 && ring.offer(waiting[0]!)) waiting.shift();
-      if (waiting.length < before) wake();
+      if (wakes && waiting.length < before) wake();
       return waiting.length === 0;
     },
   };
@@ -86,9 +86,10 @@ export function createLocalWorkerChannels(actor: ProgramActorContext): WorkerCha
   });
   let backlogged: typeof workers = [];
   const flush = () => (backlogged = backlogged.filter(({ inbox }) => !inbox.flush())).length === 0;
-  const flushAll = () => {
-    backlogged = workers;
-    flush();
+  /** Wakes the first `count` workers together, which takes this thread a few system calls instead of one for each. */
+  const flushAll = (count: number) => {
+    backlogged = workers.filter(({ inbox }, worker) => !inbox.flush(worker >= count));
+    control.wakeWorkers(count);
   };
   return {
     send(works, clock) {
@@ -98,7 +99,7 @@ export function createLocalWorkerChannels(actor: ProgramActorContext): WorkerCha
       works.forEach((work, worker) =>
         workers[worker]?.inbox.push({ kind: 'work', clock, active, work }),
       );
-      flushAll();
+      flushAll(works.length);
     },
     collect(count, clock) {
       flush();
@@ -111,7 +112,7 @@ export function createLocalWorkerChannels(actor: ProgramActorContext): WorkerCha
     },
     end() {
       for (const { inbox } of workers) inbox.push({ kind: 'end' });
-      flushAll();
+      flushAll(workers.length);
     },
     isFlushed: flush,
   };
