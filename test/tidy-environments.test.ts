@@ -6,7 +6,6 @@ import { readTree } from './helpers/source-tree.ts';
 
 /** Files whose environments are merged into the process's, or are those of other programs. */
 const exceptions = [
-  'bench/scale-out/critical-path.ts',
   'bench/scale-out/peers.ts',
   'bench/weak-scaling.bench.ts',
   'test/helpers/drivers.ts',

@@ -18,7 +18,6 @@ import {
 import { built } from '../large/hosts.ts';
 import { skipsPeers } from '../peers/programs.ts';
 import type { Usage } from '../programs/usage.ts';
-import type { Probe } from './critical-path.ts';
 
 export type HostsRun = {
   readonly wall: number;
@@ -32,8 +31,6 @@ type HostsOptions = {
   readonly network?: readonly NetHost[];
   /** Threads, and cores, of each host; default 1. */
   readonly threads?: number;
-  /** Instruments each host, whose threads then share one core. */
-  readonly probe?: Probe;
   readonly timeoutMs?: number;
 };
 
@@ -68,16 +65,11 @@ export async function runPinned(
   firstCore: number,
   command: readonly string[],
   env: NodeJS.ProcessEnv = {},
-  {
-    cores = 1,
-    timeoutMs = defaultTimeoutMs,
-    onSpawn,
-  }: { cores?: number; timeoutMs?: number; onSpawn?: Probe['onSpawn'] | undefined } = {},
+  { cores = 1, timeoutMs = defaultTimeoutMs } = {},
 ): Promise<string> {
   const list = Array.from({ length: cores }, (_, i) => (firstCore + i) % availableParallelism());
   const words = ['-c', list.join(), ...command];
   const child = spawn('taskset', words, { env: { ...process.env, ...env }, timeout: timeoutMs });
-  onSpawn?.(child);
   let [out, err] = ['', ''];
   child.stdout.on('data', (chunk) => (out += chunk));
   child.stderr.on('data', (chunk) => (err += chunk));
@@ -98,7 +90,7 @@ const sumSeconds = (folder: string) =>
 export async function trainPinned(
   hosts: number,
   args: readonly string[],
-  { network, threads = 1, probe, timeoutMs = defaultTimeoutMs }: HostsOptions = {},
+  { network, threads = 1, timeoutMs = defaultTimeoutMs }: HostsOptions = {},
 ): Promise<HostsRun> {
   process.stderr.write(
     `${args.join(' ')} on ${hosts} × ${threads}${network ? ', over the link' : ''} …\n`,
@@ -110,7 +102,6 @@ export async function trainPinned(
   const [address, port] = [network?.[0]!.address ?? '127.0.0.1', await findFreePort()];
   const node = [
     process.execPath,
-    ...(probe?.nodeOptions ?? []),
     '--import',
     pathToFileURL(built('usage.js')).href,
     built('cli.js'),
@@ -129,8 +120,8 @@ export async function trainPinned(
         return runPinned(
           rank * threads,
           command,
-          { ...probe?.env, PERPETUUM_BENCH_USAGE },
-          { cores: probe ? 1 : threads, timeoutMs, onSpawn: probe?.onSpawn },
+          { PERPETUUM_BENCH_USAGE },
+          { cores: threads, timeoutMs },
         );
       }),
     );

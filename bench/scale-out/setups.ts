@@ -1,6 +1,5 @@
 // The threads and hosts that each job runs on.
 import { sumBy } from '../../src/base/lists.ts';
-import { measurePath } from './critical-path.ts';
 import { trainOverLink, trainPinned, type HostsRun } from './hosts.ts';
 
 export type Run = {
@@ -14,7 +13,7 @@ export type Run = {
 
 export type Setups = Readonly<Record<string, () => Promise<Run>>>;
 
-/** The bounds have more threads or hosts than the machine has cores. */
+/** The last two have more threads or hosts than the machine has cores. */
 export function listSetups(args: readonly string[], hasLink: boolean): Setups {
   const toRun = ({ done, wall }: HostsRun, seconds = wall): Run => ({
     seconds,
@@ -26,10 +25,8 @@ export function listSetups(args: readonly string[], hasLink: boolean): Setups {
     '1 thread': () => trainPinned(1, args).then(toRun),
     '2 hosts': () => trainPinned(2, args).then(toRun),
     ...(hasLink && { '2 hosts, 1 Gbit/s': () => trainOverLink(args).then(toRun) }),
-    async '16 threads, bound'() {
-      const run = await measurePath(16, (probe) => trainPinned(1, args, { threads: 16, probe }));
-      return toRun(run, run.path);
-    },
+    // Only its loss is published. The cores benchmark predicts the time.
+    '16 threads': () => trainPinned(1, args, { threads: 16 }).then(toRun),
     async '8 hosts, bound'() {
       const run = await trainPinned(8, args);
       return toRun(run, Math.max(...run.cpu));

@@ -10,6 +10,7 @@ import { formatOrigin } from './format.mjs';
 import { readPooledMedians } from './pooled.mjs';
 import { drawScalingChart } from './scaling-chart.mjs';
 import {
+  describeManyCores,
   describeParameterServer,
   describeScaling,
   describeScalingLosses,
@@ -51,7 +52,7 @@ const blocks = {
   'wide-tiles': [describeWideTiles],
   products: [describeProducts],
   accuracy: [describeAccuracy],
-  scaling: [describeScaling, describeWeakScaling],
+  scaling: [describeScaling, describeManyCores, describeWeakScaling],
   'parameter-server': [describeParameterServer],
   vectors: [describeVectors, describeMaps],
   'model-size': [describeModelSize],

@@ -5,7 +5,7 @@ import { getModelName } from './names.mjs';
 
 const baseline = '1 thread';
 export const measuredSetups = ['2 threads', '2 hosts', '2 hosts, 1 Gbit/s'];
-const setups = [...measuredSetups, '16 threads, bound', '8 hosts, bound'];
+const setups = [...measuredSetups, '8 hosts, bound'];
 
 /** The turns of each model. */
 export const readTurns = (results) => new Map(groupByModel(results.readJobs('scale-out')));
@@ -50,7 +50,7 @@ export function describeScaling(results) {
 
 export function describeParameterServer(results) {
   const jobs = readTurns(results);
-  const columns = [baseline, ...setups.filter((setup) => !setup.includes('Gbit'))];
+  const columns = [baseline, '2 threads', '2 hosts', '16 threads', '8 hosts, bound'];
   const rows = [...jobs]
     .filter(([model]) => ['fm', 'dnn'].includes(model))
     .map(([model, turns]) => [
@@ -110,6 +110,26 @@ export function describeTwoHosts(results) {
     `On ${turns[0].data}, ${getModelName(model)} takes ${formatSeconds(turns, baseline)} s in one process, and is ${median(speedups).toFixed(1)} times as fast in two\n` +
       `(${runs}, on one machine: ${results.run.machine.split(',')[0]}, with a core for each process).\n` +
       `The speedups of all [${jobs.size} measured jobs](docs/benchmarks.md#threads-and-hosts) range from ${formatSpeedupRange(jobs, '2 hosts')}.`,
+  ];
+}
+
+export function describeManyCores(results) {
+  if (!results.hasReport('cores')) return [];
+  const report = results.readReport('cores');
+  const header = ['job', 'length', 'rows', 'program', '1 core, s'];
+  const rows = report.tables[0].rows.map((row) => row.with(0, code(row[0])));
+  return [
+    '### Predictions for more cores',
+    'What would 16 or 64 cores give? Each job runs on one core while its threads are traced, and a replay gives every thread a core of its own.\n' +
+      'So these speedups are **predictions**, beside the measured one for two cores. They ignore memory bandwidth and contended cache lines,\n' +
+      'but all threads share the caches of one core. Each is a single run; [the method](../bench/cores/README.md) has its errors.',
+    formatTable(
+      [...header, '2 cores, measured', '16 cores, predicted', '64 cores, predicted'],
+      rows,
+    ),
+    '`train` is a whole command, from a file to a saved model, and `library` one call on data in memory.\n' +
+      'The peer is LightGBM or scikit-learn, which read with polars.',
+    cite('cores', report),
   ];
 }
 
