@@ -24,8 +24,8 @@ export type Stretch = Readonly<Record<'pid' | 'tid' | 'from' | 'to' | 'start' | 
 };
 
 type Clock = { clock: number; last?: Stretch | undefined };
-/** The threads of one release, with the latest time at which one of them has gone to sleep. */
-type Team = Clock;
+/** The threads of one release, with the latest time at which one of them has gone to sleep. `met`: the teams that it has waited for. */
+type Team = Clock & { readonly met: Set<Team> };
 /** A thread's state before a timer woke it. */
 type Poll = Clock & { readonly ran: number; isIdle?: boolean };
 type Thread = Clock & {
@@ -54,9 +54,15 @@ function joinRelease(waker: Thread, wakee: Thread): Team {
   const ranSince = (ran = -Infinity) => waker.ran - ran;
   const { team, led } = waker;
   if (led && wakee.team !== led && ranSince(waker.ranAtWake) <= burstUs) return led;
-  for (const old of [wakee.team, wakee.led]) catchUp(waker, old);
   const passesOn = team && wakee.team !== team && ranSince(waker.ranWhenWoken) <= burstUs;
-  return (waker.led = passesOn ? team : { clock: 0 });
+  waker.led = passesOn ? team : { clock: 0, met: new Set() };
+  for (const old of [wakee.team, wakee.led]) {
+    // Since then, the first waker may have gone to sleep again, and moved that team's clock.
+    if (old === undefined || waker.led.met.has(old)) continue;
+    catchUp(waker, old);
+    waker.led.met.add(old);
+  }
+  return waker.led;
 }
 
 class Replay {
