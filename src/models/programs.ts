@@ -59,8 +59,8 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'trees-score': async () => (await import('./trees/score.ts')).treesScore,
   'target-encoding': async () => (await import('./trees/target-encoding/program.ts')).encodingProgram,
   'umap-layout': async () => (await import('./umap/layout.ts')).umapLayout,
-  'umap-spectral': async () => (await import('./umap/spectral-program.ts')).umapSpectral,
   'umap-place': async () => (await import('./umap/place.ts')).umapPlace,
+  'umap-spectral': async () => (await import('./umap/spectral-program.ts')).umapSpectral,
 };
 
 export async function findProgram(name: string): Promise<AnyProgram | undefined> {
