@@ -8,7 +8,7 @@ import { violationError, type ParsedFiles } from './files.ts';
 import type { FilePlan } from './parse-tasks.ts';
 import { gatherShards, type Session } from './session.ts';
 import type { RatingsOptions } from './rating-options.ts';
-import { createKnownTask } from '../table/codes.ts';
+import { collectKnownTexts } from '../table/codes.ts';
 import type { RatingFields, TextIdRules } from '../parse/rules.ts';
 import { createIdTable, type IdMapping } from './ids.ts';
 import { createMtxPlan } from './coordinates.ts';
@@ -105,7 +105,7 @@ export async function createTextIdPlans(
   for (const file of probes) {
     const probe = toRatingsProbe(file);
     const { delimiter, time, marks: texts } = asRatingsShape(probe);
-    const known = createKnownTask(texts.map(([text, value]) => [text, 0, 0, value]));
+    const known = collectKnownTexts(texts.map(([text, value]) => [text, 0, 0, value])).toTask();
     const rules: TextIdRules = {
       kind: 'named',
       delimiter,

@@ -195,15 +195,13 @@ export function createKnownTable(thread: LoaderThread, task: KnownTask): number 
   const table = arena.allocate(KNOWN_SLOTS + slots * 4 + count * KNOWN);
   kernels.bytes_zero(KNOWN_SLOTS + slots * 4, table);
   u32[table / 4 + 1] = slots - 1;
-  const texts = count === 0 ? [] : task.texts.split('\n').map((text) => Buffer.from(text));
+  const texts = Buffer.from(`${task.texts}\n`);
   // Texts are compared 16 bytes at a time.
-  const textBytes = texts.reduce((sum, { length }) => sum + length, 0) + 16;
-  let at = arena.allocate(textBytes);
-  for (const [i, text] of texts.entries()) {
-    arena.u8.set(text, at);
-    const [record = 0, column = 0, value = 0] = [records[i], to[i], values[i]];
-    kernels.table_know(table, record, at, text.length, column, value);
-    at += text.length;
+  const at = arena.allocate(texts.length + 16);
+  arena.u8.set(texts, at);
+  for (let i = 0, start = 0, end = 0; i < count; i++, start = ++end) {
+    while (texts[end] !== 10) end += 1;
+    kernels.table_know(table, records[i]!, at + start, end - start, to[i]!, values[i]!);
   }
   return table;
 }

@@ -30,14 +30,26 @@ export function listCodeSpellings(code: string): readonly string[] {
 /** In plan record `record`, the cell `text` sets output column `to` to `value`. */
 export type KnownText = readonly [text: string, record: number, to: number, value: number];
 
-/** Task that puts texts into a table for kernels. */
-export const createKnownTask = (known: readonly KnownText[]): KnownTask => ({
-  kind: 'known',
-  texts: known.map(([text]) => text).join('\n'),
-  records: Int32Array.from(known, ([, record]) => record),
-  to: Int32Array.from(known, ([, , to]) => to),
-  values: Float64Array.from(known, ([, , , value]) => value),
-});
+/** Collects the entries of a table for kernels, after `first`. There may be millions, so they are kept by column. */
+export function collectKnownTexts(first: readonly KnownText[]) {
+  const texts: string[] = [];
+  const [records, columns, values]: [number[], number[], number[]] = [[], [], []];
+  const add = (text: string, record: number, to: number, value: number): void => {
+    texts.push(text);
+    records.push(record);
+    columns.push(to);
+    values.push(value);
+  };
+  for (const entry of first) add(...entry);
+  const toTask = (): KnownTask => ({
+    kind: 'known',
+    texts: texts.join('\n'),
+    records: new Int32Array(records),
+    to: new Int32Array(columns),
+    values: new Float64Array(values),
+  });
+  return { add, toTask };
+}
 
 /** Entries that mark each code as a missing cell, in each of the given plan records. */
 export function listMissingEntries(

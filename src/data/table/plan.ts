@@ -2,14 +2,14 @@
 import { positionedError } from '../parse/codes.ts';
 import { fieldNeed } from '../parse/needs.ts';
 import { parseAmount } from '../cells/amounts.ts';
-import { indexCategories, mergeSpellings } from '../cells/categories.ts';
+import { listOtherSpellings, mergeSpellings } from '../cells/categories.ts';
 import { createCellParser, type CellParser } from '../cells/parser.ts';
 import { trimInvisible, toAscii } from '../cells/to-ascii.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { KnownTask } from '../tasks.ts';
 import type { ColumnUses } from './column-options.ts';
 import { numberRange, type ColumnStats } from './column-stats.ts';
-import { listMissingEntries, createKnownTask, type KnownText } from './codes.ts';
+import { listMissingEntries, collectKnownTexts } from './codes.ts';
 import { deriveDateFeatures, createPartFeatures, type NameColumn } from './derived-features.ts';
 import { selectCodedCategories } from './many-categories.ts';
 import { describeDroppedColumns, suggestEncoding } from './reasons.ts';
@@ -402,12 +402,11 @@ function listAnswers(classes: readonly string[]): (readonly [string, number])[] 
   return all.filter(([, index]) => index >= 0);
 }
 
-/** The spellings of categories, with their indices. A conversion may have padded a number. */
-function listCategoryTexts(categories: readonly string[]): ReadonlyMap<string, number> {
-  const indices = new Map(indexCategories(categories));
-  for (const [text, i] of indices)
-    if (!indices.has(padFraction(text))) indices.set(padFraction(text), i);
-  return indices;
+/** The other spellings of categories, with their indices. A conversion may have padded a number. */
+function listCategorySpellings(categories: readonly string[]) {
+  const others = listOtherSpellings(categories);
+  const unpadded = [...others.map(([, i]) => [categories[i]!, i] as const), ...others];
+  return [...others, ...unpadded.map(([text, i]) => [padFraction(text), i] as const)];
 }
 
 /** Builds the task for the table of known texts. Each entry makes a text set one output column to a value. */
@@ -415,11 +414,11 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
   const { features, label, codes, noLabels, noRows, texts: read, locale } = placing;
   const records = assignRecords(fields, placing);
   // Missing-value codes come first, because the first entry for a text wins.
-  const known = listMissingEntries(
+  const missingEntries = listMissingEntries(
     [...new Set([...records.features, ...(label ? [label.at] : [])])],
     codes,
   );
-  const add = (...text: KnownText) => known.push(text);
+  const { add, toTask } = collectKnownTexts(missingEntries);
   /** Adds the texts of a column that is parsed in TypeScript, with their values. */
   const addParsed = (
     field: number,
@@ -455,12 +454,14 @@ export function buildKnownTask(fields: number, placing: FieldMapping): KnownTask
     else if (kind === 'truth')
       for (const [text, value] of booleanWords) add(text, record, to, value);
     else if (kind === 'category' || kind === 'code') {
-      for (const [text, i] of listCategoryTexts(feature.categories)) {
-        if (kind === 'code') add(trimInvisible(text), record, to, i);
-        else add(trimInvisible(text), record, to + i, 1);
-      }
+      const addCategory = (text: string, i: number) =>
+        kind === 'code'
+          ? add(trimInvisible(text), record, to, i)
+          : add(trimInvisible(text), record, to + i, 1);
+      feature.categories.forEach(addCategory);
+      for (const [text, i] of listCategorySpellings(feature.categories)) addCategory(text, i);
       if (needed) for (const [text, i] of listAnswers(feature.categories)) add(text, record, to, i);
     }
   }
-  return createKnownTask(known);
+  return toTask();
 }

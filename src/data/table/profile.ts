@@ -9,7 +9,7 @@ import { countChunksPerTask } from '../parse/profile.ts';
 import type { ParseRules, ProfileRules, LineFormat } from '../parse/rules.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { mergeColumnStats, type ColumnStats } from './column-stats.ts';
-import { listCodeSpellings, listMissingEntries, createKnownTask } from './codes.ts';
+import { listCodeSpellings, listMissingEntries, collectKnownTexts } from './codes.ts';
 import { findColumn, hasColumn, listNamedColumns } from './find-columns.ts';
 import { dropRepeatedHeaders } from '../tidy/repeated-headers.ts';
 import { limits } from '../../base/limits.ts';
@@ -65,7 +65,7 @@ export async function planProfile(
   const missing =
     codes.length === 0
       ? 0
-      : await session.ask(createKnownTask(listMissingEntries(upTo(fields), codes)));
+      : await session.ask(collectKnownTexts(listMissingEntries(upTo(fields), codes)).toTask());
   const { used, numbers, dates, spelled } = fieldNeed;
   const needs = new Uint8Array(fields).fill(used | numbers | dates | (missing && spelled));
   for (const field of options.asTexts) needs[field]! |= spelled;
